@@ -23,6 +23,7 @@ type Produced = Omit<
 
 export const produceHandlers = {
   async Produce(request, context) {
+    const isOneOfMany = request.topicData.flatMap(({ partitionData }) => partitionData).length > 1;
     // `produce` is called for every batch before anything is awaited, so the requests of a connection keep their order.
     const responses = await Promise.all(
       request.topicData.map(async ({ name, topicId, partitionData }) => ({
@@ -35,7 +36,9 @@ export const produceHandlers = {
               requestError(request, context) ||
               partitionError({ name, partition: index }, log, context, 'produce');
             const produced =
-              errorCode || log === null ? refused(errorCode) : await produce(records, log, context);
+              errorCode || log === null
+                ? refused(errorCode)
+                : await produce(records, isOneOfMany, log, context);
             const leader = currentLeader(produced.errorCode, context);
             return { index, recordErrors: [], currentLeader: leader, ...produced };
           }),
@@ -83,6 +86,7 @@ const refused = (errorCode: number, errorMessage: string | null = null): Produce
 
 function produce(
   sent: Buffer | null,
+  isOneOfMany: boolean,
   log: KafkaTopicLog,
   context: KafkaContext,
 ): Produced | Promise<Produced> {
@@ -97,8 +101,8 @@ function produce(
       `the batch has ${sent.length} bytes; ${limits.batchBytes} are allowed`,
     );
   const judge = () => judgeCompressed(sent, { ...limits, plainBytes: limits.batchBytes });
-  // A small batch can take milliseconds to decompress, and a client may send a hundred at once.
-  const takesLong = sent.length > HEADER_SIZE_BYTES && isCompressed(sent);
+  // A small batch can take milliseconds to decompress, and a client may send a hundred batches at once.
+  const takesLong = isOneOfMany || (sent.length > HEADER_SIZE_BYTES && isCompressed(sent));
   const offer = takesLong && loopShare.spent() ? loopShare.turn().then(judge) : judge();
   if (service.storesCompressed)
     return inOrder(signal, offer, (judged) => append({ sent, stored: sent }, judged, log, context));

@@ -179,7 +179,7 @@ export class KafkaServer {
     const client = this.#clients.get(endsOf(socket));
     // It left, or was refused, during the TLS handshake.
     if (client === undefined || client.socket.destroyed) return void socket.destroy();
-    const { handlers, tokens, limits, maxPendingBytes, metrics } = this.#options;
+    const { handlers, tokens, maxPendingBytes, metrics } = this.#options;
     const { remoteAddress } = socket;
     const session = new Session(tokens);
     const connection = new Connection(socket, {
@@ -191,9 +191,9 @@ export class KafkaServer {
         SaslAuthenticate: (request) => session.authenticate(request),
       },
       context: this.#contextOf(side),
-      // Larger than the largest batch, so that a batch above the limit still gets a response. Java's client
-      // then splits it.
-      maxProduceBytes: Math.min(2 * limits.batchBytes, maxPendingBytes),
+      // A request has a batch for each of its topics, and a batch above the limit needs a response too: after a closed
+      // connection, franz-go sends it again forever.
+      maxProduceBytes: maxPendingBytes,
       admit: (sizeBytes) => this.#admit(sizeBytes),
       onRequest: metrics.onRequest,
       onBytes: metrics.onBytes,

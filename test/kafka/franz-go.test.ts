@@ -13,8 +13,6 @@ const FRANZ_GO = {
 
 /** Tests that are left out, by what they need. */
 const UNSUPPORTED = {
-  // A known gap: the logger closes the connection instead.
-  'MESSAGE_TOO_LARGE for a request of more than twice the limit': ['TestClient_ProduceLargeMessages'],
   transactions: ['TestTxnEtl'],
   'several partitions': [
     'TestAddRemovePartitions',
@@ -26,6 +24,7 @@ const UNSUPPORTED = {
 };
 /** These set `max.message.bytes` for their topic. Here all topics share that limit, so each gets a cluster with its value. */
 const LIMITS = {
+  TestClient_ProduceLargeMessages: '51200',
   TestIssueFetchLargerThanBrokerMaxReadBytes: '10485760',
 };
 const consul = sharedConsul();

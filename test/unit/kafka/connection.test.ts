@@ -164,6 +164,15 @@ describe('room for appends', () => {
   });
 });
 
+test('a Produce request may be many times as large as a batch', async (t) => {
+  const { port } = await kafkaServer(t, {
+    handlers: { Produce: (request) => stored(sentValue(request).length) },
+  });
+  const client = await KafkaClient.connect(port);
+  const { responses } = await client.ask('Produce', 9, produce('x'.repeat(900_000)));
+  assert.equal(responses[0]?.partitionResponses[0]?.baseOffset, 900_000);
+});
+
 describe('a connection is closed', () => {
   const cases: [what: string, bytes: Buffer, reason: string, line: RegExp][] = [
     ['that speaks HTTP', Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), 'not-kafka', /speaks HTTP/],
@@ -173,6 +182,12 @@ describe('a connection is closed', () => {
       Buffer.from('0fffffff00030009', 'hex'),
       'too-large',
       /268435455 bytes; 131072 are allowed/,
+    ],
+    [
+      'with more appends than may wait',
+      Buffer.from('000f424100000009', 'hex'),
+      'too-large',
+      /1000001 bytes; 1000000 are allowed/,
     ],
     ['with a negative length', Buffer.from('ffffffff00030009', 'hex'), 'malformed', /a frame of -1 bytes/],
     [
