@@ -1,4 +1,5 @@
 // The settings of both programs. `npm run docs` renders docs/reference/configuration.md from these tables.
+
 import { hostname } from 'node:os';
 import {
   advertised,
@@ -19,7 +20,7 @@ import {
   whole,
 } from './lib/settings.ts';
 import { TOPIC_NAME } from './lib/text.ts';
-import { BODY_MAX_BYTES, SEGMENT_MIN_BYTES } from './limits.ts';
+import { BODY_MAX_BYTES, SEGMENT_MIN_BYTES, SEGMENT_SIZE_BYTES } from './limits.ts';
 
 export { ConfigError, readConfig, type Setting } from './lib/settings.ts';
 
@@ -142,7 +143,7 @@ export const loggerSettings = {
   ),
   peers: peerList(
     'DLOG_PEERS',
-    'The first members, as id=host:port, separated by commas; used only until a register exists',
+    'The first members, as id=host:port, separated by commas; later, a leader adds those that are connected but not members',
   ),
   consulUrls: urls('DLOG_CONSUL_URLS', 'http://127.0.0.1:8500', 'Consul servers or agents, tried in turn'),
   ...consulAccess,
@@ -209,7 +210,7 @@ export const loggerSettings = {
   logLevel: choice('DLOG_LOG_LEVEL', 'info', logLevels, 'Lowest severity of the log lines that are printed'),
   segmentSizeBytes: whole(
     'DLOG_SEGMENT_SIZE_BYTES',
-    128 * MiB,
+    SEGMENT_SIZE_BYTES,
     [SEGMENT_MIN_BYTES, 2 * GiB - 1],
     'Size at which a new segment begins; at most a quarter of DLOG_RETENTION_BYTES, if that is set',
   ),

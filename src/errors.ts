@@ -133,3 +133,7 @@ export function problemOf(error: LoggerError): Problem {
 }
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** Whether an error code of Node.js or OpenSSL means that a certificate was not accepted. */
+export const isCertificateError = (code: string): boolean =>
+  /^(ERR_TLS_CERT|UNABLE_TO_|CERT_|DEPTH_ZERO_|SELF_SIGNED_|INVALID_CA$|HOSTNAME_MISMATCH$)/.test(code);

@@ -8,6 +8,10 @@ const MiB = 1024 * KiB;
 /** Upper bound of `DLOG_BODY_LIMIT_BYTES` and `DLOG_RECORD_LIMIT_BYTES`. */
 export const BODY_MAX_BYTES = 64 * MiB;
 export const RECORDS_PER_APPEND_MAX = 65_536;
+/** Batches remembered per producer to recognize repeats, and thus the most it may have in flight. As in Kafka. */
+export const BATCHES_PER_PRODUCER = 5;
+/** Members in the register, and in any message about them. */
+export const MEMBERS_MAX = 100;
 
 /** The header of a record batch v2. */
 export const BATCH_HEADER_BYTES = 61;
@@ -33,6 +37,8 @@ export const UNWRITTEN_MAX_BYTES = 256 * MiB;
 export const RECENT_BYTES = 32 * MiB;
 /** Free space that appends do not use. It is for promises, epoch entries, snapshots and indexes. */
 export const RESERVE_BYTES = 16 * MiB;
+/** The default. */
+export const SEGMENT_SIZE_BYTES = 128 * MiB;
 export const SEGMENT_MIN_BYTES = MiB;
 /** Retention deletes whole segments, so a log with a size limit needs at least this many. */
 const SEGMENTS_MIN = 4;

@@ -36,7 +36,7 @@ async function append(
   context: ApiContext,
 ): Promise<AppendResult> {
   const { service, limits } = context;
-  // During a takeover, wait a moment for the new leader. Otherwise do not wait for a promise.
+  // During a takeover, wait a moment for the new leader. The condition saves an `await` in the usual case.
   if (!isLeaderKnown(service)) await service.leaderKnown();
   // Sends clients to the leader before they send a body. The check that keeps the log safe is in the driver (`Proposals.propose`), since
   // leadership may end at any time after this one.

@@ -1,4 +1,4 @@
-// Every limit of the HTTP API. The operator configures `ApiLimits`. `BOUNDS` are fixed: no honest client reaches them, and no hostile one
+// The main limits of the HTTP API. The operator configures `ApiLimits`. `BOUNDS` are fixed: no honest client reaches them, and no hostile one
 // can hold memory or connections for long.
 import { RECORDS_PER_APPEND_MAX } from '../limits.ts';
 

@@ -227,7 +227,6 @@ const QUANTILES = object({
   p99Ms: { type: 'number' },
   maxMs: { type: 'number' },
 });
-export interface StatsQuantiles extends ValueOf<typeof QUANTILES> {}
 
 const STATS_SAMPLE = object({
   time: { ...INT64, description: 'End of the interval, in milliseconds since 1970' },

@@ -1,13 +1,15 @@
 // Consumer groups, for operators and for readers over HTTP. Only the leader knows them for certain.
+
 import type { FastifyInstance } from 'fastify';
 import { LoggerError } from '../errors.ts';
+import { refuseBody } from './body.ts';
 import type { ApiContext } from './context.ts';
 import { GROUP_OFFSET, GROUPS, JSON_TYPE } from './contract.ts';
 import { refuseUnlessLeading } from './leader.ts';
 import { json, type Operation, parameter } from './openapi.ts';
 import { commandOf } from './operate.ts';
 import { fieldOf, readQuery } from './parameters.ts';
-import { refuseBody, TOPIC_NAME_PARAMETER } from './topics.ts';
+import { TOPIC_NAME_PARAMETER } from './topics.ts';
 
 const OFFSET_ROUTE = '/api/v1/groups/:group/offsets/:topic';
 
@@ -33,7 +35,8 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   });
   app.delete<OffsetPath>(OFFSET_ROUTE, { config: { operation: DELETE_OFFSET } }, async (request, reply) => {
     refuseUnlessLeading(service);
-    refuseBody(request);
+    readQuery(request.query, []);
+    refuseBody(request.raw);
     await service.groups.delete(request.params.group, request.params.topic);
     return reply.code(204).send();
   });

@@ -1,7 +1,8 @@
 // What an operator may order: a handover of leadership, other members, and the rebuild of a lost register.
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { LoggerError } from '../errors.ts';
-import { type BodyLimit, receiveBody, refuseDeclaredSize } from './body.ts';
+import { type BodyLimit, receiveBody, refuseBody, refuseDeclaredSize } from './body.ts';
 import type { ApiContext } from './context.ts';
 import { JSON_TYPE, MEMBERSHIP, REBUILD, TRANSFER, TRANSFER_BEGUN, WANTED_MEMBERS } from './contract.ts';
 import { refuseUnlessLeading } from './leader.ts';
@@ -33,7 +34,8 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post('/api/v1/register/rebuild', { config: { operation: POST_REBUILD } }, async (request, reply) => {
     const { empty = 'false' } = readQuery(request.query, ['empty']);
     const isEmpty = choiceOf('empty', empty, ['true', 'false']) === 'true';
-    refuseBody(request, limitOf(context));
+    refuseDeclaredSize(request.raw, limitOf(context));
+    refuseBody(request.raw);
     await service.rebuildRegister(isEmpty);
     reply.code(202);
     return { id: service.status().id };
@@ -81,13 +83,6 @@ function idsOf(body: Buffer): readonly string[] | null {
       throw new LoggerError('invalid-request', `${JSON.stringify(id)} is not the id of a logger`);
   if (new Set(ids).size !== ids.length) throw new LoggerError('invalid-request', 'ids has a duplicate');
   return ids;
-}
-
-/** Refuses a body where none is defined: its sender expects it to have an effect. */
-function refuseBody({ raw }: FastifyRequest, limit: BodyLimit): void {
-  refuseDeclaredSize(raw, limit);
-  if (Number(raw.headers['content-length'] ?? 0) > 0 || raw.headers['transfer-encoding'] !== undefined)
-    throw new LoggerError('invalid-request', 'this call has no body');
 }
 
 const POST_TRANSFER: Operation = {

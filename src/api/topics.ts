@@ -1,6 +1,8 @@
 // The topics of the log. The routes of the log and those of one topic have the same handlers: see `withTopics`.
+
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { LoggerError } from '../errors.ts';
+import { refuseBody } from './body.ts';
 import type { ApiContext } from './context.ts';
 import { TOPIC, TOPICS, type TopicInfo } from './contract.ts';
 import { confirmLeadership, refuseUnlessLeading } from './leader.ts';
@@ -63,7 +65,8 @@ export function topicRoutes(app: FastifyInstance, { service }: ApiContext): void
     { config: { operation: PUT_TOPIC } },
     async (request, reply) => {
       refuseUnlessLeading(service);
-      refuseBody(request);
+      readQuery(request.query, []);
+      refuseBody(request.raw);
       const { isNew, ...topic } = await service.createTopic(request.params.topic);
       reply.code(isNew ? 201 : 200);
       return topic;
@@ -74,18 +77,12 @@ export function topicRoutes(app: FastifyInstance, { service }: ApiContext): void
     { config: { operation: DELETE_TOPIC } },
     async (request, reply) => {
       refuseUnlessLeading(service);
-      refuseBody(request);
+      readQuery(request.query, []);
+      refuseBody(request.raw);
       await service.deleteTopic(request.params.topic);
       return reply.code(204).send();
     },
   );
-}
-
-/** Its sender would expect it to have an effect. */
-export function refuseBody({ raw, query }: FastifyRequest): void {
-  readQuery(query, []);
-  if (Number(raw.headers['content-length'] ?? 0) > 0 || raw.headers['transfer-encoding'] !== undefined)
-    throw new LoggerError('invalid-request', 'this call has no body');
 }
 
 const GET_TOPICS: Operation = {

@@ -1,6 +1,8 @@
 // The commands and options of dlog. Commander parses them and generates the help; completion.ts derives the shell scripts
 // from them, and scripts/cli-page.ts the reference page.
+
 import { Argument, Command, Option } from 'commander';
+import { BODY_MAX_BYTES } from '../limits.ts';
 import { LOAD_RECORD_BYTES_MIN } from '../load/index.ts';
 import { VERSION } from '../version.ts';
 import {
@@ -144,7 +146,6 @@ export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 /** A name that only holds commands. */
 export const KAFKA = 'kafka';
 
-const RECORD_BYTES_MAX = 64 * 1024 * 1024;
 const DEFAULT_TIMEOUT_MS = 30_000;
 const HELP_COLUMNS = 100;
 
@@ -475,12 +476,7 @@ function addTestCommands(dlog: Command): void {
     .description(
       'Appends records for a while and reports how many were acknowledged per second, and how fast. Then checks that each is in the log at its acknowledged offset. The records stay in the log, so it asks for confirmation first. Gives up when none is acknowledged for --timeout.',
     )
-    .option(
-      '--size <bytes>',
-      'size of each record',
-      wholeNumber(LOAD_RECORD_BYTES_MIN, RECORD_BYTES_MAX),
-      100,
-    )
+    .option('--size <bytes>', 'size of each record', wholeNumber(LOAD_RECORD_BYTES_MIN, BODY_MAX_BYTES), 100)
     .option('--seconds <n>', 'duration', wholeNumber(1, 3600), 10)
     .addOption(topicOption())
     .option('--producers <n>', 'number of concurrent producers', wholeNumber(1, 100), 1)

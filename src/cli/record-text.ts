@@ -1,10 +1,10 @@
 // How dlog tail prints a record: as its value, as a line for people, as JSON, or by the template of --format.
+
 import { styleText } from 'node:util';
 import type { ReadRecord } from '../client/index.ts';
-import { oneLine } from '../lib/text.ts';
+import { oneLine, type TextOrBytes } from '../lib/text.ts';
 import { jsonLine } from './output.ts';
 
-type TextOrBytes = string | Uint8Array;
 type Print = (record: ReadRecord) => TextOrBytes;
 
 const sizeOf = (field: TextOrBytes | null): string => String(field === null ? -1 : Buffer.byteLength(field));

@@ -1,8 +1,9 @@
 // The failed attempts of the client. When a command gives up, they are the reason to report. If no target can ever answer
 // because of its TLS settings, waiting is pointless and the command ends at once.
+
 import { type ConnectionOptions, connect } from 'node:tls';
 import type { ClientOptions, Retry, RetryReason } from '../client/index.ts';
-import { ERRORS, type ErrorCode } from '../errors.ts';
+import { ERRORS, type ErrorCode, isCertificateError } from '../errors.ts';
 import { CliError, type FailureCode } from './failures.ts';
 
 /** More than the loggers of a cluster. */
@@ -13,7 +14,6 @@ const PROBE_TIMEOUT_MS = 2000;
 const TLS_SYMPTOMS: readonly RetryReason[] = ['connect-failed', 'connection-lost', 'bad-answer'];
 /** Error codes of Node.js for a response without TLS. */
 const NO_TLS: readonly string[] = ['ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SSL_PACKET_LENGTH_TOO_LONG'];
-const CERTIFICATE = /^(ERR_TLS_CERT|CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_)/;
 
 export class RetryLog {
   /** The last failed attempt by URL, or by message if it has no URL. */
@@ -99,7 +99,7 @@ async function tlsProblem(url: string, ca: string | undefined): Promise<string |
   });
   if (!isSecure) return code === null ? `${url} uses TLS: use https://` : null;
   if (code !== null && NO_TLS.includes(code)) return `${url} does not use TLS: use http://`;
-  if (code === null || !CERTIFICATE.test(code)) return null;
+  if (code === null || !isCertificateError(code)) return null;
   const authorities =
     ca === undefined ? 'the certificate authorities of Node.js' : '--ca-file or $DLOG_CA_FILE';
   return `the certificate of ${url} is not trusted (${code}), checked against ${authorities}`;

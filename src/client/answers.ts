@@ -3,6 +3,7 @@
 
 import { linesIn } from '../lib/lines.ts';
 import { badField, type Check, isObject, whole } from '../lib/shapes.ts';
+import type { TextOrBytes } from '../lib/text.ts';
 import { type HttpResponse, headerOf, readBody } from './http.ts';
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
@@ -43,8 +44,6 @@ export async function objectOf<T>(
   if (wrong !== null) throw new AnswerError(`in the answer ${wrong} is missing or wrong`);
   return value as T;
 }
-
-type TextOrBytes = string | Uint8Array;
 
 /** A record read from the log. Key and value are strings if they are valid UTF-8, otherwise bytes. */
 export interface ReadRecord {

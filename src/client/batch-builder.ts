@@ -1,10 +1,18 @@
 // Encodes records into a record batch as the caller hands them over. Each batch is encoded only once: loggers store, replicate and
 // serve the same bytes (docs/reference/on-disk-format.md). The header holds the producer's epoch and sequence, which are known only
 // when the batch is sent, so it is written last.
-import { HEADER_SIZE_BYTES, VarintReader, varintSize, writeHeader, writeVarint } from '../log/format.ts';
+import type { TextOrBytes } from '../lib/text.ts';
+import {
+  ABSENT,
+  FIXED_RECORD_BYTES,
+  HEADER_SIZE_BYTES,
+  VarintReader,
+  varintSize,
+  writeHeader,
+  writeVarint,
+} from '../log/format.ts';
 import type { ProducerStamp } from '../log/index.ts';
 
-type TextOrBytes = string | Uint8Array;
 type Headers = readonly { readonly key: string; readonly value: TextOrBytes | null }[];
 
 /**
@@ -21,12 +29,8 @@ export interface RecordToSend {
 export type Sendable = string | Uint8Array | RecordToSend;
 
 const FIRST_SIZE_BYTES = 4096;
-/** One byte each for the attributes and the timestamp delta, which are both 0. */
-const FIXED_BYTES = 2;
-/** Length of an absent key or value. */
-const ABSENT = -1;
 /** Upper bound for a record without its key, value and headers: four varints and the two fixed bytes. */
-const OVERHEAD_BYTES_MAX = 5 + FIXED_BYTES + 5 + 5 + 5;
+const OVERHEAD_BYTES_MAX = 5 + FIXED_RECORD_BYTES + 5 + 5 + 5;
 const NO_HEADERS: Headers = [];
 
 /** The records of one `send`, located in the builder's memory. */
@@ -97,7 +101,7 @@ export class BatchBuilder {
     const bytes = this.#bytes;
     const delta = this.#count;
     const body =
-      FIXED_BYTES +
+      FIXED_RECORD_BYTES +
       varintSize(delta) +
       varintSize(keyBytes) +
       Math.max(0, keyBytes) +
@@ -107,7 +111,7 @@ export class BatchBuilder {
     let at = writeVarint(bytes, body, this.#size);
     bytes[at] = 0;
     bytes[at + 1] = 0;
-    at = writeVarint(bytes, delta, at + FIXED_BYTES);
+    at = writeVarint(bytes, delta, at + FIXED_RECORD_BYTES);
     at = put(bytes, key, keyBytes, at);
     at = put(bytes, value, valueBytes, at);
     at = writeVarint(bytes, headers.length, at);
@@ -134,7 +138,7 @@ export class BatchBuilder {
     for (let copied = 0; copied < count; copied += 1) {
       const bodyBytes = reader.next();
       const end = reader.position + bodyBytes;
-      reader.skip(FIXED_BYTES);
+      reader.skip(FIXED_RECORD_BYTES);
       reader.next(); // the old offset delta
       const rest = source.#bytes.subarray(reader.position, end);
       reader.skip(rest.length);
@@ -146,10 +150,10 @@ export class BatchBuilder {
   #writeCopied(rest: Buffer): void {
     this.#reserve(OVERHEAD_BYTES_MAX + rest.length);
     const bytes = this.#bytes;
-    let at = writeVarint(bytes, FIXED_BYTES + varintSize(this.#count) + rest.length, this.#size);
+    let at = writeVarint(bytes, FIXED_RECORD_BYTES + varintSize(this.#count) + rest.length, this.#size);
     bytes[at] = 0;
     bytes[at + 1] = 0;
-    at = writeVarint(bytes, this.#count, at + FIXED_BYTES);
+    at = writeVarint(bytes, this.#count, at + FIXED_RECORD_BYTES);
     rest.copy(bytes, at);
     this.#size = at + rest.length;
     this.#count += 1;

@@ -1,6 +1,8 @@
 // HTTP requests with our own deadlines, since undici's timers are accurate to half a second and a dead node must be noticed sooner. The
 // type of an error shows whether the request may have reached the server.
+
 import { Agent, type Dispatcher } from 'undici';
+import { BATCHES_PER_PRODUCER } from '../limits.ts';
 import { ConnectError, connectorFor } from './connect.ts';
 import { type Access, accessOf, type Dial } from './settings.ts';
 
@@ -9,8 +11,6 @@ const KEEP_ALIVE_MS = 30_000;
 const MAX_HEADER_BYTES = 16 * 1024;
 /** Parsed base URLs kept in the cache. */
 const BASES_MAX = 64;
-/** Pipelined requests that may wait for a response. */
-export const PIPELINED_MAX = 5;
 /** Unread bytes of a response at which its connection is paused. */
 const HELD_BYTES_MAX = 64 * 1024;
 
@@ -66,7 +66,7 @@ export class Http {
       bodyTimeout: 0,
     };
     this.#agent = new Agent(options);
-    this.#pipeline = new Agent({ ...options, connections: 1, pipelining: PIPELINED_MAX });
+    this.#pipeline = new Agent({ ...options, connections: 1, pipelining: BATCHES_PER_PRODUCER });
   }
 
   /**

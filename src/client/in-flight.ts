@@ -1,4 +1,4 @@
-// Batches in flight, oldest first. Up to PIPELINED_MAX requests follow each other on one connection, so the loggers work on one while
+// Batches in flight, oldest first. Up to BATCHES_PER_PRODUCER requests follow each other on one connection, so the loggers work on one while
 // the next is on the network. These rules keep the order and exactly-once:
 //
 //   - The oldest batch is resent with the same stamp until a logger settles it. A later batch is sent only once. If that fails, usually
@@ -10,8 +10,10 @@
 //     begins, which fences the attempts made so far, and the later batches are resent in it. None of those attempts was stored, because
 //     all of them followed the missing sequence.
 //   - If the outcome of the oldest batch is unknown, so is that of the later ones: they fail with it.
+
 import { type AppendResult, BATCH_TYPE } from '../api/contract.ts';
 import { whole } from '../lib/shapes.ts';
+import { BATCHES_PER_PRODUCER } from '../limits.ts';
 import type { ProducerMark, ProducerStamp } from '../log/index.ts';
 import { AnswerError, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall, leavesOpen, type Tried } from './attempt.ts';
@@ -19,7 +21,6 @@ import type { BatchBuilder } from './batch-builder.ts';
 import type { Connection } from './connection.ts';
 import { ClientError, endsProducerEpoch } from './errors.ts';
 import type { Exchanged } from './exchange.ts';
-import { PIPELINED_MAX } from './http.ts';
 import type { ProducerStamps } from './producer-stamps.ts';
 import { type Batch, type PendingSend, partOf } from './send-queue.ts';
 import type { Settings } from './settings.ts';
@@ -83,7 +84,7 @@ export class InFlightBatches {
     const isGivingUp = this.#inFlight[0]?.cancel.signal.aborted === true;
     const isCatchingUp = this.#inFlight.some(({ mustResend }) => mustResend);
     const isHeld = this.#reordering || isGivingUp || isCatchingUp;
-    return this.#inFlight.length < PIPELINED_MAX && !isHeld && this.#stamps.hasRoom;
+    return this.#inFlight.length < BATCHES_PER_PRODUCER && !isHeld && this.#stamps.hasRoom;
   }
 
   /** Resolves when all batches that are in flight now have completed. Never rejects. */

@@ -2,7 +2,7 @@
 // frozen process does not respond while its kernel keeps the connection open, and a Service routes to a dead pod until Kubernetes has
 // noticed. Every status lists all loggers, so each can be asked at its own address. A leader of a higher epoch is passed to
 // `Addresses`, which ends the waits of all calls.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pause } from '../lib/backoff.ts';
 import type { Addresses } from './addresses.ts';
 import { baseUrl } from './answers.ts';
 import { type Http, readBody } from './http.ts';
@@ -94,7 +94,7 @@ export class LeaderDiscovery {
       waits = await this.#ask(url, signal, waits);
       if (signal.aborted) return;
       this.#askAll();
-      await sleep(Math.max(0, nextMs - this.#now()), undefined, { signal }).catch(() => undefined);
+      await pause(Math.max(0, nextMs - this.#now()), signal);
       pauseMs = Math.min(LAST_PAUSE_MS, pauseMs * PAUSE_GROWTH);
     }
     if (!signal.aborted) this.#asked.delete(url);

@@ -6,7 +6,7 @@ import { EventEmitter } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import Consul from 'consul';
-import { messageOf } from '../errors.ts';
+import { isCertificateError, messageOf } from '../errors.ts';
 import { Agent as HttpAgent } from '../lib/node-http.ts';
 import { withoutUserInfo } from '../lib/text.ts';
 import type { CallOptions } from './client.ts';
@@ -51,8 +51,6 @@ interface ResponseError extends Error {
 }
 
 const quotedChars = 200;
-/** OpenSSL's codes for certificate errors. */
-const DISTRUST = /^(UNABLE_TO_|CERT_|DEPTH_ZERO_|SELF_SIGNED_|INVALID_CA$|HOSTNAME_MISMATCH$)/;
 const AGENT = { keepAlive: true } as const;
 
 /** Settings that may change at run time, so they are read for each call. */
@@ -189,7 +187,7 @@ function neverConnected(error: unknown): boolean {
 function distrustOf(error: unknown): string | null {
   const { code = '', message } = error as NodeJS.ErrnoException;
   // For these, Node's message is advice for browser users.
-  if (DISTRUST.test(code)) return code;
+  if (isCertificateError(code)) return code;
   return code === 'ERR_TLS_CERT_ALTNAME_INVALID' ? message : null;
 }
 

@@ -2,11 +2,10 @@
 // that an operator must resolve, because a leader elected by a misread register could lose records.
 
 import { isObject, whole } from '../lib/shapes.ts';
+import { MEMBERS_MAX } from '../limits.ts';
 import type { Member, MembersVersion } from '../log/index.ts';
 import { RegisterMalformed } from './errors.ts';
 import type { LeaderEntry, RegisterValue } from './types.ts';
-
-const maxMembers = 100;
 
 /** The format that older versions write. */
 type Unversioned = Omit<RegisterValue, 'membersVersion'> & { readonly membersVersion?: MembersVersion };
@@ -65,7 +64,7 @@ function problemOf(value: unknown): string | null {
     return 'leader lacks id, incarnation, api or peer';
   if (!Array.isArray(members) || members.length === 0)
     return 'members is not a list with at least one member';
-  if (members.length > maxMembers) return `members is longer than ${maxMembers}`;
+  if (members.length > MEMBERS_MAX) return `members is longer than ${MEMBERS_MAX}`;
   if (!members.every((member) => hasTexts(member, ['id', 'uid', 'peer'])))
     return 'a member lacks id, uid or peer';
   if (new Set(members.map(({ id }) => id)).size < members.length) return 'two members have the same id';

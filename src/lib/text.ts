@@ -19,3 +19,5 @@ export const withoutUserInfo = (text: string): string => text.replace(/(\w:\/\/)
 
 /** Names of topics, as in Kafka. */
 export const TOPIC_NAME = /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/;
+
+export type TextOrBytes = string | Uint8Array;

@@ -10,4 +10,4 @@ export {
   writeHeader,
 } from './batch.ts';
 export { type Fault, judgeCompressed, judgeOffered, type Offer, type OfferedLimits } from './offered.ts';
-export { VarintReader, varintSize, writeVarint } from './records.ts';
+export { ABSENT, FIXED_RECORD_BYTES, VarintReader, varintSize, writeVarint } from './records.ts';

@@ -2,6 +2,7 @@
 // after decompression: the CRC only shows that the bytes arrived as the client sent them, not that they are records, and
 // a stored batch is served to every reader. The parser creates no objects and takes some tens of nanoseconds per record,
 // less than each reader spends on it later.
+
 import { crc32c } from '@node-rs/crc32';
 import {
   batchSizeAt,
@@ -13,6 +14,7 @@ import {
   MAGIC,
 } from './batch.ts';
 import { CODEC, CODEC_MASK, CODEC_MAX, decompress, TooLargeError } from './compression.ts';
+import { VARLONG_MAX_BYTES } from './records.ts';
 import type { ProducerStamp } from './types.ts';
 
 export interface OfferedLimits {
@@ -120,8 +122,6 @@ function producerIn(bytes: Buffer): ProducerStamp | null | string {
   if (sequence < 0) return `its base sequence is ${sequence}`;
   return { id, epoch, sequence };
 }
-
-const VARLONG_MAX_BYTES = 10;
 
 /** State of the current parse. It is kept in the module to avoid an object per batch. */
 let source: Buffer;

@@ -2,7 +2,7 @@
 // the log. It is written last when a directory is created, and changed first when a log is given up, so a crash can
 // never leave an old identity on a log that lost records.
 
-import { RECENT_BYTES, RESERVE_BYTES, UNWRITTEN_MAX_BYTES } from '../limits.ts';
+import { RECENT_BYTES, RESERVE_BYTES, SEGMENT_SIZE_BYTES, UNWRITTEN_MAX_BYTES } from '../limits.ts';
 import { Content } from './content.ts';
 import { type Disk, vouched } from './disk.ts';
 import { DiskSpace } from './disk-space.ts';
@@ -30,8 +30,6 @@ import { DurableStateFile, type Identity, loadState, NOTHING_PROMISED, saveState
 import { TopicReader } from './topic-reader.ts';
 import type { StateFile } from './types.ts';
 import { Writer } from './writer.ts';
-
-const SEGMENT_SIZE_BYTES = 128 * 1024 * 1024;
 
 export interface OpenOptions {
   readonly disk: Disk;

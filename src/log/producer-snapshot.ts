@@ -4,10 +4,10 @@
 // Until another topic is created, the snapshot has version 1, which older loggers can read too. Version 2 adds the topic
 // of each producer, the topic offset of each batch, and the topics as JSON.
 
+import { BATCHES_PER_PRODUCER } from '../limits.ts';
 import { readLong, writeLong } from './batch.ts';
 import { withCrc, withoutCrc } from './files.ts';
 import {
-  BATCHES_PER_PRODUCER,
   idIn,
   PRODUCERS_MAX,
   type ProducerEntry,

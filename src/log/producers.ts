@@ -7,17 +7,13 @@
 //     applied.
 //
 // Only batches with a producer change the table, so a truncation that removes none of them leaves it unchanged.
+import { BATCHES_PER_PRODUCER } from '../limits.ts';
 import { SEQUENCE_MODULUS } from './batch.ts';
 import { DEFAULT_PLACE } from './topics.ts';
 import type { BatchHeader, ProducerStamp, ProducerState, ProducerVerdict, TopicPlace } from './types.ts';
 
 export const PRODUCERS_MAX = 10_000;
 export const PRODUCER_EXPIRY_MS = 7 * 24 * 3600 * 1000;
-/**
- * Batches remembered per producer to recognize repeats, and thus the most it may have in flight. Kafka uses the same
- * number.
- */
-export const BATCHES_PER_PRODUCER = 5;
 
 export interface StoredBatch {
   readonly sequence: number;

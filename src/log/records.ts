@@ -21,9 +21,9 @@ import { CODEC, CODEC_MASK, decompress } from './compression.ts';
 import type { BatchHeader, LogRecord, ProducerStamp, RecordInput } from './types.ts';
 
 /** The length of an absent key or header value. */
-const ABSENT = -1;
+export const ABSENT = -1;
 /** The attributes (unused) and the timestamp delta (always 0) take one byte each. */
-const FIXED_RECORD_BYTES = 2;
+export const FIXED_RECORD_BYTES = 2;
 
 /**
  * Encodes one or more records as a batch with base offset 0 and epoch 0; `stampBatch` sets them later. Throws
@@ -212,7 +212,7 @@ const NO_HEADERS: LogRecord['headers'] = Object.freeze([]);
 const CONTINUES = 0x80;
 const PAYLOAD = 0x7f;
 /** The longest encoding of a 64-bit number. Anything longer is invalid. */
-const VARLONG_MAX_BYTES = 10;
+export const VARLONG_MAX_BYTES = 10;
 
 /** The size of a signed 32-bit number when encoded. */
 export function varintSize(value: number): number {

@@ -1,4 +1,5 @@
 // Implements LoggerService for the APIs on top of the log, replication, Consul and the pod label.
+
 import type {
   AppendGate,
   LeaderAddress,
@@ -12,6 +13,7 @@ import type {
 import { LoggerError } from '../errors.ts';
 import type { Coordinator } from '../groups/index.ts';
 import type { KafkaLog } from '../kafka/types.ts';
+import { majorityOf } from '../replica/index.ts';
 import { GroupAccess } from './group-access.ts';
 import { groupsOfLeader, groupTopicsOf } from './groups.ts';
 import type { LeadershipHistory } from './leadership-history.ts';
@@ -39,7 +41,7 @@ export interface ServiceParts extends TopicsParts {
   readonly storesCompressed: () => boolean;
 }
 
-/** As a topic, it is the default one. */
+/** Inherits the appends and reads of the default topic from TopicAccess. */
 export class Service extends TopicAccess implements LoggerService, KafkaLog {
   readonly #parts: ServiceParts;
   readonly #topics: Topics;
@@ -199,5 +201,5 @@ function toleratedLosses(members: readonly MemberStatus[]): number | null {
   const isLeadersView = members.some(({ role, lag }) => role === 'leader' && lag !== null);
   if (!isLeadersView) return null;
   const counting = members.filter(({ end }) => end !== null).length;
-  return Math.max(0, counting - Math.floor(members.length / 2) - 1);
+  return Math.max(0, counting - majorityOf(members.length));
 }

@@ -6,7 +6,7 @@
 //    others still hear.
 // 3. Once enough members agree (electorate.ts), the candidate takes the register: it writes its claim, at the index that it
 //    has seen. If the outcome is unknown, it reads the register, or settles the question by another write at that index.
-// 4. If a leader named this replica in a transfer, transfer.ts first waits until that leader has drained.
+// 4. transfer.ts (`onRegisterTaken`) calls `becomeLeader`: at once or, in a transfer, when the old leader has drained.
 // 5. leadership.ts continues: it collects promises (promise.ts), adopts the highest log and starts the epoch.
 import { type Electorate, electorateOf } from './electorate.ts';
 import { leaderIsLost, rankDelayMs } from './failure-detector.ts';

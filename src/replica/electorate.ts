@@ -1,8 +1,9 @@
 // Rule 6: the members whose votes elect a leader. Usually the register names them. Without a register, or with one from a
 // backup, this is a first start or a lost register. Both write only if there is still no register (or still the same old
 // one), so two candidates cannot both succeed.
+
 import type { PreVoteAnswer } from './messages.ts';
-import { compareVersions, sameMembers, UNKNOWN_VERSION } from './position.ts';
+import { compareVersions, majorityOf, sameMembers, UNKNOWN_VERSION } from './position.ts';
 import { identityOf, isMember, isOld, isQuorum } from './predicates.ts';
 import { wantRead } from './register.ts';
 import type { Candidate, State } from './state.ts';
@@ -20,7 +21,10 @@ export const sortedUids = (members: readonly Member[]): string =>
     .sort()
     .join();
 
-/** The members of the new register value, once enough of them have voted yes; null before. */
+/**
+ * The members of the new register value, once enough of them have voted yes; null before. Also sets `candidate.quorum` and
+ * `candidate.forced`, and may request a read of the register.
+ */
 export function electorateOf(s: State, candidate: Candidate): Electorate | null {
   const { value } = candidate.seen;
   if (!value) {
@@ -84,7 +88,9 @@ export function firstStart(s: State, candidate: Candidate): readonly Member[] | 
   const present = reached(s, candidate).filter(({ id }) => configured.includes(id));
   if (!isMember(s, present) || new Set(present.map(({ id }) => id)).size !== present.length) return null;
   // Wait briefly for all of them: a logger that comes later can join only by a change of members.
-  const enough = hasWaited(s) ? present.length * 2 > configured.length : present.length === configured.length;
+  const enough = hasWaited(s)
+    ? present.length >= majorityOf(configured.length)
+    : present.length === configured.length;
   if (!enough) return null;
   return present.every((member) => candidate.answers.get(identityOf(s, member))?.yes) ? present : null;
 }

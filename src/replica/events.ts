@@ -60,7 +60,7 @@ export type OperatorEvent =
   | { readonly type: 'retire' };
 
 /** Who leads, as far as this replica knows. Clients are sent only to a leader that accepts records. */
-export type Role =
+export type ReplicaRole =
   | { readonly kind: 'leading'; readonly epoch: number }
   | {
       readonly kind: 'following';
@@ -144,7 +144,7 @@ export type Effect =
       readonly session: string;
     }
   /** Leading: accept records from now on. Otherwise: the outcome of every pending append is unknown. */
-  | { readonly type: 'role'; readonly role: Role; readonly reason: StepDownReason | null }
+  | { readonly type: 'role'; readonly role: ReplicaRole; readonly reason: StepDownReason | null }
   /** While true, new appends wait for the end of a transfer. */
   | { readonly type: 'hold'; readonly held: boolean }
   | { readonly type: 'commit'; readonly commit: number }

@@ -1,9 +1,11 @@
 // The replica: a deterministic state machine without clock, randomness or I/O. Each event goes to the file
 // that handles it. Then every concept advances as far as its conditions hold. So a rule is stated once, as a condition, and
 // not again for every event that may make it true.
+//
+// Rule numbers refer to docs/internals/protocol.md. `config.rules` are all on, except in the simulation.
 import { advanceCommit, confirm, onConfirm, onConfirmed, onConfirmRequest } from './commit.ts';
 import { advanceElection, onPreVote, onPreVoteAnswer, onTakeRead, onTakeWritten } from './election.ts';
-import type { ConsulEvent, Effect, Event, OperatorEvent, Role } from './events.ts';
+import type { ConsulEvent, Effect, Event, OperatorEvent, ReplicaRole } from './events.ts';
 import * as failureDetector from './failure-detector.ts';
 import * as journal from './journal.ts';
 import { allowRebuild, settleRebuild } from './leaderless.ts';
@@ -354,7 +356,7 @@ function reportRole(s: State): void {
   if (role.kind !== 'leaderless') setRole(s, { kind: 'leaderless', epoch });
 }
 
-function setRole(s: State, role: Role): void {
+function setRole(s: State, role: ReplicaRole): void {
   const ended = s.role.kind === 'leading' ? s.roleReason : null;
   s.role = role;
   s.roleReason = null;

@@ -1,8 +1,8 @@
 // What a replica knows, in one record. A comment above each group of fields of State names the only files
 // that change them; every file may read them. `leading` and everything in it is shared by the files of the
-// leader: leadership, members, transfer, commit, sender and session. Nothing here is durable by itself:
-// `durable` and `log` mirror what the driver reported.
-import type { Effect, Fault, Role, StepDownReason } from './events.ts';
+// leader: leadership, members, transfer, commit, sender and session. replica.ts and failure-detector.ts update its times.
+// Nothing here is durable by itself: `durable` and `log` mirror what the driver reported.
+import type { Effect, Fault, ReplicaRole, StepDownReason } from './events.ts';
 import type { Batches, EpochEntryMessage, Heartbeat, PreVoteAnswer } from './messages.ts';
 import { UNKNOWN_VERSION } from './position.ts';
 import type { Rules } from './rules.ts';
@@ -222,7 +222,7 @@ export interface State {
   wanted: readonly string[] | null;
   /** True once this logger stops: it no longer runs for leader. */
   retired: boolean;
-  role: Role;
+  role: ReplicaRole;
   heartbeat: Heartbeat;
 
   // Changed by step-down.ts and replica.ts.
@@ -292,7 +292,7 @@ export interface State {
   /** The answers to the last pre-vote that failed. */
   lastAnswers: ReadonlyMap<string, PreVoteAnswer>;
 
-  // Changed by election.ts and step-down.ts.
+  // Changed by election.ts and step-down.ts. electorate.ts and transfer.ts also change its fields.
   candidate: Candidate | null;
 
   // Changed by transfer.ts, election.ts and step-down.ts.

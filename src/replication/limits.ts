@@ -12,8 +12,6 @@ export const HEADER_BYTES_MAX = 2 * MiB;
 export const BATCHES_MAX = 65_536;
 /** Epoch entries in one `restart`. */
 export const EPOCHS_MAX = 65_536;
-/** Uids in one `pre-vote-answer`. */
-export const MEMBERS_MAX = 1024;
 
 /** Unsent bytes of a heartbeat connection. Fits a few hundred heartbeats. */
 export const HEARTBEAT_BUFFER_BYTES_MAX = 64 * KiB;

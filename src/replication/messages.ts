@@ -14,10 +14,11 @@ import {
   text,
   whole,
 } from '../lib/shapes.ts';
+import { MEMBERS_MAX } from '../limits.ts';
 import { bytesCrc } from '../log/format.ts';
 import { type EpochEntry, type Message, TAIL_EPOCHS_MAX } from '../replica/index.ts';
 import { MalformedFrame } from './frames.ts';
-import { BATCHES_MAX, EPOCHS_MAX, MEMBERS_MAX } from './limits.ts';
+import { BATCHES_MAX, EPOCHS_MAX } from './limits.ts';
 
 const position = object({ epoch: whole, end: whole });
 const claim = object({ epoch: positive, incarnation: text });

@@ -1,9 +1,11 @@
 // `npm start`: runs the whole stack on this machine. This file connects the stack with the command line and the terminal, and
 // stops it in order, whether by a key, a signal, or the end of the program that reads the output.
+
 import { readFileSync } from 'node:fs';
 import type { ReadStream } from 'node:tty';
 import { ConfigError } from '../config.ts';
 import { messageOf } from '../errors.ts';
+import { EXIT_SOFTWARE } from '../lib/program.ts';
 import { Display } from './display.ts';
 import type { Emit, StackEvent } from './events.ts';
 import { defineFlags, type StackFlags } from './flags.ts';
@@ -14,7 +16,6 @@ import { StatusLine } from './status-line.ts';
 /** From sysexits.h: a wrong command line, something is missing, an internal fault. */
 const EXIT_USAGE = 64;
 const EXIT_UNAVAILABLE = 69;
-const EXIT_SOFTWARE = 70;
 /** npm forwards a Ctrl-C that the terminal has also sent to this process. Within this time, a second signal is the same one. */
 const SAME_SIGNAL_MS = 1_000;
 

@@ -1,5 +1,6 @@
 // What dlog produce sends: texts of the command line, or what stdin or a file contains, split as the options say. Input is read only as
 // fast as it is consumed.
+
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
@@ -8,13 +9,12 @@ import { ClientError, type Sendable } from '../../client/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { linesIn } from '../../lib/lines.ts';
 import { isObject } from '../../lib/shapes.ts';
+import { BODY_MAX_BYTES } from '../../limits.ts';
 import type { ProduceOptions } from '../command-line.ts';
 import type { CommandContext } from '../context.ts';
 
-/** Maximum of DLOG_RECORD_LIMIT_BYTES. Longer input is rejected before it is read completely. */
-const MAX_RECORD_BYTES = 64 * 1024 * 1024;
 /** Fits the largest record in base64. */
-const MAX_JSON_BYTES = 2 * MAX_RECORD_BYTES;
+const MAX_JSON_BYTES = 2 * BODY_MAX_BYTES;
 const CR = 0x0d;
 
 export interface Part {
@@ -71,7 +71,7 @@ export class ProduceInput {
     let bytes = 0;
     for await (const chunk of input as AsyncIterable<Buffer>) {
       bytes += chunk.length;
-      if (bytes > MAX_RECORD_BYTES) throw this.#tooLong(1, MAX_RECORD_BYTES);
+      if (bytes > BODY_MAX_BYTES) throw this.#tooLong(1, BODY_MAX_BYTES);
       chunks.push(chunk);
     }
     return { record: this.#recordOf(Buffer.concat(chunks, bytes), 1), number: 1, bytes };
@@ -79,9 +79,9 @@ export class ProduceInput {
 
   async *#linesIn(input: Readable, delimiter: string | undefined): AsyncGenerator<Part> {
     const between = Buffer.from(delimiter ?? '\n');
-    const tooLong = (number: number) => this.#tooLong(number, MAX_RECORD_BYTES);
+    const tooLong = (number: number) => this.#tooLong(number, BODY_MAX_BYTES);
     let number = 0;
-    for await (const { bytes, ended } of linesIn(input, MAX_RECORD_BYTES, tooLong, between)) {
+    for await (const { bytes, ended } of linesIn(input, BODY_MAX_BYTES, tooLong, between)) {
       number += 1;
       const isCrLf = delimiter === undefined && ended && bytes.at(-1) === CR;
       const record = this.#recordOf(isCrLf ? bytes.subarray(0, -1) : bytes, number);

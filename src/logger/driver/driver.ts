@@ -1,4 +1,4 @@
-// Carries out the effects of the replication core and passes events to it. It makes no decisions: all rules are in src/replica. It
+// Carries out the effects of the replication core and passes events to it. The rules are in src/replica, except 9 (proposals.ts). It
 // processes one event after another, sends bytes to the followers, and holds the appends that wait.
 import type { AppendResult, MemberStatus } from '../../api/index.ts';
 import { LoggerError } from '../../errors.ts';

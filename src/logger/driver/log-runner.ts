@@ -36,7 +36,7 @@ export class LogRunner {
     this.#outlet = outlet;
   }
 
-  /** Takes effect at once or not at all. */
+  /** Appends batches from another logger, at once or not at all. A leader's own appends go through proposals.ts. */
   append({ batches, end }: Of<'append'>): boolean {
     try {
       for (const batch of batches) {

@@ -1,6 +1,6 @@
 // Observes the core's state to report why a leadership of this logger began, and how long there was no leader and no writes before.
 import type { LeadershipReason } from '../../api/index.ts';
-import type { Role, State } from '../../replica/index.ts';
+import type { ReplicaRole, State } from '../../replica/index.ts';
 import { canCommit } from './status.ts';
 
 export interface LeadershipBegun {
@@ -35,7 +35,7 @@ export class OutageWatch {
     this.#tell = tell;
   }
 
-  role(role: Role): void {
+  role(role: ReplicaRole): void {
     this.#begun = null;
     if (role.kind === 'leaderless') {
       this.#outage ??= this.#judge();

@@ -1,7 +1,7 @@
 // The readers of a workload: one follows each logger, one reads the end of the log at random loggers, and one sends
 // linearizable reads to the leader. They record every response and continue after any result.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pause } from '../../lib/backoff.ts';
 import { historyNow, type ReadCall } from '../history.ts';
 import {
   type Answer,
@@ -153,10 +153,6 @@ export async function consume(
     await pause(outcome === 'ok' ? FOLLOW_PAUSE_MS : FAILED_PAUSE_MS, ending);
   }
 }
-
-/** Waits, but ends early when `ending` aborts. */
-const pause = (ms: number, ending: AbortSignal): Promise<void> =>
-  sleep(ms, undefined, { signal: ending }).catch(() => undefined);
 
 // The final read, which ends a recording: every logger is read up to the leader's commit offset. Only after this can a
 // record be called lost.

@@ -1,16 +1,23 @@
 // The limits that docs/reference/guarantees.md names, against the code.
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { GROUPS_MAX_BYTES } from '../../../src/groups/coordinator.ts';
 import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
-import { BATCH_MAX_SIZE_BYTES, RESERVE_BYTES, UNWRITTEN_MAX_BYTES } from '../../../src/limits.ts';
+import {
+  BATCH_MAX_SIZE_BYTES,
+  BATCHES_PER_PRODUCER,
+  MEMBERS_MAX,
+  RESERVE_BYTES,
+  UNWRITTEN_MAX_BYTES,
+} from '../../../src/limits.ts';
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/log/batch.ts';
-import { BATCHES_PER_PRODUCER, PRODUCER_EXPIRY_MS, PRODUCERS_MAX } from '../../../src/log/producers.ts';
+import { PRODUCER_EXPIRY_MS, PRODUCERS_MAX } from '../../../src/log/producers.ts';
 import { CATCH_UP_RATE } from '../../../src/logger/driver/log-time.ts';
 import { LEADER_WAIT_MS } from '../../../src/logger/waiters.ts';
 import { DEFAULT_TIMINGS } from '../../../src/replica/index.ts';
-import { EPOCHS_MAX, MEMBERS_MAX } from '../../../src/replication/limits.ts';
+import { EPOCHS_MAX } from '../../../src/replication/limits.ts';
 
 const page = readFileSync(new URL('../../../docs/reference/guarantees.md', import.meta.url), 'utf8');
 const rows = new Map(

@@ -1,18 +1,15 @@
 // Rule 9 of the protocol: which batch a producer may append next. The table must depend only on the batches.
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
+import { BATCHES_PER_PRODUCER } from '../../../src/limits.ts';
 import { withCrc } from '../../../src/log/files.ts';
 import type { BatchHeader } from '../../../src/log/index.ts';
 import { decodeProducers, encodeProducers } from '../../../src/log/producer-snapshot.ts';
-import {
-  BATCHES_PER_PRODUCER,
-  PRODUCER_EXPIRY_MS,
-  PRODUCERS_MAX,
-  ProducerTable,
-} from '../../../src/log/producers.ts';
+import { PRODUCER_EXPIRY_MS, PRODUCERS_MAX, ProducerTable } from '../../../src/log/producers.ts';
 
 interface Given {
   readonly id?: bigint;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type LeadershipBegun, OutageWatch } from '../../../src/logger/driver/outage-watch.ts';
-import type { Role } from '../../../src/replica/index.ts';
+import type { ReplicaRole } from '../../../src/replica/index.ts';
 
 const member = (id: string) => ({ id, uid: `uid-${id}`, peer: `${id}:1` });
 const [self, former, third] = [member('a'), member('b'), member('c')] as const;
-const following: Role = { kind: 'following', epoch: 1, leader: { id: former.id, api: 'http://b' } };
-const leaderless: Role = { kind: 'leaderless', epoch: 1 };
-const leading: Role = { kind: 'leading', epoch: 2 };
+const following: ReplicaRole = { kind: 'following', epoch: 1, leader: { id: former.id, api: 'http://b' } };
+const leaderless: ReplicaRole = { kind: 'leaderless', epoch: 1 };
+const leading: ReplicaRole = { kind: 'leading', epoch: 2 };
 
 type Watched = ConstructorParameters<typeof OutageWatch>[0];
 
