@@ -54,8 +54,15 @@ declare module 'fastify' {
 }
 
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']);
-export const LOG_ROUTE = '/api/v1/log';
-const APPEND_ROUTES: readonly (string | undefined)[] = [LOG_ROUTE, '/api/v1/topics/:topic/log'];
+const LOG_ROUTE = '/api/v1/log';
+const TOPIC_LOG_ROUTE = '/api/v1/topics/:topic/log';
+const APPEND_ROUTES: readonly (string | undefined)[] = [LOG_ROUTE, TOPIC_LOG_ROUTE];
+
+/** The pattern of the route for appends that this URL belongs to, if any. */
+export function appendRouteOf(url = ''): string | undefined {
+  if (url === LOG_ROUTE) return LOG_ROUTE;
+  return /^\/api\/v1\/topics\/[\w.-]+\/log$/.test(url) ? TOPIC_LOG_ROUTE : undefined;
+}
 
 /** Counts a request when its response is closed, whatever the result. Its handler fills in the sample, which begins as that of a client that left. */
 export function countWhenClosed(

@@ -8,7 +8,7 @@
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
 import { LoggerError } from '../errors.ts';
 import type { Bounds } from './bounds.ts';
-import { type ApiContext, type ApiMetrics, countWhenClosed, LOG_ROUTE } from './context.ts';
+import { type ApiContext, type ApiMetrics, appendRouteOf, countWhenClosed } from './context.ts';
 import { type Answer, problemAnswer } from './problems.ts';
 import type { AppendRefusal, LoggerService } from './types.ts';
 
@@ -37,7 +37,7 @@ export function refuseEarly(
   server.on('request', (request, response) => {
     const code = refusalOf(request, service);
     if (code === null) return route(request, response);
-    const sample = countWhenClosed(response, LOG_ROUTE, 'POST', metrics);
+    const sample = countWhenClosed(response, appendRouteOf(request.url), 'POST', metrics);
     const answer = (): void => {
       sample.code = code;
       const { status, headers, body } = REFUSALS[code];
@@ -51,7 +51,7 @@ export function refuseEarly(
 /** Null for requests that must be routed. Other loggers than the leader redirect. */
 function refusalOf(request: IncomingMessage, service: LoggerService): AppendRefusal | null {
   const { method, url, headers } = request;
-  if (method !== 'POST' || url !== LOG_ROUTE || headers.expect !== undefined) return null;
+  if (method !== 'POST' || !appendRouteOf(url) || headers.expect !== undefined) return null;
   const sizeBytes = Number(headers['content-length'] ?? Number.NaN);
   if (!(sizeBytes <= SMALL_BODY_BYTES) || !service.leadership().leading) return null;
   return service.admission.refusal(sizeBytes);

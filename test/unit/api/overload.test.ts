@@ -6,8 +6,8 @@ import { BOUNDS } from '../../../src/api/bounds.ts';
 import { DelayedAnswers } from '../../../src/api/overload.ts';
 import { assertProblem, post, RawClient, type RunningApi, startApi, until } from '../../support/api.ts';
 
-const request = (body: string): string =>
-  `POST /api/v1/log HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+const request = (body: string, path = '/api/v1/log'): string =>
+  `POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 
 /** One pending append of 10 bytes reaches both limits. */
 const LIMITS = {
@@ -58,16 +58,17 @@ for (const code of ['too-many-requests', 'overloaded'] as const)
     client.socket.destroy();
   });
 
-test('a refusal is delayed, so that an immediate retry comes in a later turn of the event loop', async (t) => {
-  const api = await startFull(t);
-  const client = new RawClient(api.port);
-  const sentMs = performance.now();
-  client.write(request('a'));
-  await until('it is refused', () => client.answers.length === 1);
-  const tookMs = performance.now() - sentMs;
-  assert.ok(tookMs >= BOUNDS.refusalDelayMs, `answered after ${tookMs} ms`);
-  client.socket.destroy();
-});
+for (const path of ['/api/v1/log', '/api/v1/topics/logs/log'])
+  test(`a refusal at ${path} is delayed, so that a retry comes in a later turn of the event loop`, async (t) => {
+    const api = await startFull(t);
+    const client = new RawClient(api.port);
+    const sentMs = performance.now();
+    client.write(request('a', path));
+    await until('it is refused', () => client.answers.length === 1);
+    const tookMs = performance.now() - sentMs;
+    assert.ok(tookMs >= BOUNDS.refusalDelayMs, `answered after ${tookMs} ms`);
+    client.socket.destroy();
+  });
 
 test('a client that disconnects during the delay is counted, and others are answered', async (t) => {
   // Longer than a busy machine needs to notice that the client has left.
