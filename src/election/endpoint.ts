@@ -186,9 +186,9 @@ function neverConnected(error: unknown): boolean {
 /** Why we rejected the certificate, before anything was sent; null for another error. */
 function distrustOf(error: unknown): string | null {
   const { code = '', message } = error as NodeJS.ErrnoException;
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return message;
   // For these, Node's message is advice for browser users.
-  if (isCertificateError(code)) return code;
-  return code === 'ERR_TLS_CERT_ALTNAME_INVALID' ? message : null;
+  return isCertificateError(code) ? code : null;
 }
 
 function textOf(body: unknown): string {
