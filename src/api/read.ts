@@ -16,7 +16,7 @@ import { json, type Operation, parameter, WAIT, whole } from './openapi.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from './parameters.ts';
 import { loggerErrorOf, problemAnswer } from './problems.ts';
 import { within, writeAndDrain } from './readers.ts';
-import { ndjsonOf } from './records.ts';
+import { ndjsonOf } from './rows.ts';
 import { topicOf, withTopics } from './topics.ts';
 import type { ReadResult, TopicLog } from './types.ts';
 
@@ -91,7 +91,7 @@ async function readRows(
   const chunk = await readChunk(from, to, context);
   // Only now: an error must not have a `Log-Next-Offset` after rows that were not sent.
   reply.headers(headers);
-  if (chunk.next === to) return Buffer.from(await ndjsonOf(chunk.records));
+  if (chunk.next === to) return ndjsonOf(chunk.records);
   await stream(chunk, to, signal, reply, context);
   return undefined;
 }

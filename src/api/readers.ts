@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { LoggerError } from '../errors.ts';
-import { eventsOf } from './records.ts';
+import { eventsOf } from './rows.ts';
 import type { TopicLog } from './types.ts';
 
 /** Counts readers in progress. Each has a signal that aborts when its client leaves or the API closes. */
@@ -117,6 +117,6 @@ export class LiveChunks {
   async #make(topic: TopicLog, offset: number): Promise<LiveChunk> {
     const { records, next } = await topic.read(offset, this.#limits);
     if (next <= offset) throw new LoggerError('internal', `a read from ${offset} continued at ${next}`);
-    return { bytes: Buffer.from(await eventsOf(records)), next };
+    return { bytes: await eventsOf(records), next };
   }
 }

@@ -1,12 +1,8 @@
-// Records as JSON, in both directions.
-//
-// In: a raw body is one record, byte for byte. NDJSON and JSON bodies hold elements (elements.ts).
-//
-// Out: a record is a row, the same in NDJSON and in event streams.
+// The records of a request body. A raw body is one record, byte for byte. NDJSON and JSON bodies hold elements (elements.ts).
 import { isUtf8 } from 'node:buffer';
 import { LoggerError } from '../errors.ts';
 import { loopShare } from '../lib/loop-share.ts';
-import type { LogRecord, RecordInput } from '../log/index.ts';
+import type { RecordInput } from '../log/index.ts';
 import { type JSON_TYPE, NDJSON } from './contract.ts';
 import { type Element, elementOf, malformed, memberCountIn, memberCountOf, recordOf } from './elements.ts';
 
@@ -122,40 +118,3 @@ function within(limits: RecordLimits, record: RecordInput, number: number, place
 
 /** Decodes JSON text. Drops a byte order mark: it has no meaning in UTF-8, but programs on Windows write one. */
 export const jsonTextOf = (body: Buffer): string => body.toString('utf8').replace(/^\uFEFF/, '');
-
-/** Records as lines of JSON. */
-export const ndjsonOf = (records: readonly LogRecord[]): Promise<string> =>
-  joined(records, (record) => `${rowOf(record)}\n`);
-
-/** Records as server-sent events. The id is the offset, so a reader that reconnects continues there. A row has no line breaks. */
-export const eventsOf = (records: readonly LogRecord[]): Promise<string> =>
-  joined(records, (record) => `id: ${record.offset}\ndata: ${rowOf(record)}\n\n`);
-
-/** Yields to the event loop in between: a chunk of many small records would block it for too long. */
-async function joined(records: readonly LogRecord[], lineOf: (record: LogRecord) => string): Promise<string> {
-  let text = '';
-  for (const record of records) {
-    text += lineOf(record);
-    if (loopShare.spent()) await loopShare.turn();
-  }
-  return text;
-}
-
-/**
- * `{"offset","timestamp","epoch","key"?,"value","headers"?}`, with `keyBase64` or `base64` if the bytes are not UTF-8. Written by hand,
- * since every reader runs it for every record; only texts need JSON.stringify.
- */
-function rowOf({ offset, timestampMs, epoch, key, value, headers }: LogRecord): string {
-  const keyMember = key === null ? '' : `${bytesMember(key, 'key', 'keyBase64')},`;
-  return `{"offset":${offset},"timestamp":${timestampMs},"epoch":${epoch},${keyMember}${bytesMember(value, 'value', 'base64')}${headers.length === 0 ? '' : headersMember(headers)}}`;
-}
-
-const headersMember = (headers: LogRecord['headers']): string =>
-  `,"headers":[${headers.map(({ key, value }) => `{"key":${JSON.stringify(key)},${bytesMember(value, 'value', 'base64')}}`).join()}]`;
-
-function bytesMember(bytes: Buffer | null, text: string, base64: string): string {
-  if (bytes === null) return `"${text}":null`;
-  return isUtf8(bytes)
-    ? `"${text}":${JSON.stringify(bytes.toString('utf8'))}`
-    : `"${base64}":"${bytes.toString('base64')}"`;
-}
