@@ -26,7 +26,7 @@ function groupRow({ id, state, members, topics, lag }) {
     element('th', { scope: 'row' }, id),
     element('td', { className: 'number' }, count(topics.length === 0 ? null : lag)),
     element('td', { className: 'number' }, count(members.length)),
-    element('td', { className: 'wide' }, state),
+    element('td', { className: 'wide' }, state === 'Empty' ? 'No members' : state),
     element('td', {}, shown.map((one) => `${one.topic}: ${count(one.lag)}`).join(', ') + more),
   );
 }

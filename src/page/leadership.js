@@ -43,6 +43,8 @@ export function showHistory(epochs, present) {
   const rows = epochs.map((epoch) => epochRow(epoch, epoch.epoch === present));
   if (epochs.some(({ time, seen }) => time !== null && !seen)) rows.push(note());
   fill(byId('history').tBodies[0], rows);
+  const { scrollHeight, clientHeight } = byId('history').parentElement;
+  say(byId('history-hint'), scrollHeight > clientHeight ? 'Scroll for older epochs' : '');
 }
 
 function epochRow(one, isPresent) {

@@ -3,7 +3,7 @@
 import { readRecords } from './api.js';
 import { byId, count, element, fill, records, say } from './format.js';
 import { recordInAddress } from './record.js';
-import { addRows, isHeld, MAX_ROWS, makeRows, matches, showRows, textWanted } from './rows.js';
+import { addRows, isFollowing, isHeld, MAX_ROWS, makeRows, matches, showRows, textWanted } from './rows.js';
 import { continueSearch, isDone, newSearch } from './search.js';
 
 const POLL_MS = 500;
@@ -25,7 +25,7 @@ let isSearching = false;
 export function makeLog() {
   makeRows();
   byId('log-follow').addEventListener('click', () => {
-    if (byId('log-follow').getAttribute('aria-pressed') === 'false') return follow();
+    if (!isFollowing()) return follow();
     begin();
     state('Stopped.', 'warn');
   });
@@ -77,10 +77,10 @@ function choose(id) {
 }
 
 /** Ends what the log was doing before. */
-function begin(isFollowing = false) {
+function begin(follows = false) {
   endSearch();
   running = new AbortController();
-  byId('log-follow').setAttribute('aria-pressed', String(isFollowing));
+  byId('log-follow').setAttribute('aria-pressed', String(follows));
   return running.signal;
 }
 

@@ -142,6 +142,7 @@ async function askTopics() {
 }
 
 async function askGroups() {
+  byId('groups-elsewhere').hidden = status?.role !== 'follower';
   if (status?.role !== 'leader') return showGroups([]);
   // The status shows that the logger does not answer, or no longer leads.
   const answer = await getJson('api/v1/groups').catch(() => null);

@@ -20,6 +20,10 @@ export function makeRows() {
     const next = at === -1 ? links.length - 1 : Math.min(Math.max(0, at + step), links.length - 1);
     links[next].focus();
   });
+  // Rows wrap in a narrower window, which would look as if the user had scrolled up.
+  new ResizeObserver(() => {
+    if (isFollowing() && !isHeld()) scroll.scrollTop = scroll.scrollHeight;
+  }).observe(scroll);
   body.addEventListener('pointerdown', () => {
     isPressed = true;
   });
@@ -37,6 +41,8 @@ export function makeRows() {
     if (link && !target.closest('a') && getSelection().isCollapsed) location.hash = link.hash;
   });
 }
+
+export const isFollowing = () => byId('log-follow').getAttribute('aria-pressed') === 'true';
 
 /** Rows must not move away while one of them is pressed or has the focus. */
 export const isHeld = () => isPressed || byId('log').tBodies[0].contains(document.activeElement);
@@ -57,10 +63,11 @@ export function showRows(rows) {
 export function addRows(rows) {
   const wanted = textWanted();
   const matching = rows.filter((row) => matches(row, wanted)).slice(-MAX_ROWS);
+  const body = byId('log').tBodies[0];
+  byId('log-no-match').hidden = wanted === '' || body.rows.length + matching.length > 0;
   if (matching.length === 0) return;
   const scroll = byId('log-scroll');
   const atEnd = scroll.scrollHeight - scroll.scrollTop - scroll.clientHeight < 40;
-  const body = byId('log').tBodies[0];
   const surplus = body.rows.length + matching.length - MAX_ROWS;
   for (const row of [...body.rows].slice(0, Math.max(0, surplus))) row.remove();
   body.append(...matching.map((row) => rowOf(row, wanted)));

@@ -159,6 +159,22 @@ describe('the log on the status page', () => {
     await eventually('it shows the default topic', async () => (await offsets(page)).length === 100 || null);
   });
 
+  it('keeps the newest record in view when the window gets narrower', async (t) => {
+    const page = await open(t);
+    await page.setViewportSize({ width: 390, height: 800 });
+    await eventually('the end is in view', () =>
+      page.locator('#log-scroll').evaluate((box) => box.scrollHeight - box.scrollTop - box.clientHeight < 2),
+    );
+  });
+
+  it('says when no record matches the filter', async (t) => {
+    const page = await open(t);
+    await page.getByLabel('Filter').fill('nowhere');
+    await page.getByText('No record here matches').waitFor();
+    await page.getByLabel('Filter').fill('');
+    await page.getByText('No record here matches').waitFor({ state: 'hidden' });
+  });
+
   it('shows the lag of consumer groups, the largest first', async (t) => {
     const page = await open(t);
     const { client } = producer;
@@ -169,8 +185,8 @@ describe('the log on the status page', () => {
     await client.setGroupOffset('billing', 'payments', 1);
     await page.getByRole('rowheader', { name: 'billing' }).waitFor();
     assert.deepEqual(await page.locator('#groups tbody tr').allInnerTexts(), [
-      'billing\t2\t0\tEmpty\tpayments: 2',
-      'audit\t0\t0\tEmpty\tpayments: 0',
+      'billing\t2\t0\tNo members\tpayments: 2',
+      'audit\t0\t0\tNo members\tpayments: 0',
     ]);
     await assertAccessible(page);
     await client.deleteTopic('payments');
