@@ -40,6 +40,7 @@ export type CommandName =
   | 'topics delete'
   | 'groups'
   | 'groups describe'
+  | 'groups delete'
   | 'groups reset'
   | 'transfer'
   | 'produce'
@@ -300,7 +301,8 @@ function addOperatorCommands(dlog: Command): void {
   topics
     .command('delete')
     .summary('delete topics with their records')
-    .description('Deletes topics. Their records cannot be read again.')
+    .description('Deletes topics. Their records cannot be read again. On a terminal, dlog asks first.')
+    .option('--yes', 'do not ask for confirmation')
     .argument('<name...>', 'topics to delete', all(topic))
     .addHelpText('after', example('dlog topics delete orders'));
   addGroupCommands(dlog);
@@ -335,7 +337,7 @@ function addOperatorCommands(dlog: Command): void {
 function addGroupCommands(dlog: Command): void {
   const groups = dlog
     .command('groups')
-    .summary('show consumer groups, or set where they continue')
+    .summary('list, describe, reset or delete consumer groups')
     .description('Lists the consumer groups, and how many records each has still to read.')
     .helpCommand(false)
     .addHelpText('after', example('dlog groups'));
@@ -364,6 +366,12 @@ function addGroupCommands(dlog: Command): void {
       'after',
       examples('dlog groups reset billing --to 2h', 'dlog groups reset billing --to latest --topic orders'),
     );
+  groups
+    .command('delete')
+    .summary('delete a group')
+    .description('Deletes the offsets of a group in all topics. Stop its members first.')
+    .argument('<group>', 'id of the group', notEmpty)
+    .addHelpText('after', example('dlog groups delete billing'));
 }
 
 const topicOption = (): Option =>

@@ -6,7 +6,7 @@ import type { CommandName } from './command-line.ts';
 import { bench } from './commands/bench.ts';
 import { addMembers, listMembers, removeMembers, restore, transfer } from './commands/cluster.ts';
 import { completion } from './commands/completion.ts';
-import { describeGroup, listGroups, resetGroup } from './commands/groups.ts';
+import { deleteGroup, describeGroup, listGroups, resetGroup } from './commands/groups.ts';
 import { checkHealth, showVersion } from './commands/health.ts';
 import { checkKafka } from './commands/kafka.ts';
 import { produce } from './commands/produce.ts';
@@ -42,6 +42,7 @@ const KINDS: Readonly<Record<CommandName, Kind>> = {
   'topics delete': { act: deleteTopics, roles: ['operate'], writes: true },
   groups: { act: listGroups, roles: ['read'] },
   'groups describe': { act: describeGroup, roles: ['read'] },
+  'groups delete': { act: deleteGroup, roles: ['read'], writes: true },
   'groups reset': { act: resetGroup, roles: ['read'], writes: true },
   transfer: { act: transfer, roles: ['operate'], writes: true },
   produce: { act: produce, roles: ['produce'], writes: true },

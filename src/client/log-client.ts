@@ -38,6 +38,9 @@ const isTopic = (value: unknown): boolean => badField(value, TOPIC) === null;
 const isGroup = (value: unknown): boolean =>
   isObject(value) && text(value.id) && Array.isArray(value.members) && Array.isArray(value.topics);
 
+const pathOfOffset = (group: string, topic: string): string =>
+  `/api/v1/groups/${encodeURIComponent(group)}/offsets/${encodeURIComponent(topic)}`;
+
 export const groupOffsetCall = (
   group: string,
   topic: string,
@@ -45,7 +48,7 @@ export const groupOffsetCall = (
   timeoutMs: number,
 ): Call<void> => ({
   method: 'PUT',
-  path: `/api/v1/groups/${encodeURIComponent(group)}/offsets/${encodeURIComponent(topic)}`,
+  path: pathOfOffset(group, topic),
   timeoutMs,
   headers: { 'content-type': 'application/json' },
   body: Buffer.from(JSON.stringify({ offset })),
@@ -188,6 +191,17 @@ export class LogClient implements AsyncDisposable {
   ): Promise<void> {
     const call = groupOffsetCall(group, topic, offset, this.#timeoutMs);
     await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true });
+  }
+
+  /** Deletes a group's offset in a topic, and the group with its last one. Rejects with ClientError: group-in-use and others. */
+  async deleteGroupOffset(group: string, topic: string, { signal }: CallOptions = {}): Promise<void> {
+    const call: Call<void> = {
+      method: 'DELETE',
+      path: pathOfOffset(group, topic),
+      timeoutMs: this.#timeoutMs,
+      consume: async () => {},
+    };
+    await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: false });
   }
 
   /** Returns the status of any logger. To ask a certain one, create a client with its address alone. */

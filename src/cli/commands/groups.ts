@@ -1,6 +1,7 @@
 // The commands that show consumer groups and set where they continue.
+
 import type { GroupInfo } from '../../api/contract.ts';
-import { LogClient } from '../../client/index.ts';
+import { ClientError, LogClient } from '../../client/index.ts';
 import type { GroupsResetOptions } from '../command-line.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
@@ -32,13 +33,31 @@ export async function resetGroup(context: CommandContext): Promise<void> {
   const [id = ''] = invocation.operands;
   const { topic: asked, to } = invocation.options as GroupsResetOptions;
   const signal = deadlineOf(context);
-  const topics = asked ? [asked] : (await groupOf(context, signal))?.topics.map(({ topic }) => topic);
+  const known = (await groupOf(context, signal))?.topics;
+  const topics = asked ? [asked] : known?.map(({ topic }) => topic);
   if (topics === undefined) throw noSuchGroup(context);
+  // Checked first, so that an offset that does not fit one topic changes none.
+  for (const { topic, end } of known ?? [])
+    if (topics.includes(topic) && typeof to === 'number' && to > end)
+      throw new ClientError('offset-out-of-range', `${topic} is committed up to offset ${end}`, {
+        outcome: 'refused',
+      });
   for (const topic of topics) {
     await using reader = new LogClient({ ...options, topic });
     await client.setGroupOffset(id, topic, await offsetOf(to, topic, reader, signal), { signal });
   }
   await describeGroup(context);
+}
+
+export async function deleteGroup(context: CommandContext): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const signal = deadlineOf(context);
+  const group = await groupOf(context, signal);
+  if (group === undefined) throw noSuchGroup(context);
+  if (group.members.length > 0)
+    throw new ClientError('group-in-use', `${group.id} has members`, { outcome: 'refused' });
+  for (const { topic } of group.topics) await client.deleteGroupOffset(group.id, topic, { signal });
+  terminal.out(invocation.json ? jsonLine({ deleted: group.id }) : `deleted ${group.id}\n`);
 }
 
 async function offsetOf(

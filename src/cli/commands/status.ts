@@ -25,7 +25,7 @@ function statusText(status: Status): string {
     ['epoch', String(epoch)],
     // Older loggers omit the obstacle.
     ['leader', leader ? `${leader.id} at ${leader.api}` : `none${obstacle ? `: ${obstacle}` : ' known'}`],
-    ['records', `${offsets.first} to ${offsets.commit} committed, end ${offsets.end}`],
+    ['records', `${offsets.first} to ${offsets.commit} committed, end ${offsets.end}, in the default topic`],
     ...(leader ? [['quorum', quorumText(status)]] : []),
     // Older loggers omit the damage.
     ...(damage ? [['damage', `${damage}: replace this logger's volume`]] : []),
@@ -36,7 +36,9 @@ function statusText(status: Status): string {
 }
 
 const WATCH_EVERY_MS = 500;
-const WATCH_TIMEOUT_MS = 2000;
+/** For one logger, which may be frozen, and for all of them. */
+const WATCH_REQUEST_TIMEOUT_MS = 1000;
+const WATCH_TIMEOUT_MS = 4000;
 
 /** Until the user ends it, redraws the status on a terminal, and otherwise prints a line for each change. */
 async function watch(first: Status, { invocation, options, terminal }: CommandContext): Promise<void> {
@@ -44,7 +46,11 @@ async function watch(first: Status, { invocation, options, terminal }: CommandCo
   const screen = terminal.isScreen && !invocation.json && progress ? new Screen(progress) : null;
   // If the logger fails, any other member shows what the cluster does.
   const members = first.members.flatMap(({ api }) => api ?? []);
-  const client = new LogClient({ ...options, target: [...[options.target ?? []].flat(), ...members] });
+  const client = new LogClient({
+    ...options,
+    requestTimeoutMs: WATCH_REQUEST_TIMEOUT_MS,
+    target: [...[options.target ?? []].flat(), ...members],
+  });
   let status: Status | null = first;
   let shown = '';
   try {

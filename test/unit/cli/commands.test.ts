@@ -144,7 +144,7 @@ test('status prints a summary, or everything as JSON', async (t) => {
   api.service.fill('a', 'b');
   const { output } = await dlog(api, ['status']);
   assert.match(output, /^logger {3}logger-0$/m);
-  assert.match(output, /^records {2}0 to 2 committed, end 2$/m);
+  assert.match(output, /^records {2}0 to 2 committed, end 2, in the default topic$/m);
   assert.match(output, /^MEMBER {4}ROLE {4}CONNECTED {2}END {2}LAG {2}PEER$/m);
   const json = await dlog(api, ['status', '--json']);
   assert.deepEqual(JSON.parse(json.output), JSON.parse(JSON.stringify(api.service.status())));
@@ -169,6 +169,23 @@ test('status --watch prints a line for each change of the cluster', async (t) =>
     `logger-0 leads in epoch 2; ${members}`,
     '',
   ]);
+});
+
+test('status --watch continues with another member when its logger freezes', async (t) => {
+  const api = await startApi(t);
+  const frozen = await ScriptedLogger.start(t, [], silence);
+  const status = api.service.status();
+  frozen.status = {
+    ...status,
+    leader: null,
+    members: status.members.map((one) => ({ ...one, api: api.url })),
+  };
+  const ran = start(frozen.url, ['status', '--watch']);
+  t.after(() => ran.ending.abort());
+  await until('the first status is printed', () => ran.output.includes('no leader'));
+  frozen.status = null;
+  await until('the other member answers', () => ran.output.includes('logger-0 leads'));
+  assert.doesNotMatch(ran.output, /no logger answers/);
 });
 
 test('history prints who led, for how long, and why it changed', async (t) => {
@@ -431,6 +448,9 @@ test('topics are created, listed, written, read, measured and deleted', async (t
   assert.match(measured.questions.join(), / to the topic orders of the cluster test, /);
   assert.match(measured.output, /^read back +all \d+ are at their acknowledged offsets$/m);
   assert.deepEqual(api.service.values, []);
+  const declined = start(api.url, ['topics', 'delete', 'orders'], '', null, false);
+  assert.equal(((await declined.done) as CliError).code, 'not-confirmed');
+  assert.deepEqual(declined.questions, ['Delete orders with all records?']);
   assert.equal((await dlog(api, ['topics', 'delete', 'orders'])).output, 'deleted orders\n');
   assert.equal((await failing(api, ['tail', '--topic', 'orders'])).code, 'unknown-topic');
 });
@@ -462,6 +482,20 @@ test('groups are listed, described, and reset in all their topics or one', async
     /\n\nMEMBER +CLIENT +HOST\n\S+ +client +127/,
   );
   assert.equal((await failing(api, ['groups', 'reset', 'billing', '--to', '0'])).code, 'group-in-use');
+  assert.equal((await failing(api, ['groups', 'delete', 'billing'])).code, 'group-in-use');
+});
+
+test('a reset that does not fit one topic changes none, and a deleted group is gone', async (t) => {
+  const api = await startApi(t);
+  api.service.fill('a', 'b', 'c');
+  await dlog(api, ['topics', 'create', 'unused']);
+  const reset = ['groups', 'reset', 'billing', '--to'];
+  for (const topic of ['test', 'unused']) await dlog(api, [...reset, '0', '--topic', topic]);
+  const { code, exitCode } = await failing(api, [...reset, '2']);
+  assert.deepEqual([code, exitCode], ['offset-out-of-range', 1]);
+  assert.match((await dlog(api, ['groups', 'describe', 'billing'])).output, /^test +0 +3 +3$/m);
+  assert.equal((await dlog(api, ['groups', 'delete', 'billing'])).output, 'deleted billing\n');
+  assert.equal((await failing(api, ['groups', 'describe', 'billing'])).code, 'no-such-group');
 });
 
 test('transfer waits for the new leader until the timeout', async (t) => {
