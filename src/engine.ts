@@ -16,6 +16,9 @@ export function tuneCollector(): void {
   setFlagsFromString('--heap-growing-percent=100');
   // Parallel collection of the young generation waits for threads that get no CPU time.
   setFlagsFromString('--no-parallel-scavenge');
+  // V8 also collects the young generation when its buffers reach a multiple of this size. With the default of 32, they
+  // reach the limit of the whole heap first, which starts a full collection.
+  setFlagsFromString('--scavenger-max-new-space-capacity-mb=4');
 }
 
 /**

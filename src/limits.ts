@@ -33,8 +33,11 @@ export const INBOX_MAX_BYTES = WINDOW_BYTES + PAYLOAD_BYTES_MAX;
 export const SEND_BUFFER_BYTES_MAX = 2 * INBOX_MAX_BYTES;
 /** Appended but not written yet. Bounds the memory if the disk is too slow. */
 export const UNWRITTEN_MAX_BYTES = 256 * MiB;
-/** Recent batches kept in memory for followers and live readers. */
-export const RECENT_BYTES = 32 * MiB;
+/**
+ * Recent batches kept in memory for followers and live readers. Older ones come from the page cache. With more, batches
+ * outlive V8's young generation, and only full collections free them (see engine.ts).
+ */
+export const RECENT_BYTES = 4 * MiB;
 /** Free space that appends do not use. It is for promises, epoch entries, snapshots and indexes. */
 export const RESERVE_BYTES = 16 * MiB;
 /** The default. */
