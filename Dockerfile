@@ -1,7 +1,7 @@
 # One image for all programs of distributed-logger:
 #   docker build --tag distributed-logger .
 #   docker run distributed-logger dist/logger/main.js
-# The last stage is the product: Node without a shell or a package manager, production dependencies, compiled code.
+# The last stage is the product: Node without a shell or a package manager, and the bundled programs.
 # `--target dev` is for `skaffold dev --profile dev`, which copies changed sources into the running container.
 
 FROM node:24-slim AS build
@@ -9,19 +9,25 @@ WORKDIR /app
 COPY package.json package-lock.json ./
 # Without install scripts: the development dependency `node` would download another Node by one.
 RUN --mount=type=cache,target=/root/.npm npm ci --ignore-scripts --no-audit --no-fund
-COPY tsconfig.json tsconfig.build.json ./
+COPY tsconfig.json ./
+COPY scripts/build.ts ./scripts/
 COPY src ./src
 RUN npm run build
 # The product has no shell and no `env`: a command of its own, so that `kubectl exec POD -- dlog status` works. Its heap is small,
 # because it runs within the memory limit of the logger beside it.
-RUN printf '#!/nodejs/bin/node --max-heap-size=32\nimport("/app/dist/cli/main.js");\n' > /usr/local/bin/dlog && chmod 755 /usr/local/bin/dlog
+RUN printf '#!/nodejs/bin/node --max-old-space-size=32\nimport("/app/dist/cli/main.js");\n' > /usr/local/bin/dlog && chmod 755 /usr/local/bin/dlog
 
 FROM node:24-slim AS dependencies
 WORKDIR /app
 COPY package.json package-lock.json ./
 RUN --mount=type=cache,target=/root/.npm npm ci --omit=dev --ignore-scripts --no-audit --no-fund
-# Types and source maps are half of what npm installs, and nothing reads them here.
-RUN find node_modules -type f \( -name '*.map' -o -name '*.ts' -o -name '*.mts' -o -name '*.cts' \) -delete
+
+# The bundle has the code of the dependencies. Native code and files for browsers stay, and so do licenses and the
+# manifests that vulnerability scanners read.
+FROM dependencies AS assets
+RUN find node_modules ! -type d ! -name package.json ! -iname 'licen[cs]e*' ! -iname 'notice*' \
+      ! -path '*/@node-rs/*' ! -path '*/uplot/dist/*' ! -path '*/swagger-ui/static/*' -delete \
+    && find node_modules -type d -empty -delete
 
 # The sources, run as they are and started again when they change. The programs have the same names as in the product.
 FROM node:24-slim AS dev
@@ -48,8 +54,10 @@ LABEL org.opencontainers.image.title="distributed-logger" \
       org.opencontainers.image.revision="${REVISION}"
 # Some megabytes less than glibc's own, eight for each processor: a logger has some ten threads, which seldom allocate at once.
 ENV NODE_ENV=production MALLOC_ARENA_MAX=2
+# A young generation of at most 16 MiB. V8's default depends on the memory that it sees, and reaches 128 MiB.
+ENV NODE_OPTIONS=--max-semi-space-size=8
 WORKDIR /app
-COPY --from=dependencies /app/node_modules ./node_modules
+COPY --from=assets /app/node_modules ./node_modules
 COPY --from=build /app/dist ./dist
 COPY --from=build /usr/local/bin/dlog /usr/local/bin/dlog
 COPY package.json ./

@@ -1,8 +1,4 @@
-// The version that metrics, the API and the CLI report: that of package.json, which lies one folder above source and build alike.
-import { readFileSync } from 'node:fs';
+// The version that metrics, the API and the CLI report.
+import manifest from '../package.json' with { type: 'json' };
 
-const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
-  version: string;
-};
-
-export const VERSION = version;
+export const VERSION = manifest.version;

@@ -1,5 +1,8 @@
 // The OpenAPI document and the page at /docs that shows it. Each route declares its operation as `config: { operation }`. Requests are
 // checked by the routes themselves and not against these schemas, since a validator cannot give every refusal its own code.
+import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import swagger, { type StaticDocumentSpec } from '@fastify/swagger';
 import swaggerUi from '@fastify/swagger-ui';
 import type { FastifyInstance } from 'fastify';
@@ -78,6 +81,9 @@ export function documentRoutes(app: FastifyInstance, version: string): void {
   app.register(swagger, { mode: 'static', specification });
   app.register(swaggerUi, {
     routePrefix: '/docs',
+    // In a bundle, the plugin cannot find its own files.
+    baseDir: dirname(fileURLToPath(import.meta.resolve('@fastify/swagger-ui/static/index.html'))),
+    logo: { type: 'image/svg+xml', content: readFileSync(new URL('../page/icon.svg', import.meta.url)) },
     theme: { title: 'distributed-logger: the HTTP API' },
     staticCSP: CONTENT_POLICY,
     uiConfig: { docExpansion: 'list', deepLinking: false },

@@ -1,4 +1,4 @@
-// The exports of @kubernetes/client-node that are used. The build bundles this file (see package.json): a pod that loads the package's
+// The exports of @kubernetes/client-node that are used. The build bundles only these: a pod that loads the package's
 // thousand modules needs half a second of a core and 90 MiB, and a quarter of that for the bundle.
 export {
   ApiException,

@@ -77,7 +77,7 @@ export interface ClientOptions {
 
 interface Loaded {
   readonly clientNode: ClientNode;
-  readonly undici: typeof import('undici');
+  readonly undici: typeof import('undici').default;
   readonly kubeConfig: KubeConfig;
   readonly namespace: string;
   readonly core: CoreV1Api;
@@ -179,7 +179,10 @@ export class ApiClient {
   }
 
   async #load(): Promise<Loaded> {
-    const [clientNode, undici] = await Promise.all([import('./client-node.ts'), import('undici')]);
+    const [clientNode, { default: undici }] = await Promise.all([
+      import('./client-node.ts'),
+      import('undici'),
+    ]);
     const kubeConfig = new clientNode.KubeConfig();
     this.#options.load(kubeConfig);
     const context = kubeConfig.getContextObject(kubeConfig.getCurrentContext());

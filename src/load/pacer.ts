@@ -19,7 +19,7 @@ export async function paced(pace: Pace, due: (dueMs: number) => void, signal?: A
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const file = import.meta.url.endsWith('.ts')
     ? new URL('./pacer-thread.ts', import.meta.url)
-    : new URL('./pacer-thread.js', import.meta.url);
+    : new URL('../load/pacer-thread.js', import.meta.url);
   const worker = new Worker(file, { workerData: pace, name: 'pacer' });
   let startMs = 0;
   let called = 0;

@@ -5,6 +5,14 @@ import { runProgram } from '../lib/program.ts';
 tuneEngine();
 tuneCollector();
 await startSmall(async () => {
+  // Most functions of these are never called, so compiling all of them would waste time and memory.
+  await Promise.all([
+    import('fastify'),
+    import('@fastify/static'),
+    import('@fastify/swagger'),
+    import('@fastify/swagger-ui'),
+    import('prom-client'),
+  ]);
   const { startLogger } = await loadWhole(() => import('./start.ts'));
   await runProgram(startLogger);
 });

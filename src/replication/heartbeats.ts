@@ -60,7 +60,7 @@ export class Heartbeats {
     // Node runs either the TypeScript sources or the built JavaScript. The thread's file has the same extension as this one.
     const file = import.meta.url.endsWith('.ts')
       ? new URL('./heartbeat-thread.ts', import.meta.url)
-      : new URL('./heartbeat-thread.js', import.meta.url);
+      : new URL('../replication/heartbeat-thread.js', import.meta.url);
     const worker = new Worker(file, {
       workerData,
       transferList: [port2],

@@ -22,7 +22,10 @@ export interface RigOptions {
 const NODE_ARGUMENTS = (process.env.BENCH_NODE_ARGUMENTS ?? '').split(' ').filter((text) => text !== '');
 
 /** The same as in the Dockerfile. */
-const IMAGE_ENVIRONMENT = { MALLOC_ARENA_MAX: '2' };
+const IMAGE_ENVIRONMENT = {
+  MALLOC_ARENA_MAX: '2',
+  NODE_OPTIONS: process.env.NODE_OPTIONS ?? '--max-semi-space-size=8',
+};
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const READ_PAGE_MS = 30_000;

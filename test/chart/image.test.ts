@@ -30,7 +30,8 @@ describe('the image', () => {
   });
 
   it('contains only production dependencies', () => {
-    assert.match(product, /^COPY --from=dependencies \/app\/node_modules/m);
+    assert.match(product, /^COPY --from=assets \/app\/node_modules/m);
+    assert.match(dockerfile, /^FROM dependencies AS assets$/m);
     const [, dependencies] = /AS dependencies\n([\s\S]*?)\nFROM/.exec(dockerfile) ?? [];
     assert.match(dependencies ?? '', /npm ci --omit=dev --ignore-scripts/);
   });
@@ -45,7 +46,7 @@ describe('the image', () => {
   it('has dlog on its path, like the dev stage, and every program under the same name in both', () => {
     const shim = (node: string): string =>
       `printf '#!${node}\\nimport("/app/dist/cli/main.js");\\n' > /usr/local/bin/dlog && chmod 755 /usr/local/bin/dlog`;
-    assert.ok(stage('build').includes(shim('/nodejs/bin/node --max-heap-size=32')));
+    assert.ok(stage('build').includes(shim('/nodejs/bin/node --max-old-space-size=32')));
     assert.match(stage('product'), /^COPY --from=build \/usr\/local\/bin\/dlog \/usr\/local\/bin\/dlog$/m);
     assert.ok(stage('dev').includes(shim('/usr/bin/env -S node --max-heap-size=32')));
     const [, programs = ''] = /for program in (.*); do/.exec(stage('dev')) ?? [];

@@ -1,17 +1,18 @@
 // A real logger in a child process. Tests can start, kill, freeze and wipe it, and restart it with the same
 // ports and data.
+
 import { closeSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import type { Status } from '../../src/api/index.ts';
 import { Http, readBody } from '../../src/client/http.ts';
 import type { ClientOptions } from '../../src/client/index.ts';
 import { accessOf } from '../../src/client/settings.ts';
 import { inUrl } from '../../src/lib/addresses.ts';
 import { Child, type Exit } from '../../src/stack/child.ts';
+import { programFile } from './programs.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/logger/main.ts', import.meta.url));
+const MAIN = programFile('logger');
 export const LOOPBACK = '127.0.0.1';
 const STATUS_TIMEOUT_MS = 1000;
 const MAX_LINES = 5000;

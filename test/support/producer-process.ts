@@ -1,11 +1,12 @@
 // Runs the producer's program in a child process, sending to a test's loggers.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 import { guardChild } from '../../src/stack/child.ts';
 import { freePorts } from '../../src/stack/ports.ts';
+import { programFile } from './programs.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/producer/main.ts', import.meta.url));
+const MAIN = programFile('producer');
 
 /**
  * Starts the producer, which stops when its owner ends. Resolves with host:port of its probes and metrics.

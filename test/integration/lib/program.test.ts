@@ -6,11 +6,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../../src/stack/ports.ts';
+import { programFile } from '../../support/programs.ts';
 
 const program = new URL('../../../src/lib/program.ts', import.meta.url).href;
-const loggerMain = fileURLToPath(new URL('../../../src/logger/main.ts', import.meta.url));
+const loggerMain = programFile('logger');
 
 /** Runs `script` around runProgram; resolves with exit code and stderr. `act` is called at its first line of stdout. */
 async function run(args: string[], environment: Record<string, string>, act?: (pid: number) => void) {

@@ -1,10 +1,11 @@
 // Runs the program as a process, with a scripted logger.
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { programFile } from '../../support/programs.ts';
 import {
   acknowledge,
   answer,
@@ -16,7 +17,7 @@ import {
   valuesIn,
 } from '../../unit/client/scripted-logger.ts';
 
-const main = fileURLToPath(new URL('../../../src/producer/main.ts', import.meta.url));
+const main = programFile('producer');
 
 const LINE_DEADLINE_MS = 30_000;
 

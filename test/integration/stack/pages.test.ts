@@ -21,5 +21,6 @@ test('docs/tutorial/first-failover.md', async () => {
 
 test('docs/how-to/secure.md', async () => {
   const [status = ''] = await runPage('docs/how-to/secure.md');
-  assert.match(status, /^role +leader$/m);
+  // The logger answers over TLS, perhaps before its first election.
+  assert.match(status, /^cluster +default\nrole +(leader|follower)$/m);
 });

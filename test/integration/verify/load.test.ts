@@ -1,5 +1,6 @@
 // Records the workload on real loggers while the leader is killed. The checker must accept the history, and
 // reject it after one word was changed.
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +8,6 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import type {
   AppendCall,
   CommitCall,
@@ -19,9 +19,10 @@ import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';
+import { programFile } from '../../support/programs.ts';
 
 const consul = sharedConsul();
-const MAIN = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
+const MAIN = programFile('cli');
 /** Number of acknowledged appends before and after the fault. */
 const CALM = 100;
 
