@@ -1,4 +1,5 @@
 // Fetch: serves committed batches as they are stored. If there are too few, it waits for the next commits.
+
 import { LoggerError } from '../errors.ts';
 import { linked } from '../lib/linked.ts';
 import { loopShare } from '../lib/loop-share.ts';
@@ -13,6 +14,7 @@ import {
   partitionError,
   topicLog,
 } from './partition.ts';
+import type { ReadAhead } from './read-ahead.ts';
 import type { RequestOf, ResponseOf } from './schema.ts';
 import type { Handlers, KafkaContext, KafkaTopicLog } from './types.ts';
 
@@ -62,6 +64,10 @@ export const fetchHandlers = {
     // Other partitions must not delay an error.
     const maxWaitMs = isAnswered ? 0 : request.maxWaitMs;
     await read(all.filter(isReadable), { ...request, maxWaitMs }, context);
+    // Only the first partition with records is sure to get the same share of the next response.
+    const first = all.filter(isReadable).find(({ sizeBytes }) => sizeBytes > 0);
+    if (first && first.sizeBytes > first.maxBytes / 2)
+      context.readAhead.begin(first.log, first.next, first.maxBytes);
     // There are no fetch sessions: with session 0 clients name their partitions in every request.
     return {
       errorCode: 0,
@@ -130,7 +136,7 @@ function answerOf(wanted: Wanted, context: KafkaContext): PartitionAnswer {
 async function read(
   partitions: readonly Readable[],
   request: Pick<RequestOf<'Fetch'>, 'minBytes' | 'maxBytes' | 'maxWaitMs'>,
-  { signal, hold }: KafkaContext,
+  { signal, hold, readAhead }: KafkaContext,
 ): Promise<void> {
   const maxBytes = Math.min(request.maxBytes, MAX_RESPONSE_BYTES);
   const enoughBytes = Math.min(request.minBytes, MAX_WAITING_BYTES);
@@ -141,7 +147,7 @@ async function read(
     if (partitions.some(({ next, log }) => next < log.offsets.commit) && !(await hold(maxBytes))) return;
     let sizeBytes = 0;
     for (const one of partitions) {
-      if (sizeBytes < maxBytes) await readOne(one, Math.min(one.maxBytes, maxBytes - sizeBytes));
+      if (sizeBytes < maxBytes) await readOne(one, Math.min(one.maxBytes, maxBytes - sizeBytes), readAhead);
       sizeBytes += one.sizeBytes;
     }
     const isOver = partitions.some((one) => one.errorCode !== 0 || one.sizeBytes >= one.maxBytes);
@@ -152,10 +158,14 @@ async function read(
 }
 
 /** Adds what is committed now, up to `maxBytes` in all. */
-async function readOne(partition: Readable, maxBytes: number): Promise<void> {
+async function readOne(partition: Readable, maxBytes: number, readAhead: ReadAhead): Promise<void> {
   if (partition.sizeBytes >= maxBytes) return;
   try {
-    for (const batches of await partition.log.readBatches(partition.next, maxBytes - partition.sizeBytes)) {
+    for (const batches of await readAhead.read(
+      partition.log,
+      partition.next,
+      maxBytes - partition.sizeBytes,
+    )) {
       partition.records.push(batches);
       partition.sizeBytes += batches.length;
       partition.next = endOffsetOf(batches);

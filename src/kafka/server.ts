@@ -1,4 +1,5 @@
 // Listens for Kafka's clients, and limits their connections.
+
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import type { AppendGate, AppendTicket } from '../api/index.ts';
@@ -8,6 +9,7 @@ import { KAFKA_RESPONSES_BYTES } from '../limits.ts';
 import type { Tokens } from '../security/index.ts';
 import { Connection, type ConnectionOptions, type ConnectionTimeouts } from './connection.ts';
 import { type KafkaPeer, nodeIdOf, nodesOf, type Side } from './nodes.ts';
+import { ReadAhead } from './read-ahead.ts';
 import { ResponseMemory } from './response-memory.ts';
 import { Session } from './sasl.ts';
 import type { CloseReason, Handlers, KafkaContext } from './types.ts';
@@ -72,6 +74,7 @@ interface Client {
 export class KafkaServer {
   readonly #options: KafkaOptions;
   readonly #bounds: typeof BOUNDS;
+  readonly #readAhead = new ReadAhead();
   readonly #servers: Server[] = [];
   readonly #memory: ResponseMemory;
   /** Keyed by the addresses of both ends, which the sockets before and after a TLS handshake share. */
@@ -217,6 +220,7 @@ export class KafkaServer {
       service,
       limits,
       coordinator,
+      readAhead: this.#readAhead,
       onAppend: metrics.onAppend,
       nodeId: nodeIdOf(id),
       nodes,

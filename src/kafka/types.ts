@@ -1,9 +1,11 @@
 // The types that the handlers of Kafka's APIs use: the log behind them, and the connection that a request
 // came from.
+
 import type { ApiMetrics, AppendResult, LoggerService, TopicLog } from '../api/index.ts';
 import type { Coordinator } from '../groups/index.ts';
 import type { OfferedLimits } from '../log/format.ts';
 import type { AccessRole } from '../security/index.ts';
+import type { ReadAhead } from './read-ahead.ts';
 import type { ApiName, RequestOf, ResponseOf } from './schema.ts';
 
 /** What the handlers need of one topic. Errors are LoggerErrors; errors.ts translates their codes. */
@@ -70,6 +72,7 @@ export interface KafkaLimits extends OfferedLimits {
 
 /** What a handler knows besides the request. */
 export interface KafkaContext {
+  readonly readAhead: ReadAhead;
   readonly cluster: string;
   readonly service: KafkaLog;
   /** The default topic. */

@@ -95,8 +95,11 @@ export class TopicReader {
       if (first === undefined || offset >= first.offset + first.count)
         throw new LogDamagedError(`segment ${segment.base} has no record ${offset} of topic ${topic.number}`);
       const from = first.logOffset + offset - first.offset;
-      const batches = this.#recent(found, from, limits) ?? (await this.#stored(segment, found, from, limits));
-      return renumbered(batches, first);
+      const recent = this.#recent(found, from, limits);
+      // Batches in memory are shared, so they are copied. Those from the file belong to this read.
+      if (recent !== null) return renumbered(Buffer.concat(recent), first);
+      const stored = await this.#stored(segment, found, from, limits);
+      return renumbered(stored.length === 1 ? (stored[0] as Buffer) : Buffer.concat(stored), first);
     });
   }
 
@@ -202,12 +205,11 @@ function startIn({ base, topicStarts }: Segment, { number, createdAt }: TopicPla
 }
 
 /**
- * Copies batches of one topic into one buffer and gives them their topic offsets. `run` is the one that the first batch
+ * Gives batches of one topic their topic offsets, in place. `run` is the one that the first batch
  * belongs to. The CRC does not cover the offset.
  */
-function renumbered(batches: readonly Buffer[], run: Run): Buffer[] {
-  if (batches.length === 0) return [];
-  const bytes = Buffer.concat(batches);
+function renumbered(bytes: Buffer, run: Run): Buffer[] {
+  if (bytes.length === 0) return [];
   let offset = run.offset + baseOffsetOf(bytes) - run.logOffset;
   for (let at = 0; at < bytes.length; at += batchSizeAt(bytes, at)) {
     writeLong(bytes, offset, at + FIELD.baseOffset);

@@ -1,0 +1,41 @@
+// A consumer that catches up asks for the next batches only when it has processed the last ones. Reading them meanwhile
+// saves it the wait for the file. Committed batches never change, so what was read ahead stays valid.
+
+/** Bounds the memory. Further consumers are served without reading ahead. */
+const READS_MAX = 8;
+const KEEP_MS = 1000;
+
+interface Topic {
+  readonly topicId: string;
+  readonly offsets: { readonly first: number; readonly commit: number };
+  readBatches(offset: number, maxBytes: number): Promise<readonly Buffer[]>;
+}
+
+const keyOf = ({ topicId }: Topic, offset: number, maxBytes: number): string =>
+  `${topicId} ${offset} ${maxBytes}`;
+
+export class ReadAhead {
+  readonly #reads = new Map<string, { batches: Promise<readonly Buffer[] | null>; expiry: NodeJS.Timeout }>();
+
+  /** Begins a read that is expected soon. */
+  begin(topic: Topic, offset: number, maxBytes: number): void {
+    const key = keyOf(topic, offset, maxBytes);
+    if (offset >= topic.offsets.commit || this.#reads.size === READS_MAX || this.#reads.has(key)) return;
+    this.#reads.set(key, {
+      // After a failure `read` tries again, and reports the error.
+      batches: topic.readBatches(offset, maxBytes).catch(() => null),
+      expiry: setTimeout(() => this.#reads.delete(key), KEEP_MS).unref(),
+    });
+  }
+
+  /** As `topic.readBatches`. */
+  async read(topic: Topic, offset: number, maxBytes: number): Promise<readonly Buffer[]> {
+    const key = keyOf(topic, offset, maxBytes);
+    const begun = this.#reads.get(key);
+    this.#reads.delete(key);
+    clearTimeout(begun?.expiry);
+    // Retention may have deleted the records since.
+    const batches = begun && offset >= topic.offsets.first ? await begun.batches : null;
+    return batches ?? topic.readBatches(offset, maxBytes);
+  }
+}
