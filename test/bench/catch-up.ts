@@ -1,8 +1,9 @@
 // Readers that catch up on a long log, all at once and at the leader: half of them by event streams, half by
 // pages of 100,000 rows. Measures how long the leader's event loop is blocked meanwhile (by the logger's own
 // metric), how long appends take, and whether it keeps leading.
-import { connect } from 'node:net';
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import { Producer } from '../../src/client/index.ts';
 import { LOOP_PROBE_MS } from '../../src/lib/metrics.ts';
 import { LoadGenerator } from '../../src/load/index.ts';
@@ -44,7 +45,6 @@ const QUEUE = { maxQueuedRecords: 100_000, maxQueuedBytes: 16 * 1024 * 1024 };
 const READ_DEADLINE_MS = 300_000;
 const IDLE_MS = 5000;
 const APPEND_SECONDS = 10;
-const PAGE_ROWS = 100_000;
 
 export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
   const { records, sizeBytes, readers, ratePerSecond = 0, sources = false } = options;
@@ -72,12 +72,11 @@ export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
   const alone = await append(APPEND_SECONDS);
   const allRead = new AbortController();
   const withReaders = append(READ_DEADLINE_MS / 1000, allRead.signal);
-  const startedMs = performance.now();
   const end = records;
-  await Promise.all(
-    Array.from({ length: readers }, (_, index) => (index % 2 === 1 ? followTo(api, end) : pagesTo(api, end))),
-  ).finally(() => allRead.abort());
-  const seconds = (performance.now() - startedMs) / 1000;
+  const reading = new Worker(new URL('./catch-up-thread.ts', import.meta.url), {
+    workerData: { api, end, readers },
+  });
+  const [seconds] = await once(reading, 'message').finally(() => allRead.abort());
   return {
     work: 'catch-up',
     records,
@@ -102,44 +101,4 @@ async function loopDelay(api: string): Promise<LoopDelay> {
     return round(Math.max(0, Number(value) * 1000 - LOOP_PROBE_MS), 1);
   };
   return { p99Ms: ms('p99'), maxMs: ms('max') };
-}
-
-/** Uses plain sockets and discards the data, so that the reader is not slower than the leader. */
-function request(
-  api: string,
-  path: string,
-  fields: string,
-  isLast: (tail: string) => boolean,
-): Promise<void> {
-  const { host, hostname, port } = new URL(api);
-  const socket = connect(Number(port), hostname);
-  socket.write(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n${fields}\r\n`);
-  socket.setTimeout(READ_DEADLINE_MS, () => socket.destroy(new Error(`${path} stands still`)));
-  return new Promise((resolve, reject) => {
-    let tail = '';
-    socket.on('data', (chunk) => {
-      tail = (tail + chunk.subarray(-TAIL_BYTES).toString('latin1')).slice(-TAIL_BYTES);
-      if (!isLast(tail)) return;
-      socket.destroy();
-      resolve();
-    });
-    socket.on('error', reject);
-    socket.once('close', () => reject(new Error(`${path} ended early: …${tail.slice(-200)}`)));
-  });
-}
-
-const TAIL_BYTES = 4096;
-
-const followTo = (api: string, end: number): Promise<void> =>
-  request(api, '/api/v1/log?offset=0', 'Accept: text/event-stream\r\n', (tail) =>
-    Array.from(tail.matchAll(/"offset":(\d+),/g)).some(([, offset]) => Number(offset) >= end - 1),
-  );
-
-async function pagesTo(api: string, end: number): Promise<void> {
-  for (let from = 0; from < end; from += PAGE_ROWS) {
-    const last = Math.min(from + PAGE_ROWS, end) - 1;
-    await request(api, `/api/v1/log?offset=${from}&limit=${last + 1 - from}`, '', (tail) =>
-      tail.includes(`{"offset":${last},`),
-    );
-  }
 }
