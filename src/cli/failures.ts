@@ -2,7 +2,6 @@
 // docs/reference/cli.md is generated from the tables.
 import { ClientError, type ClientErrorCode } from '../client/index.ts';
 import { messageOf, type Outcome } from '../errors.ts';
-import type { RetryLog } from './retry-log.ts';
 
 export type CliCode =
   | 'usage'
@@ -208,7 +207,7 @@ export interface Failure {
 
 export interface Circumstances {
   /** The last problems before the command gave up. */
-  readonly retryLog: Pick<RetryLog, 'none' | 'code' | 'text'>;
+  readonly retryLog: { readonly none: boolean; readonly code: FailureCode; readonly text: string };
   /** The time limit of the command. */
   readonly timeoutMs: number;
   /** True if the command changes something. Only then it has an outcome. */

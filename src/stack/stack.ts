@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../client/index.ts';
 import { messageOf } from '../errors.ts';
 import { asSettingError } from '../lib/program.ts';
+import { ManagedProcess, type Program } from './child.ts';
 import { membersIn, ownConsul, runningConsul, type StackConsul } from './consul.ts';
 import { type Emit, meaningOf, type ReadyEvent, type StackEvent } from './events.ts';
 import type { StackFlags } from './flags.ts';
@@ -20,7 +21,6 @@ import {
   type StackData,
 } from './layout.ts';
 import { takeoverOf } from './logger-api.ts';
-import { ManagedProcess, type Program } from './managed-process.ts';
 
 const PRODUCER = 'producer';
 const RESTART_MS = 1_000;

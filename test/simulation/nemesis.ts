@@ -214,7 +214,7 @@ const stop: Deed = (cluster) => {
   });
 };
 
-/** Stops a logger as src/logger/shutdown.ts does: a leader first transfers its leadership. */
+/** Stops a logger as `shutdown` in src/logger/start.ts does: a leader first transfers its leadership. */
 async function stopOrderly(cluster: Cluster, machine: Machine, driver: ReplicationDriver): Promise<void> {
   if (driver.role.kind === 'leader')
     await driver.transfer(null).then(
