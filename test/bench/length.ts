@@ -2,7 +2,7 @@
 import { type LogClient, Producer } from '../../src/client/index.ts';
 import { type Checked, LoadGenerator } from '../../src/load/index.ts';
 import { fill, restarted, type Started } from './long-log.ts';
-import { type Quantiles, quantiles } from './numbers.ts';
+import { type Quantiles, quantiles, round } from './numbers.ts';
 import { Rig } from './rig.ts';
 
 export interface LengthOptions {
@@ -26,6 +26,8 @@ export interface LengthResult {
   readonly readFirst: Quantiles;
   readonly readAnywhere: Quantiles;
   readonly readLast: Quantiles;
+  /** The TypeScript client reads and checks the whole log. */
+  readonly catchUpSeconds: number;
   readonly afterStop: Started;
   readonly afterKill: Started;
   readonly readBack: Checked;
@@ -67,6 +69,8 @@ export async function length(options: LengthOptions): Promise<LengthResult> {
   const readAnywhere = await reads((turn) => Math.floor(last * ((turn * STRIDE) % 1)));
   const readLast = await reads(() => last);
   await client.close();
+  const readingMs = performance.now();
+  const readBack = await rig.readBack(generator);
   return {
     work: 'length',
     records,
@@ -78,7 +82,8 @@ export async function length(options: LengthOptions): Promise<LengthResult> {
     readLast,
     afterStop,
     afterKill,
-    readBack: await rig.readBack(generator),
+    catchUpSeconds: round((performance.now() - readingMs) / 1000, 2),
+    readBack,
   };
 }
 

@@ -63,13 +63,17 @@ function records(unsorted: readonly PageResult[]): Section | null {
     'the last 100',
     'start after SIGTERM, s',
     'after SIGKILL of all, s',
+    'read all, s',
   ];
-  const rows = runs.map(({ records, append, readFirst, readAnywhere, readLast, afterStop, afterKill }) => [
-    count(records),
-    ...[append, readFirst, readAnywhere, readLast].map((times) => both(times?.p50Ms, times?.p99Ms)),
-    afterStop?.acknowledgedSeconds,
-    afterKill?.acknowledgedSeconds,
-  ]);
+  const rows = runs.map(
+    ({ records, append, readFirst, readAnywhere, readLast, afterStop, afterKill, catchUpSeconds }) => [
+      count(records),
+      ...[append, readFirst, readAnywhere, readLast].map((times) => both(times?.p50Ms, times?.p99Ms)),
+      afterStop?.acknowledgedSeconds,
+      afterKill?.acknowledgedSeconds,
+      catchUpSeconds,
+    ],
+  );
   return section('records', tableOf(head, rows), 'Records in the log: p50, ms', 'records', [
     line('append', 'records', runs, ({ append }) => append?.p50Ms),
     line('read the first 100', 'records', runs, ({ readFirst }) => readFirst?.p50Ms),

@@ -39,6 +39,7 @@ export interface PageResult extends Partial<Quantiles> {
   readonly readFirst?: Quantiles;
   readonly readAnywhere?: Quantiles;
   readonly readLast?: Quantiles;
+  readonly catchUpSeconds?: number;
   readonly capacityPerSecond?: number;
   readonly offeredPerSecond?: number;
   readonly acceptedPerSecond?: number;

@@ -29,6 +29,7 @@ const length = (records: number) =>
     readFirst: times,
     readAnywhere: times,
     readLast: times,
+    catchUpSeconds: 7,
     afterStop: started,
     afterKill: started,
   });
@@ -87,7 +88,7 @@ test('each table varies one thing only', () => {
   assert.match(section('size'), /\| 100 \| 70,000 \| 70 \| 0\.9 \| 2 \| 1 \|\n\| 1,024 \|/);
   assert.match(section('members'), /\| 3 \| 70,000 .*\n\| 5 \| 70,000/);
   assert.match(section('producers'), /\| 1 \| 70,000 .*\n\| 4 \| 60,000/);
-  assert.match(section('records'), /\| 100,000 \| 1 \/ 2 .* \| 1\.5 \| 1\.5 \|\n\| 1,000,000/);
+  assert.match(section('records'), /\| 100,000 \| 1 \/ 2 .* \| 1\.5 \| 1\.5 \| 7 \|\n\| 1,000,000/);
 });
 
 test('the cost of a reader is the additional CPU time of the servers for each record', () => {
