@@ -252,7 +252,8 @@ test('a selector that does not match the own pod is reported', async () => {
 
 test('stop sends the last events, keeps the label for a successor, and ends all calls', async () => {
   await using double = await cluster(['a']);
-  await using a = new Driven(double, 'a');
+  // After a call that timed out, a stop sends no more events.
+  await using a = new Driven(double, 'a', FIRST_CALL_TIMEOUT_MS);
   await a.keeper.start();
   a.keeper.lead(4);
   await until('in sync', () => a.keeper.state().inSync);
