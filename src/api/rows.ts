@@ -9,8 +9,8 @@ import type { LogRecord } from '../log/index.ts';
 
 /** Enough for a row without its key, value and headers. */
 const ROW_BYTES = 128;
-/** Reading the clock costs as much as a small row. */
-const ROWS_PER_CHECK = 16;
+/** Bytes written between two checks of the time. A check costs as much as a small row. */
+const BYTES_PER_CHECK = 16 * 1024;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 /** How JSON writes each control character within a string (RFC 8259, section 7). */
@@ -37,6 +37,7 @@ async function rowsOf(
   const json = new JsonWriter(
     records.reduce((size, { value }) => size + ROW_BYTES + (value?.length ?? 0), 0),
   );
+  let checkedBytes = 0;
   // The records of a batch share these.
   let stamp = { timestampMs: -1, epoch: -1, members: Buffer.alloc(0) };
   for (const { offset, timestampMs, epoch, key, value, headers } of records) {
@@ -50,7 +51,9 @@ async function rowsOf(
     json.member(value, ',"value":', ',"base64":');
     if (headers.length > 0) writeHeaders(json, headers);
     json.ascii(end);
-    if (offset % ROWS_PER_CHECK === 0 && loopShare.spent()) await loopShare.turn();
+    if (json.sizeBytes - checkedBytes < BYTES_PER_CHECK) continue;
+    checkedBytes = json.sizeBytes;
+    if (loopShare.spent()) await loopShare.turn();
   }
   return json.written;
 }
@@ -89,6 +92,10 @@ class JsonWriter {
   constructor(expectedBytes: number) {
     this.#bytes = Buffer.allocUnsafe(expectedBytes);
     this.#view = viewOf(this.#bytes);
+  }
+
+  get sizeBytes(): number {
+    return this.#end;
   }
 
   get written(): Buffer {
