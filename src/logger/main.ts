@@ -5,7 +5,7 @@ import { runProgram } from '../lib/program.ts';
 tuneEngine();
 tuneCollector();
 await startSmall(async () => {
-  // Most functions of these are never called, so compiling all of them would waste time and memory.
+  // Import these libraries before `loadWhole`, which would also compile their many unused functions.
   await Promise.all([
     import('fastify'),
     import('@fastify/static'),

@@ -346,7 +346,7 @@ const SUCCESSOR_SHARE = 0.2;
 const SUCCESSOR_POLL_MS = 5;
 const REMOVAL_POLL_MS = 500;
 
-export interface ShutdownParts {
+interface ShutdownParts {
   readonly config: Pick<LoggerConfig, 'id' | 'shutdownTimeoutMs' | 'lingerMs'>;
   readonly service: Pick<Service, 'beginShutdown'>;
   readonly replicated: Pick<ReplicatedLog, 'role' | 'members' | 'transfer'>;
@@ -354,7 +354,7 @@ export interface ShutdownParts {
   readonly out: PinoLogger;
 }
 
-export async function shutdown(parts: ShutdownParts): Promise<void> {
+async function shutdown(parts: ShutdownParts): Promise<void> {
   const { service, replicated } = parts;
   service.beginShutdown();
   // First, because clients wait for a leader, and a leader that is scaled away is removed by its successor.

@@ -36,7 +36,7 @@ export async function resetGroup(context: CommandContext): Promise<void> {
   const known = (await groupOf(context, signal))?.topics;
   const topics = asked ? [asked] : known?.map(({ topic }) => topic);
   if (topics === undefined) throw noSuchGroup(context);
-  // Checked first, so that an offset that does not fit one topic changes none.
+  // Check all topics first, so that a wrong offset changes nothing.
   for (const { topic, end } of known ?? [])
     if (topics.includes(topic) && typeof to === 'number' && to > end)
       throw new ClientError('offset-out-of-range', `${topic} is committed up to offset ${end}`, {

@@ -36,7 +36,7 @@ function statusText(status: Status): string {
 }
 
 const WATCH_EVERY_MS = 500;
-/** For one logger, which may be frozen, and for all of them. */
+/** Shorter than the total, so that a frozen logger leaves time to ask the others. */
 const WATCH_REQUEST_TIMEOUT_MS = 1000;
 const WATCH_TIMEOUT_MS = 4000;
 
