@@ -31,8 +31,11 @@ export interface DiskFile {
   datasync(): Promise<void>;
   /** Shortens the file to `sizeBytes`. */
   truncate(sizeBytes: number): Promise<void>;
-  /** Lengthens the file to `sizeBytes`. The new part reads as zeros and uses no disk space. */
-  extend(sizeBytes: number): Promise<void>;
+  /**
+   * Lengthens the file to `sizeBytes`. The new part reads as zeros. It uses no disk space, unless `allocate` asks for its
+   * blocks now. That is only a hint: on a full disk the call still succeeds, and a later write may fail.
+   */
+  extend(sizeBytes: number, hint?: { readonly allocate: boolean }): Promise<void>;
   size(): Promise<number>;
   close(): Promise<void>;
 }

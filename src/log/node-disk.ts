@@ -22,6 +22,7 @@ import {
   type Disk,
   type DiskFile,
   isMissing,
+  isNoSpace,
   type OpenMode,
 } from './disk.ts';
 
@@ -96,8 +97,14 @@ class NodeFile implements DiskFile {
     return this.#handle.truncate(sizeBytes);
   }
 
-  extend(sizeBytes: number): Promise<void> {
-    return this.#handle.truncate(sizeBytes);
+  async extend(sizeBytes: number, { allocate } = { allocate: false }): Promise<void> {
+    const from = allocate ? await this.size() : sizeBytes;
+    try {
+      if (from < sizeBytes) return await this.write([Buffer.alloc(sizeBytes - from)], from);
+    } catch (error) {
+      if (!isNoSpace(error)) throw error;
+    }
+    await this.#handle.truncate(sizeBytes);
   }
 
   async size(): Promise<number> {

@@ -1,9 +1,10 @@
 // The files of the segments: writing to the open one, rolling to a new one, and removing old ones. All calls come from
 // a turn of the writer (see writer.ts), so they never overlap.
 //
-// The open file is extended ahead of the writes with zeros, which use no disk space. After a write that lengthens a
-// file, a sync must also store the new length, and a journaling file system then commits its journal, which at least
-// doubles the time. When a file is complete, it is truncated to its contents. After a crash the zeros remain, and
+// The open file is extended ahead of the writes with zeros. After a write that lengthens a file, a sync must also store
+// the new length, and a journaling file system then commits its journal, which at least doubles the time. A write that
+// needs a new block has the same effect, so ahead of small writes the zeros are really written, as in PostgreSQL's
+// write-ahead log. When a file is complete, it is truncated to its contents. After a crash the zeros remain, and
 // recovery ignores them.
 
 import type { Content } from './content.ts';
@@ -13,6 +14,10 @@ import type { Segment } from './segments.ts';
 
 /** The file is extended by this much at a time. Recovery reads this many zeros in no noticeable time. */
 const AHEAD_BYTES = 1024 * 1024;
+
+/** For a write up to this size, this many zeros are written. Larger writes would lose more by the extra bytes than they gain. */
+const SMALL_WRITE_BYTES = 16 * 1024;
+const ZEROS_BYTES = 256 * 1024;
 
 interface OpenFile {
   readonly handle: DiskFile;
@@ -47,12 +52,14 @@ export class SegmentFiles {
     return handle;
   }
 
-  /** Call this before writing up to `endBytes` in the open file. */
-  async lengthen(endBytes: number): Promise<void> {
+  /** Call this before a write to the open file. */
+  async lengthen(position: number, sizeBytes: number): Promise<void> {
+    const endBytes = position + sizeBytes;
     const open = this.#open;
     if (!open || endBytes <= open.sizeBytes) return;
-    const aheadBytes = Math.min(endBytes + AHEAD_BYTES, this.#segmentSizeBytes);
-    if (aheadBytes > endBytes) await open.handle.extend(aheadBytes);
+    const isSmall = sizeBytes <= SMALL_WRITE_BYTES;
+    const aheadBytes = Math.min(endBytes + (isSmall ? ZEROS_BYTES : AHEAD_BYTES), this.#segmentSizeBytes);
+    if (aheadBytes > endBytes) await open.handle.extend(aheadBytes, { allocate: isSmall });
     open.sizeBytes = Math.max(aheadBytes, endBytes);
   }
 

@@ -145,7 +145,7 @@ export class Writer {
       const buffers = group.map(({ bytes }) => bytes);
       let size = 0;
       for (const { length } of buffers) size += length;
-      await files.lengthen(position + size);
+      await files.lengthen(position, size);
       await file.write(buffers, position);
       segment.writtenBytes += size;
       recentBatches.written(group.length);

@@ -138,6 +138,29 @@ for (const [name, make] of Object.entries(disks)) {
   });
 }
 
+test('extending with allocation keeps the contents and writes the zeros', async (t) => {
+  const { disk, root } = await (disks['the real disk'] as (typeof disks)[string])(t);
+  const file = await disk.open(`${root}/a`, 'create');
+  await file.write([Buffer.from('one')], 0);
+  const write = t.mock.method(file, 'write');
+  await file.extend(65_536, { allocate: true });
+  await file.close();
+  assert.equal(await contentOf(disk, `${root}/a`), 'one'.padEnd(65_536, '\0'));
+  // The number of blocks would depend on the file system.
+  assert.deepEqual(write.mock.calls[0]?.arguments, [[Buffer.alloc(65_533)], 3]);
+});
+
+test('extending with allocation succeeds on a full disk, but reports other failures', async (t) => {
+  const { disk, root } = await (disks['the real disk'] as (typeof disks)[string])(t);
+  const file = await disk.open(`${root}/a`, 'create');
+  const codes = ['ENOSPC', 'EIO'];
+  t.mock.method(file, 'write', () => Promise.reject(Object.assign(new Error(), { code: codes.shift() })));
+  await file.extend(100, { allocate: true });
+  assert.equal(await file.size(), 100);
+  await assert.rejects(file.extend(200, { allocate: true }), { code: 'EIO' });
+  await file.close();
+});
+
 test('the error names the holder of the lock, if it can be read', async (t) => {
   const { disk, root } = await (disks['the real disk'] as (typeof disks)[string])(t);
   const lock = await disk.lock(root);
