@@ -58,6 +58,10 @@ export const BOUNDS = {
   /** What a read, and an event stream, takes from the log at a time. */
   readChunkBytes: 256 * KiB,
   liveChunkBytes: 64 * KiB,
+  /** Readers that are further behind than this share this rate, until no append has arrived for this long: see catch-up.ts. */
+  catchUpLagBytes: 16 * 1024 * KiB,
+  catchUpBytesPerMs: 64_000,
+  catchUpQuietMs: 100,
   maxRecordsPerAppend: RECORDS_PER_APPEND_MAX,
   /** Body of an operator's command. */
   commandBodyBytes: 4 * KiB,

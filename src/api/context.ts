@@ -1,9 +1,11 @@
 // What the routes share, and what the metrics count of each request.
+
 import type { ServerResponse } from 'node:http';
 import type { Logger } from 'pino';
 import type { ErrorCode } from '../errors.ts';
 import type { KnownHosts } from './access.ts';
 import type { ApiLimits, Bounds } from './bounds.ts';
+import type { CatchUpThrottle } from './catch-up.ts';
 import type { Connections } from './connections.ts';
 import type { LiveChunks, Readers } from './readers.ts';
 import type { LoggerService } from './types.ts';
@@ -32,6 +34,7 @@ export interface ApiContext {
   readonly log: Logger;
   readonly version: string;
   readonly metricsText: () => Promise<{ contentType: string; body: string }>;
+  readonly catchUp: CatchUpThrottle;
   readonly liveChunks: LiveChunks;
   /** Event streams and long-polls. */
   readonly liveReaders: Readers;

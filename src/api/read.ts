@@ -3,22 +3,24 @@
 //
 // Offsets have no holes, so header fields can announce the next offset before the first row is read. A large answer is streamed, one
 // chunk of the log at a time.
+
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { LoggerError } from '../errors.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import type { Bounds } from './bounds.ts';
 import { BOUNDS } from './bounds.ts';
+import type { Progress } from './catch-up.ts';
 import type { ApiContext } from './context.ts';
 import { EVENTS, INT64, linesOf, NDJSON, OFFSET_AT, ROW } from './contract.ts';
 import { confirmLeadership } from './leader.ts';
 import { json, type Operation, parameter, WAIT, whole } from './openapi.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from './parameters.ts';
 import { loggerErrorOf, problemAnswer } from './problems.ts';
-import { within, writeAndDrain } from './readers.ts';
+import { type Chunk, within, writeAndDrain } from './readers.ts';
 import { ndjsonOf } from './rows.ts';
 import { topicOf, withTopics } from './topics.ts';
-import type { ReadResult, TopicLog } from './types.ts';
+import type { TopicLog } from './types.ts';
 
 export function readRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [path, operation] of withTopics('/log', READ))
@@ -89,23 +91,38 @@ async function readRows(
   }
   const signal = context.plainReads.enter(reply.raw);
   const chunk = await readChunk(from, to, context);
+  // A client that reads small pages can only be slowed down before each answer.
+  if (chunk.next === to) await context.catchUp.pause(topic, progressOf(chunk), signal);
   // Only now: an error must not have a `Log-Next-Offset` after rows that were not sent.
   reply.headers(headers);
-  if (chunk.next === to) return ndjsonOf(chunk.records);
-  await stream(chunk, to, signal, reply, context);
-  return undefined;
+  if (chunk.next < to) return void (await stream(chunk, to, signal, reply, context));
+  return chunk.bytes;
 }
 
-async function readChunk(from: number, to: number, { topic, bounds }: ReadContext): Promise<ReadResult> {
+async function readChunk(from: number, to: number, { topic, bounds }: ReadContext): Promise<Chunk> {
   const limits = { maxRecords: to - from, maxBytes: bounds.readChunkBytes };
   const result = await topic.read(from, limits);
   if (result.next <= from || result.next > to)
     throw new LoggerError('internal', `a read of ${from} to ${to} continued at ${result.next}`);
-  return result;
+  return { from, next: result.next, bytes: await ndjsonOf(result.records) };
+}
+
+const progressOf = ({ from, next, bytes }: Chunk): Progress => ({ from, next, sizeBytes: bytes.length });
+
+/** Resolves with null if the client has left. Takes a promise, so that the caller does not hold the chunk while it pauses. */
+async function send(
+  reading: Chunk | Promise<Chunk>,
+  response: ServerResponse,
+  signal: AbortSignal,
+): Promise<Progress | null> {
+  const chunk = await reading;
+  // Many readers may get the same chunk in one turn of the event loop.
+  if (loopShare.spent()) await loopShare.turn();
+  return (await writeAndDrain(response, chunk.bytes, signal)) ? progressOf(chunk) : null;
 }
 
 async function stream(
-  firstChunk: ReadResult,
+  firstChunk: Chunk,
   to: number,
   signal: AbortSignal,
   reply: FastifyReply,
@@ -113,10 +130,11 @@ async function stream(
 ): Promise<void> {
   const response = begin(reply);
   try {
-    let chunk = firstChunk;
-    while (await writeAndDrain(response, await ndjsonOf(chunk.records), signal)) {
-      if (chunk.next === to) return void response.end();
-      chunk = await readChunk(chunk.next, to, context);
+    let sent = await send(firstChunk, response, signal);
+    while (sent !== null) {
+      if (sent.next === to) return void response.end();
+      await context.catchUp.pause(context.topic, sent, signal);
+      sent = await send(readChunk(sent.next, to, context), response, signal);
     }
     response.destroy();
   } catch (error) {
@@ -168,16 +186,15 @@ async function follow(
   from: number,
   response: ServerResponse,
   ended: AbortSignal,
-  { topic, liveChunks }: ReadContext,
+  { topic, liveChunks, catchUp }: ReadContext,
 ): Promise<void> {
   let offset = from;
   while (!ended.aborted) {
     if (!(await topic.waitForCommit(offset, ended))) return;
-    const { bytes, next } = await liveChunks.from(topic, offset);
-    // Many readers may get the same chunk in one turn of the event loop.
-    if (loopShare.spent()) await loopShare.turn();
-    offset = next;
-    if (!(await writeAndDrain(response, bytes, ended))) return;
+    const sent = await send(liveChunks.from(topic, offset), response, ended);
+    if (sent === null) return;
+    await catchUp.pause(topic, sent, ended);
+    offset = sent.next;
   }
 }
 

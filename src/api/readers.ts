@@ -75,8 +75,10 @@ export async function writeAndDrain(
   }
 }
 
-interface LiveChunk {
-  /** Server-sent events, ready to send. */
+export interface Chunk {
+  /** The offset of the first record. */
+  readonly from: number;
+  /** Rows or server-sent events, ready to send. */
   readonly bytes: Buffer;
   /** The offset after them. */
   readonly next: number;
@@ -92,14 +94,14 @@ const CHUNKS_MAX = 16;
 export class LiveChunks {
   readonly #limits: { readonly maxRecords: number; readonly maxBytes: number };
   /** By first offset and topic, the oldest chunk first. */
-  readonly #chunks = new Map<string, Promise<LiveChunk>>();
+  readonly #chunks = new Map<string, Promise<Chunk>>();
 
   constructor(limits: { maxRecords: number; maxBytes: number }) {
     this.#limits = limits;
   }
 
   /** Committed records from `offset`, which must be below the commit. Rejects as `TopicLog.read`. */
-  from(topic: TopicLog, offset: number): Promise<LiveChunk> {
+  from(topic: TopicLog, offset: number): Promise<Chunk> {
     const key = `${offset} ${topic.topicId}`;
     // Records that retention has deleted are gone for every reader, cached or not.
     const known = offset < topic.offsets.first ? undefined : this.#chunks.get(key);
@@ -114,9 +116,9 @@ export class LiveChunks {
     return chunk;
   }
 
-  async #make(topic: TopicLog, offset: number): Promise<LiveChunk> {
+  async #make(topic: TopicLog, offset: number): Promise<Chunk> {
     const { records, next } = await topic.read(offset, this.#limits);
     if (next <= offset) throw new LoggerError('internal', `a read from ${offset} continued at ${next}`);
-    return { bytes: await eventsOf(records), next };
+    return { from: offset, bytes: await eventsOf(records), next };
   }
 }

@@ -1,5 +1,6 @@
 // The HTTP API of a logger: builds it, opens it and closes it. It reaches the logger through LoggerService alone, and answers every error
 // with a problem document.
+
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { FastifyInstance } from 'fastify';
@@ -9,6 +10,7 @@ import { type Access, guard, type KnownHosts } from './access.ts';
 import { createApp, type ServerTls } from './app.ts';
 import { appendRoute } from './append.ts';
 import { type ApiLimits, BOUNDS, type Bounds } from './bounds.ts';
+import { CatchUpThrottle } from './catch-up.ts';
 import { Connections } from './connections.ts';
 import type { ApiContext, ApiMetrics } from './context.ts';
 import { groupRoutes } from './groups.ts';
@@ -102,6 +104,7 @@ function contextOf(options: ApiOptions): ApiContext {
     version,
     hosts: options.hosts ?? null,
     metricsText,
+    catchUp: new CatchUpThrottle(service.admission, bounds),
     liveChunks: new LiveChunks({
       maxRecords: bounds.maxReadRecords,
       maxBytes: bounds.liveChunkBytes,

@@ -30,6 +30,8 @@ export type AppendRefusal = 'too-many-requests' | 'overloaded';
 
 /** Bounds the appends in progress, by number and by bytes. */
 export interface AppendGate {
+  /** Milliseconds since the last append was admitted; Infinity before the first. */
+  readonly idleMs: number;
   /**
    * Counts an append until it leaves. Call it before the body is read; `sizeBytes` is 0 if the size is not known yet. Throws LoggerError:
    * too-many-requests, overloaded.

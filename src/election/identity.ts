@@ -22,8 +22,7 @@ export interface Identity {
 }
 
 export type Standing =
-  | { readonly kind: 'ours' | 'free' | 'foreign' }
-  | { readonly kind: 'contested'; readonly other: Identity };
+  { readonly kind: 'ours' | 'free' | 'foreign' } | { readonly kind: 'contested'; readonly other: Identity };
 
 export const nodeName = ({ cluster, id }: Pick<Identity, 'cluster' | 'id'>): string => `${cluster}-${id}`;
 

@@ -11,8 +11,7 @@ export type { LeaderEntry, RegisterSnapshot, RegisterValue };
  * same index, settles it. If `cause` is a ConsulError whose `maybeDone` is false, nothing was written.
  */
 export type WriteOutcome =
-  | Exclude<RegisterOutcome, { kind: 'unknown' }>
-  | { readonly kind: 'unknown'; readonly cause: Error };
+  Exclude<RegisterOutcome, { kind: 'unknown' }> | { readonly kind: 'unknown'; readonly cause: Error };
 
 export interface Register {
   /** A consistent read. Rejects with ConsulError, or RegisterMalformed if the key does not hold a register. */

@@ -110,6 +110,7 @@ export class Admission implements AppendGate {
   /** The sums over all tickets in use, never above the limits. */
   #requests = 0;
   #bytes = 0;
+  #admittedMs = Number.NEGATIVE_INFINITY;
 
   constructor(limits: AdmissionLimits) {
     this.#limits = limits;
@@ -117,6 +118,10 @@ export class Admission implements AppendGate {
 
   get pending(): { readonly requests: number; readonly bytes: number } {
     return { requests: this.#requests, bytes: this.#bytes };
+  }
+
+  get idleMs(): number {
+    return performance.now() - this.#admittedMs;
   }
 
   refusal(sizeBytes: number): AppendRefusal | null {
@@ -130,6 +135,7 @@ export class Admission implements AppendGate {
     let heldBytes = this.#exchange(0, sizeBytes);
     let isHeld = true;
     this.#requests += 1;
+    this.#admittedMs = performance.now();
     return {
       resize: (newSizeBytes) => {
         if (!isHeld) throw new Error('the append has left');

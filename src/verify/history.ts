@@ -153,11 +153,4 @@ export interface SummaryLine {
 }
 
 export type HistoryLine =
-  | HistoryHeader
-  | SendsLine
-  | AppendCall
-  | ReadCall
-  | CommitCall
-  | FinalRead
-  | EventLine
-  | SummaryLine;
+  HistoryHeader | SendsLine | AppendCall | ReadCall | CommitCall | FinalRead | EventLine | SummaryLine;
