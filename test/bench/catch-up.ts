@@ -1,6 +1,7 @@
 // Readers that catch up on a long log, all at once and at the leader: half of them by event streams, half by
 // pages of 100,000 rows. Measures how long the leader's event loop is blocked meanwhile (by the logger's own
 // metric), how long appends take, and whether it keeps leading.
+
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
@@ -10,6 +11,7 @@ import { LoadGenerator } from '../../src/load/index.ts';
 import { fill } from './long-log.ts';
 import { type Quantiles, quantiles, round } from './numbers.ts';
 import { Rig } from './rig.ts';
+import { measured, type Usage } from './usage.ts';
 
 export interface CatchUpOptions {
   readonly records: number;
@@ -33,6 +35,7 @@ export interface CatchUpResult {
   readonly idleLoopDelay: LoopDelay;
   /** Latency of appends without and with the readers. */
   readonly appends?: { readonly alone: Quantiles; readonly withReaders: Quantiles };
+  readonly usage: Usage;
   readonly leaderChanges: number;
 }
 
@@ -42,9 +45,9 @@ interface LoopDelay {
 }
 
 const QUEUE = { maxQueuedRecords: 100_000, maxQueuedBytes: 16 * 1024 * 1024 };
-const READ_DEADLINE_MS = 300_000;
+const READ_DEADLINE_MS = 600_000;
 const IDLE_MS = 5000;
-const APPEND_SECONDS = 10;
+const APPEND_SECONDS = 20;
 
 export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
   const { records, sizeBytes, readers, ratePerSecond = 0, sources = false } = options;
@@ -76,7 +79,10 @@ export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
   const reading = new Worker(new URL('./catch-up-thread.ts', import.meta.url), {
     workerData: { api, end, readers },
   });
-  const [seconds] = await once(reading, 'message').finally(() => allRead.abort());
+  const { result, usage } = await measured(rig.pids, () =>
+    once(reading, 'message').finally(() => allRead.abort()),
+  );
+  const [seconds] = result;
   return {
     work: 'catch-up',
     records,
@@ -86,6 +92,7 @@ export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
     readPerSecond: Math.round((end * readers) / seconds),
     loopDelay: await loopDelay(api),
     idleLoopDelay,
+    usage,
     ...(ratePerSecond > 0 && { appends: { alone, withReaders: await withReaders } }),
     leaderChanges: ((await (await rig.leader()).status())?.epoch ?? Number.NaN) - (epoch ?? Number.NaN),
   };

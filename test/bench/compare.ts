@@ -1,120 +1,151 @@
-// Runs a benchmark of other products and ours in turn on the same machine and compares the results. PEERS is
-// the command of that benchmark, with its arguments. It prints one JSON line per measurement (`peer`,
-// `setting`, `workload`, `size`, `rate`, `p50`, `p99`, `p999`, and `client` if a peer has several). Other
-// lines and keys are ignored.
-import { spawn } from 'node:child_process';
-import { createInterface } from 'node:readline';
-import { round } from './numbers.ts';
+// Measures this build and another one, or other products, in turn, and prints the medians and their ratios. The speed of a
+// virtual machine changes from minute to minute, so figures from separate runs cannot be compared.
+import { join } from 'node:path';
+import { run } from '../../scripts/tools/index.ts';
+import type { CatchUpResult } from './catch-up.ts';
+import type { IdleResult } from './idle.ts';
+import type { LatencyResult } from './latency.ts';
+import { median, round } from './numbers.ts';
+import type { OverloadResult } from './overload.ts';
 import { tableOf } from './page.ts';
+import { runWork } from './series.ts';
+import type { Usage } from './usage.ts';
 
-export interface OwnFigure {
-  readonly workload: 'W1 throughput' | 'W2 latency' | 'W4 rate';
-  readonly sizeBytes: number;
-  readonly ratePerSecond: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-  readonly p999Ms: number;
+/** One figure, measured once on each side. */
+export interface Pair {
+  readonly name: string;
+  readonly own: number;
+  readonly other: number;
+  /** Cores that unrelated processes used, on the side where they used more. */
+  readonly otherCores: number;
 }
 
+/** Measures both sides once. */
+type Comparison = () => Promise<Pair[]>;
+
+/** Medians over the runs. */
+export interface Compared extends Pair {
+  /** `own` divided by `other`. */
+  readonly ratio: number;
+  /** The lowest and the highest ratio of a single run. */
+  readonly range: readonly [number, number];
+}
+
+export async function compare(comparisons: readonly Comparison[], runs: number): Promise<Compared[]> {
+  const all: Pair[] = [];
+  for (const measure of comparisons)
+    for (let done = 0; done < runs; done += 1) all.push(...(await measure()));
+  return Array.from(
+    Map.groupBy(all, ({ name }) => name),
+    ([name, pairs]) => {
+      const middle = (of: Exclude<keyof Pair, 'name'>): number => median(pairs.map((pair) => pair[of]));
+      const ratios = pairs.map(({ own, other }) => round(own / other, 2));
+      return {
+        name,
+        own: middle('own'),
+        other: middle('other'),
+        otherCores: middle('otherCores'),
+        ratio: round(middle('own') / middle('other'), 2),
+        range: [Math.min(...ratios), Math.max(...ratios)],
+      };
+    },
+  );
+}
+
+export const comparisonTable = (compared: readonly Compared[]): string =>
+  tableOf(
+    ['figure', 'ours', 'theirs', 'ratio', 'single runs', 'cores used by others'],
+    compared.map(({ name, own, other, ratio, range, otherCores }) => [
+      name,
+      own,
+      other,
+      ratio,
+      range.join(' to '),
+      otherCores,
+    ]),
+  );
+
+/** Comparisons with the built checkout of another commit, by name. */
+export function besideBaseline(checkout: string): Record<string, Comparison> {
+  const itsLoggers = { environment: { BENCH_LOGGER: join(checkout, 'dist/logger/main.js') } };
+  const itsClientToo = { checkout };
+  const pair =
+    <R extends { usage: Usage }>(
+      name: string,
+      work: string,
+      figure: (result: R) => number,
+      baseline: Parameters<typeof runWork>[1] = itsLoggers,
+    ): Comparison =>
+    async () => {
+      const [own, other] = [await runWork<R>(work), await runWork<R>(work, baseline)];
+      const otherCores = Math.max(own.usage.cores.other, other.usage.cores.other);
+      return [{ name, own: figure(own), other: figure(other), otherCores }];
+    };
+  const client = (sizeBytes: number): Comparison =>
+    pair<LatencyResult>(
+      `client, ${sizeBytes} B: records/s`,
+      `throughput --seconds 6 --size ${sizeBytes}`,
+      ({ ratePerSecond }) => ratePerSecond,
+      itsClientToo,
+    );
+  return {
+    'client-1024': client(1024),
+    'client-100': client(100),
+    ndjson: pair<CatchUpResult>(
+      'NDJSON, 1 GB: records/s',
+      'catch-up --readers 1 --rate 0',
+      ({ readPerSecond }) => readPerSecond,
+    ),
+    overload: pair<OverloadResult>('leader at overload: MiB', 'overload', ({ leaderRssMiB }) =>
+      Math.max(...leaderRssMiB),
+    ),
+    idle: pair<IdleResult>('idle logger: MiB', 'idle', ({ loggers }) =>
+      median(loggers.map(({ rssMiB }) => rssMiB)),
+    ),
+  };
+}
+
+/** A line of JSON from the command that measures other products. Times are in milliseconds. */
 interface PeerFigure {
   readonly peer: string;
   readonly setting: string;
+  /** If a peer has several. */
+  readonly client?: string;
   readonly workload: string;
   readonly size: number;
   readonly rate: number;
   readonly p50: number;
   readonly p99: number;
-  readonly p999: number;
-  readonly client?: string;
+  readonly cpu?: { readonly other: number };
 }
 
-export interface Compared {
-  readonly peer: string;
-  readonly workload: string;
-  readonly sizeBytes: number;
-  readonly peerPerSecond: number;
-  readonly ownPerSecond: number;
-  /**
-   * Our figure divided by the peer's. We are faster if it is above 1 for throughput, or below 1 for latency.
-   */
-  readonly rateRatio: number;
-  readonly peerP50Ms: number;
-  readonly ownP50Ms: number;
-  readonly p50Ratio: number;
-  readonly peerP99Ms: number;
-  readonly ownP99Ms: number;
-  readonly p99Ratio: number;
-  readonly peerP999Ms: number;
-  readonly ownP999Ms: number;
-  readonly p999Ratio: number;
-}
+const PEERS_TIMEOUT_MS = 3_600_000;
 
-/** Runs the command and compares each result for which we have our own figure. */
-export async function comparePeers(command: string, own: readonly OwnFigure[]): Promise<Compared[]> {
-  const compared: Compared[] = [];
-  for (const line of await linesOf(command)) {
-    const theirs = figureIn(line);
-    const ours = own.find(
-      ({ workload, sizeBytes }) => workload === theirs?.workload && sizeBytes === theirs.size,
-    );
-    if (!theirs || !ours) continue;
-    compared.push({
-      peer: [theirs.peer, theirs.setting, theirs.client].filter((part) => part !== undefined).join(' '),
-      workload: theirs.workload,
-      sizeBytes: theirs.size,
-      peerPerSecond: theirs.rate,
-      ownPerSecond: ours.ratePerSecond,
-      rateRatio: round(ours.ratePerSecond / theirs.rate, 2),
-      peerP50Ms: theirs.p50,
-      ownP50Ms: ours.p50Ms,
-      p50Ratio: round(ours.p50Ms / theirs.p50, 2),
-      peerP99Ms: theirs.p99,
-      ownP99Ms: ours.p99Ms,
-      p99Ratio: round(ours.p99Ms / theirs.p99, 2),
-      peerP999Ms: theirs.p999,
-      ownP999Ms: ours.p999Ms,
-      p999Ratio: round(ours.p999Ms / theirs.p999, 2),
-    });
-  }
-  return compared;
-}
+/** Our work for each workload of the peers. */
+const WORKS: Readonly<Record<string, string>> = {
+  'W1 throughput': 'throughput',
+  'W2 latency': 'latency --warmup 20',
+  'W4 rate': 'rate --warmup 20',
+};
 
-/** A table with the peer's figure, ours, and their ratio. */
-export function comparisonTable(compared: readonly Compared[]): string {
-  const three = (peer: number, own: number, ratio: number): string => `${peer} / ${own} / ${ratio}`;
-  return tableOf(
-    ['peer', 'work', 'bytes', 'records/s: peer / ours / ratio', 'p50 ms', 'p99 ms', 'p99.9 ms'],
-    compared.map((one) => [
-      one.peer,
-      one.workload,
-      one.sizeBytes,
-      three(one.peerPerSecond, one.ownPerSecond, one.rateRatio),
-      three(one.peerP50Ms, one.ownP50Ms, one.p50Ratio),
-      three(one.peerP99Ms, one.ownP99Ms, one.p99Ratio),
-      three(one.peerP999Ms, one.ownP999Ms, one.p999Ratio),
-    ]),
-  );
-}
-
-function figureIn(line: string): PeerFigure | null {
-  try {
-    const figure = JSON.parse(line) as Partial<PeerFigure>;
-    return typeof figure.rate === 'number' && typeof figure.workload === 'string'
-      ? (figure as PeerFigure)
-      : null;
-  } catch {
-    return null; // other output, for example from a build
-  }
-}
-
-async function linesOf(command: string): Promise<string[]> {
-  const child = spawn('/bin/sh', ['-c', command], { stdio: ['ignore', 'pipe', 'inherit'] });
-  const lines: string[] = [];
-  createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
-  const code = await new Promise<number | null>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', resolve);
-  });
-  if (code !== 0) throw new Error(`${command}: ended with ${code}`);
-  return lines;
-}
+/** Runs a shell command that prints a `PeerFigure` for each measurement, and then the same work here. Ignores other lines. */
+export const besidePeers =
+  (command: string, measure: (work: string) => Promise<LatencyResult> = runWork): Comparison =>
+  async () => {
+    const printed = await run('sh', ['-c', command], { timeoutMs: PEERS_TIMEOUT_MS });
+    const pairs: Pair[] = [];
+    for (const line of printed.split('\n').filter((text) => text.startsWith('{'))) {
+      const { peer, setting, client, workload, size, rate, p50, p99, cpu } = JSON.parse(line) as PeerFigure;
+      if (WORKS[workload] === undefined) continue;
+      const ours = await measure(`${WORKS[workload]} --size ${size}`);
+      const name = [peer, setting, client, workload, `${size} B`].filter(Boolean).join(', ');
+      const otherCores = Math.max(ours.usage.cores.other, cpu?.other ?? 0);
+      pairs.push(
+        { name: `${name}: records/s`, own: ours.ratePerSecond, other: rate, otherCores },
+        { name: `${name}: p50 ms`, own: ours.p50Ms, other: p50, otherCores },
+        { name: `${name}: p99 ms`, own: ours.p99Ms, other: p99, otherCores },
+      );
+    }
+    if (pairs.length === 0) throw new Error(`${command} printed no figure that can be compared`);
+    return pairs;
+  };

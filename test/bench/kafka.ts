@@ -5,7 +5,7 @@ import { eventually } from '../support/eventually.ts';
 import { KafkaBrokers } from './kafka-brokers.ts';
 import { median, round } from './numbers.ts';
 import { Rig } from './rig.ts';
-import { measured, type Usage } from './usage.ts';
+import { measured, type Usage, untilQuiet } from './usage.ts';
 
 /** Medians over the runs. */
 interface Figure {
@@ -106,7 +106,9 @@ export async function kafka({ runs }: { readonly runs: number }): Promise<KafkaR
   for (const [name, workload] of Object.entries(WORKLOADS)) {
     const [ours, theirs]: [Run[], Run[]] = [[], []];
     for (let done = 0; done < runs; done += 1) {
+      await untilQuiet(brokers.pids);
       ours.push(await measured(rig.pids, () => workload(rig)));
+      await untilQuiet(rig.pids);
       theirs.push(await measured(brokers.pids, () => workload(brokers)));
     }
     const [own, peer] = [figureOf(ours), figureOf(theirs)];

@@ -1,9 +1,10 @@
 // `npm run bench -- WORK`: measures real processes with a real Consul on this machine. With --json, it prints
 // one object per run.
+import { resolve } from 'node:path';
 import { tuneEngine } from '../../src/engine.ts';
 import { type Checked, LOAD_PRODUCERS_MAX, LOAD_RECORD_BYTES_MIN } from '../../src/load/index.ts';
 import { catchUp } from './catch-up.ts';
-import { comparePeers, comparisonTable, type OwnFigure } from './compare.ts';
+import { besideBaseline, besidePeers, compare, comparisonTable } from './compare.ts';
 import { failover } from './failover.ts';
 import { fanout } from './fanout.ts';
 import { http } from './http.ts';
@@ -23,8 +24,6 @@ import { syncProbe, WARMUP_SECONDS } from './usage.ts';
 tuneEngine();
 
 const SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGSTOP'] as const;
-/** The same as for all peers, because Kafka's client took seconds for its first records. */
-const RATE_WARMUP_SECONDS = 20;
 const SECONDS = [1, 3600] as const;
 const PER_SECOND = [1, 100_000] as const;
 const size = (fallback = '1024') => whole('size', [LOAD_RECORD_BYTES_MIN, 1024 * 1024], fallback);
@@ -37,26 +36,21 @@ const load = (seconds: string) => ({
 });
 const warmup = () => ({ warmupSeconds: whole('warmup', [0, 3600], String(WARMUP_SECONDS)) });
 
-async function compare(): Promise<object> {
-  const { PEERS } = process.env;
-  if (PEERS === undefined || PEERS === '')
-    usage('PEERS is not set: it names the command that measures the peers');
-  const own: OwnFigure[] = [];
-  for (const sizeBytes of [1024, 100])
-    own.push({
-      workload: 'W1 throughput',
-      ...(await throughput({ ...load('20'), sizeBytes, producers: 1 })),
-    });
-  for (const [workload, seconds, warmupSeconds, ratePerSecond] of [
-    ['W2 latency', '10', WARMUP_SECONDS, null],
-    ['W4 rate', '60', RATE_WARMUP_SECONDS, whole('rate', PER_SECOND)],
-  ] as const) {
-    const options = { ...load(seconds), warmupSeconds, sizeBytes: 1024, ratePerSecond };
-    own.push({ workload, ...(await latency(options)) });
-  }
-  const peers = await comparePeers(PEERS, own);
-  if (!asked.json) process.stdout.write(`${comparisonTable(peers)}\n`);
-  return { work: 'compare', own, peers };
+async function runComparisons(): Promise<object> {
+  const { BASELINE, PEERS } = process.env;
+  const known = {
+    ...(BASELINE && besideBaseline(resolve(BASELINE))),
+    ...(PEERS && { peers: besidePeers(PEERS) }),
+  };
+  const comparisons = new Map(Object.entries(known));
+  if (comparisons.size === 0) usage('set BASELINE, PEERS or both');
+  const chosen = (asked.only?.split(',') ?? Object.keys(known)).map(
+    (name) => comparisons.get(name) ?? usage(`--only takes ${Object.keys(known).join(', ')}`),
+  );
+  const runs = whole('runs', [1, 100], '5');
+  const rows = await compare(chosen, runs);
+  process.stderr.write(`${comparisonTable(rows)}\n`);
+  return { work: 'compare', runs, rows };
 }
 
 const WORKS: Readonly<Record<string, () => Promise<object>>> = {
@@ -110,7 +104,7 @@ const WORKS: Readonly<Record<string, () => Promise<object>>> = {
       seconds: whole('seconds', SECONDS, '60'),
       pendingMax: whole('pending', [1, 10_000]),
     }),
-  compare,
+  compare: runComparisons,
 };
 
 async function once(name: string, work: () => Promise<object>): Promise<void> {

@@ -17,7 +17,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
   idle        [--seconds N] [--members N]                    memory and processor of idle loggers
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
-  compare     [--seconds N] [--rate N]    throughput and latency, and those of the command in PEERS
+  compare     [--runs N] [--only NAME,…]  in turn with the built checkout in BASELINE, and the command in PEERS
 
   figures     [--write]   the works above that docs/reference/performance.md tells of, one after another
   scale       [--write]   its tables of cost against records, size, readers, members and producers
@@ -33,6 +33,7 @@ const OPTIONS = {
   json: { type: 'boolean', default: false },
   write: { type: 'boolean', default: false },
   signal: { type: 'string', default: 'SIGKILL' },
+  only: { type: 'string' },
   runs: { type: 'string' },
   topics: { type: 'string', default: '200' },
   groups: { type: 'string', default: '0' },
@@ -84,9 +85,10 @@ export const asked = {
   json: values.json === true,
   write: values.write === true,
   signal: String(values.signal),
+  only: values.only?.toString(),
 };
 
-type Flag = Exclude<keyof typeof OPTIONS, 'help' | 'json' | 'write' | 'signal'>;
+type Flag = Exclude<keyof typeof OPTIONS, 'help' | 'json' | 'write' | 'signal' | 'only'>;
 
 /** The integer given with `--NAME`, or its default, which can differ between benchmarks. */
 export function whole(name: Flag, [low, high]: readonly [number, number], fallback = ''): number {

@@ -2,6 +2,8 @@
 // directory. The loggers run the shipped build, because Node needs extra memory to compile the sources. Their
 // output goes to files, like a container's.
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LogClient } from '../../src/client/index.ts';
 import type { Checked, LoadGenerator } from '../../src/load/index.ts';
@@ -21,11 +23,17 @@ export interface RigOptions {
 /** Node options for each logger, such as `--cpu-prof --cpu-prof-dir=profiles` to profile it. */
 const NODE_ARGUMENTS = (process.env.BENCH_NODE_ARGUMENTS ?? '').split(' ').filter((text) => text !== '');
 
-/** The same as in the Dockerfile. */
-const IMAGE_ENVIRONMENT = {
-  MALLOC_ARENA_MAX: '2',
-  NODE_OPTIONS: process.env.NODE_OPTIONS ?? '--max-semi-space-size=8',
-};
+/** The variables that the image of a built logger sets, such as limits of V8. Those of this process take precedence. */
+function imageEnvironment(main: string): Record<string, string> {
+  const dockerfile = readFileSync(join(main, '../../../Dockerfile'), 'utf8');
+  const settings = dockerfile.match(/(?<=^ENV .*)\b[A-Z_]+=\S+/gm) ?? [];
+  return Object.fromEntries(
+    settings.map((setting) => {
+      const [name = '', ...value] = setting.split('=');
+      return [name, process.env[name] ?? value.join('=')];
+    }),
+  );
+}
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const READ_PAGE_MS = 30_000;
@@ -63,14 +71,15 @@ export class Rig implements AsyncDisposable {
     const ends: (() => Promise<void>)[] = [];
     const owner = { after: (end: () => Promise<void>) => void ends.unshift(end), diagnostic: () => {} };
     try {
+      const main = sources ? null : (process.env.BENCH_LOGGER ?? built());
       const consul = await testConsul(owner);
       const loggers = await Loggers.start(owner, {
         consulUrls: consul.urls,
         count: members,
         kafka,
-        environment: { DLOG_PRINT_RECORDS: 'true', ...IMAGE_ENVIRONMENT, ...environment },
+        environment: { DLOG_PRINT_RECORDS: 'true', ...(main && imageEnvironment(main)), ...environment },
         nodeArguments: NODE_ARGUMENTS,
-        ...(!sources && { main: process.env.BENCH_LOGGER ?? built() }),
+        ...(main && { main }),
         printToFiles: true,
       });
       return new Rig(consul, loggers, ends);

@@ -1,13 +1,15 @@
 // Runs the benchmarks for docs/reference/performance.md in order, each in its own process. Otherwise a run
 // would start with the heap and compiled code of the previous one.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { messageOf } from '../../src/errors.ts';
 import type { PageResult } from './page.ts';
 import { writePage } from './page-files.ts';
 
-const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 const each = (command: string, values: readonly number[]): string[] =>
   values.map((value) => `${command} ${value}`);
@@ -49,22 +51,27 @@ export async function runSeries(
   const results: PageResult[] = [];
   for (const command of commands) {
     const startedMs = performance.now();
-    const { code, output } = await run(command);
-    const seconds = Math.round((performance.now() - startedMs) / 1000);
-    process.stderr.write(`${command}: ${seconds} s${code === 0 ? '' : `, ended with ${code}: ${output}`}\n`);
-    if (code !== 0) continue;
-    const result = { series, ...JSON.parse(output) } as PageResult;
-    console.log(JSON.stringify(result));
-    results.push(result);
+    try {
+      const result = { series, ...(await runWork<object>(command)) } as PageResult;
+      process.stderr.write(`${command}: ${Math.round((performance.now() - startedMs) / 1000)} s\n`);
+      console.log(JSON.stringify(result));
+      results.push(result);
+    } catch (error) {
+      process.stderr.write(`${messageOf(error)}\n`);
+    }
   }
   if (results.length < commands.length) process.exitCode = 1;
   else if (write) await writePage(results);
 }
 
-async function run(command: string): Promise<{ code: number | null; output: string }> {
-  const child = spawn(process.execPath, [MAIN, ...command.split(' '), '--json'], {
+/** Runs `npm run bench -- COMMAND` of a checkout in a new process, and resolves with its result. Rejects if it fails. */
+export async function runWork<R>(command: string, { checkout = ROOT, environment = {} } = {}): Promise<R> {
+  const child = spawn(process.execPath, ['test/bench/main.ts', ...command.split(' '), '--json'], {
+    cwd: checkout,
+    env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
-  return { code, output };
+  if (code !== 0) throw new Error(`${command} ended with ${code}: ${output}`);
+  return JSON.parse(output) as R;
 }

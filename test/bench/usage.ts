@@ -2,6 +2,7 @@
 import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { cpus, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { quantile, round } from './numbers.ts';
 
 /** Clock ticks per second in /proc; 100 on every Linux that Node supports. */
@@ -9,6 +10,7 @@ const TICKS_PER_SECOND = 100;
 const PROBE_MS = 3000;
 /** Default duration of the warm-up before each measurement. */
 export const WARMUP_SECONDS = 3;
+const QUIET_CORES = 0.15;
 const PROBE_BYTES = 1024;
 
 export interface Usage {
@@ -72,6 +74,12 @@ export async function measured<T>(
       load1: round(loadavg()[0] ?? 0, 2),
     },
   };
+}
+
+/** Waits until these processes have finished their background work, such as a JVM's compiling, or for 15 s at most. */
+export async function untilQuiet(pids: readonly number[]): Promise<void> {
+  for (let looks = 0; looks < 15; looks += 1)
+    if ((await measured(pids, () => sleep(1000))).usage.cores.servers < QUIET_CORES) return;
 }
 
 /** CPU time used by a process so far, in seconds. */

@@ -1,52 +1,48 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { comparePeers, comparisonTable } from '../../bench/compare.ts';
+import { besidePeers, compare, comparisonTable } from '../../bench/compare.ts';
+import type { LatencyResult } from '../../bench/latency.ts';
 
-const times = { p50Ms: 1, p99Ms: 2, p999Ms: 3 };
-const OWN = [
-  { workload: 'W1 throughput', sizeBytes: 1024, ratePerSecond: 200, ...times },
-  { workload: 'W4 rate', sizeBytes: 1024, ratePerSecond: 1000, ...times },
-] as const;
-const line = (given: object): string =>
-  JSON.stringify({
-    peer: 'other',
-    setting: 'durable',
-    size: 1024,
-    rate: 100,
-    p50: 2,
-    p99: 4,
-    p999: 4,
-    ...given,
-  });
+const OURS = { ratePerSecond: 200, p50Ms: 1, p99Ms: 3, usage: { cores: { other: 0.1 } } } as LatencyResult;
+const THEIRS = {
+  peer: 'other',
+  setting: 'durable',
+  size: 100,
+  rate: 100,
+  p50: 2,
+  p99: 4,
+  cpu: { other: 0.3 },
+};
 const printing = (...lines: string[]): string => `printf '%s\\n' '${lines.join("' '")}'`;
 
-test('figures of a peer that we measure too are shown beside ours', async () => {
-  const compared = await comparePeers(
-    printing(
-      'built in 3 s',
-      line({ workload: 'W1 throughput' }),
-      line({ workload: 'W1 throughput', size: 100 }),
-      line({ workload: 'W4 rate', client: 'js' }),
-      line({ workload: 'W3 failover', rate: undefined }),
-    ),
-    OWN,
+test('the ratio is that of the medians, and the range shows an outlier', async () => {
+  const own = [30, 900, 20];
+  const rows = await compare(
+    [async () => [{ name: 'rate', own: own.pop() ?? 0, other: 10, otherCores: 0.1 }]],
+    3,
   );
-  assert.deepEqual(
-    compared.map(({ peer, workload, rateRatio, p99Ratio, p999Ratio }) => ({
-      peer,
-      workload,
-      rateRatio,
-      p99Ratio,
-      p999Ratio,
-    })),
-    [
-      { peer: 'other durable', workload: 'W1 throughput', rateRatio: 2, p99Ratio: 0.5, p999Ratio: 0.75 },
-      { peer: 'other durable js', workload: 'W4 rate', rateRatio: 10, p99Ratio: 0.5, p999Ratio: 0.75 },
-    ],
-  );
-  assert.match(comparisonTable(compared), /\| other durable \| W1 throughput \| 1024 \| 100 \/ 200 \/ 2 \|/);
+  assert.ok(comparisonTable(rows).includes('| rate | 30 | 10 | 3 | 2 to 90 | 0.1 |'), comparisonTable(rows));
 });
 
-test('a command that fails is an error', async () => {
-  await assert.rejects(comparePeers('exit 3', OWN), /ended with 3/);
+test('each known workload of a peer is measured here with the same size', async () => {
+  const lines = ['W1 throughput', 'W3 failover'].map((workload) => JSON.stringify({ ...THEIRS, workload }));
+  const works: string[] = [];
+  const pairs = await besidePeers(printing('built in 3 s', ...lines), async (work) => {
+    works.push(work);
+    return OURS;
+  })();
+  assert.deepEqual(works, ['throughput --size 100']);
+  assert.deepEqual(
+    pairs.map(({ own, other, otherCores }) => [own, other, otherCores]),
+    [
+      [200, 100, 0.3],
+      [1, 2, 0.3],
+      [3, 4, 0.3],
+    ],
+  );
+});
+
+test('a command that fails or prints no figures is an error', async () => {
+  await assert.rejects(besidePeers('exit 3'), /exit 3/);
+  await assert.rejects(besidePeers('echo done'), /no figure/);
 });
