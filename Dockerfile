@@ -44,7 +44,25 @@ RUN for program in logger producer cli; do \
 ENTRYPOINT ["node", "--watch-path=/app/src", "--watch-preserve-output"]
 CMD ["dist/logger/main.js"]
 
-FROM gcr.io/distroless/nodejs24-debian12:nonroot AS product
+# The root file system of the product: Node and the libraries that it loads. Node has its own TLS library, certificate
+# authorities and time zones. Vulnerability scanners find the Debian packages of these libraries in dpkg's status file.
+FROM node:24-slim AS runtime
+WORKDIR /runtime
+COPY --from=dependencies /app/node_modules/@node-rs /addons
+RUN install -D /usr/local/bin/node nodejs/bin/node \
+    && libraries=$(ldd nodejs/bin/node /addons/*-gnu/*.node | grep -oP '/\S+(?= \()' | sort -u) \
+    && cp --parents --dereference $libraries /etc/os-release /etc/debian_version . \
+    && packages='libc6 libgcc-s1 libstdc++6' \
+    && mkdir -p var/lib/dpkg && dpkg --status $packages > var/lib/dpkg/status \
+    && for package in $packages; do cp --parents "/usr/share/doc/$package/copyright" . || exit; done \
+    && find /usr/local -maxdepth 1 -name LICENSE -exec cp {} nodejs ';' \
+    && echo 'hosts: files dns' > etc/nsswitch.conf \
+    && echo 'nonroot:x:65532:65532::/home/nonroot:/sbin/nologin' > etc/passwd \
+    && mkdir --mode=1777 tmp && install -d -o 65532 -g 65532 home/nonroot
+
+FROM scratch AS product
+COPY --from=runtime /runtime /
+ENV PATH=/usr/local/bin:/nodejs/bin
 ARG VERSION=0.0.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="distributed-logger" \
@@ -64,4 +82,5 @@ COPY package.json ./
 # A number, since Kubernetes cannot tell from a name that it is not root's.
 USER 65532:65532
 EXPOSE 8080 9090 9091 8081
+ENTRYPOINT ["/nodejs/bin/node"]
 CMD ["dist/logger/main.js"]

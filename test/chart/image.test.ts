@@ -9,13 +9,10 @@ import { dockerfile, stage } from '../support/dockerfile.ts';
 const product = dockerfile.slice(dockerfile.lastIndexOf('\nFROM '));
 
 describe('the image', () => {
-  it('is distroless, with the same Node as the package and the other stages', async () => {
+  it('has no base image, and the same Node as the package in all stages', async () => {
     const { engines } = JSON.parse(await readFile('package.json', 'utf8')) as { engines: { node: string } };
     const major = engines.node.replace('>=', '');
-    assert.match(
-      product,
-      new RegExp(`^\\nFROM gcr\\.io/distroless/nodejs${major}-debian12:nonroot AS product$`, 'm'),
-    );
+    assert.match(product, /^FROM scratch AS product$/m);
     const others = [...dockerfile.matchAll(/^FROM (node\S+)/gm)].map(([, image]) => image);
     assert.deepEqual([...new Set(others)], [`node:${major}-slim`]);
   });
