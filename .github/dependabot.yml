@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: npm
-    directory: /
+    directories: [/, /scripts/linters]
     schedule:
       interval: weekly
     # One pull request for all minor and patch releases.

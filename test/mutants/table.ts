@@ -4,8 +4,7 @@
 
 /** The command to run: test files, or a schedule of the simulation with a few seeds. */
 export type Command =
-  | { readonly tests: readonly string[] }
-  | { readonly schedule: string; readonly seeds?: number };
+  { readonly tests: readonly string[] } | { readonly schedule: string; readonly seeds?: number };
 
 export interface SourceMutant {
   readonly file: string;

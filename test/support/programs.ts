@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 
-/** The main file of a program: its source, or its bundle if PROGRAMS names a build, as `npm run test:integration` does. */
+/** The main file of a program: its source, or its bundle if PROGRAMS names a build, as `npm test` does. */
 export function programFile(name: 'logger' | 'producer' | 'cli'): string {
   const { PROGRAMS } = process.env;
   return PROGRAMS
