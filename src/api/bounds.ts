@@ -60,7 +60,7 @@ export const BOUNDS = {
   liveChunkBytes: 64 * KiB,
   /** Readers that are further behind than this share this rate, until no append has arrived for this long: see catch-up.ts. */
   catchUpLagBytes: 16 * 1024 * KiB,
-  catchUpBytesPerMs: 64_000,
+  catchUpBytesPerMs: 32_000,
   catchUpQuietMs: 100,
   maxRecordsPerAppend: RECORDS_PER_APPEND_MAX,
   /** Body of an operator's command. */
