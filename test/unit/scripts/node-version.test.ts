@@ -11,7 +11,11 @@ const manifest = readJson('package.json');
 
 test('every script for users reports a Node.js that is too old in one sentence', () => {
   for (const name of ['start', 'test'])
-    assert.match(manifest.scripts[name], /^(\w+=\S+ )?node -r \.\/scripts\/need-node-24\.cjs /, name);
+    assert.match(
+      manifest.scripts[name],
+      /^(export \S+ && |\w+=\S+ )?node -r \.\/scripts\/need-node-24\.cjs /,
+      name,
+    );
   const preload = (version: string) => {
     const older = `data:text/javascript,Object.defineProperty(process,'versions',{value:{node:'${version}'}})`;
     const arguments_ = [
