@@ -12,9 +12,8 @@ export function tuneEngine(): void {
 
 /** For loggers, whose heap is small and mostly short-lived. In a client, all waiting records stay alive. */
 export function tuneCollector(): void {
-  // By default V8 collects a small heap each time it has grown by 8 MB, which is less than the young generation may use. With 100
-  // the leader needs 20 MiB more under overload, and with 50 it accepts fewer appends.
-  setFlagsFromString('--heap-growing-percent=70');
+  // By default V8 collects a small heap each time it has grown by 8 MB, which is less than the young generation may use.
+  setFlagsFromString('--heap-growing-percent=100');
   // Parallel collection of the young generation waits for threads that get no CPU time.
   setFlagsFromString('--no-parallel-scavenge');
   // V8 also collects the young generation when its buffers reach a multiple of this size. With the default of 32, they
