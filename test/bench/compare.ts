@@ -9,6 +9,7 @@ import { median, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import { tableOf } from './page.ts';
 import { runWork } from './series.ts';
+import type { ThroughputResult } from './throughput.ts';
 import type { Usage } from './usage.ts';
 
 /** One figure, measured once on each side. */
@@ -82,7 +83,7 @@ export function besideBaseline(checkout: string): Record<string, Comparison> {
       return [{ name, own: figure(own), other: figure(other), otherCores }];
     };
   const client = (sizeBytes: number): Comparison =>
-    pair<LatencyResult>(
+    pair<ThroughputResult>(
       `client, ${sizeBytes} B: records/s`,
       `throughput --seconds 6 --size ${sizeBytes}`,
       ({ ratePerSecond }) => ratePerSecond,
@@ -116,6 +117,7 @@ interface PeerFigure {
   readonly rate: number;
   readonly p50: number;
   readonly p99: number;
+  readonly p999: number;
   readonly cpu?: { readonly other: number };
 }
 
@@ -135,7 +137,9 @@ export const besidePeers =
     const printed = await run('sh', ['-c', command], { timeoutMs: PEERS_TIMEOUT_MS });
     const pairs: Pair[] = [];
     for (const line of printed.split('\n').filter((text) => text.startsWith('{'))) {
-      const { peer, setting, client, workload, size, rate, p50, p99, cpu } = JSON.parse(line) as PeerFigure;
+      const { peer, setting, client, workload, size, rate, p50, p99, p999, cpu } = JSON.parse(
+        line,
+      ) as PeerFigure;
       if (WORKS[workload] === undefined) continue;
       const ours = await measure(`${WORKS[workload]} --size ${size}`);
       const name = [peer, setting, client, workload, `${size} B`].filter(Boolean).join(', ');
@@ -144,6 +148,7 @@ export const besidePeers =
         { name: `${name}: records/s`, own: ours.ratePerSecond, other: rate, otherCores },
         { name: `${name}: p50 ms`, own: ours.p50Ms, other: p50, otherCores },
         { name: `${name}: p99 ms`, own: ours.p99Ms, other: p99, otherCores },
+        { name: `${name}: p99.9 ms`, own: ours.p999Ms, other: p999, otherCores },
       );
     }
     if (pairs.length === 0) throw new Error(`${command} printed no figure that can be compared`);

@@ -23,9 +23,9 @@ export interface RigOptions {
 /** Node options for each logger, such as `--cpu-prof --cpu-prof-dir=profiles` to profile it. */
 const NODE_ARGUMENTS = (process.env.BENCH_NODE_ARGUMENTS ?? '').split(' ').filter((text) => text !== '');
 
-/** The variables that the image of a built logger sets, such as limits of V8. Those of this process take precedence. */
-function imageEnvironment(main: string): Record<string, string> {
-  const dockerfile = readFileSync(join(main, '../../../Dockerfile'), 'utf8');
+/** The variables that a checkout's image sets, such as limits of V8. Those of this process take precedence. */
+function imageEnvironment(checkout: string): Record<string, string> {
+  const dockerfile = readFileSync(join(checkout, 'Dockerfile'), 'utf8');
   const settings = dockerfile.match(/(?<=^ENV .*)\b[A-Z_]+=\S+/gm) ?? [];
   return Object.fromEntries(
     settings.map((setting) => {
@@ -77,7 +77,11 @@ export class Rig implements AsyncDisposable {
         consulUrls: consul.urls,
         count: members,
         kafka,
-        environment: { DLOG_PRINT_RECORDS: 'true', ...(main && imageEnvironment(main)), ...environment },
+        environment: {
+          DLOG_PRINT_RECORDS: 'true',
+          ...imageEnvironment(main ? join(main, '../../..') : ROOT),
+          ...environment,
+        },
         nodeArguments: NODE_ARGUMENTS,
         ...(main && { main }),
         printToFiles: true,

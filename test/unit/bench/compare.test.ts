@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import { besidePeers, compare, comparisonTable } from '../../bench/compare.ts';
 import type { LatencyResult } from '../../bench/latency.ts';
 
-const OURS = { ratePerSecond: 200, p50Ms: 1, p99Ms: 3, usage: { cores: { other: 0.1 } } } as LatencyResult;
+const OURS = {
+  ratePerSecond: 200,
+  p50Ms: 1,
+  p99Ms: 3,
+  p999Ms: 5,
+  usage: { cores: { other: 0.1 } },
+} as LatencyResult;
 const THEIRS = {
   peer: 'other',
   setting: 'durable',
@@ -11,6 +17,7 @@ const THEIRS = {
   rate: 100,
   p50: 2,
   p99: 4,
+  p999: 6,
   cpu: { other: 0.3 },
 };
 const printing = (...lines: string[]): string => `printf '%s\\n' '${lines.join("' '")}'`;
@@ -38,6 +45,7 @@ test('each known workload of a peer is measured here with the same size', async 
       [200, 100, 0.3],
       [1, 2, 0.3],
       [3, 4, 0.3],
+      [5, 6, 0.3],
     ],
   );
 });
