@@ -50,7 +50,7 @@ export class CatchUpThrottle {
     try {
       // A reader may always read twice as fast as its topic grows. Otherwise it might never catch up.
       const hasGrown = await topic.waitForCommit(commit + Math.floor(records / 2) - 1, done.signal);
-      // Without this, readers that do not wait would move the turns of the others ever further.
+      // Return the unused turn. Otherwise the waits of other readers would grow without limit.
       if (hasGrown || signal.aborted) this.#nextMs -= costMs;
     } finally {
       clearTimeout(timer);

@@ -15,7 +15,7 @@ import type { Segment } from './segments.ts';
 /** The file is extended by this much at a time. Recovery reads this many zeros in no noticeable time. */
 const AHEAD_BYTES = 1024 * 1024;
 
-/** For a write up to this size, this many zeros are written. Larger writes would lose more by the extra bytes than they gain. */
+/** Zeros are written only ahead of small writes, because they double the bytes that go to the disk. */
 const SMALL_WRITE_BYTES = 16 * 1024;
 const ZEROS_BYTES = 256 * 1024;
 
