@@ -64,7 +64,7 @@ export class Stack {
 
   /** Resolves when everything runs and every logger serves. After a rejection with StackError, call `stop`. */
   async start(): Promise<void> {
-    const { data, consul: consulUrls, rate, basePort } = this.#flags;
+    const { data, consul: consulUrls, rate } = this.#flags;
     const layout = await layoutOf(this.#flags);
     const busy = await busyPorts(layout, this.#flags);
     if (busy.length > 0)
@@ -75,14 +75,12 @@ export class Stack {
     this.#data = await asSettingError('--data', openData(data, consulUrls !== null));
     this.#consul = this.#startConsul(layout, this.#data);
     const { urls } = await this.#consul;
-    // Choose the loggers' free ports as late as possible: Consul takes seconds to start and uses ports itself, and sometimes
-    // one that was chosen before was no longer free.
-    this.#layout = basePort === 0 ? await layoutOf(this.#flags) : layout;
+    this.#layout = layout;
     this.#checkMembers(await membersIn(urls, this.#data.cluster));
     if (this.#stopping) throw new StackError('stopped during the start');
-    this.#note(`starting ${this.#layout.loggers.length} loggers`);
-    const around = { layout: this.#layout, ...this.#data, consulUrls: urls };
-    for (const place of this.#layout.loggers) {
+    this.#note(`starting ${layout.loggers.length} loggers`);
+    const around = { layout, ...this.#data, consulUrls: urls };
+    for (const place of layout.loggers) {
       const logger = this.#process(place.id, 'logger', loggerEnvironment(place, around));
       this.#loggers.set(place.id, logger);
       logger.start();
@@ -93,7 +91,7 @@ export class Stack {
       this.#producer.start();
     }
     await this.#untilAllServe();
-    this.#open(this.#ready(this.#layout, this.#data, await this.#consul));
+    this.#open(this.#ready(layout, this.#data, await this.#consul));
   }
 
   /** Stops all processes, the producer first, and removes temporary data. Resolves when all have ended. */

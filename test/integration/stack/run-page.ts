@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { busyPorts, layoutOf } from '../../../src/stack/layout.ts';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { freePorts, reserve } from '../../../src/stack/ports.ts';
 import { type Owner, StackProcess } from './stack-process.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
@@ -21,6 +21,8 @@ const SKIPPED = /\b(npm ci|npm start|npm pack|kubectl|helm|docker|consul acl)\b/
 const SERVER = /\bnode src\/\w+\/main\.ts/;
 const BLOCK_TIMEOUT_MS = 300_000;
 const USUAL_PORT = 8081;
+/** For a logger that the reader starts. */
+const READER_PORTS = { api: 8080, peer: 9090 };
 /** Pages read the first records. */
 const LAST_OFFSET_READ = 5;
 
@@ -39,9 +41,8 @@ export async function runPage(page: string): Promise<string[]> {
     const environment = {
       CURL_HOME: directory,
       DLOG_URL: `http://127.0.0.1:${moved(USUAL_PORT)}`,
-      // For a logger that the reader starts.
-      DLOG_API_PORT: moved(8080),
-      DLOG_PEER_PORT: moved(9090),
+      DLOG_API_PORT: moved(READER_PORTS.api),
+      DLOG_PEER_PORT: moved(READER_PORTS.peer),
       DLOG_CONSUL_URLS: `http://127.0.0.1:${moved(8500)}`,
     };
     const outputs: string[] = [];
@@ -74,11 +75,18 @@ async function checkout(owner: Owner): Promise<string> {
   return directory;
 }
 
-/** A base port for `npm start` whose other ports are free too. */
+/** A base port for `npm start` whose other ports are free and reserved too. */
 async function basePort(): Promise<number> {
   for (const port of await freePorts(20)) {
     const flags = { nodes: 3, basePort: port, rate: 1, data: null, consul: null };
-    if ((await busyPorts(await layoutOf(flags), flags)).length === 0) return port;
+    const layout = await layoutOf(flags);
+    const others = [
+      ...layout.loggers.flatMap(({ apiPort, peerPort, kafkaPort }) => [apiPort, peerPort, kafkaPort]),
+      ...[layout.producerPort, layout.consulPort as number],
+      ...Object.values(READER_PORTS).map((usual) => usual + port - USUAL_PORT),
+    ].filter((other) => other !== port);
+    const isReserved = (await Promise.all(others.map(reserve))).every(Boolean);
+    if (isReserved && (await busyPorts(layout, flags)).length === 0) return port;
   }
   throw new Error('found no free ports for npm start');
 }
