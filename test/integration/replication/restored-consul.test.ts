@@ -18,16 +18,23 @@ const SOME = 30;
 /** Long enough for many elections, if one were possible. */
 const NOBODY_LEADS_MS = 3000;
 
-const snapshotUrl = (): string => `${consul().urls[0]}/v1/snapshot`;
-const snapshot = async (): Promise<ArrayBuffer> => (await fetch(snapshotUrl())).arrayBuffer();
-const restore = async (backup: ArrayBuffer): Promise<void> => {
-  assert.equal((await fetch(snapshotUrl(), { method: 'PUT', body: backup })).status, 200);
-};
+async function askConsul(path: string, init?: RequestInit): Promise<Response> {
+  const response = await fetch(`${consul().urls[0]}/v1/${path}`, init);
+  if (!response.ok) assert.fail(`${path}: ${response.status} ${await response.text()}`);
+  return response;
+}
+
+const snapshot = async (): Promise<ArrayBuffer> => (await askConsul('snapshot')).arrayBuffer();
+
+/** Checks the restore with a key of its own, because a running leader may repair the register before Consul answers. */
+async function restore(backup: ArrayBuffer): Promise<void> {
+  await askConsul('kv/after-the-backup', { method: 'PUT' });
+  await askConsul('snapshot', { method: 'PUT', body: backup });
+  assert.equal((await fetch(`${consul().urls[0]}/v1/kv/after-the-backup?consistent`)).status, 404);
+}
 
 async function registerOf({ cluster }: Loggers): Promise<{ epoch: number; members: { id: string }[] }> {
-  const response = await fetch(
-    `${consul().urls[0]}/v1/kv/distributed-logger/${cluster}/leader?raw&consistent`,
-  );
+  const response = await askConsul(`kv/distributed-logger/${cluster}/leader?raw&consistent`);
   return (await response.json()) as { epoch: number; members: { id: string }[] };
 }
 
@@ -37,15 +44,17 @@ test('a backup of an older epoch, with one logger down: the leader continues and
   await producer.more(SOME);
   const former = await loggers.inSync();
   const backup = await snapshot();
-  assert.equal((await runCli(['transfer', '--url', former.api])).code, 0);
+  const { epoch: backupEpoch } = await registerOf(loggers);
+  const transfer = await runCli(['transfer', '--url', former.api]);
+  assert.equal(transfer.code, 0, transfer.errors);
   const leader = await loggers.inSync();
   assert.notEqual(leader, former);
   const down = loggers.others(leader).find((logger) => logger !== former) as LoggerProcess;
   await down.kill();
   await producer.more(SOME);
   const { epoch } = await registerOf(loggers);
+  assert.ok(backupEpoch < epoch);
   await restore(backup);
-  assert.ok((await registerOf(loggers)).epoch < epoch);
   await producer.more(SOME);
   await eventually('the claim is written again', async () => (await registerOf(loggers)).epoch === epoch);
   const status = await leader.status();
