@@ -9,7 +9,7 @@ import type { Kubernetes } from '../kubernetes/index.ts';
 import { type KafkaAddresses, reachableHost } from '../lib/addresses.ts';
 import { asSettingError, EXIT_SOFTWARE } from '../lib/program.ts';
 import { DEFAULT_TIMINGS } from '../replica/index.ts';
-import { createTransport, type WireTransport } from '../replication/index.ts';
+import { createTransport, type HeartbeatThread, type WireTransport } from '../replication/index.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { ReplicationDriver, realClock } from './driver/index.ts';
 import { kafkaAddressesOf } from './kafka.ts';
@@ -28,6 +28,7 @@ export interface LoggerContext {
   readonly config: LoggerConfig;
   readonly out: PinoLogger;
   readonly die: Die;
+  readonly thread: HeartbeatThread | undefined;
   readonly self: { readonly id: string; readonly uid: string; readonly peer: string };
   readonly apiUrl: string;
   readonly kafka: KafkaAddresses | null;
@@ -100,6 +101,7 @@ function electionOf({ config, out, die, self, apiUrl, metrics, material }: Logge
 function transportOf({
   config,
   out,
+  thread,
   self,
   apiUrl,
   kafka,
@@ -108,6 +110,7 @@ function transportOf({
 }: LoggerContext): Promise<WireTransport> {
   const { heartbeatMs, suspectMs } = DEFAULT_TIMINGS;
   return createTransport({
+    thread,
     cluster: config.cluster,
     self: { ...self, api: apiUrl, kafka },
     listen: { host: config.peerHost, port: config.peerPort, beatPort: config.beatPort },

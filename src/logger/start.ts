@@ -9,7 +9,7 @@ import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createInstruments, type Instruments } from '../lib/metrics.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { limitProblems, memoryWarning, retentionWarnings, segmentSizeOf } from '../limits.ts';
-import type { Ability } from '../replication/index.ts';
+import type { Ability, HeartbeatThread } from '../replication/index.ts';
 import { followSetting, readTokens, type Tokens } from '../security/index.ts';
 import { VERSION } from '../version.ts';
 import { Appends } from './appends.ts';
@@ -32,7 +32,10 @@ import { everySecond, handOverOnce, successorsOfDamaged, warnLeaderless } from '
 import { LeaderWait, TopicWaiters } from './waiters.ts';
 
 /** Starts a logger; resolves when it serves its API. Rejects with ConfigError for a wrong configuration. */
-export async function startLogger(environment: NodeJS.ProcessEnv): Promise<Running> {
+export async function startLogger(
+  environment: NodeJS.ProcessEnv,
+  thread?: HeartbeatThread,
+): Promise<Running> {
   const config = readConfig(loggerSettings, environment);
   const problems = [...limitProblems(config), ...kafkaProblems(config)];
   if (problems.length > 0) throw new ConfigError(problems);
@@ -48,7 +51,7 @@ export async function startLogger(environment: NodeJS.ProcessEnv): Promise<Runni
   if (memory !== null) out.warn(memory);
   await using building = new AsyncDisposableStack();
   building.defer(() => stdout.flushSync());
-  const stop = await build(config, out, die, building);
+  const stop = await build({ config, out, die, thread }, building);
   const built = building.move();
   return {
     async stop(reason) {
@@ -61,9 +64,7 @@ export async function startLogger(environment: NodeJS.ProcessEnv): Promise<Runni
 
 /** Returns the function that ends leadership in an orderly way. Call it before the parts are closed. */
 async function build(
-  config: LoggerConfig,
-  out: PinoLogger,
-  die: Die,
+  { config, out, die, thread }: Pick<LoggerContext, 'config' | 'out' | 'die' | 'thread'>,
   stack: AsyncDisposableStack,
 ): Promise<() => Promise<void>> {
   const instruments = createInstruments({ version: VERSION, node: process.version });
@@ -75,7 +76,7 @@ async function build(
   await kubernetes.label.start();
   const material = await materialOf(config, out, metrics, stack);
   const opened = await dataDirectoryOf({ config, out, die, metrics, recent }, stack);
-  const context = contextOf({ config, out, die, opened, metrics, recent, material });
+  const context = contextOf({ config, out, die, thread, opened, metrics, recent, material });
   const cluster = await joinCluster(context, kubernetes, stack);
   const { service, appends } = serviceOf(context, kubernetes, cluster);
   const { election, replicated } = cluster;

@@ -1,5 +1,4 @@
 // The frames of heartbeat connections, and the messages between the heartbeat thread and the main thread.
-import type { MessagePort } from 'node:worker_threads';
 import {
   badField,
   type FieldsOf,
@@ -81,10 +80,8 @@ export interface RoundTrip {
 /** A monotonic clock shared by all threads. `performance.now()` starts separately in each. */
 export const sharedMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 
-/** The heartbeat thread's `workerData`. */
-export interface HeartbeatThreadData {
-  /** Carries `ToHeartbeatThread` to the thread and `FromHeartbeatThread` back. */
-  readonly channel: MessagePort;
+/** The first message to the heartbeat thread. The next one follows only after `listening`. */
+export interface HeartbeatSettings {
   readonly hello: Omit<OwnHello, 'beatPort'>;
   readonly listen: { readonly host: string; readonly port: number };
   readonly heartbeatMs: number;

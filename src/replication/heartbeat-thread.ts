@@ -1,21 +1,21 @@
-// Entry point of the heartbeat thread, which heartbeats.ts starts. It has its own listener and connections. See docs/internals/wire.md.
-import { workerData } from 'node:worker_threads';
+// Entry point of the heartbeat thread, which heartbeats.ts controls. It has its own listener and connections. See docs/internals/wire.md.
+import { type MessagePort, workerData } from 'node:worker_threads';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import type { Heartbeat } from '../replica/index.ts';
 import type { OwnHello } from './handshake.ts';
-import type { FromHeartbeatThread, HeartbeatThreadData, ToHeartbeatThread } from './heartbeat-messages.ts';
+import type { FromHeartbeatThread, HeartbeatSettings, ToHeartbeatThread } from './heartbeat-messages.ts';
 import { HeartbeatReceiver } from './heartbeat-receiver.ts';
 import { HeartbeatSender } from './heartbeat-sender.ts';
 import { listen, REFUSED_TLS } from './sockets.ts';
 import { TurnWatch } from './turn-watch.ts';
 import type { TlsMaterial } from './types.ts';
 
-const { channel } = workerData as HeartbeatThreadData;
+const channel = workerData as MessagePort;
 const post = (message: FromHeartbeatThread): void => channel.postMessage(message);
 
 const log = new RateLimitedLog({ warn: (fields, text) => post({ type: 'warning', fields, text }) });
 
-async function run(data: HeartbeatThreadData): Promise<void> {
+async function run(data: HeartbeatSettings): Promise<void> {
   let material = data.tls;
   const tls = (): TlsMaterial => material!;
   const watch = new TurnWatch(data.turns, data.suspectMs);
@@ -74,6 +74,8 @@ const isUrgent = (previous: Heartbeat | null, heartbeat: Heartbeat): boolean =>
   previous.established !== heartbeat.established ||
   (previous.claim !== null && heartbeat.claim === null);
 
-run(workerData as HeartbeatThreadData).catch((error: NodeJS.ErrnoException) => {
-  post({ type: 'failed', text: error.message, code: error.code });
+channel.once('message', (settings: HeartbeatSettings) => {
+  run(settings).catch((error: NodeJS.ErrnoException) => {
+    post({ type: 'failed', text: error.message, code: error.code });
+  });
 });

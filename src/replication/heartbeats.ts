@@ -1,25 +1,26 @@
 // Controls the heartbeat thread from the main thread. With a separate thread, a main thread that is busy with requests neither looks dead to
 // other loggers nor reads their heartbeats late. But a *stuck* main thread must look dead: it counts its activity in shared memory
 // (turn-watch.ts), and without activity for `suspectMs` the heartbeat thread stops sending.
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
+import type { MessagePort, Worker } from 'node:worker_threads';
 import type { Heartbeat } from '../replica/index.ts';
 import {
   type FromHeartbeatThread,
+  type HeartbeatSettings,
   type HeartbeatTarget,
-  type HeartbeatThreadData,
   sharedMs,
   type ToHeartbeatThread,
 } from './heartbeat-messages.ts';
+import { type HeartbeatThread, spawnHeartbeatThread } from './spawn-thread.ts';
 import { TurnCounter, turnCounts } from './turn-watch.ts';
 import type { TlsMaterial, WireLog, WireMetrics } from './types.ts';
 
-/** The thread needs little memory: a few sockets and small frames. */
-const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 8, stackSizeMb: 2 };
 /** The event loop's turns are counted at least this often per `suspectMs`. */
 const TURNS_PER_SUSPECT = 8;
 
 interface HeartbeatsOptions
-  extends Pick<HeartbeatThreadData, 'hello' | 'listen' | 'heartbeatMs' | 'suspectMs'> {
+  extends Pick<HeartbeatSettings, 'hello' | 'listen' | 'heartbeatMs' | 'suspectMs'> {
+  /** See `TransportOptions`. */
+  readonly thread: HeartbeatThread | undefined;
   readonly tls: (() => TlsMaterial) | null;
   readonly log: WireLog;
   readonly metrics: WireMetrics;
@@ -46,30 +47,12 @@ export class Heartbeats {
     const { hello, listen, heartbeatMs, suspectMs } = options;
     const turns = turnCounts();
     const tls = options.tls?.() ?? null;
-    // A separate channel, because under `--watch` Node posts messages of its own on the worker's.
-    const { port1: channel, port2 } = new MessageChannel();
-    const workerData: HeartbeatThreadData = {
-      channel: port2,
-      hello,
-      listen,
-      heartbeatMs,
-      suspectMs,
-      tls,
-      turns,
-    };
-    // Node runs either the TypeScript sources or the built JavaScript. The thread's file has the same extension as this one.
-    const file = import.meta.url.endsWith('.ts')
-      ? new URL('./heartbeat-thread.ts', import.meta.url)
-      : new URL('../replication/heartbeat-thread.js', import.meta.url);
-    const worker = new Worker(file, {
-      workerData,
-      transferList: [port2],
-      resourceLimits: RESOURCE_LIMITS,
-      name: 'heartbeats',
-    });
+    const { worker, channel } = options.thread ?? spawnHeartbeatThread();
+    const settings: HeartbeatSettings = { hello, listen, heartbeatMs, suspectMs, tls, turns };
+    channel.postMessage(settings);
     try {
       const port = await listening(worker, channel);
-      return new Heartbeats(worker, channel, port, workerData, options);
+      return new Heartbeats(worker, channel, port, settings, options);
     } catch (error) {
       await worker.terminate();
       throw error;
@@ -80,7 +63,7 @@ export class Heartbeats {
     worker: Worker,
     channel: MessagePort,
     port: number,
-    { turns, tls }: HeartbeatThreadData,
+    { turns, tls }: HeartbeatSettings,
     options: HeartbeatsOptions,
   ) {
     this.#worker = worker;

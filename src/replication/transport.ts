@@ -97,6 +97,7 @@ class Wire implements WireTransport {
     } as const;
     try {
       this.#heartbeats = await Heartbeats.start({
+        thread: this.#options.thread,
         hello: { ...own, peer, boot: this.#boot },
         listen: { host: at.host, port: at.beatPort ?? 0 },
         heartbeatMs: this.#options.heartbeatMs,

@@ -3,6 +3,7 @@
 import type { KafkaAddresses } from '../lib/addresses.ts';
 import type { Heartbeat, Member, Message } from '../replica/index.ts';
 import type { Ability } from './handshake.ts';
+import type { HeartbeatThread } from './spawn-thread.ts';
 
 /** A logger to stay connected to. `peer` is host:port. `id` identifies the logger until its hello provides the uid. */
 export interface PeerAddress {
@@ -56,6 +57,8 @@ export interface Transport {
 }
 
 export interface TransportOptions {
+  /** A heartbeat thread that was spawned early. By default the transport spawns one. */
+  readonly thread?: HeartbeatThread | undefined;
   readonly cluster: string;
   /** `peer` is the host:port at which others reach the listener. A function derives it from the port in use. */
   readonly self: {
