@@ -1,11 +1,13 @@
 // Every change of a log is interrupted after each single disk operation, and unsynced data is lost in several ways. The
 // log must always open, in its old or its new state, and never end in quarantine.
 import assert from 'node:assert/strict';
-import test from 'node:test';
 import type { Log, OpenedLog } from '../../src/log/index.ts';
 import * as fixture from '../support/log-fixture.ts';
 import { MemoryDisk, type Survival } from '../support/memory-disk.ts';
 import { Random } from '../support/random.ts';
+import { testsInThread } from '../support/thread-tests.ts';
+
+const test = testsInThread(import.meta.url);
 
 const { appendMany, assertBytes, endsBeforeStop, nextBatch, readAll } = fixture;
 /** Eight batches of appendMany with BATCH_BYTES. */

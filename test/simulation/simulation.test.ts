@@ -1,9 +1,11 @@
 // Runs the fixed seeds, the seeds that once found a bug, all schedules, and new seeds as long as the time
 // budget allows.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { testsInThread } from '../support/thread-tests.ts';
 import { SCHEDULES, type ScheduleName } from './schedules.ts';
 import { simulate } from './simulation.ts';
+
+const test = testsInThread(import.meta.url);
 
 const STEPS = 20_000;
 const FIXED_SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
+import { programFile } from './programs.ts';
 
-const MAIN = fileURLToPath(new URL('../../bin/dlog.js', import.meta.url));
+const MAIN = programFile('cli');
 
 export interface CliResult {
   readonly code: number | null;
