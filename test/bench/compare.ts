@@ -8,6 +8,7 @@ import type { LatencyResult } from './latency.ts';
 import { median, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import { tableOf } from './page.ts';
+import type { ReadyResult } from './ready.ts';
 import { runWork } from './series.ts';
 import type { ThroughputResult } from './throughput.ts';
 import type { Usage } from './usage.ts';
@@ -70,39 +71,43 @@ export const comparisonTable = (compared: readonly Compared[]): string =>
 export function besideBaseline(checkout: string): Record<string, Comparison> {
   const itsLoggers = { environment: { BENCH_LOGGER: join(checkout, 'dist/logger/main.js') } };
   const itsClientToo = { checkout };
-  const pair =
+  const pairs =
     <R extends { usage: Usage }>(
-      name: string,
       work: string,
-      figure: (result: R) => number,
+      figures: Readonly<Record<string, (result: R) => number>>,
       baseline: Parameters<typeof runWork>[1] = itsLoggers,
     ): Comparison =>
     async () => {
       const [own, other] = [await runWork<R>(work), await runWork<R>(work, baseline)];
       const otherCores = Math.max(own.usage.cores.other, other.usage.cores.other);
-      return [{ name, own: figure(own), other: figure(other), otherCores }];
+      return Object.entries(figures).map(([name, of]) => ({
+        name,
+        own: of(own),
+        other: of(other),
+        otherCores,
+      }));
     };
   const client = (sizeBytes: number): Comparison =>
-    pair<ThroughputResult>(
-      `client, ${sizeBytes} B: records/s`,
+    pairs<ThroughputResult>(
       `throughput --seconds 6 --size ${sizeBytes}`,
-      ({ ratePerSecond }) => ratePerSecond,
+      { [`client, ${sizeBytes} B: records/s`]: ({ ratePerSecond }) => ratePerSecond },
       itsClientToo,
     );
   return {
     'client-1024': client(1024),
     'client-100': client(100),
-    ndjson: pair<CatchUpResult>(
-      'NDJSON, 1 GB: records/s',
-      'catch-up --readers 1 --rate 0',
-      ({ readPerSecond }) => readPerSecond,
-    ),
-    overload: pair<OverloadResult>('leader at overload: MiB', 'overload', ({ leaderRssMiB }) =>
-      Math.max(...leaderRssMiB),
-    ),
-    idle: pair<IdleResult>('idle logger: MiB', 'idle', ({ loggers }) =>
-      median(loggers.map(({ rssMiB }) => rssMiB)),
-    ),
+    ndjson: pairs<CatchUpResult>('catch-up --readers 1 --rate 0', {
+      'NDJSON, 1 GB: records/s': ({ readPerSecond }) => readPerSecond,
+    }),
+    // Both figures, because a smaller heap costs appends.
+    overload: pairs<OverloadResult>('overload', {
+      'leader at overload: MiB': ({ leaderRssMiB }) => Math.max(...leaderRssMiB),
+      'leader at overload: accepted/s': ({ acceptedPerSecond }) => acceptedPerSecond,
+    }),
+    idle: pairs<IdleResult>('idle --seconds 10', {
+      'idle logger: MiB': ({ loggers }) => median(loggers.map(({ rssMiB }) => rssMiB)),
+    }),
+    ready: pairs<ReadyResult>('ready', { 'a follower is ready: ms': ({ medianMs }) => medianMs }),
   };
 }
 

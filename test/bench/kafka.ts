@@ -74,16 +74,26 @@ const kcat: Workload = async ({ brokers }) => {
   return (KCAT_RECORDS * 1000) / (performance.now() - startMs);
 };
 
-/** In this order: the consumer reads what the first one wrote. */
-const WORKLOADS: Readonly<Record<string, Workload>> = {
-  'ProducerPerformance, 1 KiB': producing(510_000, 1024, LARGE_BATCHES),
-  'ConsumerPerformance, 1 GB': consuming,
-  'ProducerPerformance, 100 B': producing(3_000_000, 100, LARGE_BATCHES),
-  'ProducerPerformance, 1 KiB, defaults': producing(120_000, 1024, []),
-  'kcat, 1 KiB, defaults': kcat,
+interface NamedWorkload {
+  readonly name: string;
+  readonly run: Workload;
+}
+
+/** By their names in `--only`. The consumer is first: it reads the records of 1 KiB that warmed up the clusters. */
+export const KAFKA_WORKLOADS: Readonly<Record<string, NamedWorkload>> = {
+  consumer: { name: 'ConsumerPerformance, 1 GB', run: consuming },
+  'producer-1024': { name: 'ProducerPerformance, 1 KiB', run: producing(510_000, 1024, LARGE_BATCHES) },
+  'producer-100': { name: 'ProducerPerformance, 100 B', run: producing(3_000_000, 100, LARGE_BATCHES) },
+  'producer-defaults': { name: 'ProducerPerformance, 1 KiB, defaults', run: producing(120_000, 1024, []) },
+  kcat: { name: 'kcat, 1 KiB, defaults', run: kcat },
 };
 
-export async function kafka({ runs }: { readonly runs: number }): Promise<KafkaResult> {
+interface KafkaOptions {
+  readonly runs: number;
+  readonly workloads: readonly NamedWorkload[];
+}
+
+export async function kafka({ runs, workloads }: KafkaOptions): Promise<KafkaResult> {
   await using rig = await Rig.start({
     kafka: true,
     environment: { DLOG_RETENTION_BYTES: String(RETENTION_BYTES) },
@@ -100,10 +110,11 @@ export async function kafka({ runs }: { readonly runs: number }): Promise<KafkaR
   });
   for (const cluster of [rig, brokers]) {
     await tool('TopicCommand', [...onTopic(cluster), '--create', '--replication-factor', '3']);
-    await producing(510_000, 1024, LARGE_BATCHES)(cluster);
+    // In two runs, because one would exceed the tool's time limit on a slow machine.
+    for (let half = 0; half < 2; half += 1) await producing(510_000, 1024, LARGE_BATCHES)(cluster);
   }
   const rows = [];
-  for (const [name, workload] of Object.entries(WORKLOADS)) {
+  for (const { name, run: workload } of workloads) {
     const [ours, theirs]: [Run[], Run[]] = [[], []];
     for (let done = 0; done < runs; done += 1) {
       await untilQuiet(brokers.pids);
@@ -112,7 +123,9 @@ export async function kafka({ runs }: { readonly runs: number }): Promise<KafkaR
       theirs.push(await measured(brokers.pids, () => workload(brokers)));
     }
     const [own, peer] = [figureOf(ours), figureOf(theirs)];
-    rows.push({ name, own, peer, ratio: round(own.ratePerSecond / peer.ratePerSecond, 2) });
+    const ratio = round(own.ratePerSecond / peer.ratePerSecond, 2);
+    process.stderr.write(`${name}: ${ratio}\n`);
+    rows.push({ name, own, peer, ratio });
   }
   return { work: 'kafka', runs, rows };
 }

@@ -9,11 +9,12 @@ import { failover } from './failover.ts';
 import { fanout } from './fanout.ts';
 import { http } from './http.ts';
 import { idle } from './idle.ts';
-import { kafka } from './kafka.ts';
+import { KAFKA_WORKLOADS, kafka } from './kafka.ts';
 import { latency } from './latency.ts';
 import { length } from './length.ts';
 import { asked, usage, whole } from './options.ts';
 import { overload } from './overload.ts';
+import { ready } from './ready.ts';
 import { recovery } from './recovery.ts';
 import { runSeries, SERIES } from './series.ts';
 import { sparse } from './sparse.ts';
@@ -36,19 +37,24 @@ const load = (seconds: string) => ({
 });
 const warmup = () => ({ warmupSeconds: whole('warmup', [0, 3600], String(WARMUP_SECONDS)) });
 
+/** The values whose names `--only` lists; by default all. */
+function chosen<T>(known: Readonly<Record<string, T>>): T[] {
+  const byName = new Map(Object.entries(known));
+  const names = [...byName.keys()];
+  return (asked.only?.split(',') ?? names).map(
+    (name) => byName.get(name) ?? usage(`--only takes ${names.join(', ')}`),
+  );
+}
+
 async function runComparisons(): Promise<object> {
   const { BASELINE, PEERS } = process.env;
   const known = {
     ...(BASELINE && besideBaseline(resolve(BASELINE))),
     ...(PEERS && { peers: besidePeers(PEERS) }),
   };
-  const comparisons = new Map(Object.entries(known));
-  if (comparisons.size === 0) usage('set BASELINE, PEERS or both');
-  const chosen = (asked.only?.split(',') ?? Object.keys(known)).map(
-    (name) => comparisons.get(name) ?? usage(`--only takes ${Object.keys(known).join(', ')}`),
-  );
+  if (Object.keys(known).length === 0) usage('set BASELINE, PEERS or both');
   const runs = whole('runs', [1, 100], '5');
-  const rows = await compare(chosen, runs);
+  const rows = await compare(chosen(known), runs);
   process.stderr.write(`${comparisonTable(rows)}\n`);
   return { work: 'compare', runs, rows };
 }
@@ -89,7 +95,7 @@ const WORKS: Readonly<Record<string, () => Promise<object>>> = {
     });
   },
   sparse: () => sparse({ mebibytes: whole('mebibytes', [100, 65_536]), batch: whole('batch', [1, 100]) }),
-  kafka: () => kafka({ runs: whole('runs', [1, 100], '5') }),
+  kafka: () => kafka({ runs: whole('runs', [1, 100], '5'), workloads: chosen(KAFKA_WORKLOADS) }),
   recovery: () => recovery({ mebibytes: whole('mebibytes', [1, 65_536]) }),
   length: () =>
     length({
@@ -104,6 +110,7 @@ const WORKS: Readonly<Record<string, () => Promise<object>>> = {
       seconds: whole('seconds', SECONDS, '60'),
       pendingMax: whole('pending', [1, 10_000]),
     }),
+  ready,
   compare: runComparisons,
 };
 

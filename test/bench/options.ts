@@ -12,10 +12,11 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   catch-up    [--size BYTES] [--records N] [--readers N] [--rate N]   readers that catch up beside appends
   topics      [--topics N] [--groups N] [--rate N] [--seconds N]   many topics and consumer groups
   sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
-  kafka       [--runs N]                  Kafka's tools and kcat, against the loggers and against Kafka
+  kafka       [--runs N] [--only NAME,…]  Kafka's tools and kcat, against the loggers and against Kafka
   recovery    [--mebibytes N]                                start with a long log
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
   idle        [--seconds N] [--members N]                    memory and processor of idle loggers
+  ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
   compare     [--runs N] [--only NAME,…]  in turn with the built checkout in BASELINE, and the command in PEERS
 

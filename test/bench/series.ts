@@ -11,6 +11,8 @@ import { writePage } from './page-files.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
+const WORK_TIMEOUT_MS = 1_800_000;
+
 const each = (command: string, values: readonly number[]): string[] =>
   values.map((value) => `${command} ${value}`);
 
@@ -70,8 +72,9 @@ export async function runWork<R>(command: string, { checkout = ROOT, environment
     cwd: checkout,
     env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: WORK_TIMEOUT_MS,
   });
-  const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
-  if (code !== 0) throw new Error(`${command} ended with ${code}: ${output}`);
+  const [output, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  if (code !== 0) throw new Error(`${command} ended with ${code ?? signal}: ${output}`);
   return JSON.parse(output) as R;
 }
