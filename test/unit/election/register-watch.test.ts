@@ -101,6 +101,19 @@ describe('watching the register', () => {
     );
   });
 
+  it('reads without blocking after an answer with the same index, which may come from a restore', async (t) => {
+    const { server, changes } = await watching(t, inTurn(holding(5, 70), holding(5, 70), holding(3, 4)));
+    await until('4 queries came', () => server.requests.length === 4);
+    assert.deepEqual(
+      server.requests.map(({ query }) => query.get('index')),
+      [null, '70', null, '4'],
+    );
+    assert.deepEqual(
+      changes.map(({ value }) => value?.revision),
+      [5, 3],
+    );
+  });
+
   it('continues after every kind of failure, and reports each once', async (t) => {
     const faults: ScriptedAnswer[] = [
       { status: 400, text: 'bad request' },
