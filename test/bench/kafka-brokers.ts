@@ -48,7 +48,8 @@ export class KafkaBrokers implements AsyncDisposable {
         'min.insync.replicas=2',
         `log.retention.bytes=${retentionBytes}`,
         'log.retention.check.interval.ms=1000',
-        'log.segment.delete.delay.ms=0',
+        // Not 0: this is also the period of a broker's task that deletes logs.
+        'log.segment.delete.delay.ms=1000',
         'group.initial.rebalance.delay.ms=0',
         'offsets.topic.num.partitions=1',
       ];
