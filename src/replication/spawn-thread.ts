@@ -1,5 +1,5 @@
-// Spawns the heartbeat thread. Node needs a fifth of a logger's start for that, so the logger does it first and loads its
-// libraries meanwhile. This file must therefore import nothing else.
+// Spawns the heartbeat thread. That takes a fifth of a logger's start, so the logger spawns it first and loads its
+// libraries meanwhile. This file must not import other modules of the project, because they would delay the spawn.
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 
 /** The thread needs little memory: a few sockets and small frames. */

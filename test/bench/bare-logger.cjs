@@ -1,4 +1,4 @@
-// The lower bound for the memory of an idle logger: Node, four of the five libraries that a logger needs, and a thread that
+// Estimates the least memory of an idle logger: Node, four of the five libraries that a logger needs, and a thread that
 // sends heartbeats, without any code of the product. Prints its resident memory. Run it with the image's variables:
 //   MALLOC_ARENA_MAX=2 npx node --max-semi-space-size=8 test/bench/bare-logger.cjs
 const { Worker } = require('node:worker_threads');

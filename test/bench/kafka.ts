@@ -110,7 +110,7 @@ export async function kafka({ runs, workloads }: KafkaOptions): Promise<KafkaRes
   });
   for (const cluster of [rig, brokers]) {
     await tool('TopicCommand', [...onTopic(cluster), '--create', '--replication-factor', '3']);
-    // In two runs, because one would exceed the tool's time limit on a slow machine.
+    // In two runs, because a single one could exceed the tool's time limit on a slow machine.
     for (let half = 0; half < 2; half += 1) await producing(510_000, 1024, LARGE_BATCHES)(cluster);
   }
   const rows = [];

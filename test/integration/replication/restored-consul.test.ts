@@ -26,7 +26,7 @@ async function askConsul(path: string, init?: RequestInit): Promise<Response> {
 
 const snapshot = async (): Promise<ArrayBuffer> => (await askConsul('snapshot')).arrayBuffer();
 
-/** Checks the restore with a key of its own, because a running leader may repair the register before Consul answers. */
+/** Checks the restore with a separate key, because a running leader may repair the register before Consul answers. */
 async function restore(backup: ArrayBuffer): Promise<void> {
   await askConsul('kv/after-the-backup', { method: 'PUT' });
   await askConsul('snapshot', { method: 'PUT', body: backup });
