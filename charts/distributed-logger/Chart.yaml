@@ -2,8 +2,8 @@ apiVersion: v2
 name: distributed-logger
 description: A small replicated log with a leader elected through Consul
 type: application
-version: 0.3.0
-appVersion: 0.3.0
+version: 0.4.0
+appVersion: 0.4.0
 kubeVersion: ">=1.27.0-0"
 keywords: [log, leader-election, replication, consul]
 annotations:
@@ -13,7 +13,7 @@ annotations:
   # As values.yaml has them; a test compares them.
   artifacthub.io/images: |
     - name: distributed-logger
-      image: distributed-logger:0.3.0
+      image: distributed-logger:0.4.0
     - name: consul
       image: hashicorp/consul:1.22.7
   artifacthub.io/links: |
@@ -23,11 +23,5 @@ annotations:
       url: https://prometheus-operator.dev
   # Of this version. docs/how-to/upgrade.md lists what to do before an upgrade.
   artifacthub.io/changes: |
-    - kind: added
-      description: Kafka's protocol, inside and outside the Kubernetes cluster (kafka), and topics (logger.topics)
     - kind: changed
-      description: Chart and image have the same version, and each release has its own
-    - kind: fixed
-      description: helm upgrade --reuse-values works from every earlier chart
-    - kind: fixed
-      description: The first values-secure.yaml works with monitoring.enabled
+      description: The image has version 0.4.0

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   annotations:
-    checksum/pod: 0355cfe1092c9bd5569e998d3631c20386747e12b1304a66143047d7a59eb6d5
+    checksum/pod: 967723ecbb287bc98ce1dd04b5124da1d02a52b8269abbdd40357415ab8be9d0
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.3.0
+          image: distributed-logger:0.4.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:
