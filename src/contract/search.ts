@@ -9,19 +9,39 @@ export type Level = (typeof LEVELS)[number];
 export const SEARCH_ORDERS = ['newest', 'oldest'] as const;
 export type SearchOrder = (typeof SEARCH_ORDERS)[number];
 
+/** By when the records were stored, or by the time of their events. */
+export const SEARCH_SORTS = ['stored', 'time'] as const;
+export type SearchSort = (typeof SEARCH_SORTS)[number];
+
+/** What groups can be sorted by, besides a percentile such as p95. */
+export const STATISTICS = ['count', 'sum', 'avg', 'min', 'max'] as const;
+
 /** The defaults and the highest values of the parameters. */
 export const SEARCH_PARAMETERS = {
   limit: { default: 100, max: 100_000 },
   buckets: { default: 60, max: 1_000 },
   values: { default: 10, max: 1_000 },
+  series: { default: 10, max: 100 },
+  groups: { default: 20, max: 1_000 },
+  fields: { default: 100, max: 1_000 },
+  fieldValues: { default: 5, max: 100 },
+  context: { default: 10, max: 500 },
 } as const;
 
 const time = { ...INT64, description: 'Milliseconds since 1970' } as const;
+const number = { type: 'number', format: 'double' } as const;
+const FIELD = { name: text, value: text } as const;
+const highlights = {
+  type: 'array',
+  description: 'With `highlight=true`: start and end of each text that the query matches, in UTF-16 units',
+  items: { type: 'array', items: count, minItems: 2, maxItems: 2 },
+} as const;
 
 /** A row of /log, and what was recognized in its record. */
 export const SEARCH_ROW = object(
   {
     ...ROW.properties,
+    topic: { ...text, description: 'Only if the request has the parameter `topic`' },
     partition: count,
     time: {
       ...INT64,
@@ -30,10 +50,11 @@ export const SEARCH_ROW = object(
     level: { enum: LEVELS, description: 'Omitted if none was recognized, as is `service`' },
     service: text,
     message: { ...text, description: 'The start of the recognized message, or else of the whole line' },
+    highlights,
     fields: {
       type: 'array',
       description: 'With `fields=true`: the fields by the names that a query uses. A name may repeat',
-      items: object({ name: text, value: text }),
+      items: object({ ...FIELD, highlights }, ['highlights']),
     },
   },
   [
@@ -41,8 +62,10 @@ export const SEARCH_ROW = object(
       (name): name is Exclude<keyof typeof ROW.properties, 'offset' | 'timestamp' | 'epoch'> =>
         !(ROW.required as readonly string[]).includes(name),
     ),
+    'topic',
     'level',
     'service',
+    'highlights',
     'fields',
   ],
 );
@@ -72,10 +95,14 @@ export const SEARCH_END = object(
       ...text,
       description: 'The cursor for an event stream of the records that are newer than this search',
     },
+    partial: {
+      ...flag,
+      description: 'With `sort=time`: true if time ran out, so that matches may be missing before the cursor',
+    },
     error: FAILURE,
     ...SEARCH_PROGRESS.properties,
   },
-  ['error'],
+  ['partial', 'error'],
 );
 export interface SearchEnd extends ValueOf<typeof SEARCH_END> {}
 
@@ -85,40 +112,142 @@ export const SEARCH_LINE = {
 };
 export type SearchLine = SearchRow | { readonly progress: SearchProgress } | { readonly end: SearchEnd };
 
+export const CONTEXT_END = object(
+  {
+    source: {
+      type: 'array',
+      description: 'What the lines have in common. Empty if they are all lines of the partition',
+      items: object(FIELD),
+    },
+    complete: { ...flag, description: 'False after a timeout or an error: lines may be missing' },
+    error: FAILURE,
+  },
+  ['error'],
+);
+export interface ContextEnd extends ValueOf<typeof CONTEXT_END> {}
+
+export const CONTEXT_LINE = {
+  description: 'A row, or the last line. An answer without `end` was cut off',
+  oneOf: [SEARCH_ROW, object({ end: CONTEXT_END })],
+};
+export type ContextLine = SearchRow | { readonly end: ContextEnd };
+
+const exact = {
+  ...flag,
+  description: 'False if there were too many different values: counts may be too low',
+};
 const summary = {
   matches: { ...count, description: 'Records that match' },
   complete: { ...flag, description: 'False if time ran out: the numbers then cover only the newest records' },
   ...SEARCH_PROGRESS.properties,
 } as const;
 
-export const SEARCH_COUNTS = object({
-  stepMs: { ...positive, description: 'The width of each bucket' },
-  buckets: {
-    type: 'array',
-    description: 'The oldest first and without gaps, from `since` or the first match to `until` or the last',
-    items: object({
-      time: { ...time, description: 'The start of the bucket, a multiple of `stepMs`' },
-      counts: {
-        type: 'object',
-        additionalProperties: positive,
-        description: 'By level, and `none` for records without one. Zeros are omitted',
-      },
-    }),
+const stepMs = { ...positive, description: 'The width of each bucket' } as const;
+const bucketTime = { ...time, description: 'The start of the bucket, a multiple of `stepMs`' } as const;
+
+export const SEARCH_COUNTS = object(
+  {
+    stepMs,
+    series: {
+      type: 'array',
+      description: 'With `by`: the values that are counted, the most frequent first',
+      items: text,
+    },
+    buckets: {
+      type: 'array',
+      description:
+        'The oldest first and without gaps, from `since` or the first match to `until` or the last',
+      items: object(
+        {
+          time: bucketTime,
+          counts: {
+            type: 'object',
+            additionalProperties: positive,
+            description: 'By value of `by`, or else by level with `none` for no level. Zeros are omitted',
+          },
+          missing: { ...positive, description: 'With `by`: records without that field' },
+          other: { ...positive, description: 'With `by`: values that are not in `series`' },
+        },
+        ['missing', 'other'],
+      ),
+    },
+    exact,
+    ...summary,
   },
-  ...summary,
-});
+  ['series', 'exact'],
+);
 export interface SearchCounts extends ValueOf<typeof SEARCH_COUNTS> {}
 
-export const SEARCH_VALUES = object({
-  values: {
+const values = {
+  type: 'array',
+  description: 'The most frequent first',
+  items: object({ value: text, count: positive }),
+} as const;
+
+export const SEARCH_VALUES = object({ values, exact, ...summary });
+export interface SearchValues extends ValueOf<typeof SEARCH_VALUES> {}
+
+const measures = {
+  count: { ...count, description: 'Records' },
+  measured: { ...count, description: 'With `field`: its values in `unit`. If 0, the statistics are omitted' },
+  sum: number,
+  avg: number,
+  min: number,
+  max: number,
+  percentiles: {
+    type: 'object',
+    additionalProperties: number,
+    description: 'By percent: the lowest value that at least this share of the values does not exceed',
+  },
+} as const;
+const OF_FIELD = ['measured', 'sum', 'avg', 'min', 'max', 'percentiles'] as const;
+
+export const SEARCH_STATS = object(
+  {
+    unit: { ...textOrNull, description: '`ms` for durations, `bytes` for sizes, null for plain numbers' },
+    stepMs,
+    groups: {
+      type: 'array',
+      description: 'The largest first',
+      items: object(
+        {
+          by: { type: 'array', description: 'The value of each field of `by`, or null', items: textOrNull },
+          ...measures,
+          buckets: {
+            type: 'array',
+            description: 'With `buckets`: the same over time, the oldest first and without gaps',
+            items: object({ time: bucketTime, ...measures }, OF_FIELD),
+          },
+        },
+        [...OF_FIELD, 'buckets'],
+      ),
+    },
+    groupCount: { ...count, description: 'Groups before `limit`; a lower bound unless `exact`' },
+    exact,
+    percentileError: { ...number, description: 'The largest relative error of a percentile; 0 if exact' },
+    ...summary,
+  },
+  ['stepMs'],
+);
+export interface SearchStats extends ValueOf<typeof SEARCH_STATS> {}
+
+export const SEARCH_FIELDS = object({
+  fields: {
     type: 'array',
     description: 'The most frequent first',
-    items: object({ value: text, count: positive }),
+    items: object({
+      name: text,
+      count: { ...positive, description: 'Records that have it' },
+      type: { enum: ['text', 'number', 'duration', 'size'], description: 'That of most of its values' },
+      distinct: { ...count, description: 'Different values; a lower bound unless `exact`' },
+      exact,
+      values,
+    }),
   },
-  exact: { ...flag, description: 'False if there were too many different values: counts may be too low' },
+  exact: { ...flag, description: 'False if there were too many different names: some fields are left out' },
   ...summary,
 });
-export interface SearchValues extends ValueOf<typeof SEARCH_VALUES> {}
+export interface SearchFields extends ValueOf<typeof SEARCH_FIELDS> {}
 
 /** The names of these schemas in the OpenAPI document. */
 export const SEARCH_SCHEMAS = {
