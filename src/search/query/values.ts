@@ -2,11 +2,14 @@
 import { RE2JS } from 're2js';
 import { LEVELS } from '../../contract/search.ts';
 import { messageOf } from '../../errors.ts';
-import { dateMs, epochMs } from '../../lib/moments.ts';
 import { levelOf } from '../fields/conventions.ts';
 import { fold, hashWords, hasPhrase, isLetterAt } from '../words.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Outlook } from './outlook.ts';
-import { type Bound, invalidQuery, type Term } from './syntax.ts';
+import { NUMBER } from './quantities.ts';
+import { between, networkTest, scaleOf } from './ranges.ts';
+import { invalidQuery, type Term } from './syntax.ts';
+
+export { type Quantity, quantityOf } from './quantities.ts';
 
 export interface ValueTest {
   readonly test: (value: string) => boolean;
@@ -17,8 +20,6 @@ export interface ValueTest {
   /** Instructions of re2js that each character may take. */
   readonly cost: number;
 }
-
-const NUMBER = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 /** Throws LoggerError: invalid-query. */
 export function valueTestOf(term: Term): ValueTest {
@@ -58,6 +59,9 @@ function textTest(text: string, isWhole: boolean, field: string | null): ValueTe
       ? fold(value) === phrase
       : hasPhrase(fold(value), phrase);
   };
+  const isInNetwork = field === null || isWhole ? null : networkTest(text);
+  if (isInNetwork !== null)
+    return { test: (value) => test(value) || isInNetwork(value), words: [], needles: MAYBE, cost: 0 };
   return { test, words: [...words], needles: needleOf(phrase, true), cost: 0 };
 }
 
@@ -134,28 +138,12 @@ function needlesOf(prefilter: Prefilter | null, ignoresCase: boolean): Outlook {
       : MAYBE;
 }
 
-/** Compares levels by severity, numbers or times if the bounds are such, and otherwise text. */
 function rangeTest(term: Extract<Term, { kind: 'range' }>): (value: string) => boolean {
-  const { low, high, field } = term;
+  const { low, high, field, position } = term;
   if (field === 'level')
     return between(low, high, (text) => (LEVELS as readonly string[]).indexOf(levelIn(term, text)));
-  const bounds = [low, high].filter((bound) => bound !== null);
-  if (bounds.length > 0 && bounds.every(({ value }) => NUMBER.test(value)))
-    return between(low, high, (text) => (NUMBER.test(text) ? Number(text) : Number.NaN));
-  if (bounds.length > 0 && bounds.every(({ value }) => Number.isFinite(dateMs(value, 'utc'))))
-    return between(low, high, (text) => dateMs(text, 'utc') ?? epochMs(text) ?? Number.NaN);
-  return between(low, high, fold);
-}
-
-function between<Key extends number | string>(
-  low: Bound | null,
-  high: Bound | null,
-  keyOf: (text: string) => Key,
-): (value: string) => boolean {
-  const [from, to] = [low && keyOf(low.value), high && keyOf(high.value)];
-  return (value) => {
-    const key = keyOf(value);
-    const isAbove = from === null || key > from || (key === from && low?.isIncluded === true);
-    return isAbove && (to === null || key < to || (key === to && high?.isIncluded === true));
-  };
+  const bounds = [low, high].flatMap((bound) => bound?.value ?? []);
+  const scale = scaleOf(bounds, field ?? '');
+  if (scale === null) throw invalidQuery(position, 'give both ends of the range a unit');
+  return between(low, high, scale);
 }
