@@ -90,6 +90,7 @@ export class PartitionAccess implements PartitionLog {
       throw new LoggerError('not-ready', `the deletion of topic ${this.name} is not committed yet`);
   }
 
+  /** Call it again after the last wait of a request: the tables show a deleted partition as empty and without gaps. */
   #requireExisting(): void {
     if (this.#isDeleted) throw new LoggerError('unknown-topic', `topic ${this.name} was deleted`);
   }
@@ -128,7 +129,9 @@ export class PartitionAccess implements PartitionLog {
 
   async storedBytes(): Promise<number> {
     this.#requireReadable();
-    return await bytesFrom(this.#parts.log, this.#topic, 0);
+    const sizeBytes = await bytesFrom(this.#parts.log, this.#topic, 0);
+    this.#requireReadable();
+    return sizeBytes;
   }
 
   async deleteBelow(offset: TopicOffset): Promise<TopicOffset> {
@@ -179,6 +182,7 @@ export class PartitionAccess implements PartitionLog {
       throw new LoggerError('offset-gone', `the log begins at offset ${first}`, { extra: { first, commit } });
     const stored = await this.readBatches(offset, limits.maxBytes);
     const batches = await plainBatches(stored, limits.maxBytes);
+    this.#requireExisting();
     if (offset < this.compactedBelow) {
       const { count, next } = countRecords(batches, offset, limits.maxRecords);
       this.#parts.onRead(count);
@@ -225,14 +229,19 @@ export class PartitionAccess implements PartitionLog {
     if (!this.settings.hasHadCreateTime)
       return await this.#recordFrom(await this.offsetAt(timestampMs), timestampMs);
     await caughtUp(this.#parts);
-    return await this.#timeSearch.firstAtOrAfter(timestampMs);
+    const found = await this.#timeSearch.firstAtOrAfter(timestampMs);
+    this.#requireExisting();
+    return found;
   }
 
   async latestByTime(): Promise<TimedOffset | null> {
     await caughtUp(this.#parts);
-    if (this.settings.hasHadCreateTime) return await this.#timeSearch.latest();
     const { first, commit } = this.offsets;
-    return commit > first ? await this.#recordFrom(commit - 1, 0) : null;
+    let found: TimedOffset | null = null;
+    if (this.settings.hasHadCreateTime) found = await this.#timeSearch.latest();
+    else if (commit > first) found = await this.#recordFrom(commit - 1, 0);
+    this.#requireExisting();
+    return found;
   }
 
   /** The record at `offset` or else the next one, unless there is none or it is older than `sinceMs`. */

@@ -99,6 +99,8 @@ async function readRows(
   const to = entered
     ? await context.chunks.endOfPage(topic, from, wanted.limit)
     : Math.max(from, Math.min(topic.offsets.commit, from + wanted.limit));
+  // The topic may have been deleted meanwhile, and would look empty.
+  topic.requireCurrentCommit();
   const { commit } = topic.offsets;
   const headers = {
     'content-type': NDJSON,
