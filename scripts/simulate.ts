@@ -1,8 +1,8 @@
-// npm run simulate -- --seed N --steps M [--seeds COUNT] [--minutes M] [--log model] [--service [--packs] [--bucket]] [--trace] [--bail]:
-// replays one seed or runs many.
+// npm run simulate -- --seed N --steps M [--seeds COUNT] [--minutes M] [--log model] [--service | --packs | --bucket | --all] [--trace]
+// [--bail]: replays one seed or runs many.
 import { parseArgs } from 'node:util';
 import type { ScheduleName } from '../test/simulation/schedules.ts';
-import { simulate } from '../test/simulation/simulation.ts';
+import { type RunOptions, simulate } from '../test/simulation/simulation.ts';
 
 const { values } = parseArgs({
   options: {
@@ -15,11 +15,27 @@ const { values } = parseArgs({
     service: { type: 'boolean', default: false },
     bucket: { type: 'boolean', default: false },
     packs: { type: 'boolean', default: false },
+    all: { type: 'boolean', default: false },
     bail: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 });
 
+type Mode = Pick<RunOptions, 'log' | 'service' | 'packs' | 'bucket'>;
+
+const SERVICE: Mode = { service: true };
+const PACKS: Mode = { ...SERVICE, packs: true };
+const BUCKET: Mode = { ...PACKS, bucket: true };
+/** `--all` runs each seed in each of these. */
+const ALL: readonly Mode[] = [{}, { log: 'model' }, SERVICE, PACKS, BUCKET];
+
+function chosenMode(): Mode {
+  if (values.bucket) return BUCKET;
+  if (values.packs) return PACKS;
+  return values.service ? SERVICE : { log: values.log === 'model' ? 'model' : 'disk' };
+}
+
+const modes = values.all ? ALL : [chosenMode()];
 const steps = Number(values.steps);
 const first = values.seed === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(values.seed);
 const endMs = values.minutes === undefined ? null : performance.now() + Number(values.minutes) * 60_000;
@@ -28,10 +44,12 @@ let total = 0;
 let runs = 0;
 let failed = 0;
 
-const more = (): boolean => (endMs === null ? runs < Number(values.seeds) : performance.now() < endMs);
+const more = (): boolean =>
+  endMs === null ? runs < Number(values.seeds) * modes.length : performance.now() < endMs;
 
 while (more() && !(values.bail && failed > 0)) {
-  const seed = first + runs;
+  const seed = first + Math.floor(runs / modes.length);
+  const mode = modes[runs % modes.length];
   runs += 1;
   try {
     const schedule = values.schedule as ScheduleName | undefined;
@@ -39,10 +57,7 @@ while (more() && !(values.bail && failed > 0)) {
       seed,
       schedule,
       steps,
-      log: values.log === 'model' ? 'model' : 'disk',
-      service: values.service || values.packs || values.bucket,
-      packs: values.packs || values.bucket,
-      bucket: values.bucket,
+      ...mode,
       trace: values.trace ? console.log : undefined,
     });
     total += result.steps;
@@ -53,5 +68,7 @@ while (more() && !(values.bail && failed > 0)) {
   }
 }
 const seconds = (performance.now() - startedMs) / 1000;
-console.log(`${runs} runs, ${failed} failed, ${total} steps in ${seconds.toFixed(1)} s`);
+console.log(
+  `${runs} runs from seed ${first} on, ${failed} failed, ${total} steps in ${seconds.toFixed(1)} s`,
+);
 process.exitCode = failed > 0 ? 1 : 0;

@@ -43,6 +43,7 @@ const runner = spawn(
   process.execPath,
   [
     '--test',
+    `--import=${import.meta.resolve('../test/support/fixed-seed.ts')}`,
     ...(suite.nodeOptions ?? []),
     `--test-concurrency=${suite.concurrency}`,
     ...(hasReporter ? [] : [`--test-reporter=${suite.reporter ?? 'spec'}`]),

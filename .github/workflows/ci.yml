@@ -27,7 +27,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      - run: npm ci && SIMULATION_MS=80000 npm test
+      - run: npm ci && npm test
 
   install:
     runs-on: ubuntu-24.04

@@ -15,9 +15,9 @@ jobs:
       matrix:
         command:
           - npm run mutants
-          - npm run simulate -- --minutes 120
-          - npm run simulate -- --service --minutes 120
-          - npm run simulate -- --service --packs --minutes 120
+          - npm run simulate -- --all --minutes 150
+          - npm run fuzz -- --minutes 60
+          - SEED=$RANDOM npm run test:fast
         include:
           - command: npm run test:kafka
             packages: kcat

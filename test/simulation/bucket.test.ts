@@ -5,7 +5,7 @@ import { simulate } from './simulation.ts';
 
 const test = testsInThread(import.meta.url);
 
-const SEEDS = Number(process.env.BUCKET_SEEDS ?? 8);
+const SEEDS = 8;
 const STEPS = 30_000;
 
 test('every logger serves what is kept, and every backup is one state of the log', async () => {

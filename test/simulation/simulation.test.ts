@@ -1,5 +1,4 @@
-// Runs the fixed seeds, the seeds that once found a bug, all schedules, and new seeds as long as the time
-// budget allows.
+// Runs the fixed seeds, the seeds that once found a bug, and all schedules. `npm run simulate -- --all` draws new seeds.
 import assert from 'node:assert/strict';
 import { testsInThread } from '../support/thread-tests.ts';
 import { PACK_SCHEDULES } from './packs/schedules.ts';
@@ -12,7 +11,6 @@ const STEPS = 20_000;
 const FIXED_SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 /** Found: sessions not opened and votes not counted under a restored register; a register lost while members change. */
 const REGRESSIONS = [24, 1011, 1164, 1275, 1284, 2085, 2094, 2115, 2136];
-const FRESH_MS = Number(process.env.SIMULATION_MS ?? 10_000);
 const SEEDS_PER_SCHEDULE = 5;
 /** Their runs are much longer. */
 const SEEDS_PER_PACK_SCHEDULE = 2;
@@ -46,18 +44,3 @@ for (const schedule of Object.keys(SCHEDULES) as ScheduleName[])
       if (!SERVICE_SCHEDULES.includes(schedule)) await simulate({ seed, steps: 0, schedule, log: 'model' });
     }
   });
-
-test('fresh seeds keep every invariant', async (context) => {
-  const endMs = performance.now() + FRESH_MS;
-  const first = Math.floor(Math.random() * 2 ** 31);
-  let runs = 0;
-  for (; performance.now() < endMs; runs += 1)
-    await simulate({
-      seed: first + runs,
-      steps: STEPS,
-      log: runs % 3 === 2 ? 'model' : 'disk',
-      service: runs % 3 === 1,
-      packs: runs % 6 === 4,
-    });
-  context.diagnostic(`${runs} fresh seeds from ${first} on`);
-});

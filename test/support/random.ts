@@ -1,6 +1,9 @@
 // Random numbers that can be replayed from a seed: mulberry32, which is short and good enough to generate
 // test cases.
 
+/** Tests are the same on every run, unless `SEED` in the environment asks for other cases. */
+export const SEED = Number(process.env.SEED ?? 1);
+
 export class Random {
   readonly seed: number;
   #state: number;

@@ -1,7 +1,7 @@
 // Whatever either port accepts, every reader and the printer return unaltered. Records are sent in every way, some in batches with
 // random changes. What an accepted batch holds is decided by a decoder that shares no code with the logger.
+
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
@@ -18,9 +18,9 @@ import { eventually } from '../../support/eventually.ts';
 import { COMPRESSORS, compressed, withAttributes } from '../../support/kafka-batches.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { Loggers } from '../../support/loggers.ts';
+import { SEED } from '../../support/random.ts';
 
 const consul = sharedConsul();
-const SEED = Number(process.env.SEED ?? randomInt(2 ** 31));
 const APPENDS = 250;
 const RECORDS_AT = 61;
 

@@ -1,7 +1,7 @@
 // Batches as Kafka's clients compress them. Each must give the records that were sent; anything else must fail with a
 // RangeError, whatever the bytes are.
 import assert from 'node:assert/strict';
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { readHeader } from '../../../src/batch/batch.ts';
@@ -9,7 +9,7 @@ import { CODEC, decompress, TooLargeError } from '../../../src/batch/compression
 import { judgeCompressed, plainBatches, recordsOf, stampBatch, stampTime } from '../../../src/batch/index.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
 import { JAVA_BATCHES, JAVA_RECORDS } from '../../support/kafka-batches.ts';
-import { Random } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 
 const LIMITS = { recordBytes: 1000, maxRecords: 100, plainBytes: 10_000 };
 
@@ -67,7 +67,7 @@ describe('decompression', () => {
   }
 
   test('damaged bytes give an error or other bytes within the limit', async () => {
-    const seed = Number(process.env.SEED ?? randomInt(2 ** 31));
+    const seed = SEED;
     const random = new Random(seed);
     for (let round = 0; round < 8000; round += 1) {
       const { codec, bytes } = random.pick(samples);

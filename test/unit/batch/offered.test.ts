@@ -1,7 +1,7 @@
 // Batches from clients. A stored batch must be readable forever, so random tests compare the validation with the
 // readers: every batch judged good must be readable in each way, with the same number of records.
 import assert from 'node:assert/strict';
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
@@ -21,7 +21,7 @@ import {
 } from '../../../src/batch/index.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
 import { batchWithHeaders } from '../../support/kafka-batches.ts';
-import { Random } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 
 const LIMITS = { recordBytes: 1000, maxRecords: 100 };
 const PRODUCER = { id: 7n, epoch: 1, sequence: 5 };
@@ -318,7 +318,7 @@ test('the batch is valid after the leader has set its time', () => {
 });
 
 test('every batch judged good can be read, and random changes rarely are', () => {
-  const seed = Number(process.env.SEED ?? randomInt(2 ** 31));
+  const seed = SEED;
   const random = new Random(seed);
   let good = 0;
   for (let round = 0; round < 20_000; round += 1) {

@@ -1,10 +1,10 @@
 // Clients that behave as Kafka's join, read, commit, crash and return at random, while the log stalls and the leader changes. In the
-// end all that are left must share the topics. A failing run prints its seed: GROUPS_SEED=… repeats it.
+// end all that are left must share the topics. A failing run prints its seed: SEED=… repeats it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GroupRefusal, type MemberIdentity } from '../../../src/groups/types.ts';
 import { joining, SimulatedGroups } from '../../support/groups.ts';
-import { Random } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 
 const GROUP = 'group';
 const TOPICS = ['a', 'b', 'c', 'd'];
@@ -183,10 +183,8 @@ async function run(random: Random): Promise<void> {
 }
 
 test('whatever happens, commits last and the remaining members share the topics', async () => {
-  const given = process.env.GROUPS_SEED;
-  const first = given === undefined ? Math.floor(Math.random() * 2 ** 32) : Number(given);
-  for (let seed = first; seed < first + (given === undefined ? RUNS : 1); seed += 1)
+  for (let seed = SEED; seed < SEED + RUNS; seed += 1)
     await run(new Random(seed)).catch((error: unknown) => {
-      throw new Error(`GROUPS_SEED=${seed}`, { cause: error });
+      throw new Error(`SEED=${seed}`, { cause: error });
     });
 });

@@ -1,5 +1,5 @@
 // Members with either protocol come, take their time to stop reading, crash and leave at random, while topics and leaders change.
-// Two of them must never read one partition at once. A failing run prints its seed: GROUPS_SEED=… repeats it.
+// Two of them must never read one partition at once. A failing run prints its seed: SEED=… repeats it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Joined } from '../../../src/groups/classic-member.ts';
@@ -8,7 +8,7 @@ import { partitionKey, partitionKeys, partitionsByTopic } from '../../../src/gro
 import { compilePattern } from '../../../src/groups/pattern.ts';
 import { GroupRefusal } from '../../../src/groups/types.ts';
 import { joining, refusalOf, SimulatedGroups, subscription } from '../../support/groups.ts';
-import { Random } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 
 const GROUP = 'group';
 const RUNS = 20;
@@ -236,10 +236,8 @@ async function run(random: Random): Promise<void> {
 test('whatever happens, no two members read one partition, and in the end each is read', async () => {
   // Loading the library takes real time, which no seed repeats.
   await compilePattern('.*');
-  const given = process.env.GROUPS_SEED;
-  const first = given === undefined ? Math.floor(Math.random() * 2 ** 32) : Number(given);
-  for (let seed = first; seed < first + (given === undefined ? RUNS : 1); seed += 1)
+  for (let seed = SEED; seed < SEED + RUNS; seed += 1)
     await run(new Random(seed)).catch((error: unknown) => {
-      throw new Error(`GROUPS_SEED=${seed}`, { cause: error });
+      throw new Error(`SEED=${seed}`, { cause: error });
     });
 });

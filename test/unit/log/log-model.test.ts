@@ -2,7 +2,6 @@
 // happen; after each step the log must look like the model, and after a crash it must hold everything that was synced.
 // A failure prints the seed to replay it: SEED=… node --test <this file>.
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import test from 'node:test';
 import type { ProducerStamp } from '../../../src/batch/index.ts';
 import { contentCrc, readHeader, recordsOf } from '../../../src/batch/index.ts';
@@ -11,12 +10,11 @@ import { ProducerTable } from '../../../src/log/tables/producers.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import { assertBytes, nextBatch, openOn, PROMISE, readAll, settle } from '../../support/log-fixture.ts';
 import { MemoryDisk } from '../../support/memory-disk.ts';
-import { Random } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 import { DEFAULT, TopicModel } from './topic-model.ts';
 
 const STEPS = 120;
-const FIXED_SEEDS = 20;
-const FRESH_SEEDS = 10;
+const SEEDS = 20;
 const OPTIONS = { segmentSizeBytes: 3000, recentBytes: 2000 };
 const PRODUCERS = 3;
 
@@ -295,11 +293,5 @@ async function run(seed: number): Promise<void> {
   }
 }
 
-const given = process.env.SEED;
-const seeds = given
-  ? [Number(given)]
-  : Array.from({ length: FIXED_SEEDS + FRESH_SEEDS }, (_, at) =>
-      at < FIXED_SEEDS ? at : randomInt(2 ** 32),
-    );
-
-for (const seed of seeds) test(`the log behaves like its model, seed ${seed}`, () => run(seed));
+for (let seed = SEED; seed < SEED + SEEDS; seed += 1)
+  test(`the log behaves like its model, seed ${seed}`, () => run(seed));

@@ -7,7 +7,7 @@ import { encodeFrame, type Frame, FrameReader, MalformedFrame } from '../../../s
 import { HELLO_BYTES_MAX } from '../../../src/peers/limits.ts';
 import { decodeMessage, encodeMessage } from '../../../src/peers/messages.ts';
 import type { Message } from '../../../src/replica/index.ts';
-import { Random } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 import { EXAMPLES } from './examples.ts';
 
 const bytesOf = (message: Message): Buffer => {
@@ -35,8 +35,6 @@ function pieces(bytes: Buffer, random: Random): Buffer[] {
   }
   return cut;
 }
-
-const SEED = Number(process.env.SEED ?? Date.now() % 2 ** 31);
 
 describe('frames', () => {
   it('of every message are decoded unchanged, however the stream is split', () => {

@@ -4,12 +4,10 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import { HELLO_BYTES_MAX } from '../../../src/peers/limits.ts';
 import type { Batches } from '../../../src/replica/index.ts';
-import { Random } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 import { until } from '../../support/until.ts';
 import { ack, bystander, linked, Node, type Owner } from './nodes.ts';
 import { connectTo, helloOf, speak } from './speaker.ts';
-
-const SEED = Number(process.env.SEED ?? Date.now() % 2 ** 31);
 
 describe('links', () => {
   it("tell where Kafka's clients reach the other logger, also after they have ended", async (t) => {

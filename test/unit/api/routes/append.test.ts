@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import { Agent } from 'node:http';
 import { test } from 'node:test';
 import { encodeBatch, type RecordInput } from '../../../../src/batch/index.ts';
 import { LoggerError } from '../../../../src/errors.ts';
 import { assertProblem, LIMITS, post, rowsOf, send, startApi, until } from '../../../support/api.ts';
-import { Random } from '../../../support/random.ts';
+import { Random, SEED } from '../../../support/random.ts';
 
 const stampOf = (sequence: number, epoch = 0, id = '9223372036854775807') => ({
   'producer-id': id,
@@ -331,7 +330,7 @@ test('an invalid or too large batch is refused with its code, and nothing is sto
 
 test('randomly changed batches are stored completely or refused as invalid', async (t) => {
   const api = await startApi(t);
-  const seed = Number(process.env.SEED ?? randomInt(2 ** 31));
+  const seed = SEED;
   const random = new Random(seed);
   for (let round = 0; round < 300; round += 1) {
     const body = batchOf(['one', 'two'], null);

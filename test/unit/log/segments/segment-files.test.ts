@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +15,7 @@ import {
   PROMISE,
   readAll,
 } from '../../../support/log-fixture.ts';
-import { Random } from '../../../support/random.ts';
+import { Random, SEED } from '../../../support/random.ts';
 
 // The open segment's file is extended ahead of the writes, so most syncs need not store a new length. Nobody else sees
 // the extension.
@@ -123,7 +122,7 @@ describe('rolling', () => {
   /** The smallest allowed size, so that a run rolls often. */
   const SEGMENT_MIN_BYTES = MiB;
   const RUN_BYTES = 12 * MiB;
-  const SEEDS = process.env.SEED ? [Number(process.env.SEED)] : [1, 2, 3, 4, 5, randomInt(2 ** 31)];
+  const SEEDS = Array.from({ length: 5 }, (_, at) => SEED + at);
 
   async function directoryOf(t: TestContext): Promise<string> {
     const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-rolls-'));
