@@ -139,7 +139,7 @@ kafka:
     annotations: {}
 
 bucket:
-  # S3 bucket for backups and for the records that leave the volumes (docs/how-to/use-a-bucket.md), as s3://bucket/prefix. logger.retentionBytes and logger.retentionMs then only bound the volumes. Empty: none.
+  # S3 bucket for backups and for the records that leave the volumes (docs/how-to/use-a-bucket.md), as s3://bucket/prefix. logger.retentionBytes and logger.retentionMs then only bound the volumes. Empty: none. off: leave the bucket, and give up the records that only it has.
   url: ""
   # URL of the S3 server. Empty: AWS.
   endpoint: ""
@@ -350,7 +350,7 @@ networkPolicy:
   clientNamespaces: {}
   # Labels of the namespace whose pods may scrape metrics. Empty: none.
   monitoringNamespace: {}
-  # Ports that loggers with a bucket may reach at any address: those of its endpoint, and of STS.
+  # Ports that loggers with a bucket may reach at any address, besides the port of bucket.endpoint: those of AWS, of a proxy, or of the pods behind the endpoint's Service.
   bucketPorts: [443]
   kubernetesApi:
     # Addresses of the Kubernetes API that the loggers may reach, as CIDRs. Empty: any address at the ports below.

@@ -186,4 +186,17 @@ describe('the chart’s NetworkPolicies', () => {
     assert.ok(narrow.may(narrow.of('logger'), outside('10.0.0.1'), 6443));
     assert.equal(narrow.may(narrow.of('logger'), outside('198.51.100.7'), 6443), false);
   });
+
+  it('allow loggers to reach the bucket at the port of its endpoint, and the agent of EKS Pod Identity', async () => {
+    const url = 's3://logs/a';
+    const minio = await rendered({}, { bucket: { url, endpoint: 'http://minio:9000/', secretName: 'keys' } });
+    assert.ok(minio.may(minio.of('logger'), pod({ app: 'minio' }), 9000));
+    assert.equal(minio.may(minio.of('logger'), outside('169.254.170.23'), 80), false);
+    const ceph = await rendered({}, { bucket: { url, endpoint: 'http://rgw', secretName: 'keys' } });
+    assert.ok(ceph.may(ceph.of('logger'), pod({ app: 'rgw' }), 80));
+    const eks = await rendered({}, { bucket: { url } });
+    for (const agent of ['169.254.170.23', 'fd00:ec2::23'])
+      assert.ok(eks.may(eks.of('logger'), outside(agent), 80));
+    assert.equal(eks.may(eks.of('logger'), outside('198.51.100.7'), 80), false);
+  });
 });

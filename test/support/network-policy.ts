@@ -94,8 +94,8 @@ function hits(
   if (peers === undefined) return true;
   return peers.some(({ podSelector, namespaceSelector, ipBlock }) => {
     if (ipBlock) {
-      assert.match(ipBlock.cidr, /\/32$/, 'this helper knows single addresses alone');
-      return ipBlock.cidr === `${address}/32`;
+      assert.match(ipBlock.cidr, /\/(32|128)$/, 'this helper knows single addresses alone');
+      return ipBlock.cidr.split('/')[0] === address;
     }
     if (pod === null) return false;
     const there = namespaceSelector ? selects(namespaceSelector, namespaceLabels) : namespace === home;

@@ -17,8 +17,9 @@ DLOG_AUTO_CREATE_TOPICS: {{ .Values.logger.autoCreateTopics | quote }}
 DLOG_RETENTION_BYTES: {{ int64 .Values.logger.retentionBytes | quote }}
 DLOG_RETENTION_MS: {{ int64 .Values.logger.retentionMs | quote }}
 {{- with .Values.bucket }}
-{{- if or .url .restoreFrom }}
-DLOG_BUCKET_URL: {{ .url | quote }}
+{{- $url := include "distributed-logger.bucketUrl" $ }}
+{{- if or $url .restoreFrom }}
+DLOG_BUCKET_URL: {{ $url | quote }}
 DLOG_RESTORE_FROM: {{ .restoreFrom | quote }}
 DLOG_BUCKET_BACKUP_MS: {{ int64 .backupMs | quote }}
 DLOG_BUCKET_HISTORY_MS: {{ int64 .historyMs | quote }}

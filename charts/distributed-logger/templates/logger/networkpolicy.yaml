@@ -60,12 +60,8 @@ spec:
         - port: 9092
         {{- end }}
     {{- include "distributed-logger.egressToConsul" . | nindent 4 }}
-    {{- if or .Values.bucket.url .Values.bucket.restoreFrom }}
-    # The bucket, whose addresses change.
-    - ports:
-        {{- range .Values.networkPolicy.bucketPorts }}
-        - port: {{ . }}
-        {{- end }}
+    {{- if or (include "distributed-logger.bucketUrl" .) .Values.bucket.restoreFrom }}
+    {{- include "distributed-logger.egressToBucket" . | nindent 4 }}
     {{- end }}
     # The Kubernetes API, for the label.
     - ports:
