@@ -10,5 +10,5 @@ export { type Found, findBackup, listBackups } from './find.ts';
 export { folderOf, sourceOf } from './keys.ts';
 export { Reader } from './reader.ts';
 export { seedOf } from './restore.ts';
-export { s3Stores } from './s3-store.ts';
+export { type Meter, s3Stores } from './s3-store.ts';
 export type { Store, Stores } from './store.ts';

@@ -7,17 +7,15 @@ import {
   GetObjectCommand,
   ListObjectsV2Command,
   PutObjectCommand,
-  S3Client,
+  type S3Client,
 } from '@aws-sdk/client-s3';
 import { oneLine, withoutUserInfo } from '../lib/text.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
+import { S3Clients, SILENCE_MS } from './s3-clients.ts';
 import { type Range, type Store, type Stores, unavailable } from './store.ts';
 
-/** Of a connection that is silent, and of a whole call with its retries. */
-const SILENCE_MS = 15_000;
+/** Of a whole call with its retries. */
 const CALL_MS = 120_000;
-const ATTEMPTS = 3;
-const SOCKETS_MAX = 32;
 /** The largest objects are the tables, with all consumer groups. */
 const OBJECT_MAX_BYTES = 64 * 1024 * 1024;
 const HASH_STEP_BYTES = 512 * 1024;
@@ -26,62 +24,58 @@ const SECRET_VARIABLES = ['AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_CON
 /** Servers may echo what they were sent. Tokens are longer than any word of a message. */
 const TOKEN = /[\w+=.-]{60,}/g;
 
-/** The client takes its endpoint, region and credentials from the process's `AWS_*` variables. `signal` ends all calls. */
-export function s3Stores(signal: AbortSignal): Stores {
-  const { env } = process;
-  const client = new S3Client({
-    ...(!(env.AWS_REGION || env.AWS_PROFILE) && { region: env.AWS_DEFAULT_REGION || 'us-east-1' }),
-    followRegionRedirects: true,
-    // A server of one's own seldom has a DNS name for each bucket.
-    forcePathStyle:
-      Boolean(env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL) && env.AWS_S3_FORCE_PATH_STYLE !== 'false',
-    // Several servers reject the checksum headers that the client sends by default. All check Content-MD5.
-    requestChecksumCalculation: 'WHEN_REQUIRED',
-    responseChecksumValidation: 'WHEN_REQUIRED',
-    expectContinueHeader: false,
-    maxAttempts: ATTEMPTS,
-    requestHandler: {
-      connectionTimeout: SILENCE_MS,
-      socketTimeout: SILENCE_MS,
-      httpAgent: { maxSockets: SOCKETS_MAX },
-      httpsAgent: { maxSockets: SOCKETS_MAX },
-    },
+export type Operation = 'put' | 'get' | 'list' | 'delete';
+
+/** Counts what a store bills. */
+export interface Meter {
+  /** Called for each attempt. */
+  request(operation: Operation): void;
+  /** Of objects, without headers and listings. */
+  bytes(direction: 'upload' | 'download', count: number): void;
+}
+
+const NO_METER: Meter = { request() {}, bytes() {} };
+
+const OPERATIONS: Readonly<Record<string, Operation>> = {
+  PutObjectCommand: 'put',
+  GetObjectCommand: 'get',
+  ListObjectsV2Command: 'list',
+  DeleteObjectCommand: 'delete',
+};
+
+/** Endpoint, region, credentials and proxy come from the process's variables. `signal` ends all calls. */
+export function s3Stores(signal: AbortSignal, meter: Meter = NO_METER): Stores {
+  const clients = new S3Clients((command, body) => {
+    meter.request(OPERATIONS[command] as Operation);
+    if (Buffer.isBuffer(body)) meter.bytes('upload', body.length);
   });
-  // The signature covers Content-MD5, so a second hash of the body would only hold the event loop.
-  client.middlewareStack.add(
-    (next, { commandName }) =>
-      (call) => {
-        const { headers } = call.request as { headers: Record<string, string> };
-        if (commandName === 'PutObjectCommand') headers['x-amz-content-sha256'] = 'UNSIGNED-PAYLOAD';
-        return next(call);
-      },
-    { step: 'build' },
-  );
-  signal.addEventListener('abort', () => client.destroy(), { once: true });
-  return (url) => new S3Store(client, url, signal);
+  signal.addEventListener('abort', () => clients.destroy(), { once: true });
+  return (url) => new S3Store(clients, url, signal, meter);
 }
 
 class S3Store implements Store {
   readonly url: string;
-  readonly #client: S3Client;
+  readonly #clients: S3Clients;
   readonly #bucket: string;
   readonly #prefix: string;
   readonly #ending: AbortSignal;
+  readonly #meter: Meter;
 
-  constructor(client: S3Client, url: string, ending: AbortSignal) {
+  constructor(clients: S3Clients, url: string, ending: AbortSignal, meter: Meter) {
     const [bucket = '', ...folders] = url.slice('s3://'.length).split('/');
     this.url = url;
-    this.#client = client;
+    this.#clients = clients;
     this.#bucket = bucket;
     this.#prefix = folders.map((folder) => `${folder}/`).join('');
     this.#ending = ending;
+    this.#meter = meter;
   }
 
   async put(key: string, bytes: Buffer): Promise<void> {
     const md5 = await inTurns(hashing(bytes));
     const input = { ...this.#object(key), Body: bytes, ContentMD5: md5.toString('base64') };
-    const { ETag, ServerSideEncryption } = await this.#call('write', key, (abortSignal) =>
-      this.#client.send(new PutObjectCommand(input), { abortSignal }),
+    const { ETag, ServerSideEncryption } = await this.#call('write', key, (client, abortSignal) =>
+      client.send(new PutObjectCommand(input), { abortSignal }),
     );
     // With a key from KMS, S3 checks the MD5 but does not return it. Any other server that does not return it must show the bytes.
     if (ETag?.includes(md5.toString('hex')) || ServerSideEncryption?.startsWith('aws:kms')) return;
@@ -91,11 +85,11 @@ class S3Store implements Store {
 
   get(key: string, range?: Range): Promise<Buffer | null> {
     const Range = range && `bytes=${range.at}-${range.at + range.size - 1}`;
-    return this.#call('read', key, async (abortSignal) => {
+    return this.#call('read', key, async (client, abortSignal) => {
       try {
         const command = new GetObjectCommand({ ...this.#object(key), Range });
-        const { Body } = await this.#client.send(command, { abortSignal });
-        return await collect(Body as Readable, range?.size ?? OBJECT_MAX_BYTES);
+        const { Body } = await client.send(command, { abortSignal });
+        return await collect(Body as Readable, range?.size ?? OBJECT_MAX_BYTES, this.#meter);
       } catch (error) {
         if ((error as Error).name === 'NoSuchKey') return null;
         if ((error as Error).name === 'InvalidRange') return Buffer.alloc(0);
@@ -105,8 +99,8 @@ class S3Store implements Store {
   }
 
   async remove(key: string): Promise<void> {
-    await this.#call('delete', key, (abortSignal) =>
-      this.#client.send(new DeleteObjectCommand(this.#object(key)), { abortSignal }).catch((error: Error) => {
+    await this.#call('delete', key, (client, abortSignal) =>
+      client.send(new DeleteObjectCommand(this.#object(key)), { abortSignal }).catch((error: Error) => {
         // Google's answer. S3 reports success.
         if (error.name !== 'NoSuchKey') throw error;
       }),
@@ -118,8 +112,8 @@ class S3Store implements Store {
     let token: string | undefined;
     do {
       const input = { Bucket: this.#bucket, Prefix, Delimiter: '/', ContinuationToken: token };
-      const page = await this.#call('list', folder, (abortSignal) =>
-        this.#client.send(new ListObjectsV2Command(input), { abortSignal }),
+      const page = await this.#call('list', folder, (client, abortSignal) =>
+        client.send(new ListObjectsV2Command(input), { abortSignal }),
       );
       const keys = [
         ...(page.Contents ?? []).map(({ Key }) => Key),
@@ -138,12 +132,16 @@ class S3Store implements Store {
   }
 
   /** The client's error is no `cause` of ours, because it holds the signed request. */
-  async #call<T>(verb: string, key: string, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  async #call<T>(
+    verb: string,
+    key: string,
+    send: (client: S3Client, signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
     const call = new AbortController();
     const timer = setTimeout(() => call.abort(), CALL_MS);
     try {
       this.#ending.throwIfAborted();
-      return await send(call.signal);
+      return await this.#clients.use(this.#bucket, (client) => send(client, call.signal));
     } catch (error) {
       const reason = call.signal.aborted ? `no answer within ${CALL_MS} ms` : reasonOf(error as Error);
       throw unavailable(`cannot ${verb} ${this.url}/${key}: ${reason}`);
@@ -162,7 +160,7 @@ function* hashing(bytes: Buffer): Steps<Buffer> {
   return hash.digest();
 }
 
-async function collect(body: Readable, maxBytes: number): Promise<Buffer> {
+async function collect(body: Readable, maxBytes: number, meter: Meter): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   const silence = setTimeout(() => body.destroy(new Error(`silent for ${SILENCE_MS} ms`)), SILENCE_MS);
@@ -170,6 +168,7 @@ async function collect(body: Readable, maxBytes: number): Promise<Buffer> {
     for await (const chunk of body as AsyncIterable<Buffer>) {
       silence.refresh();
       size += chunk.length;
+      meter.bytes('download', chunk.length);
       if (size > maxBytes) throw new Error(`the answer has more than ${maxBytes} bytes`);
       chunks.push(chunk);
     }
@@ -183,7 +182,9 @@ const HINTS: Readonly<Record<string, string>> = {
   NoSuchBucket: 'create the bucket, or correct its URL',
   InvalidAccessKeyId: 'check AWS_ACCESS_KEY_ID',
   SignatureDoesNotMatch: 'check AWS_SECRET_ACCESS_KEY',
-  AccessDenied: 'allow s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject',
+  AccessDenied:
+    'allow s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject; with KMS also kms:GenerateDataKey and kms:Decrypt',
+  AuthorizationHeaderMalformed: 'check AWS_REGION',
   CredentialsProviderError: 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a web identity',
 };
 

@@ -15,17 +15,19 @@ import { SECRET_KEY, s3Environment } from '../../support/s3-server.ts';
 
 type Answer = (request: IncomingMessage, response: ServerResponse, body: Buffer) => unknown;
 
-async function storeWith(t: TestContext, answer: Answer, environment: Record<string, string> = {}) {
+async function storeWith(t: TestContext, answer: Answer, environment = {}, meter = undefined) {
   const server = createServer(async (request, response) => answer(request, response, await buffer(request)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  Object.assign(process.env, s3Environment(endpoint), { AWS_ENDPOINT_URL_STS: endpoint }, environment);
+  const before = process.env;
+  process.env = { ...before, ...s3Environment(endpoint), AWS_ENDPOINT_URL_STS: endpoint, ...environment };
   const ending = new AbortController();
   t.after(() => {
+    process.env = before;
     ending.abort();
     server.close();
   });
-  return s3Stores(ending.signal)('s3://logs/a/b');
+  return s3Stores(ending.signal, meter)('s3://logs/a/b');
 }
 
 const md5 = (bytes: Buffer) => createHash('md5').update(bytes).digest();
@@ -154,4 +156,69 @@ test('a web identity is exchanged for keys', async (t) => {
   await store.put('x', BYTES);
   await store.put('y', BYTES);
   assert.deepEqual(seen, ['token-of-the-pod', 'from-sts', 'from-sts']);
+});
+
+const REFUSALS: Record<string, (response: ServerResponse) => unknown> = {
+  AWS: (response) => fail(response.setHeader('x-amz-bucket-region', 'eu-west-1'), 301, 'PermanentRedirect'),
+  Garage: (response) =>
+    response
+      .writeHead(400)
+      .end('<Error><Code>AuthorizationHeaderMalformed</Code><Region>eu-west-1</Region></Error>'),
+};
+for (const [name, refuse] of Object.entries(REFUSALS))
+  test(`the region that ${name} names is remembered, so later uploads are sent once`, async (t) => {
+    const regions: string[] = [];
+    const answer: Answer = (request, response, body) => {
+      regions.push(request.headers.authorization.split('/')[2]);
+      return regions.at(-1) === 'eu-west-1' ? accept(request, response, body) : refuse(response);
+    };
+    const store = await storeWith(t, answer, { AWS_REGION: '', AWS_DEFAULT_REGION: '' });
+    for (const key of ['x', 'y', 'z']) await store.put(key, BYTES);
+    assert.deepEqual(regions, ['us-east-1', 'eu-west-1', 'eu-west-1', 'eu-west-1']);
+  });
+
+test('requests go through the proxy, unless NO_PROXY names the endpoint or it is a loopback address', async (t) => {
+  const proxied: string[] = [];
+  const proxy = createServer((request, response) => {
+    proxied.push(`${request.method} ${new URL(request.url).host}`);
+    response.end('by the proxy');
+  }).on('connect', ({ url }, socket) => {
+    proxied.push(`CONNECT ${url}`);
+    socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const variables = { HTTP_PROXY: url, HTTPS_PROXY: url, NO_PROXY: '', no_proxy: '' };
+  const direct = await storeWith(t, (_, response) => response.end('direct'), variables);
+  assert.equal(String(await direct.get('x')), 'direct');
+
+  // The same server, by an address that does not count as loopback.
+  const host = `0.0.0.0:${new URL(process.env.AWS_ENDPOINT_URL).port}`;
+  const get = async (endpoint: string, NO_PROXY = '') => {
+    Object.assign(process.env, s3Environment(endpoint), { NO_PROXY });
+    return String(await s3Stores(t.signal)('s3://logs').get('x'));
+  };
+  assert.equal(await get(`http://${host}`), 'by the proxy');
+  assert.equal(await get(`http://${host}`, 'other,0.0.0.0/8'), 'direct');
+  await assert.rejects(get(`https://${host}`), { code: 'bucket-unavailable', message: /403/ });
+  assert.deepEqual([...new Set(proxied)], [`GET ${host}`, `CONNECT ${host}`]);
+});
+
+test('every attempt is counted, and the bytes of objects', async (t) => {
+  const counts = {};
+  const count = (name: string, by = 1) => {
+    counts[name] = (counts[name] ?? 0) + by;
+  };
+  const answer: Answer = (request, response, body) => {
+    if (request.method === 'PUT')
+      return counts.put === 1 ? fail(response, 503, 'SlowDown') : accept(request, response, body);
+    return response.end(request.url.includes('list-type') ? '<ListBucketResult></ListBucketResult>' : 'abc');
+  };
+  const store = await storeWith(t, answer, {}, { request: count, bytes: count });
+  await store.put('x', BYTES);
+  await store.get('x');
+  await store.remove('x');
+  await Array.fromAsync(store.list(''));
+  assert.deepEqual(counts, { put: 2, upload: 2 * BYTES.length, get: 1, download: 3, delete: 1, list: 1 });
 });
