@@ -1,22 +1,16 @@
 // Renders docs/reference/cli.md from the command definitions, exit codes and hints of dlog.
-import type { Command } from 'commander';
-import {
-  type CommandName,
-  commandsOf,
-  defineCommands,
-  type HOLDERS,
-  nameOf,
-} from '../src/cli/command-line.ts';
+import { commandsOf, defineCommands, nameOf } from '../src/cli/command-line.ts';
+import type { Parent } from '../src/cli/definition.ts';
 import { EXIT_CODES, HINTS } from '../src/cli/failures.ts';
 import { ERRORS } from '../src/errors.ts';
 
 /** Details that are too long for the help. */
-const MORE: { readonly [Name in CommandName]?: string } = {
+const MORE: Readonly<Record<string, string>> = {
   produce: 'The command stops at the first record that is rejected.',
   bench: `Latency includes the wait behind the other \`--in-flight\` records.`,
 };
 
-function helpOf(command: Command): string {
+function helpOf(command: Parent): string {
   let text = '';
   command
     .configureOutput({
@@ -29,7 +23,7 @@ function helpOf(command: Command): string {
 }
 
 /** A command without a section: the help of dlog itself, or of its parent, says enough. */
-const SIMPLE: ReadonlySet<string> = new Set<CommandName | (typeof HOLDERS)[number]>([
+const SIMPLE: ReadonlySet<string> = new Set([
   'status',
   'health',
   'history',
@@ -51,8 +45,8 @@ const SIMPLE: ReadonlySet<string> = new Set<CommandName | (typeof HOLDERS)[numbe
 ]);
 
 /** The options of every command are listed once, in the help of dlog itself. */
-function section(command: Command): string {
-  const name = nameOf(command) as CommandName;
+function section(command: Parent): string {
+  const name = nameOf(command) ?? '';
   const help = helpOf(command.helpOption(false));
   const more = MORE[name];
   return `### dlog ${name}\n\n\`\`\`\n${help}\`\`\`\n${more ? `\n${more}\n` : ''}`;

@@ -2,26 +2,17 @@
 // (command-line.ts); here is what depends on several options, on variables or on files.
 
 import { readFileSync } from 'node:fs';
-import { type Command, CommanderError } from 'commander';
-import type { ClientOptions } from '../client/index.ts';
+import { CommanderError } from '@commander-js/extra-typings';
 import { loggerSettings } from '../config.ts';
 import { messageOf } from '../errors.ts';
 import { isBaseUrl } from '../lib/option-values.ts';
 import { TOPIC_NAME, withoutUserInfo } from '../lib/text.ts';
 import { VERSION } from '../version.ts';
-import {
-  type CommandName,
-  commandsOf,
-  defineCommands,
-  type GlobalOptions,
-  HOLDERS,
-  nameOf,
-  type ProduceOptions,
-  type SearchOptions,
-  type TopicOptions,
-} from './command-line.ts';
+import { commandsOf, defineCommands, nameOf } from './command-line.ts';
+import type { Behaviour, Invocation } from './context.ts';
+import { behaviourOf, type Parent } from './definition.ts';
 import { CliError } from './failures.ts';
-import type { KubeOptions } from './kube/index.ts';
+import type { GlobalOptions } from './global-options.ts';
 import { jsonLine } from './output.ts';
 import { commandFirst } from './word-order.ts';
 
@@ -29,27 +20,10 @@ export class UsageError extends CliError {
   override readonly name = 'UsageError';
 
   /** `command` is the one whose help explains more; null for dlog itself. */
-  constructor(message: string, command: CommandName | null, suggestion = '') {
+  constructor(message: string, command: string | null, suggestion = '') {
     const help = `see dlog ${command === null ? '' : `${command} `}--help`;
     super('usage', message, { hint: suggestion === '' ? help : `${suggestion} Or ${help}` });
   }
-}
-
-export interface Invocation {
-  readonly command: CommandName;
-  /** Arguments of the command: ids, texts or files. */
-  readonly operands: readonly string[];
-  /** The command's own options: TailOptions for `tail`, and so on. */
-  readonly options: unknown;
-  readonly client: Pick<ClientOptions, 'target' | 'consul' | 'topic' | 'partition' | 'token' | 'ca'>;
-  /** Where a logger may listen on this machine, if nothing names the loggers; otherwise empty. `run` looks which one does. */
-  readonly local: readonly string[];
-  /** Directory of the API's tokens in a logger's container. Null if the user named a token or other loggers, which must not get these. */
-  readonly tokensDir: string | null;
-  /** How to find the loggers on Kubernetes; null without `--kube`. */
-  readonly kube: KubeOptions | null;
-  readonly json: boolean;
-  readonly timeoutMs: number;
 }
 
 /** Help or version: nothing to run. */
@@ -65,7 +39,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export function parseArguments(args: readonly string[], environment: Environment): Invocation | Information {
   const dlog = defineCommands();
   let text = '';
-  let parsed = dlog;
+  let parsed: Parent = dlog;
   const write = (part: string): void => {
     text += part;
   };
@@ -75,25 +49,27 @@ export function parseArguments(args: readonly string[], environment: Environment
       throw isInformation(end) ? end : usageErrorOf(end, command);
     });
     if (command !== dlog) command.addHelpText('after', COMMON_OPTIONS);
-    if (command !== dlog && !HOLDERS.some((name) => name === command.name()))
+    if (behaviourOf(command) !== undefined)
       command.action(() => {
         parsed = command;
       });
   }
   try {
-    dlog.parse(commandFirst(withLast(args), dlog), { from: 'user' });
+    dlog.parse(commandFirst(withLast(args, dlog), dlog), { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     const asJson = error.code === 'commander.version' && args.includes('--json');
     return { text: asJson ? jsonLine({ version: VERSION }) : text };
   }
-  return invocationOf(parsed, dlog.opts<GlobalOptions>(), environment);
+  return invocationOf(parsed, dlog.opts(), environment);
 }
 
 /** `dlog tail -n 20` is about records, as with the tail of Unix. For other commands, and with a name, -n is the namespace. */
-function withLast(args: readonly string[]): readonly string[] {
+function withLast(args: readonly string[], dlog: Parent): readonly string[] {
   const words = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
-  const command = words.findIndex((word) => word === 'tail' || word === 'search');
+  const command = words.findIndex((word) =>
+    dlog.commands.some((each) => each.name() === word && takes(each, '--last')),
+  );
   return args.map((word, at) => {
     if (command === -1 || at < command || at >= words.length) return word;
     if (word === '-n' && /^\d+$/.test(args[at + 1] ?? '')) return '--last';
@@ -101,12 +77,14 @@ function withLast(args: readonly string[]): readonly string[] {
   });
 }
 
+const takes = ({ options }: Parent, flag: string): boolean => options.some(({ long }) => long === flag);
+
 /** Without a command, commander shows the help and reports failure. */
 const isInformation = ({ code, exitCode }: CommanderError): boolean =>
   exitCode === 0 || code === 'commander.help';
 
 /** Commander's messages are `error: …`, and may have a suggestion on a second line. */
-function usageErrorOf({ code, message }: CommanderError, command: Command): UsageError {
+function usageErrorOf({ code, message }: CommanderError, command: Parent): UsageError {
   // `dlog members ad`: commander takes `ad` for an argument, because `members` is a command too.
   if (code === 'commander.excessArguments' && command.commands.length > 0) {
     const names = command.commands.map((each) => each.name()).join(' or ');
@@ -114,11 +92,7 @@ function usageErrorOf({ code, message }: CommanderError, command: Command): Usag
   }
   // Other tools take the topic as an argument.
   const [word = ''] = command.args.slice(command.registeredArguments.length);
-  if (
-    code === 'commander.excessArguments' &&
-    TOPIC_NAME.test(word) &&
-    command.options.some(({ long }) => long === '--topic')
-  )
+  if (code === 'commander.excessArguments' && TOPIC_NAME.test(word) && takes(command, '--topic'))
     return new UsageError(
       `unexpected argument '${word}'`,
       nameOf(command),
@@ -130,30 +104,33 @@ function usageErrorOf({ code, message }: CommanderError, command: Command): Usag
   return new UsageError(withoutUserInfo(problem), nameOf(command), suggestion.replace(/^\(|\)$/g, ''));
 }
 
-function invocationOf(parsed: Command, given: GlobalOptions, environment: Environment): Invocation {
-  const command = nameOf(parsed) as CommandName;
+function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environment): Invocation {
+  const command = nameOf(parsed) as string;
+  const behaviour = behaviourOf(parsed) as Behaviour;
+  const options = parsed.opts();
   const operands = parsed.args;
   const problem =
-    conflictIn(command, given) ??
-    (command === 'produce' ? produceProblem(operands, parsed.opts()) : null) ??
-    (command === 'search' ? searchProblem(parsed.opts()) : null) ??
-    (given.json && parsed.opts().format ? `${command} takes --format or --json, not both` : null);
+    behaviour.check?.({ command, operands, options, global: given }) ??
+    conflictIn(parsed, given) ??
+    (given.json && options.format ? `${command} takes --format or --json, not both` : null);
   if (problem !== null) throw new UsageError(problem, command);
   try {
     const access = tokenOf(given, environment);
     const namesLoggers = given.url || given.consul || given.kube || environment.DLOG_URL;
     const namesToken = given.token !== undefined || access.token;
     const targets = targetsOf(given, environment);
-    const { topic, partition } = parsed.opts<TopicOptions>();
+    const { topic, partition } = options;
     return {
       command,
+      behaviour,
       operands,
-      options: parsed.opts(),
+      values: parsed.processedArgs,
+      options,
       client: {
         ...targets,
         ...access,
-        ...(topic !== undefined && { topic }),
-        ...(partition !== undefined && { partition }),
+        ...(typeof topic === 'string' && { topic }),
+        ...(typeof partition === 'number' && { partition }),
         ...(given.caFile === undefined
           ? caOf('DLOG_CA_FILE', environment.DLOG_CA_FILE)
           : caOf('--ca-file', given.caFile)),
@@ -170,35 +147,16 @@ function invocationOf(parsed: Command, given: GlobalOptions, environment: Enviro
 }
 
 /** Conflicts that commander cannot express. */
-function conflictIn(command: CommandName, given: GlobalOptions): string | null {
+function conflictIn(command: Parent, given: GlobalOptions): string | null {
   const { consul, kube } = given;
-  if ((consul || kube) && (command === 'load' || command === 'verify'))
-    return `${command} finds the loggers by --url only, not by ${consul ? '--consul' : '--kube'}`;
-  if (command === 'kafka check' && (given.url || consul || kube))
-    return 'kafka check takes the address as an argument, not by --url, --consul or --kube';
   if (kube) return null;
   if (given.cluster !== undefined && !consul) return '--cluster needs --consul';
-  if ((command === 'tail' || command === 'search') && given.namespace !== undefined)
+  if (takes(command, '--last') && given.namespace !== undefined)
     return '-n takes a number of records or, with --kube, a namespace';
   const detail = (['namespace', 'context', 'release', 'selector'] as const).find(
     (each) => given[each] !== undefined,
   );
   return detail === undefined ? null : `--${detail} needs --kube`;
-}
-
-const searchProblem = ({ since = 0, until = Number.POSITIVE_INFINITY }: SearchOptions): string | null =>
-  until < since ? '--until is before --since: of two ages, --since takes the greater' : null;
-
-function produceProblem(texts: readonly string[], options: ProduceOptions): string | null {
-  const { file, delimiter, whole, jsonInput } = options;
-  if (file !== undefined && texts.length > 0) return 'produce takes texts or --file, not both';
-  const split = delimiter !== undefined ? '--delimiter' : whole ? '--whole' : jsonInput && '--json-input';
-  if (split && texts.some((text) => text !== '-')) return `${split} is for stdin or --file, not for texts`;
-  if (texts.includes('-') && texts.length > 1) return 'produce takes texts or - for stdin, not both';
-  // Node.js has already replaced invalid UTF-8.
-  if (texts.some((text) => text.includes('\ufffd')))
-    return 'a text is not UTF-8, or contains U+FFFD: send such bytes through stdin or --file';
-  return null;
 }
 
 /** dlog's own variable, then those of the logger and of the producer, because dlog also runs in their containers. */

@@ -1,8 +1,51 @@
 // What a command gets: the client, the parsed command line and the terminal.
 import type { ClientOptions, LogClient } from '../client/index.ts';
-import type { Invocation } from './arguments.ts';
+import type { AccessRole } from '../security/index.ts';
+import type { GlobalOptions } from './global-options.ts';
+import type { KubeOptions } from './kube/index.ts';
 import type { ProgressTerminal } from './progress.ts';
 import type { RetryLog } from './retry-log.ts';
+
+/** What commander has parsed. */
+export interface Given<Options = unknown> {
+  readonly command: string;
+  readonly operands: readonly string[];
+  readonly options: Options;
+  readonly global: GlobalOptions;
+}
+
+export interface Behaviour<Options = unknown, Values extends unknown[] = unknown[]> {
+  /** Gets one value for each argument of the definition. */
+  readonly act: (context: CommandContext<Options>, ...values: Values) => Promise<void>;
+  /** Roles that the token needs. */
+  readonly roles: readonly AccessRole[];
+  /** Changes something, so its outcome can be unknown. */
+  readonly writes?: true;
+  /** Returns a usage error that commander cannot express, or null. */
+  readonly check?: (given: Given<Options>) => string | null;
+}
+
+/** What to run, and how to reach the loggers. */
+export interface Invocation<Options = unknown> {
+  /** Such as `members add`. */
+  readonly command: string;
+  readonly behaviour: Behaviour;
+  /** Arguments of the command: ids, texts or files. */
+  readonly operands: readonly string[];
+  /** The operands as the action gets them: one value for each argument of the definition. */
+  readonly values: readonly unknown[];
+  /** The command's own options. */
+  readonly options: Options;
+  readonly client: Pick<ClientOptions, 'target' | 'consul' | 'topic' | 'partition' | 'token' | 'ca'>;
+  /** Where a logger may listen on this machine, if nothing names the loggers; otherwise empty. `run` looks which one does. */
+  readonly local: readonly string[];
+  /** Directory of the API's tokens in a logger's container. Null if the user named a token or other loggers, which must not get these. */
+  readonly tokensDir: string | null;
+  /** How to find the loggers on Kubernetes; null without `--kube`. */
+  readonly kube: KubeOptions | null;
+  readonly json: boolean;
+  readonly timeoutMs: number;
+}
 
 /** Input and output of a command. */
 export interface Terminal {
@@ -25,11 +68,11 @@ export interface Terminal {
   readonly signal: AbortSignal;
 }
 
-export interface CommandContext {
+export interface CommandContext<Options = unknown> {
   readonly client: LogClient;
   /** The options of `client`, for creating further clients. */
   readonly options: ClientOptions;
-  readonly invocation: Invocation;
+  readonly invocation: Invocation<Options>;
   readonly terminal: Terminal;
   readonly retryLog: RetryLog;
 }

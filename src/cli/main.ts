@@ -5,13 +5,13 @@ import { createInterface } from 'node:readline/promises';
 import { unknownVariables } from '../config.ts';
 import { endRequests } from '../lib/signals.ts';
 import { printableLines } from '../lib/text.ts';
-import { type Invocation, parseArguments } from './arguments.ts';
-import type { Terminal } from './context.ts';
+import { parseArguments } from './arguments.ts';
+import type { Invocation, Terminal } from './context.ts';
 import { CliError, EXIT_CODES, type Failure, failureJson, failureOf, failureText } from './failures.ts';
 import { line } from './output.ts';
 import type { ProgressTerminal } from './progress.ts';
 import { RetryLog } from './retry-log.ts';
-import { run, writes } from './run.ts';
+import { run } from './run.ts';
 
 const DEFAULT_COLUMNS = 80;
 const args = process.argv.slice(2);
@@ -32,8 +32,7 @@ async function main(): Promise<number> {
   let outputFault: CliError | null = null;
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // The reader has closed the pipe, as in `dlog tail | head`.
-    if (error.code === 'EPIPE' && !(invocation && writes(invocation.command)))
-      process.exit(EXIT_CODES.ok.number);
+    if (error.code === 'EPIPE' && !invocation?.behaviour.writes) process.exit(EXIT_CODES.ok.number);
     outputFault ??= new CliError('file-error', `cannot write the output: ${error.message}`, {
       hint: 'check for free disk space, and whether the program that reads the output is still running',
       mayHaveWritten: true,
@@ -61,7 +60,7 @@ async function main(): Promise<number> {
     const failure = failureOf(cause, {
       retryLog,
       timeoutMs,
-      writes: invocation !== null && writes(invocation.command),
+      writes: invocation?.behaviour.writes === true,
     });
     // The user knows about the interruption.
     if (failure.code !== 'interrupted' || args.includes('--json')) process.stderr.write(shown(failure));

@@ -31,14 +31,16 @@ export function timeout(text: string): number {
 
 export const moment = (text: string): number => momentMs(text, Date.now());
 
-export function offset(text: string): number | 'earliest' | 'latest' {
+export type Start = number | 'earliest' | 'latest';
+
+export function offset(text: string): Start {
   if (text === 'earliest' || text === 'latest') return text;
   if (/^\d{1,15}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('Expected an offset, earliest or latest.');
 }
 
 /** Where a group continues. */
-export type Position = number | 'earliest' | 'latest' | { readonly timeMs: number };
+export type Position = Start | { readonly timeMs: number };
 
 export function position(text: string): Position {
   if (/^(\d{1,15}|earliest|latest)$/.test(text)) return offset(text);
@@ -89,9 +91,9 @@ const matching =
 
 /** Of a logger or a cluster. */
 export const id = matching(ID, 'Expected an id such as logger-0.');
-/** Of a Kubernetes object or a label value. */
 export const bucketUrl = matching(BUCKET_URL, 'Expected a URL such as s3://my-bucket/logs.');
 
+/** Of a Kubernetes object or a label value. */
 export const name = matching(/^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/, 'Expected a name such as logs-1.');
 /** Node.js has already replaced invalid UTF-8 by U+FFFD. */
 export function utf8(text: string): string {

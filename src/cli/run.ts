@@ -1,87 +1,11 @@
 // Runs one command with its own client, and closes the client however the command ends.
 import { LogClient } from '../client/index.ts';
 import { type AccessRole, tokenWith } from '../security/index.ts';
-import type { Invocation } from './arguments.ts';
-import type { CommandName } from './command-line.ts';
-import { bench } from './commands/bench.ts';
-import { exportTopic, listBucket } from './commands/bucket.ts';
-import {
-  addMembers,
-  listMembers,
-  removeMembers,
-  restore,
-  transfer,
-  unquarantine,
-} from './commands/cluster.ts';
-import { completion } from './commands/completion.ts';
-import { deleteGroup, describeGroup, listGroups, resetGroup } from './commands/groups.ts';
-import { checkHealth, showVersion } from './commands/health.ts';
-import { checkKafka } from './commands/kafka.ts';
-import { produce } from './commands/produce.ts';
-import { search } from './commands/search.ts';
-import { showHistory, showStatus } from './commands/status.ts';
-import { tail } from './commands/tail.ts';
-import {
-  alterTopic,
-  createTopics,
-  deleteTopics,
-  describeTopic,
-  listTopics,
-  trimTopic,
-} from './commands/topics.ts';
-import { load, verify } from './commands/verify.ts';
-import type { CommandContext, Terminal } from './context.ts';
+import type { Invocation, Terminal } from './context.ts';
 import { CliError } from './failures.ts';
 import { KubeLoggers } from './kube/index.ts';
 import { ERASE_LINE } from './progress.ts';
 import { RetryLog } from './retry-log.ts';
-
-type Action = (context: CommandContext) => Promise<void>;
-
-interface Kind {
-  readonly act: Action;
-  /** Roles that the token needs. */
-  readonly roles: readonly AccessRole[];
-  /** Changes something, so its outcome can be unknown. */
-  readonly writes?: true;
-}
-
-const KINDS: Readonly<Record<CommandName, Kind>> = {
-  status: { act: showStatus, roles: ['read'] },
-  health: { act: checkHealth, roles: ['read'] },
-  history: { act: showHistory, roles: ['read'] },
-  members: { act: listMembers, roles: ['read'] },
-  'members add': { act: addMembers, roles: ['operate'], writes: true },
-  'members remove': { act: removeMembers, roles: ['operate'], writes: true },
-  topics: { act: listTopics, roles: ['read'] },
-  'topics list': { act: listTopics, roles: ['read'] },
-  'topics describe': { act: describeTopic, roles: ['read'] },
-  'topics alter': { act: alterTopic, roles: ['operate'], writes: true },
-  'topics create': { act: createTopics, roles: ['operate'], writes: true },
-  'topics trim': { act: trimTopic, roles: ['operate'], writes: true },
-  'topics delete': { act: deleteTopics, roles: ['operate'], writes: true },
-  groups: { act: listGroups, roles: ['read'] },
-  'groups list': { act: listGroups, roles: ['read'] },
-  'groups describe': { act: describeGroup, roles: ['read'] },
-  'groups delete': { act: deleteGroup, roles: ['read'], writes: true },
-  'groups reset': { act: resetGroup, roles: ['read'], writes: true },
-  transfer: { act: transfer, roles: ['operate'], writes: true },
-  produce: { act: produce, roles: ['produce'], writes: true },
-  tail: { act: tail, roles: ['read'] },
-  search: { act: search, roles: ['read'] },
-  bench: { act: bench, roles: ['produce', 'read'], writes: true },
-  load: { act: load, roles: ['produce', 'read'] },
-  verify: { act: verify, roles: ['read'] },
-  'bucket list': { act: listBucket, roles: [] },
-  'bucket export': { act: exportTopic, roles: [] },
-  restore: { act: restore, roles: [] },
-  unquarantine: { act: unquarantine, roles: [] },
-  'kafka check': { act: checkKafka, roles: ['read'] },
-  start: { act: misplacedServer, roles: [] },
-  serve: { act: misplacedServer, roles: [] },
-  version: { act: showVersion, roles: ['read'] },
-  completion: { act: completion, roles: [] },
-};
 
 /** Longer than usual, because a port-forward goes through the API server and a kubelet. */
 const KUBE_LIMITS = { connectTimeoutMs: 5_000, requestTimeoutMs: 7_000 };
@@ -92,23 +16,13 @@ const FAILING_MS = 250;
 /** Also bounds the wait for another program that accepts connections and does not answer. */
 const PROBE_TIMEOUT_MS = 500;
 
-/** bin/dlog.js runs `start` and `serve` itself, unless dlog's options come with them. The image does not contain it. */
-async function misplacedServer({ invocation: { command } }: CommandContext): Promise<void> {
-  const hint = `write dlog ${command} first, and see dlog ${command} --help`;
-  throw new CliError('usage', `${command} takes none of the common options, and does not run in the image`, {
-    hint,
-  });
-}
-
-export const writes = (command: CommandName): boolean => KINDS[command].writes === true;
-
 /** Rejects with ClientError, CliError or an unexpected error. Failed attempts are added to `retryLog`. */
 export async function run(
   asked: Invocation,
   given: Terminal,
   retryLog: RetryLog = new RetryLog(),
 ): Promise<void> {
-  const { act, roles } = KINDS[asked.command];
+  const { act, roles } = asked.behaviour;
   const invocation = await withToken(await withLocalLogger(asked), roles);
   const hopeless = new AbortController();
   const terminal = { ...given, signal: AbortSignal.any([given.signal, hopeless.signal]) };
@@ -118,7 +32,7 @@ export async function run(
   const client = new LogClient(options);
   const explaining = setTimeout(() => explainWait(invocation, terminal, retryLog), EXPLAIN_AFTER_MS);
   try {
-    await act({ client, options, invocation, terminal, retryLog });
+    await act({ client, options, invocation, terminal, retryLog }, ...invocation.values);
     // `dlog tail --follow` returns normally when it is aborted, whatever the reason.
     hopeless.signal.throwIfAborted();
   } finally {

@@ -7,8 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { SHELLS } from '../../src/cli/command-line.ts';
-import { SCRIPTS } from '../../src/cli/commands/completion.ts';
+import { SCRIPTS, SHELLS } from '../../src/cli/commands/completion.ts';
 
 const run = promisify(execFile);
 const TIMEOUT_MS = 20_000;

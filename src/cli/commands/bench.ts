@@ -2,10 +2,12 @@
 // confirmation first because the records stay in the log.
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { type Acknowledgement, Producer, type ProducerOptions } from '../../client/index.ts';
+import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import { type Checked, LoadGenerator } from '../../load/index.ts';
-import type { BenchOptions } from '../command-line.ts';
+import { BODY_MAX_BYTES } from '../../limits.ts';
+import { type Checked, LOAD_RECORD_BYTES_MIN, LoadGenerator } from '../../load/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import { examples, type OptionsOf, type Parent, runs, topicOption } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { jsonLine, table } from '../output.ts';
 import { onStall, Progress } from '../progress.ts';
@@ -18,9 +20,47 @@ const LATENCY_DIGITS = 3;
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 const CLOSE_MS = 1000;
 
-export async function bench(context: CommandContext): Promise<void> {
+const benchCommand = (dlog: Parent) =>
+  dlog
+    .command('bench')
+    .summary('measure throughput and latency')
+    .description(
+      'Appends records for a while and reports how many were acknowledged per second, and how fast. Then checks that each is in the log at its acknowledged offset. The records stay in the log, so it asks for confirmation first. Gives up when none is acknowledged for --timeout.',
+    )
+    .option('--size <bytes>', 'size of each record', wholeNumber(LOAD_RECORD_BYTES_MIN, BODY_MAX_BYTES), 100)
+    .option('--seconds <n>', 'duration', wholeNumber(1, 3600), 10)
+    .addOption(topicOption())
+    .option('--producers <n>', 'number of concurrent producers', wholeNumber(1, 100), 1)
+    .option(
+      '--in-flight <n>',
+      'records that each producer sends before it waits for an acknowledgement',
+      wholeNumber(1, 1_000_000),
+      1000,
+    )
+    .option(
+      '--rate <n>',
+      'records per second of each producer (default: as many as possible); latency then counts from when a record was due',
+      wholeNumber(1, 1_000_000),
+    )
+    .option('--yes', 'do not ask for confirmation')
+    .addHelpText(
+      'after',
+      examples(
+        'dlog bench                            # the highest throughput',
+        'dlog bench --in-flight 1              # the latency of a single record',
+        'dlog bench --rate 1000 --seconds 60   # the latency at 1,000 records per second',
+      ),
+    );
+
+type BenchOptions = OptionsOf<typeof benchCommand>;
+
+export function addBenchCommand(dlog: Parent): void {
+  runs(benchCommand(dlog), { act: bench, roles: ['produce', 'read'], writes: true });
+}
+
+async function bench(context: CommandContext<BenchOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const wanted = invocation.options as BenchOptions;
+  const wanted = invocation.options;
   await confirm(context, wanted);
   const run = new BenchRun();
   const progress =

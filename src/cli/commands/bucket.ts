@@ -3,10 +3,12 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
 import { LoggerError } from '../../errors.ts';
+import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import type { ExportOptions } from '../command-line.ts';
 import type { CommandContext, Terminal } from '../context.ts';
+import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { bucketUrl, topic } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -36,9 +38,44 @@ const urlOf = ({ url, backup }: Found): string => `${url}/${backup.key}`;
 const offsetsIn = ({ backup }: Found): number =>
   backup.partitions.reduce((sum, { start, end }) => sum + end - start, 0);
 
-export function listBucket({ invocation, terminal }: CommandContext): Promise<void> {
+const exportCommand = (bucket: Parent) =>
+  bucket
+    .command('export')
+    .summary('print a topic from a backup as JSON lines')
+    .description(
+      'Prints the records of a topic in the newest backup as rows of the API, one partition after another.',
+    )
+    .argument('<url>', 'the URL of a bucket, of a log in it, or of one backup', bucketUrl)
+    .option('--topic <name>', 'topic to export (default: the default topic)', topic)
+    .option('--partition <n>', 'only this partition', wholeNumber(0, 999_999))
+    .addHelpText('after', example('dlog bucket export s3://my-bucket/logs --topic orders > orders.jsonl'));
+
+type ExportOptions = OptionsOf<typeof exportCommand>;
+
+export function addBucketCommands(dlog: Parent): void {
+  const bucket = dlog
+    .command('bucket')
+    .summary('list the backups in a bucket, or export a topic')
+    .description('Reads a bucket, with the endpoint and keys of the AWS_* variables. Needs no logger.')
+    .addHelpText('after', example('dlog bucket list s3://my-bucket/logs'))
+    .helpCommand(false);
+  runs(
+    bucket
+      .command('list')
+      .summary('list the backups in a bucket')
+      .description(
+        "Lists the newest backup of each log in a bucket. For a log's folder, lists earlier ones too.",
+      )
+      .argument('<url>', 'the URL of a bucket, or of a log in it', bucketUrl)
+      .addHelpText('after', example('dlog bucket list s3://my-bucket/logs')),
+    { act: listBucket, roles: [] },
+  );
+  runs(exportCommand(bucket), { act: exportTopic, roles: [] });
+}
+
+function listBucket({ invocation, terminal }: CommandContext, source: string): Promise<void> {
   return withBucket(terminal, async (code, stores) => {
-    const { all, damage } = await code.listBackups(stores, invocation.operands[0] as string);
+    const { all, damage } = await code.listBackups(stores, source);
     const rows = all.map((found) => {
       const topics = [...new Set(found.backup.partitions.map(({ topic }) => topic))];
       const { cluster, origin } = found.backup;
@@ -62,10 +99,10 @@ export function listBucket({ invocation, terminal }: CommandContext): Promise<vo
   });
 }
 
-export function exportTopic({ invocation, terminal }: CommandContext): Promise<void> {
-  const { topic, partition } = invocation.options as ExportOptions;
+function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, source: string): Promise<void> {
+  const { topic, partition } = invocation.options;
   return withBucket(terminal, async (code, stores) => {
-    const { url, backup } = await code.findBackup(stores, invocation.operands[0] as string);
+    const { url, backup } = await code.findBackup(stores, source);
     const { chunkOf, LINES } = await import('../../api/index.ts');
     const { endOffsetOf, plainBatches } = await import('../../batch/index.ts');
     const reader = new code.Reader(stores);
@@ -102,8 +139,11 @@ function chosen(all: readonly SavedPartition[], topic?: string, partition?: numb
 }
 
 /** Checks the backup, and leaves its URL in a new data directory. The logger does the rest: see src/logger/bucket.ts. */
-export function restoreFromBucket({ invocation, terminal }: CommandContext, from: string): Promise<void> {
-  const directory = invocation.operands[0] as string;
+export function restoreFromBucket(
+  { invocation, terminal }: CommandContext,
+  directory: string,
+  from: string,
+): Promise<void> {
   return withBucket(terminal, async (code, stores) => {
     const { RESTORE_FILE, STATE_FILE } = await import('../../log/index.ts');
     await mkdir(directory, { recursive: true });

@@ -1,26 +1,66 @@
-// The commands that operate a cluster: members, transfer, restore and unquarantine.
-import { randomUUID } from 'node:crypto';
+// The commands that operate a cluster: members and transfer.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Membership } from '../../contract/index.ts';
-import type { RestoreOptions } from '../command-line.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import { example, type Parent, runs } from '../definition.ts';
 import { afterAccepted, CliError } from '../failures.ts';
+import { all, id } from '../option-values.ts';
 import { byId, jsonLine, line, memberTable } from '../output.ts';
-import { restoreFromBucket } from './bucket.ts';
 
 const MEMBERS_POLL_MS = 200;
 
-export async function listMembers(context: CommandContext): Promise<void> {
+export function addClusterCommands(dlog: Parent): void {
+  const members = dlog
+    .command('members')
+    .summary('list, add or remove members')
+    .description('Lists the members and how far each is behind the leader.')
+    .helpCommand(false)
+    .addHelpText('after', example('dlog members'));
+  runs(members, { act: listMembers, roles: ['read'] });
+  runs(
+    members
+      .command('add')
+      .summary('add loggers to the members, and wait until they are members')
+      .description(
+        'Adds running loggers to the members, each as soon as it has caught up, and waits until all are members. On Kubernetes, scale the StatefulSet instead.',
+      )
+      .argument('<id...>', 'loggers to add', all(id))
+      .addHelpText('after', example('dlog members add logger-3 logger-4')),
+    { act: addMembers, roles: ['operate'], writes: true },
+  );
+  runs(
+    members
+      .command('remove')
+      .summary('remove members, and wait until they are removed')
+      .description(
+        'Removes members and waits until they are removed. You can stop them afterwards. A leader hands over leadership before it is removed.',
+      )
+      .argument('<id...>', 'loggers to remove', all(id))
+      .addHelpText('after', example('dlog members remove logger-4')),
+    { act: removeMembers, roles: ['operate'], writes: true },
+  );
+  runs(
+    dlog
+      .command('transfer')
+      .summary('hand over leadership')
+      .description('Hands leadership over to another logger, and waits until that logger leads.')
+      .argument('[id]', 'the next leader (default: the most caught-up follower)', id)
+      .addHelpText('after', example('dlog transfer logger-1')),
+    { act: transfer, roles: ['operate'], writes: true },
+  );
+}
+
+async function listMembers(context: CommandContext): Promise<void> {
   const { client, invocation, terminal } = context;
   const membership = await client.membership({ signal: deadlineOf(context) });
   terminal.out(invocation.json ? jsonLine(membership) : memberTable(membership.members));
 }
 
-export const addMembers = (context: CommandContext): Promise<void> =>
-  change(context, (ids) => [...ids, ...context.invocation.operands.filter((id) => !ids.includes(id))]);
+const addMembers = (context: CommandContext, added: readonly string[]): Promise<void> =>
+  change(context, (ids) => [...ids, ...added.filter((id) => !ids.includes(id))]);
 
-export const removeMembers = (context: CommandContext): Promise<void> =>
-  change(context, (ids) => ids.filter((id) => !context.invocation.operands.includes(id)));
+const removeMembers = (context: CommandContext, removed: readonly string[]): Promise<void> =>
+  change(context, (ids) => ids.filter((id) => !removed.includes(id)));
 
 async function change(
   context: CommandContext,
@@ -69,10 +109,9 @@ function unfinished(now: Membership, wanted: readonly string[], timeoutMs: numbe
 
 const LEADER_POLL_MS = 20;
 
-export async function transfer(context: CommandContext): Promise<void> {
+async function transfer(context: CommandContext, target?: string): Promise<void> {
   const { client, invocation, terminal } = context;
   const signal = deadlineOf(context);
-  const [target] = invocation.operands;
   if (target !== undefined && (await leadsAlready(target, context))) {
     const { epoch } = await client.status({ signal });
     terminal.out(
@@ -110,36 +149,4 @@ async function leadsAlready(id: string, context: CommandContext): Promise<boolea
   if (member !== undefined) return member.role === 'leader';
   const known = members.toSorted(byId).map((each) => each.id);
   throw new CliError('no-such-member', `${id} is not a member: the members are ${known.join(', ')}`);
-}
-
-export async function restore(context: CommandContext): Promise<void> {
-  const { invocation, terminal } = context;
-  const { from } = invocation.options as RestoreOptions;
-  if (from !== undefined) return await restoreFromBucket(context, from);
-  const directory = invocation.operands[0] as string;
-  // Imported here because it loads native code that no other command needs.
-  const { NodeDisk, renewIdentity } = await import('../../log/index.ts');
-  const { formerUid, uid } = await renewIdentity({
-    disk: new NodeDisk(),
-    directory,
-    randomUuid: randomUUID,
-  });
-  if (invocation.json) terminal.out(jsonLine({ directory, formerUid, uid }));
-  else
-    terminal.out(
-      line(
-        `${directory} has the new uid ${uid} instead of ${formerUid}. A logger can start with it as a new member.`,
-      ),
-    );
-}
-
-export async function unquarantine({ invocation, terminal }: CommandContext): Promise<void> {
-  const [directory, id] = invocation.operands as [string, string];
-  const log = await import('../../log/index.ts');
-  const taken = await log.unquarantine({ disk: new log.NodeDisk(), directory, id });
-  if (invocation.json) terminal.out(jsonLine({ directory, ...taken }));
-  else
-    terminal.out(
-      `${directory} has the log from ${taken.folder} again, and the uid ${taken.uid} of ${id}. It counts in elections together with all other members, or once it has caught up with a leader.\n`,
-    );
 }

@@ -1,7 +1,9 @@
 // dlog completion: what may follow in a command line, found in the same definitions that the command line is parsed by. The
 // scripts for the shells only ask dlog, and complete names of files if it offers nothing.
-import { defineCommands, type SHELLS } from '../command-line.ts';
-import type { CommandContext } from '../context.ts';
+import { Argument } from '@commander-js/extra-typings';
+import { type Parent, runs } from '../definition.ts';
+
+export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
 export const SCRIPTS: Readonly<Record<(typeof SHELLS)[number], string>> = {
   bash: `_dlog() {
@@ -23,15 +25,35 @@ complete -c dlog -f -a '(_dlog)'
 `,
 };
 
-export async function completion({ invocation, terminal }: CommandContext): Promise<void> {
-  const [shell, ...words] = invocation.operands as [keyof typeof SCRIPTS, ...string[]];
-  terminal.out(words.length === 0 ? SCRIPTS[shell] : offers(words).join('\n'));
+export function addCompletionCommand(dlog: Parent): void {
+  runs(
+    dlog
+      .command('completion')
+      .summary('print a completion script for a shell')
+      .description('Prints a completion script. Load it in the start-up file of your shell.')
+      .addArgument(new Argument('<shell>', 'shell to complete in').choices(SHELLS))
+      .argument('[word...]', 'print what may follow in a command line with these words, as the script does')
+      .addHelpText(
+        'after',
+        `
+Examples:
+  source <(dlog completion bash)   # in ~/.bashrc
+  source <(dlog completion zsh)    # in ~/.zshrc, after compinit
+  dlog completion fish | source    # in ~/.config/fish/config.fish`,
+      ),
+    {
+      act: async ({ terminal }, shell, words) => {
+        terminal.out(words.length === 0 ? SCRIPTS[shell] : offers(dlog, words).join('\n'));
+      },
+      roles: [],
+    },
+  );
 }
 
 /** The words that the last one may become. None for the value of an option. */
-export function offers(words: readonly string[]): string[] {
+export function offers(dlog: Parent, words: readonly string[]): string[] {
   const [before = '', current = ''] = ['', ...words].slice(-2);
-  let command = defineCommands();
+  let command = dlog;
   for (const word of words.slice(0, -1))
     command = command.commands.find((each) => each.name() === word) ?? command;
   const help = Object.assign(command.createHelp(), { showGlobalOptions: true });

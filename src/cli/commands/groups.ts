@@ -1,13 +1,76 @@
 // The commands that show consumer groups and set where they continue.
 
+import { Option } from '@commander-js/extra-typings';
 import { ClientError, LogClient } from '../../client/index.ts';
 import type { GroupInfo } from '../../contract/index.ts';
-import type { GroupsResetOptions } from '../command-line.ts';
+import { notEmpty } from '../../lib/option-values.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { position, topic } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
 
-export async function listGroups(context: CommandContext): Promise<void> {
+const resetCommand = (groups: Parent) =>
+  groups
+    .command('reset')
+    .summary('set where a group continues')
+    .description('Sets the next record that a group reads, in all partitions. Stop its members first.')
+    .argument('<group>', 'id of the group', notEmpty)
+    .addOption(
+      new Option('--to <position>', 'earliest, latest, an offset, or a time as for dlog tail --since')
+        .argParser(position)
+        .makeOptionMandatory(),
+    )
+    .addOption(
+      new Option('--topic <name>', 'only in this topic (default: all that the group has read)').argParser(
+        topic,
+      ),
+    )
+    .addHelpText(
+      'after',
+      examples('dlog groups reset billing --to 2h', 'dlog groups reset billing --to latest --topic orders'),
+    );
+
+type ResetOptions = OptionsOf<typeof resetCommand>;
+
+export function addGroupCommands(dlog: Parent): void {
+  const groups = dlog
+    .command('groups')
+    .summary('list, describe, reset or delete consumer groups')
+    .description('Lists the consumer groups, and how many records each has still to read.')
+    .helpCommand(false)
+    .addHelpText('after', example('dlog groups'));
+  runs(groups, { act: listGroups, roles: ['read'] });
+  runs(
+    groups
+      .command('list')
+      .summary('list the groups, as dlog groups does')
+      .description('Lists the consumer groups, and how many records each has still to read.')
+      .addHelpText('after', example('dlog groups list')),
+    { act: listGroups, roles: ['read'] },
+  );
+  runs(
+    groups
+      .command('describe')
+      .summary('show the offsets and members of a group')
+      .description('Shows how far a group is in each partition, and its members.')
+      .argument('<group>', 'id of the group', notEmpty)
+      .addHelpText('after', example('dlog groups describe billing')),
+    { act: describeGroup, roles: ['read'] },
+  );
+  runs(resetCommand(groups), { act: resetGroup, roles: ['read'], writes: true });
+  runs(
+    groups
+      .command('delete')
+      .summary('delete a group')
+      .description('Deletes the offsets of a group in all topics. Stop its members first.')
+      .argument('<group>', 'id of the group', notEmpty)
+      .addHelpText('after', example('dlog groups delete billing')),
+    { act: deleteGroup, roles: ['read'], writes: true },
+  );
+}
+
+async function listGroups(context: CommandContext): Promise<void> {
   const { client, invocation, terminal } = context;
   const groups = await client.groups({ signal: deadlineOf(context) });
   const rows = groups.map(({ id, state, members, topics }) => [
@@ -21,17 +84,17 @@ export async function listGroups(context: CommandContext): Promise<void> {
   );
 }
 
-export async function describeGroup(context: CommandContext): Promise<void> {
+async function describeGroup(context: CommandContext): Promise<void> {
   const { invocation, terminal } = context;
   const group = await groupOf(context, deadlineOf(context));
   if (group === undefined) throw noSuchGroup(context);
   terminal.out(invocation.json ? jsonLine(group) : describe(group));
 }
 
-export async function resetGroup(context: CommandContext): Promise<void> {
+async function resetGroup(context: CommandContext<ResetOptions>): Promise<void> {
   const { client, options, invocation } = context;
   const [id = ''] = invocation.operands;
-  const { topic: asked, to } = invocation.options as GroupsResetOptions;
+  const { topic: asked, to } = invocation.options;
   const signal = deadlineOf(context);
   const known = (await groupOf(context, signal))?.topics;
   const topics = asked ? [asked] : known?.map(({ topic }) => topic);
@@ -47,7 +110,7 @@ export async function resetGroup(context: CommandContext): Promise<void> {
   await describeGroup(context);
 }
 
-export async function deleteGroup(context: CommandContext): Promise<void> {
+async function deleteGroup(context: CommandContext): Promise<void> {
   const { client, invocation, terminal } = context;
   const [id = ''] = invocation.operands;
   const signal = deadlineOf(context);
@@ -84,7 +147,7 @@ interface Place {
 /** One for each partition. `client` reads this topic. */
 async function placesIn(
   topic: string,
-  to: GroupsResetOptions['to'],
+  to: ResetOptions['to'],
   client: LogClient,
   signal: AbortSignal,
 ): Promise<Place[]> {

@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../client/index.ts';
 import type { Status, WarningCode } from '../../contract/index.ts';
 import { VERSION } from '../../version.ts';
-import type { HealthOptions } from '../command-line.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { byId, jsonLine, line } from '../output.ts';
 
@@ -13,9 +13,33 @@ import { byId, jsonLine, line } from '../output.ts';
 const ASK_TIMEOUT_MS = 2000;
 const WAIT_POLL_MS = 500;
 
-export async function checkHealth(context: CommandContext): Promise<void> {
+const healthCommand = (dlog: Parent) =>
+  dlog
+    .command('health')
+    .summary('check the cluster; fails if something is wrong')
+    .description(
+      'Asks every logger that it can reach. Exits with 0 if there is a leader, all members are connected, Consul answers, and no logger has a warning, such as a volume that is nearly full or a damaged log. Otherwise prints what is wrong and exits with 1.',
+    )
+    .option('--wait', 'wait until nothing is wrong, for up to --timeout')
+    .addHelpText('after', examples('dlog health', 'dlog health --wait --timeout 5m   # after an update'));
+
+type HealthOptions = OptionsOf<typeof healthCommand>;
+
+export function addHealthCommands(dlog: Parent): void {
+  runs(healthCommand(dlog), { act: checkHealth, roles: ['read'] });
+  runs(
+    dlog
+      .command('version')
+      .summary('show the versions of dlog and of the loggers')
+      .description('Shows the version of dlog, and of every logger that it can reach.')
+      .addHelpText('after', example('dlog version --kube')),
+    { act: showVersion, roles: ['read'] },
+  );
+}
+
+async function checkHealth(context: CommandContext<HealthOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const { wait } = invocation.options as HealthOptions;
+  const { wait } = invocation.options;
   const signal = deadlineOf(context);
   let statuses = await statusOfEach(context, signal);
   while (wait && problemsIn(statuses).length > 0 && !signal.aborted) {
@@ -31,7 +55,7 @@ export async function checkHealth(context: CommandContext): Promise<void> {
   if (!healthy) throw new CliError('not-healthy', problems.join('; '));
 }
 
-export async function showVersion(context: CommandContext): Promise<void> {
+async function showVersion(context: CommandContext): Promise<void> {
   const { invocation, terminal } = context;
   // Shown even if no logger answers.
   if (!invocation.json) terminal.out(`dlog ${VERSION}\n`);

@@ -5,8 +5,10 @@ import { accessOf } from '../../client/internal.ts';
 import { messageOf } from '../../errors.ts';
 import { ConnectionClosed, KafkaConnection, NotKafka } from '../../kafka/client.ts';
 import { type HostPort, inUrl, parseHostPort } from '../../lib/addresses.ts';
-import { type CommandContext, deadlineOf } from '../context.ts';
+import { type CommandContext, deadlineOf, type Given } from '../context.ts';
+import { example, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { hostPort } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
 
 /** For one address. */
@@ -44,9 +46,32 @@ interface NodeReport {
   readonly problem: string | null;
 }
 
-export async function checkKafka(context: CommandContext): Promise<void> {
+export function addKafkaCommands(dlog: Parent): void {
+  runs(
+    dlog
+      .command('kafka')
+      .summary('check the advertised Kafka addresses')
+      .addHelpText('after', example('dlog kafka check 127.0.0.1:9092'))
+      .helpCommand(false)
+      .command('check')
+      .summary("check that Kafka's clients can reach every logger")
+      .description(
+        "Connects to a logger as Kafka's clients do, and then to the address that each logger advertises to them. Run it where the clients run. Exits with 1 if they could not use every logger.",
+      )
+      .argument('<address>', "host:port for Kafka's clients", hostPort)
+      .addHelpText('after', example('dlog kafka check 127.0.0.1:9092')),
+    { act: checkKafka, roles: ['read'], check: checkTarget },
+  );
+}
+
+const checkTarget = ({ global: { url, consul, kube } }: Given): string | null =>
+  url || consul || kube
+    ? 'kafka check takes the address as an argument, not by --url, --consul or --kube'
+    : null;
+
+async function checkKafka(context: CommandContext, address: string): Promise<void> {
   const { invocation, terminal } = context;
-  const { access, visit } = await firstVisit(invocation.operands[0] as string, context);
+  const { access, visit } = await firstVisit(address, context);
   const inOrder = visit.nodes.toSorted((a, b) => a.nodeId - b.nodeId);
   const nodes = await Promise.all(inOrder.map((node) => checkNode(node, access)));
   const security = `${access.token === '' ? '' : 'SASL_'}${access.tls === null ? 'PLAINTEXT' : 'SSL'}`;

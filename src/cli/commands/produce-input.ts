@@ -1,23 +1,81 @@
-// What dlog produce sends: texts of the command line, or what stdin or a file contains, split as the options say. Input is read only as
-// fast as it is consumed.
+// The options of dlog produce, and what it sends: texts of the command line, or what stdin or a file contains, split as they say.
+// Input is read only as fast as it is consumed.
 
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
+import { Option } from '@commander-js/extra-typings';
 import { ClientError, type Sendable } from '../../client/index.ts';
 import { recordOfLine } from '../../contract/elements.ts';
 import { LoggerError } from '../../errors.ts';
 import { linesIn } from '../../lib/lines.ts';
 import { textIn } from '../../lib/text-input.ts';
 import { BODY_MAX_BYTES } from '../../limits.ts';
-import type { ProduceOptions } from '../command-line.ts';
 import type { CommandContext } from '../context.ts';
+import { examples, type OptionsOf, type Parent, partitionOption, topicOption } from '../definition.ts';
+import { all, delimiter, header, utf8 } from '../option-values.ts';
 
 /** Fits the largest record in base64. */
 const MAX_JSON_BYTES = 2 * BODY_MAX_BYTES;
 /** These fields are ignored, so that rows of dlog tail can be sent. */
 const SET_BY_LEADER = ['partition', 'offset', 'timestamp', 'epoch'];
 const CR = 0x0d;
+
+export const produceCommand = (dlog: Parent) =>
+  dlog
+    .command('produce')
+    .summary('append texts, or the lines of a file or of stdin')
+    .description(
+      `Appends each text as a record. Without texts, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Gives up when none is acknowledged for --timeout.
+
+Lines end with LF or CR LF, which is not part of the record. A byte order mark is dropped, and UTF-16 that begins with one becomes UTF-8. All other bytes are sent unchanged, UTF-8 or not. A record of more than 64 MiB is rejected as record-too-large.
+
+With --non-blocking, dlog never ends or stops reading before its input ends, so the program that writes to it lives on. It cuts long lines, skips blank ones, keeps 16 MiB through an outage, and drops and reports the rest.`,
+    )
+    .argument('[text...]', 'records to append, or -')
+    .option('--file <file>', 'read this file instead of stdin')
+    .addOption(topicOption())
+    .addOption(partitionOption('0'))
+    .addOption(new Option('--key <key>', 'key of every record').argParser(utf8))
+    .addOption(
+      new Option('--header <key=value>', 'header of every record; repeatable').argParser(all(header)),
+    )
+    .addOption(
+      new Option('--key-delimiter <text>', 'what separates the key from the value in each record, such as :')
+        .argParser(delimiter)
+        .conflicts('key'),
+    )
+    .addOption(
+      new Option(
+        '--delimiter <text>',
+        'what separates the records, instead of line ends: \\0, \\t, \\n\\n or any text',
+      ).argParser(delimiter),
+    )
+    .addOption(new Option('--whole', 'append the whole input as one record').conflicts('delimiter'))
+    .addOption(
+      new Option(
+        '--json-input',
+        'each line is a record in JSON, with its key and headers, as dlog tail --json prints it',
+      ).conflicts(['key', 'header', 'keyDelimiter', 'delimiter', 'whole']),
+    )
+    .addOption(
+      new Option(
+        '--non-blocking',
+        "for a program's log in a pipe: drop lines rather than fail or make it wait",
+      ).conflicts(['file', 'key', 'header', 'keyDelimiter', 'delimiter', 'whole', 'jsonInput']),
+    )
+    .addHelpText(
+      'after',
+      examples(
+        "dlog produce 'a first record'",
+        'dlog produce --key meter-7 --header unit=kWh 1042',
+        'dlog produce --file events.log',
+        'my-server 2>&1 | dlog produce --non-blocking',
+        'dlog tail --from earliest --json | dlog produce --json-input --url http://other:8080',
+      ),
+    );
+
+export type ProduceOptions = OptionsOf<typeof produceCommand>;
 
 export interface Part {
   readonly record: Sendable;
@@ -32,8 +90,8 @@ export class ProduceInput {
   readonly #texts: readonly string[];
   readonly #stdin: Readable;
 
-  constructor({ invocation, terminal }: CommandContext) {
-    this.#options = invocation.options as ProduceOptions;
+  constructor({ invocation, terminal }: CommandContext<ProduceOptions>) {
+    this.#options = invocation.options;
     this.#texts = invocation.operands.filter((text) => text !== '-');
     this.#stdin = terminal.input as Readable;
   }

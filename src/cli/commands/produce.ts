@@ -3,11 +3,11 @@
 import { stat } from 'node:fs/promises';
 import { type Acknowledgement, ClientError, Producer } from '../../client/index.ts';
 import { grouped } from '../../lib/text.ts';
-import type { ProduceOptions } from '../command-line.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext, Given } from '../context.ts';
+import { type Parent, runs } from '../definition.ts';
 import { jsonLine } from '../output.ts';
 import { onStall, Progress } from '../progress.ts';
-import { type Part, ProduceInput } from './produce-input.ts';
+import { type Part, ProduceInput, type ProduceOptions, produceCommand } from './produce-input.ts';
 import { produceNonBlocking } from './produce-non-blocking.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
@@ -18,9 +18,25 @@ const MAX_QUEUED_BYTES = 4 * 1024 * 1024;
 /** Errors of a single record. */
 const RECORD_ERRORS: readonly string[] = ['record-too-large', 'body-too-large', 'invalid-record'];
 
-export async function produce(context: CommandContext): Promise<void> {
+export function addProduceCommand(dlog: Parent): void {
+  runs(produceCommand(dlog), { act: produce, roles: ['produce'], writes: true, check: checkProduce });
+}
+
+function checkProduce({ operands: texts, options }: Given<ProduceOptions>): string | null {
+  const { file, delimiter, whole, jsonInput } = options;
+  if (file !== undefined && texts.length > 0) return 'produce takes texts or --file, not both';
+  const split = delimiter !== undefined ? '--delimiter' : whole ? '--whole' : jsonInput && '--json-input';
+  if (split && texts.some((text) => text !== '-')) return `${split} is for stdin or --file, not for texts`;
+  if (texts.includes('-') && texts.length > 1) return 'produce takes texts or - for stdin, not both';
+  // Node.js has already replaced invalid UTF-8.
+  if (texts.some((text) => text.includes('\ufffd')))
+    return 'a text is not UTF-8, or contains U+FFFD: send such bytes through stdin or --file';
+  return null;
+}
+
+async function produce(context: CommandContext<ProduceOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const { file, nonBlocking } = invocation.options as ProduceOptions;
+  const { file, nonBlocking } = invocation.options;
   if (nonBlocking) return await produceNonBlocking(context);
   // The size is 0 if it is unknown, as that of a pipe.
   const totalBytes = (file !== undefined && (await stat(file)).size) || null;

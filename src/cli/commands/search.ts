@@ -1,9 +1,13 @@
 // dlog search: prints the records that match a query, page by page as the loggers find them, and perhaps follows the new ones.
+
+import { Option } from '@commander-js/extra-typings';
 import { ClientError, type FoundRecord, type SearchPage } from '../../client/index.ts';
+import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import type { SearchOptions } from '../command-line.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext, Given } from '../context.ts';
+import { examples, type OptionsOf, type Parent, runs, topicOption } from '../definition.ts';
 import { foundPrinterOf } from '../found-text.ts';
+import { all, format, moment, utf8 } from '../option-values.ts';
 import { bar, ERASE_LINE } from '../progress.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
@@ -16,9 +20,53 @@ const BAR_AFTER_MS = 200;
 
 type Print = (record: FoundRecord) => Promise<void>;
 
-export async function search(context: CommandContext): Promise<void> {
+const searchCommand = (dlog: Parent) =>
+  dlog
+    .command('search')
+    .summary('find records by their content')
+    .description(
+      "Prints the newest 100 records that match, newest first. The query has Lucene's syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /expressions/. On a terminal, prints time, level, service and message; otherwise rows of JSON.",
+    )
+    .argument('[query...]', 'what to find (default: everything)', all(utf8))
+    .option('--since <time>', 'only events since this age or date, as for dlog tail --since', moment)
+    .addOption(
+      new Option('--until <time>', 'only events before this age or date')
+        .argParser(moment)
+        .conflicts('follow'),
+    )
+    .option(
+      '-n, --last <n>',
+      'print this many (default: 100, or 10 before following)',
+      wholeNumber(0, 999_999_999),
+    )
+    .addOption(new Option('--all', 'print all that match').conflicts('last'))
+    .addOption(new Option('--oldest-first', 'begin with the oldest match').conflicts('follow'))
+    .option('-f, --follow', 'print the last matches in their order, and then new ones as they are committed')
+    .option('--format <template>', 'print records like this, as for dlog tail --format', format)
+    .addOption(topicOption())
+    .addHelpText(
+      'after',
+      examples(
+        "dlog search 'level:error AND service:checkout' --since 10m",
+        "dlog search --follow 'res.statusCode:>=500'",
+        'dlog search --all --oldest-first --format %v \'"upstream timed out"\' > lines.log',
+      ),
+    );
+
+type SearchOptions = OptionsOf<typeof searchCommand>;
+
+export function addSearchCommands(dlog: Parent): void {
+  runs(searchCommand(dlog), { act: search, roles: ['read'], check: checkTimes });
+}
+
+const checkTimes = ({
+  options: { since = 0, until = Number.POSITIVE_INFINITY },
+}: Given<SearchOptions>): string | null =>
+  until < since ? '--until is before --since: of two ages, --since takes the greater' : null;
+
+async function search(context: CommandContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const { format, follow } = invocation.options as SearchOptions;
+  const { format, follow } = invocation.options;
   const query = invocation.operands.join(' ');
   const textOf = foundPrinterOf({
     json: invocation.json,
@@ -37,9 +85,13 @@ export async function search(context: CommandContext): Promise<void> {
   }
 }
 
-async function printMatches(query: string, print: Print, context: CommandContext): Promise<void> {
+async function printMatches(
+  query: string,
+  print: Print,
+  context: CommandContext<SearchOptions>,
+): Promise<void> {
   const { invocation, terminal } = context;
-  const { all, last = DEFAULT_MATCHES, oldestFirst } = invocation.options as SearchOptions;
+  const { all, last = DEFAULT_MATCHES, oldestFirst } = invocation.options;
   if (last === 0) return;
   let count = 0;
   let isComplete = false;
@@ -66,9 +118,13 @@ async function printMatches(query: string, print: Print, context: CommandContext
   await hintAtTopic(context);
 }
 
-async function printAndFollow(query: string, print: Print, context: CommandContext): Promise<void> {
+async function printAndFollow(
+  query: string,
+  print: Print,
+  context: CommandContext<SearchOptions>,
+): Promise<void> {
   const { client, invocation, terminal } = context;
-  const { all, since, last } = invocation.options as SearchOptions;
+  const { all, since, last } = invocation.options;
   const { signal } = terminal;
   const fromTheStart = all || (since !== undefined && last === undefined);
   let cursor: string | undefined;
@@ -90,9 +146,9 @@ async function* pagesOf(
   query: string,
   limit: number,
   order: 'newest' | 'oldest',
-  { client, invocation, terminal }: CommandContext,
+  { client, invocation, terminal }: CommandContext<SearchOptions>,
 ): AsyncGenerator<SearchPage> {
-  const { since, until } = invocation.options as SearchOptions;
+  const { since, until } = invocation.options;
   const stalled = new AbortController();
   const startMs = performance.now();
   let timer: NodeJS.Timeout | undefined;

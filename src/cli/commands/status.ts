@@ -2,16 +2,41 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../client/index.ts';
 import type { BucketStatus, LeadershipEpoch, Status } from '../../contract/index.ts';
-import type { StatusOptions } from '../command-line.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { jsonLine, line, memberTable, table } from '../output.ts';
 import { Screen } from '../progress.ts';
 import { quorumText, summaryOf } from './health.ts';
 
-export async function showStatus(context: CommandContext): Promise<void> {
+const statusCommand = (dlog: Parent) =>
+  dlog
+    .command('status')
+    .summary('show role, leader, epoch, offsets and members')
+    .description('Shows the status of one logger: the one that --url names, or any that answers.')
+    .option(
+      '-w, --watch',
+      'follow the status until interrupted: redrawn on a terminal, otherwise a line for each change. If the logger fails, another member answers',
+    )
+    .addHelpText('after', example('dlog status --watch'));
+
+export function addStatusCommands(dlog: Parent): void {
+  runs(statusCommand(dlog), { act: showStatus, roles: ['read'] });
+  runs(
+    dlog
+      .command('history')
+      .summary('show who led, for how long, and why it changed')
+      .description(
+        'Lists the last leaderships, the latest first, with the reason for each change and how long there was no leader and no write was accepted.',
+      )
+      .addHelpText('after', example('dlog history')),
+    { act: showHistory, roles: ['read'] },
+  );
+}
+
+async function showStatus(context: CommandContext<OptionsOf<typeof statusCommand>>): Promise<void> {
   const { client, invocation, terminal } = context;
   const status = await client.status({ signal: deadlineOf(context) });
-  if ((invocation.options as StatusOptions).watch) await watch(status, context);
+  if (invocation.options.watch) await watch(status, context);
   else terminal.out(invocation.json ? jsonLine(status) : statusText(status));
 }
 
@@ -81,7 +106,7 @@ async function watch(first: Status, { invocation, options, terminal }: CommandCo
   }
 }
 
-export async function showHistory(context: CommandContext): Promise<void> {
+async function showHistory(context: CommandContext): Promise<void> {
   const { client, invocation, terminal } = context;
   const epochs = await client.history({ signal: deadlineOf(context) });
   terminal.out(invocation.json ? jsonLine({ epochs }) : historyTable(epochs, Date.now()));

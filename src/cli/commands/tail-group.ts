@@ -2,8 +2,8 @@
 // printed, so after a crash some are printed again, and none is skipped.
 import { ClientError } from '../../client/index.ts';
 import type { GroupInfo } from '../../contract/index.ts';
-import type { TailOptions } from '../command-line.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import type { Start } from '../option-values.ts';
 
 const COMMIT_EVERY_MS = 1000;
 
@@ -49,8 +49,8 @@ export class TailGroup implements AsyncDisposable {
   /** `from` applies to a partition in which the group has no offset. */
   startOf(
     { partition, first }: { readonly partition: number; readonly first: number },
-    from: TailOptions['from'] = 'earliest',
-  ): NonNullable<TailOptions['from']> {
+    from: Start = 'earliest',
+  ): Start {
     const progress = this.#progress;
     const partitions = progress === undefined ? [] : (progress.partitions ?? [{ ...progress, partition: 0 }]);
     const known = partitions.find((one) => one.partition === partition);

@@ -1,9 +1,13 @@
 // dlog tail: prints the last records, or those from an offset or a time on, up to the end of the log or continuously. It reads records
 // only as fast as it prints them, and holds one answer of a logger for each partition, however few records match.
+
+import { Option } from '@commander-js/extra-typings';
 import { ClientError, type ReadRecord } from '../../client/index.ts';
-import type { TailOptions } from '../command-line.ts';
+import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
-import { type PrintedRecord, printerOf } from '../record-text.ts';
+import { examples, type OptionsOf, type Parent, partitionOption, runs, topicOption } from '../definition.ts';
+import { exactOffset, format, moment, offset, pattern, utf8 } from '../option-values.ts';
+import { FORMAT_FIELDS, type PrintedRecord, printerOf } from '../record-text.ts';
 import { TailGroup } from './tail-group.ts';
 import { byTime, followAll } from './tail-partitions.ts';
 import { partitionsOf } from './topics.ts';
@@ -27,9 +31,85 @@ interface Reading extends CommandContext {
   readonly pageRecords: number;
 }
 
-export async function tail(given: CommandContext): Promise<void> {
+const tailCommand = (dlog: Parent) =>
+  dlog
+    .command('tail')
+    .summary('print records')
+    .description(
+      'Prints the last ten records, or those from an offset or a time on. On a terminal, offset, time and key precede each value.',
+    )
+    .addOption(
+      new Option(
+        '-n, --last <n>',
+        'start with the last n records, or the last n that match or are after --since (default: 10)',
+      )
+        .argParser(wholeNumber(0, 999_999_999))
+        .conflicts('from'),
+    )
+    .addOption(
+      new Option('--from <offset>', 'first record to print: an offset, earliest or latest')
+        .argParser(offset)
+        .conflicts('since'),
+    )
+    .option(
+      '--since <time>',
+      "start with the first record since this date, such as 2026-01-31 or 2026-01-31T12:00Z (local time without a zone), this Unix time, or of this age by this machine's clock, such as 90s, 10m, 2h or 1d",
+      moment,
+    )
+    .option('-f, --follow', 'keep printing records as they are committed')
+    .option('--to <offset>', 'last record to print', exactOffset)
+    .addOption(
+      new Option('--until <time>', 'end before this date or age, written as for --since')
+        .argParser(moment)
+        .conflicts('follow'),
+    )
+    .option('--count <n>', 'end after n records', wholeNumber(1, 999_999_999))
+    .option('--key <key>', 'print only records with this key', utf8)
+    .option(
+      '--grep <pattern>',
+      'print only records whose value or key matches this JavaScript regular expression, such as "(?i:error)"; bytes that are not UTF-8 match as U+FFFD',
+      pattern,
+    )
+    .option('--format <template>', 'print records like this, with the fields below', format)
+    .addOption(
+      new Option(
+        '-g, --group <id>',
+        'continue where this consumer group is, or else at the start or --from, and commit what was printed',
+      )
+        .argParser(notEmpty)
+        .conflicts(['last', 'since']),
+    )
+    .addOption(topicOption())
+    .addOption(partitionOption('all; offsets and --last then apply to each'))
+    .addHelpText('after', `\n${formatHelp()}`)
+    .addHelpText(
+      'after',
+      examples(
+        'dlog tail -n 100 --follow',
+        'dlog tail --topic orders --group billing',
+        'dlog tail --since 2h --until 1h --grep "timeout|refused"',
+        "dlog tail --from earliest --format '%o %t %k %v'",
+      ),
+    );
+
+export type TailOptions = OptionsOf<typeof tailCommand>;
+
+function formatHelp(): string {
+  const fields = Object.entries(FORMAT_FIELDS).map(([letter, [meaning]]) => `  %${letter}  ${meaning}`);
+  return `Fields of --format:
+${fields.join('\n')}
+
+It may contain \\n, \\r, \\t, \\0 and \\\\. A line end is added, unless it ends with such a control
+character.`;
+}
+
+export function addTailCommand(dlog: Parent): void {
+  runs(tailCommand(dlog), { act: tail, roles: ['read'] });
+}
+
+async function tail(given: CommandContext<TailOptions>): Promise<void> {
   const { invocation } = given;
-  const options = invocation.options as TailOptions;
+  const options = invocation.options;
   const ending = new AbortController();
   const terminal = { ...given.terminal, signal: AbortSignal.any([given.terminal.signal, ending.signal]) };
   const context = { ...given, terminal };

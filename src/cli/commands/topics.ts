@@ -1,12 +1,110 @@
 // The commands that list, describe, create, change, trim and delete topics.
 
+import { Option } from '@commander-js/extra-typings';
 import type { TopicChange, TopicInfo } from '../../client/index.ts';
+import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { oneLine } from '../../lib/text.ts';
-import { UsageError } from '../arguments.ts';
-import type { TopicChangeOptions } from '../command-line.ts';
-import { type CommandContext, deadlineOf } from '../context.ts';
+import { type CommandContext, deadlineOf, type Given } from '../context.ts';
+import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { all, header, topic } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
+
+const setting = () => new Option('--set <name=value>', 'a setting; repeatable').argParser(all(header));
+const partitionCount = wholeNumber(1, 999_999);
+
+const createCommand = (topics: Parent) =>
+  topics
+    .command('create')
+    .summary('create topics that do not exist')
+    .description('Creates topics. Those that exist already are left as they are.')
+    .argument('<name...>', 'names: letters, digits, dots, dashes and underscores', all(topic))
+    .option('--partitions <n>', 'number of partitions (default: 1)', partitionCount)
+    .addOption(setting())
+    .addHelpText(
+      'after',
+      examples(
+        'dlog topics create orders payments',
+        'dlog topics create audit --partitions 3 --set retention.ms=-1',
+      ),
+    );
+
+const alterCommand = (topics: Parent) =>
+  topics
+    .command('alter')
+    .summary('add partitions to a topic, or change its settings')
+    .description(
+      "Changes a topic. The settings are Kafka's: retention.ms, retention.bytes, cleanup.policy, delete.retention.ms, message.timestamp.type and max.message.bytes.",
+    )
+    .argument('<name>', 'the topic', topic)
+    .option('--partitions <n>', 'new number of partitions; it can only rise', partitionCount)
+    .addOption(setting())
+    .option('--unset <name>', 'a setting to take back; repeatable', all(notEmpty))
+    .addHelpText('after', example('dlog topics alter orders --partitions 6 --set retention.ms=86400000'));
+
+const trimCommand = (topics: Parent) =>
+  topics
+    .command('trim')
+    .summary('delete the oldest records of a topic')
+    .description(
+      'Deletes the records of one partition below an offset. They cannot be read again. On a terminal, dlog asks first.',
+    )
+    .argument('<name>', 'the topic', topic)
+    .requiredOption(
+      '--below <offset>',
+      'the first offset that stays',
+      wholeNumber(0, Number.MAX_SAFE_INTEGER),
+    )
+    .option('--partition <n>', 'the partition (default: 0)', wholeNumber(0, 999_999))
+    .option('--yes', 'do not ask for confirmation')
+    .addHelpText('after', example('dlog topics trim orders --below 1000'));
+
+const deleteCommand = (topics: Parent) =>
+  topics
+    .command('delete')
+    .summary('delete topics with their records')
+    .description('Deletes topics. Their records cannot be read again. On a terminal, dlog asks first.')
+    .option('--yes', 'do not ask for confirmation')
+    .argument('<name...>', 'topics to delete', all(topic))
+    .addHelpText('after', example('dlog topics delete orders'));
+
+export function addTopicCommands(dlog: Parent): void {
+  const topics = dlog
+    .command('topics')
+    .summary('list, create, change or delete topics')
+    .description(
+      'Lists the topics with their offsets, added up over their partitions. The first one is used by records that name no topic.',
+    )
+    .helpCommand(false)
+    .addHelpText('after', example('dlog topics'));
+  runs(topics, { act: listTopics, roles: ['read'] });
+  runs(
+    topics
+      .command('list')
+      .summary('list the topics')
+      .description('Lists the topics, as dlog topics does.')
+      .addHelpText('after', example('dlog topics list')),
+    { act: listTopics, roles: ['read'] },
+  );
+  runs(
+    topics
+      .command('describe')
+      .summary('show the partitions and settings of a topic')
+      .description('Shows the settings that a topic was given, and the offsets of each partition.')
+      .argument('<name>', 'the topic', topic)
+      .addHelpText('after', example('dlog topics describe orders')),
+    { act: describeTopic, roles: ['read'] },
+  );
+  runs(createCommand(topics), { act: createTopics, roles: ['operate'], writes: true });
+  runs(alterCommand(topics), { act: alterTopic, roles: ['operate'], writes: true, check: checkAlter });
+  runs(trimCommand(topics), { act: trimTopic, roles: ['operate'], writes: true });
+  runs(deleteCommand(topics), { act: deleteTopics, roles: ['operate'], writes: true });
+}
+
+type AlterOptions = OptionsOf<typeof alterCommand>;
+
+const checkAlter = ({ options }: Given<AlterOptions>): string | null =>
+  Object.keys(changeOf(options)).length === 0 ? 'topics alter needs --partitions, --set or --unset' : null;
 
 /** Older loggers name no partitions. */
 export const partitionsOf = ({
@@ -15,23 +113,25 @@ export const partitionsOf = ({
   commit,
 }: TopicInfo): NonNullable<TopicInfo['partitions']> => partitions ?? [{ partition: 0, first, commit }];
 
-export async function listTopics(context: CommandContext): Promise<void> {
+async function listTopics(context: CommandContext): Promise<void> {
   const { client, invocation, terminal } = context;
   const topics = await client.topics({ signal: deadlineOf(context) });
   terminal.out(invocation.json ? jsonLine({ topics }) : tableOf(topics));
 }
 
-export async function describeTopic(context: CommandContext): Promise<void> {
-  const { client, invocation } = context;
-  show(await client.topic(invocation.operands[0] as string, { signal: deadlineOf(context) }), context);
+async function describeTopic(context: CommandContext, name: string): Promise<void> {
+  show(await context.client.topic(name, { signal: deadlineOf(context) }), context);
 }
 
-export async function createTopics(context: CommandContext): Promise<void> {
+async function createTopics(
+  context: CommandContext<OptionsOf<typeof createCommand>>,
+  names: readonly string[],
+): Promise<void> {
   const { client, invocation, terminal } = context;
   const signal = deadlineOf(context);
-  const change = changeOf(invocation.options as TopicChangeOptions);
+  const change = changeOf(invocation.options);
   const topics: TopicInfo[] = [];
-  for (const name of invocation.operands) {
+  for (const name of names) {
     const topic = await client.createTopic(name, { ...change, signal });
     topics.push(topic);
     const lacksPartitions =
@@ -47,18 +147,13 @@ export async function createTopics(context: CommandContext): Promise<void> {
   terminal.out(invocation.json ? jsonLine({ topics }) : tableOf(topics));
 }
 
-export async function alterTopic(context: CommandContext): Promise<void> {
+async function alterTopic(context: CommandContext<AlterOptions>, name: string): Promise<void> {
   const { client, invocation } = context;
-  const change = changeOf(invocation.options as TopicChangeOptions);
-  if (Object.keys(change).length === 0)
-    throw new UsageError('topics alter needs --partitions, --set or --unset', 'topics alter');
-  show(
-    await client.alterTopic(invocation.operands[0] as string, { ...change, signal: deadlineOf(context) }),
-    context,
-  );
+  const change = changeOf(invocation.options);
+  show(await client.alterTopic(name, { ...change, signal: deadlineOf(context) }), context);
 }
 
-function changeOf({ partitions, set = [], unset = [] }: TopicChangeOptions): TopicChange {
+function changeOf({ partitions, set = [], unset = [] }: AlterOptions): TopicChange {
   const settings = [...unset.map((name) => [name, null]), ...set.map(({ key, value }) => [key, value])];
   return {
     ...(partitions !== undefined && { partitions }),
@@ -66,15 +161,12 @@ function changeOf({ partitions, set = [], unset = [] }: TopicChangeOptions): Top
   };
 }
 
-export async function trimTopic(context: CommandContext): Promise<void> {
+async function trimTopic(
+  context: CommandContext<OptionsOf<typeof trimCommand>>,
+  topic: string,
+): Promise<void> {
   const { client, invocation, terminal } = context;
-  const options = invocation.options as {
-    readonly below: number;
-    readonly partition?: number;
-    readonly yes?: true;
-  };
-  const { below, partition = 0, yes } = options;
-  const topic = invocation.operands[0] as string;
+  const { below, partition = 0, yes } = invocation.options;
   const question = `Delete the records of ${topic}, partition ${partition}, below offset ${below}?`;
   if (!yes && terminal.confirm !== null && !(await terminal.confirm(question)))
     throw new CliError('not-confirmed', 'nothing was deleted');
@@ -86,14 +178,17 @@ export async function trimTopic(context: CommandContext): Promise<void> {
   );
 }
 
-export async function deleteTopics(context: CommandContext): Promise<void> {
+async function deleteTopics(
+  context: CommandContext<OptionsOf<typeof deleteCommand>>,
+  names: readonly string[],
+): Promise<void> {
   const { client, invocation, terminal } = context;
-  const { yes } = invocation.options as { readonly yes?: true };
-  const question = `Delete ${oneLine(invocation.operands.join(', '))} with all records?`;
+  const { yes } = invocation.options;
+  const question = `Delete ${oneLine(names.join(', '))} with all records?`;
   if (!yes && terminal.confirm !== null && !(await terminal.confirm(question)))
     throw new CliError('not-confirmed', 'nothing was deleted');
   const signal = deadlineOf(context);
-  for (const name of invocation.operands) {
+  for (const name of names) {
     await client.deleteTopic(name, { signal });
     terminal.out(invocation.json ? jsonLine({ deleted: name }) : line(`deleted ${name}`));
   }

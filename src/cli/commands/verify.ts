@@ -1,5 +1,6 @@
 // dlog load records a workload; dlog verify checks such histories, or compares the logs of the loggers.
 import { randomBytes } from 'node:crypto';
+import { baseUrl, wholeNumber } from '../../lib/option-values.ts';
 import {
   fileSink,
   HistoryError,
@@ -10,15 +11,91 @@ import {
   verifyFiles,
   verifyLive,
 } from '../../verify/index.ts';
-import type { LoadOptions, VerifyOptions } from '../command-line.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext, Given } from '../context.ts';
+import { examples, type OptionsOf, type Parent, partitionOption, runs, topicOption } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { all, name } from '../option-values.ts';
 import { jsonLine } from '../output.ts';
 
 const MS_PER_SECOND = 1000;
 
-export async function load({ invocation, terminal }: CommandContext): Promise<void> {
-  const { history, final, readUrl = [], ...wanted } = invocation.options as LoadOptions;
+const loadCommand = (dlog: Parent) =>
+  dlog
+    .command('load')
+    .summary('test a cluster: write, read, and record every call for verify')
+    .description(
+      'Appends and reads while you stop, disconnect or upgrade loggers, and records every call as a line of JSON. From this history, dlog verify finds lost, repeated and changed records. Ends after --seconds or on Ctrl-C, and then reads the whole recorded part of the log from each --read-url, or from the leader. The records stay in the log.',
+    )
+    .option('--history <file>', 'file for the recorded calls (default: stdout)')
+    .addOption(topicOption())
+    .addOption(partitionOption('0'))
+    .option('--read-url <url>', 'URL of one logger to read from; repeat it for each', all(baseUrl))
+    .option('--seconds <n>', 'duration (default: until interrupted)', wholeNumber(1, 7 * 24 * 3600))
+    .option('--producers <n>', 'number of exactly-once producers', wholeNumber(0, 100), 2)
+    .option(
+      '--appenders <n>',
+      'number of writers that are not exactly-once and never repeat a call',
+      wholeNumber(0, 100),
+      0,
+    )
+    .option('--groups <n>', 'number of consumer groups that read and commit', wholeNumber(0, 100))
+    .option('--rate <n>', 'calls per second of each producer and appender', wholeNumber(1, 10_000), 50)
+    .option('--call-timeout-ms <n>', 'time limit of a call', wholeNumber(10, 600_000), 10_000)
+    .option(
+      '--name <name>',
+      'prefix of process names and values, unique within a log (default: a random one)',
+      name,
+    )
+    .option(
+      '--base <offset>',
+      'first offset to read, to continue after a recording that was killed (default: the end of the log)',
+      wholeNumber(0, 999_999_999),
+    )
+    .option('--no-final', 'skip the final read, which must otherwise finish within --timeout')
+    .addHelpText(
+      'after',
+      examples(
+        'dlog load --seconds 60 --history history.jsonl --read-url http://127.0.0.1:8081',
+        'dlog verify --others history.jsonl',
+      ),
+    );
+
+const verifyCommand = (dlog: Parent) =>
+  dlog
+    .command('verify')
+    .summary('check recorded calls, or that the loggers agree')
+    .description(
+      'With files, checks the calls that dlog load recorded: every acknowledged record must be in the log once, unchanged, at its offset. Without files, checks that all loggers have the same records: those that --url names, or all members if there is only one --url. Exits with 0 if the log is valid, and with 1 if it is not or if that cannot be determined.',
+    )
+    .argument('[file...]', 'histories, or - for stdin')
+    .option(
+      '--clock-skew-ms <n>',
+      'maximum difference between the clocks of the machines that recorded the files (default: 10)',
+      wholeNumber(0, 24 * 3600 * 1000),
+    )
+    .option('--others', 'accept records of other writers, such as the producer of npm start')
+    .addOption(topicOption())
+    .addOption(partitionOption('all'))
+    .addHelpText(
+      'after',
+      examples('dlog verify --url http://127.0.0.1:8081', 'dlog verify --others history.jsonl'),
+    );
+
+type LoadOptions = OptionsOf<typeof loadCommand>;
+type VerifyOptions = OptionsOf<typeof verifyCommand>;
+
+export function addVerifyCommands(dlog: Parent): void {
+  runs(loadCommand(dlog), { act: load, roles: ['produce', 'read'], check: checkTarget });
+  runs(verifyCommand(dlog), { act: verify, roles: ['read'], check: checkTarget });
+}
+
+const checkTarget = ({ command, global: { consul, kube } }: Given): string | null =>
+  consul || kube
+    ? `${command} finds the loggers by --url only, not by ${consul ? '--consul' : '--kube'}`
+    : null;
+
+async function load({ invocation, terminal }: CommandContext<LoadOptions>): Promise<void> {
+  const { history, final, readUrl = [], ...wanted } = invocation.options;
   const { target = [], consul, topic, partition, ...access } = invocation.client;
   const finalTimeoutMs = final ? invocation.timeoutMs : 0;
   const options = {
@@ -61,9 +138,9 @@ const DEFAULT_CLOCK_SKEW_MS = 10;
 
 const OTHERS_HINT = 'if others write to this log, add their histories or use --others';
 
-export async function verify({ invocation, options, terminal }: CommandContext): Promise<void> {
+async function verify({ invocation, options, terminal }: CommandContext<VerifyOptions>): Promise<void> {
   const { operands, client, timeoutMs } = invocation;
-  const { clockSkewMs, others = false } = invocation.options as VerifyOptions;
+  const { clockSkewMs, others = false } = invocation.options;
   const report =
     operands.length > 0
       ? await verifyFiles(operands, {

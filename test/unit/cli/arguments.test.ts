@@ -3,7 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { type Invocation, parseArguments, UsageError } from '../../../src/cli/arguments.ts';
+import { parseArguments, UsageError } from '../../../src/cli/arguments.ts';
+import type { Invocation } from '../../../src/cli/context.ts';
 
 const parseAny = (line: string, environment: Record<string, string> = {}) =>
   parseArguments(line === '' ? [] : line.split(' '), environment);
@@ -122,6 +123,9 @@ test('help and version are texts', () => {
   for (const line of ['', '--help', 'help', '-h']) assert.match(textOf(line), /^Usage: dlog \[options\]/);
   assert.match(textOf('members add --help'), /^Usage: dlog members add .*\n\nExample:\n/s);
   assert.match(textOf('help tail'), /^Usage: dlog tail .*--since .*\n\nFor --url, .* see dlog --help\n$/s);
+  for (const line of ['help topics create', '--json help topics create orders'])
+    assert.equal(textOf(line), textOf('topics create --help'));
+  assert.match(textOf('help topics create'), /^Usage: dlog topics create /);
   assert.match(textOf('--version'), /^dlog \d+\.\d+\.\d+\n$/);
   assert.match(textOf('--version --json'), /^\{"version":"\d+\.\d+\.\d+"\}\n$/);
 });

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Invocation, parseArguments } from '../../../src/cli/arguments.ts';
+import { parseArguments } from '../../../src/cli/arguments.ts';
 import type { BenchResult } from '../../../src/cli/commands/bench.ts';
-import type { Terminal } from '../../../src/cli/context.ts';
+import type { Invocation, Terminal } from '../../../src/cli/context.ts';
 import { CliError, type Failure, failureOf, failureText } from '../../../src/cli/failures.ts';
 import type { ProgressTerminal } from '../../../src/cli/progress.ts';
 import { RetryLog } from '../../../src/cli/retry-log.ts';
-import { run, writes } from '../../../src/cli/run.ts';
+import { run } from '../../../src/cli/run.ts';
 import { LogClient, type TopicInfo } from '../../../src/client/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { ROLES, Tokens } from '../../../src/security/index.ts';
@@ -78,10 +78,10 @@ function start(
   };
   const invocation = parse([...args, '--url', url]);
   const retryLog = new RetryLog();
-  const { timeoutMs, command } = invocation;
+  const { timeoutMs, behaviour } = invocation;
   return Object.assign(ran, {
     input: stdin,
-    failure: (error: unknown) => failureOf(error, { retryLog, timeoutMs, writes: writes(command) }),
+    failure: (error: unknown) => failureOf(error, { retryLog, timeoutMs, writes: behaviour.writes === true }),
     done: run(invocation, terminal, retryLog).then(
       () => null,
       (error: unknown) => error,

@@ -1,20 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { defineCommands } from '../../../src/cli/command-line.ts';
 import { offers } from '../../../src/cli/commands/completion.ts';
 
 test('commands, arguments and options are completed', () => {
-  assert.deepEqual(offers(['t']), ['topics', 'transfer', 'tail']);
-  assert.deepEqual(offers(['help', 'me']), ['members']);
-  assert.deepEqual(offers(['members', '']), ['add', 'remove']);
-  assert.deepEqual(offers(['--json', 'completion', 'f']), ['fish']);
-  assert.deepEqual(offers(['tail', '--f']), ['--from', '--follow', '--format']);
-  assert.deepEqual(offers(['produce', '--f']), ['--file']);
-  assert.deepEqual(offers(['--v']), ['--version']);
-  assert.deepEqual(offers(['members', 'add', '--j']), ['--json']);
+  assert.deepEqual(offers(defineCommands(), ['t']), ['transfer', 'topics', 'tail']);
+  assert.deepEqual(offers(defineCommands(), ['help', 'me']), ['members']);
+  assert.deepEqual(offers(defineCommands(), ['members', '']), ['add', 'remove']);
+  assert.deepEqual(offers(defineCommands(), ['--json', 'completion', 'f']), ['fish']);
+  assert.deepEqual(offers(defineCommands(), ['tail', '--f']), ['--from', '--follow', '--format']);
+  assert.deepEqual(offers(defineCommands(), ['produce', '--f']), ['--file']);
+  assert.deepEqual(offers(defineCommands(), ['--v']), ['--version']);
+  assert.deepEqual(offers(defineCommands(), ['members', 'add', '--j']), ['--json']);
 });
 
 test('nothing is offered for values', () => {
-  assert.deepEqual(offers(['produce', '--file', '']), []);
-  assert.deepEqual(offers(['-n', '']), []);
-  assert.deepEqual(offers(['verify', '']), []);
+  assert.deepEqual(offers(defineCommands(), ['produce', '--file', '']), []);
+  assert.deepEqual(offers(defineCommands(), ['-n', '']), []);
+  assert.deepEqual(offers(defineCommands(), ['verify', '']), []);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseArguments } from '../../../src/cli/arguments.ts';
-import type { TailOptions } from '../../../src/cli/command-line.ts';
+import type { TailOptions } from '../../../src/cli/commands/tail.ts';
 import { printerOf } from '../../../src/cli/record-text.ts';
 import type { ReadRecord } from '../../../src/client/index.ts';
 

@@ -1,0 +1,73 @@
+// The commands that prepare the data directory of a stopped logger: dlog restore and dlog unquarantine.
+import { randomUUID } from 'node:crypto';
+import type { CommandContext } from '../context.ts';
+import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
+import { bucketUrl, id } from '../option-values.ts';
+import { jsonLine, line } from '../output.ts';
+import { restoreFromBucket } from './bucket.ts';
+
+const restoreCommand = (dlog: Parent) =>
+  dlog
+    .command('restore')
+    .summary('prepare a restored data directory for a logger')
+    .description(
+      'Gives a data directory that was restored from a backup or a snapshot a new identity (uid), and keeps its log. Otherwise the cluster would mistake it for the logger that it was copied from. No logger may be running on it. The logger that starts with it is a new member, which counts towards the majority once it has caught up. With --from, it prepares a new data directory instead: a new cluster of such loggers begins with that backup.',
+    )
+    .argument('<dir>', 'the data directory')
+    .option('--from <url>', 'the URL of a bucket, of a log in it, or of one backup', bucketUrl)
+    .addHelpText(
+      'after',
+      examples('dlog restore /var/lib/distributed-logger', 'dlog restore --from s3://my-bucket/logs ./data'),
+    );
+
+type RestoreOptions = OptionsOf<typeof restoreCommand>;
+
+export function addRestoreCommands(dlog: Parent): void {
+  runs(restoreCommand(dlog), { act: restore, roles: [] });
+  runs(
+    dlog
+      .command('unquarantine')
+      .summary('take an intact log back out of quarantine')
+      .description(
+        'Checks the log that a logger has set aside, puts it back, and restores the identity (uid) that the other members know. The log that the logger began in its place is kept in a folder replaced-UID. No logger may be running on the directory. A damaged log stays in quarantine.',
+      )
+      .argument('<dir>', 'the data directory')
+      .argument('<id>', 'the logger that the directory belongs to', id)
+      .addHelpText('after', example('dlog unquarantine /var/lib/distributed-logger logger-1')),
+    { act: unquarantine, roles: [] },
+  );
+}
+
+async function restore(context: CommandContext<RestoreOptions>, directory: string): Promise<void> {
+  const { invocation, terminal } = context;
+  const { from } = invocation.options;
+  if (from !== undefined) return await restoreFromBucket(context, directory, from);
+  // Imported here because it loads native code that no other command needs.
+  const { NodeDisk, renewIdentity } = await import('../../log/index.ts');
+  const { formerUid, uid } = await renewIdentity({
+    disk: new NodeDisk(),
+    directory,
+    randomUuid: randomUUID,
+  });
+  if (invocation.json) terminal.out(jsonLine({ directory, formerUid, uid }));
+  else
+    terminal.out(
+      line(
+        `${directory} has the new uid ${uid} instead of ${formerUid}. A logger can start with it as a new member.`,
+      ),
+    );
+}
+
+async function unquarantine(
+  { invocation, terminal }: CommandContext,
+  directory: string,
+  id: string,
+): Promise<void> {
+  const log = await import('../../log/index.ts');
+  const taken = await log.unquarantine({ disk: new log.NodeDisk(), directory, id });
+  if (invocation.json) terminal.out(jsonLine({ directory, ...taken }));
+  else
+    terminal.out(
+      `${directory} has the log from ${taken.folder} again, and the uid ${taken.uid} of ${id}. It counts in elections together with all other members, or once it has caught up with a leader.\n`,
+    );
+}

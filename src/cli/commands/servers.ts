@@ -1,0 +1,40 @@
+// dlog start and dlog serve, for the help and for completion: bin/dlog.js runs these two as programs of their own.
+import type { CommandContext } from '../context.ts';
+import { example, type Parent, runs } from '../definition.ts';
+import { CliError } from '../failures.ts';
+
+export function addServerCommands(dlog: Parent): void {
+  runs(
+    dlog
+      .command('start')
+      .summary('run Consul, three loggers and a producer on this machine')
+      .description(
+        'Runs a whole cluster on this machine, as npm start does. dlog start --help lists its flags.',
+      )
+      .allowUnknownOption()
+      .allowExcessArguments()
+      .addHelpText('after', example('dlog start --data ./data')),
+    { act: misplacedServer, roles: [] },
+  );
+  runs(
+    dlog
+      .command('serve')
+      .summary('run one logger')
+      .description(
+        'Runs one logger until SIGTERM or Ctrl-C. It takes no options: variables such as DLOG_ID, DLOG_PEERS and DLOG_CONSUL_URLS configure it, as in the image.',
+      )
+      .addHelpText(
+        'after',
+        example('DLOG_ID=one DLOG_PEERS=one=127.0.0.1:9090 DLOG_PEER_ADDRESS=127.0.0.1:9090 dlog serve'),
+      ),
+    { act: misplacedServer, roles: [] },
+  );
+}
+
+/** bin/dlog.js runs `start` and `serve` itself, unless dlog's options come with them. The image does not contain it. */
+async function misplacedServer({ invocation: { command } }: CommandContext): Promise<void> {
+  const hint = `write dlog ${command} first, and see dlog ${command} --help`;
+  throw new CliError('usage', `${command} takes none of the common options, and does not run in the image`, {
+    hint,
+  });
+}

@@ -1,0 +1,71 @@
+// The options that every command takes.
+import { type Command, Option } from '@commander-js/extra-typings';
+import { baseUrl, notEmpty } from '../lib/option-values.ts';
+import { all, id, name, timeout } from './option-values.ts';
+
+const DEFAULT_TIMEOUT_MS = 30_000;
+
+export const withGlobalOptions = (dlog: Command) =>
+  dlog
+    .addOption(
+      new Option(
+        '--url <url>',
+        'URL of the leader Service or of any logger; repeatable (default: $DLOG_URL, or a logger on this machine at port 8080 or 8081)',
+      ).argParser(all(baseUrl)),
+    )
+    .addOption(
+      new Option(
+        '--consul <url>',
+        'find the leader through this Consul server or agent; repeatable (token: $DLOG_CONSUL_TOKEN, or the content of $DLOG_CONSUL_TOKEN_FILE; certificate authorities: $DLOG_CONSUL_CA_FILE)',
+      ).argParser(all(baseUrl)),
+    )
+    .addOption(
+      new Option('--cluster <name>', 'cluster to look up in Consul (default: default)').argParser(id),
+    )
+    .addOption(
+      new Option(
+        '--kube',
+        'find the loggers on Kubernetes with your kubeconfig, and connect through port-forwards',
+      ).conflicts(['url', 'consul']),
+    )
+    .addOption(
+      new Option(
+        '-n, --namespace <name>',
+        'namespace of the loggers (default: that of the context)',
+      ).argParser(name),
+    )
+    .addOption(
+      new Option('--context <name>', 'context of the kubeconfig (default: the current one)').argParser(
+        notEmpty,
+      ),
+    )
+    .addOption(new Option('--release <name>', 'Helm release, if the namespace has several').argParser(name))
+    .addOption(
+      new Option(
+        '-l, --selector <labels>',
+        "label selector of the loggers' pods, instead of the chart's labels",
+      )
+        .argParser(notEmpty)
+        .conflicts('release'),
+    )
+    .addOption(
+      new Option(
+        '--token <token>',
+        'bearer token (default: $DLOG_TOKEN, or the content of $DLOG_TOKEN_FILE)',
+      ).conflicts('tokenFile'),
+    )
+    .addOption(new Option('--token-file <file>', 'file that contains the bearer token'))
+    .addOption(
+      new Option(
+        '--ca-file <file>',
+        'PEM file of the certificate authorities to trust (default: $DLOG_CA_FILE, or those of Node.js)',
+      ),
+    )
+    .addOption(
+      new Option('--timeout <time>', 'how long to try, such as 500ms, 30s or 5m')
+        .argParser(timeout)
+        .default(DEFAULT_TIMEOUT_MS, '30s'),
+    )
+    .addOption(new Option('--json', 'print JSON, for errors too'));
+
+export type GlobalOptions = ReturnType<ReturnType<typeof withGlobalOptions>['opts']>;
