@@ -7,7 +7,7 @@ import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { ApiLimits, Bounds } from './bounds.ts';
 import type { Connections } from './connections/connections.ts';
-import type { Forwarder } from './ingest/forwarder.ts';
+import type { Forwarder } from './leader/forwarder.ts';
 import type { CatchUpThrottle } from './reading/catch-up.ts';
 import type { Chunks } from './reading/chunks.ts';
 import type { Readers } from './reading/readers.ts';

@@ -8,9 +8,9 @@ import { type ErrorCode, LoggerError, problemOf } from '../errors.ts';
 import { STATUS_CODES } from '../lib/node-http.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Connections } from './connections/connections.ts';
+import { locationAt, redirectTarget } from './leader/redirect.ts';
 import { isFromOwnPage } from './request/access.ts';
 import { awaitsContinue } from './request/body.ts';
-import { locationAt, redirectTarget } from './routes/leader.ts';
 
 export interface Answer {
   readonly status: number;

@@ -8,12 +8,12 @@ import type { Steps } from '../../lib/turns.ts';
 import type { AppendTicket, LoggerService } from '../../service/index.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, IngestFormat } from '../context.ts';
+import { deliver } from '../leader/deliver.ts';
+import { redirectTarget } from '../leader/redirect.ts';
 import { type Answer, loggerErrorOf, problemAnswer, sendEarly } from '../problems.ts';
 import { codingOf, receiveBody, refuseDeclaredSize } from '../request/body.ts';
-import { redirectTarget } from '../routes/leader.ts';
-import { partitionIn, topicToWrite } from '../routes/topics.ts';
+import { partitionIn, topicToWrite } from '../request/topics.ts';
 import { Batches, encode, type RecordSink, recordRoom } from './batches.ts';
-import { deliver } from './deliver.ts';
 import { store } from './store.ts';
 
 export interface Ingest {

@@ -5,9 +5,9 @@ import { type ErrorCode, LoggerError } from '../../errors.ts';
 import { type ApiContext, OTLP_ROUTE } from '../context.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
+import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
 import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
-import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../routes/append.ts';
-import { withTopics } from '../routes/topics.ts';
+import { withTopics } from '../request/topics.ts';
 import { answerShipper, ingest } from './ingest.ts';
 import { readLines } from './lines.ts';
 

@@ -1,7 +1,7 @@
 // Appends, step by step: leader check, header fields, admission, body, records, commit, answer.
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { judgeOffered, PRODUCER_EPOCH_MAX, SEQUENCE_MAX } from '../../batch/index.ts';
+import { judgeOffered } from '../../batch/index.ts';
 import {
   APPEND_RESULT,
   type AppendResult,
@@ -18,12 +18,13 @@ import type { AppendTicket, LoggerService, OfferedBatch, PartitionLog } from '..
 import type { ApiLimits } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, Sample } from '../context.ts';
-import { json, type Operation, parameter, whole } from '../openapi.ts';
+import { refuseUnlessLeading } from '../leader/redirect.ts';
+import { json, type Operation } from '../openapi.ts';
+import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
 import { type BodyLimit, receiveBody, refuseDeclaredSize, tooLarge } from '../request/body.ts';
 import { contentType, readQuery, requireSequences, stampAfter, stampOf } from '../request/parameters.ts';
 import { batchOfElements, batchOfRaw, type RecordLimits } from '../request/records.ts';
-import { refuseUnlessLeading } from './leader.ts';
-import { partitionIn, partitionIndexOf, topicToWrite, withPartitions } from './topics.ts';
+import { partitionIn, partitionIndexOf, topicToWrite, withPartitions } from '../request/topics.ts';
 
 const APPEND_TYPES = [...RAW_TYPES, NDJSON, JSON_TYPE, BATCH_TYPE] as const;
 type AppendType = (typeof APPEND_TYPES)[number];
@@ -181,44 +182,6 @@ async function batchOfBody(body: Buffer, limits: RecordLimits): Promise<OfferedB
       });
   }
 }
-
-export const PRODUCER_PARAMETERS = [
-  parameter('header', 'Producer-Id', 'Makes the append idempotent, together with the next two fields', {
-    type: 'string',
-    pattern: '^[1-9][0-9]{0,18}$',
-  }),
-  parameter('header', 'Producer-Epoch', 'A new epoch fences all earlier ones', whole(0, PRODUCER_EPOCH_MAX)),
-  parameter(
-    'header',
-    'Producer-Seq',
-    'Sequence of the first record: 0 in a new epoch, then without gaps',
-    whole(0, SEQUENCE_MAX),
-  ),
-  parameter(
-    'header',
-    'Producer-After',
-    'With the first batch of an epoch: epoch and last sequence of the last record of this producer in the log, or none',
-    { type: 'string', pattern: '^([0-9]{1,5}/[0-9]{1,10}|none)$' },
-  ),
-];
-
-export const PRODUCER_ERRORS = [
-  'invalid-producer',
-  'sequence-gap',
-  'sequence-conflict',
-  'producer-fenced',
-  'producer-moved',
-] as const;
-
-export const CODING_PARAMETER = parameter(
-  'header',
-  'Content-Encoding',
-  'Decoded before the records are stored',
-  {
-    enum: ['gzip', 'zstd', 'identity'],
-    default: 'identity',
-  },
-);
 
 const APPEND: Operation = {
   operationId: 'append',

@@ -4,11 +4,11 @@ import type { FastifyInstance } from 'fastify';
 import { OFFSET_AT } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import type { ApiContext } from '../context.ts';
+import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import { refuseBody } from '../request/body.ts';
 import { readQuery, wholeNumber } from '../request/parameters.ts';
-import { refuseUnlessLeading } from './leader.ts';
-import { partitionOf, withPartitions } from './topics.ts';
+import { partitionOf, withPartitions } from '../request/topics.ts';
 
 export function deleteRecordsRoutes(app: FastifyInstance, { service }: ApiContext): void {
   for (const [path, operation] of withPartitions('/records', DELETE_RECORDS))

@@ -7,14 +7,14 @@ import { LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { LoggerService } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
+import { FORWARD_PARAMETER, forwardIfAsked } from '../leader/forward.ts';
+import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
 import { forbidden, permissionsOf } from '../request/access.ts';
 import { refuseBody } from '../request/body.ts';
 import { fieldOf, readQuery, wholeNumber } from '../request/parameters.ts';
-import { FORWARD_PARAMETER, forwardIfAsked } from './forward.ts';
-import { refuseUnlessLeading } from './leader.ts';
+import { TOPIC_NAME_PARAMETER } from '../request/topics.ts';
 import { commandOf } from './operate.ts';
-import { TOPIC_NAME_PARAMETER } from './topics.ts';
 
 const OFFSET_ROUTE = '/api/v1/groups/:group/offsets/:topic';
 const LIMITS = [1, 1000] as const;

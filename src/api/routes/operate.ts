@@ -11,10 +11,10 @@ import {
 } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import type { ApiContext } from '../context.ts';
+import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
 import { type BodyLimit, receiveBody, refuseBody, refuseDeclaredSize } from '../request/body.ts';
 import { choiceOf, contentType, fieldOf, isLoggerId, readQuery } from '../request/parameters.ts';
-import { refuseUnlessLeading } from './leader.ts';
 
 export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service } = context;

@@ -12,15 +12,15 @@ import { loopShare } from '../../lib/loop-share.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import type { Bounds } from '../bounds.ts';
 import type { ApiContext } from '../context.ts';
+import { confirmLeadership } from '../leader/redirect.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import type { Progress } from '../reading/catch-up.ts';
 import { within, writeAndDrain } from '../reading/readers.ts';
 import type { Chunk, Position } from '../reading/rows.ts';
 import { forbidden, permissionsOf } from '../request/access.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from '../request/parameters.ts';
-import { confirmLeadership } from './leader.ts';
+import { partitionOf, withPartitions } from '../request/topics.ts';
 import { CONSISTENCY, OFFSETS, READ } from './read-operations.ts';
-import { partitionOf, withPartitions } from './topics.ts';
 
 export function readRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [path, operation] of withPartitions('/log', READ))

@@ -5,11 +5,11 @@ import { LoggerError } from '../../errors.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import { BOUNDS } from '../bounds.ts';
 import type { ApiContext } from '../context.ts';
+import { confirmLeadership, refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 import { within } from '../reading/readers.ts';
 import { duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
-import { confirmLeadership, refuseUnlessLeading } from './leader.ts';
-import { partitionOf, withPartitions } from './topics.ts';
+import { partitionOf, withPartitions } from '../request/topics.ts';
 
 /** Answered even when all other requests are refused because too many connections are open. */
 export const PROBE_ROUTES: readonly string[] = ['/livez', '/readyz', '/leaderz', '/metrics'];

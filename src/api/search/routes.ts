@@ -13,7 +13,7 @@ import type { ApiContext } from '../context.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
-import { topicOf, withTopics } from '../routes/topics.ts';
+import { topicOf, withTopics } from '../request/topics.ts';
 import { COUNTS, SEARCH, VALUES } from './operations.ts';
 import {
   countsRequestOf,

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { LeaderAddress } from '../../contract/index.ts';
 import { isCertificateError, LoggerError, messageOf } from '../../errors.ts';
-import { locationAt } from '../routes/leader.ts';
+import { locationAt } from './redirect.ts';
 
 /** Marks a request that a follower has passed on. It is never passed on again, so it cannot go round in circles. */
 export const FORWARDED = 'dlog-forwarded';

@@ -2,9 +2,9 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
 import type { ApiContext } from '../context.ts';
-import { FORWARDED } from '../ingest/forwarder.ts';
 import { parameter } from '../openapi.ts';
 import { choiceOf } from '../request/parameters.ts';
+import { FORWARDED } from './forwarder.ts';
 
 const TIMEOUT_MS = 10_000;
 
