@@ -331,7 +331,7 @@ export const SERVICE_MUTANTS: Readonly<Record<string, SourceMutant>> = Object.fr
   Object.entries({ ...WRONG_OFFSET, ...TOO_EARLY, ...WRONG_POSITION, ...EXPIRY }).map(
     ([name, [file, find, replace]]) => [
       name,
-      { file, find, replace, killedBy: { service: true, seeds: SERVICE_SEEDS } },
+      { file, find, replace, killedBy: { mode: 'service', seeds: SERVICE_SEEDS } },
     ],
   ),
 );

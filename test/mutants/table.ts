@@ -6,11 +6,11 @@ import { BUCKET_MUTANTS } from './bucket.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 
-/** What to run: test files, or the simulation with some seeds, either a schedule or random use of the service. */
+/** What to run: test files, or the simulation with the seeds from 1 on, either a schedule or random use. */
 export type Command =
   | { readonly tests: readonly string[] }
   | { readonly schedule: string; readonly seeds?: number }
-  | { readonly service: true; readonly seeds: number };
+  | { readonly mode: 'service' | 'packs' | 'bucket'; readonly seeds: number };
 
 export interface SourceMutant {
   readonly file: string;
