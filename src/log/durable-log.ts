@@ -118,7 +118,12 @@ export class DurableLog implements SharedLog {
     return this.#parts.diskSpace.isLimitedByFollowers;
   }
 
-  /** Resolves with the size that the log can reach on its volume. */
+  /** The size that the log can reach on its volume, as last measured. */
+  get capacityBytes(): number {
+    return this.#parts.diskSpace.capacityBytes;
+  }
+
+  /** Resolves with the present `capacityBytes`. */
   measureCapacity(): Promise<number> {
     const { writer, diskSpace } = this.#parts;
     return writer.turn(async () => {

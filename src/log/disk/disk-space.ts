@@ -8,8 +8,9 @@
 
 import type { Disk } from './disk.ts';
 
-/** Measure again after this many appended bytes, or after half of the remaining budget. */
+/** Measure again after this many appended bytes, or after this share of the budget: the other loggers may write to the same disk. */
 const RECHECK_BYTES = 64 * 1024 * 1024;
+const RECHECK_SHARE = 1 / 8;
 /** The disk is no longer full when this much is free, even if a larger append was refused. */
 const NEED_MAX_BYTES = 16 * 1024 * 1024;
 
@@ -98,6 +99,11 @@ export class DiskSpace {
     if (this.#parts.headroomBytes() > 0) this.#recheckAtBytes = Number.POSITIVE_INFINITY;
   }
 
+  /** A write has failed. Nothing is measured until it succeeds, and the last measurement would promise room to the other loggers. */
+  noteNoSpace(): void {
+    this.#leftBytes = -this.#parts.reserveBytes;
+  }
+
   /**
    * Measures free space. `unwrittenBytes` is called afterwards, and its result is subtracted. Nothing may be written
    * meanwhile.
@@ -105,7 +111,7 @@ export class DiskSpace {
   async measure(unwrittenBytes: () => number): Promise<void> {
     const free = await this.#parts.disk.freeBytes(this.#parts.directory);
     this.#leftBytes = free - this.#parts.reserveBytes - unwrittenBytes();
-    this.#recheckAtBytes = Math.max(this.#leftBytes - RECHECK_BYTES, this.#leftBytes / 2);
+    this.#recheckAtBytes = this.#leftBytes - Math.min(RECHECK_BYTES, RECHECK_SHARE * this.#leftBytes);
     if (this.#neededBytes !== null && this.#neededBytes <= this.#budget('records')) this.#neededBytes = null;
   }
 

@@ -131,6 +131,7 @@ export class Writer {
     } catch (error) {
       if (!isNoSpace(error)) throw error;
       this.#stalled = true;
+      this.#parts.diskSpace.noteNoSpace();
       this.#waitForSpace(0);
     }
   }
@@ -262,10 +263,10 @@ export class Writer {
     return { synced, commit: Math.min(this.#commit, synced), epochsCrc, pending, first };
   }
 
-  /** Measures free disk space. Call it only within a turn. */
-  measureSpace(): Promise<void> {
+  /** Measures free disk space, unless a write has shown that there is none. Call it only within a turn. */
+  async measureSpace(): Promise<void> {
     const { diskSpace, content } = this.#parts;
-    return diskSpace.measure(() => content.recentBatches.unwrittenBytes);
+    if (!this.#stalled) await diskSpace.measure(() => content.recentBatches.unwrittenBytes);
   }
 
   #waitForSpace(bytes: number): void {
@@ -275,7 +276,7 @@ export class Writer {
 
   async #retry(): Promise<void> {
     await this.#writeWhatFits();
-    if (!this.#stalled) await this.measureSpace();
+    await this.measureSpace();
     this.#wakeIfNeeded();
   }
 

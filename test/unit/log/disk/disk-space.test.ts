@@ -91,6 +91,18 @@ test('appended bytes that are not written yet count as used', async () => {
   assert.equal((await log.sync()).end, 8);
 });
 
+test('a log notices in time that four others fill the same disk as fast', async () => {
+  const { log, disk } = await nearlyFull(50_000);
+  const fill = async (): Promise<void> => {
+    for (;;) {
+      disk.capacityBytes -= 4 * appendMany(log, 1, 100)[0]!.length;
+      await settle();
+    }
+  };
+  await assert.rejects(fill(), { code: 'disk-full' });
+  assert.ok(disk.usedBytes < disk.capacityBytes, 'the reserve is used up');
+});
+
 test('appends leave the reserve free for promises and epoch entries', async () => {
   const { log, state, disk } = await nearlyFull(0);
   assert.throws(() => appendMany(log, 1), { code: 'disk-full' });
@@ -159,6 +171,17 @@ test('a batch whose write fails on a full disk is neither synced nor lost', asyn
   assert.equal(log.full, false);
   assertBytes(disk.content(SEGMENT), Buffer.concat([...kept, ...tail]));
   assert.deepEqual(alarms, []);
+});
+
+test('a log whose write has failed promises no room to the other loggers', async () => {
+  const { log, disk, tryAgain } = await fullableLog();
+  disk.capacityBytes = disk.usedBytes;
+  appendMany(log, 1, 100);
+  await settle();
+  assert.ok((await log.measureCapacity()) <= log.sizeBytes);
+  disk.capacityBytes = CAPACITY_BYTES;
+  await tryAgain();
+  assert.ok((await log.measureCapacity()) > CAPACITY_BYTES / 2);
 });
 
 test('a full disk during a roll is handled like any other', async () => {
