@@ -1,58 +1,115 @@
-// A leader with a fault hands over.
+// A leader hands over if it has a fault, or if its volume is full and those of a majority are not.
 import type { Logger as PinoLogger } from 'pino';
 import { messageOf } from '../errors.ts';
 import { everySecond } from '../lib/periodic.ts';
+import { majorityOf } from '../replica/index.ts';
 import type { LabelKeeper } from './label-keeper.ts';
+import type { Reports } from './reports.ts';
 import type { Replicated } from './role.ts';
 
+const MiB = 1024 * 1024;
+/** A volume is short of room if it would be full within this time at the present rate, or has less than `SHORT_BYTES`. */
+const SHORT_SECONDS = 10;
+const SHORT_BYTES = 8 * MiB;
+/** Equal volumes differ by less. Each handover gains at least this much, so leadership cannot go back and forth. */
+const GAIN_MIN_BYTES = 4 * MiB;
+/** Reports are up to two seconds old, and the followers may have filled up together with the leader. */
+const CHECKS_IN_A_ROW = 3;
+
+interface Volume {
+  readonly full: boolean;
+  readonly sizeBytes: number;
+  /** The size that the log can reach on this volume. */
+  readonly capacityBytes: number;
+  /** The part of it that records must leave for packs. */
+  readonly headroomBytes: number;
+}
+
 export interface FitnessParts {
-  readonly replicated: Pick<Replicated, 'role' | 'transfer'>;
-  readonly log: { readonly damage: string | null };
+  readonly replicated: Pick<Replicated, 'role' | 'members' | 'transfer'>;
+  readonly log: Volume & { readonly damage: string | null };
+  readonly reports: Pick<Reports, 'capacities'>;
   readonly label: Pick<LabelKeeper, 'successors'>;
   readonly out: PinoLogger;
 }
 
 /** Runs until `signal` aborts. */
-export function watchFitness({ replicated, log, label, out }: FitnessParts, signal: AbortSignal): void {
+export function watchFitness(parts: FitnessParts, signal: AbortSignal): void {
+  const { replicated, log, label, out } = parts;
   const stays =
     (where: string) =>
     (error: unknown): void =>
       out.warn(`Leadership stays with ${where}: ${messageOf(error)}`);
-  handOverOnce(successorsOfDamaged(log), replicated, stays('a damaged log'), signal);
-  handOverOnce(() => label.successors(), replicated, stays('a logger whose pod cannot be labelled'), signal);
+  handOver(once(successorsOfDamaged(log), replicated), replicated, stays('a damaged log'), signal);
+  const successorsOfUnlabelled = once(() => label.successors(), replicated);
+  handOver(successorsOfUnlabelled, replicated, stays('a logger whose pod cannot be labelled'), signal);
+  handOver(successorsOfFull(parts), replicated, stays('a full volume'), signal);
 }
 
-/** Ids of the loggers that should lead instead of this one, the preferred first; null for any follower. Empty: this one may lead. */
+/**
+ * Ids of the loggers that should lead instead of this one, the preferred first; null for any follower. Empty: this one may lead. It is
+ * called once a second, also on a follower.
+ */
 type Successors = () => readonly (string | null)[];
 
 /** Clients and lagging followers need records that a leader with a damaged log cannot read. */
-export const successorsOfDamaged =
+const successorsOfDamaged =
   (log: { readonly damage: string | null }): Successors =>
   () =>
     log.damage === null ? [] : [null];
 
-/**
- * Transfers leadership as soon as `successors` names any. Does so once only: if the successor has the same fault, a leader with a
- * fault is better than one that changes every second.
- */
-export function handOverOnce(
+/** Names successors in one leadership only: if they have the same fault, a leader with a fault is better than one that changes every second. */
+function once(successors: Successors, replicated: Pick<Replicated, 'role'>): Successors {
+  let state: 'fit' | 'leaving' | 'left' = 'fit';
+  return () => {
+    const leads = replicated.role.kind === 'leader';
+    if (!leads && state === 'leaving') state = 'left';
+    const candidates = leads && state !== 'left' ? successors() : [];
+    if (candidates.length > 0) state = 'leaving';
+    return candidates;
+  };
+}
+
+/** The members with clearly more room, if this volume is short of it and they are a majority. A smaller group could not commit more. */
+function successorsOfFull({ log, reports, replicated }: FitnessParts): Successors {
+  let lastRoomBytes = Number.NEGATIVE_INFINITY;
+  let checks = 0;
+  return () => {
+    const roomBytes = log.capacityBytes - log.sizeBytes - log.headroomBytes;
+    const lostBytes = Math.max(0, lastRoomBytes - roomBytes);
+    lastRoomBytes = roomBytes;
+    const isShort = log.full || roomBytes < SHORT_BYTES + SHORT_SECONDS * lostBytes;
+    const roomy = reports.capacities.filter(({ bytes }) => bytes >= capacityWorthHandover(log));
+    checks = isShort && roomy.length >= majorityOf(replicated.members.length) ? checks + 1 : 0;
+    return checks >= CHECKS_IN_A_ROW ? roomy.map(({ logger }) => logger) : [];
+  };
+}
+
+/** A successor needs twice the room for records. If this volume cannot even take the packs that free space, room for those is enough. */
+function capacityWorthHandover({ sizeBytes, capacityBytes, headroomBytes }: Volume): number {
+  const freeBytes = capacityBytes - sizeBytes;
+  const neededBytes =
+    freeBytes < headroomBytes / 2
+      ? headroomBytes / 2
+      : Math.max(headroomBytes, 2 * freeBytes - headroomBytes);
+  return sizeBytes + neededBytes + GAIN_MIN_BYTES;
+}
+
+/** Transfers leadership whenever `successors` names any. */
+function handOver(
   successors: Successors,
   replicated: Pick<Replicated, 'role' | 'transfer'>,
   onRefused: (error: unknown) => void,
   signal: AbortSignal,
 ): void {
-  let state: 'fit' | 'leaving' | 'left' = 'fit';
   let tries = 0;
   const leave = async (): Promise<void> => {
-    if (state === 'left') return;
-    if (replicated.role.kind !== 'leader') {
-      if (state === 'leaving') state = 'left';
+    const candidates = successors();
+    if (candidates.length === 0 || replicated.role.kind !== 'leader') {
+      tries = 0;
       return;
     }
-    const candidates = successors();
-    if (candidates.length === 0) return;
-    const isFirst = state === 'fit';
-    state = 'leaving';
+    const isFirst = tries === 0;
     // A candidate may accept and then fail to take over, so each attempt begins with another one.
     const first = tries % candidates.length;
     tries += 1;

@@ -127,7 +127,7 @@ const REASON_TEXTS: Readonly<Record<LeadershipReason, string>> = {
   start: 'this logger has just started',
   transfer: 'an operator transferred the leadership',
   shutdown: 'the earlier leader shut down',
-  unfit: 'the earlier leader has a fault and handed over',
+  unfit: 'the earlier leader has a fault or a full volume, and handed over',
   'connection-lost': 'the connection to the earlier leader was lost',
   silent: 'the earlier leader sent no heartbeats',
   'stepped-down': 'the earlier leader stepped down',

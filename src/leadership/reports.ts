@@ -125,13 +125,18 @@ export class Reports {
    */
   get followersCapacityBytes(): number {
     if (this.#replicated?.role.kind !== 'leader') return Number.POSITIVE_INFINITY;
-    const { members } = this.#replicated;
-    const reported = members.flatMap(({ id }) => {
+    const needed = Math.floor(this.#replicated.members.length / 2);
+    return Math.min(...this.capacities.slice(0, needed).map(({ bytes }) => bytes));
+  }
+
+  /** What the other members have reported lately, the largest first. */
+  get capacities(): readonly Capacity[] {
+    const reported = (this.#replicated?.members ?? []).flatMap(({ id }) => {
       const known = this.#capacities.get(id);
-      return known && this.#parts.nowMs() - known.receivedMs < STALE_MS ? known.bytes : [];
+      const isCurrent = known && this.#parts.nowMs() - known.receivedMs < STALE_MS;
+      return isCurrent ? { logger: id, bytes: known.bytes } : [];
     });
-    const needed = Math.floor(members.length / 2);
-    return Math.min(...reported.sort((one, other) => other - one).slice(0, needed));
+    return reported.sort((one, other) => other.bytes - one.bytes);
   }
 
   /** This logger leads. Returns the reason, which may be more exact than the given one. */

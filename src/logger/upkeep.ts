@@ -53,7 +53,7 @@ export function keepUp(
   );
   everySecond(() => history.save(), logged('warn', 'The leadership history was not saved'), signal);
   everySecond(checkHealth(context, service, replicated), logged('error', 'Health was not checked'), signal);
-  watchFitness({ replicated, log: opened.log, label, out }, signal);
+  watchFitness({ replicated, log: opened.log, reports, label, out }, signal);
   if (config.topics.length > 0 || config.topicsFile !== '') {
     const note = (obstacle: string): void =>
       out.warn({ event: 'declared-topics' }, `Declared topics cannot be applied: ${obstacle}`);

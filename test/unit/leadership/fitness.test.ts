@@ -1,29 +1,33 @@
-// Tests how a leader with a damaged log transfers its leadership.
+// When a leader transfers its leadership: with a damaged log, a pod that cannot be labelled, or a full volume.
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
-import { handOverOnce, successorsOfDamaged } from '../../../src/leadership/fitness.ts';
+import { test } from 'node:test';
+import { watchFitness } from '../../../src/leadership/fitness.ts';
 import type { Role } from '../../../src/service/replicated-log.ts';
 
 const LEADER: Role = { kind: 'leader', epoch: 1 };
 const FOLLOWER: Role = { kind: 'follower', epoch: 2, leader: null };
+const MiB = 2 ** 20;
 
 /** `tick` lets the time pass until the next check. */
-function watched(t: TestContext, transfer: (to: string | null) => Promise<{ epoch: number; to: string }>) {
+function watched(t, transfer) {
   t.mock.timers.enable({ apis: ['setInterval'] });
   const ending = new AbortController();
-  const log: { damage: string | null } = { damage: null };
-  const refused: string[] = [];
-  const replicated = { role: LEADER as Role, transfer };
-  const onRefused = (error: unknown): void => void refused.push((error as Error).message);
-  const label: { successors: readonly string[] } = { successors: [] };
-  handOverOnce(successorsOfDamaged(log), replicated, onRefused, ending.signal);
-  handOverOnce(() => label.successors, replicated, onRefused, ending.signal);
+  const log = { damage: null, full: false, sizeBytes: 1000 * MiB, capacityBytes: Infinity, headroomBytes: 0 };
+  const refused = [];
+  const replicated = { role: LEADER, transfer, members: ['a', 'b', 'c'] };
+  const label = { successors: [] };
+  const reports = { capacities: [] };
+  const out = { warn: (text) => refused.push(text.split(': ')[1]) };
+  watchFitness(
+    { replicated, log, reports, label: { successors: () => label.successors }, out },
+    ending.signal,
+  );
   t.after(() => ending.abort());
   const tick = async (): Promise<void> => {
     t.mock.timers.tick(1000);
     await new Promise((resolve) => setImmediate(resolve));
   };
-  return { log, label, refused, replicated, tick };
+  return { log, label, reports, refused, replicated, tick };
 }
 
 test('a leader hands over once it has found damage, and keeps leading if it is elected again', async (t) => {
@@ -71,4 +75,64 @@ test('a leader whose pod cannot be labelled hands over to the first pod that can
   await tick();
   await tick();
   assert.deepEqual(asked, ['logger-1', 'logger-2']);
+});
+
+/** `after` sets the free MiB of the leader's volume and of those that report, lets seconds pass, and returns who was asked to take over. */
+function withVolumes(t) {
+  const asked = [];
+  const { log, reports, replicated, tick } = watched(t, async (to) => void asked.push(to));
+  const after = async (seconds: number, own: number, others: Record<string, number>) => {
+    log.capacityBytes = log.sizeBytes + own * MiB;
+    reports.capacities = Object.entries(others).map(([logger, free]) => ({
+      logger,
+      bytes: log.sizeBytes + free * MiB,
+    }));
+    for (let second = 0; second < seconds; second += 1) await tick();
+    return asked.splice(0);
+  };
+  return { log, replicated, after };
+}
+
+test('a leader whose volume alone is full hands over to the one with the most room, each time that it leads', async (t) => {
+  const { replicated, after } = withVolumes(t);
+  assert.deepEqual(await after(3, 0, { c: 900, b: 20 }), ['c']);
+  replicated.role = FOLLOWER;
+  assert.deepEqual(await after(3, 0, { c: 900, b: 20 }), []);
+  replicated.role = LEADER;
+  assert.deepEqual(await after(1, 0, { c: 900, b: 20 }), ['c']);
+});
+
+test('a small volume may lead until it is about to be full', async (t) => {
+  const { after } = withVolumes(t);
+  const others = { b: 900, c: 900 };
+  assert.deepEqual(await after(10, 80, others), []);
+  const asked = [];
+  for (const own of [70, 60, 50]) asked.push(await after(1, own, others));
+  assert.deepEqual(asked, [[], [], ['b']]);
+});
+
+test('nobody hands over unless a majority has clearly more room', async (t) => {
+  const { log, replicated, after } = withVolumes(t);
+  log.full = true;
+  for (const others of [{ b: 3, c: 3 }, { b: 900, c: 0 }, { b: 900 }])
+    assert.deepEqual(await after(5, 0, others), []);
+  assert.deepEqual(await after(5, 7, { b: 17, c: 17 }), []);
+  assert.deepEqual(await after(5, -16, { b: 0, c: 0 }), []);
+  replicated.members.push('d', 'e');
+  assert.deepEqual(await after(5, 0, { b: 900, c: 900, d: 0, e: 0 }), []);
+  assert.deepEqual(await after(3, 0, { b: 900, c: 900, d: 900, e: 0 }), ['b']);
+});
+
+test('volumes that fill up together cause no handover, although their reports are late', async (t) => {
+  const { after } = withVolumes(t);
+  assert.deepEqual(await after(5, 100, { b: 900, c: 900 }), []);
+  assert.deepEqual(await after(2, 0, { b: 900, c: 900 }), []);
+  assert.deepEqual(await after(5, 0, { b: 0, c: 0 }), []);
+});
+
+test('the space for packs is no room, except for a leader that lacks it', async (t) => {
+  const { log, after } = withVolumes(t);
+  log.headroomBytes = 256 * MiB;
+  assert.deepEqual(await after(5, 200, { b: 256, c: 256 }), []);
+  assert.deepEqual(await after(3, 100, { b: 256, c: 256 }), ['b']);
 });
