@@ -68,7 +68,7 @@ export interface Api {
 
 export function createApi(options: ApiOptions): Api {
   const context = contextOf(options);
-  const { connections, liveReaders } = context;
+  const { connections, liveReaders, plainReads, searchReaders, searchFollowers } = context;
   const app = createApp(context, options.metrics, options.tls ?? null);
   const listeners = new Listeners(app, context.bounds.tcpKeepAliveMs);
   let closed: Promise<void> | null = null;
@@ -78,20 +78,26 @@ export function createApi(options: ApiOptions): Api {
   app.addHook('onRequest', (_request, _reply, done) => {
     done(closing.signal.aborted ? new LoggerError('shutting-down') : undefined);
   });
-  if (options.access) guard(app, options.access, () => context.service.defaultTopic.name);
+  if (options.access)
+    guard(app, options.access, {
+      defaultTopic: () => context.service.defaultTopic.name,
+      onChange() {
+        for (const readers of [liveReaders, plainReads, searchReaders, searchFollowers]) readers.endRevoked();
+      },
+      checkMs: context.bounds.timeoutCheckMs,
+    });
   routes(app, context);
   streamRoute(app, {
     ...context,
     metrics: options.metrics,
-    access: options.access ?? null,
     closing: closing.signal,
   });
 
   const close = async (deadlineMs: number): Promise<void> => {
     closing.abort();
     liveReaders.stop();
-    context.searchReaders.stop();
-    context.searchFollowers.stop();
+    searchReaders.stop();
+    searchFollowers.stop();
     connections.close();
     const timer = setTimeout(() => connections.destroyAll(), deadlineMs);
     await Promise.all([listeners.close(), app.close()]);

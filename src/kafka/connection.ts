@@ -170,6 +170,7 @@ export class Connection {
   }
 
   closeIfOverdue(timeouts: ConnectionTimeouts): void {
+    if (this.#options.session.isRevoked) this.close('unauthenticated', 'its token was removed');
     const nowMs = performance.now();
     if (this.#sendingSinceMs !== null && nowMs - this.#sendingSinceMs > timeouts['slow-reader'])
       this.close('slow-reader', `a response was not taken within ${timeouts['slow-reader']} ms`);
@@ -368,6 +369,7 @@ export class Connection {
     const request = decodeRequest(api, header);
     if (name === 'ApiVersions') this.#clientSoftware = softwareIn(request as RequestOf<'ApiVersions'>);
     if (!isSmall(name, header) && loopShare.spent()) await loopShare.turn();
+    const { permissions } = session;
     const response = await handler(request as never, {
       ...context,
       version,
@@ -376,9 +378,12 @@ export class Connection {
       clientSoftware: this.#clientSoftware,
       signal: this.#leaving.signal,
       order: this.#order,
-      permissions: session.permissions,
+      permissions,
       hold: (sizeBytes) => this.#hold(sizeBytes),
     });
+    // It may have waited for records that the token may no longer read. The client repeats it on a new connection.
+    if (name === 'Fetch' && !session.permissions.includes(permissions))
+      throw new Refusal('unauthenticated', 'its token was removed or limited during a Fetch');
     onRequest({ api: name, error: errorNameOf(errorCodeIn(response ?? {})) });
     return response;
   }

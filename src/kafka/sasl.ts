@@ -31,6 +31,11 @@ export class Session {
     return this.#tokens === null || this.#current() !== null;
   }
 
+  /** The client has logged in with a token that has been removed since. */
+  get isRevoked(): boolean {
+    return this.#password !== null && !this.isRefused && !this.isOpen;
+  }
+
   mayCall(name: ApiName): boolean {
     return this.isOpen || OPEN_APIS.includes(name);
   }

@@ -53,10 +53,22 @@ export class Permissions {
     for (const name of topics) if (!granting.some((grant) => allows(grant.topics, name))) return false;
     return granting.length > 0;
   }
+
+  /** True if a token with these permissions has lost none of the `former` ones. */
+  includes(former: Permissions): boolean {
+    return former.#grants.every(({ role, topics, groups }) =>
+      this.#grants.some(
+        (grant) => grant.role === role && allowsAll(grant.topics, topics) && allowsAll(grant.groups, groups),
+      ),
+    );
+  }
 }
 
 const allows = (patterns: readonly string[] | undefined, name: string): boolean =>
   patterns?.some((one) => (one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : name === one)) ?? true;
+
+const allowsAll = (patterns: readonly string[] | undefined, others: readonly string[] = ['*']): boolean =>
+  others.every((other) => allows(patterns, other));
 
 /**
  * The words after a token, such as `topics=orders,billing.*`. Returns the problem instead if they are wrong. It quotes nothing, since a

@@ -2,13 +2,14 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { LoggerError } from '../../errors.ts';
+import { revocationOf } from '../request/access.ts';
 
-/** Counts readers in progress. Each has a signal that aborts when its client leaves or the API closes. */
+/** Counts readers in progress. Each has a signal that aborts when its client leaves, its token is revoked or the API closes. */
 export class Readers {
   readonly #limit: number;
   readonly #what: string;
   readonly #onCount: (count: number) => void;
-  readonly #active = new Set<AbortController>();
+  readonly #active = new Map<AbortController, ServerResponse>();
   #stopped = false;
 
   constructor(limit: number, what: string, onCount: (count: number) => void = () => {}) {
@@ -17,15 +18,18 @@ export class Readers {
     this.#onCount = onCount;
   }
 
-  /** Counts a reader until `response` is closed. Throws too-many-requests at the limit. */
+  /** Counts a reader until `response` is closed. Throws too-many-requests at the limit, and as `throwIfRevoked`. */
   enter(response: ServerResponse): AbortSignal {
     if (this.#active.size >= this.#limit)
       throw new LoggerError('too-many-requests', `${this.#limit} ${this.#what} are already open`);
+    // The request may have waited since its token was checked.
+    const revocation = revocationOf(response.req);
+    if (revocation !== null) throw revocation;
     const controller = new AbortController();
     if (this.#stopped || response.closed) controller.abort();
     // A closed response never emits `close` again, so it must not be counted.
     if (response.closed) return controller.signal;
-    this.#active.add(controller);
+    this.#active.set(controller, response);
     // A client that waits keeps its side of the connection open. This one has left, or wants only what exists now.
     const { socket } = response;
     const leave = (): void => controller.abort();
@@ -44,8 +48,21 @@ export class Readers {
   /** Ends every wait, now and from now on. */
   stop(): void {
     this.#stopped = true;
-    for (const controller of this.#active) controller.abort();
+    for (const controller of this.#active.keys()) controller.abort();
   }
+
+  /** Ends the readers that their tokens no longer cover. */
+  endRevoked(): void {
+    for (const [controller, { req }] of this.#active) {
+      const revocation = revocationOf(req);
+      if (revocation !== null) controller.abort(revocation);
+    }
+  }
+}
+
+/** Throws unauthorized, forbidden or not-ready if the reader was ended because of its token. */
+export function throwIfRevoked({ reason }: AbortSignal): void {
+  if (reason instanceof LoggerError) throw reason;
 }
 
 /** Aborts after `ms` or with `outer`. */

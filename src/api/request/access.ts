@@ -17,13 +17,59 @@ export interface Access {
 const REALM = 'Bearer realm="distributed-logger"';
 const CREDENTIALS = /^bearer +([^ ]+) *$/i;
 
-const granted = new WeakMap<IncomingMessage, Permissions>();
+/** A request whose token was accepted. */
+interface Admitted {
+  readonly permissions: Permissions;
+  /** The check that it has passed, with the tokens of the moment. */
+  readonly check: () => Permissions | LoggerError;
+  /** Its handler has decided by `permissions`, which `check` cannot repeat. */
+  isDecidedByHandler: boolean;
+}
+
+const admitted = new WeakMap<IncomingMessage, Admitted>();
 
 /** What the token of a request allows; everything where none is needed. */
-export const permissionsOf = ({ raw }: FastifyRequest): Permissions => granted.get(raw) ?? Permissions.ALL;
+export function permissionsOf({ raw }: FastifyRequest): Permissions {
+  const found = admitted.get(raw);
+  if (found === undefined) return Permissions.ALL;
+  found.isDecidedByHandler = true;
+  return found.permissions;
+}
+
+/** For a request in progress: the error if its token has been removed or limited since, and may no longer cover it. Otherwise null. */
+export function revocationOf(request: IncomingMessage): LoggerError | null {
+  const found = admitted.get(request);
+  if (found === undefined) return null;
+  const now = found.check();
+  if (now instanceof LoggerError) return now;
+  return found.isDecidedByHandler && !now.includes(found.permissions)
+    ? new LoggerError('not-ready', 'the limits of the token have changed: repeat the call')
+    : null;
+}
+
+export interface Guarded {
+  readonly defaultTopic: () => string;
+  /** Called soon after the tokens have changed, and before the first request is checked with the new ones. */
+  readonly onChange: () => void;
+  readonly checkMs: number;
+}
 
 /** Checks the tokens of all routes that are added after this call, by what their operations declare. */
-export function guard(app: FastifyInstance, access: Access, defaultTopic: () => string): void {
+export function guard(
+  app: FastifyInstance,
+  access: Access,
+  { defaultTopic, onChange, checkMs }: Guarded,
+): void {
+  let known = access.tokens();
+  const tokens = (): Tokens => {
+    if (known !== access.tokens()) {
+      known = access.tokens();
+      onChange();
+    }
+    return known;
+  };
+  const timer = setInterval(tokens, checkMs).unref();
+  app.addHook('onClose', async () => clearInterval(timer));
   app.addHook('onRoute', ({ url, method, config }) => {
     if (url.startsWith('/api/') && rolesFor(url, config, access).length === 0)
       throw new Error(`${method} ${url} declares no role`);
@@ -32,10 +78,15 @@ export function guard(app: FastifyInstance, access: Access, defaultTopic: () => 
     const { url = '', config } = request.routeOptions;
     const needed = rolesFor(url, config, access);
     if (needed.length === 0) return done();
-    const found = authenticate(needed, request.headers, access.tokens());
-    if (found instanceof LoggerError) return done(found);
-    granted.set(request.raw, found);
-    done(found.everywhere(needed) ? undefined : limitRefusal(request, needed, found, defaultTopic));
+    const check = (): Permissions | LoggerError => {
+      const found = authenticate(needed, request.headers, tokens());
+      if (found instanceof LoggerError || found.everywhere(needed)) return found;
+      return limitRefusal(request, needed, found, defaultTopic) ?? found;
+    };
+    const permissions = check();
+    if (permissions instanceof LoggerError) return done(permissions);
+    admitted.set(request.raw, { permissions, check, isDecidedByHandler: false });
+    done();
   });
 }
 
@@ -48,7 +99,7 @@ function rolesFor(
 }
 
 /** The permissions of the token if it has one of the roles, for whatever topics; otherwise the error. */
-export function authenticate(
+function authenticate(
   needed: readonly AccessRole[],
   { authorization }: IncomingHttpHeaders,
   tokens: Tokens,

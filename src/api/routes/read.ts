@@ -15,7 +15,7 @@ import type { ApiContext } from '../context.ts';
 import { confirmLeadership } from '../leader/redirect.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import type { Progress } from '../reading/catch-up.ts';
-import { within, writeAndDrain } from '../reading/readers.ts';
+import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import type { Chunk, Position } from '../reading/rows.ts';
 import { forbidden, permissionsOf } from '../request/access.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from '../request/parameters.ts';
@@ -61,11 +61,10 @@ async function read(
   const { service, topic } = context;
   if (wanted.linearizable) await confirmLeadership(service);
   const { group } = wanted;
-  const permissions = permissionsOf(request);
-  if (group !== null && !permissions.everywhere(['read'])) {
+  if (group !== null && !permissionsOf(request).everywhere(['read'])) {
     // A resumed stream may be on a follower, and learns nothing of its group.
     const others = wanted.isResumed ? [] : await service.groups.topicsOf(group);
-    if (!permissions.onGroup(['read'], group, [topic.name, ...others]))
+    if (!permissionsOf(request).onGroup(['read'], group, [topic.name, ...others]))
       throw forbidden(['read'], `for the group ${JSON.stringify(group)} or one of its topics`);
   }
   const committed =
@@ -89,7 +88,9 @@ async function readRows(
   const { topic } = context;
   if (from >= topic.offsets.commit && wanted.waitMs > 0) {
     // A long-poll ends with the first record, at its deadline, when the client leaves or when the API closes. Then answer what exists.
-    await topic.waitForCommit(from, within(wanted.waitMs, context.liveReaders.enter(reply.raw)));
+    const ended = context.liveReaders.enter(reply.raw);
+    await topic.waitForCommit(from, within(wanted.waitMs, ended));
+    throwIfRevoked(ended);
   }
   topic.requireCurrentCommit();
   if (from > topic.offsets.commit && wanted.waitMs === 0) await topic.requireReached(from);
@@ -217,6 +218,7 @@ async function followLive(
   try {
     if (await writeAndDrain(response, `retry: ${context.bounds.reconnectMs}\n\n`, ended))
       await follow(offset, response, ended, context);
+    throwIfRevoked(ended);
   } catch (error) {
     writeProblemEvent(error, response, context);
   } finally {

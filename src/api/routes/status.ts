@@ -7,7 +7,7 @@ import { BOUNDS } from '../bounds.ts';
 import type { ApiContext } from '../context.ts';
 import { confirmLeadership, refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
-import { within } from '../reading/readers.ts';
+import { throwIfRevoked, within } from '../reading/readers.ts';
 import { duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
 import { partitionOf, withPartitions } from '../request/topics.ts';
 
@@ -84,8 +84,11 @@ async function waitForLeader(
   const waitMs = duration('wait', wait, bounds.maxWaitMs);
   const epoch =
     above === undefined ? NO_EPOCH : wholeNumber('epoch-above', above, [0, Number.MAX_SAFE_INTEGER]);
-  if (waitMs > 0) await service.leaderAbove(epoch, within(waitMs, liveReaders.enter(reply.raw)));
-  else if (above !== undefined) throw new LoggerError('invalid-request', 'epoch-above needs wait');
+  if (waitMs > 0) {
+    const ended = liveReaders.enter(reply.raw);
+    await service.leaderAbove(epoch, within(waitMs, ended));
+    throwIfRevoked(ended);
+  } else if (above !== undefined) throw new LoggerError('invalid-request', 'epoch-above needs wait');
 }
 
 /**

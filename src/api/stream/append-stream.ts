@@ -7,12 +7,11 @@ import { LoggerError } from '../../errors.ts';
 import type { AppendTicket } from '../../service/index.ts';
 import { type ApiContext, type ApiMetrics, LOG_ROUTE, type Sample } from '../context.ts';
 import { answerTo } from '../problems.ts';
-import { type Access, authenticate, forbidden } from '../request/access.ts';
+import { revocationOf } from '../request/access.ts';
 import { appendMessage } from '../routes/append.ts';
 
 export interface StreamContext extends ApiContext {
   readonly metrics: ApiMetrics;
-  readonly access: Access | null;
   /** Aborts when the API begins to close. */
   readonly closing: AbortSignal;
 }
@@ -29,6 +28,7 @@ const CONTROL_HEADER_BYTES = 6;
 /** Codes of the closing handshake (RFC 6455, 7.4.1). */
 const NORMAL = 1000;
 const GOING_AWAY = 1001;
+const POLICY_VIOLATION = 1008;
 
 /** Completes the handshake. Rejects with invalid-request if it is malformed, or if the client has left. */
 export function openStream(request: IncomingMessage, head: Buffer, context: StreamContext): Promise<void> {
@@ -63,6 +63,7 @@ class AppendStream {
   /** Its bytes so far; null if a message has just ended in the chunk that is being read. */
   #partialBytes: number | null = 0;
   #closingSinceMs: number | null = null;
+  #isRevoked = false;
 
   constructor(ws: WebSocket, request: IncomingMessage, context: StreamContext) {
     this.#ws = ws;
@@ -74,7 +75,10 @@ class AppendStream {
   run(): void {
     const { bounds, closing } = this.#context;
     const check = (): void => this.#check(performance.now());
-    const timer = setInterval(check, bounds.timeoutCheckMs);
+    const timer = setInterval(() => {
+      this.#isRevoked = revocationOf(this.#request) !== null;
+      check();
+    }, bounds.timeoutCheckMs);
     closing.addEventListener('abort', check);
     const onControl = ({ length }: Buffer): void => {
       if (this.#partialBytes !== null) this.#partialBytes -= CONTROL_HEADER_BYTES + length;
@@ -158,13 +162,9 @@ class AppendStream {
   }
 
   #append(data: Buffer, isBinary: boolean, sample: Sample): Promise<AppendResult> {
-    const { access, closing, service } = this.#context;
-    if (closing.aborted) throw new LoggerError('shutting-down');
-    // The token may have been revoked since the handshake.
-    const found = access && authenticate(['produce'], this.#request.headers, access.tokens());
-    if (found instanceof LoggerError) throw found;
-    if (found?.onTopic(['produce'], service.defaultTopic.name) === false)
-      throw forbidden(['produce'], 'for the default topic');
+    if (this.#context.closing.aborted) throw new LoggerError('shutting-down');
+    const revocation = revocationOf(this.#request);
+    if (revocation !== null) throw revocation;
     if (!isBinary) throw new LoggerError('invalid-request', 'the message is text: expected a record batch');
     // The log keeps recent batches in memory, and a view would keep the whole read buffer there.
     const body = data.buffer.byteLength > 2 * data.length ? Buffer.alloc(data.length, data) : data;
@@ -178,6 +178,7 @@ class AppendStream {
       if (nowMs - this.#closingSinceMs > bounds.lingerMs) this.#ws.terminate();
     } else if (this.#partial && nowMs - this.#partial.sinceMs > bounds.requestTimeoutMs) this.#ws.terminate();
     else if (this.#unanswered > 0) return;
+    else if (this.#isRevoked) this.#ws.close(POLICY_VIOLATION);
     else if (closing.aborted || !service.leadership().leading) this.#ws.close(GOING_AWAY);
     else if (nowMs - this.#activeMs > bounds.keepAliveTimeoutMs) this.#ws.close(NORMAL);
   }

@@ -106,7 +106,9 @@ test('the stream works over TLS with a token', async (t) => {
 
 test('the handshake needs the role produce, and a revoked token appends no more', async (t) => {
   let tokens = new Tokens([{ role: 'read', token: TOKEN }]);
-  const api = await startApi(t, { access: { tokens: () => tokens, metricsNeedToken: false } });
+  const access = { tokens: () => tokens, metricsNeedToken: false };
+  // Before the periodic check closes the stream.
+  const api = await startApi(t, { access, bounds: { timeoutCheckMs: 600_000 } });
   const headers = { authorization: `Bearer ${TOKEN}` };
   assertProblem(await handshake(api), 'unauthorized');
   assertProblem(await handshake(api, headers), 'forbidden');

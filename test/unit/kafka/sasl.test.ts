@@ -130,6 +130,38 @@ describe('SASL/PLAIN', () => {
     assert.equal(roles.length, 1);
   });
 
+  test('an idle connection is closed when its token is removed, and others stay', async (t) => {
+    let current = tokens;
+    const { port, closed } = await kafkaServer(t, { tokens: () => current });
+    const [reader, producer] = [await KafkaClient.connect(port), await KafkaClient.connect(port)];
+    await login(reader, READER);
+    await login(producer, PRODUCER);
+    current = new Tokens([{ token: PRODUCER, role: 'produce' }]);
+    await reader.closed();
+    assert.equal((await producer.ask('Metadata', 12, allTopics)).topics.length, 1);
+    assert.deepEqual(closed, ['unauthenticated']);
+  });
+
+  test('a Fetch is not answered if its token is limited while it waits', async (t) => {
+    let current = tokens;
+    const replacements = [
+      { token: READER, role: 'read' },
+      { token: READER, role: 'read', topics: ['other'] },
+    ];
+    const Fetch = async () => {
+      current = new Tokens([replacements.shift()]);
+      return { errorCode: 0, sessionId: 0, responses: [] };
+    };
+    const { port, closed } = await kafkaServer(t, { tokens: () => current, handlers: { Fetch } });
+    const client = await KafkaClient.connect(port);
+    await login(client, READER);
+    const fetch = { maxWaitMs: 1, minBytes: 1, topics: [], forgottenTopicsData: [] };
+    assert.equal((await client.ask('Fetch', 11, fetch)).errorCode, 0);
+    client.send('Fetch', 11, fetch);
+    await client.closed();
+    assert.deepEqual([client.hasMore, closed], [false, ['unauthenticated']]);
+  });
+
   test('where no tokens are asked for, any password will do', async (t) => {
     const { port } = await kafkaServer(t);
     const client = await KafkaClient.connect(port);
