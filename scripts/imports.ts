@@ -33,6 +33,10 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { 'errors.ts': [], 'limits.ts': [], 'engine.ts': [], 'version.ts': [], page: [] },
 ];
 
+/** Inside src/log, a folder imports only later ones. Its top files come first, except for these two, which all may import. */
+const LOG_ROWS = ['recovery', 'partitions', 'segments', 'tables', 'format', 'disk'];
+const LOG_SHARED = ['log/types.ts', 'log/failures.ts'];
+
 /** The relative imports of each file, as paths from src. */
 export type Imports = ReadonlyMap<string, readonly string[]>;
 
@@ -48,9 +52,12 @@ export function readImports(directory: string): Imports {
 
 const partOf = (file: string): string => file.split('/')[0] ?? '';
 const layerOf = (file: string): number => LAYERS.findIndex((layer) => Object.hasOwn(layer, partOf(file)));
+const rowOf = (file: string): number => LOG_ROWS.indexOf(file.split('/')[1] ?? '');
 
 function importProblem(file: string, target: string): string | null {
   const part = partOf(target);
+  if (part === 'log' && partOf(file) === 'log' && !LOG_SHARED.includes(target) && rowOf(target) < rowOf(file))
+    return `${file} imports ${target}, which is in an earlier row of src/log`;
   if (part === partOf(file) || target === '../package.json') return null;
   if (layerOf(target) <= layerOf(file)) return `${file} imports ${target}, which is not in a lower layer`;
   const entries = LAYERS[layerOf(target)]?.[part] ?? [];

@@ -86,7 +86,7 @@ export class Bucket implements OldRecords {
   /** For how long something committed has been unsaved. Null until the log has a folder. */
   get backupAgeMs(): number | null {
     const { log, replicated } = this.#parts;
-    const state = log.topics.packs.bucket;
+    const state = log.tables.committed.bucket;
     if (state === null) return null;
     const nowMs = replicated.time.now();
     if (isSaved(state, replicated.commit)) this.#savedMs = nowMs;
@@ -139,7 +139,7 @@ export class Bucket implements OldRecords {
   }
 
   get #pointer(): Pointer | null {
-    const { url = '', backup = null } = this.#parts.log.topics.packs.bucket ?? {};
+    const { url = '', backup = null } = this.#parts.log.tables.committed.bucket ?? {};
     return backup === null ? null : { url, backup };
   }
 
@@ -152,8 +152,8 @@ export class Bucket implements OldRecords {
     let cancel = (): void => {};
     let failures = 0;
     const run = async (): Promise<void> => {
-      const { topics } = this.#parts.log;
-      const before = topics.bucket?.at;
+      const { tables } = this.#parts.log;
+      const before = tables.atEnd.bucket?.at;
       let waitMs = everyMs;
       try {
         await work().catch((error: unknown) => this.#confirm(error));
@@ -162,7 +162,7 @@ export class Bucket implements OldRecords {
       } catch (error) {
         const isPassing = error instanceof LoggerError && PASSING.has(error.code);
         if (!isPassing) this.#problems.set(job, messageOf(error));
-        const isStuck = job === 'save' && !isPassing && topics.bucket?.at === before;
+        const isStuck = job === 'save' && !isPassing && tables.atEnd.bucket?.at === before;
         failures = isStuck ? failures + 1 : 1;
         // Only the leader saves, so there is no need for jitter.
         waitMs = backoffMs(failures, SAVE_BACKOFF, () => 1);
@@ -185,7 +185,7 @@ export class Bucket implements OldRecords {
   async #probe(): Promise<void> {
     const { settings, stores, log } = this.#parts;
     const store = stores(settings.url);
-    const state = log.topics.packs.bucket;
+    const state = log.tables.committed.bucket;
     const isOwn = state !== null && this.#isOwn(state);
     for await (const _ of store.list(isOwn ? `${state.folder}/backups/` : '')) return;
     if (isOwn)
@@ -201,7 +201,7 @@ export class Bucket implements OldRecords {
     // Followers ask too: the age is right only if somebody looks while everything is saved.
     const ageMs = this.backupAgeMs ?? 0;
     if (!this.#leads) return;
-    const state = log.topics.bucket;
+    const state = log.tables.atEnd.bucket;
     if (state === null || !this.#saver.owns(state)) return await this.#saver.takeFolder();
     // Retention without a bucket deletes records and says nothing. The cleaner is about to record that.
     if (state.backup === null && log.partitions().some(({ start, firstHeld }) => firstHeld > start)) return;
@@ -251,7 +251,7 @@ export class Bucket implements OldRecords {
 
   async #sweep(): Promise<void> {
     const { settings, stores, log, replicated, clock } = this.#parts;
-    const state = log.topics.packs.bucket;
+    const state = log.tables.committed.bucket;
     const pointer = this.#pointer;
     if (!this.#leads || !state || !pointer || !this.#isOwn(state) || pointer.url !== settings.url) return;
     const startedMs = clock.now();
@@ -282,7 +282,7 @@ export class Bucket implements OldRecords {
   async #hasRival({ url, folder }: BucketState): Promise<boolean> {
     const store = this.#parts.stores(url);
     const newest = (await backupsIn(store, folder)).at(-1);
-    const last = (): string => this.#parts.log.topics.bucket?.backup ?? '';
+    const last = (): string => this.#parts.log.tables.atEnd.bucket?.backup ?? '';
     if (newest === undefined || newest <= last()) return false;
     const { parent } = await readBackup(store, newest);
     return newest > last() && parent !== last() && this.#leads;

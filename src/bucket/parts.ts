@@ -19,7 +19,7 @@ export interface BucketSettings {
 export interface BucketParts {
   readonly settings: BucketSettings;
   readonly stores: Stores;
-  readonly log: Pick<DurableLog, 'topics' | 'cut' | 'partitions' | 'read' | 'bytesFrom' | 'full'>;
+  readonly log: Pick<DurableLog, 'tables' | 'cut' | 'partitions' | 'read' | 'bytesFrom' | 'full'>;
   readonly replicated: {
     readonly role: { readonly kind: string; readonly epoch: number };
     readonly commit: LogOffset;

@@ -72,7 +72,7 @@ export async function savePartitions(parts: SaveParts): Promise<Progress> {
 function gatherer(all: readonly Saving[]): (buffer: Buffer) => number {
   const byNumber = new Map(all.map((saving) => [saving.partition.number, saving]));
   const packs = new Map(
-    all.flatMap((saving) => saving.partition.packs.map(({ place }) => [place, saving] as const)),
+    all.flatMap((saving) => saving.partition.packs.map(({ logOffset }) => [logOffset, saving] as const)),
   );
   return (buffer) => {
     let end = 0;

@@ -45,7 +45,7 @@ export class Saver {
     const { settings, log, replicated, command, random, note } = this.#parts;
     const timeMs = replicated.time.now();
     const folder = newFolder(timeMs, random());
-    const before = log.topics.bucket ?? { url: settings.url, backup: null, savedBelow: 0, timeMs };
+    const before = log.tables.atEnd.bucket ?? { url: settings.url, backup: null, savedBelow: 0, timeMs };
     const { url, backup, savedBelow } = before;
     await command({
       bucket: { url, backup, savedBelow, timeMs: before.timeMs, folder, owners: this.#owners() },
@@ -58,13 +58,13 @@ export class Saver {
     const { settings, stores, log, replicated, command, random, defaultTopic } = this.#parts;
     const { url } = settings;
     const { epoch } = replicated.role;
-    const state = log.topics.bucket;
+    const state = log.tables.atEnd.bucket;
     if (state === null) return;
     const cut = log.cut(defaultTopic(), replicated.time.now());
     let { at } = state;
     const assertWanted = (): void => {
       const { role } = replicated;
-      const isSame = role.kind === 'leader' && role.epoch === epoch && log.topics.bucket?.at === at;
+      const isSame = role.kind === 'leader' && role.epoch === epoch && log.tables.atEnd.bucket?.at === at;
       if (!isSame || this.#ending.aborted) throw new LoggerError('not-leader');
     };
     for (assertWanted(); replicated.commit < cut.offset; assertWanted()) await this.#pause(COMMIT_POLL_MS);
@@ -98,7 +98,7 @@ export class Saver {
           throw unavailable(`${url}/${tables.key} has vanished during the backup`);
         }
       } catch (error) {
-        if (isDamage(error)) this.#spoiled = log.topics.bucket?.progress;
+        if (isDamage(error)) this.#spoiled = log.tables.atEnd.bucket?.progress;
         void uploads.discard(error);
         throw error;
       }
@@ -110,7 +110,7 @@ export class Saver {
       const { at: _, progress: __, ...before } = state;
       const saved = { url, owners: this.#owners(), backup: key, savedBelow: cut.offset, timeMs: cut.timeMs };
       const committed = command({ bucket: { ...before, ...(isWhole ? saved : { progress: key }) } });
-      at = log.topics.bucket?.at ?? at;
+      at = log.tables.atEnd.bucket?.at ?? at;
       await committed;
       this.damage = damage ?? this.damage;
       if (isWhole) return this.#reader.remember(url, backup);

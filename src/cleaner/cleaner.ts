@@ -7,7 +7,7 @@ import { hasOwnRetention } from '../log/index.ts';
 import { Compactor } from './compactor.ts';
 import { Expiry } from './expiry.ts';
 import { Packer } from './packer.ts';
-import { bytesFrom, type CleanerParts, type LogRetention, partitionsOf, SupersededError } from './parts.ts';
+import { type CleanerParts, type LogRetention, partitionsOf, SupersededError } from './parts.ts';
 import { Reclaimer } from './reclaim.ts';
 
 /** Of `DLOG_RETENTION_BYTES`. With half of the log kept, each appended byte costs one more in copies. */
@@ -84,7 +84,7 @@ export class Cleaner {
     if (totalBytes <= limitBytes) return null;
     const kept = partitions.get(number);
     // The number may belong to another partition by now.
-    if (kept === undefined || kept.topicId !== this.#parts.log.topics.partitionOf(number)?.topicId)
+    if (kept === undefined || kept.topicId !== this.#parts.log.tables.atEnd.partitionOf(number)?.topicId)
       return null;
     const isSmall = kept.sizeBytes < limitBytes / partitions.size;
     if (isSmall && totalBytes <= (limitBytes * KEPT_SHARE_MAX) / KEPT_SHARE) return null;
@@ -127,7 +127,7 @@ export class Cleaner {
   /** A new leader's tables are old until it has committed what its predecessors left. */
   get #isOnDuty(): boolean {
     const { log, replicated } = this.#parts;
-    const { isUsed, isIncomplete } = log.topics.packs;
+    const { isUsed, isIncomplete } = log.tables.committed.packs;
     return isUsed && !isIncomplete && replicated.role.kind === 'leader' && replicated.catchUp === 'current';
   }
 
@@ -144,9 +144,9 @@ export class Cleaner {
     const partitions = new Map<number, { topicId: string | undefined; sizeBytes: number }>();
     let totalBytes = 0;
     for (const { place, settings } of partitionsOf(this.#parts)) {
-      if (!hasOwnRetention(settings) || this.#parts.log.topics.packs.bucket !== null) continue;
-      const topicId = this.#parts.log.topics.committed.partitionOf(place.number)?.topicId;
-      const sizeBytes = await bytesFrom(this.#parts.log, place, 0);
+      if (!hasOwnRetention(settings) || this.#parts.log.tables.committed.bucket !== null) continue;
+      const topicId = this.#parts.log.tables.committed.partitionOf(place.number)?.topicId;
+      const sizeBytes = await this.#parts.log.partition(place).bytesFrom(0);
       partitions.set(place.number, { topicId, sizeBytes });
       totalBytes += sizeBytes;
     }

@@ -15,10 +15,10 @@ import {
 } from '../batch/index.ts';
 import { LoopShare, loopShare } from '../lib/loop-share.ts';
 import { inTurns, type Share, type Steps } from '../lib/turns.ts';
-import { localFirstOf, type SharedLog, type TopicOffset, type TopicPlace } from '../log/index.ts';
+import { localFirstOf, type PartitionPlace, type SharedLog, type TopicOffset } from '../log/index.ts';
 import { KeyMap } from './key-map.ts';
 import type { Packer } from './packer.ts';
-import { bytesFrom, type CleanerParts, type Partition, readCommitted } from './parts.ts';
+import { type CleanerParts, type Partition, readCommitted } from './parts.ts';
 
 /** The share of new bytes from which a pass begins while space is short. */
 const PRESSED_DIRTY_RATIO = 0.125;
@@ -62,15 +62,15 @@ export class Compactor {
   async #due({ place, settings }: Partition, isPressed: boolean): Promise<Pass | null> {
     const { log, replicated, sizes } = this.#parts;
     const nowMs = replicated.time.certainMs();
-    const { compactedBelow, tombstones } = log.topics.packs.of(place);
-    const first = log.topicFirst(place);
-    const commit = log.topics.commitOf(place.number);
+    const { compactedBelow, tombstones } = log.partition(place).committed;
+    const first = log.partition(place).first;
+    const commit = log.tables.commitOf(place.number);
     const dirtyFrom = Math.max(first, compactedBelow);
     const purgeBelow =
       tombstones && tombstones.sinceMs + settings.deleteRetentionMs < nowMs ? tombstones.below : 0;
     if (dirtyFrom >= commit) return purgeBelow > first ? { dirtyFrom, until: dirtyFrom, purgeBelow } : null;
     const lagMs = Math.max(settings.minCompactionLagMs, isPressed ? 0 : sizes.compactionLagMs);
-    const old = await log.topicOffsetAtTime(place, Math.max(0, nowMs - lagMs));
+    const old = await log.partition(place).offsetAtTime(Math.max(0, nowMs - lagMs));
     const pass = { dirtyFrom, until: Math.max(dirtyFrom, Math.min(old, commit)), purgeBelow };
     if (purgeBelow > first) return pass;
     if (pass.until === dirtyFrom) return null;
@@ -96,7 +96,7 @@ export class Compactor {
       else this.removedRecords += 1;
       return isKept;
     };
-    for (let from = log.topicFirst(place); from < below; )
+    for (let from = log.partition(place).first; from < below; )
       from = await this.#packer.pack(partition, {
         from,
         until: below,
@@ -104,16 +104,16 @@ export class Compactor {
         thin: (batch) => thinned(batch, keeps, share()),
       });
     // Their time counts from now: a reader who has just seen an older value must still find the tombstone.
-    const waiting = pass.purgeBelow === 0 ? log.topics.packs.of(place).tombstones : null;
+    const waiting = pass.purgeBelow === 0 ? log.partition(place).committed.tombstones : null;
     const tombstones = waiting ?? (hasTombstones ? { below, sinceMs: replicated.time.now() } : null);
     await appends.command({ compacted: { ...place, asOf, below, ...(tombstones && { tombstones }) } });
     this.passes += 1;
   }
 
   /** Resolves with the offset below which all keys are noted: `until`, unless the map is full. */
-  async #noteKeys(place: TopicPlace, pass: Pass, keys: KeyMap, share: () => Share): Promise<TopicOffset> {
+  async #noteKeys(place: PartitionPlace, pass: Pass, keys: KeyMap, share: () => Share): Promise<TopicOffset> {
     for (let from = pass.dirtyFrom; from < pass.until; ) {
-      from = Math.max(from, this.#parts.log.topicFirst(place));
+      from = Math.max(from, this.#parts.log.partition(place).first);
       if (from >= pass.until) break;
       const stored = await readCommitted(this.#parts, place, from, this.#packer.packBytes);
       for (const { bytes } of batchesOf(stored)) {
@@ -139,9 +139,9 @@ function* noting(batch: Buffer, { dirtyFrom, until }: Pass, keys: KeyMap): Steps
 }
 
 /** Also those that only the bucket has, or each few new records would look like reason enough to rewrite them all. */
-async function allBytesFrom(log: SharedLog, place: TopicPlace, from: TopicOffset): Promise<number> {
-  const held = log.topics.packs.of(place);
+async function allBytesFrom(log: SharedLog, place: PartitionPlace, from: TopicOffset): Promise<number> {
+  const held = log.partition(place).committed;
   const span = { from: Math.max(from, held.start), to: localFirstOf(held) };
-  const savedBytes = span.from < span.to ? await log.savedBytes(place, span) : 0;
-  return savedBytes + (await bytesFrom(log, place, Math.max(from, span.to)));
+  const savedBytes = span.from < span.to ? await log.partition(place).savedBytes(span) : 0;
+  return savedBytes + (await log.partition(place).bytesFrom(Math.max(from, span.to)));
 }

@@ -9,9 +9,9 @@ import {
   type LogOffset,
   localFirstOf,
   type PartitionPacks,
+  type PartitionPlace,
   type SegmentSpan,
   type TopicOffset,
-  type TopicPlace,
 } from '../log/index.ts';
 import {
   type CleanerParts,
@@ -68,7 +68,7 @@ export class Expiry {
     const oldMs = retention.maxAgeMs > 0 ? nowMs - retention.maxAgeMs : -Infinity;
     const partitions = partitionsOf(this.#parts);
     // The log's retention then only bounds the volume.
-    const hasBucket = log.topics.packs.bucket !== null;
+    const hasBucket = log.tables.committed.bucket !== null;
     const inherited = hasBucket ? { ...retention, maxAgeMs: 0 } : retention;
     // Nothing may be committed between the look at the segments and this one.
     const starts = partitions.map(({ place, settings }) =>
@@ -83,7 +83,7 @@ export class Expiry {
     for (const [at, partition] of partitions.entries()) {
       const { place, asOf } = partition;
       const start = starts[at] ?? (await this.#startBySettings(partition, inherited, nowMs).catch(failed));
-      const offset = Math.max(start, log.topicFirst(place));
+      const offset = Math.max(start, log.partition(place).first);
       if (this.#isWorthCommand(place, offset, segments))
         commands.push({ startAt: { ...place, asOf, offset } });
     }
@@ -97,29 +97,29 @@ export class Expiry {
    * A command each second would use up the reserve of a full volume, and none could free it any more. There a start moves only for new
    * settings, or past the end of a segment or pack.
    */
-  #isWorthCommand(place: TopicPlace, offset: TopicOffset, segments: readonly SegmentSpan[]): boolean {
-    const { topics, heldBackBytes } = this.#parts.log;
-    const { start, packs, configuredAt } = topics.packs.of(place);
+  #isWorthCommand(place: PartitionPlace, offset: TopicOffset, segments: readonly SegmentSpan[]): boolean {
+    const { tables, heldBackBytes } = this.#parts.log;
+    const { start, packs, configuredAt } = tables.committed.packs.of(place);
     if (offset <= start) return false;
     if (heldBackBytes > 0 || configuredAt >= this.#decidedAt) return true;
     const ends = [...segments.map(({ startOf }) => startOf(place)), ...packs.map(({ to }) => to)];
-    return offset >= topics.commitOf(place.number) || ends.some((end) => start < end && end <= offset);
+    return offset >= tables.commitOf(place.number) || ends.some((end) => start < end && end <= offset);
   }
 
   /** It loses what is in the log below `below`, and packs that are older than `oldMs`. */
   #startByLog(
-    place: TopicPlace,
+    place: PartitionPlace,
     segments: readonly SegmentSpan[],
     below: LogOffset,
     oldMs: number,
   ): TopicOffset {
-    const { topics } = this.#parts.log;
+    const { tables } = this.#parts.log;
     const next = segments.find(({ base }) => base >= below);
-    const unpacked = below === 0 ? 0 : (next?.startOf(place) ?? topics.commitOf(place.number));
-    const { packs } = topics.packs.of(place);
+    const unpacked = below === 0 ? 0 : (next?.startOf(place) ?? tables.commitOf(place.number));
+    const { packs } = tables.committed.packs.of(place);
     // A pack that compaction has emptied has no time.
     const lastDue = packs.findLast(
-      (pack) => pack.place < below || (pack.sizeBytes > 0 && pack.maxTimestampMs < oldMs),
+      (pack) => pack.logOffset < below || (pack.sizeBytes > 0 && pack.maxTimestampMs < oldMs),
     );
     return Math.max(unpacked, lastDue?.to ?? 0);
   }
@@ -129,7 +129,7 @@ export class Expiry {
     log: LogRetention,
     nowMs: number,
   ): Promise<TopicOffset> {
-    const held = this.#parts.log.topics.packs.of(place);
+    const held = this.#parts.log.partition(place).committed;
     // Records in the bucket expire by its index (src/bucket/expiry.ts), so that nothing here waits for it.
     if (!settings.deletes || localFirstOf(held) > held.start) return 0;
     // As a broker's default does in Kafka. But the last value of a key must not depend on which logger leads.
@@ -138,11 +138,11 @@ export class Expiry {
     const maxBytes = settings.retentionBytes ?? -1;
     const byAge = maxAgeMs < 0 ? 0 : await this.#firstSince(place, nowMs - maxAgeMs);
     const bySize = maxBytes < 0 ? 0 : await this.#firstWithin(place, maxBytes);
-    return Math.min(Math.max(byAge, bySize), this.#parts.log.topics.commitOf(place.number));
+    return Math.min(Math.max(byAge, bySize), this.#parts.log.tables.commitOf(place.number));
   }
 
-  #knownOf(place: TopicPlace): Known {
-    const packs = this.#parts.log.topics.packs.of(place);
+  #knownOf(place: PartitionPlace): Known {
+    const packs = this.#parts.log.partition(place).committed;
     const known = this.#known.get(place.number);
     if (known?.packs === packs && known.createdAt === place.createdAt) return known;
     const fresh = { packs, createdAt: place.createdAt };
@@ -150,19 +150,19 @@ export class Expiry {
     return fresh;
   }
 
-  async #firstSince(place: TopicPlace, sinceMs: number): Promise<TopicOffset> {
+  async #firstSince(place: PartitionPlace, sinceMs: number): Promise<TopicOffset> {
     const { log } = this.#parts;
-    const first = log.topicFirst(place);
-    if (first >= log.topics.commitOf(place.number)) return first;
+    const first = log.partition(place).first;
+    if (first >= log.tables.commitOf(place.number)) return first;
     const known = this.#knownOf(place);
     known.oldestMs ??= readHeader(await readCommitted(this.#parts, place, first, 1), 0).maxTimestampMs;
-    return known.oldestMs >= sinceMs ? first : await log.topicOffsetAtTime(place, sinceMs);
+    return known.oldestMs >= sinceMs ? first : await log.partition(place).offsetAtTime(sinceMs);
   }
 
   /** The start of the newest batches that have at least `keptBytes`. */
-  async #firstWithin(place: TopicPlace, keptBytes: number): Promise<TopicOffset> {
+  async #firstWithin(place: PartitionPlace, keptBytes: number): Promise<TopicOffset> {
     const { log } = this.#parts;
-    const commit = log.topics.commitOf(place.number);
+    const commit = log.tables.commitOf(place.number);
     if (keptBytes === 0) return commit;
     const known = this.#knownOf(place);
     const { start, packs, packedBelow } = known.packs;
@@ -178,7 +178,7 @@ export class Expiry {
       }
       const batches = await readCommitted(this.#parts, place, Math.max(pack.from, start), pack.sizeBytes);
       // What was read may not be this pack any more.
-      if (log.topics.packs.of(place) !== known.packs) return start;
+      if (log.partition(place).committed !== known.packs) return start;
       // If the partition starts in a gap at the end of the pack, these are the batches behind it.
       if (readHeader(batches, 0).baseOffset < pack.to) offset = firstOfLast(batches, missingBytes);
       break;

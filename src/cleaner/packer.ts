@@ -2,7 +2,7 @@
 
 import { batchesOf, endOffsetOf, readHeader } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
-import type { Pack, TopicOffset, TopicPlace } from '../log/index.ts';
+import type { Pack, PartitionPlace, TopicOffset } from '../log/index.ts';
 import { type CleanerParts, type Partition, readCommitted, SupersededError } from './parts.ts';
 
 /** Beyond this many, packs get larger: every snapshot lists them. */
@@ -53,9 +53,9 @@ export class Packer {
   }
 
   get #hasFewPacks(): boolean {
-    const { committed, packs } = this.#parts.log.topics;
+    const { committed } = this.#parts.log.tables;
     let count = 0;
-    for (const place of committed.places()) count += packs.of(place).packs.length;
+    for (const place of committed.places()) count += committed.packs.of(place).packs.length;
     return count < PACKS_WANTED_MAX;
   }
 
@@ -78,7 +78,7 @@ export class Packer {
   async #pack({ place, asOf: settingsAsOf }: Partition, order: PackOrder): Promise<TopicOffset> {
     const { log, replicated, appends } = this.#parts;
     const asOf = replicated.commit;
-    const { start, packs, configuredAt } = log.topics.packs.of(place);
+    const { start, packs, configuredAt } = log.partition(place).committed;
     if (configuredAt >= settingsAsOf) throw new SupersededError();
     // Compaction frees nothing by itself, so it must not take the space with which segments are freed.
     if (order.thin && !log.hasRoomToCompact) throw new LoggerError('disk-full');
@@ -97,9 +97,10 @@ export class Packer {
     const maxTimestampMs = last ? readHeader(last, 0).maxTimestampMs : 0;
     const command = { ...place, asOf, from, to, sizeBytes, maxTimestampMs };
     await appends.pack(draft.isThinned ? { ...command, isThinned: true } : command, Buffer.concat(batches));
-    const after = log.topics.packs.of(place);
+    const after = log.partition(place).committed;
     const isStored = after.packs.some(
-      (pack) => pack.place >= asOf && pack.from === from && pack.to === to && pack.sizeBytes === sizeBytes,
+      (pack) =>
+        pack.logOffset >= asOf && pack.from === from && pack.to === to && pack.sizeBytes === sizeBytes,
     );
     if (!isStored && after.start < to) throw new SupersededError();
     this.writtenBytes += sizeBytes;
@@ -108,7 +109,7 @@ export class Packer {
 
   /** Takes whole packs while they fit, and then batches that are in no pack yet. So small packs merge. */
   async #draft(
-    place: TopicPlace,
+    place: PartitionPlace,
     from: TopicOffset,
     packs: readonly Pack[],
     order: PackOrder,

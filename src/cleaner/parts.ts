@@ -1,6 +1,13 @@
 // What the parts of the cleaner share.
 
-import type { Command, LogOffset, SharedLog, TopicOffset, TopicPlace, TopicSettings } from '../log/index.ts';
+import type {
+  Command,
+  LogOffset,
+  PartitionPlace,
+  SharedLog,
+  TopicOffset,
+  TopicSettings,
+} from '../log/index.ts';
 
 /** `DLOG_RETENTION_BYTES` and `DLOG_RETENTION_MS` of this logger. 0 means no limit. */
 export interface LogRetention {
@@ -49,14 +56,14 @@ export interface CleanerParts {
 
 /** A partition, and its settings as of the commit offset `asOf`. */
 export interface Partition {
-  readonly place: TopicPlace;
+  readonly place: PartitionPlace;
   readonly settings: TopicSettings;
   readonly asOf: LogOffset;
 }
 
 /** All that exist at the commit offset. */
 export function partitionsOf({ log, replicated }: CleanerParts): Partition[] {
-  const { committed } = log.topics;
+  const { committed } = log.tables;
   return Array.from(committed.places(), ({ number, createdAt }) => ({
     place: { number, createdAt },
     settings: committed.settingsOf(number),
@@ -64,24 +71,14 @@ export function partitionsOf({ log, replicated }: CleanerParts): Partition[] {
   }));
 }
 
-/** The size of the partition's batches from about `from` on: a pack counts as a whole. */
-export async function bytesFrom(log: SharedLog, place: TopicPlace, from: TopicOffset): Promise<number> {
-  const { packs, packedBelow } = log.topics.packs.of(place);
-  let sum = 0;
-  for (const { to, sizeBytes } of packs) if (to > from) sum += sizeBytes;
-  for (const sizeBytes of (await log.layout.bytesFrom(place, Math.max(from, packedBelow))).values())
-    sum += sizeBytes;
-  return sum;
-}
-
 /** Committed batches from the one that holds `offset`, which must be below the commit: at least one. */
 export async function readCommitted(
   { log, replicated }: CleanerParts,
-  place: TopicPlace,
+  place: PartitionPlace,
   offset: TopicOffset,
   maxBytes: number,
 ): Promise<Buffer> {
-  const found = await log.readTopic(place, offset, { maxBytes, below: replicated.commit });
+  const found = await log.partition(place).read(offset, { maxBytes, below: replicated.commit });
   if (found.length === 0) throw new Error(`partition ${place.number} has no committed record ${offset}`);
   return found.length === 1 ? (found[0] as Buffer) : Buffer.concat(found);
 }

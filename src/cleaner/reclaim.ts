@@ -4,7 +4,7 @@ import { binarySearch } from '../lib/binary-search.ts';
 import type { LogOffset, SegmentSpan, TopicOffset } from '../log/index.ts';
 import type { Due } from './expiry.ts';
 import type { Packer } from './packer.ts';
-import { bytesFrom, type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
+import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
 
 /** About what a pack takes besides its batches. It counts as wanted, or small packs would look like space to be won. */
 const PACK_OVERHEAD_BYTES = 256;
@@ -52,9 +52,9 @@ export class Reclaimer {
     const { log, replicated, appends, sizes } = this.#parts;
     // As of the look at the segments: what was not committed then may be truncated during the step, and replaced.
     const { commit } = replicated;
-    const floor = log.topics.packs.floor.offset;
+    const floor = log.tables.committed.packs.floor.offset;
     const segments = log.layout.segments.filter(({ end }) => end > floor);
-    if (log.topics.packs.bucket !== null) return await this.#dropSaved(segments, due);
+    if (log.tables.committed.bucket !== null) return await this.#dropSaved(segments, due);
     const wanted = await this.#wantedBytes(segments);
     const weighed = segments.map((segment) => ({ ...segment, wantedBytes: wanted.get(segment.base) ?? 0 }));
     if (!paysToReclaim(weighed, { ...due, isTight: log.isTight, reclaimMinBytes: sizes.reclaimMinBytes }))
@@ -67,13 +67,16 @@ export class Reclaimer {
     // The partitions must be those that existed there.
     if (firstKept.base > commit) return false;
     await this.#deleteBelow(firstKept);
-    return log.topics.packs.floor.offset > floor;
+    return log.tables.committed.packs.floor.offset > floor;
   }
 
   /** With a bucket nothing is copied: segments go when they are due and saved, and one goes when space is short. */
   async #dropSaved(segments: readonly SegmentSpan[], { bySizeBelow, byAgeBelow }: Due): Promise<boolean> {
     const { log, appends } = this.#parts;
-    const { floor, bucket } = log.topics.packs;
+    const {
+      bucket,
+      packs: { floor },
+    } = log.tables.committed;
     const [oldest] = segments;
     // Until the last segment that was allowed to go is gone, it still counts as used.
     const isShort = log.isTight && oldest?.base === log.first;
@@ -90,7 +93,7 @@ export class Reclaimer {
     await appends.command({
       deleteBelow: { offset: firstKept.base, ends: Array.from(ends, (end) => end ?? 0) },
     });
-    return log.topics.packs.floor.offset > floor.offset;
+    return log.tables.committed.packs.floor.offset > floor.offset;
   }
 
   /** By the base of the segment. */
@@ -106,8 +109,8 @@ export class Reclaimer {
       segments[binarySearch(segments.length, (at) => (segments[at] as SegmentSpan).base > offset) - 1]
         ?.base ?? 0;
     for (const { place } of partitionsOf(this.#parts)) {
-      const { packs, packedBelow } = log.topics.packs.of(place);
-      for (const pack of packs) count(baseOf(pack.place), pack.sizeBytes + PACK_OVERHEAD_BYTES);
+      const { packs, packedBelow } = log.partition(place).committed;
+      for (const pack of packs) count(baseOf(pack.logOffset), pack.sizeBytes + PACK_OVERHEAD_BYTES);
       for (const [base, sizeBytes] of await log.layout.bytesFrom(place, packedBelow)) count(base, sizeBytes);
     }
     this.#packer.expect(totalBytes);
@@ -134,13 +137,15 @@ export class Reclaimer {
   }
 
   async #isSmall({ place }: Partition): Promise<boolean> {
-    return (await bytesFrom(this.#parts.log, place, 0)) * PARTITIONS_AT_ONCE <= this.#packer.packBytes;
+    return (
+      (await this.#parts.log.partition(place).bytesFrom(0)) * PARTITIONS_AT_ONCE <= this.#packer.packBytes
+    );
   }
 
   /** The first offset of the partition that is only in the log below `offset`, where it ends at `end`; null if there is none. */
   #firstBelow({ place }: Partition, offset: LogOffset, end: TopicOffset): TopicOffset | null {
-    const { packs, packedBelow } = this.#parts.log.topics.packs.of(place);
-    return packs.find((pack) => pack.place < offset)?.from ?? (packedBelow < end ? packedBelow : null);
+    const { packs, packedBelow } = this.#parts.log.partition(place).committed;
+    return packs.find((pack) => pack.logOffset < offset)?.from ?? (packedBelow < end ? packedBelow : null);
   }
 
   /** Each pack is filled with the records that follow, so a quiet partition is not copied once for every segment, unless space is short. */
@@ -150,8 +155,8 @@ export class Reclaimer {
     for (;;) {
       const from = this.#firstBelow(partition, offset, end);
       if (from === null) return;
-      const needed = Math.max(end, from + 1, log.topics.packs.of(place).start + 1);
-      const until = Math.min(log.isTight ? needed : Infinity, log.topics.commitOf(place.number));
+      const needed = Math.max(end, from + 1, log.partition(place).committed.start + 1);
+      const until = Math.min(log.isTight ? needed : Infinity, log.tables.commitOf(place.number));
       const to = await this.#packer.pack(partition, { from, until });
       // A deleted partition has no packs and no records, and would be moved for ever.
       if (to <= from) throw new SupersededError();

@@ -6,32 +6,30 @@ import { type ProducerStamp, topicOf } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { DirectoryLock } from './disk/disk.ts';
 import type { DiskSpace, Use } from './disk/disk-space.ts';
-import { addEpoch, lastEpoch, settleEpochs, truncateEpochsAbove } from './epochs.ts';
+import type { DurableStateFile } from './disk/state-file.ts';
 import type { Fatal } from './failures.ts';
+import type { OldRecords } from './format/bucket-state.ts';
 import { INTERNAL_TOPIC, levelOfBatch, parseCommands } from './format/commands.ts';
-import type { OffsetSpan, OldRecords } from './packs/bucket-state.ts';
-import { type Cut, cutOf, type LogPartition, partitionIdIn } from './packs/cut.ts';
-import { Layout } from './packs/layout.ts';
+import { type Cut, cutOf, type LogPartition, partitionIdIn } from './partitions/cut.ts';
+import { Layout } from './partitions/layout.ts';
+import { type PartitionParts, PartitionView } from './partitions/stored-partition.ts';
 import type { LogParts } from './parts.ts';
-import type { DurableStateFile } from './recovery/state-file.ts';
 import { reset } from './reset.ts';
 import { deleteBelow, type RetentionPolicy, retain } from './retention.ts';
+import { addEpoch, lastEpoch, settleEpochs, truncateEpochsAbove } from './segments/epochs.ts';
 import { offsetGone } from './segments/reader.ts';
-import { idIn } from './tables/producers.ts';
 import { tablesAt, truncate } from './truncate.ts';
 import type {
-  ActiveProducer,
   EpochEntry,
   LogOffset,
-  LogTopics,
+  LogTables,
+  PartitionPlace,
   Position,
-  ProducerState,
   ProducerVerdict,
   ReadLimits,
   SharedLog,
+  StoredPartition,
   Synced,
-  TopicOffset,
-  TopicPlace,
 } from './types.ts';
 
 interface DurableLogParts extends LogParts {
@@ -45,7 +43,7 @@ interface DurableLogParts extends LogParts {
 }
 
 export class DurableLog implements SharedLog {
-  readonly #parts: DurableLogParts;
+  readonly #parts: DurableLogParts & PartitionParts;
   /** Name of the change that is running. Nothing can be appended until it has ended. */
   #changing: string | null = null;
   #closed: Promise<void> | null = null;
@@ -54,7 +52,7 @@ export class DurableLog implements SharedLog {
 
   constructor(parts: DurableLogParts) {
     this.layout = new Layout(parts);
-    this.#parts = parts;
+    this.#parts = { ...parts, layout: this.layout };
   }
 
   get uid(): string {
@@ -178,7 +176,7 @@ export class DurableLog implements SharedLog {
     const commands = batches.flatMap(({ bytes }) =>
       topicOf(bytes) === INTERNAL_TOPIC ? parseCommands(bytes) : [],
     );
-    const { guardsDeletion } = this.topics;
+    const { guardsDeletion } = this.tables;
     const releases = commands.some(
       (command) =>
         command.configure ||
@@ -241,22 +239,12 @@ export class DurableLog implements SharedLog {
     return await this.#parts.reader.offsetAt(timestampMs);
   }
 
-  get topics(): LogTopics {
+  get tables(): LogTables {
     return this.#parts.content.tables.topics;
   }
 
-  async readTopic(topic: TopicPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
-    this.#parts.fatal.check();
-    return await this.#parts.partitionReader.read(topic, offset, limits);
-  }
-
-  topicFirst(topic: TopicPlace): TopicOffset {
-    return this.#parts.partitionReader.first(topic);
-  }
-
-  async topicOffsetAtTime(topic: TopicPlace, timestampMs: number): Promise<TopicOffset> {
-    this.#parts.fatal.check();
-    return await this.#parts.partitionReader.offsetAt(topic, timestampMs);
+  partition(place: PartitionPlace): StoredPartition {
+    return new PartitionView(this.#parts, place);
   }
 
   /** Without this, reads of records that are only in the bucket are rejected with `bucket-unavailable`. */
@@ -264,23 +252,19 @@ export class DurableLog implements SharedLog {
     this.#parts.partitionReader.bucket = bucket;
   }
 
-  savedBytes(topic: TopicPlace, span: OffsetSpan): Promise<number> {
-    return this.#parts.partitionReader.savedBytes(topic, span);
-  }
-
   /** As of the commit offset. */
   partitions(): LogPartition[] {
-    const { committed, packs } = this.topics;
+    const { committed } = this.tables;
     return Array.from(committed.places(), ({ number, createdAt }) => {
       const place = { number, createdAt };
       const id = partitionIdIn(committed, place) as string;
-      const { start } = packs.of(place);
+      const { start } = committed.packs.of(place);
       return {
         ...place,
         id,
         settings: committed.settingsOf(number),
         start,
-        firstHeld: this.topicFirst(place),
+        firstHeld: this.partition(place).first,
       };
     });
   }
@@ -289,26 +273,9 @@ export class DurableLog implements SharedLog {
     return cutOf(this.#parts.content, defaultName, timeMs);
   }
 
-  topicOffsetAt(topic: TopicPlace, logOffset: LogOffset): Promise<TopicOffset> {
-    return this.#parts.topicReader.offsetAt(topic, logOffset);
-  }
-
-  judge(stamp: ProducerStamp, count: number, crc: number, topic = 0): ProducerVerdict {
+  judge(stamp: ProducerStamp, count: number, crc: number, number = 0): ProducerVerdict {
     const { producers, topics } = this.#parts.content.tables;
-    return producers.judge(stamp, count, crc, topics.placeOf(topic));
-  }
-
-  producer(id: bigint, topic = 0): ProducerState | null {
-    const { producers, topics } = this.#parts.content.tables;
-    return producers.state(id, topics.placeOf(topic));
-  }
-
-  *producers(topic = 0): Generator<ActiveProducer, void, void> {
-    const { producers, topics } = this.#parts.content.tables;
-    for (const [key, { timestampMs }] of producers.entriesOf(topic)) {
-      const state = producers.state(idIn(key), topics.placeOf(topic));
-      if (state) yield { ...state, timestampMs };
-    }
+    return producers.judge(stamp, count, crc, topics.placeOf(number));
   }
 
   snapshotAt(offset: LogOffset): Promise<Buffer> {

@@ -1,15 +1,21 @@
 // The public face of the log. types.ts describes it; durable-log.ts implements it. Behind that:
-//   - segments/: batches in memory and in files, their writer and their readers;
-//   - tables/: producers, topics and groups, which follow from the batches;
-//   - packs/: where partitions start, and the copies of records that outlive their segments;
-//   - format/: the format level, and the commands that each level knows;
-//   - recovery/: opening a data directory;
+//   - recovery/: what a start finds in a data directory;
+//   - partitions/: reading one partition, wherever its records are;
+//   - segments/: batches in memory and in files, their writer and their reader;
+//   - tables/: producers, topics, groups and packs, which follow from the batches;
+//   - format/: the format level, and the commands and settings that each level knows;
 //   - disk/: the file system as an interface, file names and free space.
 export type { DirectoryLock, Disk, DiskFile, OpenMode } from './disk/disk.ts';
 export { QUARANTINE_PREFIX, RESTORE_FILE, STATE_FILE } from './disk/files.ts';
 export { NodeDisk } from './disk/node-disk.ts';
 export type { DurableLog } from './durable-log.ts';
 export { RefusedError, UnknownFormatError } from './failures.ts';
+export {
+  type BucketState,
+  isSaved,
+  type OffsetSpan,
+  type OldRecords,
+} from './format/bucket-state.ts';
 export {
   type Command,
   DEFAULT_TOPIC,
@@ -19,24 +25,7 @@ export {
   PARTITIONS_MAX,
 } from './format/commands.ts';
 export { assertKnownAttributes, FORMAT, FORMAT_MAX } from './format/levels.ts';
-export {
-  type BucketState,
-  isSaved,
-  type OffsetSpan,
-  type OldRecords,
-} from './packs/bucket-state.ts';
-export { type Cut, type CutPartition, type LogPartition, restoredTables } from './packs/cut.ts';
-export { decodePack, encodePack } from './packs/pack-batch.ts';
-export { hasOwnRetention, localFirstOf } from './packs/pack-table.ts';
-export {
-  type OpenedLog,
-  type OpenOptions,
-  openLog,
-  type Quarantine,
-  type Recovery,
-} from './recovery/open-log.ts';
-export { renewIdentity, unquarantine } from './recovery/repairs.ts';
-export { dueSegments } from './retention.ts';
+export { decodePack, encodePack } from './format/pack-batch.ts';
 export {
   checkSettings,
   type GivenSettings,
@@ -49,6 +38,17 @@ export {
   type TimestampType,
   type TopicSettings,
   withChanges,
-} from './tables/topic-settings.ts';
+} from './format/topic-settings.ts';
+export {
+  type OpenedLog,
+  type OpenOptions,
+  openLog,
+  type Quarantine,
+  type Recovery,
+} from './open-log.ts';
+export { type Cut, type CutPartition, type LogPartition, restoredTables } from './partitions/cut.ts';
+export { renewIdentity, unquarantine } from './repairs.ts';
+export { dueSegments } from './retention.ts';
+export { hasOwnRetention, localFirstOf } from './tables/pack-table.ts';
 export { DEFAULT_PLACE } from './tables/topic-table.ts';
 export type * from './types.ts';

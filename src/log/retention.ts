@@ -3,10 +3,10 @@
 // into one segment would never lose a record, and if that segment filled the volume, it could not accept new ones
 // either.
 //
-// Once a topic has a retention of its own, a `deleteBelow` command in the log must allow each deletion (packs/pack-table.ts).
+// Once a topic has a retention of its own, a `deleteBelow` command in the log must allow each deletion (tables/pack-table.ts).
 
-import { epochsFrom, storeEpochs } from './epochs.ts';
 import type { LogParts } from './parts.ts';
+import { epochsFrom, storeEpochs } from './segments/epochs.ts';
 import type { Segment } from './segments/segments.ts';
 
 export interface RetentionPolicy {
@@ -73,7 +73,7 @@ export function deleteBelow(parts: LogParts, first: number): Promise<void> {
 function deletableBelow({ content, writer }: LogParts): number {
   const { topics } = content.tables;
   if (!topics.guardsDeletion) return Number.POSITIVE_INFINITY;
-  const { offset, allowedAt } = topics.packs.floor;
+  const { offset, allowedAt } = topics.committed.packs.floor;
   return allowedAt <= writer.syncedEnd ? offset : 0;
 }
 

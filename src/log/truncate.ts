@@ -4,13 +4,13 @@
 // are restored as of the new end.
 
 import { batchesOf } from '../batch/batch.ts';
-import type { Content } from './content.ts';
-import { epochsUpTo, storeEpochs } from './epochs.ts';
 import { RefusedError } from './failures.ts';
+import { savedTables } from './partitions/saved-tables.ts';
 import type { LogParts } from './parts.ts';
+import type { Content } from './segments/content.ts';
+import { epochsUpTo, storeEpochs } from './segments/epochs.ts';
 import { OffsetIndex, type Segment } from './segments/segments.ts';
 import type { TopicRuns } from './segments/topic-runs.ts';
-import { savedTables } from './tables/saved-tables.ts';
 import type { Tables } from './tables/tables.ts';
 
 /** Implements `Log.truncate`. Rejects with RefusedError, with nothing changed, if the log cannot end at `end`. */
@@ -47,7 +47,7 @@ function assertMayEndAt(content: Content, commit: number, end: number): void {
 
 /** Finds the segment that will end at `end`, and its new state. */
 async function locate(
-  { content, reader, topicReader }: LogParts,
+  { content, reader, unpackedReader }: LogParts,
   end: number,
 ): Promise<{
   segment: Segment;
@@ -61,7 +61,7 @@ async function locate(
   const before = end > content.first ? (await reader.find(end - 1)).header.maxTimestampMs : 0;
   // If the index cannot be read, start a new one. Lookups then walk the segment from its start.
   const index = segment.index ?? (await reader.loadIndex(segment)) ?? new OffsetIndex(segment.base);
-  const runs = await topicReader.runsOf(segment);
+  const runs = await unpackedReader.runsOf(segment);
   return { segment, position, index, runs, timestampMs: before };
 }
 

@@ -6,9 +6,9 @@
 import type { ProducerStamp } from '../batch/index.ts';
 import type { GroupTable } from '../groups/index.ts';
 import type { DurableState, EpochEntry, Position } from '../replica/index.ts';
-import type { OffsetSpan, PlacedBucketState } from './packs/bucket-state.ts';
-import type { Tombstones } from './packs/pack-commands.ts';
-import type { TopicSettings } from './tables/topic-settings.ts';
+import type { OffsetSpan, PlacedBucketState } from './format/bucket-state.ts';
+import type { Tombstones } from './format/pack-commands.ts';
+import type { TopicSettings } from './format/topic-settings.ts';
 
 export type { DurableState, EpochEntry, Member, MembersVersion, Position } from '../replica/index.ts';
 
@@ -62,20 +62,20 @@ export interface ActiveProducer extends ProducerState {
 }
 
 /** What it takes to find the records of a partition. Together, the two differ from those of any other committed partition. */
-export interface TopicPlace {
+export interface PartitionPlace {
   /** In the attributes of its batches. Once its topic is deleted, another partition may get the same number. */
   readonly number: number;
   /** Log offset of the command that created it. */
   readonly createdAt: LogOffset;
 }
 
-export interface Partition extends TopicPlace {
+export interface Partition extends PartitionPlace {
   readonly topicId: string;
   readonly index: number;
 }
 
 /** A topic besides the default one. Its own place is that of its first partition. A change replaces the object. */
-export interface Topic extends TopicPlace {
+export interface Topic extends PartitionPlace {
   readonly name: string;
   /** 16 random bytes in base64url. They differ from those of any other topic, also of one with the same name. */
   readonly id: string;
@@ -92,33 +92,37 @@ export interface TopicSet {
   numbered(number: number): Topic | undefined;
   partitionOf(number: number): Partition | undefined;
   /** All partitions, the default topic's first. */
-  places(): Iterable<TopicPlace>;
+  places(): Iterable<PartitionPlace>;
   /** Also of the default topic. */
   settingsOf(number: number): TopicSettings;
   withId(id: string): Topic | undefined;
 }
 
-/**
- * The topics that share the log. Its own lookups are as of the end of the log: the newest changes may not be committed, and
- * may still be undone. Clients are shown `committed`.
- */
-export interface LogTopics extends TopicSet {
-  /** The topics as of the commit offset. A reset replaces this object. */
-  readonly committed: TopicSet;
-  /** The format level that the commands up to the end of the log have agreed on. */
+/** The tables as of one offset of the log. */
+export interface TablesAt extends TopicSet {
+  /** The format level that the commands have agreed on. */
   readonly format: number;
-  /** The name that a committed command has given the default topic; null if none has. */
+  /** The name that a command has given the default topic; null if none has. */
   readonly defaultName: string | null;
-  /** The consumer groups as of the commit offset. */
   readonly groups: GroupTable;
-  /** The starts and packs of the partitions as of the commit offset. */
+  /** The starts and packs of the partitions. */
   readonly packs: Packs;
-  /** As of the end of the log; `packs.bucket` is the committed one. */
+  /** Null unless the log is saved to a bucket. */
   readonly bucket: PlacedBucketState | null;
-  /** True if segments are deleted only below `packs.floor`. It holds from the append of the command that causes it. */
-  readonly guardsDeletion: boolean;
-  /** Whether a batch with this topic's number may be appended now. */
+  /** Whether a batch may have this partition number. */
   isOpen(number: number): boolean;
+}
+
+/** The state that follows from the batches. A reset replaces both sets of tables, and a truncation `atEnd`: keep neither. */
+export interface LogTables {
+  /** As of the commit offset. Clients see only this. */
+  readonly committed: TablesAt;
+  /** As of the end of the log. Its newest changes may still be undone. */
+  readonly atEnd: TablesAt;
+  /** True if segments are deleted only below `committed.packs.floor`. It holds from the append of the command that causes it. */
+  readonly guardsDeletion: boolean;
+  /** The partition that has this number at the end of the log. */
+  placeOf(number: number): PartitionPlace;
   /** A number for a new topic; null if the log has batches of every number. */
   freeNumber(first: LogOffset): number | null;
   /** So many numbers that no partition has or can get back by a truncation; null if there are fewer. Needs `FORMAT.partitions`. */
@@ -127,7 +131,7 @@ export interface LogTopics extends TopicSet {
   commitOf(number: number): TopicOffset;
   /** Topic offset after the last record. */
   endOf(number: number): TopicOffset;
-  /** Called with the numbers of the topics that new commits belong to. */
+  /** Called with the numbers of the partitions that new commits belong to. */
   onCommit: (numbers: ReadonlySet<number>) => void;
 }
 
@@ -140,7 +144,7 @@ export interface Pack {
   /** Log time of its last batch. */
   readonly maxTimestampMs: number;
   /** Where the batch of its command begins. */
-  readonly place: LogOffset;
+  readonly logOffset: LogOffset;
 }
 
 /** The same object until something changes. */
@@ -168,16 +172,14 @@ export interface Floor {
   readonly allowedAt: LogOffset;
 }
 
-/** What readers and the cleaner see of packs/pack-table.ts. */
+/** What readers and the cleaner see of tables/pack-table.ts. */
 export interface Packs {
   /** True from the first retention or compaction of a topic on. Only `deleteBelow` commands then delete segments. */
   readonly isUsed: boolean;
   /** True after a reset, until the packs that replace the deleted part of the log have arrived. */
   readonly isIncomplete: boolean;
   readonly floor: Floor;
-  /** Null unless the log is saved to a bucket. */
-  readonly bucket: PlacedBucketState | null;
-  of(partition: TopicPlace): PartitionPacks;
+  of(partition: PartitionPlace): PartitionPacks;
 }
 
 /** A completed sync. Everything below `end` is durable as long as the log's generation is still `generation`. */
@@ -246,13 +248,13 @@ export interface Log {
   readRecent(offset: LogOffset, limits: ReadLimits): Buffer[] | null;
   /** Offset of the first record with this timestamp or a later one; `end` if there is none. */
   offsetAt(timestampMs: number): Promise<LogOffset>;
-  readonly topics: LogTopics;
+  readonly tables: LogTables;
   /**
    * Checks a batch against the producer table (rule 9 of the protocol). `crc` is the `contentCrc` of the batch. Each
-   * topic has its own sequences.
+   * partition has its own sequences.
    */
-  judge(stamp: ProducerStamp, count: number, crc: number, topic?: number): ProducerVerdict;
-  producer(id: bigint, topic?: number): ProducerState | null;
+  judge(stamp: ProducerStamp, count: number, crc: number, number?: number): ProducerVerdict;
+  partition(place: PartitionPlace): Pick<StoredPartition, 'producer'>;
   /** The producers, topics and groups as of `offset`, as bytes, for a follower that restarts at `first`. */
   snapshotAt(offset: LogOffset): Promise<Buffer>;
   /** Records the commit offset. It is stored with the next segment roll, on close, and about once a second. */
@@ -276,7 +278,7 @@ export interface SegmentSpan {
   readonly sizeBytes: number;
   readonly maxTimestampMs: number;
   /** Topic offset of the partition's first record in the segment or after it. */
-  startOf(partition: TopicPlace): TopicOffset;
+  startOf(partition: PartitionPlace): TopicOffset;
 }
 
 /** The segments, and the bytes that a partition's records take where they were appended. */
@@ -284,21 +286,35 @@ export interface LogLayout {
   /** Oldest first. The last one is active. */
   readonly segments: readonly SegmentSpan[];
   /** The size of the partition's batches from the one with the committed offset `from` on, by the base of their segments, ascending. */
-  bytesFrom(partition: TopicPlace, from: TopicOffset): Promise<Map<LogOffset, number>>;
+  bytesFrom(partition: PartitionPlace, from: TopicOffset): Promise<Map<LogOffset, number>>;
   /** The highest offset, not below `from`, from which the partition's batches have at least `keptBytes`. */
-  offsetKeeping(partition: TopicPlace, from: TopicOffset, keptBytes: number): Promise<TopicOffset>;
+  offsetKeeping(partition: PartitionPlace, from: TopicOffset, keptBytes: number): Promise<TopicOffset>;
 }
 
-/** A log that can be read by topic. */
+/** One partition, wherever its records are: where they were appended, in packs, or in the bucket. */
+export interface StoredPartition {
+  /** Offset of the first record that is kept. */
+  readonly first: TopicOffset;
+  /** Its start and its packs as of the commit offset. */
+  readonly committed: PartitionPacks;
+  /** Like `Log.read`. The base offsets in the returned batches are the partition's. */
+  read(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
+  /** Offset of the first record with this log time or a later one; the end if there is none. */
+  offsetAtTime(timestampMs: number): Promise<TopicOffset>;
+  /** Offset of the first record at or after a log offset, without regard to packs and the partition's start. */
+  offsetAt(logOffset: LogOffset): Promise<TopicOffset>;
+  /** The size of its batches on the volume from about `from` on: a pack counts as a whole. */
+  bytesFrom(from: TopicOffset): Promise<number>;
+  /** About the size of a span in the last backup. */
+  savedBytes(span: OffsetSpan): Promise<number>;
+  /** Both as of the end of the log, for the partition that has this number there. */
+  producer(id: bigint): ProducerState | null;
+  producers(): Iterable<ActiveProducer>;
+}
+
+/** A log that can be read by partition. */
 export interface SharedLog extends Log {
-  /** Like `read`, for one topic. The base offsets in the returned batches are topic offsets. */
-  readTopic(topic: TopicPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
-  /** Topic offset of the first record that is kept. */
-  topicFirst(topic: TopicPlace): TopicOffset;
-  /** Topic offset of the first record with this log time or a later one; the end if there is none. */
-  topicOffsetAtTime(topic: TopicPlace, timestampMs: number): Promise<TopicOffset>;
-  /** About the size of a span of the partition in the last backup. */
-  savedBytes(topic: TopicPlace, span: OffsetSpan): Promise<number>;
+  partition(place: PartitionPlace): StoredPartition;
   readonly layout: LogLayout;
   /** True if the volume is full or nearly so. */
   readonly isTight: boolean;
@@ -306,10 +322,6 @@ export interface SharedLog extends Log {
   readonly hasRoomToCompact: boolean;
   /** Free space that records could use if they did not have to leave it for packs. */
   readonly heldBackBytes: number;
-  /** Topic offset of the first record at or after a log offset, without regard to packs and the partition's start. */
-  topicOffsetAt(topic: TopicPlace, logOffset: LogOffset): Promise<TopicOffset>;
-  /** All producers that the log remembers of a topic. */
-  producers(topic: number): Iterable<ActiveProducer>;
 }
 
 /** The state that a replica keeps besides its log. A change is durable when `save` resolves. */

@@ -46,7 +46,7 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     id,
     setting,
     idOf: (name) => topicIdOf(cluster, name),
-    topics: log.topics,
+    tables: log.tables,
     notes,
     members,
     leader() {

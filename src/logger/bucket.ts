@@ -111,7 +111,7 @@ export function keepBucket(
   const bucket = connected && startBucket(context, connected, wiring);
   if (config.bucketUrl === BUCKET_OFF) leaveBucket(context, wiring, stack);
   const status = (): BucketStatus | null => {
-    const state = opened.log.topics.packs.bucket;
+    const state = opened.log.tables.committed.bucket;
     const url = connected?.url ?? state?.url;
     if (url === undefined) return null;
     const unset = `${config.id} has no bucket, but the log is saved in ${url}: set DLOG_BUCKET_URL`;
@@ -173,7 +173,7 @@ function leaveBucket(
   const ending = new AbortController();
   stack.defer(() => ending.abort());
   const leave = async (): Promise<void> => {
-    const state = opened.log.topics.bucket;
+    const state = opened.log.tables.atEnd.bucket;
     if (state === null || replicated.role.kind !== 'leader' || replicated.catchUp !== 'current') return;
     await service.command({ leaveBucket: true });
     out.warn({ event: 'bucket' }, `The log no longer uses ${state.url}/${state.folder}`);

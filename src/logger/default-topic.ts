@@ -2,10 +2,10 @@
 // The leader changes it once a majority of the members is set to another one, so a rolling restart renames it once.
 //
 // While the log holds nothing but the default topic, the name is not in the log, which keeps its format level. Later, a rename
-// is a command: it must be ordered with the creation of topics, and it takes the groups' offsets along.
+// is a command: it must be ordered with the creation of tables, and it takes the groups' offsets along.
 import { messageOf } from '../errors.ts';
 import { MEMBERS_MAX } from '../limits.ts';
-import { FORMAT, type LogTopics } from '../log/index.ts';
+import { FORMAT, type LogTables } from '../log/index.ts';
 import type { DefaultName, Profile } from '../peers/index.ts';
 import { majorityOf } from '../replica/index.ts';
 import type { PeerNotes } from './peer-notes.ts';
@@ -18,7 +18,7 @@ export interface DefaultTopicParts {
   /** DLOG_KAFKA_TOPIC or DLOG_CLUSTER. */
   readonly setting: string;
   readonly idOf: (name: string) => string;
-  readonly topics: Pick<LogTopics, 'format' | 'defaultName' | 'named'>;
+  readonly tables: Pick<LogTables, 'committed' | 'atEnd'>;
   readonly notes: Pick<PeerNotes, 'value' | 'set'>;
   /** Ids. */
   readonly members: () => readonly string[];
@@ -46,9 +46,9 @@ export class DefaultTopic {
 
   /** Never the name of another topic, not even before this logger has heard from a leader. */
   get name(): string {
-    const { topics, notes, setting } = this.#parts;
-    let name = topics.defaultName ?? notes.value.defaultName?.name ?? setting;
-    for (let count = 1; topics.named(name) !== undefined; count += 1) name = `default-${count}`;
+    const { tables, notes, setting } = this.#parts;
+    let name = tables.committed.defaultName ?? notes.value.defaultName?.name ?? setting;
+    for (let count = 1; tables.atEnd.named(name) !== undefined; count += 1) name = `default-${count}`;
     return name;
   }
 
@@ -79,14 +79,14 @@ export class DefaultTopic {
   }
 
   #lead(): void {
-    const { topics, notes, members } = this.#parts;
+    const { tables, notes, members } = this.#parts;
     const settings = this.#settings();
-    const isPlain = topics.format === FORMAT.plain;
+    const isPlain = tables.atEnd.format === FORMAT.plain;
     const wanted = mostWanted(settings, majorityOf(members().length));
     // Version 0.1.0 stored no name. Its groups most likely used the one of the majority, so there is nothing to move.
-    const wasAgreed = topics.defaultName !== null || (notes.value.defaultName?.isAgreed ?? false);
+    const wasAgreed = tables.committed.defaultName !== null || (notes.value.defaultName?.isAgreed ?? false);
     const isAgreed = wasAgreed || isPlain || wanted !== null || settings.length === members().length;
-    const name = wanted !== null && topics.named(wanted) === undefined ? wanted : this.name;
+    const name = wanted !== null && tables.atEnd.named(wanted) === undefined ? wanted : this.name;
     const needsCommand = name !== this.name && wasAgreed && !isPlain;
     this.#adopt({ name: needsCommand ? this.name : name, isAgreed });
     if (needsCommand) void this.#rename(name);
@@ -132,8 +132,8 @@ export class DefaultTopic {
 
   /** Null while the leader is about to rename it. */
   #whyNotInForce(): string | null {
-    const { id, setting, topics, members, leader } = this.#parts;
-    if (topics.named(setting) !== undefined) return `there is already a topic ${setting}`;
+    const { id, setting, tables, members, leader } = this.#parts;
+    if (tables.atEnd.named(setting) !== undefined) return `there is already a topic ${setting}`;
     if (mostWanted(this.#settings(), majorityOf(members().length)) !== setting)
       return 'it is renamed once a majority of the members has this setting';
     return leader() === id ? this.#failure : null;

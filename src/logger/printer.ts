@@ -22,10 +22,10 @@ import {
   DEFAULT_TOPIC,
   type LogOffset,
   type Partition,
+  type PartitionPlace,
   type SharedLog,
   type Topic,
   type TopicOffset,
-  type TopicPlace,
 } from '../log/index.ts';
 import type { ReplicatedLog, Role } from '../service/index.ts';
 
@@ -57,7 +57,7 @@ export interface PrinterOptions {
 }
 
 /** One partition. Lines name no topic for the default one, and no partition while a topic has only one. */
-interface PrintedTopic extends TopicPlace {
+interface PrintedTopic extends PartitionPlace {
   readonly id: string;
   readonly name?: string;
   readonly partition?: number | undefined;
@@ -223,13 +223,13 @@ export class Printer {
   async #placeOf({ topic: number, baseOffset }: BatchHeader): Promise<Place | null> {
     const { log } = this.#options;
     if (number === DEFAULT_TOPIC)
-      return { topic: DEFAULT, shift: (await log.topicOffsetAt(DEFAULT, baseOffset)) - baseOffset };
-    const [owner, partition] = [log.topics.numbered(number), log.topics.partitionOf(number)];
+      return { topic: DEFAULT, shift: (await log.partition(DEFAULT).offsetAt(baseOffset)) - baseOffset };
+    const [owner, partition] = [log.tables.atEnd.numbered(number), log.tables.atEnd.partitionOf(number)];
     const topic = owner && partition && printedOf(owner, partition);
     if (topic === undefined || topic.createdAt > baseOffset) return null;
-    const shift = (await log.topicOffsetAt(topic, baseOffset)) - baseOffset;
+    const shift = (await log.partition(topic).offsetAt(baseOffset)) - baseOffset;
     // A deletion meanwhile leaves the offsets of another partition, or of none.
-    return log.topics.partitionOf(number)?.createdAt === topic.createdAt ? { topic, shift } : null;
+    return log.tables.atEnd.partitionOf(number)?.createdAt === topic.createdAt ? { topic, shift } : null;
   }
 
   #linesLeft(): number {
@@ -271,11 +271,11 @@ export class Printer {
   }
 
   #commits(): (readonly [PrintedTopic, TopicOffset])[] {
-    const { topics } = this.#options.log;
-    const others = topics.committed
+    const { tables } = this.#options.log;
+    const others = tables.committed
       .list()
       .flatMap((topic) => topic.partitions.map((one) => printedOf(topic, one)));
-    return [DEFAULT, ...others].map((topic) => [topic, topics.commitOf(topic.number)]);
+    return [DEFAULT, ...others].map((topic) => [topic, tables.commitOf(topic.number)]);
   }
 
   *#print({ offset, epoch, value }: StoredRecord, { topic, shift }: Place): Steps<void> {

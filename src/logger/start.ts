@@ -150,7 +150,7 @@ async function dataDirectoryOf(
   const opened = await asSettingError('DLOG_DATA_DIR', opening);
   stack.defer(() => opened.log.close());
   const { sizeBytes } = await fileSystemOf(config.dataDir);
-  for (const warning of retentionWarnings(config, sizeBytes, opened.log.topics.guardsDeletion))
+  for (const warning of retentionWarnings(config, sizeBytes, opened.log.tables.guardsDeletion))
     out.warn(warning);
   return opened;
 }

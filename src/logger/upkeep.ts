@@ -66,7 +66,7 @@ export function keepUp(
   const { retentionBytes: maxBytes, retentionMs: maxAgeMs } = config;
   // Until the log has taken note of this logger's bucket, its retention would delete records that are to be saved.
   const retention = (): LogRetention =>
-    context.hasBucket && opened.log.topics.packs.bucket === null
+    context.hasBucket && opened.log.tables.committed.bucket === null
       ? { maxBytes: 0, maxAgeMs: 0 }
       : { maxBytes, maxAgeMs };
   // What is written between two runs must fit into the space that retention leaves free.

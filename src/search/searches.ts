@@ -51,7 +51,7 @@ export const stateOf = (partition: PartitionLog): PartitionState => ({
   first: partition.offsets.first,
   localFirst: partition.localFirst,
   commit: partition.offsets.commit,
-  compactedBelow: partition.compactedBelow,
+  gapsBelow: partition.gapsBelow,
 });
 
 export class Searches {

@@ -10,7 +10,7 @@ export interface PartitionState {
   readonly localFirst: number;
   readonly commit: number;
   /** Below it, records may be gone since they were indexed. */
-  readonly compactedBelow: number;
+  readonly gapsBelow: number;
 }
 
 /** As `PartitionLog.readBatches`, in one buffer. */

@@ -1,17 +1,7 @@
-// Appends records as the leader: encodes them as one batch, sets its time, proposes it to the driver and
+// Appends records as the leader: sets the time of their batch, proposes it to the driver and
 // waits until it is committed. The time never goes back, even if the clock does.
 
-import {
-  contentCrc,
-  encodeBatch,
-  hasCreateTime,
-  isCompressed,
-  keyedRecordsOf,
-  type ProducerStamp,
-  type RecordInput,
-  stampTime,
-  topicOf,
-} from '../batch/index.ts';
+import { contentCrc, isCompressed, keyedRecordsOf, stampTime, topicOf } from '../batch/index.ts';
 import type { AppendResult } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -28,7 +18,7 @@ import type { ReplicatedLog } from './replicated-log.ts';
 import type { OfferedBatch } from './types.ts';
 
 export interface AppendsParts {
-  readonly log: Pick<Log, 'lastTimestampMs' | 'topics' | 'judge'>;
+  readonly log: Pick<Log, 'lastTimestampMs' | 'tables' | 'judge'>;
   /** Why the log cannot rise to this format level; null if it can, or has. */
   readonly formatObstacle: (level: number) => string | null;
   readonly replicated: Pick<ReplicatedLog, 'propose' | 'time'>;
@@ -48,21 +38,9 @@ export class Appends {
     this.#parts = parts;
   }
 
-  /** `topic` is the number of the partition. */
-  append(
-    records: readonly RecordInput[],
-    producer: ProducerStamp | null,
-    topic: number,
-    settings: TopicSettings,
-  ): Promise<AppendResult> {
-    const bytes = encodeBatch(records, { timestampMs: this.#time(), producer, topic });
-    const batch = { bytes, count: records.length, producer };
-    return hasCreateTime(bytes) ? this.appendBatch(batch, topic, settings) : this.#propose(batch, settings);
-  }
-
-  /** Appends a batch that a client has encoded. Only its time and topic are set here. */
-  appendBatch(batch: OfferedBatch, topic: number, settings: TopicSettings): Promise<AppendResult> {
-    stampTime(batch.bytes, this.#time(), topic, settings.timestampType === 'CreateTime');
+  /** Appends a batch that a client has encoded. Only its time and the number of its partition are set here. */
+  appendBatch(batch: OfferedBatch, number: number, settings: TopicSettings): Promise<AppendResult> {
+    stampTime(batch.bytes, this.#time(), number, settings.timestampType === 'CreateTime');
     return this.#propose(batch, settings);
   }
 
@@ -78,7 +56,7 @@ export class Appends {
   async command(...commands: readonly Command[]): Promise<void> {
     const { log, replicated } = this.#parts;
     const level = this.requireLevelOf(...commands);
-    const isAgreed = level <= Math.max(log.topics.format, FORMAT.topics);
+    const isAgreed = level <= Math.max(log.tables.atEnd.format, FORMAT.topics);
     const all = isAgreed ? commands : [{ format: level }, ...commands];
     await this.#withinDeadline(replicated.propose(encodeCommands(all, this.#time()), all.length, null));
   }

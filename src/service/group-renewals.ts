@@ -14,7 +14,9 @@ export interface RenewalsParts {
     call(id: string, kind: string, request: object): Promise<unknown>;
   };
   readonly replicated: Pick<ReplicatedLog, 'role' | 'time'>;
-  readonly log: { readonly topics: { readonly groups: Pick<GroupTable, 'idleSinceMs'> } };
+  readonly log: {
+    readonly tables: { readonly committed: { readonly groups: Pick<GroupTable, 'idleSinceMs'> } };
+  };
 }
 
 /** Returns the function for a follower. `renew` is called on the leader. */
@@ -31,7 +33,7 @@ export function renewalsAtLeader(
   // A stream asks again with its next heartbeat, so a call may be left out or fail.
   return (group) => {
     const { role, time } = replicated;
-    const sinceMs = log.topics.groups.idleSinceMs(group);
+    const sinceMs = log.tables.committed.groups.idleSinceMs(group);
     if (isCalling || role.kind === 'leader' || role.leader === null) return;
     if (sinceMs === null || time.now() - sinceMs < GROUP_RENEWAL_MS) return;
     isCalling = true;

@@ -17,7 +17,7 @@ export interface GroupsParts {
     ReplicatedLog,
     'role' | 'commit' | 'time' | 'onRole' | 'onCommit' | 'confirmLeadership'
   >;
-  readonly log: Pick<Log, 'epochs' | 'topics'>;
+  readonly log: Pick<Log, 'epochs' | 'tables'>;
   readonly appends: Pick<Appends, 'command'>;
   readonly topics: () => readonly GroupTopic[];
 }
@@ -38,7 +38,7 @@ export function groupsOfLeader(parts: GroupsParts, clock: Clock = realClock): ()
     if (coordinator !== null || !isComplete) return;
     const gatherer = new Gatherer((commands) => parts.appends.command(...commands).catch(refuse), clock.soon);
     coordinator = new Coordinator({
-      table: log.topics.groups,
+      table: log.tables.committed.groups,
       topics,
       store: (commands) => gatherer.store(commands),
       confirmLeadership: () => replicated.confirmLeadership().catch(refuse),

@@ -1,14 +1,6 @@
 // One partition of a topic, as clients see it. All offsets here count its records alone.
 
-import {
-  countRecords,
-  endOffsetOf,
-  type ProducerStamp,
-  plainBatches,
-  type RecordInput,
-  storedRecordsOf,
-} from '../batch/index.ts';
-import { bytesFrom } from '../cleaner/index.ts';
+import { countRecords, endOffsetOf, plainBatches, storedRecordsOf } from '../batch/index.ts';
 import type { AppendResult } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import {
@@ -19,6 +11,7 @@ import {
   type Partition,
   type ProducerState,
   type SharedLog,
+  type StoredPartition,
   type TopicOffset,
   type TopicSet,
   type TopicSettings,
@@ -49,7 +42,8 @@ export interface TopicParts {
 export class PartitionAccess implements PartitionLog {
   readonly #parts: TopicParts;
   readonly #owner: Pick<ServedTopic, 'name' | 'topicId' | 'settings'>;
-  readonly #topic: Partition;
+  readonly #place: Partition;
+  readonly #stored: StoredPartition;
   readonly index: number;
   readonly #timeSearch: TimeSearch = new TimeSearch(this);
 
@@ -60,7 +54,8 @@ export class PartitionAccess implements PartitionLog {
   ) {
     this.#parts = parts;
     this.#owner = owner;
-    this.#topic = partition;
+    this.#place = partition;
+    this.#stored = parts.log.partition(partition);
     this.index = partition.index;
   }
 
@@ -75,18 +70,18 @@ export class PartitionAccess implements PartitionLog {
   }
 
   #isIn(topics: TopicSet): boolean {
-    const { number, topicId } = this.#topic;
+    const { number, topicId } = this.#place;
     return number === DEFAULT_TOPIC || topics.partitionOf(number)?.topicId === topicId;
   }
 
   get #isDeleted(): boolean {
-    return !this.#isIn(this.#parts.log.topics.committed);
+    return !this.#isIn(this.#parts.log.tables.committed);
   }
 
   /** The log no longer tracks a topic whose deletion it holds, but a truncation may undo a deletion that is not committed. */
   #requireReadable(): void {
     this.#requireExisting();
-    if (!this.#isIn(this.#parts.log.topics))
+    if (!this.#isIn(this.#parts.log.tables.atEnd))
       throw new LoggerError('not-ready', `the deletion of topic ${this.name} is not committed yet`);
   }
 
@@ -97,14 +92,14 @@ export class PartitionAccess implements PartitionLog {
 
   get #number(): number {
     this.#requireExisting();
-    return this.#topic.number;
+    return this.#place.number;
   }
 
   /** A new leader or a follower may hold the next partition with this number before it knows that the deletion is committed. */
-  get #numberAtEnd(): number {
-    const { topics } = this.#parts.log;
+  #requireNotReplaced(): void {
+    const { atEnd } = this.#parts.log.tables;
     const number = this.#number;
-    if (this.#isIn(topics) || !topics.isOpen(number)) return number;
+    if (this.#isIn(atEnd) || !atEnd.isOpen(number)) return;
     // Not unknown-topic, after which clients give up: the next topic may have the same name.
     throw new LoggerError('not-ready', `topic ${this.name} is being deleted`);
   }
@@ -113,23 +108,23 @@ export class PartitionAccess implements PartitionLog {
   get offsets(): TopicOffsets {
     if (this.#isDeleted) return { first: 0, commit: 0, end: 0 };
     const { log } = this.#parts;
-    const { number } = this.#topic;
-    const commit = log.topics.commitOf(number);
-    const end = this.#isIn(log.topics) ? log.topics.endOf(number) : commit;
-    return { first: log.topicFirst(this.#topic), commit, end };
+    const { number } = this.#place;
+    const commit = log.tables.commitOf(number);
+    const end = this.#isIn(log.tables.atEnd) ? log.tables.endOf(number) : commit;
+    return { first: this.#stored.first, commit, end };
   }
 
-  get compactedBelow(): TopicOffset {
-    return this.#parts.log.topics.packs.of(this.#topic).gapsBelow;
+  get gapsBelow(): TopicOffset {
+    return this.#stored.committed.gapsBelow;
   }
 
   get localFirst(): TopicOffset {
-    return Math.max(this.offsets.first, localFirstOf(this.#parts.log.topics.packs.of(this.#topic)));
+    return Math.max(this.offsets.first, localFirstOf(this.#stored.committed));
   }
 
   async storedBytes(): Promise<number> {
     this.#requireReadable();
-    const sizeBytes = await bytesFrom(this.#parts.log, this.#topic, 0);
+    const sizeBytes = await this.#stored.bytesFrom(0);
     this.#requireReadable();
     return sizeBytes;
   }
@@ -140,18 +135,15 @@ export class PartitionAccess implements PartitionLog {
     if (offset > this.offsets.commit) await replicated.confirmLeadership();
     await this.requireReached(offset);
     // Even if the records are gone here: another logger may still have them.
-    if (offset > this.#parts.log.topics.packs.of(this.#topic).start)
-      await appends.command({ startAt: { number: this.#number, createdAt: this.#topic.createdAt, offset } });
+    if (offset > this.#stored.committed.start)
+      await appends.command({ startAt: { number: this.#number, createdAt: this.#place.createdAt, offset } });
     this.#requireExisting();
     return this.offsets.first;
   }
 
-  append(records: readonly RecordInput[], producer: ProducerStamp | null): Promise<AppendResult> {
-    return this.#parts.appends.append(records, producer, this.#numberAtEnd, this.settings);
-  }
-
   appendBatch(batch: OfferedBatch): Promise<AppendResult> {
-    return this.#parts.appends.appendBatch(batch, this.#numberAtEnd, this.settings);
+    this.#requireNotReplaced();
+    return this.#parts.appends.appendBatch(batch, this.#place.number, this.settings);
   }
 
   requireCurrentCommit(): void {
@@ -183,7 +175,7 @@ export class PartitionAccess implements PartitionLog {
     const stored = await this.readBatches(offset, limits.maxBytes);
     const batches = await plainBatches(stored, limits.maxBytes);
     this.#requireExisting();
-    if (offset < this.compactedBelow) {
+    if (offset < this.gapsBelow) {
       const { count, next } = countRecords(batches, offset, limits.maxRecords);
       this.#parts.onRead(count);
       // The read may have continued behind a gap with records that were committed meanwhile.
@@ -198,10 +190,10 @@ export class PartitionAccess implements PartitionLog {
 
   async readBatches(offset: TopicOffset, maxBytes: number): Promise<readonly Buffer[]> {
     this.#requireExisting();
-    const { log, replicated } = this.#parts;
+    const { replicated } = this.#parts;
     if (offset >= this.offsets.commit) return [];
     this.#requireReadable();
-    return await log.readTopic(this.#topic, offset, { maxBytes, below: replicated.commit });
+    return await this.#stored.read(offset, { maxBytes, below: replicated.commit });
   }
 
   async endOfEpoch(epoch: number): Promise<{ readonly epoch: number; readonly end: TopicOffset } | null> {
@@ -215,7 +207,7 @@ export class PartitionAccess implements PartitionLog {
 
   async offsetAt(timestampMs: number): Promise<TopicOffset> {
     const find = async (): Promise<TopicOffset> => {
-      const found = await this.#parts.log.topicOffsetAtTime(this.#topic, timestampMs);
+      const found = await this.#stored.offsetAtTime(timestampMs);
       this.#requireReadable();
       return found;
     };
@@ -252,7 +244,7 @@ export class PartitionAccess implements PartitionLog {
   }
 
   async endAt(logOffset: LogOffset): Promise<TopicOffset> {
-    const offset = await this.#parts.log.topicOffsetAt(this.#topic, logOffset);
+    const offset = await this.#stored.offsetAt(logOffset);
     this.#requireReadable();
     return offset;
   }
@@ -262,10 +254,12 @@ export class PartitionAccess implements PartitionLog {
   }
 
   producer(id: bigint): ProducerState | null {
-    return this.#parts.log.producer(id, this.#numberAtEnd);
+    this.#requireNotReplaced();
+    return this.#stored.producer(id);
   }
 
   producers(): Iterable<ActiveProducer> {
-    return this.#parts.log.producers(this.#numberAtEnd);
+    this.#requireNotReplaced();
+    return this.#stored.producers();
   }
 }

@@ -83,7 +83,7 @@ export class Service implements LoggerService {
     this.command = (...commands) => appends.command(...commands);
     this.cleaner = new Cleaner({ log, replicated, appends, sizes: parts.cleanerSizes ?? DEFAULT_SIZES });
     this.#parts = parts;
-    this.#waiters = new TopicWaiters(log.topics, clock);
+    this.#waiters = new TopicWaiters(log.tables, clock);
     replicated.onCommit((commit) => this.#waiters.committed(commit));
     this.#leaderWait = new LeaderWait(replicated, limits.maxPendingRequests, clock);
     this.#topics = new Topics({ ...parts, appends, waiters: this.#waiters });

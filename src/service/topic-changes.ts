@@ -71,7 +71,7 @@ export class TopicChanges {
     const id = newTopicId();
     for (;;) {
       if (name === topics.default.name) return found(topics.default, false);
-      const newest = log.topics.named(name);
+      const newest = log.tables.atEnd.named(name);
       if (newest !== undefined) await waiters.logCommitted(newest.createdAt);
       else {
         const create = this.#creation({
@@ -106,18 +106,23 @@ export class TopicChanges {
     const pairs = Object.entries(settings);
     // A default must not make a creation fail while a logger is too old for it.
     const createTime = prefersCreateTime && formatObstacle(FORMAT.partitions) === null;
-    if (partitions === 1 && pairs.length === 0 && !createTime && log.topics.format < FORMAT.partitions) {
-      const number = log.topics.freeNumber(log.first);
+    if (
+      partitions === 1 &&
+      pairs.length === 0 &&
+      !createTime &&
+      log.tables.atEnd.format < FORMAT.partitions
+    ) {
+      const number = log.tables.freeNumber(log.first);
       if (number !== null) return { name, number, id };
     }
-    const numbers = log.topics.freeNumbers(partitions);
+    const numbers = log.tables.freeNumbers(partitions);
     return numbers && { name, id, numbers, settings: pairs, createTime };
   }
 
   /** Resolves once the deletions are committed that leave room for `count` more partitions. Rejects if there are none. */
   async #awaitNumbers(count: number): Promise<void> {
     const { log, waiters } = this.#parts;
-    const used = log.topics.list().reduce((sum, { partitions }) => sum + partitions.length, 0);
+    const used = log.tables.atEnd.list().reduce((sum, { partitions }) => sum + partitions.length, 0);
     if (used + count <= PARTITIONS_MAX) return await waiters.logCommitted(log.end - 1);
     throw new LoggerError(
       'too-many-topics',
@@ -144,9 +149,9 @@ export class TopicChanges {
       if (topics.find({ id }) === undefined)
         throw new LoggerError('unknown-topic', `topic ${name} was deleted`);
       if (replicated.role.kind !== 'leader') throw new LoggerError('not-leader');
-      const numbers = log.topics.freeNumbers(total - from);
+      const numbers = log.tables.freeNumbers(total - from);
       // Another change of the topic is on its way.
-      if (log.topics.withId(id)?.partitions.length !== from) await waiters.logCommitted(log.end - 1);
+      if (log.tables.atEnd.withId(id)?.partitions.length !== from) await waiters.logCommitted(log.end - 1);
       else if (numbers === null) await this.#awaitNumbers(total - from);
       else {
         const command = { addPartitions: { id, from, numbers } };
@@ -167,7 +172,7 @@ export class TopicChanges {
     const settings = Object.entries(this.#checked(changes));
     const topic = await this.#existing(name);
     // Below that level no topic has settings. To take some back changes nothing, and must not raise it.
-    if (log.topics.format < FORMAT.partitions && settings.every(([, value]) => value === null))
+    if (log.tables.atEnd.format < FORMAT.partitions && settings.every(([, value]) => value === null))
       return await replicated.confirmLeadership();
     const id = topic === topics.default ? null : topic.topicId;
     const command = { configure: { id, settings, replace } };

@@ -34,7 +34,7 @@ export class Topics {
         return defaultTopic.id;
       },
       get settings() {
-        return log.topics.committed.settingsOf(DEFAULT_TOPIC);
+        return log.tables.committed.settingsOf(DEFAULT_TOPIC);
       },
     };
     this.default = new TopicAccess(parts, () => state);
@@ -42,12 +42,12 @@ export class Topics {
 
   /** The default topic comes first. */
   get all(): readonly TopicAccess[] {
-    return [this.default, ...this.#parts.log.topics.committed.list().map((topic) => this.#accessTo(topic))];
+    return [this.default, ...this.#parts.log.tables.committed.list().map((topic) => this.#accessTo(topic))];
   }
 
   find(key: TopicKey): TopicAccess | undefined {
     if ('name' in key ? key.name === this.default.name : key.id === this.default.topicId) return this.default;
-    const topic = lookUp(this.#parts.log.topics.committed, key);
+    const topic = lookUp(this.#parts.log.tables.committed, key);
     return topic && this.#accessTo(topic);
   }
 
@@ -55,7 +55,7 @@ export class Topics {
     const { replicated, log } = this.#parts;
     if (replicated.catchUp !== 'current') return true;
     // A follower holds a creation before it hears of its commit.
-    return replicated.role.kind !== 'leader' && lookUp(log.topics, key) !== undefined;
+    return replicated.role.kind !== 'leader' && lookUp(log.tables.atEnd, key) !== undefined;
   }
 
   named(name: string): TopicAccess {
@@ -68,11 +68,11 @@ export class Topics {
   #accessTo(topic: Topic): TopicAccess {
     const known = this.#accesses.get(topic.id);
     if (known !== undefined) return known;
-    const { topics } = this.#parts.log;
-    for (const id of this.#accesses.keys()) if (!topics.committed.withId(id)) this.#accesses.delete(id);
+    const { tables } = this.#parts.log;
+    for (const id of this.#accesses.keys()) if (!tables.committed.withId(id)) this.#accesses.delete(id);
     let last = topic;
     const access = new TopicAccess(this.#parts, () => {
-      last = topics.committed.withId(topic.id) ?? last;
+      last = tables.committed.withId(topic.id) ?? last;
       return last;
     });
     this.#accesses.set(topic.id, access);

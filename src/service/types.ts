@@ -1,5 +1,5 @@
 // The interface that both front doors call: the logger, its topics and its consumer groups.
-import type { ProducerStamp, RecordInput } from '../batch/index.ts';
+import type { ProducerStamp } from '../batch/index.ts';
 import type {
   AppendResult,
   GroupInfo,
@@ -124,12 +124,6 @@ export interface PartitionLog {
   readonly topicId: string;
   readonly settings: TopicSettings;
   readonly index: number;
-  /**
-   * Stores the records as one batch and resolves once they are committed. Enter `admission` first. Rejects with LoggerError: not-leader,
-   * outcome-unknown, overloaded, disk-full, sequence-gap, sequence-conflict, producer-fenced, producer-moved, shutting-down;
-   * record-too-large if the batch exceeds `max.message.bytes`.
-   */
-  append(records: readonly RecordInput[], producer: ProducerStamp | null): Promise<AppendResult>;
   /** Throws not-ready while the known commit may be lower than one that this logger reported before it restarted. */
   requireCurrentCommit(): void;
   /**
@@ -139,10 +133,14 @@ export interface PartitionLog {
   requireReached(offset: TopicOffset): Promise<void>;
   /** The end of this topic in a log that ends at `logEnd`, such as that of a follower. */
   endAt(logEnd: LogOffset): Promise<TopicOffset>;
-  /** Like `append`, for records that are already a batch. It enters the log synchronously, so calls keep their order. */
+  /**
+   * Stores a batch and resolves once it is committed. It enters the log synchronously, so calls keep their order. Enter `admission` first.
+   * Rejects with LoggerError: not-leader, outcome-unknown, overloaded, disk-full, sequence-gap, sequence-conflict, producer-fenced,
+   * producer-moved, shutting-down; record-too-large if the batch exceeds `max.message.bytes`.
+   */
   appendBatch(batch: OfferedBatch): Promise<AppendResult>;
   /**
-   * Returns committed records from `offset` on, with gaps only below `compactedBelow`: at least one if `offset` is below the commit, even above `maxBytes`. Rejects
+   * Returns committed records from `offset` on, with gaps only below `gapsBelow`: at least one if `offset` is below the commit, even above `maxBytes`. Rejects
    * with offset-gone (extra: first, commit), and as `requireReached`.
    */
   read(offset: TopicOffset, limits: { maxRecords: number; maxBytes: number }): Promise<ReadResult>;
@@ -169,7 +167,7 @@ export interface PartitionLog {
   waitForCommit(offset: TopicOffset, signal: AbortSignal): Promise<boolean>;
   readonly offsets: TopicOffsets;
   /** From here on, every offset has its record. 0 unless compaction has removed some. It only rises. */
-  readonly compactedBelow: TopicOffset;
+  readonly gapsBelow: TopicOffset;
   /** Records below it are read from the bucket. Without one it is the first offset. */
   readonly localFirst: TopicOffset;
   /** The size of the batches on the volume from about the first offset on. */

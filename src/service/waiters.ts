@@ -5,7 +5,7 @@ import {
   DEFAULT_TOPIC,
   INTERNAL_TOPIC,
   type LogOffset,
-  type LogTopics,
+  type LogTables,
   type TopicOffset,
 } from '../log/index.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
@@ -63,13 +63,13 @@ async function within<Result>(
 
 /** Waits for commits. The readers of a topic cost nothing when another one is written. */
 export class TopicWaiters {
-  readonly #topics: LogTopics;
+  readonly #topics: LogTables;
   readonly #clock: Pick<Clock, 'after'>;
   readonly #log = new Waiters();
   /** By the number of the topic. The default topic has no id in the log. */
   readonly #readers = new Map<number, { readonly id: string | undefined; readonly waiters: Waiters }>();
 
-  constructor(topics: LogTopics, clock: Pick<Clock, 'after'>) {
+  constructor(topics: LogTables, clock: Pick<Clock, 'after'>) {
     this.#topics = topics;
     this.#clock = clock;
     topics.onCommit = (numbers) => this.#topicsCommitted(numbers);

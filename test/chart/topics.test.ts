@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loggerSettings } from '../../src/config.ts';
 import { messageBytesOf } from '../../src/limits.ts';
+import { SETTINGS } from '../../src/log/format/topic-settings.ts';
 import { PARTITIONS_MAX } from '../../src/log/index.ts';
-import { SETTINGS } from '../../src/log/tables/topic-settings.ts';
 import { checkSettings, parseDeclaredTopics } from '../../src/service/index.ts';
 import { render } from '../support/tools.ts';
 

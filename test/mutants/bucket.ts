@@ -54,7 +54,7 @@ export const BUCKET_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     { tests: ['test/unit/bucket/bucket.test.ts'] },
   ),
   'a restored log looks for records on its volume': mutant(
-    'src/log/packs/pack-table.ts',
+    'src/log/tables/pack-table.ts',
     'this.#leaveToBucket(partition, offset, existing.endOf(partition.number, offset));',
     'this.#leaveToBucket(partition, offset, 0);',
   ),
@@ -62,7 +62,7 @@ export const BUCKET_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     tests: ['test/unit/bucket/setbacks.test.ts'],
   }),
   'the log is deleted beyond the last backup': mutant(
-    'src/log/packs/pack-table.ts',
+    'src/log/tables/pack-table.ts',
     'offset > this.#bucket.savedBelow',
     'false',
     unit,

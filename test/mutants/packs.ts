@@ -1,20 +1,20 @@
 // Faults in retention by topic and compaction, each with the schedule or the test that must find it.
 import type { Command, SourceMutant } from './table.ts';
 
-const TABLE = 'src/log/packs/pack-table.ts';
-const READER = 'src/log/packs/partition-reader.ts';
+const TABLE = 'src/log/tables/pack-table.ts';
+const READER = 'src/log/partitions/partition-reader.ts';
 const RETENTION = 'src/log/retention.ts';
 const EXPIRY = 'src/cleaner/expiry.ts';
 const COMPACTOR = 'src/cleaner/compactor.ts';
 
-const table: Command = { tests: ['test/unit/log/packs/pack-table.test.ts'] };
-const log: Command = { tests: ['test/unit/log/packs/packed-log.test.ts'] };
+const table: Command = { tests: ['test/unit/log/tables/pack-table.test.ts'] };
+const log: Command = { tests: ['test/unit/log/partitions/packed-log.test.ts'] };
 
 const FAULTS: Readonly<
   Record<string, readonly [file: string, find: string, replace: string, by: string | Command]>
 > = {
   'a deletion is allowed though records are not packed': [TABLE, 'packedBelow < end || ', '', table],
-  'a deletion is allowed though it holds a pack': [TABLE, 'place < offset)', 'place < 0)', table],
+  'a deletion is allowed though it holds a pack': [TABLE, 'logOffset < offset)', 'logOffset < 0)', table],
   'a pack replaces a newer one': [TABLE, 'packedAt >= asOf || ', '', table],
   'a pack leaves a hole before it': [TABLE, 'from > packedBelow || ', '', table],
   'a decision outlives the settings that it was made by': [
@@ -62,11 +62,11 @@ const FAULTS: Readonly<
   ],
   "a follower that lags deletes by the leader's first offset": [
     'src/logger/driver/streams.ts',
-    'log.topics.guardsDeletion ? 0 : log.first',
+    'log.tables.guardsDeletion ? 0 : log.first',
     'log.first',
     'resetDuringPacking',
   ],
-  'a follower keeps its active segment': ['src/log/content.ts', '!beginsSegment(batch) &&', '', log],
+  'a follower keeps its active segment': ['src/log/segments/content.ts', '!beginsSegment(batch) &&', '', log],
   'clients fill the space that packs need': [
     'src/log/disk/disk-space.ts',
     'this.#usableBytes - headroomBytes()',

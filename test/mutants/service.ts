@@ -13,7 +13,7 @@ const PROPOSALS = 'src/logger/driver/proposals.ts';
 const TOPIC_TABLE = 'src/log/tables/topics.ts';
 const PRODUCERS = 'src/log/tables/producers.ts';
 const TABLES = 'src/log/tables/tables.ts';
-const READER = 'src/log/segments/topic-reader.ts';
+const READER = 'src/log/partitions/unpacked-reader.ts';
 const FETCH = 'src/kafka/handlers/fetch.ts';
 const OFFSETS = 'src/kafka/handlers/offsets.ts';
 const GROUP_TABLE = 'src/groups/table.ts';
@@ -60,7 +60,7 @@ const WRONG_OFFSET: Faults = {
   'an epoch ends at a log offset': [ACCESS, 'await this.endAt(next.start)', 'next.start'],
   'a time is found at a log offset': [
     ACCESS,
-    'this.#parts.log.topicOffsetAtTime(this.#topic, timestampMs)',
+    'this.#stored.offsetAtTime(timestampMs)',
     'this.#parts.log.offsetAt(timestampMs)',
   ],
   "readers of the default topic are woken by the log's commit": [
@@ -75,12 +75,12 @@ const WRONG_OFFSET: Faults = {
   ],
   "a topic ends at the log's end for a late time": [
     READER,
-    'if (logOffset >= end) return topics.endOf(topic.number);',
+    'if (logOffset >= end) return topics.endOf(partition.number);',
     'if (logOffset >= end) return end;',
   ],
   "a topic's offset is compared with the log's first": [
     READER,
-    'if (offset < this.first(topic))',
+    'if (offset < this.first(partition))',
     'if (offset < this.#content.first)',
   ],
   'a topic begins where an earlier one with its number was': [
@@ -129,8 +129,8 @@ const TOO_EARLY: Faults = {
   ],
   'a topic is found before its creation is committed': [
     TOPICS,
-    'lookUp(this.#parts.log.topics.committed, key)',
-    'lookUp(this.#parts.log.topics, key)',
+    'lookUp(this.#parts.log.tables.committed, key)',
+    'lookUp(this.#parts.log.tables, key)',
   ],
   'a second creation does not wait for the first': [
     CHANGES,
@@ -144,8 +144,8 @@ const TOO_EARLY: Faults = {
   ],
   'a topic counts as deleted before that is committed': [
     ACCESS,
-    '!this.#isIn(this.#parts.log.topics.committed)',
-    '!this.#isIn(this.#parts.log.topics)',
+    '!this.#isIn(this.#parts.log.tables.committed)',
+    '!this.#isIn(this.#parts.log.tables)',
   ],
   'a topic is read up to the end of the log': [ACCESS, 'below: replicated.commit', 'below: log.end'],
   'a time is found among uncommitted records': [
@@ -179,9 +179,9 @@ const TOO_EARLY: Faults = {
     'if (commit < 0 * ((await',
   ],
   'the groups are those at the end of the log': [
-    TOPIC_TABLE,
-    'return this.#atCommit.groups;',
-    'return this.#atEnd.groups;',
+    'src/service/groups.ts',
+    'log.tables.committed.groups',
+    'log.tables.atEnd.groups',
   ],
   'a batch counts as committed when its beginning is': [
     TOPIC_TABLE,
@@ -241,10 +241,10 @@ const WRONG_POSITION: Faults = {
   'a reset keeps the uncommitted changes of topics': [TOPIC_TABLE, '    this.#pending = [];\n', ''],
   'a reset keeps the committed topics': [
     TOPIC_TABLE,
-    '    this.#atCommit = table.copy();\n    this.#pending',
+    '    this.#committed = table.copy();\n    this.#pending',
     '    this.#pending',
   ],
-  'a truncation keeps the topics': ['src/log/content.ts', 'this.tables.topics.truncate(end);', ''],
+  'a truncation keeps the topics': ['src/log/segments/content.ts', 'this.tables.topics.truncate(end);', ''],
   'a truncation drops the last change that should stay': [
     TOPIC_TABLE,
     'change.end <= end',
@@ -260,7 +260,11 @@ const WRONG_POSITION: Faults = {
     '.offset >= offset;',
     '.offset > offset;',
   ],
-  'a truncation keeps the runs of its segment': ['src/log/content.ts', 'runs?.truncate(position, end);', ''],
+  'a truncation keeps the runs of its segment': [
+    'src/log/segments/content.ts',
+    'runs?.truncate(position, end);',
+    '',
+  ],
   'a restart takes all topics for committed': [
     RECOVERY,
     'tables.topics.advance(mark.values.commit);',
@@ -272,12 +276,12 @@ const WRONG_POSITION: Faults = {
     'if (commit >= 0) return tables;',
   ],
   'a restart does not replay the segment that holds the commit': [
-    'src/log/tables/saved-tables.ts',
+    'src/log/partitions/saved-tables.ts',
     'log.segments.indexOf(holder), -1)',
     'log.segments.indexOf(holder) + 1, -1)',
   ],
   'a reset leaves the segment without the offsets of its topics': [
-    'src/log/content.ts',
+    'src/log/segments/content.ts',
     'startRuns(segment, snapshot.topics);',
     '',
   ],

@@ -161,7 +161,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     killedBy: { tests: ['test/unit/log/truncate.test.ts'] },
   },
   'what was found in the state file is not stored again': {
-    file: 'src/log/recovery/state-file.ts',
+    file: 'src/log/disk/state-file.ts',
     find: 'for (const at of [0, middle])',
     replace: 'for (const at of [0, middle].slice(2))',
     killedBy: { schedule: 'promiseInCache' },
@@ -228,10 +228,10 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     killedBy: { schedule: 'leapingClock' },
   },
   'a promise is saved while the second copy is in doubt': {
-    file: 'src/log/recovery/state-file.ts',
+    file: 'src/log/disk/state-file.ts',
     find: '    await this.#copy();\n    const text',
     replace: '    const text',
-    killedBy: { tests: ['test/unit/log/recovery/state-file.test.ts'] },
+    killedBy: { tests: ['test/unit/log/disk/state-file.test.ts'] },
   },
   'a topic is created though there is one with its name': {
     file: 'src/log/tables/topic-table.ts',
@@ -265,8 +265,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   },
   'an append to a deleted topic reaches the next one with its number': {
     file: 'src/service/partition-access.ts',
-    find: 'this.#isIn(topics) || !topics.isOpen(number)',
-    replace: 'topics',
+    find: 'this.#isIn(atEnd) || !atEnd.isOpen(number)',
+    replace: 'atEnd',
     killedBy: { tests: ['test/unit/service/topic-changes.test.ts'] },
   },
   'a producer has the same sequences in all topics': {

@@ -95,7 +95,7 @@ export class ModelLog implements Log {
   readonly #flaws: ModelFlaws;
   generation = 1;
   #table: Told[];
-  readonly topics: Topics;
+  readonly tables: Topics;
   #syncing: Promise<Synced> | null = null;
 
   constructor(volume: ModelVolume, world: World, owner: Owner, flaws: ModelFlaws = {}) {
@@ -104,8 +104,8 @@ export class ModelLog implements Log {
     this.#owner = owner;
     this.#flaws = flaws;
     this.#table = this.#rebuilt();
-    this.topics = this.#topicsOf(volume.batches);
-    this.topics.advance(this.storedCommit);
+    this.tables = this.#topicsOf(volume.batches);
+    this.tables.advance(this.storedCommit);
     volume.keepEpochs = flaws.epochBeforeLog === true;
   }
 
@@ -165,7 +165,7 @@ export class ModelLog implements Log {
         if (header.baseOffset !== this.end)
           throw new RangeError(`batch at ${header.baseOffset}, end ${this.end}`);
         this.volume.batches.push({ base: header.baseOffset, end: header.baseOffset + header.count, bytes });
-        note(this.#table, bytes, this.topics.append(header, bytes));
+        note(this.#table, bytes, this.tables.append(header, bytes));
       }
     }
   }
@@ -192,7 +192,7 @@ export class ModelLog implements Log {
     this.volume.batches = this.volume.batches.filter((batch) => batch.end <= end);
     this.volume.syncedEnd = Math.min(this.volume.syncedEnd, end);
     this.#table = this.#flaws.tableKeptOverTruncation ? former : this.#rebuilt();
-    this.topics.truncate(end);
+    this.tables.truncate(end);
     await this.#disk();
     this.volume.epochs = this.volume.epochs.filter(({ start }) => start <= end);
     await this.#disk();
@@ -225,7 +225,7 @@ export class ModelLog implements Log {
       stamp: { ...told.stamp, id: BigInt(told.stamp.id) },
     }));
     this.volume.topics = TopicTable.fromJSON(JSON.stringify(topics));
-    this.topics.restart(this.volume.topics.copy(), first);
+    this.tables.restart(this.volume.topics.copy(), first);
     this.#table = this.#rebuilt();
   }
 
@@ -259,7 +259,7 @@ export class ModelLog implements Log {
 
   /** What a producer sent to a topic, but not to an earlier one with the same number. */
   #toldBy(id: bigint, topic: number): Told[] {
-    const { createdAt } = this.topics.placeOf(topic);
+    const { createdAt } = this.tables.placeOf(topic);
     return this.#table.filter(
       (told) => told.stamp.id === id && told.topic === topic && told.base > createdAt,
     );
@@ -281,7 +281,11 @@ export class ModelLog implements Log {
     return stamp.sequence === next ? { kind: 'next' } : { kind: 'refused', code: 'sequence-gap' };
   }
 
-  producer(id: bigint, topic = 0): ProducerState | null {
+  partition({ number }: { readonly number: number }): ReturnType<Log['partition']> {
+    return { producer: (id) => this.#producer(id, number) };
+  }
+
+  #producer(id: bigint, topic: number): ProducerState | null {
     const last = this.#toldBy(id, topic).at(-1);
     if (!last) return null;
     const { topicOffset, count, stamp } = last;
@@ -299,7 +303,7 @@ export class ModelLog implements Log {
   }
 
   noteCommit(commit: number): void {
-    this.topics.advance(commit);
+    this.tables.advance(commit);
     if (this.#world.random.chance(0.2))
       this.volume.commit = Math.max(this.volume.commit, Math.min(commit, this.syncedEnd));
   }

@@ -94,7 +94,7 @@ const topicCreatedAgain: Schedule = async (cluster) => {
     await everywhere(cluster, 'later records');
     await cluster.runFor(1000);
     leader.driver?.retain({ maxBytes: 1, maxAgeMs: 1 }).catch((error: Error) => cluster.violated(error));
-    await until(cluster, 'a free number', () => leader.log?.topics.freeNumber(leader.log.first) === 1);
+    await until(cluster, 'a free number', () => leader.log?.tables.freeNumber(leader.log.first) === 1);
   }
 };
 
@@ -164,8 +164,8 @@ const numberOfUndoneDeletion: Schedule = async (cluster) => {
   isolate(cluster, old);
   inVain(cluster, old.service.deleteTopic('orders'));
   inVain(cluster, old.service.createTopic('lost'));
-  await until(cluster, 'the creation', () => old.log?.topics.named('lost') !== undefined);
-  assert.equal(old.log?.topics.numbered(1), undefined, 'a number whose deletion may be undone');
+  await until(cluster, 'the creation', () => old.log?.tables.atEnd.named('lost') !== undefined);
+  assert.equal(old.log?.tables.atEnd.numbered(1), undefined, 'a number whose deletion may be undone');
   await leaderOf(cluster, [old]);
   join(cluster, old);
   await until(cluster, 'the truncation', () => settled(cluster));
@@ -179,7 +179,7 @@ const numberPassedOn: Schedule = async (cluster) => {
   const away = others(cluster, leader)[0]!;
   for (const name of ['orders', 'payments', 'audit']) {
     const topic = await withPartitions(cluster, leader, name);
-    assert.equal(leader.log?.topics.named(name)?.number, 1);
+    assert.equal(leader.log?.tables.atEnd.named(name)?.number, 1);
     await sendOnce(cluster, leader, topic);
     // Each partition gets two runs.
     cluster.burst(leader, 1);

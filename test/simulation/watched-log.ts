@@ -6,9 +6,9 @@ import {
   type EpochEntry,
   INTERNAL_TOPIC,
   type Log,
-  type LogTopics,
+  type LogTables,
+  type PartitionPlace,
   type Position,
-  type ProducerState,
   type ProducerVerdict,
   type Synced,
 } from '../../src/log/index.ts';
@@ -93,8 +93,8 @@ export class WatchedLog implements Log {
   get full(): boolean {
     return this.inner.full;
   }
-  get topics(): LogTopics {
-    return this.inner.topics;
+  get tables(): LogTables {
+    return this.inner.tables;
   }
 
   append(buffers: readonly Buffer[], origin?: 'proposed' | 'received'): void {
@@ -158,8 +158,8 @@ export class WatchedLog implements Log {
     return this.#told.get(repeatKey(stamp)) ?? this.inner.judge(stamp, count, crc, topic);
   }
 
-  producer(id: bigint, topic = 0): ProducerState | null {
-    return this.inner.producer(id, topic);
+  partition(place: PartitionPlace): ReturnType<Log['partition']> {
+    return this.inner.partition(place);
   }
   snapshotAt(offset: number): Promise<Buffer> {
     return this.inner.snapshotAt(offset);

@@ -47,7 +47,7 @@ export async function leaderIn(
       time: { now: () => clock.ms, certainMs: () => clock.ms },
     },
     command: async (...commands: Command[]) =>
-      append(encodeCommands(log.topics.format < 6 ? [{ format: 6 }, ...commands] : commands, clock.ms)),
+      append(encodeCommands(log.tables.atEnd.format < 6 ? [{ format: 6 }, ...commands] : commands, clock.ms)),
     defaultTopic: () => 'default',
     clock: realClock,
     random: () => String(count++).padStart(6, '0').repeat(2),
@@ -68,7 +68,7 @@ export async function leaderIn(
       append(encodeBatch([{ value: Buffer.from(value) }], { timestampMs: clock.ms, producer: null, topic })),
     async save(): Promise<Backup> {
       await saver.save();
-      return await reader.backup(log.topics.bucket);
+      return await reader.backup(log.tables.atEnd.bucket);
     },
   };
 }

@@ -144,7 +144,7 @@ export class MemoryService implements LoggerService, ServedTopic, PartitionLog {
     return this.#waiters.size;
   }
 
-  compactedBelow = 0;
+  gapsBelow = 0;
   readonly localFirst = 0;
 
   async storedBytes(): Promise<number> {

@@ -145,7 +145,7 @@ class ModelPartition {
   readonly offsets = { first: 0, commit: 0 };
   readonly settings = {};
   readonly index: number;
-  compactedBelow = 0;
+  gapsBelow = 0;
   bucketBelow = 0;
   batches = [];
 
@@ -175,10 +175,10 @@ class ModelPartition {
 
   /** As in the log, the last record stays. */
   compact(): void {
-    this.compactedBelow = Math.max(0, this.offsets.commit - 1);
+    this.gapsBelow = Math.max(0, this.offsets.commit - 1);
   }
 
-  readonly stays = ({ isCompacted, offset }) => !isCompacted || offset >= this.compactedBelow;
+  readonly stays = ({ isCompacted, offset }) => !isCompacted || offset >= this.gapsBelow;
 
   get records() {
     return this.batches
@@ -195,8 +195,8 @@ class ModelPartition {
     // Fewer than fit, as the log returns at the end of a segment.
     const some = later.slice(0, maxBytes === 1 ? 1 : 1 + (offset % 3));
     for (const batch of some)
-      if (batch.encodedAt !== this.compactedBelow)
-        Object.assign(batch, { bytes: encoded(batch, this.stays), encodedAt: this.compactedBelow });
+      if (batch.encodedAt !== this.gapsBelow)
+        Object.assign(batch, { bytes: encoded(batch, this.stays), encodedAt: this.gapsBelow });
     return Buffer.concat(some.map(({ bytes }) => bytes));
   }
 

@@ -1,6 +1,8 @@
 // The real service on a given log and driver. The parts that only a whole logger has (Consul, label, statistics) are neutral.
+import { encodeBatch, type ProducerStamp, type RecordInput } from '../../src/batch/index.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { realClock } from '../../src/lib/clock.ts';
+import type { PartitionLog } from '../../src/service/index.ts';
 import { Service, type ServiceParts } from '../../src/service/service.ts';
 import { randomTopicId } from '../../src/service/topics.ts';
 
@@ -17,7 +19,7 @@ export const serviceOn = (parts: Pick<ServiceParts, 'log' | 'replicated'> & Part
     messageBytes: 2 ** 21,
     autoCreateTopics: false,
     warn() {},
-    format: () => parts.log.topics.format,
+    format: () => parts.log.tables.atEnd.format,
     formatObstacle: () => null,
     operator: { wanted: null, setWantedMembers() {}, async rebuildRegister() {} },
     recent: { since: () => ({ intervalMs: 2000, maxSamples: 300, samples: [] }) },
@@ -32,3 +34,15 @@ export const serviceOn = (parts: Pick<ServiceParts, 'log' | 'replicated'> & Part
     onRead() {},
     ...parts,
   });
+
+export const offered = (records: readonly RecordInput[], producer: ProducerStamp | null) => ({
+  bytes: encodeBatch(records, { timestampMs: 0, producer }),
+  count: records.length,
+  producer,
+});
+
+export const appendTo = (
+  partition: PartitionLog,
+  records: readonly RecordInput[],
+  producer: ProducerStamp | null = null,
+) => partition.appendBatch(offered(records, producer));

@@ -59,7 +59,7 @@ function sentUnacknowledged(batches: readonly Buffer[]): { bytes: number; messag
   const log = {
     first: 0,
     end: batches.length,
-    topics: { guardsDeletion: false },
+    tables: { guardsDeletion: false },
     epochs: [{ epoch: 1, start: 0 }],
     readRecent: (from: number) => batches.slice(from, from + 1),
   } as unknown as Log;

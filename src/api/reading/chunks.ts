@@ -78,11 +78,10 @@ export class Chunks {
     const { offset, inRow } = from;
     const key = `${offset} ${inRow && JSON.stringify(inRow)} ${topic.topicId} ${topic.index}`;
     // Records that retention or compaction has removed are gone for every reader, cached or not.
-    const known =
-      offset < Math.max(topic.offsets.first, topic.compactedBelow) ? undefined : this.#live.get(key);
+    const known = offset < Math.max(topic.offsets.first, topic.gapsBelow) ? undefined : this.#live.get(key);
     if (known !== undefined) return known;
     const { maxReadRecords, liveChunkBytes } = this.#bounds;
-    const below = Math.max(offset, topic.compactedBelow) + maxReadRecords;
+    const below = Math.max(offset, topic.gapsBelow) + maxReadRecords;
     const queue = this.#queueFor(topic, offset, this.#liveReads);
     const chunk = Promise.resolve(
       queue.run(() => this.#make(topic, from, below, SERVER_SENT_EVENTS, liveChunkBytes)),

@@ -96,7 +96,7 @@ async function readRows(
   if (from > topic.offsets.commit && wanted.waitMs === 0) await topic.requireReached(from);
   // An empty answer tells the client that it has read everything.
   if (from >= topic.offsets.commit) await context.service.caughtUp();
-  const entered = from < topic.compactedBelow ? context.plainReads.enter(reply.raw) : null;
+  const entered = from < topic.gapsBelow ? context.plainReads.enter(reply.raw) : null;
   const to = entered
     ? await context.chunks.endOfPage(topic, from, wanted.limit)
     : Math.max(from, Math.min(topic.offsets.commit, from + wanted.limit));
@@ -109,7 +109,7 @@ async function readRows(
     'log-commit': String(commit),
     'log-next-offset': String(to),
     // Compaction may also remove records while they are sent.
-    ...((topic.settings.compacts || from < topic.compactedBelow) && { 'log-gaps': 'true' }),
+    ...((topic.settings.compacts || from < topic.gapsBelow) && { 'log-gaps': 'true' }),
   };
   if (request.method === 'HEAD') return void begin(reply.headers(headers)).end();
   if (from === to) {

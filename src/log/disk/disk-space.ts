@@ -15,7 +15,7 @@ const RECHECK_SHARE = 1 / 8;
 const NEED_MAX_BYTES = 16 * 1024 * 1024;
 
 /**
- * How much of the free space an append may use. Deleting can need appends (packs/pack-table.ts), so each kind leaves room for the next:
+ * How much of the free space an append may use. Deleting can need appends (tables/pack-table.ts), so each kind leaves room for the next:
  *   - `records`: what clients append. They leave the headroom.
  *   - `received`: what a follower stores while deleting needs no appends. It leaves the reserve.
  *   - `packs`: they may use some of the reserve, because a volume may be full before any headroom was kept.

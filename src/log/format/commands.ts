@@ -6,9 +6,9 @@ import { encodeBatch, recordsOf } from '../../batch/records.ts';
 import type { GroupCommand } from '../../groups/index.ts';
 import { isObject, whole } from '../../lib/shapes.ts';
 import { UnknownFormatError } from '../failures.ts';
-import { BUCKET_LEVELS, type BucketCommand } from '../packs/bucket-state.ts';
-import { PACK_LEVELS, type PackCommand } from '../packs/pack-commands.ts';
+import { BUCKET_LEVELS, type BucketCommand } from './bucket-state.ts';
 import { assertKnownLevel, FORMAT } from './levels.ts';
+import { PACK_LEVELS, type PackCommand } from './pack-commands.ts';
 
 export const DEFAULT_TOPIC = 0;
 /** Its batches hold commands. It is never served. */

@@ -21,16 +21,10 @@ import {
   storeNames,
   writeWhole,
 } from '../disk/files.ts';
-import { epochsCrc, epochsProblem, epochsUpTo, formatEpochs, parseEpochs } from '../epochs.ts';
+import { type MarkValues, RecoveryMark } from '../disk/recovery-mark.ts';
 import { LogDamagedError, UnknownFormatError } from '../failures.ts';
-import { resumeReset } from '../reset.ts';
-import { OffsetIndex, Segment, Segments } from '../segments/segments.ts';
-import { addToRuns, decodeStarts, HEAD_BYTES, startRuns } from '../segments/topic-runs.ts';
-import { rebuildRuns, type StoredLog, savedTables, topicsSince } from '../tables/saved-tables.ts';
-import { Tables } from '../tables/tables.ts';
-import { Topics } from '../tables/topics.ts';
-import type { EpochEntry } from '../types.ts';
-import { type MarkValues, RecoveryMark } from './recovery-mark.ts';
+import { rebuildRuns, type StoredLog, savedTables, topicsSince } from '../partitions/saved-tables.ts';
+import { epochsCrc, epochsProblem, epochsUpTo, formatEpochs, parseEpochs } from '../segments/epochs.ts';
 import {
   ChunkReader,
   SCAN_CHUNK_BYTES,
@@ -38,7 +32,13 @@ import {
   scan,
   sizeWithoutZeros,
   wholeBatchFollows,
-} from './scan.ts';
+} from '../segments/scan.ts';
+import { OffsetIndex, Segment, Segments } from '../segments/segments.ts';
+import { addToRuns, decodeStarts, HEAD_BYTES, startRuns } from '../segments/topic-runs.ts';
+import { Tables } from '../tables/tables.ts';
+import { Topics } from '../tables/topics.ts';
+import type { EpochEntry } from '../types.ts';
+import { resumeReset } from './staged-reset.ts';
 
 export interface RecoveredLog {
   readonly segments: Segments;
@@ -244,7 +244,7 @@ async function openLast(disk: Disk, directory: string, log: LogBefore): Promise<
     segment.maxTimestampMs = scanned.position === 0 ? 0 : scanned.timestampMs;
     await rewrite(file, unsureFrom ?? scanned.position, scanned.position);
     await settle(file, scanned.position, size);
-    const level = Math.max(scanned.level, tables.topics.format);
+    const level = Math.max(scanned.level, tables.topics.atEnd.format);
     return { segment, end: scanned.offset, tables, level, tornBytes, oddTail };
   } finally {
     await file.close();

@@ -11,13 +11,13 @@ import {
 } from '../../batch/batch.ts';
 import type { BatchHeader } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
-import type { Content } from '../content.ts';
 import { type Disk, isMissing, isUnreadable } from '../disk/disk.ts';
 import { readWhole, segmentFile } from '../disk/files.ts';
-import { epochAt } from '../epochs.ts';
 import { LogDamagedError } from '../failures.ts';
-import { ChunkReader } from '../recovery/scan.ts';
 import type { EpochEntry, LogOffset, ReadLimits } from '../types.ts';
+import type { Content } from './content.ts';
+import { epochAt } from './epochs.ts';
+import { ChunkReader } from './scan.ts';
 import { type IndexEntry, OffsetIndex, type Segment } from './segments.ts';
 
 /** Indexes of sealed segments kept in memory, each of at most 2 MiB. */

@@ -7,9 +7,9 @@
 // write-ahead log. When a file is complete, it is truncated to its contents. After a crash the zeros remain, and
 // recovery ignores them.
 
-import type { Content } from '../content.ts';
 import { type Disk, type DiskFile, vouched } from '../disk/disk.ts';
 import { type SegmentFileKind, segmentFile, writeWhole } from '../disk/files.ts';
+import type { Content } from './content.ts';
 import type { Segment } from './segments.ts';
 
 /** The file is extended by this much at a time. Recovery reads this many zeros in no noticeable time. */

@@ -7,13 +7,13 @@
 // is still running.
 
 import { LoggerError } from '../../errors.ts';
-import type { Content } from '../content.ts';
 import { isNoSpace } from '../disk/disk.ts';
 import type { DiskSpace, Use } from '../disk/disk-space.ts';
+import type { MarkValues, RecoveryMark } from '../disk/recovery-mark.ts';
 import { type Fatal, RefusedError } from '../failures.ts';
 import type { FormatFile } from '../format/format-file.ts';
-import type { MarkValues, RecoveryMark } from '../recovery/recovery-mark.ts';
 import type { Synced } from '../types.ts';
+import type { Content } from './content.ts';
 import type { SegmentFiles } from './segment-files.ts';
 
 /** Limits of one write. More buffers than this do not fit into one system call. */

@@ -12,7 +12,7 @@ import { SEQUENCE_MODULUS } from '../../batch/batch.ts';
 import type { BatchHeader, ProducerStamp } from '../../batch/index.ts';
 import { BATCHES_PER_PRODUCER } from '../../limits.ts';
 import { FORMAT } from '../format/levels.ts';
-import type { ProducerState, ProducerVerdict, TopicPlace } from '../types.ts';
+import type { PartitionPlace, ProducerState, ProducerVerdict } from '../types.ts';
 import { DEFAULT_PLACE } from './topic-table.ts';
 
 export const PRODUCERS_MAX = 10_000;
@@ -93,7 +93,7 @@ export class ProducerTable {
   }
 
   /** Null if there is none. An earlier topic may have had the same number: what was sent to it does not count. */
-  #entry(id: bigint, { number, createdAt }: TopicPlace): ProducerEntry | null {
+  #entry(id: bigint, { number, createdAt }: PartitionPlace): ProducerEntry | null {
     const entry = this.#places.get(producerKey(id, number))?.entry;
     return entry && lastBatch(entry).offset > createdAt ? entry : null;
   }
@@ -137,7 +137,7 @@ export class ProducerTable {
   }
 
   /** Whether the stamp's `after` names the producer's last batch. True if it has none. */
-  #isAfter({ id, after }: ProducerStamp, topic: TopicPlace): boolean {
+  #isAfter({ id, after }: ProducerStamp, topic: PartitionPlace): boolean {
     if (after === undefined) return true;
     const state = this.state(id, topic);
     if (after === null || state === null) return after === state;

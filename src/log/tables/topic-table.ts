@@ -20,6 +20,7 @@ import {
   whole,
 } from '../../lib/shapes.ts';
 import { UnknownFormatError } from '../failures.ts';
+import { BUCKET_SHAPES, type BucketState, type PlacedBucketState } from '../format/bucket-state.ts';
 import {
   type Command,
   DEFAULT_TOPIC,
@@ -28,11 +29,11 @@ import {
   parseCommands,
 } from '../format/commands.ts';
 import { FORMAT } from '../format/levels.ts';
-import { BUCKET_SHAPES, type BucketState } from '../packs/bucket-state.ts';
-import { PACK_SHAPES } from '../packs/pack-commands.ts';
-import { PackTable } from '../packs/pack-table.ts';
-import type { LogOffset, Partition, Topic, TopicOffset, TopicPlace, TopicSet } from '../types.ts';
+import { PACK_SHAPES } from '../format/pack-commands.ts';
+import { NO_SETTINGS, type TopicSettings } from '../format/topic-settings.ts';
+import type { LogOffset, Partition, PartitionPlace, TablesAt, Topic, TopicOffset } from '../types.ts';
 import { moveOffsets, type Renamed, underNewName } from './default-name.ts';
+import { PackTable } from './pack-table.ts';
 import {
   configured,
   placesOf,
@@ -43,10 +44,9 @@ import {
   topicOf,
   withPartitions,
 } from './topic.ts';
-import { NO_SETTINGS, type TopicSettings } from './topic-settings.ts';
 
 /** It has existed since before the first record. */
-export const DEFAULT_PLACE: TopicPlace = { number: DEFAULT_TOPIC, createdAt: -1 };
+export const DEFAULT_PLACE: PartitionPlace = { number: DEFAULT_TOPIC, createdAt: -1 };
 
 /** One batch, as far as it matters here. */
 export interface Change {
@@ -87,7 +87,7 @@ export const commandsIn = (batch: Buffer): Command[] =>
   parseCommands(batch).filter((command) => badField(command, SHAPE) === null);
 
 /** The topics as of one offset of the log. */
-export class TopicTable implements TopicSet {
+export class TopicTable implements TablesAt {
   /** The existing partitions by number, without the default topic's. */
   readonly #partitions = new Map<number, Partition>();
   /** Their topics by name and by id. Only `#put` and `#remove` change the three. */
@@ -130,6 +130,10 @@ export class TopicTable implements TopicSet {
 
   get packs(): PackTable {
     return this.#packs;
+  }
+
+  get bucket(): PlacedBucketState | null {
+    return this.#packs.bucket;
   }
 
   /** True if all records up to here belong to the default topic, and no packs are awaited. */
@@ -198,7 +202,7 @@ export class TopicTable implements TopicSet {
     return this.#partitions.values();
   }
 
-  places(): Iterable<TopicPlace> {
+  places(): Iterable<PartitionPlace> {
     return [DEFAULT_PLACE, ...this.#partitions.values()];
   }
 
@@ -299,7 +303,7 @@ export class TopicTable implements TopicSet {
   }
 
   /** New partitions get these numbers. */
-  #open(numbers: readonly number[], offset: LogOffset): TopicPlace[] {
+  #open(numbers: readonly number[], offset: LogOffset): PartitionPlace[] {
     for (const number of numbers) this.#deleted.delete(number);
     return placesOf(numbers, offset);
   }

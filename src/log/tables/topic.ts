@@ -1,26 +1,26 @@
 // One topic in the table of topics. It is a value: a change makes a new one, so copies of the table share it.
 
 import type { SettingPairs } from '../format/commands.ts';
-import type { LogOffset, Partition, Topic, TopicPlace } from '../types.ts';
-import { type GivenSettings, settingsOf, type TopicSettings, withChanges } from './topic-settings.ts';
+import { type GivenSettings, settingsOf, type TopicSettings, withChanges } from '../format/topic-settings.ts';
+import type { LogOffset, Partition, PartitionPlace, Topic } from '../types.ts';
 
-const placed = (topicId: string, places: readonly TopicPlace[], from: number): Partition[] =>
+const placed = (topicId: string, places: readonly PartitionPlace[], from: number): Partition[] =>
   places.map(({ number, createdAt }, at) => ({ number, createdAt, topicId, index: from + at }));
 
 export function topicOf(
   name: string,
   id: string,
-  places: readonly TopicPlace[],
+  places: readonly PartitionPlace[],
   settings: TopicSettings,
 ): Topic {
-  const { number, createdAt } = places[0] as TopicPlace;
+  const { number, createdAt } = places[0] as PartitionPlace;
   return { name, number, id, createdAt, partitions: placed(id, places, 0), settings };
 }
 
-export const placesOf = (numbers: readonly number[], createdAt: LogOffset): TopicPlace[] =>
+export const placesOf = (numbers: readonly number[], createdAt: LogOffset): PartitionPlace[] =>
   numbers.map((number) => ({ number, createdAt }));
 
-export const withPartitions = (topic: Topic, places: readonly TopicPlace[]): Topic => ({
+export const withPartitions = (topic: Topic, places: readonly PartitionPlace[]): Topic => ({
   ...topic,
   partitions: [...topic.partitions, ...placed(topic.id, places, topic.partitions.length)],
 });
@@ -53,7 +53,7 @@ export const restoredSettings = ({
 }: SavedSettings): TopicSettings =>
   settingsOf(settings, createTime ? 'CreateTime' : 'LogAppendTime', hasHadCreateTime);
 
-type SavedPartition = TopicPlace & { readonly end: number };
+type SavedPartition = PartitionPlace & { readonly end: number };
 
 /** Its own place and end are those of partition 0. */
 export interface SavedTopic extends SavedPartition, SavedSettings {

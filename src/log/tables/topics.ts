@@ -1,28 +1,16 @@
 // The table of topics (topic-table.ts) twice: as of the end of the log, and as of its commit offset.
 import type { BatchHeader } from '../../batch/index.ts';
-import type { GroupTable } from '../../groups/index.ts';
 import { DEFAULT_TOPIC, INTERNAL_TOPIC } from '../format/commands.ts';
-import type { PlacedBucketState } from '../packs/bucket-state.ts';
-import type {
-  LogOffset,
-  LogTopics,
-  Packs,
-  Partition,
-  Topic,
-  TopicOffset,
-  TopicPlace,
-  TopicSet,
-} from '../types.ts';
-import type { TopicSettings } from './topic-settings.ts';
+import type { LogOffset, LogTables, PartitionPlace, TopicOffset } from '../types.ts';
 import { type Change, commandsIn, DEFAULT_PLACE, TopicTable } from './topic-table.ts';
 
 /**
  * The topics as of the end of the log, and how far each is committed. The changes in between are kept, so a truncation
  * needs no other source.
  */
-export class Topics implements LogTopics {
+export class Topics implements LogTables {
   #atEnd: TopicTable;
-  #atCommit: TopicTable;
+  #committed: TopicTable;
   /** Changes above the commit offset, oldest first. */
   #pending: Change[] = [];
   #end: number;
@@ -35,16 +23,16 @@ export class Topics implements LogTopics {
    */
   constructor(table = new TopicTable(), offset = 0, commit = offset) {
     this.#atEnd = table;
-    this.#atCommit = table.copy();
+    this.#committed = table.copy();
     this.#end = offset;
     this.#commit = commit;
   }
 
   /** The log was reset. */
   restart(table: TopicTable, offset: number): void {
-    const former = this.#atCommit.partitions();
+    const former = this.#committed.partitions();
     this.#atEnd = table;
-    this.#atCommit = table.copy();
+    this.#committed = table.copy();
     this.#pending = [];
     this.#end = offset;
     this.#commit = offset;
@@ -61,78 +49,28 @@ export class Topics implements LogTopics {
   get isPlain(): boolean {
     return this.#atEnd.isPlain;
   }
-  get format(): number {
-    return this.#atEnd.format;
-  }
-  get defaultName(): string | null {
-    return this.#atCommit.defaultName;
-  }
   /** The table as of the end of the log. */
   get atEnd(): TopicTable {
     return this.#atEnd;
   }
 
-  list(): readonly Topic[] {
-    return this.#atEnd.list();
-  }
-
-  named(name: string): Topic | undefined {
-    return this.#atEnd.named(name);
-  }
-
-  numbered(number: number): Topic | undefined {
-    return this.#atEnd.numbered(number);
-  }
-
-  partitionOf(number: number): Partition | undefined {
-    return this.#atEnd.partitionOf(number);
-  }
-
-  settingsOf(number: number): TopicSettings {
-    return this.#atEnd.settingsOf(number);
-  }
-
-  withId(id: string): Topic | undefined {
-    return this.#atEnd.withId(id);
-  }
-
-  places(): Iterable<TopicPlace> {
-    return this.#atEnd.places();
-  }
-
-  get bucket(): PlacedBucketState | null {
-    return this.#atEnd.packs.bucket;
-  }
-
-  get packs(): Packs {
-    return this.#atCommit.packs;
-  }
-
   get guardsDeletion(): boolean {
-    return this.#atEnd.packs.guardsDeletion || this.#atCommit.packs.guardsDeletion;
+    return this.#atEnd.packs.guardsDeletion || this.#committed.packs.guardsDeletion;
   }
 
   /** Prepares the tables as of `first` for the snapshot of a reset, which the log with the tables `sender` sends. */
   awaitPacksOf(sender: Topics, first: LogOffset): void {
-    this.#atEnd.packs.awaitPacksOf(sender.#atCommit.packs, first);
+    this.#atEnd.packs.awaitPacksOf(sender.#committed.packs, first);
   }
 
-  get committed(): TopicSet {
-    return this.#atCommit;
-  }
-
-  isOpen(number: number): boolean {
-    return this.#atEnd.isOpen(number);
+  get committed(): TopicTable {
+    return this.#committed;
   }
 
   /** The partition that has this number as of the end of the log. */
-  placeOf(number: number): TopicPlace {
+  placeOf(number: number): PartitionPlace {
     if (number === DEFAULT_TOPIC) return DEFAULT_PLACE;
     return this.#atEnd.partitionOf(number) ?? { number, createdAt: DEFAULT_PLACE.createdAt };
-  }
-
-  get groups(): GroupTable {
-    return this.#atCommit.groups;
   }
 
   freeNumber(first: number): number | null {
@@ -146,7 +84,7 @@ export class Topics implements LogTopics {
   }
 
   commitOf(number: number): TopicOffset {
-    return this.#atCommit.endOf(number, this.#commit);
+    return this.#committed.endOf(number, this.#commit);
   }
 
   endOf(number: number): TopicOffset {
@@ -174,7 +112,7 @@ export class Topics implements LogTopics {
     const due = this.#pending.splice(0, open < 0 ? this.#pending.length : open);
     const changed = new Set<number>();
     for (const change of due) {
-      this.#atCommit.apply(change);
+      this.#committed.apply(change);
       changed.add(change.topic);
     }
     this.onCommit(changed);
@@ -185,7 +123,7 @@ export class Topics implements LogTopics {
     this.#end = end;
     if (this.#pending.length === 0) return;
     this.#pending = this.#pending.filter((change) => change.end <= end);
-    this.#atEnd = this.#atCommit.copy();
+    this.#atEnd = this.#committed.copy();
     for (const change of this.#pending) this.#atEnd.apply(change);
   }
 }

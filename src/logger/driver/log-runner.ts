@@ -104,7 +104,7 @@ export class LogRunner {
 
   /** Deletes what the committed commands allow, once they are on this disk. Call it whenever the commit has moved. */
   trimToFloor(): void {
-    const { offset } = this.#log.topics.packs.floor;
+    const { offset } = this.#log.tables.committed.packs.floor;
     if (offset <= this.#floor) return;
     this.#floor = offset;
     this.#log.sync().then(

@@ -75,7 +75,7 @@ export class Proposals {
     epoch: number,
   ): Promise<AppendResult> {
     const topic = topicOf(batch);
-    if (!this.#log.topics.isOpen(topic)) return this.#refuseDeleted(epoch);
+    if (!this.#log.tables.atEnd.isOpen(topic)) return this.#refuseDeleted(epoch);
     if (producer) {
       const verdict = this.#log.judge(producer, count, contentCrc(batch), topic);
       if (verdict.kind === 'refused')
@@ -86,8 +86,8 @@ export class Proposals {
         return end <= this.#commit ? result : this.#pending.wait(end, result, true);
       }
     }
-    const { end, topics } = this.#log;
-    const result = { offset: topics.endOf(topic), count, epoch };
+    const { end, tables } = this.#log;
+    const result = { offset: tables.endOf(topic), count, epoch };
     stampBatch(batch, end, epoch);
     this.#log.append([batch], 'proposed');
     const settled = this.#pending.wait(end + count, result, false);
@@ -103,7 +103,7 @@ export class Proposals {
   }
 
   #refusal(code: ErrorCode, { id, epoch, sequence }: ProducerStamp, topic: number): LoggerError {
-    const known = this.#log.producer(id, topic);
+    const known = this.#log.partition(this.#log.tables.placeOf(topic)).producer(id);
     if (code === 'producer-moved')
       return new LoggerError(code, known ? undefined : 'the log has forgotten this producer', {
         extra: known

@@ -285,7 +285,7 @@ export class Stream {
  * A follower may delete its log below this offset. Once commands allow deletions, it is told none: one that is behind would delete
  * records before it has their packs, or even the setting that keeps them.
  */
-export const firstToTell = (log: Log): number => (log.topics.guardsDeletion ? 0 : log.first);
+export const firstToTell = (log: Log): number => (log.tables.guardsDeletion ? 0 : log.first);
 
 /** The batch that ends at `end`; null if there is none, or if it is no longer kept or readable. */
 export async function sharedBatch(log: Log, end: number): Promise<SharedBatch | null> {

@@ -26,7 +26,7 @@ export interface GaugedParts {
     | 'full'
     | 'damage'
     | 'bytesFrom'
-    | 'topics'
+    | 'tables'
   >;
   readonly replicated: Pick<ReplicationDriver, 'role' | 'commit' | 'members' | 'state' | 'session' | 'time'>;
   readonly admission: Pick<Admission, 'pending'>;
@@ -143,16 +143,16 @@ function logGauges({ read, readEach }: Instruments, { log, replicated, disk, now
     `Committed records of each topic besides the default one, in all its partitions; only the first ${TOPICS_MAX} topics`,
     ['topic'],
     () =>
-      log.topics.committed
+      log.tables.committed
         .list()
         .slice(0, TOPICS_MAX)
         .map(({ name, partitions }): [string, number] => [
           name,
-          partitions.reduce((sum, { number }) => sum + log.topics.commitOf(number), 0),
+          partitions.reduce((sum, { number }) => sum + log.tables.commitOf(number), 0),
         ]),
   );
   read('partitions', `Partitions of all topics besides the default one; ${PARTITIONS_MAX} are possible`, () =>
-    log.topics.committed.list().reduce((sum, { partitions }) => sum + partitions.length, 0),
+    log.tables.committed.list().reduce((sum, { partitions }) => sum + partitions.length, 0),
   );
   read('log_size_bytes', 'Size of all segments', () => log.sizeBytes);
   read('log_segments', 'Number of segments', () => log.segmentCount);

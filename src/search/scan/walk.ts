@@ -130,7 +130,7 @@ export class Walk {
     if (kinds === null) return { from, to, storedBytes, outlookAt: () => outlook };
     const outlooks = kinds.map((kind) => overlaps(kind, order) && query.outlook(kind, block.words));
     if (outlooks.every((one) => one === false)) return this.#skip(block);
-    const isWhole = from >= Math.max(this.#low, range.partition.compactedBelow) && to <= this.#high;
+    const isWhole = from >= Math.max(this.#low, range.partition.gapsBelow) && to <= this.#high;
     if (isWhole && outlooks.every((one) => typeof one === 'boolean') && sink.takeBlock?.(block, outlooks))
       return this.#skip(block);
     if (

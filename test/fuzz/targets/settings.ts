@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { LoggerError } from '../../../src/errors.ts';
-import { checkSettings, SETTINGS, settingsOf, withChanges } from '../../../src/log/tables/topic-settings.ts';
+import { checkSettings, SETTINGS, settingsOf, withChanges } from '../../../src/log/format/topic-settings.ts';
 import { pure, target } from '../target.ts';
 
 const BOUNDS = { majority: 2, messageBytes: 1 << 20 };

@@ -5,7 +5,7 @@ import { endOffsetOf, plainBatches, recordsOf } from '../../../src/batch/index.t
 import { type Backup, readBackup } from '../../../src/bucket/backup.ts';
 import { Bucket, folderOf, Reader, seedOf } from '../../../src/bucket/index.ts';
 import { type DurableLog, localFirstOf } from '../../../src/log/index.ts';
-import { partitionIdIn } from '../../../src/log/packs/cut.ts';
+import { partitionIdIn } from '../../../src/log/partitions/cut.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import { Violation } from '../checker.ts';
 import { START_MS } from '../clocks.ts';
@@ -79,7 +79,7 @@ export class Saving extends Keeping {
     if (!this.#buckets.has(process))
       this.#buckets.set(process, this.cluster.world.now >= this.#addedMs ? this.#start(machine) : null);
     const bucket = this.#buckets.get(process);
-    const state = log.topics.packs.bucket;
+    const state = log.tables.committed.bucket;
     if (state?.backup) this.#committed.add(state.backup);
     const trouble = bucket?.damage ?? bucket?.problem;
     if (trouble && !EXPECTED.test(trouble) && !this.cluster.excused.has(machine))
@@ -199,7 +199,9 @@ export class Saving extends Keeping {
     const { cluster } = this;
     const goal = cluster.checker.end;
     const isSaved = ({ process, log }: Machine): boolean =>
-      !!process && !!this.#buckets.get(process) && (log?.topics.packs.bucket?.savedBelow ?? 0) + 1 >= goal;
+      !!process &&
+      !!this.#buckets.get(process) &&
+      (log?.tables.committed.bucket?.savedBelow ?? 0) + 1 >= goal;
     await until(cluster, 'a backup of everything', () => cluster.machines.every(isSaved), 60_000);
     await super.examine();
   }

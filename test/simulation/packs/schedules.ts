@@ -220,7 +220,7 @@ const numberUsedAgain: Schedule = async (cluster) => {
       await answerTo(cluster, service.deleteTopic('old'));
       await play.create('new', {});
       await play.write('new', keysOf(8));
-      assert.ok(play.leader.log!.topics.isOpen(1), 'the number is used again');
+      assert.ok(play.leader.log!.tables.atEnd.isOpen(1), 'the number is used again');
     };
     await play.overtake(
       kind,

@@ -4,6 +4,7 @@ import { contentCrc, encodeBatch, type ProducerStamp } from '../../../src/batch/
 import { type ErrorCode, LoggerError } from '../../../src/errors.ts';
 import { KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
 import { gzipped, withAttributes } from '../../support/kafka-batches.ts';
+import { appendTo } from '../../support/service.ts';
 import { sizeOf } from '../client.ts';
 import { type ModelProducer, type Placed, producerKey } from '../model.ts';
 import type { Question, Visit } from './visit.ts';
@@ -79,7 +80,7 @@ async function appendRecords(visit: Visit, offer: Offer, crc: number): Promise<v
   const floor = visit.checker.ackedEnd;
   try {
     const topic = visit.front.service.topic(visit.topic.name).partition(visit.topic.index);
-    const { offset, count, epoch } = await topic.append(recordsOf(offer), offer.producer);
+    const { offset, count, epoch } = await appendTo(topic, recordsOf(offer), offer.producer);
     const stored = acknowledged(visit, offer, crc, offset, floor);
     const isRight = count === offer.values.length && epoch === stored.epoch;
     visit.require(isRight, `${count} records of epoch ${epoch} were acknowledged at ${offset}`);

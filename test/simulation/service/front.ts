@@ -63,7 +63,7 @@ export class Front {
       defaultTopic: {
         id: DEFAULT.id,
         get name() {
-          return log.topics.defaultName ?? DEFAULT.name;
+          return log.tables.committed.defaultName ?? DEFAULT.name;
         },
       },
       cleanerSizes: {
@@ -91,7 +91,7 @@ export class Front {
   }
   /** Followers have it too, but no request reaches it there. */
   get groupTable(): GroupTable {
-    return this.#parts.log.topics.groups;
+    return this.#parts.log.tables.committed.groups;
   }
 
   view(): View {

@@ -33,7 +33,7 @@ test('510 quiet partitions share one object in each backup, and end up with one 
   assert.equal(bucket.objects.size, 510 + 2);
   assert.deepEqual(await valuesIn(bucket, head, 510), numbers(16));
   assert.ok(
-    JSON.stringify(leader.log.topics.packs).length < 500,
+    JSON.stringify(leader.log.tables.committed.packs).length < 500,
     'the table names one backup, and no object',
   );
 });
@@ -146,9 +146,9 @@ test('a log that is restored elsewhere keeps its records, whatever the original 
 test('a copy of a log, which has none of its members, does not own its folder', async () => {
   const { saver, members, log } = await leaderIn(new MemoryBucket());
   members.push({ uid: 'added' });
-  assert.equal(saver.owns(log.topics.bucket), true);
+  assert.equal(saver.owns(log.tables.atEnd.bucket), true);
   members.shift();
-  assert.equal(saver.owns(log.topics.bucket), false);
+  assert.equal(saver.owns(log.tables.atEnd.bucket), false);
 });
 
 test('a restore does not choose between two logs with records, but takes the one that is named', async () => {
@@ -191,9 +191,9 @@ test('whatever a leader appends, the log may be deleted only as far as it is sav
   const { offset } = await leader.save();
   leader.append('1');
   await leader.command({ deleteBelow: { offset: leader.log.end, ends: [2] } });
-  assert.equal(leader.log.topics.packs.floor.offset, 0);
+  assert.equal(leader.log.tables.committed.packs.floor.offset, 0);
   await leader.command({ deleteBelow: { offset, ends: [1] } });
-  assert.equal(leader.log.topics.packs.floor.offset, offset);
+  assert.equal(leader.log.tables.committed.packs.floor.offset, offset);
 });
 
 test('a logger without a bucket does not call saved records gone, until the log leaves the bucket', async () => {
@@ -201,7 +201,7 @@ test('a logger without a bucket does not call saved records gone, until the log 
   append('0');
   await command({ deleteBelow: { offset: (await save()).offset, ends: [1] } });
   append('1');
-  const read = () => log.readTopic({ number: 0, createdAt: -1 }, 0, { maxBytes: 1, below: log.end });
+  const read = () => log.partition({ number: 0, createdAt: -1 }).read(0, { maxBytes: 1, below: log.end });
   await assert.rejects(read(), { code: 'bucket-unavailable' });
   await command({ leaveBucket: true });
   await assert.rejects(read(), { code: 'offset-gone', extra: { first: 1 } });
@@ -220,7 +220,7 @@ test('one failed upload leaves no backup, and the next attempt saves everything'
   const leader = await leaderIn({ stores });
   leader.append('0');
   await assert.rejects(leader.save(), /full/);
-  assert.equal(leader.log.topics.bucket.backup, null);
+  assert.equal(leader.log.tables.atEnd.bucket.backup, null);
   await assert.rejects(findBackup(bucket.stores, URL), /there is no backup/);
   isFailing = false;
   assert.deepEqual(await valuesIn(bucket, await leader.save()), ['0']);

@@ -152,18 +152,21 @@ test('a URL that lacks the last backup is not used, until the objects are copied
   );
   assert.ok([...memory.objects.keys()].every((key) => key.startsWith(URL)));
   for (const [key, bytes] of [...memory.objects]) memory.objects.set(key.replace(URL, url), bytes);
-  await eventually('it has moved', () => leader.log.topics.bucket.url === url && bucket.problem === null);
+  await eventually(
+    'it has moved',
+    () => leader.log.tables.atEnd.bucket.url === url && bucket.problem === null,
+  );
 });
 
 test('a log that finds backups of a twin in its folder takes another, and deletes nothing there', async (t) => {
   const { memory, leader, head } = await savedLog();
-  const { folder } = leader.log.topics.bucket;
+  const { folder } = leader.log.tables.atEnd.bucket;
   const key = head.key.replace('/000000000001-', '/000000000002-');
   await memory.stores(URL).put(key, await encodeBackup({ ...head, key, parent: 'one of the twin' }));
   const objects = [...memory.objects.keys()];
   leader.clock.ms += 5000;
   run(t, leader);
-  await eventually('it is saved elsewhere', () => !leader.log.topics.bucket.backup.startsWith(folder));
+  await eventually('it is saved elsewhere', () => !leader.log.tables.atEnd.bucket.backup.startsWith(folder));
   assert.ok(objects.every((one) => memory.objects.has(one)));
 });
 
@@ -171,7 +174,7 @@ test('an idle log notes a new member as an owner of its folder', async (t) => {
   const { leader } = await savedLog();
   leader.members.push({ uid: 'new' });
   run(t, leader);
-  await eventually('it is an owner', () => leader.log.topics.bucket.owners.includes('new'));
+  await eventually('it is an owner', () => leader.log.tables.atEnd.bucket.owners.includes('new'));
 });
 
 test('the age of the backup counts from the last moment at which everything was saved', async () => {
@@ -234,7 +237,7 @@ test('a pack that begins in the bucket, before another pack, loses nothing in be
   const appends = { pack: async (pack, batches) => appendBatch(encodePack(pack, batches, clock.ms)) };
   const packer = new Packer({ ...parts, appends, sizes: { packBytes: 10_000 } });
   for (const from of [2, 0]) await packer.pack({ place: DEFAULT_PLACE, asOf: log.end }, { from, until: 3 });
-  const batches = await log.readTopic(DEFAULT_PLACE, 0, { maxBytes: 10_000, below: log.end });
+  const batches = await log.partition(DEFAULT_PLACE).read(0, { maxBytes: 10_000, below: log.end });
   assert.deepEqual(
     Array.from(recordsOf(batches), ({ value }) => String(value)),
     ['0', '1'],
@@ -261,7 +264,7 @@ test('a bucket frees a volume that was full before there was one', async (t) => 
   await eventually('there is room', async () => {
     await cleaner.reclaim({ maxBytes: 0, maxAgeMs: 0 });
     await log.sync();
-    await log.deleteBelow(log.topics.packs.floor.offset);
+    await log.deleteBelow(log.tables.committed.packs.floor.offset);
     return !log.full;
   });
   leader.append(value);

@@ -62,7 +62,7 @@ test('a large backup keeps its steps through failed uploads and changes of the l
   };
   for (const value of ['6', '7']) {
     await assert.rejects(saveAsNewLeader(), /SlowDown/);
-    assert.equal(log.topics.bucket.savedBelow, 0, 'the volumes keep everything');
+    assert.equal(log.tables.atEnd.bucket.savedBelow, 0, 'the volumes keep everything');
     await assert.rejects(findBackup(bucket.stores, URL), /there is no backup/);
     append(value);
   }
@@ -142,7 +142,7 @@ test('a log that may only read its source says which pin it needs, and takes one
   const url = 's3://other';
   const restored = await leaderIn(bucket, { url, restoreFrom: URL });
   restored.append('1');
-  const pin = `${URL}/${pinKey(folderOf(key), restored.log.topics.bucket.folder)}`;
+  const pin = `${URL}/${pinKey(folderOf(key), restored.log.tables.atEnd.bucket.folder)}`;
   const advice = new RegExp(`allow s3:PutObject on ${pin}, or copy ${URL}/${key} there.*AccessDenied`);
   await assert.rejects(restored.save(), advice);
   bucket.objects.set(pin, Buffer.from('something else'));
@@ -162,7 +162,7 @@ test('no backup continues one whose objects were all lost, so that none is taken
   bucket.objects.clear();
   leader.append('2');
   await assert.rejects(leader.save(), { code: 'bucket-damaged', message: `${URL}/${head.key} is missing` });
-  assert.deepEqual([leader.log.topics.bucket.savedBelow, bucket.objects.size], [head.offset, 0]);
+  assert.deepEqual([leader.log.tables.atEnd.bucket.savedBelow, bucket.objects.size], [head.offset, 0]);
 });
 
 test('a first backup begins anew if the bucket is emptied between its steps', async () => {

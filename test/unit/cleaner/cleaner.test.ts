@@ -17,9 +17,12 @@ async function oneUnreadable(settings: Record<string, string>) {
   for (const topic of [0, 0, 0, 1, 1, 1])
     await add(encodeBatch([record], { timestampMs: clock.nowMs, producer: null, topic }));
   clock.nowMs += 60_000;
-  const read = log.readTopic.bind(log);
-  log.readTopic = (place, ...rest) =>
-    place.number === 0 ? Promise.reject(new Error('unreadable')) : read(place, ...rest);
+  const partition = log.partition.bind(log);
+  log.partition = (place) =>
+    Object.assign(
+      partition(place),
+      place.number === 0 && { read: () => Promise.reject(new Error('unreadable')) },
+    );
   return { log, cleaner };
 }
 
@@ -55,10 +58,10 @@ test('no deletion goes by a segment that was not committed when the step began',
     return measure(...asked);
   };
   await cleaner.reclaim(NO_RETENTION);
-  assert.equal(log.topics.packs.floor.offset, 0);
+  assert.equal(log.tables.committed.packs.floor.offset, 0);
   await cleaner.reclaim(NO_RETENTION);
-  assert.ok(log.topics.packs.floor.offset > 0);
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 3);
+  assert.ok(log.tables.committed.packs.floor.offset > 0);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 3);
 });
 
 test('compaction writes small packs, unless space is short', async () => {
@@ -73,7 +76,7 @@ test('compaction writes small packs, unless space is short', async () => {
     clock.nowMs += 60_000;
     Object.defineProperty(log, 'isTight', { value: isTight });
     await cleaner.compact();
-    const { packs } = log.topics.packs.of(DEFAULT_PLACE);
+    const { packs } = log.partition(DEFAULT_PLACE).committed;
     return Math.max(...packs.map(({ from, to }) => to - from));
   };
   assert.deepEqual([await largestPack(false), await largestPack(true)], [2, 10]);

@@ -14,7 +14,7 @@ test('a pack that compaction has emptied does not make the records before it loo
   await pack(2, 4, []);
   await configure({});
   await cleaner.expire({ maxBytes: 0, maxAgeMs: 60_000 });
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 0);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 0);
 });
 
 test('a partition that starts in the gap at the end of a pack keeps its retention.bytes', async () => {
@@ -26,7 +26,7 @@ test('a partition that starts in the gap at the end of a pack keeps its retentio
   await pack(4, 8, batches.slice(4));
   await deleteBelow(3);
   await cleaner.expire(NO_RETENTION);
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 3);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 3);
 });
 
 const SEGMENT_BYTES = 100_000;
@@ -46,7 +46,7 @@ test("the space that is left for packs does not keep a full log from reaching th
   const maxBytes = 0.8 * VOLUME_BYTES;
   assert.ok(log.sizeBytes < maxBytes);
   await cleaner.reclaim({ maxBytes, maxAgeMs: 0 });
-  await log.deleteBelow(log.topics.packs.floor.offset);
+  await log.deleteBelow(log.tables.committed.packs.floor.offset);
   await write(1, 10_000);
   assert.ok(log.sizeBytes > maxBytes - 3 * SEGMENT_BYTES, `${log.sizeBytes} bytes are left`);
 });
@@ -54,7 +54,7 @@ test("the space that is left for packs does not keep a full log from reaching th
 test('a full log that could not reach its retention on this volume loses nothing', async () => {
   const { log, cleaner } = await fullLog();
   await cleaner.reclaim({ maxBytes: VOLUME_BYTES, maxAgeMs: 0 });
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 1);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 1);
 });
 
 test('expiry does not use up the last space, which the commands need that free some', async () => {
@@ -70,11 +70,11 @@ test('expiry does not use up the last space, which the commands need that free s
   const count = log.end;
   await configure({ 'retention.ms': String(clock.nowMs - firstMs - 1) });
   await cleaner.expire(NO_RETENTION);
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 1);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 1);
   for (let expired = 2; expired < count; expired += 1) {
     clock.nowMs += 1;
     await cleaner.expire(NO_RETENTION);
   }
-  assert.equal(log.topicFirst(DEFAULT_PLACE), log.layout.segments.at(-1)!.base);
+  assert.equal(log.partition(DEFAULT_PLACE).first, log.layout.segments.at(-1)!.base);
   await deleteBelow(count);
 });

@@ -343,7 +343,7 @@ test('tail counts the records of a compacted topic, not its offsets', async (t) 
   const { service } = api;
   service.fill(...'abcdefgh');
   const all = await service.read(0, { maxRecords: 100, maxBytes: 10_000 });
-  service.compactedBelow = all.commit;
+  service.gapsBelow = all.commit;
   service.read = async (from, { maxRecords }) => {
     const left = [0, 1, 3, 7].filter((offset) => offset >= from).slice(0, maxRecords);
     return { ...all, batches: left.map((offset) => all.batches[offset]!), next: (left.at(-1) ?? 7) + 1 };

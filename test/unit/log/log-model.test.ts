@@ -63,7 +63,7 @@ class Run {
   #producer(topic: number): ProducerStamp | null {
     if (this.random.chance(0.3)) return null;
     const id = BigInt(this.random.below(PRODUCERS));
-    const state = this.log.producer(id, topic);
+    const state = this.log.partition(this.log.tables.placeOf(topic)).producer(id);
     if (!state || this.random.chance(0.05)) return { id, epoch: (state?.epoch ?? -1) + 1, sequence: 0 };
     return { id, epoch: state.epoch, sequence: state.lastSequence + 1 };
   }
@@ -232,7 +232,7 @@ class Run {
     const table = this.tableAt(this.end);
     for (const topic of [DEFAULT, ...this.topics.topics])
       for (let id = 0n; id < PRODUCERS; id += 1n)
-        assert.deepEqual(log.producer(id, topic.number), table.state(id, topic));
+        assert.deepEqual(log.partition(topic).producer(id), table.state(id, topic));
     await this.topics.check(log, this.commit);
     if (kept.length > 0) await this.#checkOnePlace(kept);
   }

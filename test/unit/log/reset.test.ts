@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { DEFAULT_PLACE } from '../../../src/log/index.ts';
 import {
   appendMany,
   assertBytes,
@@ -45,8 +46,13 @@ test('everything is deleted, and the log starts where the leader says', async ()
     assert.equal(subject.sizeBytes, 0);
     assert.equal(subject.segmentCount, 1);
     assert.equal(subject.storedCommit, 1000);
-    assert.deepEqual(subject.producer(5n), { id: 5n, epoch: 0, lastSequence: 3, lastOffset: 999 });
-    assert.equal(subject.producer(9n), null);
+    assert.deepEqual(subject.partition(DEFAULT_PLACE).producer(5n), {
+      id: 5n,
+      epoch: 0,
+      lastSequence: 3,
+      lastOffset: 999,
+    });
+    assert.equal(subject.partition(DEFAULT_PLACE).producer(9n), null);
   };
   assert.equal(log.generation, 1);
   check(log);

@@ -61,7 +61,7 @@ export class TopicModel {
     const known = this.topics.find((topic) => topic.name === name);
     const id = `id-${this.#ids++}`;
     // The number of a deleted topic is used again once that is committed.
-    const numbers = log.topics.freeNumbers(1 + this.#random.below(2)) as number[];
+    const numbers = log.tables.freeNumbers(1 + this.#random.below(2)) as number[];
     const command = known ? { delete: known.id } : { create: { name, numbers, id } };
     const bytes = encodeCommands([command], log.lastTimestampMs);
     const base = log.end;
@@ -99,27 +99,27 @@ export class TopicModel {
   }
 
   async check(log: DurableLog, commit: number): Promise<void> {
-    const { topics, first, end } = log;
-    assert.deepEqual(topics.list(), this.topics);
+    const { tables, first, end } = log;
+    assert.deepEqual(tables.atEnd.list(), this.topics);
     for (const topic of this.#places) {
-      assert.equal(topics.endOf(topic.number), this.offsetAt(topic, end), 'end');
-      assert.equal(log.topicFirst(topic), this.offsetAt(topic, first), 'first');
-      assert.equal(topics.commitOf(topic.number), this.offsetAt(topic, commit), 'commit');
+      assert.equal(tables.endOf(topic.number), this.offsetAt(topic, end), 'end');
+      assert.equal(log.partition(topic).first, this.offsetAt(topic, first), 'first');
+      assert.equal(tables.commitOf(topic.number), this.offsetAt(topic, commit), 'commit');
       const logOffset = first + this.#random.below(end - first + 1);
-      assert.equal(await log.topicOffsetAt(topic, logOffset), this.offsetAt(topic, logOffset));
+      assert.equal(await log.partition(topic).offsetAt(logOffset), this.offsetAt(topic, logOffset));
       await this.#checkReads(log, topic);
     }
   }
 
   /** Reads a topic from any of its offsets to its end. */
   async #checkReads(log: DurableLog, topic: Place): Promise<void> {
-    const first = log.topicFirst(topic);
-    const end = log.topics.endOf(topic.number);
+    const first = log.partition(topic).first;
+    const end = log.tables.endOf(topic.number);
     const maxBytes = this.#random.pick([1, 500, 1500, 100_000]);
     let offset = first + this.#random.below(end - first + 1);
     let wanted = this.#of(topic).filter((batch) => this.offsetAt(topic, batch.end) > offset);
     while (offset < end) {
-      const read = await log.readTopic(topic, offset, { maxBytes, below: log.end });
+      const read = await log.partition(topic).read(offset, { maxBytes, below: log.end });
       assert.ok(read.length > 0, `nothing at ${offset} of ${end}`);
       for (const { header, bytes } of read.flatMap((buffer) => [...batchesOf(buffer)])) {
         const [batch, ...rest] = wanted;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { contentCrc } from '../../../src/batch/index.ts';
 import type { Log } from '../../../src/log/index.ts';
+import { DEFAULT_PLACE } from '../../../src/log/index.ts';
 import { OffsetIndex } from '../../../src/log/segments/segments.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import {
@@ -160,7 +161,11 @@ test('the producer table is restored for any new end', async () => {
     await never.log.sync();
     await assertSame(log, never.log);
     for (const id of [1n, 2n])
-      assert.deepEqual(log.producer(id), never.log.producer(id), `producer ${id}, ${keep}`);
+      assert.deepEqual(
+        log.partition(DEFAULT_PLACE).producer(id),
+        never.log.partition(DEFAULT_PLACE).producer(id),
+        `producer ${id}, ${keep}`,
+      );
     appendAsProducers(log, 10);
     appendAsProducers(never.log, 10);
     await assertSame(log, never.log);
@@ -180,7 +185,11 @@ test('a copy of the producer table from beyond a truncation is never used again'
   await log.truncate(950);
   await never.log.truncate(950);
   for (const id of [1n, 2n, 99n])
-    assert.deepEqual(log.producer(id), never.log.producer(id), `producer ${id}`);
+    assert.deepEqual(
+      log.partition(DEFAULT_PLACE).producer(id),
+      never.log.partition(DEFAULT_PLACE).producer(id),
+      `producer ${id}`,
+    );
 });
 
 test('after a truncation, the producer continues where the log does', async () => {
@@ -189,7 +198,12 @@ test('after a truncation, the producer continues where the log does', async () =
     log.append([nextBatch(log, { producer: { id: 7n, epoch: 0, sequence } })]);
   for (let sequence = 0; sequence < 5; sequence += 1) send(sequence);
   await log.truncate(2);
-  assert.deepEqual(log.producer(7n), { id: 7n, epoch: 0, lastSequence: 1, lastOffset: 1 });
+  assert.deepEqual(log.partition(DEFAULT_PLACE).producer(7n), {
+    id: 7n,
+    epoch: 0,
+    lastSequence: 1,
+    lastOffset: 1,
+  });
   assert.equal(log.judge({ id: 7n, epoch: 0, sequence: 2 }, 1, 0).kind, 'next');
   assert.equal(log.judge({ id: 7n, epoch: 0, sequence: 5 }, 1, 0).kind, 'refused');
 });

@@ -74,7 +74,7 @@ class Cluster {
       id,
       setting,
       idOf: (name) => name,
-      topics: this.#topics,
+      tables: { committed: this.#topics, atEnd: this.#topics },
       notes,
       members: () => MEMBERS,
       leader: () => this.leader,

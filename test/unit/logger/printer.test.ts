@@ -9,6 +9,7 @@ import { Printer } from '../../../src/logger/printer.ts';
 import type { Role } from '../../../src/service/replicated-log.ts';
 import { batchOf, batchWithHeaders } from '../../support/kafka-batches.ts';
 import { KafkaLog } from '../../support/kafka-log.ts';
+import { appendTo } from '../../support/service.ts';
 import { until } from '../../support/until.ts';
 
 interface Line {
@@ -48,8 +49,8 @@ class Bench {
   constructor(linesPerSecond: number) {
     const log = {
       first: 0,
-      topics: { committed: { list: () => [] }, commitOf: () => this.commit },
-      topicOffsetAt: async (_topic: unknown, offset: number) => offset,
+      tables: { committed: { list: () => [] }, commitOf: () => this.commit },
+      partition: () => ({ offsetAt: async (offset: number) => offset }),
       readRecent: (from: number) => (this.onDisk ? null : this.#batches.slice(from)),
       read: async () => {
         await this.onDisk?.promise;
@@ -237,10 +238,7 @@ test('with several topics, lines and summaries have the offsets of their topic',
   const logger = await KafkaLog.open(1000);
   const { service, log, replicated } = logger;
   const append = (topic: string, count: number) =>
-    service
-      .topic(topic)
-      .partition(0)
-      .append(Array(count).fill({ value: Buffer.from('x') }), null);
+    appendTo(service.topic(topic).partition(0), Array(count).fill({ value: Buffer.from('x') }), null);
   await service.createTopic('orders');
   await append('logs', 5);
   const lines: (Line & { topic?: string })[] = [];

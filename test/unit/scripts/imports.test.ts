@@ -26,6 +26,16 @@ test('refuses a file that its part does not offer', () => {
   assert.match(problems({ 'api/app.ts': ['log/reset.ts'] }).join(), /log offers only: index\.ts/);
 });
 
+test('inside the log, refuses an import of an earlier row', () => {
+  assert.deepEqual(
+    problems({ 'log/tables/a.ts': ['log/disk/b.ts', 'log/types.ts', 'log/segments/c.ts', 'log/reset.ts'] }),
+    [
+      'log/tables/a.ts imports log/segments/c.ts, which is in an earlier row of src/log',
+      'log/tables/a.ts imports log/reset.ts, which is in an earlier row of src/log',
+    ],
+  );
+});
+
 test('refuses a part that is in no layer', () => {
   assert.deepEqual(problems({ 'new/index.ts': [] }), ['new/index.ts is in no layer']);
 });

@@ -1,16 +1,18 @@
 // The search thread from the logger's side.
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { stateOf } from '../../../src/search/index.ts';
 import { MemoryService } from '../../support/memory-service.ts';
 import { searchesOn } from '../../support/search.ts';
+import { appendTo } from '../../support/service.ts';
 
 it('a thread that ends fails its searches, and the next search starts another', async (t) => {
   const service = new MemoryService();
   const { searches, remove } = searchesOn(service);
   t.after(remove);
   const topic = service.defaultTopic;
-  await topic.partition(0).append([{ value: Buffer.from('one') }], null);
+  await appendTo(topic.partition(0), [{ value: Buffer.from('one') }], null);
   const order = {
     query: 'one',
     goal: { kind: 'rows', limit: 1, withFields: false },
@@ -32,9 +34,11 @@ it('a thread that does not answer is ended', async (t) => {
   const { searches, remove } = searchesOn(service, { timing: { tickMs: 20, hungTicks: 5 } });
   t.after(remove);
   const topic = service.defaultTopic;
-  await topic
-    .partition(0)
-    .append([{ value: Buffer.from(Array.from({ length: 60_000 }, Math.random).join('')) }], null);
+  await appendTo(
+    topic.partition(0),
+    [{ value: Buffer.from(Array.from({ length: 60_000 }, Math.random).join('')) }],
+    null,
+  );
   const ranges = [{ partition: stateOf(topic.partition(0)), low: 0, high: 1 }];
   const goal = { kind: 'rows', limit: 1, withFields: false };
   const order = { query: '/[0-4].{990}\\s/', goal, isBackward: true, sinceMs: 0, untilMs: 2 ** 50, ranges };

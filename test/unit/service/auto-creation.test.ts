@@ -37,7 +37,7 @@ test('while nothing is committed, creations are bounded in number and their clie
   const wishes = Array.from({ length: 2 * AUTO_CREATIONS_MAX }, (_, at) => auto.create(`t${at}`, 'http'));
   for (const run of timers) run();
   assert.deepEqual(new Set(await Promise.all(wishes)), new Set([null]));
-  assert.equal(kafka.log.topics.list().length, AUTO_CREATIONS_MAX);
+  assert.equal(kafka.log.tables.atEnd.list().length, AUTO_CREATIONS_MAX);
   kafka.commitTo();
 });
 

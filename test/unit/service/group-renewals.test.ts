@@ -21,7 +21,7 @@ test('a follower has the leader renew a group, once that is due', async () => {
       },
     },
     replicated: { role, time: { now: () => coordinated.nowMs } } as never,
-    log: { topics: { groups: coordinated.table } },
+    log: { tables: { committed: { groups: coordinated.table } } },
   });
   renewalsAtLeader(partsOf({ kind: 'leader' }), (group) => leader.groups.renew(group));
   const passOn = renewalsAtLeader(partsOf({ kind: 'follower', leader: { id: 'logger-0' } }), assert.fail);

@@ -36,10 +36,10 @@ class Leader {
         this.#onCommit = () => handler(this.commit);
       },
     };
-    const topics = { groups: new GroupTable() } as Parameters<typeof groupsOfLeader>[0]['log']['topics'];
+    const tables = { committed: { groups: new GroupTable() } };
     this.coordinator = groupsOfLeader({
       replicated,
-      log: { epochs: [{ epoch: 2, start: 10 }], topics },
+      log: { epochs: [{ epoch: 2, start: 10 }], tables },
       appends: {
         command: async () => {
           if (this.failure !== null) throw new LoggerError(this.failure);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KafkaLog } from '../../support/kafka-log.ts';
+import { appendTo } from '../../support/service.ts';
 
 const LIMITS = { maxRecords: 1, maxBytes: 1e6 };
 
@@ -8,7 +9,7 @@ async function withRecords(origin: 'http' | 'kafka') {
   const { service } = await KafkaLog.open(1000);
   await service.createTopic('state', { origin });
   const partition = service.topic('state').partition(0);
-  await partition.append([{ value: Buffer.from('a'), createTimeMs: 5 }], null);
+  await appendTo(partition, [{ value: Buffer.from('a'), createTimeMs: 5 }], null);
   return { service, partition };
 }
 

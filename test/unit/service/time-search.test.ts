@@ -6,6 +6,7 @@ import { TimeSearch } from '../../../src/service/time-search.ts';
 import { gzipped } from '../../support/kafka-batches.ts';
 import { KafkaLog } from '../../support/kafka-log.ts';
 import { Random } from '../../support/random.ts';
+import { appendTo } from '../../support/service.ts';
 
 const timed = (...times: number[]) =>
   times.map((createTimeMs) => ({ value: Buffer.from('x'), createTimeMs }));
@@ -23,8 +24,8 @@ async function topicFrom(origin: 'kafka' | 'http') {
 
 test("a topic of Kafka's clients keeps their times beside the log's, also 0, none and distant ones", async () => {
   const { kafka, log, times } = await topicFrom('kafka');
-  await log.append(timed(0, 4_000_000_000_000, 5), null);
-  await log.append(timed(NO_TIME), null);
+  await appendTo(log, timed(0, 4_000_000_000_000, 5), null);
+  await appendTo(log, timed(NO_TIME), null);
   const expected = [0, 4_000_000_000_000, 5, NO_TIME].map((time) => [time, kafka.nowMs]);
   assert.deepEqual(await times(), expected);
   assert.equal(kafka.log.lastTimestampMs, kafka.nowMs);
@@ -43,10 +44,10 @@ test('a compressed batch keeps its times', async () => {
 
 test('each record keeps the type of time that its topic had when it was stored', async () => {
   const { kafka, log, times } = await topicFrom('http');
-  await log.append(timed(1), null);
+  await appendTo(log, timed(1), null);
   for (const type of ['CreateTime', null]) {
     await kafka.service.configureTopic('events', { 'message.timestamp.type': type });
-    await log.append(timed(9000), null);
+    await appendTo(log, timed(9000), null);
   }
   assert.deepEqual(
     await times(),
@@ -59,9 +60,9 @@ test('each record keeps the type of time that its topic had when it was stored',
 test('a repeated batch with times is stored once', async () => {
   const { kafka, log } = await topicFrom('kafka');
   const stamp = { id: 7n, epoch: 0, sequence: 0 };
-  await log.append(timed(5, 6), stamp);
+  await appendTo(log, timed(5, 6), stamp);
   kafka.nowMs += 1000;
-  assert.equal((await log.append(timed(5, 6), stamp)).offset, 0);
+  assert.equal((await appendTo(log, timed(5, 6), stamp)).offset, 0);
   assert.equal(log.offsets.end, 2);
 });
 
@@ -81,7 +82,7 @@ test('a search agrees with a look at every record, while records come and go', a
   for (let round = 0; round < 150; round += 1) {
     const added = Array.from({ length: 1 + random.below(4) }, () => random.below(1000));
     times.push(...added);
-    await log.append(timed(...added), null);
+    await appendTo(log, timed(...added), null);
     if (round % 10 === 9) first += random.below(times.length - first);
     const wantedMs = 800 + random.below(220);
     const expected = times.findIndex((time, at) => at >= first && time >= wantedMs);
@@ -93,7 +94,7 @@ test('a search agrees with a look at every record, while records come and go', a
 
 test('a search of a long partition is refused for now, and the next one goes on where it ended', async () => {
   const { log } = await topicFrom('kafka');
-  for (let time = 0; time < 6; time += 1) await log.append(timed(time), null);
+  for (let time = 0; time < 6; time += 1) await appendTo(log, timed(time), null);
   const search = new TimeSearch(log, { readBytes: 1, blocks: 100, searchBytes: 250 });
   await assert.rejects(search.latest(), { code: 'not-ready' });
   assert.equal((await search.latest())?.offset, 5);

@@ -6,6 +6,7 @@ import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { KafkaLog } from '../../support/kafka-log.ts';
 import { TOPIC } from '../../support/kafka-server.ts';
+import { appendTo } from '../../support/service.ts';
 
 const text = (...values: string[]) => values.map((value) => ({ value: Buffer.from(value) }));
 const STAMP = { id: 7n, epoch: 0, sequence: 0 };
@@ -20,8 +21,8 @@ test('each partition has offsets and producers of its own', async () => {
   const { service } = await open();
   await service.createTopic('orders', { partitions: 3 });
   const { partitions } = service.topic('orders');
-  for (const partition of partitions) await partition.append(text(`of ${partition.index}`), STAMP);
-  await partitions[1]?.append(text('more'), null);
+  for (const partition of partitions) await appendTo(partition, text(`of ${partition.index}`), STAMP);
+  await appendTo(partitions[1], text('more'), null);
   assert.deepEqual(await Promise.all(partitions.map(valuesOf)), [
     ['0 of 0'],
     ['0 of 1', '1 more'],
@@ -35,7 +36,7 @@ test('added partitions begin empty, and the others stay the same objects', async
   await service.createTopic('orders');
   const orders = service.topic('orders');
   const first = orders.partition(0);
-  await first.append(text('a'), null);
+  await appendTo(first, text('a'), null);
   assert.deepEqual(
     [await service.addPartitions('orders', 3), await service.addPartitions('orders', 3)],
     [true, false],
@@ -69,13 +70,13 @@ test('only existing partitions count towards the limit', async () => {
   const { service } = await open();
   await service.createTopic('all', { partitions: PARTITIONS_MAX });
   const former = service.topic('all').partition(0);
-  await former.append(text('old'), STAMP);
+  await appendTo(former, text('old'), STAMP);
   await assert.rejects(service.createTopic('next'), { code: 'too-many-topics' });
   await Promise.all([service.deleteTopic('all'), service.createTopic('next')]);
   const next = service.topic('next').partition(0);
-  assert.equal((await next.append(text('new'), STAMP)).offset, 0);
+  assert.equal((await appendTo(next, text('new'), STAMP)).offset, 0);
   assert.deepEqual(await valuesOf(next), ['0 new']);
-  assert.throws(() => former.append(text('late'), null), { code: 'unknown-topic' });
+  assert.throws(() => appendTo(former, text('late'), null), { code: 'unknown-topic' });
 });
 
 test('the format level rises only when no unused number is left', async () => {
@@ -100,7 +101,7 @@ test('a logger that does not know the commit of a deletion yet keeps its clients
   await leader.service.createTopic('next');
   await follow();
   const former = late.service.topic('former').partition(0);
-  assert.throws(() => former.append(text('lost'), null), { code: 'not-ready' });
+  assert.throws(() => appendTo(former, text('lost'), null), { code: 'not-ready' });
 });
 
 test('settings are changed one by one, taken back or replaced, also those of the default topic', async () => {
@@ -126,11 +127,11 @@ test('a snapshot has the partitions and all settings', async () => {
   const { service, log } = await open();
   await service.createTopic('orders', { partitions: 2, origin: 'kafka', settings: { 'retention.ms': '5' } });
   await service.addPartitions('orders', 3);
-  await service.topic('orders').partition(2).append(text('a', 'b'), null);
+  await appendTo(service.topic('orders').partition(2), text('a', 'b'), null);
   for (const type of ['CreateTime', 'LogAppendTime'])
     await service.configureTopic(TOPIC.name, { 'message.timestamp.type': type });
   const topics = decodeSnapshot(await log.snapshotAt(log.end))?.topics;
-  assert.deepEqual(topics?.list(), log.topics.list());
+  assert.deepEqual(topics?.list(), log.tables.atEnd.list());
   assert.deepEqual(topics?.settingsOf(0), service.defaultTopic.settings);
   assert.equal(topics?.endOf(3, log.end), 2);
 });
@@ -178,9 +179,12 @@ test('max.message.bytes refuses a larger batch, unless it repeats a stored one',
   const { service } = await open();
   const log = service.defaultTopic.partition(0);
   const large = text('x'.repeat(100));
-  await log.append(large, STAMP);
+  await appendTo(log, large, STAMP);
   await service.configureTopic(TOPIC.name, { 'max.message.bytes': '100' });
-  assert.equal((await log.append(large, STAMP)).offset, 0);
-  await assert.rejects(log.append(large, null), { code: 'record-too-large', message: /max.message.bytes/ });
-  assert.equal((await log.append(text('small'), null)).offset, 1);
+  assert.equal((await appendTo(log, large, STAMP)).offset, 0);
+  await assert.rejects(appendTo(log, large, null), {
+    code: 'record-too-large',
+    message: /max.message.bytes/,
+  });
+  assert.equal((await appendTo(log, text('small'), null)).offset, 1);
 });

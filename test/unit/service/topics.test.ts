@@ -5,6 +5,7 @@ import { FORMAT } from '../../../src/log/index.ts';
 import { keepTopics } from '../../../src/service/declared-topics.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { KafkaLog } from '../../support/kafka-log.ts';
+import { appendTo } from '../../support/service.ts';
 
 const LIMITS = { maxRecords: 100, maxBytes: 1e6 };
 const text = (value: string) => [{ value: Buffer.from(value) }];
@@ -17,20 +18,20 @@ async function valuesOf(topic: PartitionLog, from = 0) {
 
 test('each topic has offsets and producers of its own', async () => {
   const { service } = await KafkaLog.open(1000);
-  await service.defaultTopic.partition(0).append(text('first'), null);
+  await appendTo(service.defaultTopic.partition(0), text('first'), null);
   const created = await service.createTopic('orders');
   assert.deepEqual([created.name, created.isNew, created.partitions], ['orders', true, 1]);
   assert.deepEqual(created.topic?.partition(0).offsets, { first: 0, commit: 0, end: 0 });
   const orders = service.topic('orders').partition(0);
   const stamp = { id: 7n, epoch: 0, sequence: 0 };
-  assert.deepEqual(await orders.append(text('a'), stamp), { offset: 0, count: 1, epoch: 1 });
-  assert.deepEqual(await service.defaultTopic.partition(0).append(text('second'), stamp), {
+  assert.deepEqual(await appendTo(orders, text('a'), stamp), { offset: 0, count: 1, epoch: 1 });
+  assert.deepEqual(await appendTo(service.defaultTopic.partition(0), text('second'), stamp), {
     offset: 1,
     count: 1,
     epoch: 1,
   });
-  assert.deepEqual(await orders.append(text('b'), null), { offset: 1, count: 1, epoch: 1 });
-  assert.deepEqual(await orders.append(text('a'), stamp), { offset: 0, count: 1, epoch: 1 }, 'a repeat');
+  assert.deepEqual(await appendTo(orders, text('b'), null), { offset: 1, count: 1, epoch: 1 });
+  assert.deepEqual(await appendTo(orders, text('a'), stamp), { offset: 0, count: 1, epoch: 1 }, 'a repeat');
   assert.deepEqual(orders.producer(7n), { id: 7n, epoch: 0, lastSequence: 0, lastOffset: 0 });
   assert.deepEqual(await valuesOf(orders), [2, '0 a', '1 b']);
   assert.deepEqual(await valuesOf(service.defaultTopic.partition(0)), [2, '0 first', '1 second']);
@@ -62,13 +63,13 @@ test('a deleted topic is gone for those who still have it, and a new one with it
   const { service } = await KafkaLog.open(1000);
   await service.createTopic('orders');
   const former = service.topic('orders').partition(0);
-  await former.append(text('old'), null);
+  await appendTo(former, text('old'), null);
   const woken = former.waitForCommit(1, AbortSignal.timeout(10_000));
   await service.deleteTopic('orders');
   assert.equal(await woken, true);
   await assert.rejects(former.read(0, LIMITS), { code: 'unknown-topic' });
   assert.throws(() => former.requireCurrentCommit(), { code: 'unknown-topic' });
-  assert.throws(() => former.append(text('late'), null), { code: 'unknown-topic' });
+  assert.throws(() => appendTo(former, text('late'), null), { code: 'unknown-topic' });
   await service.createTopic('orders');
   assert.deepEqual(await valuesOf(service.topic('orders').partition(0)), [0]);
   await assert.rejects(service.deleteTopic('logs'), { code: 'default-topic' });
@@ -81,7 +82,7 @@ test('a commit wakes only the readers of its topic', async () => {
   const leaving = new AbortController();
   const idle = service.defaultTopic.partition(0).waitForCommit(0, leaving.signal);
   const waiting = service.topic('orders').partition(0).waitForCommit(0, AbortSignal.timeout(10_000));
-  await service.topic('orders').partition(0).append(text('a'), null);
+  await appendTo(service.topic('orders').partition(0), text('a'), null);
   assert.equal(await waiting, true);
   leaving.abort();
   assert.equal(await idle, false);
@@ -126,7 +127,7 @@ test('a topic is not shown before its creation is committed', async () => {
   const kafka = await KafkaLog.open(1000);
   kafka.commits = false;
   const creating = kafka.service.createTopic('orders');
-  assert.equal(kafka.log.topics.named('orders')?.name, 'orders');
+  assert.equal(kafka.log.tables.atEnd.named('orders')?.name, 'orders');
   assert.deepEqual(namesIn(kafka), ['logs']);
   assert.equal(kafka.service.findTopic({ name: 'orders' }), undefined);
   kafka.commitTo();
@@ -150,10 +151,10 @@ test('a topic is not denied before its deletion is committed', async () => {
   const kafka = await KafkaLog.open(1000);
   await kafka.service.createTopic('orders');
   const orders = kafka.service.topic('orders').partition(0);
-  await orders.append(text('a'), null);
+  await appendTo(orders, text('a'), null);
   kafka.commits = false;
   const deleting = assert.rejects(kafka.service.deleteTopic('orders'), { code: 'outcome-unknown' });
-  const appending = assert.rejects(orders.append(text('b'), null), { code: 'outcome-unknown' });
+  const appending = assert.rejects(appendTo(orders, text('b'), null), { code: 'outcome-unknown' });
   assert.deepEqual(namesIn(kafka), ['logs', 'orders']);
   await assert.rejects(orders.read(0, LIMITS), { code: 'not-ready' });
   kafka.stopLeading();
@@ -166,7 +167,7 @@ test('an append behind a deletion is refused once the deletion is committed', as
   const { service } = await KafkaLog.open(1000);
   await service.createTopic('orders');
   const deleting = service.deleteTopic('orders');
-  await assert.rejects(service.topic('orders').partition(0).append(text('late'), null), {
+  await assert.rejects(appendTo(service.topic('orders').partition(0), text('late'), null), {
     code: 'unknown-topic',
   });
   await deleting;
@@ -175,9 +176,9 @@ test('an append behind a deletion is refused once the deletion is committed', as
 test('only the first rename of the default topic announces its format level', async () => {
   const { service, log } = await KafkaLog.open(1000);
   await service.createTopic('orders');
-  assert.deepEqual([log.end, log.topics.format], [1, FORMAT.topics]);
+  assert.deepEqual([log.end, log.tables.atEnd.format], [1, FORMAT.topics]);
   await service.renameDefaultTopic('audit');
-  assert.deepEqual([log.end, log.topics.format], [3, FORMAT.renames]);
+  assert.deepEqual([log.end, log.tables.atEnd.format], [3, FORMAT.renames]);
   await service.renameDefaultTopic('other');
   assert.equal(log.end, 4);
 });

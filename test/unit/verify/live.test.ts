@@ -159,7 +159,7 @@ async function compacted(t: TestContext, keys: string, removed: readonly number[
     const batch = await thinned(bytes, ({ offset }) => !removed.includes(offset));
     if (batch !== null) left.push(batch);
   }
-  b.service.compactedBelow = commit;
+  b.service.gapsBelow = commit;
   b.service.read = async (offset, { maxRecords }) => ({
     batches: left,
     commit,

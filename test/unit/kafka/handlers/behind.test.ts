@@ -1,10 +1,12 @@
 // What Kafka's clients hear from a logger that may be behind: errors after which they ask again.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCodeIn, errorNameOf } from '../../../../src/kafka/errors.ts';
 import { batchOf } from '../../../support/kafka-batches.ts';
 import { servedLog } from '../../../support/kafka-log.ts';
 import { PEERS, TOPIC } from '../../../support/kafka-server.ts';
+import { appendTo } from '../../../support/service.ts';
 
 const TOPIC_RESOURCE = 2;
 const MAX_TIMESTAMP = -3;
@@ -103,7 +105,8 @@ test('a follower is preferred only if it has the offset in that topic', async (t
   const { connect, kafka } = await servedLog(t, { members: () => members });
   await kafka.service.createTopic(name);
   const records = ['a', 'b', 'c'].map((value) => ({ value: Buffer.from(value) }));
-  for (const topic of [TOPIC.name, name]) await kafka.service.topic(topic).partition(0).append(records, null);
+  for (const topic of [TOPIC.name, name])
+    await appendTo(kafka.service.topic(topic).partition(0), records, null);
   const client = await connect();
   const preferred = async (topic: string) => {
     const { responses } = await client.ask('Fetch', 12, fetching(topic, 2, 'rack') as never);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DEFAULT_PLACE } from '../../../../src/log/index.ts';
 import {
   appendMany,
   assertBytes,
@@ -60,7 +61,7 @@ test('an append that does not fit is refused and changes nothing', async () => {
   const { end, sizeBytes, lastTimestampMs } = log;
   assert.throws(() => log.append([batch]), { code: 'disk-full' });
   assert.deepEqual([log.end, log.sizeBytes, log.lastTimestampMs], [end, sizeBytes, lastTimestampMs]);
-  assert.equal(log.producer(1n), null);
+  assert.equal(log.partition(DEFAULT_PLACE).producer(1n), null);
   assert.equal(log.full, true);
   await settle();
   assert.equal(disk.content(SEGMENT).length, sizeBytes);

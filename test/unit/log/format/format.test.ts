@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { crc32c } from '@node-rs/crc32';
 import { stampBatch } from '../../../../src/batch/index.ts';
 import { withCrc } from '../../../../src/log/disk/files.ts';
+import { RecoveryMark } from '../../../../src/log/disk/recovery-mark.ts';
 import { FORMAT, FORMAT_MAX, INTERNAL_TOPIC, type Log } from '../../../../src/log/index.ts';
-import { RecoveryMark } from '../../../../src/log/recovery/recovery-mark.ts';
 import { gzipped, withAttributes } from '../../../support/kafka-batches.ts';
 import {
   appendMany,
@@ -95,7 +95,7 @@ test('a follower that restarts from a snapshot takes its level', async () => {
   leader.append([commandBatch(leader, { format: FORMAT.renames })]);
   const { log, disk } = await freshLog();
   await log.reset(leader.end, leader.epochs, await leader.snapshotAt(leader.end));
-  assert.deepEqual([log.format, log.topics.format, levelInFile(disk)], Array(3).fill(FORMAT.renames));
+  assert.deepEqual([log.format, log.tables.atEnd.format, levelInFile(disk)], Array(3).fill(FORMAT.renames));
 });
 
 test('a full disk does not keep a log without a format file from opening', async () => {

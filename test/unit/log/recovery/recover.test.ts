@@ -1,10 +1,12 @@
 // Distinguishes torn tails, odd tails and damage. Beyond the recovery mark, the log is truncated after the last valid
 // batch, and it becomes uncertain if a valid batch follows the bad bytes. Anything wrong below the mark puts the log
 // into quarantine, and the logger is a new member.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stampBatch } from '../../../../src/batch/index.ts';
 import type { Log } from '../../../../src/log/index.ts';
+import { DEFAULT_PLACE } from '../../../../src/log/index.ts';
 import {
   appendMany,
   assertBytes,
@@ -468,7 +470,12 @@ test('a damaged producer snapshot is rebuilt from the previous one and the log',
     disk.flipBit(`/data/log/${base.padStart(20, '0')}.producers`, 20);
     const again = await openOn(disk);
     assert.equal(again.recovered.quarantine, null);
-    assert.deepEqual(again.log.producer(3n), { id: 3n, epoch: 0, lastSequence: 29, lastOffset: 29 });
+    assert.deepEqual(again.log.partition(DEFAULT_PLACE).producer(3n), {
+      id: 3n,
+      epoch: 0,
+      lastSequence: 29,
+      lastOffset: 29,
+    });
     assertBytes(await again.log.snapshotAt(30), expected);
   }
   disk.kill();

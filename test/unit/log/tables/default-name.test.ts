@@ -21,18 +21,20 @@ async function logWith(...commands: Command[]): Promise<Log> {
 }
 
 const offsetsOf = (log: Log) =>
-  Object.fromEntries(Array.from(log.topics.groups.offsets('g'), ({ topic, offset }) => [topic, offset]));
+  Object.fromEntries(
+    Array.from(log.tables.committed.groups.offsets('g'), ({ topic, offset }) => [topic, offset]),
+  );
 
 test("a group's offset moves to the new name", async () => {
   const log = await logWith(commit('old', 7), ...RENAME);
-  assert.equal(log.topics.defaultName, 'new');
+  assert.equal(log.tables.committed.defaultName, 'new');
   assert.deepEqual(offsetsOf(log), { new: 7 });
 });
 
 test('the name changes only when the command is committed', async () => {
   const { log } = await freshLog();
   append(log, RENAME);
-  assert.equal(log.topics.defaultName, null);
+  assert.equal(log.tables.committed.defaultName, null);
 });
 
 test('a commit that the rename has overtaken counts for the new name', async () => {
@@ -50,17 +52,17 @@ test('a later topic with the old name has offsets of its own', async () => {
 
 test('a rename to a name that a topic took first does nothing', async () => {
   const log = await logWith(commit('old', 7), create('new'), ...RENAME);
-  assert.equal(log.topics.defaultName, null);
+  assert.equal(log.tables.committed.defaultName, null);
   assert.deepEqual(offsetsOf(log), { old: 7 });
 });
 
 test('a topic is not created with a name that the default topic took first', async () => {
-  assert.deepEqual((await logWith(...RENAME, create('new'))).topics.list(), []);
+  assert.deepEqual((await logWith(...RENAME, create('new'))).tables.atEnd.list(), []);
 });
 
 test('a snapshot has the name', async () => {
   const leader = await logWith(...RENAME);
   const { log } = await freshLog();
   await log.reset(leader.end, leader.epochs, await leader.snapshotAt(leader.end));
-  assert.equal(log.topics.defaultName, 'new');
+  assert.equal(log.tables.committed.defaultName, 'new');
 });

@@ -20,7 +20,7 @@ test('a replica that awaits packs forgets producers by the format level of its p
   const sent = new Tables();
   sent.topics.awaitPacksOf(sender.topics, 1);
   const reset = Tables.of(decodeSnapshot(await sent.snapshot(1)())!);
-  assert.equal(reset.topics.packs.isIncomplete, true);
+  assert.equal(reset.topics.committed.packs.isIncomplete, true);
   for (let id = 0; id <= PRODUCERS_MAX; id += 1) {
     const producer = { id: BigInt(id), epoch: 0, sequence: 0 };
     apply(reset, encodeBatch([{ value: null }], { timestampMs: 0, producer }), 1 + id);

@@ -19,13 +19,13 @@ async function mixedLog(options: Partial<OpenOptions> = {}) {
   for (let record = 0; record < 400; record += 1)
     log.append([nextBatch(log, { topic: record % 20 === 0 ? 1 : 0, values: [`${record} `.padEnd(1024)] })]);
   await log.sync();
-  return { ...opened, rare: log.topics.named('rare') as Topic };
+  return { ...opened, rare: log.tables.atEnd.named('rare') as Topic };
 }
 
 async function valuesOf(log: DurableLog, topic: Topic): Promise<number[]> {
   const values: number[] = [];
-  while (values.length < log.topics.endOf(topic.number)) {
-    const read = await log.readTopic(topic, values.length, { maxBytes: 1e6, below: log.end });
+  while (values.length < log.tables.endOf(topic.number)) {
+    const read = await log.partition(topic).read(values.length, { maxBytes: 1e6, below: log.end });
     for (const { offset, value } of recordsOf(read)) {
       assert.equal(offset, values.length);
       values.push(Number(value));
@@ -45,7 +45,7 @@ test("a topic's reader does not read the records of others", async () => {
       at += bytes.length;
     }
   }
-  await assert.rejects(log.readTopic({ number: 0, createdAt: -1 }, 0, { maxBytes: 1, below: log.end }));
+  await assert.rejects(log.partition({ number: 0, createdAt: -1 }).read(0, { maxBytes: 1, below: log.end }));
   assert.deepEqual(await valuesOf(log, rare), RARE);
 });
 
@@ -69,14 +69,14 @@ test('a name is created once, and a deleted topic leaves nothing to the next one
   const topic = { name: 'orders', number: 1, id: 'first' };
   command(log, { create: topic });
   command(log, { create: { ...topic, number: 2, id: 'second' } });
-  assert.partialDeepStrictEqual(log.topics.named('orders'), { ...topic, createdAt: 0 });
+  assert.partialDeepStrictEqual(log.tables.atEnd.named('orders'), { ...topic, createdAt: 0 });
   log.append([nextBatch(log, { topic: 1, values: ['a', 'b'] })]);
   command(log, { delete: 'first' });
-  assert.equal(log.topics.isOpen(1), false);
-  assert.equal(log.topics.freeNumber(log.first), 2, 'the log still has batches of number 1');
+  assert.equal(log.tables.atEnd.isOpen(1), false);
+  assert.equal(log.tables.freeNumber(log.first), 2, 'the log still has batches of number 1');
   command(log, { create: { ...topic, number: 2, id: 'third' } });
-  assert.equal(log.topics.named('orders')?.id, 'third');
-  assert.equal(log.topics.endOf(2), 0);
+  assert.equal(log.tables.atEnd.named('orders')?.id, 'third');
+  assert.equal(log.tables.endOf(2), 0);
 });
 
 test('known commands with impossible values do nothing', async () => {
@@ -84,8 +84,8 @@ test('known commands with impossible values do nothing', async () => {
   for (const value of ['{"create":{"name":"x"}}', '{"create":{"name":"x","number":511,"id":"y"}}'])
     log.append([nextBatch(log, { topic: 511, values: [value] })]);
   log.noteCommit(log.end);
-  assert.deepEqual(log.topics.list(), []);
-  assert.equal(log.topics.endOf(0), 0);
+  assert.deepEqual(log.tables.atEnd.list(), []);
+  assert.equal(log.tables.endOf(0), 0);
 });
 
 test('a topic with the number of a deleted one begins anew for its producers', async () => {
@@ -97,15 +97,15 @@ test('a topic with the number of a deleted one begins anew for its producers', a
   command(log, { delete: 'first' });
   log.noteCommit((await log.sync()).end);
   await log.deleteBelow(log.end);
-  assert.equal(log.topics.freeNumber(log.first), 1);
+  assert.equal(log.tables.freeNumber(log.first), 1);
   command(log, { create: { name: 'later', number: 1, id: 'second' } });
-  assert.equal(log.producer(7n, 1), null);
+  assert.equal(log.partition(log.tables.placeOf(1)).producer(7n), null);
   assert.deepEqual(log.judge(producer, 1, contentCrc(once()), 1), { kind: 'next' });
   log.append([once()]);
   const state = { id: 7n, epoch: 0, lastSequence: 0, lastOffset: 0 };
-  assert.deepEqual(log.producer(7n, 1), state);
+  assert.deepEqual(log.partition(log.tables.placeOf(1)).producer(7n), state);
   await log.close();
-  assert.deepEqual((await openOn(disk)).log.producer(7n, 1), state);
+  assert.deepEqual((await openOn(disk)).log.partition(log.tables.placeOf(1)).producer(7n), state);
 });
 
 test('a follower may still have records of an earlier topic with the same number', async () => {
@@ -114,10 +114,10 @@ test('a follower may still have records of an earlier topic with the same number
   log.append([nextBatch(log, { topic: 1, values: ['a', 'b', 'c'] })]);
   command(log, { delete: 'first' });
   command(log, { create: { name: 'later', number: 1, id: 'second' } });
-  const later = log.topics.named('later') as Topic;
-  assert.equal(await log.topicOffsetAt(later, 2), 0);
+  const later = log.tables.atEnd.named('later') as Topic;
+  assert.equal(await log.partition(later).offsetAt(2), 0);
   log.append([nextBatch(log, { topic: 1, values: ['0', '1'] })]);
-  assert.equal(await log.topicOffsetAt(later, 2), 0);
+  assert.equal(await log.partition(later).offsetAt(2), 0);
   assert.deepEqual(await valuesOf(log, later), [0, 1]);
 });
 
@@ -129,8 +129,8 @@ test('a read of a topic ends before what is not written yet', async () => {
   const write = hold(disk, 'write', '.log');
   log.append([nextBatch(log, { topic: 1, values: ['2'] })]);
   await write.arrived;
-  const orders = log.topics.named('orders') as Topic;
-  const read = await log.readTopic(orders, 0, { maxBytes: 1e6, below: log.end });
+  const orders = log.tables.atEnd.named('orders') as Topic;
+  const read = await log.partition(orders).read(0, { maxBytes: 1e6, below: log.end });
   assert.equal(endOffsetOf(read.at(-1) as Buffer), 2);
   assert.equal(log.damage, null);
   write.release();
@@ -156,11 +156,11 @@ test('a read of records that retention deletes meanwhile finds no damage', async
   const { log, disk, rare } = await mixedLog();
   log.noteCommit(log.end);
   const open = hold(disk, 'open', '00000000000000000000.topics');
-  const read = log.readTopic(rare, 0, { maxBytes: 1, below: log.end });
+  const read = log.partition(rare).read(0, { maxBytes: 1, below: log.end });
   await open.arrived;
   await log.deleteBelow(log.end);
   open.release();
-  await assert.rejects(read, { code: 'offset-gone', extra: { first: log.topicFirst(rare) } });
+  await assert.rejects(read, { code: 'offset-gone', extra: { first: log.partition(rare).first } });
   assert.equal(log.damage, null);
 });
 
@@ -170,7 +170,7 @@ test('the offsets of consumer groups survive a snapshot, a restart and a truncat
     command(log, {
       commitOffsets: { group: 'group', offsets: [{ topic: 'orders', offset, leaderEpoch: 1, metadata: '' }] },
     });
-  const committed = () => log.topics.groups.offset('group', 'orders')?.offset;
+  const committed = () => log.tables.committed.groups.offset('group', 'orders')?.offset;
   for (let offset = 1; offset <= 20; offset += 1) commit(offset);
   assert.equal(committed(), undefined, 'not before it is committed');
   log.noteCommit(log.end);
@@ -183,13 +183,13 @@ test('the offsets of consumer groups survive a snapshot, a restart and a truncat
   await log.close();
   const { log: reopened } = await openOn(disk);
   reopened.noteCommit(reopened.end);
-  assert.equal(reopened.topics.groups.offset('group', 'orders')?.offset, 20);
+  assert.equal(reopened.tables.committed.groups.offset('group', 'orders')?.offset, 20);
 });
 
 test('a read that the deletion of its topic and retention overtake reports no damage', async () => {
   const { log, disk, rare } = await mixedLog();
   const slow = hold(disk, 'read', '.log');
-  const read = log.readTopic(rare, 15, { maxBytes: 1e6, below: log.end });
+  const read = log.partition(rare).read(15, { maxBytes: 1e6, below: log.end });
   await slow.arrived;
   command(log, { delete: rare.id });
   for (const value of ['a', 'b']) log.append([nextBatch(log, { values: [value.repeat(150_000)] })]);

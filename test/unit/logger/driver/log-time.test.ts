@@ -1,4 +1,5 @@
 // The timestamps of records must follow the clocks of a majority of the members, whatever single clocks show.
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -14,6 +15,7 @@ import { Appends } from '../../../../src/service/appends.ts';
 import { lastingSessions, StandingRegister } from '../../../fuzz/targets/peers/world.ts';
 import { openOn } from '../../../support/log-fixture.ts';
 import { MemoryDisk } from '../../../support/memory-disk.ts';
+import { offered } from '../../../support/service.ts';
 import { until } from '../../../support/until.ts';
 
 const SECOND = 1000;
@@ -445,7 +447,8 @@ async function soleLeader() {
     log,
     driver,
     moved,
-    append: () => appends.append([{ value: Buffer.alloc(8000) }], null, 0, log.topics.settingsOf(0)),
+    append: () =>
+      appends.appendBatch(offered([{ value: Buffer.alloc(8000) }], null), 0, log.tables.atEnd.settingsOf(0)),
   };
 }
 

@@ -10,9 +10,9 @@ const KNOWN: ProducerState = { id: 7n, epoch: 1, lastSequence: 41, lastOffset: 1
 
 async function refusalOf(producer: ProducerStamp): Promise<LoggerError> {
   const log = {
-    topics: { isOpen: () => true },
+    tables: { atEnd: { isOpen: () => true }, placeOf() {} },
     judge: () => ({ kind: 'refused', code: 'sequence-gap' }),
-    producer: (id: bigint) => (id === KNOWN.id ? KNOWN : null),
+    partition: () => ({ producer: (id: bigint) => (id === KNOWN.id ? KNOWN : null) }),
   } as unknown as Log;
   const proposals = new Proposals(log, () => assert.fail('it was appended'));
   proposals.leading(1, 0);

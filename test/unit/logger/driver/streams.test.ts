@@ -27,7 +27,7 @@ class Bench {
         return bench.#batches.length;
       },
       readRecent: (from: number) => bench.#batches.slice(from),
-      topics: { guardsDeletion: false },
+      tables: { guardsDeletion: false },
     } as unknown as Log;
     const transport = {
       send: (link: number, message: Message) => this.#note(link, message),

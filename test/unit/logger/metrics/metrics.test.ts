@@ -39,7 +39,7 @@ function leaderParts() {
       full: false,
       damage: null,
       bytesFrom: () => 100,
-      topics: {
+      tables: {
         committed: { list: () => [{ name: 'orders', partitions: [{ number: 1 }] }] },
         commitOf: () => 7,
       },

@@ -2,16 +2,23 @@
 // appends do not wait for it. It counts once that offset is committed.
 
 import { inTurns } from '../../lib/turns.ts';
-import type { Content } from '../content.ts';
 import { RefusedError } from '../failures.ts';
+import type { BucketState } from '../format/bucket-state.ts';
 import { DEFAULT_TOPIC } from '../format/commands.ts';
-import { startIn } from '../segments/topic-reader.ts';
+import type { TopicSettings } from '../format/topic-settings.ts';
+import type { Content } from '../segments/content.ts';
 import { decodingOf, encodingOf } from '../tables/snapshot.ts';
-import type { TopicSettings } from '../tables/topic-settings.ts';
-import type { EpochEntry, LogOffset, PartitionPacks, TopicOffset, TopicPlace, TopicSet } from '../types.ts';
-import type { BucketState } from './bucket-state.ts';
+import type {
+  EpochEntry,
+  LogOffset,
+  PartitionPacks,
+  PartitionPlace,
+  TopicOffset,
+  TopicSet,
+} from '../types.ts';
+import { startIn } from './unpacked-reader.ts';
 
-export interface LogPartition extends TopicPlace {
+export interface LogPartition extends PartitionPlace {
   /** Never used again, unlike its number and its topic's name. */
   readonly id: string;
   readonly settings: TopicSettings;
@@ -20,7 +27,9 @@ export interface LogPartition extends TopicPlace {
   readonly firstHeld: TopicOffset;
 }
 
-export interface CutPartition extends TopicPlace, Pick<PartitionPacks, 'start' | 'packedBelow' | 'packs'> {
+export interface CutPartition
+  extends PartitionPlace,
+    Pick<PartitionPacks, 'start' | 'packedBelow' | 'packs'> {
   readonly id: string;
   readonly topic: string;
   readonly index: number;
@@ -40,7 +49,7 @@ export interface Cut {
 }
 
 /** Null if there is no such partition. */
-export function partitionIdIn(topics: TopicSet, { number, createdAt }: TopicPlace): string | null {
+export function partitionIdIn(topics: TopicSet, { number, createdAt }: PartitionPlace): string | null {
   if (number === DEFAULT_TOPIC) return 'default-0';
   const partition = topics.partitionOf(number);
   return partition?.createdAt === createdAt ? `${partition.topicId}-${partition.index}` : null;

@@ -9,7 +9,7 @@ import {
   formatEpochs,
   lastEpoch,
   parseEpochs,
-} from '../../../src/log/epochs.ts';
+} from '../../../../src/log/segments/epochs.ts';
 
 const epochEntry = (epoch: number, start: number) => ({ epoch, start });
 const EPOCHS = [

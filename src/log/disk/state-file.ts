@@ -10,10 +10,10 @@
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../../errors.ts';
 import { isObject, whole } from '../../lib/shapes.ts';
-import { type Disk, type DiskFile, isMissing, isNoSpace, vouched } from '../disk/disk.ts';
-import { SMALL_FILE_MAX_BYTES, STATE_FILE, writeWhole } from '../disk/files.ts';
 import { type Fatal, UnknownFormatError } from '../failures.ts';
 import type { DurableState, Member, MembersVersion, StateFile } from '../types.ts';
+import { type Disk, type DiskFile, isMissing, isNoSpace, vouched } from './disk.ts';
+import { SMALL_FILE_MAX_BYTES, STATE_FILE, writeWhole } from './files.ts';
 
 const UNKNOWN_VERSION: MembersVersion = { epoch: 0, revision: 0 };
 

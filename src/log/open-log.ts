@@ -2,10 +2,9 @@
 // the log. It is written last when a directory is created, and changed first when a log is given up, so a crash can
 // never leave an old identity on a log that lost records.
 
-import { RECENT_BYTES, RESERVE_BYTES, SEGMENT_SIZE_BYTES, UNWRITTEN_MAX_BYTES } from '../../limits.ts';
-import { Content } from '../content.ts';
-import { type Disk, vouched } from '../disk/disk.ts';
-import { DiskSpace } from '../disk/disk-space.ts';
+import { RECENT_BYTES, RESERVE_BYTES, SEGMENT_SIZE_BYTES, UNWRITTEN_MAX_BYTES } from '../limits.ts';
+import { type Disk, vouched } from './disk/disk.ts';
+import { DiskSpace } from './disk/disk-space.ts';
 import {
   CHECKPOINT_FILE,
   LOG_DIRECTORY,
@@ -17,21 +16,28 @@ import {
   segmentFile,
   storeNames,
   writeWhole,
-} from '../disk/files.ts';
-import { DurableLog } from '../durable-log.ts';
-import { epochsCrc, formatEpochs, lastEpoch } from '../epochs.ts';
-import { Fatal, LogDamagedError } from '../failures.ts';
-import { FormatFile, readFormat } from '../format/format-file.ts';
-import { PartitionReader } from '../packs/partition-reader.ts';
-import { LogReader } from '../segments/reader.ts';
-import { RecentBatches } from '../segments/recent-batches.ts';
-import { SegmentFiles } from '../segments/segment-files.ts';
-import { TopicReader } from '../segments/topic-reader.ts';
-import { Writer } from '../segments/writer.ts';
-import type { StateFile } from '../types.ts';
-import { type RecoveredLog, recover } from './recover.ts';
-import { type MarkValues, RecoveryMark } from './recovery-mark.ts';
-import { DurableStateFile, type Identity, loadState, NOTHING_PROMISED, saveState } from './state-file.ts';
+} from './disk/files.ts';
+import { type MarkValues, RecoveryMark } from './disk/recovery-mark.ts';
+import {
+  DurableStateFile,
+  type Identity,
+  loadState,
+  NOTHING_PROMISED,
+  saveState,
+} from './disk/state-file.ts';
+import { DurableLog } from './durable-log.ts';
+import { Fatal, LogDamagedError } from './failures.ts';
+import { FormatFile, readFormat } from './format/format-file.ts';
+import { PartitionReader } from './partitions/partition-reader.ts';
+import { UnpackedReader } from './partitions/unpacked-reader.ts';
+import { type RecoveredLog, recover } from './recovery/recover.ts';
+import { Content } from './segments/content.ts';
+import { epochsCrc, formatEpochs, lastEpoch } from './segments/epochs.ts';
+import { LogReader } from './segments/reader.ts';
+import { RecentBatches } from './segments/recent-batches.ts';
+import { SegmentFiles } from './segments/segment-files.ts';
+import { Writer } from './segments/writer.ts';
+import type { StateFile } from './types.ts';
 
 export interface OpenOptions {
   readonly disk: Disk;
@@ -202,8 +208,12 @@ async function assemble(options: OpenOptions, recovered: RecoveredLog, format: F
   });
   const writer = new Writer({ content, files, mark, format, diskSpace, fatal });
   const reader = new LogReader(disk, directory, content, options.onDamage ?? (() => {}));
-  const topicReader = new TopicReader(disk, directory, content, reader);
-  const readers = { reader, topicReader, partitionReader: new PartitionReader(content, reader, topicReader) };
+  const unpackedReader = new UnpackedReader(disk, directory, content, reader);
+  const readers = {
+    reader,
+    unpackedReader,
+    partitionReader: new PartitionReader(content, reader, unpackedReader),
+  };
   await writer.measureSpace();
   return { disk, directory, content, files, mark, format, ...readers, writer, diskSpace };
 }

@@ -6,16 +6,16 @@
 //
 // With a bucket, nothing is copied: the log may be deleted as far as it is saved, and what it held there is read from the bucket.
 
+import type { BucketCommand, BucketState, PlacedBucketState } from '../format/bucket-state.ts';
 import { DEFAULT_TOPIC } from '../format/commands.ts';
-import type { TopicSettings } from '../tables/topic-settings.ts';
-import type { Floor, LogOffset, Packs, PartitionPacks, TopicOffset, TopicPlace } from '../types.ts';
-import type { BucketCommand, BucketState, PlacedBucketState } from './bucket-state.ts';
-import type { PackCommand } from './pack-commands.ts';
+import type { PackCommand } from '../format/pack-commands.ts';
+import type { TopicSettings } from '../format/topic-settings.ts';
+import type { Floor, LogOffset, Pack, Packs, PartitionPacks, PartitionPlace, TopicOffset } from '../types.ts';
 
 /** The partitions that exist where a command is applied. */
 export interface ExistingPartitions {
-  places(): Iterable<TopicPlace>;
-  partitionOf(number: number): TopicPlace | undefined;
+  places(): Iterable<PartitionPlace>;
+  partitionOf(number: number): PartitionPlace | undefined;
   endOf(number: number, logOffset: LogOffset): TopicOffset;
 }
 
@@ -25,7 +25,7 @@ interface Span {
   readonly end: LogOffset;
 }
 
-type Entry = TopicPlace & PartitionPacks;
+type Entry = PartitionPlace & PartitionPacks;
 type Of<Name extends keyof PackCommand> = NonNullable<PackCommand[Name]>;
 
 const UNTOUCHED: PartitionPacks = {
@@ -76,7 +76,7 @@ export class PackTable implements Packs {
     return this.#isUsed || this.isIncomplete;
   }
 
-  of({ number, createdAt }: TopicPlace): PartitionPacks {
+  of({ number, createdAt }: PartitionPlace): PartitionPacks {
     const entry = this.#entries.get(number);
     return entry?.createdAt === createdAt ? entry : UNTOUCHED;
   }
@@ -98,7 +98,7 @@ export class PackTable implements Packs {
   }
 
   /** A topic has these settings from the command at `offset` on. `changed` are its partitions, unless it is new. */
-  configure(changed: readonly TopicPlace[], settings: TopicSettings, offset: LogOffset): void {
+  configure(changed: readonly PartitionPlace[], settings: TopicSettings, offset: LogOffset): void {
     this.#isUsed ||= hasOwnRetention(settings);
     if (this.#isUsed) for (const partition of changed) this.#change(partition, { configuredAt: offset });
   }
@@ -125,14 +125,14 @@ export class PackTable implements Packs {
   }
 
   /** False if the partition is gone, or has other settings than those by which the leader decided. */
-  #holds(command: TopicPlace & { readonly asOf?: number }, existing: ExistingPartitions): boolean {
+  #holds(command: PartitionPlace & { readonly asOf?: number }, existing: ExistingPartitions): boolean {
     const { number, createdAt } = command;
     const exists =
       number === DEFAULT_TOPIC ? createdAt < 0 : existing.partitionOf(number)?.createdAt === createdAt;
     return exists && this.of(command).configuredAt < (command.asOf ?? Infinity);
   }
 
-  #change({ number, createdAt }: TopicPlace, changes: Partial<PartitionPacks>): void {
+  #change({ number, createdAt }: PartitionPlace, changes: Partial<PartitionPacks>): void {
     this.#entries.set(number, { number, createdAt, ...this.of({ number, createdAt }), ...changes });
   }
 
@@ -148,7 +148,7 @@ export class PackTable implements Packs {
   }
 
   /** A pack replaces whole packs and may continue them. One made from older packs could bring back what compaction removed. */
-  #pack(command: Of<'pack'>, place: LogOffset, end: TopicOffset): void {
+  #pack(command: Of<'pack'>, logOffset: LogOffset, end: TopicOffset): void {
     const { asOf, from, to, sizeBytes, maxTimestampMs } = command;
     const { start, packedBelow, packs, packedAt, gapsBelow } = this.of(command);
     const cuts = (offset: number): boolean =>
@@ -159,17 +159,17 @@ export class PackTable implements Packs {
       packedBelow: Math.max(packedBelow, to),
       packs: [
         ...packs.filter((pack) => pack.to <= from),
-        { from, to, sizeBytes, maxTimestampMs, place },
+        { from, to, sizeBytes, maxTimestampMs, logOffset },
         ...packs.filter((pack) => pack.from >= to),
       ],
       gapsBelow: command.isThinned ? Math.max(gapsBelow, to) : gapsBelow,
-      packedAt: place,
+      packedAt: logOffset,
     });
   }
 
   #deleteBelow({ offset, ends }: Of<'deleteBelow'>, span: Span, existing: ExistingPartitions): void {
     if (offset <= this.#floor.offset || offset > span.base) return;
-    const endOf = ({ number }: TopicPlace): TopicOffset => ends[number] ?? Infinity;
+    const endOf = ({ number }: PartitionPlace): TopicOffset => ends[number] ?? Infinity;
     const needing = [...existing.places()].filter((one) => this.#needs(one, offset, endOf(one)));
     if (this.#bucket === null ? needing.length > 0 : offset > this.#bucket.savedBelow) return;
     if (needing.some((one) => endOf(one) > existing.endOf(one.number, span.end))) return;
@@ -178,11 +178,11 @@ export class PackTable implements Packs {
   }
 
   /** Forgets where the log has the partition below `offset`, where it ends at `end`. */
-  #leaveToBucket(partition: TopicPlace, offset: LogOffset, end: TopicOffset): void {
+  #leaveToBucket(partition: PartitionPlace, offset: LogOffset, end: TopicOffset): void {
     const { packedBelow, packs } = this.of(partition);
     this.#change(partition, {
       packedBelow: Math.max(packedBelow, end),
-      packs: packs.filter(({ place }) => place >= offset),
+      packs: packs.filter(({ logOffset }) => logOffset >= offset),
     });
   }
 
@@ -202,16 +202,19 @@ export class PackTable implements Packs {
   }
 
   /** True if a readable record of the partition is only below `offset`, where the partition ends at `end`. */
-  #needs(partition: TopicPlace, offset: LogOffset, end: TopicOffset): boolean {
+  #needs(partition: PartitionPlace, offset: LogOffset, end: TopicOffset): boolean {
     if (partition.createdAt >= offset) return false;
     const { packedBelow, packs } = this.of(partition);
-    return packedBelow < end || packs.some(({ place }) => place < offset);
+    return packedBelow < end || packs.some(({ logOffset }) => logOffset < offset);
   }
 
   /** For snapshots. Undefined for a log that has never needed the table. */
   toJSON(): object | undefined {
     if (!this.guardsDeletion) return undefined;
-    const partitions = [...this.#entries.values()];
+    const partitions = Array.from(this.#entries.values(), (entry) => ({
+      ...entry,
+      packs: entry.packs.map(({ logOffset, ...pack }) => ({ ...pack, place: logOffset })),
+    }));
     const bucket = this.#bucket ?? undefined;
     return { isUsed: this.#isUsed, floor: this.#floor, completeAt: this.#completeAt, partitions, bucket };
   }
@@ -219,7 +222,10 @@ export class PackTable implements Packs {
   static fromJSON(saved?: Saved): PackTable {
     const table = new PackTable();
     if (saved === undefined) return table;
-    table.#entries = new Map(saved.partitions.map((entry) => [entry.number, entry]));
+    for (const entry of saved.partitions) {
+      const packs = entry.packs.map(({ place, ...pack }) => ({ ...pack, logOffset: place }));
+      table.#entries.set(entry.number, { ...entry, packs });
+    }
     table.#isUsed = saved.isUsed;
     table.#bucket = saved.bucket ?? null;
     table.#floor = saved.floor;
@@ -228,10 +234,12 @@ export class PackTable implements Packs {
   }
 }
 
+type SavedPack = Omit<Pack, 'logOffset'> & { readonly place: LogOffset };
+
 interface Saved {
   readonly isUsed: boolean;
   readonly floor: Floor;
   readonly completeAt: LogOffset;
-  readonly partitions: readonly Entry[];
+  readonly partitions: readonly (Omit<Entry, 'packs'> & { readonly packs: readonly SavedPack[] })[];
   readonly bucket?: PlacedBucketState;
 }

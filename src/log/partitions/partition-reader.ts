@@ -1,17 +1,17 @@
-// Reads a partition wherever its records are: the older ones in packs or in the bucket, the others where they were appended (topic-reader.ts).
+// Reads a partition wherever its records are: the older ones in packs or in the bucket, the others where they were appended (unpacked-reader.ts).
 
 import { batchesOf } from '../../batch/batch.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
-import type { Content } from '../content.ts';
 import { LogDamagedError } from '../failures.ts';
+import type { OffsetSpan, OldRecords } from '../format/bucket-state.ts';
+import { decodePack } from '../format/pack-batch.ts';
+import type { Content } from '../segments/content.ts';
 import { type LogReader, offsetGone } from '../segments/reader.ts';
-import type { TopicReader } from '../segments/topic-reader.ts';
-import type { Pack, Packs, ReadLimits, TopicOffset, TopicPlace } from '../types.ts';
-import type { OffsetSpan, OldRecords } from './bucket-state.ts';
+import { localFirstOf } from '../tables/pack-table.ts';
+import type { Pack, Packs, PartitionPlace, ReadLimits, TopicOffset } from '../types.ts';
 import { partitionIdIn } from './cut.ts';
-import { decodePack } from './pack-batch.ts';
-import { localFirstOf } from './pack-table.ts';
+import type { UnpackedReader } from './unpacked-reader.ts';
 
 /** A reader with a small limit asks for the same pack many times. */
 const CACHED_PACKS_MAX = 4;
@@ -20,24 +20,24 @@ const CACHED_PACK_MAX_BYTES = 2 * 1024 * 1024;
 export class PartitionReader {
   readonly #content: Content;
   readonly #reader: LogReader;
-  readonly #unpacked: TopicReader;
+  readonly #unpacked: UnpackedReader;
   /** Oldest first. */
   readonly #cache = new Map<Pack, Buffer>();
 
   bucket: OldRecords | null = null;
 
-  constructor(content: Content, reader: LogReader, unpacked: TopicReader) {
+  constructor(content: Content, reader: LogReader, unpacked: UnpackedReader) {
     this.#content = content;
     this.#reader = reader;
     this.#unpacked = unpacked;
   }
 
   get #table(): Packs {
-    return this.#content.tables.topics.packs;
+    return this.#content.tables.topics.committed.packs;
   }
 
-  /** Implements `SharedLog.topicFirst`. */
-  first(partition: TopicPlace): TopicOffset {
+  /** Implements `StoredPartition.first`. */
+  first(partition: PartitionPlace): TopicOffset {
     const { start, packedBelow } = this.#table.of(partition);
     if (this.#table.isIncomplete) return start;
     // It is higher only if the log's retention deleted records here before any topic had its own.
@@ -45,8 +45,8 @@ export class PartitionReader {
     return unpackedFirst > packedBelow ? unpackedFirst : start;
   }
 
-  /** Implements `SharedLog.readTopic`. */
-  async read(partition: TopicPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
+  /** Implements `StoredPartition.read`. */
+  async read(partition: PartitionPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
     for (;;) {
       const { first } = this.#content;
       if (offset < this.first(partition)) throw offsetGone(this.first(partition));
@@ -61,7 +61,7 @@ export class PartitionReader {
   }
 
   /** Rejects with offset-gone if the place of the records is below the first offset of the log. */
-  async #readFrom(partition: TopicPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
+  async #readFrom(partition: PartitionPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
     const { packs, packedBelow } = this.#table.of(partition);
     const holder = binarySearch(packs.length, (at) => (packs[at] as Pack).to > offset);
     let from = offset;
@@ -81,7 +81,10 @@ export class PartitionReader {
     return await this.#unpacked.read(partition, Math.max(offset, packedBelow), limits);
   }
 
-  async #saved<T>(partition: TopicPlace, ask: (bucket: OldRecords, id: string) => Promise<T>): Promise<T> {
+  async #saved<T>(
+    partition: PartitionPlace,
+    ask: (bucket: OldRecords, id: string) => Promise<T>,
+  ): Promise<T> {
     const id = partitionIdIn(this.#content.tables.topics.committed, partition);
     if (id === null) throw new LoggerError('not-ready', 'the topic was deleted during the read');
     if (this.bucket === null)
@@ -92,12 +95,12 @@ export class PartitionReader {
     return await ask(this.bucket, id);
   }
 
-  savedBytes(partition: TopicPlace, span: OffsetSpan): Promise<number> {
+  savedBytes(partition: PartitionPlace, span: OffsetSpan): Promise<number> {
     return this.#saved(partition, (bucket, id) => bucket.sizeOf(id, span));
   }
 
   /** Null if the first record of this time is not one of those that only the bucket has. */
-  async #savedOffsetAt(partition: TopicPlace, timestampMs: number): Promise<TopicOffset | null> {
+  async #savedOffsetAt(partition: PartitionPlace, timestampMs: number): Promise<TopicOffset | null> {
     const before = this.#table.of(partition);
     const { floor } = this.#table;
     const localFirst = localFirstOf(before);
@@ -108,8 +111,8 @@ export class PartitionReader {
     return offset !== null && offset < localFirst ? offset : null;
   }
 
-  /** Implements `SharedLog.topicOffsetAtTime`. */
-  async offsetAt(partition: TopicPlace, timestampMs: number): Promise<TopicOffset> {
+  /** Implements `StoredPartition.offsetAtTime`. */
+  async offsetAt(partition: PartitionPlace, timestampMs: number): Promise<TopicOffset> {
     if (this.#table.isIncomplete) throw notHere();
     for (;;) {
       const before = this.#table.of(partition);
@@ -149,10 +152,10 @@ export class PartitionReader {
     return batches;
   }
 
-  async #load({ place, to }: Pack): Promise<Buffer> {
-    const [batch] = await this.#reader.read(place, { maxBytes: 1, below: place + 1 });
+  async #load({ logOffset, to }: Pack): Promise<Buffer> {
+    const [batch] = await this.#reader.read(logOffset, { maxBytes: 1, below: logOffset + 1 });
     const found = batch && decodePack(batch);
-    if (found?.to !== to) throw new LogDamagedError(`there is no pack at offset ${place}`);
+    if (found?.to !== to) throw new LogDamagedError(`there is no pack at offset ${logOffset}`);
     return found.batches;
   }
 }

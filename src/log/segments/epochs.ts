@@ -3,13 +3,13 @@
 // has no CRC, so the recovery mark stores one.
 
 import { crc32c } from '@node-rs/crc32';
-import { LoggerError } from '../errors.ts';
-import { binarySearch } from '../lib/binary-search.ts';
-import { type Disk, isNoSpace } from './disk/disk.ts';
-import { CHECKPOINT_FILE, putInPlace, writeTemporary } from './disk/files.ts';
-import { RefusedError } from './failures.ts';
-import type { MarkValues, RecoveryMark } from './recovery/recovery-mark.ts';
-import type { EpochEntry } from './types.ts';
+import { LoggerError } from '../../errors.ts';
+import { binarySearch } from '../../lib/binary-search.ts';
+import { type Disk, isNoSpace } from '../disk/disk.ts';
+import { CHECKPOINT_FILE, putInPlace, writeTemporary } from '../disk/files.ts';
+import type { MarkValues, RecoveryMark } from '../disk/recovery-mark.ts';
+import { RefusedError } from '../failures.ts';
+import type { EpochEntry } from '../types.ts';
 
 const VERSION = '0';
 const ENTRY = /^(\d{1,16}) (\d{1,16})$/;

@@ -1,17 +1,17 @@
 // The contents of the log in memory, including batches that are not on disk yet. An append takes effect here
 // immediately, and the writer stores it in the background. All this state is a function of the batches in their order.
 
-import { batchesOf, continuationProblem } from '../batch/batch.ts';
-import type { BatchHeader } from '../batch/index.ts';
+import { batchesOf, continuationProblem } from '../../batch/batch.ts';
+import type { BatchHeader } from '../../batch/index.ts';
+import { RefusedError } from '../failures.ts';
+import { beginsSegment } from '../format/commands.ts';
+import type { Snapshot } from '../tables/snapshot.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { EpochEntry, LogOffset } from '../types.ts';
 import { lastEpoch } from './epochs.ts';
-import { RefusedError } from './failures.ts';
-import { beginsSegment } from './format/commands.ts';
-import type { RecentBatches } from './segments/recent-batches.ts';
-import { type OffsetIndex, Segment, type Segments } from './segments/segments.ts';
-import { addToRuns, startRuns, type TopicRuns } from './segments/topic-runs.ts';
-import type { Snapshot } from './tables/snapshot.ts';
-import type { Tables } from './tables/tables.ts';
-import type { EpochEntry, LogOffset } from './types.ts';
+import type { RecentBatches } from './recent-batches.ts';
+import { type OffsetIndex, Segment, type Segments } from './segments.ts';
+import { addToRuns, startRuns, type TopicRuns } from './topic-runs.ts';
 
 /** Kafka's index stores offsets relative to the segment in 31 bits. */
 export const SEGMENT_OFFSETS_MAX = 2 ** 31 - 1;

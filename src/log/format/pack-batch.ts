@@ -2,7 +2,7 @@
 // batches. They keep their epoch, time and producer, but no table ever sees them, so they are not counted twice.
 
 import { encodeBatch, recordsOf } from '../../batch/records.ts';
-import { INTERNAL_TOPIC } from '../format/commands.ts';
+import { INTERNAL_TOPIC } from './commands.ts';
 import type { PackCommand } from './pack-commands.ts';
 
 const HEADER = 'batches';

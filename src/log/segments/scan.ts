@@ -15,11 +15,11 @@ import {
 import type { BatchHeader } from '../../batch/index.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import type { DiskFile } from '../disk/disk.ts';
-import { epochAt } from '../epochs.ts';
 import { LogDamagedError } from '../failures.ts';
 import { levelOfBatch } from '../format/commands.ts';
 import { assertKnownAttributes, FORMAT } from '../format/levels.ts';
 import type { EpochEntry } from '../types.ts';
+import { epochAt } from './epochs.ts';
 
 /** Bytes per read. */
 export const SCAN_CHUNK_BYTES = 1024 * 1024;

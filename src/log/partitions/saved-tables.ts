@@ -6,13 +6,13 @@ import { inTurns } from '../../lib/turns.ts';
 import type { Disk } from '../disk/disk.ts';
 import { readWhole, segmentFile } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
-import { ChunkReader, SCAN_CHUNK_BYTES, scan } from '../recovery/scan.ts';
+import { ChunkReader, SCAN_CHUNK_BYTES, scan } from '../segments/scan.ts';
 import { Segment } from '../segments/segments.ts';
 import { addToRuns, startRuns, type TopicRuns } from '../segments/topic-runs.ts';
+import { decodingOf } from '../tables/snapshot.ts';
+import { Tables } from '../tables/tables.ts';
+import type { Topics } from '../tables/topics.ts';
 import type { EpochEntry } from '../types.ts';
-import { decodingOf } from './snapshot.ts';
-import { Tables } from './tables.ts';
-import type { Topics } from './topics.ts';
 
 /** Where the segments are, and the epochs of their batches. */
 export interface StoredLog {

@@ -1,17 +1,17 @@
 // What the cleaner must know of the segments: where they end, and how many bytes of them belong to a partition. Packs do not count here.
 
-import type { Content } from '../content.ts';
 import { DEFAULT_TOPIC } from '../format/commands.ts';
+import type { Content } from '../segments/content.ts';
 import type { LogReader } from '../segments/reader.ts';
 import type { Segment } from '../segments/segments.ts';
-import { startIn, type TopicReader } from '../segments/topic-reader.ts';
 import { TopicRuns } from '../segments/topic-runs.ts';
-import type { LogLayout, LogOffset, SegmentSpan, TopicOffset, TopicPlace } from '../types.ts';
+import type { LogLayout, LogOffset, PartitionPlace, SegmentSpan, TopicOffset } from '../types.ts';
+import { startIn, type UnpackedReader } from './unpacked-reader.ts';
 
 export interface LayoutParts {
   readonly content: Content;
   readonly reader: LogReader;
-  readonly topicReader: TopicReader;
+  readonly unpackedReader: UnpackedReader;
   readonly writer: { readonly commit: LogOffset };
 }
 
@@ -45,7 +45,7 @@ export class Layout implements LogLayout {
     }));
   }
 
-  bytesFrom(partition: TopicPlace, from: TopicOffset): Promise<Map<LogOffset, number>> {
+  bytesFrom(partition: PartitionPlace, from: TopicOffset): Promise<Map<LogOffset, number>> {
     const { content, reader } = this.#parts;
     return reader.attempt(async () => {
       const sizes = new Map<LogOffset, number>();
@@ -63,7 +63,7 @@ export class Layout implements LogLayout {
     });
   }
 
-  async offsetKeeping(partition: TopicPlace, from: TopicOffset, keptBytes: number): Promise<TopicOffset> {
+  async offsetKeeping(partition: PartitionPlace, from: TopicOffset, keptBytes: number): Promise<TopicOffset> {
     const { content, reader } = this.#parts;
     let missingBytes = keptBytes;
     for (const [base, sizeBytes] of [...(await this.bytesFrom(partition, from))].toReversed()) {
@@ -82,7 +82,7 @@ export class Layout implements LogLayout {
   }
 
   /** Topic offset of the batch that holds this one of the partition's bytes in the segment, or of its last batch there. */
-  async #offsetAtByte(segment: Segment, { number }: TopicPlace, byte: number): Promise<TopicOffset> {
+  async #offsetAtByte(segment: Segment, { number }: PartitionPlace, byte: number): Promise<TopicOffset> {
     const found = (await this.#runsOf(segment)).holdingByte(number, byte);
     if (found === null) return 0;
     const { run, bytesBefore } = found;
@@ -97,7 +97,7 @@ export class Layout implements LogLayout {
     return run.offset + header.baseOffset - run.logOffset;
   }
 
-  async #total(segment: Segment, { number }: TopicPlace): Promise<number> {
+  async #total(segment: Segment, { number }: PartitionPlace): Promise<number> {
     const { content, writer } = this.#parts;
     const isFinal = (content.segments.after(segment)?.base ?? Infinity) <= writer.commit;
     const runs = await this.#runsOf(segment);
@@ -105,7 +105,7 @@ export class Layout implements LogLayout {
     return runs.bytesOf(number);
   }
 
-  async #bytesBefore(segment: Segment, partition: TopicPlace, offset: TopicOffset): Promise<number> {
+  async #bytesBefore(segment: Segment, partition: PartitionPlace, offset: TopicOffset): Promise<number> {
     const { number, createdAt } = partition;
     const known = this.#skipped.get(number);
     if (known?.segment === segment && known.createdAt === createdAt && known.offset === offset)
@@ -122,8 +122,8 @@ export class Layout implements LogLayout {
 
   /** A segment without runs is one run of the default topic. */
   async #runsOf(segment: Segment): Promise<TopicRuns> {
-    const { content, topicReader } = this.#parts;
-    const stored = await topicReader.runsOf(segment);
+    const { content, unpackedReader } = this.#parts;
+    const stored = await unpackedReader.runsOf(segment);
     if (stored !== null) return stored;
     const { base, sizeBytes } = segment;
     const count = (content.segments.after(segment)?.base ?? content.end) - base;

@@ -1,20 +1,20 @@
-// Reads one topic of the log. The topic offsets at the start of each segment lead to a segment, and its runs (topic-runs.ts)
-// to the batches. Nothing else is read, so a topic costs its own volume, not that of the log.
+// Reads the batches of a partition where they were appended. Its offsets at the start of each segment lead to a segment, and its runs (topic-runs.ts)
+// to the batches. Nothing else is read, so a partition costs its own volume, not that of the log.
 
 import { baseOffsetOf, batchSizeAt, endOffsetOf, FIELD, writeLong } from '../../batch/batch.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
-import type { Content } from '../content.ts';
 import type { Disk } from '../disk/disk.ts';
 import { readWhole, segmentFile } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
 import { DEFAULT_TOPIC } from '../format/commands.ts';
-import type { ChunkReader } from '../recovery/scan.ts';
-import { rebuildRuns } from '../tables/saved-tables.ts';
-import type { LogOffset, ReadLimits, TopicOffset, TopicPlace } from '../types.ts';
-import { type LogReader, offsetGone, wholeBytes } from './reader.ts';
-import type { Segment } from './segments.ts';
-import { type Run, TopicRuns } from './topic-runs.ts';
+import type { Content } from '../segments/content.ts';
+import { type LogReader, offsetGone, wholeBytes } from '../segments/reader.ts';
+import type { ChunkReader } from '../segments/scan.ts';
+import type { Segment } from '../segments/segments.ts';
+import { type Run, TopicRuns } from '../segments/topic-runs.ts';
+import type { LogOffset, PartitionPlace, ReadLimits, TopicOffset } from '../types.ts';
+import { rebuildRuns } from './saved-tables.ts';
 
 /** Runs of sealed segments kept in memory. */
 const RUNS_CACHE_MAX = 4;
@@ -24,7 +24,7 @@ const RUNS_PER_READ_MAX = 1024;
 const READS_AT_ONCE = 32;
 const APPROACH_BYTES = 16 * 1024;
 
-export class TopicReader {
+export class UnpackedReader {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #content: Content;
@@ -42,42 +42,42 @@ export class TopicReader {
   }
 
   /** Topic offset of the first record in the segments. Packs may hold earlier ones. */
-  first(topic: TopicPlace): TopicOffset {
-    return startIn(this.#content.segments.first, topic);
+  first(partition: PartitionPlace): TopicOffset {
+    return startIn(this.#content.segments.first, partition);
   }
 
-  /** Implements `SharedLog.topicOffsetAt`. */
-  offsetAt(topic: TopicPlace, logOffset: LogOffset): Promise<TopicOffset> {
+  /** Implements `StoredPartition.offsetAt`. */
+  offsetAt(partition: PartitionPlace, logOffset: LogOffset): Promise<TopicOffset> {
     return this.#reader.attempt(async () => {
       const { segments, first, end } = this.#content;
       const { topics } = this.#content.tables;
-      // Segments may also hold records of an earlier topic with the same number.
-      if (logOffset <= Math.max(first, topic.createdAt)) return this.first(topic);
-      if (logOffset >= end) return topics.endOf(topic.number);
+      // Segments may also hold records of an earlier partition with the same number.
+      if (logOffset <= Math.max(first, partition.createdAt)) return this.first(partition);
+      if (logOffset >= end) return topics.endOf(partition.number);
       const segment = segments.holding(logOffset);
       const next = segments.after(segment);
       const runs = await this.runsOf(segment);
-      if (runs === null) return topic.number === DEFAULT_TOPIC ? plainOffset(logOffset) : 0;
-      const found = runs.offsetAt(topic.number, logOffset);
-      return found ?? (next ? startIn(next, topic) : topics.endOf(topic.number));
+      if (runs === null) return partition.number === DEFAULT_TOPIC ? plainOffset(logOffset) : 0;
+      const found = runs.offsetAt(partition.number, logOffset);
+      return found ?? (next ? startIn(next, partition) : topics.endOf(partition.number));
     });
   }
 
   /**
-   * Reads records that are not in packs. The caller knows that the topic has this record. Returns one buffer, or nothing if
+   * Reads records that are not in packs. The caller knows that the partition has this record. Returns one buffer, or nothing if
    * the first batch ends above `below`.
    */
-  read(topic: TopicPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
+  read(partition: PartitionPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
     const { segments, tables } = this.#content;
     if (tables.topics.isPlain) return this.#reader.read(plainOffset(offset), limits);
     return this.#reader.attempt(async () => {
-      this.#requireExisting(topic);
+      this.#requireExisting(partition);
       // Retention may have deleted it during the last attempt.
-      if (offset < this.first(topic)) throw offsetGone(this.first(topic));
-      const segment = this.#holding(topic, offset);
+      if (offset < this.first(partition)) throw offsetGone(this.first(partition));
+      const segment = this.#holding(partition, offset);
       const runs = await this.runsOf(segment);
       // By now, the runs may be those of the next partition with this number.
-      this.#requireExisting(topic);
+      this.#requireExisting(partition);
       if (runs === null) {
         const below = Math.min(limits.below, segments.after(segment)?.base ?? limits.below);
         return await this.#reader.read(plainOffset(offset), { ...limits, below });
@@ -85,7 +85,7 @@ export class TopicReader {
       const found: Run[] = [];
       // The first run may end soon after the offset, so only the others are counted.
       let othersBytes = 0;
-      for (const run of runs.from(topic.number, offset)) {
+      for (const run of runs.from(partition.number, offset)) {
         if (run.logOffset >= limits.below || found.length === RUNS_PER_READ_MAX) break;
         if (found.length > 0) othersBytes += run.sizeBytes;
         if (othersBytes > limits.maxBytes) break;
@@ -93,7 +93,9 @@ export class TopicReader {
       }
       const [first] = found;
       if (first === undefined || offset >= first.offset + first.count)
-        throw new LogDamagedError(`segment ${segment.base} has no record ${offset} of topic ${topic.number}`);
+        throw new LogDamagedError(
+          `segment ${segment.base} has no record ${offset} of partition ${partition.number}`,
+        );
       const from = first.logOffset + offset - first.offset;
       const recent = this.#recent(found, from, limits);
       // Batches in memory are shared, so they are copied. Those from the file belong to this read.
@@ -104,15 +106,15 @@ export class TopicReader {
   }
 
   /** Later segments know nothing of a deleted topic, which would look like damage. A truncation may still undo the deletion. */
-  #requireExisting({ number, createdAt }: TopicPlace): void {
+  #requireExisting({ number, createdAt }: PartitionPlace): void {
     if (this.#content.tables.topics.placeOf(number).createdAt !== createdAt)
       throw new LoggerError('not-ready', 'the topic was deleted during the read');
   }
 
-  /** The segment that holds a record of the topic. */
-  #holding(topic: TopicPlace, offset: TopicOffset): Segment {
+  /** The segment that holds a record of the partition. */
+  #holding(partition: PartitionPlace, offset: TopicOffset): Segment {
     const { list } = this.#content.segments;
-    const after = binarySearch(list.length, (at) => startIn(list[at] as Segment, topic) > offset);
+    const after = binarySearch(list.length, (at) => startIn(list[at] as Segment, partition) > offset);
     return list[Math.max(0, after - 1)] as Segment;
   }
 
@@ -206,15 +208,15 @@ export class TopicReader {
 /** Up to the first batch of another topic, the offsets of the default topic are those of the log. */
 const plainOffset = (offset: LogOffset | TopicOffset): number => offset;
 
-/** Topic offset of the topic's first record in a segment or after it. */
-export function startIn({ base, topicStarts }: Segment, { number, createdAt }: TopicPlace): TopicOffset {
+/** Topic offset of the partition's first record in a segment or after it. */
+export function startIn({ base, topicStarts }: Segment, { number, createdAt }: PartitionPlace): TopicOffset {
   if (number === DEFAULT_TOPIC) return topicStarts?.[DEFAULT_TOPIC] ?? base;
-  // An earlier topic may have had the same number.
+  // An earlier partition may have had the same number.
   return base > createdAt ? (topicStarts?.[number] ?? 0) : 0;
 }
 
 /**
- * Gives batches of one topic their topic offsets, in place. `run` is the one that the first batch
+ * Gives batches of one partition their topic offsets, in place. `run` is the one that the first batch
  * belongs to. The CRC does not cover the offset.
  */
 function renumbered(bytes: Buffer, run: Run): Buffer[] {

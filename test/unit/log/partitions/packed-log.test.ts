@@ -31,7 +31,7 @@ async function commit(log: DurableLog): Promise<void> {
   log.noteCommit(log.end);
 }
 const read = (log: DurableLog, offset: number) =>
-  log.readTopic(DEFAULT_PLACE, offset, { maxBytes: 10_000, below: log.end });
+  log.partition(DEFAULT_PLACE).read(offset, { maxBytes: 10_000, below: log.end });
 
 /** Twelve records in three segments, the setting, and a pack of the first segment. */
 async function packedLog() {
@@ -59,7 +59,7 @@ test('neither retention nor a leader deletes more than the commands allow', asyn
   await commit(log);
   await log.deleteBelow(12);
   assert.equal(log.first, 4);
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 0);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 0);
   assert.deepEqual(
     Array.from(recordsOf(await read(log, 2)), ({ offset }) => offset),
     [2, 3],
@@ -88,12 +88,12 @@ test('after a reset to a part without commands, missing records are not called g
   await copy(fresh, 12);
   await fresh.close();
   const { log } = await openOn(disk, SMALL);
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 0);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 0);
   await assert.rejects(read(log, 0), { code: 'not-ready' });
-  await assert.rejects(log.topicOffsetAtTime(DEFAULT_PLACE, 0), { code: 'not-ready' });
+  await assert.rejects(log.partition(DEFAULT_PLACE).offsetAtTime(0), { code: 'not-ready' });
   await copy(log, leader.end);
   for (const offset of [0, 5, 11]) assertBytes(await read(log, offset), await read(leader, offset));
-  assert.equal(log.topics.packs.isIncomplete, false);
+  assert.equal(log.tables.committed.packs.isIncomplete, false);
 });
 
 test('every log begins a segment where a command says so', async () => {
@@ -107,7 +107,7 @@ test('every log begins a segment where a command says so', async () => {
 test('a time is found in packs and behind them', async () => {
   const { log } = await packedLog();
   const found = await Promise.all(
-    [0, 3, 5, 13].map((timeMs) => log.topicOffsetAtTime(DEFAULT_PLACE, timeMs)),
+    [0, 3, 5, 13].map((timeMs) => log.partition(DEFAULT_PLACE).offsetAtTime(timeMs)),
   );
   assert.deepEqual(found, [0, 2, 4, 12]);
 });
@@ -137,7 +137,7 @@ test('records leave room for packs, and packs for the commands that free space',
   assert.equal(log.hasRoomToCompact, false);
   run(log, { startAt: { ...DEFAULT_PLACE, offset: 1 } });
   await commit(log);
-  assert.equal(log.topicFirst(DEFAULT_PLACE), 1);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 1);
 });
 
 test('the largest batch of a client fits into a pack', () => {

@@ -9,10 +9,10 @@
 // CRC and is in a sector of its own. A torn write damages one slot, and the other still holds the previous mark.
 
 import { readLong, writeLong } from '../../batch/batch.ts';
-import { type Disk, type DiskFile, vouched } from '../disk/disk.ts';
-import { MARK_FILE, withCrc, withoutCrc } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
 import type { EpochEntry } from '../types.ts';
+import { type Disk, type DiskFile, vouched } from './disk.ts';
+import { MARK_FILE, withCrc, withoutCrc } from './files.ts';
 
 export interface MarkValues {
   /** Everything below was durable when this was written. */

@@ -1,12 +1,12 @@
 // What an operator can do to the data directory of a stopped logger.
 
-import { type Disk, vouched } from '../disk/disk.ts';
-import { LOG_DIRECTORY, QUARANTINE_PREFIX, REPLACED_PREFIX, STATE_FILE } from '../disk/files.ts';
-import { lastEpoch } from '../epochs.ts';
-import { LogDamagedError } from '../failures.ts';
-import { FormatFile, readFormat } from '../format/format-file.ts';
-import { type RecoveredLog, recover } from './recover.ts';
-import { type Identity, loadState, saveState } from './state-file.ts';
+import { type Disk, vouched } from './disk/disk.ts';
+import { LOG_DIRECTORY, QUARANTINE_PREFIX, REPLACED_PREFIX, STATE_FILE } from './disk/files.ts';
+import { type Identity, loadState, saveState } from './disk/state-file.ts';
+import { LogDamagedError } from './failures.ts';
+import { FormatFile, readFormat } from './format/format-file.ts';
+import { type RecoveredLog, recover } from './recovery/recover.ts';
+import { lastEpoch } from './segments/epochs.ts';
 
 interface Stopped {
   readonly disk: Disk;

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { crc32c } from '@node-rs/crc32';
-import { batchesOf } from '../../../../src/batch/index.ts';
-import { withCrc } from '../../../../src/log/disk/files.ts';
-import { NodeDisk, openLog } from '../../../../src/log/index.ts';
+import { batchesOf } from '../../../src/batch/index.ts';
+import { withCrc } from '../../../src/log/disk/files.ts';
+import { NodeDisk, openLog } from '../../../src/log/index.ts';
 import {
   appendMany,
   assertBytes,
@@ -17,8 +17,8 @@ import {
   neverRoom,
   openOn,
   readAll,
-} from '../../../support/log-fixture.ts';
-import { MemoryDisk } from '../../../support/memory-disk.ts';
+} from '../../support/log-fixture.ts';
+import { MemoryDisk } from '../../support/memory-disk.ts';
 
 const STATE = '/data/state';
 const GROWN_BYTES = 2 ** 33;
