@@ -33,8 +33,8 @@ interface Known {
   readonly createdAt: LogOffset;
   /** Of the first record. */
   oldestMs?: number;
-  /** The commit offset at which the partition was within its size. */
-  fittedAt?: TopicOffset;
+  /** The partition was within this size at this commit offset. A round that began earlier may have gone by older settings. */
+  fitted?: { readonly commit: TopicOffset; readonly keptBytes: number };
 }
 
 export class Expiry {
@@ -166,7 +166,7 @@ export class Expiry {
     if (keptBytes === 0) return commit;
     const known = this.#knownOf(place);
     const { start, packs, packedBelow } = known.packs;
-    if (known.fittedAt === commit) return start;
+    if (known.fitted?.commit === commit && known.fitted.keptBytes === keptBytes) return start;
     let missingBytes = keptBytes;
     for (const sizeBytes of (await log.layout.bytesFrom(place, packedBelow)).values())
       missingBytes -= sizeBytes;
@@ -183,7 +183,7 @@ export class Expiry {
       if (readHeader(batches, 0).baseOffset < pack.to) offset = firstOfLast(batches, missingBytes);
       break;
     }
-    if (offset <= start) known.fittedAt = commit;
+    if (offset <= start) known.fitted = { commit, keptBytes };
     return offset;
   }
 }

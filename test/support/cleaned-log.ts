@@ -11,7 +11,7 @@ import {
 import { freshLog, nextBatch } from './log-fixture.ts';
 
 export async function cleanedLog(options: Partial<OpenOptions> = {}, capacityBytes?: number) {
-  const { log } = await freshLog(options, capacityBytes);
+  const { log, disk } = await freshLog(options, capacityBytes);
   const clock = { nowMs: 1_000_000 };
   const add = async (batch: Buffer): Promise<Buffer> => {
     stampBatch(batch, log.end, 1);
@@ -36,6 +36,7 @@ export async function cleanedLog(options: Partial<OpenOptions> = {}, capacityByt
   };
   return {
     log,
+    disk,
     clock,
     replicated,
     appends,
