@@ -125,3 +125,130 @@ test('only a retention or compaction of a topic raises the level and enters the 
     assert.equal('packs' in JSON.parse(JSON.stringify(table)), level === FORMAT.packs, name);
   }
 });
+const KEEP_LESS: Command = { configure: { id: 'first', settings: [['retention.ms', '1']], replace: true } };
+const SAVED = { url: 's3://logs', folder: 'f', owners: [], backup: 'f/b', timeMs: 0 };
+
+for (const [name, fields, changed] of [
+  ['startAt', { offset: 5 }, 'start'],
+  ['pack', { from: 0, to: 5, sizeBytes: 1, maxTimestampMs: 0 }, 'packedBelow'],
+  ['compacted', { below: 5 }, 'compactedBelow'],
+] as const) {
+  test(`${name} is ignored unless the leader knew the present settings`, () => {
+    const { table, run } = tableOfTen();
+    run(KEEP_LESS);
+    run({ [name]: { ...AUDIT, asOf: 11, ...fields } });
+    assert.equal(table.packs.of(AUDIT)[changed], 0);
+    run({ [name]: { ...AUDIT, asOf: 12, ...fields } });
+    assert.equal(table.packs.of(AUDIT)[changed], 5);
+  });
+
+  test(`${name} for a deleted partition does not replace what the table has of the next one`, () => {
+    const { table, apply, run } = tableOfTen();
+    run({ delete: 'first' });
+    run(create('second'));
+    apply(1, 10, []);
+    const second = { number: 1, createdAt: 12 };
+    run({ startAt: { ...second, offset: 2 } });
+    const before = table.packs.of(second);
+    run({ [name]: { ...AUDIT, asOf: 24, ...fields } });
+    assert.equal(table.packs.of(second), before);
+    assert.equal(table.packs.of(AUDIT).start, 0);
+  });
+}
+
+test("a client's deletion of records holds whatever the settings are", () => {
+  const { table, run } = tableOfTen();
+  run(KEEP_LESS);
+  run({ startAt: { ...AUDIT, offset: 10 } });
+  assert.equal(table.packs.of(AUDIT).start, 10);
+});
+
+test('a start drops the packs that end at or below it, and keeps the others', () => {
+  const { table, run, pack, ranges } = tableOfTen();
+  for (const from of [0, 3, 6]) pack(from, from + 3);
+  run({ startAt: { ...AUDIT, offset: 3 } });
+  assert.deepEqual(ranges().flat(), [3, 6, 6, 9]);
+  assert.equal(table.packs.of(AUDIT).packedBelow, 9);
+});
+
+test('a pack leaves its neighbours alone, may begin at a start within a pack, and must end above the start', () => {
+  const { table, run, pack, ranges } = tableOfTen();
+  for (const from of [0, 3, 6]) pack(from, from + 3);
+  run({ startAt: { ...AUDIT, offset: 1 } });
+  pack(0, 1);
+  pack(3, 6);
+  assert.deepEqual(ranges().flat(), [0, 3, 3, 6, 6, 9]);
+  pack(1, 3);
+  assert.deepEqual(ranges().flat(), [1, 3, 3, 6, 6, 9]);
+  assert.equal(table.packs.of(AUDIT).packedBelow, 9);
+});
+
+test('gaps reach as far as the highest thinned pack', () => {
+  const { table, run, pack } = tableOfTen();
+  const thin = (from: number, to: number): void =>
+    run({ pack: { ...AUDIT, asOf: 100, from, to, sizeBytes: 1, maxTimestampMs: 0, isThinned: true } });
+  pack(0, 3);
+  assert.equal(table.packs.of(AUDIT).gapsBelow, 0);
+  thin(3, 6);
+  thin(0, 3);
+  pack(6, 9);
+  assert.equal(table.packs.of(AUDIT).gapsBelow, 6);
+});
+
+test('the floor never falls, and never passes the command that raises it', () => {
+  const { table, run } = tableOfTen();
+  run({ startAt: { ...AUDIT, offset: 10 } });
+  for (const offset of [13, 13, 13, 11]) run({ deleteBelow: { offset, ends: [0, 10] } });
+  assert.deepEqual(table.packs.floor, { offset: 13, allowedAt: 14 });
+});
+
+test('a pack right at the floor, and a partition that was created there, do not hold up a deletion', () => {
+  const { table, apply, run, pack } = tableOfTen();
+  pack(0, 10);
+  run(BELOW_11);
+  assert.equal(table.packs.floor.offset, 11);
+  run({ create: { name: 'late', id: 'late', numbers: [2] } });
+  apply(2, 5, []);
+  pack(0, 10);
+  run({ deleteBelow: { offset: 13, ends: [0, 10] } });
+  assert.equal(table.packs.floor.offset, 13);
+});
+
+test('a deletion with a bucket forgets the packs below it, and must say where each partition ends', () => {
+  const { table, run, pack, ranges } = tableOfTen();
+  pack(0, 4);
+  pack(4, 10);
+  run({ bucket: { ...SAVED, savedBelow: 12 } });
+  for (const ends of [[0], [0, 11]]) run({ deleteBelow: { offset: 12, ends } });
+  run({ deleteBelow: { offset: 13, ends: [0, 10] } });
+  assert.equal(table.packs.floor.offset, 0);
+  run({ deleteBelow: { offset: 12, ends: [0, 10] } });
+  assert.deepEqual([table.packs.floor.offset, table.packs.of(AUDIT).start, ranges()], [12, 0, [[4, 10]]]);
+});
+
+test('a copy and a snapshot have all that the table knows, and a copy changes on its own', () => {
+  const { table, run, pack } = tableOfTen();
+  pack(0, 10);
+  run(BELOW_11);
+  run({ bucket: { ...SAVED, savedBelow: 12 } });
+  const stateOf = ({ packs }) => [packs.isUsed, packs.floor, packs.bucket, packs.of(AUDIT)];
+  const [before, copy] = [stateOf(table), table.copy()];
+  assert.deepEqual(stateOf(TopicTable.fromJSON(JSON.stringify(table), 6)), before);
+  run({ startAt: { ...AUDIT, offset: 5 } });
+  assert.deepEqual(stateOf(copy), before);
+});
+
+test("after a reset, packs are missing up to the sender's last deletion, also if the sender still waits itself", () => {
+  const sender = tableOfTen();
+  sender.pack(0, 10);
+  sender.run(BELOW_11);
+  const [waiting, next, late] = [tableOfTen(), tableOfTen(), tableOfTen()];
+  waiting.table.packs.awaitPacksOf(sender.table.packs, 11);
+  next.table.packs.awaitPacksOf(waiting.table.copy().packs, 11);
+  late.table.packs.awaitPacksOf(sender.table.packs, 13);
+  assert.equal(late.table.packs.isIncomplete, false);
+  next.pack(0, 10);
+  assert.equal(next.table.packs.isIncomplete, true);
+  next.run(BELOW_11);
+  assert.equal(next.table.packs.isIncomplete, false);
+});
