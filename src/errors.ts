@@ -37,6 +37,7 @@ export const ERRORS = {
   'invalid-setting': kind(400, 'A setting of the topic is unknown, invalid or not supported'),
   'invalid-partitions': kind(400, 'The topic cannot have this number of partitions'),
   'invalid-query': kind(400, 'The search query is malformed', null, 'none'),
+  'query-too-costly': kind(400, 'The search query takes too long on a record', null, 'none'),
   unauthorized: kind(401, 'A valid bearer token is required'),
   forbidden: kind(403, 'The token lacks the required role'),
   'cross-site': kind(403, 'Requests from pages of other sites are rejected'),

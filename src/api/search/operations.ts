@@ -33,6 +33,7 @@ const COMMON = [
 ];
 const ERRORS = [
   'invalid-query',
+  'query-too-costly',
   'too-many-requests',
   'not-ready',
   'search-failed',

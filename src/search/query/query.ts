@@ -4,8 +4,9 @@ import { roleOf } from '../fields/conventions.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { fold } from '../words.ts';
 import { allOf, anyOf, MAYBE, type Outlook } from './outlook.ts';
+import { limited } from './pace.ts';
 import { invalidQuery, parseQuery, type Syntax, type Term } from './syntax.ts';
-import { type ValueTest, valueTestOf } from './values.ts';
+import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
 
 /** What some records of a block have in common. */
 export interface Kind {
@@ -19,16 +20,21 @@ export interface WordFilter {
 }
 
 export interface Query {
+  /** Call it within `paced`, unless the record is small. */
   matches(entry: Entry): boolean;
   /** For records of this kind with these words. Null stands for unknown. */
   outlook(kind: Kind | null, words: WordFilter | null): Outlook;
 }
 
-/** For all expressions and wildcards of a query together. */
-const INSTRUCTIONS_MAX = 2000;
+/** A text that nearly matches everywhere is compared at each character of a value, though far faster than an instruction runs. */
+const TEXT_CHARS_PER_STEP = 4;
 
 /** Throws LoggerError: invalid-query (extra: position). */
-export const queryOf = (text: string): Query => compile(parseQuery(text), { instructions: 0 });
+export function queryOf(text: string): Query {
+  const spent = { instructions: 0 };
+  const { matches, outlook } = compile(parseQuery(text), spent);
+  return { matches: limited(matches, spent.instructions + text.length / TEXT_CHARS_PER_STEP), outlook };
+}
 
 function compile(syntax: Syntax, spent: { instructions: number }): Query {
   switch (syntax.kind) {

@@ -2,6 +2,7 @@
 import { RE2JS } from 're2js';
 import { LEVELS } from '../../contract/search.ts';
 import { messageOf } from '../../errors.ts';
+import { Expression } from '../expression.ts';
 import { levelOf } from '../fields/conventions.ts';
 import { fold, hashWords, hasPhrase, isLetterAt } from '../words.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Outlook } from './outlook.ts';
@@ -20,6 +21,9 @@ export interface ValueTest {
   /** Instructions of re2js that each character may take. */
   readonly cost: number;
 }
+
+/** For all expressions and wildcards of a query together. */
+export const INSTRUCTIONS_MAX = 2000;
 
 /** Throws LoggerError: invalid-query. */
 export function valueTestOf(term: Term): ValueTest {
@@ -82,11 +86,17 @@ function wildcardTest(parts: readonly string[], isWhole: boolean, position: numb
     return literals.every((literal) => folded.includes(literal)) && pattern.test(folded);
   };
   const longest = literals.reduce((best, one) => (one.length > best.length ? one : best));
-  return { test, words: [], needles: needleOf(longest, false), cost: pattern.programSize() };
+  return { test, words: [], needles: needleOf(longest, false), cost: pattern.instructions };
 }
 
 /** Repetitions multiply, and re2js writes them out before their size can be asked for. */
 const REPEATED_CHARS_MAX = 100_000;
+
+/** Compiling a Unicode class is slow, and folding the case of a wide range far slower. In instructions that take as long. */
+function classCostOf(source: string): number {
+  const count = (pattern: RegExp): number => source.match(pattern)?.length ?? 0;
+  return 4 * count(/\\p/gi) + (/\(\?\w*i/.test(source) ? 50 * count(/-(?:\\x\{|[^ -~])/g) : 0);
+}
 
 function expressionTest(source: string, isWhole: boolean, position: number): ValueTest {
   const counts = Array.from(
@@ -98,19 +108,27 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
     1000,
     counts.reduce((product, count) => product * count, 1),
   );
-  if (repeats * source.length > REPEATED_CHARS_MAX)
+  const classCost = classCostOf(source);
+  if (repeats * source.length > REPEATED_CHARS_MAX || classCost > INSTRUCTIONS_MAX)
     throw invalidQuery(position, 'the expression is too large');
   const pattern = compiled(source, position);
-  const test = (value: string): boolean => (isWhole ? pattern.testExact(value) : pattern.test(value));
+  const test = (value: string): boolean => pattern.test(value, isWhole);
   // re2js names no literals of an expression that ignores case, so it is asked about the one that does not.
   const ignoresCase = /^\(\?i\)[^*+?{]/.test(source);
-  const { prefilter } = (ignoresCase ? compiled(source.slice('(?i)'.length), position) : pattern).re2();
-  return { test, words: [], needles: needlesOf(prefilter, ignoresCase), cost: pattern.programSize() };
+  const { prefilter } = (
+    ignoresCase ? compiled(source.slice('(?i)'.length), position) : pattern
+  ).program.re2();
+  return {
+    test,
+    words: [],
+    needles: needlesOf(prefilter, ignoresCase),
+    cost: pattern.instructions + classCost,
+  };
 }
 
-function compiled(source: string, position: number): RE2JS {
+function compiled(source: string, position: number): Expression {
   try {
-    return RE2JS.compile(source);
+    return new Expression(source);
   } catch (error) {
     throw invalidQuery(position, messageOf(error));
   }

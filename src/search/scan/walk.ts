@@ -7,6 +7,7 @@ import { type Block, type Columns, columnsOf, type Extent } from '../blocks/bloc
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import type { Entry } from '../fields/entry.ts';
 import type { Outlook } from '../query/outlook.ts';
+import { paced } from '../query/pace.ts';
 import type { Query } from '../query/query.ts';
 import { AHEAD_MS_MAX, type Order, type Period } from '../types.ts';
 import type { PartitionReader } from './reader.ts';
@@ -94,7 +95,7 @@ export class Walk {
     if (stretch === null) return;
     const [low, high] = [this.#low, this.#high];
     try {
-      await steps.run(() => this.#scan(stretch, sink));
+      await paced(() => steps.run(() => this.#scan(stretch, sink)));
       const [from, to] = this.#isBackward ? [this.#high, high] : [low, this.#low];
       if (stretch.storedBytes === null) index.fetched.add(from, Math.min(to, range.partition.localFirst));
     } catch (error) {
@@ -211,9 +212,9 @@ export class Walk {
       if (!records.mayMatch(place, outlookAt(offset))) continue;
       const entry = records.entryAt(place);
       const isMatch = entry.timeMs >= order.sinceMs && entry.timeMs < order.untilMs && query.matches(entry);
-      if ((!isMatch || sink.take(entry, records, place)) && performance.now() <= endMs) continue;
+      // At once, since a scan that is postponed begins again with the first record that is left.
       this.#pass(offset, offset + 1);
-      return false;
+      if ((isMatch && !sink.take(entry, records, place)) || performance.now() > endMs) return false;
     }
     return true;
   }

@@ -1,0 +1,102 @@
+// Keeps a costly query from stalling the other searches. A match takes time in proportion to the record times the query, which can be
+// minutes, and it cannot yield. So a match that may be long runs under a time limit. If a short limit does not suffice, its search waits
+// for the slow lane, where one search at a time gets a long limit. If that does not suffice either, this search fails.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createContext, Script } from 'node:vm';
+import { LoggerError } from '../../errors.ts';
+import { WorkQueue } from '../../lib/turns.ts';
+import { dropPrograms } from '../expression.ts';
+import type { Entry } from '../fields/entry.ts';
+
+/** Characters times instructions. Setting a limit starts a thread, so less work runs without one. */
+const UNLIMITED_STEPS_MAX = 1_000_000;
+const SHORT_MS = 50;
+/** Processor time, so that a busy machine fails no search. */
+const LONG_MS = 1000;
+/** Well below the time after which the thread is taken to hang. */
+const WAITED_MS_MAX = 4000;
+
+const script = new Script('work()');
+let context: { work?: (() => boolean) | null } | null = null;
+
+/** Null if `work` was interrupted. */
+function within(timeout: number, work: () => boolean): boolean | null {
+  context ??= createContext({});
+  context.work = work;
+  try {
+    return script.runInContext(context, { timeout }) as boolean;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    dropPrograms();
+    return null;
+  } finally {
+    context.work = null;
+  }
+}
+
+function processorMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
+}
+
+function withinLongLimit(work: () => boolean): boolean {
+  const startMs = processorMs();
+  for (const timeoutMs of [LONG_MS, WAITED_MS_MAX]) {
+    const result = within(timeoutMs, work);
+    if (result !== null) return result;
+    if (processorMs() - startMs >= LONG_MS / 2) break;
+  }
+  throw new LoggerError(
+    'query-too-costly',
+    'the query takes too long on one large record: simplify its expressions, or add a word or a time that excludes the record',
+  );
+}
+
+interface Pace {
+  isInSlowLane: boolean;
+}
+
+class Postponed extends Error {
+  readonly pace: Pace;
+
+  constructor(pace: Pace) {
+    super('the match must wait for the slow lane');
+    this.pace = pace;
+  }
+}
+
+/** `cost` is the steps that each character may take. Call the result within `paced`. */
+export function limited(matches: (entry: Entry) => boolean, cost: number): (entry: Entry) => boolean {
+  const pace = { isInSlowLane: false };
+  return (entry) => {
+    let chars = 0;
+    for (const value of entry.values) chars += value.length;
+    if (chars * cost <= UNLIMITED_STEPS_MAX) return matches(entry);
+    if (pace.isInSlowLane) return withinLongLimit(() => matches(entry));
+    const result = within(SHORT_MS, () => matches(entry));
+    if (result === null) throw new Postponed(pace);
+    return result;
+  };
+}
+
+const slowLane = new WorkQueue(1);
+
+/** Runs `scan`, and once more in the slow lane if one of its matches was postponed. Rejects with LoggerError: query-too-costly. */
+export async function paced(scan: () => void | Promise<void>): Promise<void> {
+  try {
+    await scan();
+  } catch (error) {
+    if (!(error instanceof Postponed)) throw error;
+    await slowLane.run(async () => {
+      const startMs = processorMs();
+      error.pace.isInSlowLane = true;
+      try {
+        await scan();
+      } finally {
+        error.pace.isInSlowLane = false;
+        // The other searches get at least half of the thread.
+        await sleep(Math.min(LONG_MS, processorMs() - startMs));
+      }
+    });
+  }
+}
