@@ -7,6 +7,8 @@ export default {
   fixedExtension: false,
   // An older Node must be able to parse the module, or it never gets to say that it is too old.
   target: 'node18',
-  banner: { js: "import './need-node-22.js';" },
+  // The transport itself must load on any Node, since its failure would end the application. It reports that the shipper does not.
+  banner: ({ fileName }: { fileName: string }) =>
+    /^(index|shipper)\b/.test(fileName) ? { js: "import './need-node-22.js';" } : undefined,
   copy: 'need-node-22.js',
 };

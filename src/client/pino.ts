@@ -4,7 +4,7 @@ import { writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
 import { messageOf } from '../errors.ts';
 import { oneLine, withoutUserInfo } from '../lib/text.ts';
-import { Shipper, type ShipperOptions } from './shipper.ts';
+import type { Shipper, ShipperOptions } from './shipper.ts';
 
 const DEFAULT_EXIT_TIMEOUT_MS = 5000;
 /** pino throws if a transport needs ten seconds to end. */
@@ -16,31 +16,42 @@ export interface TransportOptions extends Omit<ShipperOptions, 'onProblem' | 'di
 }
 
 export default function transport(options: TransportOptions): Writable {
-  try {
-    return streamOf(options);
-  } catch (error) {
-    report(`all lines are dropped, because an option is wrong: ${messageOf(error)}`);
-    return new Writable({ write: (_chunk, _encoding, done) => done() });
-  }
-}
-
-function streamOf({ exitTimeoutMs = DEFAULT_EXIT_TIMEOUT_MS, ...options }: TransportOptions): Writable {
-  if (!Number.isInteger(exitTimeoutMs) || exitTimeoutMs < 0)
-    throw new TypeError(`exitTimeoutMs is ${exitTimeoutMs}`);
-  const timeoutMs = Math.min(exitTimeoutMs, EXIT_TIMEOUT_MAX_MS);
-  const shipper = new Shipper({ ...options, onProblem: report });
+  // Callbacks of one promise run in their order, so the lines keep theirs.
+  const opened = open(options).catch((error: unknown) =>
+    report(`all lines are dropped: ${messageOf(error)}`),
+  );
   const stream = new Writable({
     // Back pressure would only move the lines into pino's own buffer, which has no bound.
     write(chunk: Buffer, _encoding, done) {
-      shipper.write(chunk);
+      void opened.then((ready) => ready?.shipper.write(chunk));
       done();
     },
     final(done) {
       const ended = (): void => done();
-      shipper.close(AbortSignal.timeout(timeoutMs)).then(ended, ended);
+      opened.then((ready) => ready?.shipper.close(AbortSignal.timeout(ready.timeoutMs))).then(ended, ended);
     },
   });
-  return Object.assign(stream, { flush: (done: () => void) => void shipper.flush(timeoutMs).then(done) });
+  const flush = (done: () => void): void =>
+    void opened.then((ready) => ready?.shipper.flush(ready.timeoutMs)).then(done);
+  return Object.assign(stream, { flush });
+}
+
+async function open(
+  options: TransportOptions,
+): Promise<{ readonly shipper: Shipper; readonly timeoutMs: number }> {
+  // Imported here because it throws on a Node that is too old for the client.
+  const { Shipper } = await import('./shipper.ts');
+  try {
+    const { exitTimeoutMs = DEFAULT_EXIT_TIMEOUT_MS, ...others } = options;
+    if (!Number.isInteger(exitTimeoutMs) || exitTimeoutMs < 0)
+      throw new TypeError(`exitTimeoutMs is ${exitTimeoutMs}`);
+    return {
+      shipper: new Shipper({ ...others, onProblem: report }),
+      timeoutMs: Math.min(exitTimeoutMs, EXIT_TIMEOUT_MAX_MS),
+    };
+  } catch (cause) {
+    throw new Error(`an option is wrong: ${messageOf(cause)}`, { cause });
+  }
 }
 
 /** A worker's `process.stderr` goes through the main thread, which is blocked during the exit. */

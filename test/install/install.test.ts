@@ -152,10 +152,12 @@ for (const { source, place, node } of CASES)
             else assert.equal(await ran, 'imported\n');
           },
         );
-      if (place === 'project' && node >= 22) {
+      if (place === 'project') {
         await writeFile(join(machine.project, 'logging.cjs'), LOGGING);
         await machine.run('node', 'logging.cjs', url);
-        assert.match(await machine.run(dlog, 'tail', '--url', url, '-n', '1'), /"msg":"transported"/);
+        // On an older Node the transport drops the line, and the application still succeeds.
+        const last = await machine.run(dlog, 'tail', '--url', url, '-n', '1');
+        assert.equal(last.includes('"msg":"transported"'), node >= 22);
       }
       process.kill(-(logger.pid as number), 'SIGTERM');
       assert.deepEqual(await exited, [0, null]);

@@ -17,9 +17,9 @@ const TRANSPORT = fileURLToPath(new URL('../../../src/client/pino.ts', import.me
 const BODY_LIMIT_BYTES = 64 * 1024;
 
 /** Runs `program` with a pino logger as `log`. */
-function application(options, program) {
-  const transport = JSON.stringify({ target: TRANSPORT, options });
-  const source = `const pino = require('pino'); const log = pino(pino.transport(${transport})); ${program}`;
+function application(options, program, destination = 'pino.transport(ours)') {
+  const ours = JSON.stringify({ target: TRANSPORT, options });
+  const source = `const pino = require('pino'); const ours = ${ours}; const log = pino(${destination}); ${program}`;
   const child = spawn(process.execPath, ['--eval', source]);
   const ended = Promise.all([text(child.stderr), once(child, 'close')]);
   return { child, ended: ended.then(([errors, [code]]) => ({ errors, code })) };
@@ -91,6 +91,25 @@ describe('shipping lines', () => {
     assert.deepEqual(
       (await values()).map((value) => JSON.parse(value).msg),
       ['dying'],
+    );
+  });
+
+  it('a flush waits for the lines, and so does the exit with several targets', async (t) => {
+    const { options, values } = await topicOf(t, 'flush');
+    const die = `() => process.kill(process.pid, 'SIGKILL')`;
+    const other = `{ target: 'pino/file', options: { destination: '/dev/null' } }`;
+    for (const [program, destination] of [
+      [`log.info('alone'); log.flush(${die})`, undefined],
+      [
+        `log.info('beside'); shipped.flush(${die})`,
+        `{}, pino.multistream([shipped = pino.transport(ours), pino.transport(${other})])`,
+      ],
+      [`log.info('exit'); process.exit()`, `pino.transport({ targets: [ours, ${other}] })`],
+    ])
+      await application({ ...options, exitTimeoutMs: 8000 }, program, destination).ended;
+    assert.deepEqual(
+      (await values()).map((value) => JSON.parse(value).msg),
+      ['alone', 'beside', 'exit'],
     );
   });
 
