@@ -2,6 +2,7 @@
 // an orderly way; a second request ends it at once.
 import { ConfigError } from './settings.ts';
 import { endRequests } from './signals.ts';
+import { printableLines } from './text.ts';
 
 export interface Running {
   /** An orderly stop. Must end within bounds of its own. */
@@ -17,7 +18,7 @@ export async function runProgram(start: (environment: NodeJS.ProcessEnv) => Prom
   try {
     running = await start(process.env);
   } catch (error) {
-    process.stderr.write(`${error instanceof ConfigError ? error.message : describe(error)}\n`);
+    report(error instanceof ConfigError ? error.message : describe(error));
     process.exit(error instanceof ConfigError ? ConfigError.exitCode : EXIT_SOFTWARE);
   }
   const stop = endRequests<string>(
@@ -25,7 +26,7 @@ export async function runProgram(start: (environment: NodeJS.ProcessEnv) => Prom
       running.stop(reason).then(
         () => process.exit(0),
         (error: unknown) => {
-          process.stderr.write(`${describe(error)}\n`);
+          report(describe(error));
           process.exit(EXIT_SOFTWARE);
         },
       ),
@@ -35,6 +36,8 @@ export async function runProgram(start: (environment: NodeJS.ProcessEnv) => Prom
   process.on('SIGINT', stop);
   process.on('disconnect', () => stop('the parent process ended'));
 }
+
+const report = (text: string): void => void process.stderr.write(printableLines(`${text}\n`));
 
 const describe = (error: unknown): string =>
   error instanceof Error ? (error.stack ?? error.message) : String(error);

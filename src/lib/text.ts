@@ -6,6 +6,7 @@ export const ID = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 /** Control characters could change the terminal's state or forge lines, and direction marks could hide text. */
 const UNSAFE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 const UNSAFE_IN_LINES = /(?!\n)[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
+const UNSAFE_IN_JSON = /[\x7f-\x9f\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 const PLACEHOLDER = '·';
 
 /** Makes text safe to print on one line of a terminal. */
@@ -14,9 +15,11 @@ export const oneLine = (text: string): string => text.replaceAll(UNSAFE, PLACEHO
 /** Like `oneLine`, but keeps line feeds. */
 export const printableLines = (text: string): string => text.replaceAll(UNSAFE_IN_LINES, PLACEHOLDER);
 
-/** One line of JSON that is safe on a terminal. JSON.stringify escapes only the first 32 control characters. */
-export const jsonLine = (value: unknown): string =>
-  `${JSON.stringify(value).replaceAll(UNSAFE, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`;
+/** Makes lines of JSON safe on a terminal, and keeps their values. JSON requires escapes only for the first 32 control characters. */
+export const printableJson = (json: string): string =>
+  json.replaceAll(UNSAFE_IN_JSON, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+export const jsonLine = (value: unknown): string => `${printableJson(JSON.stringify(value))}\n`;
 
 /** Secret keys have slashes, and some tools take them in a query. */
 const S3_SECRETS = /\bs3:\/\/(?:\S*@)?([^\s?'"]*)(?:\?[^\s'"]*)?/g;

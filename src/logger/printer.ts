@@ -16,6 +16,7 @@ import {
 } from '../batch/index.ts';
 import { messageOf } from '../errors.ts';
 import { loopShare } from '../lib/loop-share.ts';
+import { printableJson } from '../lib/text.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import {
   DEFAULT_PLACE,
@@ -303,7 +304,7 @@ function* longLine(out: PinoLogger, fields: object, value: Buffer): Steps<string
   pino({ base: out.bindings() }, { write }).info(fields, 'Received ');
   const decoder = new StringDecoder();
   for (let at = 0; at < value.length; at += SLICE_BYTES) {
-    line += JSON.stringify(decoder.write(value.subarray(at, at + SLICE_BYTES))).slice(1, -1);
+    line += printableJson(JSON.stringify(decoder.write(value.subarray(at, at + SLICE_BYTES))).slice(1, -1));
     yield;
   }
   return line + LINE_END;

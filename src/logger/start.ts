@@ -8,6 +8,7 @@ import type { BucketStatus } from '../contract/index.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
 import { realClock } from '../lib/clock.ts';
+import { jsonLog } from '../lib/json-log.ts';
 import { createInstruments, type Instruments } from '../lib/metrics.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { StartGrace } from '../lib/start-grace.ts';
@@ -42,7 +43,7 @@ export async function startLogger(
   const problems = kafkaProblems(config);
   if (problems.length > 0) throw new ConfigError(problems);
   const stdout = pino.destination({ fd: 1, sync: false });
-  const out = pino({ level: config.logLevel, base: { id: config.id } }, stdout);
+  const out = jsonLog(config, stdout);
   const die: Die = (exitCode, reason) => {
     out.fatal({ event: 'fatal' }, reason);
     stdout.flushSync();

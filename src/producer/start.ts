@@ -10,6 +10,7 @@ import {
   unknownVariables,
 } from '../config.ts';
 import { messageOf } from '../errors.ts';
+import { jsonLog } from '../lib/json-log.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { withoutUserInfo } from '../lib/text.ts';
 import { Pace } from '../load/index.ts';
@@ -34,7 +35,7 @@ const EXIT_FENCED = 75;
 export async function startProducer(environment: NodeJS.ProcessEnv): Promise<Running> {
   const config = readConfig(producerSettings, environment);
   const stdout = pino.destination({ fd: 1, sync: false });
-  const out = pino({ level: config.logLevel, base: { id: config.id } }, stdout);
+  const out = jsonLog(config, stdout);
   for (const warning of unknownVariables(environment)) out.warn(warning);
   const metrics = createProducerMetrics({ version: VERSION, node: process.version });
   const numbering = new Numbering(config.message);

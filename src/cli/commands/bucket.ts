@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
-import { grouped } from '../../lib/text.ts';
+import { grouped, printableJson } from '../../lib/text.ts';
 import type { CommandContext, Terminal } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
@@ -119,8 +119,8 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
         if (stored.length === 0) break;
         const batches = await plainBatches([stored], READ_BYTES);
         const below = endOffsetOf(batches.at(-1) as Buffer);
-        if (!terminal.out(chunkOf(batches, { offset, inRow: null }, below, format, Infinity).bytes))
-          await terminal.drained();
+        const rows = chunkOf(batches, { offset, inRow: null }, below, format, Infinity).bytes;
+        if (!terminal.out(printableJson(rows.toString()))) await terminal.drained();
         offset = below;
       }
     }

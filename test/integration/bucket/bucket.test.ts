@@ -15,6 +15,8 @@ import { BUCKET, S3Server, SECRET_KEY } from '../../support/s3-server.ts';
 const consul = sharedConsul();
 const MiB = 1024 * 1024;
 const VOLUME_BYTES = MiB;
+/** With a C1 control and a direction mark. */
+const RARE = 'rare \u009b\u202e';
 const BATCHES = 40;
 const BATCH = 25;
 const RECORDS = BATCHES * BATCH;
@@ -169,7 +171,7 @@ step(
     for (const logger of first.all.slice(1)) logger.start();
     const leader = await leaderOf(first);
     await call(leader, 'PUT', '/topics/audit', { partitions: 2, settings: { 'retention.ms': '-1' } });
-    await call(leader, 'POST', '/topics/audit/log?partition=1', ['rare']);
+    await call(leader, 'POST', '/topics/audit/log?partition=1', [RARE]);
     for (let batch = 0; batch < BATCHES; batch += 1) await append(first, batch);
     await call(leader, 'PUT', '/groups/billing/offsets/audit?partition=1', { offset: 1 });
     await saved(first);
@@ -214,7 +216,7 @@ step('old records are fetched by Kafka clients, and found by a search', async ()
   const [record] = recordsOf([responses[0].partitions[0].records].flat(), 30);
   assert.deepEqual([record.offset, String(record.value)], [30, textOf(30)]);
   const { lines } = await call(leader, 'GET', '/topics/audit/search?q=rare');
-  assert.deepEqual([lines[0].value, lines[1].end.complete], ['rare', true]);
+  assert.deepEqual([lines[0].value, lines[1].end.complete], [RARE, true]);
 });
 
 step(
@@ -248,8 +250,10 @@ step('dlog exports a topic without a logger, as the API shows it', async () => {
     exported.map((line) => JSON.parse(line)),
     rows.map((row) => ({ ...row, partition: 0 })),
   );
-  const { value, partition } = JSON.parse((await dlog('bucket', 'export', url, '--topic', 'audit')).output);
-  assert.deepEqual([value, partition], ['rare', 1]);
+  const { output } = await dlog('bucket', 'export', url, '--topic', 'audit');
+  assert.doesNotMatch(output, /[^\n -~]/);
+  const { value, partition } = JSON.parse(output);
+  assert.deepEqual([value, partition], [RARE, 1]);
 });
 
 step(
@@ -265,10 +269,7 @@ step(
     const rows = await readAll(loggers.others(leader)[0], ALL);
     const [audit] = (await call(leader, 'GET', '/topics/audit')).lines;
     assert.deepEqual([audit.partitions.length, audit.settings], [2, { 'retention.ms': '-1' }]);
-    assert.equal(
-      (await call(leader, 'GET', '/topics/audit/log?partition=1&offset=0')).lines[0].value,
-      'rare',
-    );
+    assert.equal((await call(leader, 'GET', '/topics/audit/log?partition=1&offset=0')).lines[0].value, RARE);
     assert.equal((await call(leader, 'GET', '/groups')).lines[0].groups[0].topics[0].offset, 1);
     const last = ALL / BATCH - 1;
     assert.equal((await append(loggers, last)).offset, last * BATCH, 'a repeated batch is not stored again');

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import { pino } from 'pino';
 import { encodeBatch, stampBatch } from '../../../src/batch/index.ts';
+import { jsonLog } from '../../../src/lib/json-log.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
 import type { SharedLog } from '../../../src/log/index.ts';
 import { Printer } from '../../../src/logger/printer.ts';
@@ -32,6 +33,7 @@ async function printed(): Promise<void> {
 /** An in-memory log, with a commit offset and a clock that the test controls. */
 class Bench {
   readonly lines: Line[] = [];
+  text = '';
   readonly #batches: Buffer[] = [];
   #end = 0;
   commit = 0;
@@ -41,7 +43,10 @@ class Bench {
   #timers: { atMs: number; run: () => void }[] = [];
   printed = 0;
   readonly stdout = Object.assign(new EventEmitter(), {
-    write: (line: string) => void this.lines.push(JSON.parse(line) as Line),
+    write: (line: string) => {
+      this.text += line;
+      this.lines.push(JSON.parse(line) as Line);
+    },
   });
   /** If set, reads wait for this promise. */
   onDisk: PromiseWithResolvers<void> | null = null;
@@ -71,7 +76,7 @@ class Bench {
           this.#onCommit = handler;
         },
       },
-      out: pino({ base: { id: 'logger-0' } }, { write: this.stdout.write }),
+      out: jsonLog({ id: 'logger-0', logLevel: 'info' }, { write: this.stdout.write }),
       stdout: this.stdout,
       linesPerSecond,
       now: () => this.nowMs,
@@ -127,6 +132,21 @@ class Bench {
     return this.lines.map(({ offset }) => offset);
   }
 }
+
+test('control characters and direction marks are escaped, in short records and in long ones', async () => {
+  const bench = new Bench(0);
+  bench.lead();
+  const unsafe = '\u001b\u007f\u009b\u2028\u202e\u2066';
+  const values = [unsafe, 'x'.repeat(70_000) + unsafe];
+  for (const value of values)
+    await bench.appendBatch(encodeBatch([{ value: Buffer.from(value) }], { timestampMs: 0, producer: null }));
+  await until('both are printed', () => bench.lines.length === 2);
+  assert.deepEqual(
+    bench.lines.map(({ msg }) => msg),
+    values.map((value) => `Received ${value}`),
+  );
+  assert.doesNotMatch(bench.text, /[^\n -~]/);
+});
 
 test('a leader prints each record once it is committed', async () => {
   const bench = new Bench(0);
