@@ -280,7 +280,12 @@ export const loggerSettings = {
     new RegExp(`^$|${BUCKET_URL.source}`),
     's3://bucket/prefix, or nothing',
   ),
-  bodyLimitBytes: whole('DLOG_BODY_LIMIT_BYTES', 4 * MiB, [KiB, BODY_MAX_BYTES], 'Largest request body'),
+  bodyLimitBytes: whole(
+    'DLOG_BODY_LIMIT_BYTES',
+    4 * MiB,
+    [KiB, BODY_MAX_BYTES],
+    'Largest request body; for OTLP, up to eight times as much',
+  ),
   recordLimitBytes: whole(
     'DLOG_RECORD_LIMIT_BYTES',
     MiB,

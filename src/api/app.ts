@@ -6,8 +6,10 @@ import type { Socket } from 'node:net';
 import { type FastifyInstance, fastify } from 'fastify';
 import { jsonOf } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
+import { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import type { Bounds } from './bounds.ts';
 import type { Connections } from './connections/connections.ts';
+import { noticeHttp2 } from './connections/http2.ts';
 import { refuseEarly } from './connections/overload.ts';
 import { type ApiContext, type ApiMetrics, countWhenClosed } from './context.ts';
 import { answerClientError, answerError, type ProblemParts } from './problems.ts';
@@ -23,6 +25,7 @@ const noSchemas = () => () => {
 export function createApp(context: ApiContext, metrics: ApiMetrics, tls: ServerTls | null): FastifyInstance {
   const { bounds, connections, limits } = context;
   const parts = { ...context, lingerMs: bounds.lingerMs, lingerBytes: limits.bodyBytes };
+  const warnings = new RateLimitedLog(context.log);
   const app = fastify({
     ...serverOptions(tls, bounds, {
       maxHeaderSize: bounds.maxHeaderBytes,
@@ -45,6 +48,7 @@ export function createApp(context: ApiContext, metrics: ApiMetrics, tls: ServerT
       answerError(error, request, reply, parts);
     },
     clientErrorHandler: (error, socket: Socket) => {
+      const inHttp2 = noticeHttp2(error, socket, warnings);
       // Node also reports failed TLS handshakes here. Nobody can be answered then.
       if (!connections.speaksHttp(socket)) {
         socket.destroy();
@@ -52,7 +56,7 @@ export function createApp(context: ApiContext, metrics: ApiMetrics, tls: ServerT
         return;
       }
       const startedMs = performance.now();
-      const status = answerClientError(error, socket, connections, bounds.lingerMs);
+      const status = answerClientError(error, socket, connections, bounds.lingerMs, inHttp2);
       if (status === null) return;
       const seconds = (performance.now() - startedMs) / 1000;
       metrics.onRequest({ route: 'none', method: 'other', status, seconds });

@@ -1,6 +1,6 @@
 // The main limits of the HTTP API. The operator configures `ApiLimits`. `BOUNDS` are fixed: no honest client reaches them, and no hostile one
 // can hold memory or connections for long.
-import { RECORDS_PER_APPEND_MAX } from '../limits.ts';
+import { BODY_MAX_BYTES, RECORDS_PER_APPEND_MAX } from '../limits.ts';
 
 const seconds = 1000;
 const KiB = 1024;
@@ -15,6 +15,16 @@ export interface ApiLimits {
   /** Live readers (event streams and long-polls) at a time; more get 429. */
   readonly readers: number;
 }
+
+/** With the default limits, 8,192 log records of 4 KiB. */
+const OTLP_BODY_FACTOR = 8;
+
+/**
+ * The largest body of OTLP. A Collector's default batch has 8,192 records of any size, and is dropped if it is refused. A larger body
+ * than other routes take leaves half of the pending bytes to its batches and to other appends.
+ */
+export const otlpBodyBytes = ({ bodyBytes, pendingBytes = bodyBytes }: ApiLimits): number =>
+  Math.max(bodyBytes, Math.min(OTLP_BODY_FACTOR * bodyBytes, Math.floor(pendingBytes / 2), BODY_MAX_BYTES));
 
 export const BOUNDS = {
   /** Connections at a time, and those from one address, so that no client takes all. Further ones are spare connections. */

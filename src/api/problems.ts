@@ -158,13 +158,15 @@ const answered = new WeakSet<Socket>();
 
 /**
  * Answers errors that occur before there is a request: HTTP that cannot be parsed, header fields that are too large, a request that does
- * not arrive in time. Node passes only the socket. Closes it, and returns the status that was sent, or null.
+ * not arrive in time. Node passes only the socket. Closes it, and returns the status that was sent, or null. `inHttp2` replaces the
+ * problem document for a client that could not read it.
  */
 export function answerClientError(
   error: NodeJS.ErrnoException,
   socket: Socket,
   connections: Connections,
   lingerMs: number,
+  inHttp2: Buffer | null,
 ): number | null {
   // The parser reports every further byte too.
   if (answered.has(socket)) return null;
@@ -174,7 +176,7 @@ export function answerClientError(
   if (way !== 'answer') return null;
   const problem = problemOf(clientError(error));
   // Ended, not destroyed: unread bytes would turn the close into a reset, and the client would lose the answer.
-  socket.end(rawAnswer(problem.status, jsonOf(problem)));
+  socket.end(inHttp2 ?? rawAnswer(problem.status, jsonOf(problem)));
   const timer = setTimeout(() => socket.destroy(), lingerMs).unref();
   socket.once('close', () => clearTimeout(timer));
   return problem.status;

@@ -9,6 +9,7 @@ import { config } from './targets/config.ts';
 import { files } from './targets/files/files.ts';
 import { http } from './targets/http/http.ts';
 import { lines, otlp } from './targets/ingest.ts';
+import { json } from './targets/json.ts';
 import { kafka } from './targets/kafka.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
@@ -22,6 +23,7 @@ export const TARGETS: readonly AnyTarget[] = [
   cli,
   files,
   http,
+  json,
   lines,
   otlp,
   search,

@@ -66,6 +66,7 @@ export interface RunningApi {
   readonly slowReaders: () => number;
   /** Everything logged as an error. Unless `expectsErrors` is set, any error fails the test at its end. */
   readonly errors: string[];
+  readonly warnings: string[];
 }
 
 export async function startApi(
@@ -89,6 +90,7 @@ export async function startApi(
   const requests: RunningApi['requests'] = [];
   const appends: RunningApi['appends'] = [];
   const errors: string[] = [];
+  const warnings: string[] = [];
   let readers = 0;
   let tlsFailures = 0;
   let slowReaders = 0;
@@ -99,7 +101,10 @@ export async function startApi(
     limits: { ...LIMITS, ...options.limits },
     hosts: options.hosts ?? null,
     bounds: { timeoutCheckMs: 20, ...options.bounds },
-    log: pino({ level: 'error' }, { write: (line: string) => void errors.push(line) }),
+    log: pino(
+      { level: 'warn' },
+      { write: (line: string) => void (JSON.parse(line).level === 40 ? warnings : errors).push(line) },
+    ),
     metrics: {
       onRequest: (sample) => void requests.push(sample),
       onAppend: (sample) => void appends.push(sample),
@@ -137,6 +142,7 @@ export async function startApi(
     tlsFailures: () => tlsFailures,
     slowReaders: () => slowReaders,
     errors,
+    warnings,
   };
 }
 

@@ -6,6 +6,7 @@ import { LoggerError } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
 import type { Steps } from '../../lib/turns.ts';
 import type { AppendTicket, LoggerService } from '../../service/index.ts';
+import { otlpBodyBytes } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, IngestFormat } from '../context.ts';
 import { deliver } from '../leader/deliver.ts';
@@ -18,6 +19,8 @@ import { store } from './store.ts';
 
 export interface Ingest {
   readonly format: IngestFormat;
+  /** The largest body, as received and as decoded. */
+  readonly bodyBytes: number;
   readonly producer: ProducerStamp | null;
   /** Undefined for the default topic. */
   readonly topic: string | undefined;
@@ -34,7 +37,7 @@ export async function ingest(
   job: Ingest,
 ): Promise<FastifyReply> {
   const { raw, headers, url, sample } = request;
-  const limit = { bytes: context.limits.bodyBytes, code: 'body-too-large' } as const;
+  const limit = { bytes: job.bodyBytes, code: 'body-too-large' } as const;
   codingOf(headers);
   refuseDeclaredSize(raw, limit);
   const ticket = context.service.admission.enter(0);
@@ -112,7 +115,7 @@ export function answerShipper(
   // A follower reads the code here, whatever form the body has.
   const answer = shape({ ...problem, headers: { ...problem.headers, 'dlog-error': failure.code } }, failure);
   request.sample.code = failure.code;
-  sendEarly(reply, answer, { lingerMs: bounds.lingerMs, lingerBytes: limits.bodyBytes });
+  sendEarly(reply, answer, { lingerMs: bounds.lingerMs, lingerBytes: otlpBodyBytes(limits) });
 }
 
 function shipperErrorOf(error: unknown, service: LoggerService): LoggerError {

@@ -31,8 +31,10 @@ export class JsonScanner extends JsonReader {
   values = 0;
   depth = 0;
   /** Where its first `longIntegersMax` integers that a double may round begin and end, in turn. */
-  longIntegers: number[] = [];
+  longIntegers: readonly number[] = [];
   readonly #longIntegersMax: number;
+  /** Those of the value that is being passed. Callers keep `longIntegers`, so it never changes. */
+  readonly #found: number[] = [];
   readonly #bytes: Buffer;
   /** The closing tokens of the open arrays and objects. */
   #closing = new Uint8Array(32);
@@ -48,7 +50,6 @@ export class JsonScanner extends JsonReader {
   *passValue(): Steps<void> {
     this.values = 0;
     this.depth = 0;
-    if (this.longIntegers.length > 0) this.longIntegers = [];
     let open = 0;
     do {
       if (this.#endsStep()) yield;
@@ -69,6 +70,7 @@ export class JsonScanner extends JsonReader {
       for (; open > 0 && !this.hasMore(this.#closing[open - 1] as number); open -= 1)
         if (this.#endsStep()) yield;
     } while (open > 0);
+    this.longIntegers = this.#found.splice(0);
   }
 
   passString(): void {
@@ -127,7 +129,7 @@ export class JsonScanner extends JsonReader {
       this.#passDigits();
     }
     const isLong = this.position === to && to - from > EXACT_DIGITS;
-    if (isLong && this.longIntegers.length < 2 * this.#longIntegersMax) this.longIntegers.push(from, to);
+    if (isLong && this.#found.length < 2 * this.#longIntegersMax) this.#found.push(from, to);
   }
 
   #takeByte(byte: number): boolean {

@@ -2,6 +2,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
+import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, OTLP_ROUTE } from '../context.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
@@ -45,6 +46,7 @@ function postLines(request: FastifyRequest, reply: FastifyReply, context: ApiCon
   const { partition } = readQuery(request.query, ['partition']);
   return ingest(request, reply, context, {
     format: 'lines',
+    bodyBytes: context.limits.bodyBytes,
     producer: stampAfter(stampOf(headers), headers),
     topic: (request.params as { readonly topic?: string }).topic,
     partition: partitionOf('partition', partition),
@@ -68,6 +70,7 @@ async function postLogs(
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
   return ingest(request, reply, context, {
     format: 'otlp',
+    bodyBytes: otlpBodyBytes(context.limits),
     producer: null,
     topic: headers['dlog-topic']?.toString(),
     partition: partitionOf('Dlog-Partition', headers['dlog-partition']?.toString()),

@@ -75,12 +75,16 @@ export const otlp = target({
   about: "OTLP's requests, in protobuf and JSON",
   shortCases: 500,
   cases: fc.record({
-    kind: fc.constantFrom('protobuf', 'json-bytes', 'json-values'),
+    kind: fc.constantFrom('protobuf', 'json-bytes', 'json-numbers', 'json-values'),
     damages,
     changes: fc.array(jsonDamage, { maxLength: 3 }),
   }),
   open: pure(({ kind, damages, changes }) => {
-    const good = kind === 'protobuf' ? BINARY : Buffer.from(JSON.stringify(REQUEST));
+    const text = JSON.stringify(REQUEST);
+    const good =
+      kind === 'protobuf'
+        ? BINARY
+        : Buffer.from(kind === 'json-numbers' ? text.replace(/"(\d+)"/g, '$1') : text);
     const body =
       kind === 'json-values'
         ? (JSON.stringify(damageJson(REQUEST, changes)) ?? '')

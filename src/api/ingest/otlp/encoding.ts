@@ -6,11 +6,11 @@ import type { Decoded } from './messages.ts';
 /** Fields in one log record, resource or scope. Decoding this many takes some milliseconds. An attribute has four. */
 export const FIELDS_MAX = 20_000;
 
-/** The messages that have a list, and its name. */
+/** The messages that have a list, and its name. The Collector reads the second one if the first is empty: OTLP before 0.15 sent that. */
 export const LISTS = {
-  ExportLogsServiceRequest: 'resourceLogs',
-  ResourceLogs: 'scopeLogs',
-  ScopeLogs: 'logRecords',
+  ExportLogsServiceRequest: ['resourceLogs'],
+  ResourceLogs: ['scopeLogs', 'deprecatedScopeLogs'],
+  ScopeLogs: ['logRecords'],
 } as const;
 
 /** The request breaks the rules of its encoding. */

@@ -1,12 +1,21 @@
-// OTLP's JSON encoding: that of protobuf, but with hexadecimal ids, numbers for enums, and unknown fields ignored. JSON.parse gets only
-// parts whose size and depth the scanner has measured.
+// OTLP's JSON encoding: that of protobuf, but with hexadecimal ids, and unknown fields ignored. Like the Collector, this also reads
+// what the specification forbids to send, such as names in snake case and severities by name. JSON.parse gets only parts whose size and
+// depth the scanner has measured.
 import { NotJson, TOKEN } from '../../../contract/json-reader.ts';
 import { isObject } from '../../../lib/shapes.ts';
 import type { Steps } from '../../../lib/turns.ts';
 import { withoutMark } from '../../request/records.ts';
 import { JsonScanner } from '../json-scanner.ts';
 import { type Encoded, FIELDS_MAX, LISTS, Malformed, type OtlpEncoding } from './encoding.ts';
-import { type Decoded, fieldsOf, MESSAGES, type MessageName } from './messages.ts';
+import {
+  type Decoded,
+  type Field,
+  fieldsOf,
+  LEVELS,
+  MESSAGES,
+  type MessageName,
+  NUMBERS_PER_LEVEL,
+} from './messages.ts';
 
 /** About the 100 nested messages that protobuf allows: lists count here too. */
 const DEPTH_MAX = 132;
@@ -46,15 +55,20 @@ class Message implements Encoded {
 
   *each(name: keyof typeof LISTS, visit: (item: Encoded) => Steps<void>): Steps<void> {
     const { json } = this.#source;
-    const list = (yield* this.#membersOf(name)).get(LISTS[name]);
-    if (list === undefined) return;
-    json.position = list.from;
-    if (json.peek() === NULL_START) return;
-    if (!json.take(TOKEN.array)) throw new Malformed(`${LISTS[name]} is not an array`);
-    for (let more = !json.take(TOKEN.arrayEnd); more; more = json.hasMore(TOKEN.arrayEnd)) {
-      const item = yield* measure(this.#source);
-      yield* visit(new Message(this.#source, item));
-      json.position = item.to;
+    const members = yield* this.#membersOf(name);
+    for (const field of LISTS[name]) {
+      const list = members.get(field);
+      if (list === undefined) continue;
+      json.position = list.from;
+      if (json.peek() === NULL_START) continue;
+      if (!json.take(TOKEN.array)) throw new Malformed(`${field} is not an array`);
+      if (json.take(TOKEN.arrayEnd)) continue;
+      do {
+        const item = yield* measure(this.#source);
+        yield* visit(new Message(this.#source, item));
+        json.position = item.to;
+      } while (json.hasMore(TOKEN.arrayEnd));
+      return;
     }
   }
 
@@ -77,16 +91,18 @@ class Message implements Encoded {
     const { json, text } = this.#source;
     const members = new Map<string, Measured>();
     json.position = this.#place.from;
+    if (json.peek() === NULL_START) return members;
     if (!json.take(TOKEN.object)) throw new Malformed(`${name} is not an object`);
     for (let more = !json.take(TOKEN.objectEnd); more; more = json.hasMore(TOKEN.objectEnd)) {
       json.peek();
       const from = json.position;
       json.passString();
-      const field =
+      const key =
         json.position - from > NAME_MAX_BYTES ? '' : JSON.parse(text.toString('utf8', from, json.position));
       json.expect(TOKEN.colon);
       const place = yield* measure(this.#source);
-      if (!Object.hasOwn(fieldsOf(name), field)) continue;
+      const field = FIELDS.get(name)?.get(key)?.name;
+      if (field === undefined) continue;
       if (members.has(field)) throw new Malformed(`${name} has ${field} twice`);
       members.set(field, place);
     }
@@ -108,39 +124,73 @@ class Message implements Encoded {
 
 const NULL_START = 'n'.charCodeAt(0);
 
+const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
+
+/** Fields that JSON writes differently from others of their type. */
+const JSON_TYPES: Readonly<Record<string, string>> = {
+  traceId: 'hex',
+  spanId: 'hex',
+  severityNumber: 'severity',
+};
+
+/** For each message, its fields under both of their names. */
 const FIELDS = new Map(
-  Object.entries(MESSAGES).map(([name, fields]) => [name, new Map(Object.entries(fields))]),
+  Object.entries(MESSAGES).map(([message, fields]) => [
+    message,
+    new Map(
+      Object.entries<Field>(fields).flatMap(([name, { type, rule }]) =>
+        [name, snakeCase(name)].map((key) => [key, { name, type: JSON_TYPES[name] ?? type, rule }] as const),
+      ),
+    ),
+  ]),
 );
 
 function messageOf(name: string, given: unknown): Record<string, unknown> {
+  if (given === null) return {};
   if (!isObject(given)) throw new Malformed(`${name} is not an object`);
   const fields = FIELDS.get(name);
-  const message: Record<string, unknown> = {};
-  let count = 0;
+  let message: Record<string, unknown> = {};
   for (const key in given) {
     const field = fields?.get(key);
     const value = given[key];
     if (field === undefined || value === null) continue;
-    if (field.rule === undefined) message[key] = fieldValue(key, field.type, value);
-    else if (Array.isArray(value)) message[key] = value.map((item) => fieldValue(key, field.type, item));
+    // It has one value: the last.
+    if (name === 'AnyValue') message = {};
+    if (field.rule === undefined) message[field.name] = fieldValue(key, field.type, value);
+    else if (Array.isArray(value))
+      message[field.name] = value.map((item) => fieldValue(key, field.type, item));
     else throw new Malformed(`${key} is not an array`);
-    count += 1;
   }
-  if (name === 'AnyValue' && count > 1) throw new Malformed('AnyValue has more than one value');
   return message;
 }
 
 function fieldValue(key: string, type: string, given: unknown): unknown {
-  const isId = key === 'traceId' || key === 'spanId';
-  const scalarOf = SCALARS[isId ? 'hex' : type];
+  const scalarOf = SCALARS[type];
   if (scalarOf === undefined) return messageOf(type, given);
   const value = scalarOf(given);
-  if (value === undefined) throw new Malformed(`${key} is not of the type ${isId ? 'hex' : type}`);
+  if (value === undefined) throw new Malformed(`${key} is not of the type ${type}`);
   return value;
 }
 
-const INTEGER = /^-?\d{1,20}$/;
-const DOUBLE = /^(?:NaN|-?Infinity|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+const INTEGER = /^[+-]?\d{1,40}$/;
+const DOUBLE = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const INFINITY = /^[+-]?inf(?:inity)?$/i;
+
+function doubleOf(given: unknown): number | undefined {
+  if (typeof given === 'number' || matches(DOUBLE, given)) return Number(given);
+  if (matches(INFINITY, given)) return given.startsWith('-') ? -Infinity : Infinity;
+  return matches(/^nan$/i, given) ? Number.NaN : undefined;
+}
+
+/** The names of the enum, such as SEVERITY_NUMBER_WARN2. */
+const SEVERITIES = new Map<unknown, number>(
+  [
+    'unspecified',
+    ...LEVELS.flatMap((level) =>
+      Array.from({ length: NUMBERS_PER_LEVEL }, (_, at) => (at === 0 ? level : `${level}${at + 1}`)),
+    ),
+  ].map((name, number) => [`SEVERITY_NUMBER_${name.toUpperCase()}`, number]),
+);
 
 function integerOf(given: unknown, low: bigint, limit: bigint): bigint | undefined {
   const isInteger = typeof given === 'string' ? INTEGER.test(given) : Number.isInteger(given);
@@ -153,6 +203,8 @@ const smallOf = (low: bigint, limit: bigint) => (given: unknown) => {
   return value === undefined ? undefined : Number(value);
 };
 
+const int32Of = smallOf(-(2n ** 31n), 2n ** 31n);
+
 const matches = (pattern: RegExp, given: unknown): given is string =>
   typeof given === 'string' && pattern.test(given);
 
@@ -160,8 +212,8 @@ const matches = (pattern: RegExp, given: unknown): given is string =>
 const SCALARS: Readonly<Record<string, (given: unknown) => unknown>> = {
   string: (given) => (typeof given === 'string' ? given : undefined),
   bool: (given) => (typeof given === 'boolean' ? given : undefined),
-  double: (given) => (typeof given === 'number' || matches(DOUBLE, given) ? Number(given) : undefined),
-  int32: smallOf(-(2n ** 31n), 2n ** 31n),
+  double: doubleOf,
+  severity: (given) => SEVERITIES.get(given) ?? int32Of(given),
   uint32: smallOf(0n, 2n ** 32n),
   fixed32: smallOf(0n, 2n ** 32n),
   int64: (given) => integerOf(given, -(2n ** 63n), 2n ** 63n),

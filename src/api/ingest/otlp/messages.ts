@@ -16,6 +16,7 @@ export const MESSAGES = {
     resource: one(1, 'Resource'),
     scopeLogs: many(2, 'ScopeLogs'),
     schemaUrl: one(3, 'string'),
+    deprecatedScopeLogs: many(1000, 'ScopeLogs'),
   },
   ScopeLogs: {
     scope: one(1, 'InstrumentationScope'),
@@ -69,6 +70,10 @@ export const MESSAGES = {
   ExportLogsPartialSuccess: { rejectedLogRecords: one(1, 'int64'), errorMessage: one(2, 'string') },
   Status: { code: one(1, 'int32'), message: one(2, 'string') },
 } as const satisfies Record<string, Record<string, Field>>;
+
+/** Severity numbers count from 1, four for each of these. */
+export const LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal'];
+export const NUMBERS_PER_LEVEL = 4;
 
 export type MessageName = keyof typeof MESSAGES;
 

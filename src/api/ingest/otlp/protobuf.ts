@@ -83,12 +83,16 @@ class Message implements Encoded {
   }
 
   *each(name: keyof typeof LISTS, visit: (item: Encoded) => Steps<void>): Steps<void> {
-    const reader = new BoundedReader(this.#bytes);
-    const listTag = listTagOf(name);
-    while (reader.pos < reader.len) {
-      const item = passField(reader, listTag);
-      if (item !== null) yield* visit(new Message(item, this.#maxBytes));
-      if (endsStep(reader)) yield;
+    for (const listTag of listTagsOf(name)) {
+      const reader = new BoundedReader(this.#bytes);
+      let hasItems = false;
+      while (reader.pos < reader.len) {
+        const item = passField(reader, [listTag]);
+        hasItems ||= item !== null;
+        if (item !== null) yield* visit(new Message(item, this.#maxBytes));
+        if (endsStep(reader)) yield;
+      }
+      if (hasItems) return;
     }
   }
 
@@ -106,11 +110,11 @@ class Message implements Encoded {
   /** Fields may come in any order, also between the items of the list. Null if they are too many. */
   *#withoutList(name: keyof typeof LISTS): Steps<Buffer | null> {
     const reader = new BoundedReader(this.#bytes);
-    const listTag = listTagOf(name);
+    const listTags = listTagsOf(name);
     const fields: Buffer[] = [];
     while (reader.pos < reader.len) {
       const from = reader.pos;
-      if (passField(reader, listTag) === null) fields.push(this.#bytes.subarray(from, reader.pos));
+      if (passField(reader, listTags) === null) fields.push(this.#bytes.subarray(from, reader.pos));
       if (fields.length > FIELDS_MAX) return null;
       if (endsStep(reader)) yield;
     }
@@ -118,8 +122,8 @@ class Message implements Encoded {
   }
 }
 
-const listTagOf = (name: keyof typeof LISTS): number =>
-  ((fieldsOf(name)[LISTS[name]]?.id ?? 0) << 3) | LENGTH_DELIMITED;
+const listTagsOf = (name: keyof typeof LISTS): number[] =>
+  LISTS[name].map((list) => ((fieldsOf(name)[list]?.id ?? 0) << 3) | LENGTH_DELIMITED);
 
 function endsStep(reader: BoundedReader): boolean {
   if (reader.fields < STEP_FIELDS) return false;
@@ -127,11 +131,11 @@ function endsStep(reader: BoundedReader): boolean {
   return true;
 }
 
-/** Returns the content of the next field if it has this tag. */
-function passField(reader: BoundedReader, wanted: number): Buffer | null {
+/** Returns the content of the next field if it has one of these tags. */
+function passField(reader: BoundedReader, wanted: readonly number[]): Buffer | null {
   try {
     const tag = reader.tag();
-    if (tag === wanted) return reader.bytes() as Buffer;
+    if (wanted.includes(tag)) return reader.bytes() as Buffer;
     reader.skipType(tag & 7, 0, tag >>> 3);
     return null;
   } catch (cause) {

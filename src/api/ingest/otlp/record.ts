@@ -11,9 +11,7 @@ import type {
   LogRecord,
   Text,
 } from './messages.ts';
-
-const LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal'];
-const NUMBERS_PER_LEVEL = 4;
+import { LEVELS, NUMBERS_PER_LEVEL } from './messages.ts';
 
 /** What the records of one resource share, as members. */
 export interface Origin {

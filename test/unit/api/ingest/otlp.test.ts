@@ -149,6 +149,61 @@ test('64-bit numbers in JSON keep their digits without quotes too', () => {
   );
 });
 
+test('a number without quotes reads like one with them, wherever it stands in the request', () => {
+  const pairs = fc.array(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), { maxLength: 2 }).map((numbers) => ({
+    attributes: numbers.map((number) => ({ key: 'n', value: { intValue: String(number) } })),
+  }));
+  const few = (item) => fc.array(item, { minLength: 1, maxLength: 3 });
+  const scope = fc.record({ scope: pairs, logRecords: few(pairs) });
+  fc.assert(
+    fc.property(few(fc.record({ resource: pairs, scopeLogs: few(scope) })), (resourceLogs) => {
+      const quoted = JSON.stringify({ resourceLogs });
+      assert.deepEqual(fromJson(quoted.replace(/"(-?\d+)"/g, '$1')), fromJson(quoted));
+    }),
+    { seed: 45, numRuns: 100 },
+  );
+});
+
+test('names in snake case are read like those in camel case', () => {
+  const snake = JSON.stringify(FULL).replace(/"\w+":/g, (name) =>
+    name.replace(/[A-Z]/g, (one) => `_${one.toLowerCase()}`),
+  );
+  assert.match(snake, /"resource_logs":.*"trace_id":/);
+  assert.deepEqual(fromJson(snake), [FULL_RECORD]);
+});
+
+test('other forms that the Collector reads are read alike', () => {
+  for (const [given, expected] of [
+    [{ severityNumber: 'SEVERITY_NUMBER_UNSPECIFIED' }, {}],
+    [{ severityNumber: 'SEVERITY_NUMBER_TRACE' }, { severityNumber: 1 }],
+    [{ severityNumber: 'SEVERITY_NUMBER_ERROR2' }, { severityNumber: 18 }],
+    [{ severityNumber: 'SEVERITY_NUMBER_FATAL4' }, { severityNumber: 24 }],
+    [{ severityNumber: '9' }, { severityNumber: 9 }],
+    [{ body: { intValue: '+007' } }, { body: { intValue: 7 } }],
+    [{ body: { doubleValue: '.5' } }, { body: { doubleValue: 0.5 } }],
+    [{ body: { doubleValue: '+Inf' } }, { body: { doubleValue: 'Infinity' } }],
+    [{ body: { doubleValue: 'nan' } }, { body: { doubleValue: 'NaN' } }],
+    [{ body: { stringValue: '', intValue: 1 } }, { body: { intValue: 1 } }],
+    [{ body: { arrayValue: { values: [null] } } }, { body: { arrayValue: { values: [{}] } } }],
+    ['null', {}],
+  ])
+    assert.deepEqual(fromJson(jsonRequest(given)), fromJson(jsonRequest(expected)), JSON.stringify(given));
+  assert.deepEqual(fromJson('{"resourceLogs":[null,{"scopeLogs":[null]}]}'), []);
+});
+
+test('the list of OTLP before 0.15 is read if the present one is empty', () => {
+  const inJson = (text) => [{ logRecords: [{ body: { stringValue: text } }] }];
+  const request = (scopeLogs) =>
+    JSON.stringify({ resourceLogs: [{ deprecatedScopeLogs: inJson('old'), scopeLogs }] });
+  const record = (text) => field(2, field(5, field(1, text)));
+  // Field 1000, with a length of one byte.
+  const old = Buffer.concat([hex('c23e'), Buffer.of(record('old').length), record('old')]);
+  for (const read of [fromJson(request([])), fromProtobuf(field(1, old))])
+    assert.deepEqual(read, ['{"message":"old"}']);
+  for (const read of [fromJson(request(inJson('new'))), fromProtobuf(field(1, old, field(2, record('new'))))])
+    assert.deepEqual(read, ['{"message":"new"}']);
+});
+
 test('a long number stays a double where one is expected', () => {
   const body = jsonRequest(
     '{"body":{"doubleValue":1000000000000000000000000}}',
@@ -224,7 +279,7 @@ test('a malformed request is refused', () => {
     { traceId: 'W47/95gDgQM=' },
     { timeUnixNano: '-1' },
     { attributes: {} },
-    { body: { intValue: 1, boolValue: true } },
+    { severityNumber: 'SEVERITY_NUMBER_LOUD' },
     '1',
   ];
   for (const body of ['[]', '{', '{} x', '{"resourceLogs":{}}', ...records.map((one) => jsonRequest(one))])

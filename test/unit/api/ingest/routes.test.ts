@@ -55,6 +55,22 @@ test('the body limit applies after decompression', async (t) => {
   assertProblem(await lines(await startApi(t), body, { 'content-encoding': 'gzip' }), 'body-too-large');
 });
 
+test("a Collector's default batch is stored through a follower, although it exceeds the limit of other routes", async (t) => {
+  const sizes = {
+    limits: { bodyBytes: 2 ** 17, pendingBytes: 2 ** 21 },
+    pending: { maxPendingBytes: 2 ** 21 },
+  };
+  const [leader, follower] = [await startApi(t, sizes), await startApi(t, sizes)];
+  follower.service.follow({ id: 'logger-1', api: leader.url });
+  const batchOf = (bytes) =>
+    protobufRequest(...Array(8192).fill(field(2, field(5, field(1, 'x'.repeat(bytes))))));
+  const gzipped = { ...PROTOBUF, 'content-encoding': 'gzip' };
+  assertProblem(await lines(leader, batchOf(100)), 'body-too-large');
+  assert.equal((await logs(follower, gzipSync(batchOf(100)), gzipped)).status, 200);
+  assert.equal((await logs(leader, gzipSync(batchOf(130)), gzipped)).status, 413);
+  assert.equal((await send(`${leader.url}/api/v1/log?limit=1`)).headers['log-commit'], '8192');
+});
+
 test('a cut line is marked with its size, and counted in the answer', async (t) => {
   const api = await startApi(t);
   assert.equal(JSON.parse((await lines(api, `${'x'.repeat(20_000)}\nnext`)).text).truncated, 1);
