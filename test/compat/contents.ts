@@ -4,12 +4,34 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import type { ReleaseName } from '../support/releases.ts';
+import { BUCKET } from '../support/s3-server.ts';
 
 /** The release that wrote each format first. */
-export const FORMATS: Readonly<Record<number, ReleaseName>> = { 1: 'f669eaa', 2: 'f2165e4' };
+export const FORMATS: Readonly<Record<number, ReleaseName>> = {
+  1: 'f669eaa',
+  2: 'f2165e4',
+  3: '052873f1',
+  4: '052873f1',
+  5: '052873f1',
+  6: '052873f1',
+};
 /** The default topic is named after it. */
 export const CLUSTER = 'kept';
-const MAX_ARCHIVE_BYTES = 64 * 1024 * 1024;
+/** Its name from format 3 on. */
+export const RENAMED = 'main';
+/** The first format with a bucket. Its archive has the objects in `bucket/`, under their keys. */
+export const BUCKET_FORMAT = 6;
+export const BUCKET_URL = `s3://${BUCKET}/${CLUSTER}`;
+const MiB = 1024 * 1024;
+const MAX_ARCHIVE_BYTES = 64 * MiB;
+
+/** The settings with which the directory of a format was last written. */
+export const settingsOf = (format: number): Record<string, string> => ({
+  DLOG_CLUSTER: CLUSTER,
+  ...(format >= 3 && { DLOG_KAFKA_TOPIC: RENAMED }),
+  ...(format >= 5 && { DLOG_RETENTION_BYTES: String(8 * MiB) }),
+  ...(format >= BUCKET_FORMAT && { DLOG_BUCKET_URL: BUCKET_URL, DLOG_BUCKET_BACKUP_MS: '300' }),
+});
 
 /** Answers by path below /api/v1. Each is a list, because a read has one row for each record. */
 export type Contents = Record<string, { readonly status: number; readonly rows: readonly unknown[] }>;

@@ -1,12 +1,23 @@
 // Data keeps opening: today's logger starts on a data directory of each format, as the released code wrote it (write-data.ts).
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { test } from 'node:test';
+import { basename, dirname, join, relative } from 'node:path';
+import { after, before, describe, it, type TestContext, test } from 'node:test';
 import { testConsul } from '../support/consul.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
-import { appendAs, CLUSTER, type Contents, contentsOf, FIRST_BATCH, FORMATS, unpack } from './contents.ts';
+import { S3Server } from '../support/s3-server.ts';
+import {
+  appendAs,
+  BUCKET_FORMAT,
+  BUCKET_URL,
+  type Contents,
+  contentsOf,
+  FIRST_BATCH,
+  FORMATS,
+  settingsOf,
+  unpack,
+} from './contents.ts';
 
 /** Later versions may add fields, but no items. */
 function withFieldsOf(model: unknown, value: unknown): unknown {
@@ -18,31 +29,87 @@ function withFieldsOf(model: unknown, value: unknown): unknown {
   );
 }
 
-for (const format of Object.keys(FORMATS).map(Number))
+const writtenIn = async (directory: string): Promise<Contents> =>
+  JSON.parse(await readFile(join(directory, 'contents.json'), 'utf8'));
+
+async function assertServes(t: TestContext, { api }: LoggerProcess, written: Contents): Promise<void> {
+  const log = `${api}/api/v1/log`;
+
+  await t.test('has every record, topic, group and producer', async () => {
+    assert.deepEqual(withFieldsOf(written, await contentsOf(api, Object.keys(written))), written);
+  });
+
+  await t.test('recognises a repeated batch', async () => {
+    assert.equal(await appendAs(log, FIRST_BATCH.producer, 0, FIRST_BATCH.records), 0);
+  });
+
+  await t.test('continues after its last record', async () => {
+    const [records] = Object.values(written);
+    const { producer, records: first } = FIRST_BATCH;
+    assert.equal(await appendAs(log, producer, first.length, ['next']), records?.rows.length);
+  });
+}
+
+/** A logger that has not started, and the archive of a format beside its data directory. */
+async function unpacked(t: TestContext, format: number, environment: Record<string, string>) {
+  // Each test has the same cluster name, so each needs a Consul.
+  const consulUrls = (await testConsul(t)).urls;
+  const loggers = await Loggers.make(t, { consulUrls, count: 1, environment });
+  const [logger] = loggers.all as [LoggerProcess];
+  const directory = dirname(logger.dataDir);
+  unpack(format, directory);
+  return { loggers, logger, directory, written: await writtenIn(directory) };
+}
+
+for (const format of Object.keys(FORMATS)
+  .map(Number)
+  .filter((one) => one < BUCKET_FORMAT))
   test(`a data directory of format ${format}`, async (t) => {
-    const consulUrls = (await testConsul(t)).urls;
-    const loggers = await Loggers.make(t, { consulUrls, count: 1, environment: { DLOG_CLUSTER: CLUSTER } });
-    const [logger] = loggers.all as [LoggerProcess];
-    const directory = dirname(logger.dataDir);
-    unpack(format, directory);
-    const written: Contents = JSON.parse(await readFile(join(directory, 'contents.json'), 'utf8'));
+    const { loggers, logger, written } = await unpacked(t, format, settingsOf(format));
     const files = await readdir(logger.dataDir, { recursive: true });
     assert.ok(files.filter((file) => file.endsWith('.log')).length >= 3, `several segments among ${files}`);
     logger.start();
     await loggers.inSync();
-    const log = `${logger.api}/api/v1/log`;
-
-    await t.test('opens with every record, topic, group and producer', async () => {
-      assert.deepEqual(withFieldsOf(written, await contentsOf(logger.api, Object.keys(written))), written);
-    });
-
-    await t.test('recognises a repeated batch', async () => {
-      assert.equal(await appendAs(log, FIRST_BATCH.producer, 0, FIRST_BATCH.records), 0);
-    });
-
-    await t.test('continues after its last record', async () => {
-      const [records] = Object.values(written);
-      const { producer, records: first } = FIRST_BATCH;
-      assert.equal(await appendAs(log, producer, first.length, ['next']), records?.rows.length);
-    });
+    await assertServes(t, logger, written);
+    if (format >= 3) assert.equal((await logger.status())?.format?.level, format, 'the level has not risen');
   });
+
+describe(`format ${BUCKET_FORMAT}, with its bucket`, () => {
+  let s3: S3Server;
+  before(async () => {
+    s3 = await S3Server.start();
+  });
+  after(() => s3?.close());
+
+  /** Stores the archive's objects under a URL that no other test uses. */
+  async function upload(directory: string): Promise<string> {
+    const url = s3.newUrl();
+    const objects = join(directory, 'bucket', new URL(BUCKET_URL).pathname);
+    for (const entry of await readdir(objects, { recursive: true, withFileTypes: true })) {
+      const file = join(entry.parentPath, entry.name);
+      if (entry.isFile()) await s3.write(`${basename(url)}/${relative(objects, file)}`, await readFile(file));
+    }
+    return url;
+  }
+
+  it('opens as a data directory', async (t) => {
+    const { loggers, logger, directory, written } = await unpacked(t, BUCKET_FORMAT, s3.environment);
+    logger.start(undefined, { ...settingsOf(BUCKET_FORMAT), DLOG_BUCKET_URL: await upload(directory) });
+    await loggers.inSync();
+    await assertServes(t, logger, written);
+    const { format, warnings } = (await logger.status()) ?? {};
+    assert.deepEqual(
+      [format?.level, warnings?.filter(({ code }) => code.startsWith('bucket-'))],
+      [BUCKET_FORMAT, []],
+    );
+  });
+
+  it('is restored from its backup of version 1', async (t) => {
+    const { loggers, logger, directory, written } = await unpacked(t, BUCKET_FORMAT, s3.environment);
+    await logger.wipe();
+    const url = await upload(directory);
+    logger.start(undefined, { ...settingsOf(BUCKET_FORMAT), DLOG_BUCKET_URL: url, DLOG_RESTORE_FROM: url });
+    await loggers.inSync();
+    await assertServes(t, logger, written);
+  });
+});

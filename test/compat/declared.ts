@@ -13,7 +13,10 @@ const VALUES = [
   ...['a', 'a.b-c', 'true', 'false', 'on', 'off', 'auto', 'debug', 'earliest', 'latest', 'n %d', 'a=b'],
   ...['500ms', '2h', '1d', '2026-01-31T12:00:00Z', '2026-01-31 12:00+01:00', '::', '0.0.0.0'],
   ...['a:1', '[::1]:1', 'a:1,b:2', 'a=a:1,b=b:2', 'http://a:1', 'https://a/b/', 'http://a:1, http://b:2'],
+  ...['now', '2026-01-31', '20260131', 20_736_000, '2026-01-31T24:00:00Z', 1_769_860_800],
 ].map(String);
+/** Tried only where it belongs: the first release takes it for a URL of Consul. */
+const BUCKET = 's3://abc/d';
 
 function succeeds(attempt: () => unknown): boolean {
   try {
@@ -51,7 +54,7 @@ async function variables(version: Version): Promise<string[]> {
     );
     for (const { variable, fallback, parse } of settings) {
       lines.push(`${table} ${variable} is "${fallback}" by default`);
-      for (const value of VALUES)
+      for (const value of /BUCKET|RESTORE/.test(variable) ? [...VALUES, BUCKET] : VALUES)
         if (succeeds(() => parse(value))) lines.push(`${table} ${variable}=${value}`);
     }
   }
@@ -98,6 +101,12 @@ const OPERANDS: Readonly<Record<string, readonly string[]>> = {
   'members remove': ['a'],
   'topics create': ['a'],
   'topics delete': ['a'],
+  'topics describe': ['a'],
+  'topics alter': ['a', '--partitions', '2'],
+  'topics trim': ['a', '--below', '1'],
+  unquarantine: ['a', 'a'],
+  'bucket list': [BUCKET],
+  'bucket export': [BUCKET],
   'groups describe': ['a'],
   'groups delete': ['a'],
   'groups reset': ['a', '--to', '0'],
@@ -140,9 +149,20 @@ async function dlogFlags(version: Version): Promise<[command: string, flags: str
 /** Says whether a version accepts a command line. */
 type Accepts = (args: readonly string[]) => boolean;
 
+/** Parsing is slow, and the releases have most of their command lines in common. */
+const verdicts = new Map<string, boolean>();
+
 export async function dlogOf(version: Version): Promise<Accepts> {
   const parse = await exported(version, 'parseArguments');
-  return (args) => succeeds(() => parse(args, {}));
+  return (args) => {
+    const key = JSON.stringify([version.directory, args]);
+    if (!verdicts.has(key))
+      verdicts.set(
+        key,
+        succeeds(() => parse(args, {})),
+      );
+    return verdicts.get(key) === true;
+  };
 }
 
 /** Command lines that the version accepts: each flag with each value that it takes, and before the command. */
@@ -166,7 +186,9 @@ export async function dlogLines(version: Version): Promise<string[][]> {
 
 /** The flag alone if that is accepted, otherwise with each accepted value. */
 const usesOf = (flag: string, accepts: Accepts): string[][] =>
-  accepts([flag]) ? [[flag]] : VALUES.map((value) => [flag, value]).filter(accepts);
+  accepts([flag])
+    ? [[flag]]
+    : [...VALUES, ...(flag === '--from' ? [BUCKET] : [])].map((value) => [flag, value]).filter(accepts);
 
 export async function startOf(version: Version): Promise<Accepts> {
   const parseFlags = await exported(version, 'parseFlags');

@@ -25,7 +25,7 @@ async function examine(t: TestContext, version: Version): Promise<Served> {
       after: (end: () => Promise<void>) => ends.defer(end),
       diagnostic: (text: string) => t.diagnostic(text),
     };
-    const served = await servedBy(owner, version, consul().urls, version !== TODAY);
+    const served = await servedBy(owner, version, consul().urls);
     if (served !== null) return served;
   }
   throw new Error('no leader has lasted for all calls');

@@ -124,6 +124,22 @@ const CALLS: readonly Call[] = [
   ...['/livez', '/readyz', '/leaderz', '/'].map((path): Call => [`GET ${path}`]),
 ];
 
+/** Earlier releases refuse some of these in other ways than with 404. */
+const CALLS_SINCE_0_3: readonly Call[] = [
+  ['PUT /api/v1/topics/parted', { partitions: 2, settings: { 'message.timestamp.type': 'CreateTime' } }],
+  ['PATCH /api/v1/topics/parted', { settings: { 'retention.ms': -1 } }],
+  ['POST /api/v1/topics/parted/log?partition=1', [{ value: 'a', createTime: 1 }]],
+  ['GET /api/v1/topics/parted/log?partition=1'],
+  ['DELETE /api/v1/topics/parted/records?partition=1&below=1'],
+  ['POST /api/v1/lines', { level: 'error', msg: 'found' }, { 'content-type': 'text/plain' }],
+  ['POST /v1/logs', { resourceLogs: [{ scopeLogs: [{ logRecords: [{ body: { stringValue: 'a' } }] }] }] }],
+  ['GET /api/v1/search?q=found'],
+  ['GET /api/v1/search?q=('],
+  ['GET /api/v1/search/counts?q=found&since=1h'],
+  ['GET /api/v1/search/values?q=found&field=level'],
+  ['DELETE /api/v1/groups/nobody'],
+];
+
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
@@ -156,9 +172,11 @@ const COMMANDS = [
   '--version',
 ];
 
-async function dlogAnswers({ dlog }: Version, api: string): Promise<string[]> {
+const COMMANDS_SINCE_0_3 = ['topics describe orders', 'search found'];
+
+async function dlogAnswers({ dlog }: Version, api: string, commands: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
-  for (const command of COMMANDS) {
+  for (const command of commands) {
     const { code, output, errors } = await runCli([...command.split(' '), '--json', '--url', api], {
       main: dlog,
     });
@@ -199,8 +217,9 @@ export async function servedBy(
   owner: Owner,
   version: Version,
   consulUrls: readonly string[],
-  isRelease: boolean,
 ): Promise<Served | null> {
+  const isRelease = version.name !== undefined;
+  const isBefore03 = version.name === 'f669eaa' || version.name === 'f2165e4';
   const loggers = await Loggers.start(owner, {
     consulUrls,
     count: 2,
@@ -212,10 +231,13 @@ export async function servedBy(
   const leader = await loggers.inSync();
   const [follower] = loggers.others(leader) as [LoggerProcess];
   const answers = await answerTo(follower.api, ['POST /api/v1/log', ['a']], 'POST at a follower');
-  for (const [at, call] of CALLS.entries())
+  for (const [at, call] of [...CALLS, ...(isBefore03 ? [] : CALLS_SINCE_0_3)].entries())
     answers.push(...(await answerTo(leader.api, call, `${at} ${call[0]}`)));
   const producer = await startProducer(owner, [leader.api], 1, version.producer);
-  const dlog = await dlogAnswers(version, leader.api);
+  const dlog = await dlogAnswers(version, leader.api, [
+    ...COMMANDS,
+    ...(isBefore03 ? [] : COMMANDS_SINCE_0_3),
+  ]);
   const scrape = async (url: string): Promise<string[]> => {
     const answer = await eventually(`${url} listens`, () => fetch(`${url}/metrics`).catch(() => null));
     return metricsIn(await answer.text(), isRelease);

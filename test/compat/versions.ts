@@ -5,7 +5,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { programFile } from '../support/programs.ts';
 import type { Release } from '../support/releases.ts';
 
-export type Version = Pick<Release, 'directory' | 'logger' | 'producer' | 'dlog' | 'chart'>;
+export type Version = Pick<Release, 'directory' | 'logger' | 'producer' | 'dlog' | 'chart'> &
+  Partial<Pick<Release, 'name'>>;
 
 const directory = fileURLToPath(new URL('../..', import.meta.url));
 

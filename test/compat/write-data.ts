@@ -1,22 +1,43 @@
 // `node test/compat/write-data.ts FORMAT`: lets the release of a format write a data directory, and stores it in data/ with
 // what that release serves of it. Run it once for each new format; the stored ones never change.
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { testConsul } from '../support/consul.ts';
+import { eventually } from '../support/eventually.ts';
 import { batchOf, gzipped, JAVA_BATCHES, withAttributes } from '../support/kafka-batches.ts';
 import { KafkaClient } from '../support/kafka-client.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { release } from '../support/releases.ts';
-import { appendAs, CLUSTER, contentsOf, FIRST_BATCH, FORMATS, pack } from './contents.ts';
+import { BUCKET, S3Server } from '../support/s3-server.ts';
+import {
+  appendAs,
+  BUCKET_FORMAT,
+  BUCKET_URL,
+  CLUSTER,
+  contentsOf,
+  FIRST_BATCH,
+  FORMATS,
+  pack,
+  RENAMED,
+  settingsOf,
+} from './contents.ts';
 
 const MiB = 1024 * 1024;
 /** The data is old from the start, so the test does not change its result as the data ages. */
 const AGE_MS = 365 * 24 * 3600 * 1000;
 const ROUNDS = 7;
 const FILLER_BYTES = 400_000;
+const BUSY_ROUNDS = 26;
+/** Compaction leaves the records of the last 10 s alone. */
+const COMPACTION_LAG_MS = 11_000;
+/** For the leader's background work, which runs once a second. */
+const SETTLE_MS = 3000;
 const ALL = 'log?limit=100000';
 
 async function call(url: string, method: string, body?: object): Promise<void> {
@@ -71,15 +92,87 @@ const FORMAT_2_PATHS = [
   ...['orders', 'deleted', 'renewed', 'empty'].map((topic) => `/topics/${topic}/${ALL}`),
 ];
 
+/** Partitions, settings and producers' times. */
+async function addFormat4({ api }: LoggerProcess): Promise<void> {
+  const topic = `${api}/api/v1/topics/parted`;
+  await call(topic, 'PUT', { partitions: 2, settings: { 'message.timestamp.type': 'CreateTime' } });
+  await call(topic, 'PATCH', { partitions: 3, settings: { 'max.message.bytes': 500_000 } });
+  for (const partition of [0, 2]) {
+    await appendAs(`${topic}/log?partition=${partition}`, 5, 0, [
+      { value: `in ${partition}`, createTime: 1000 },
+      { value: 'b', createTime: 5 },
+    ]);
+    await call(`${api}/api/v1/groups/billing/offsets/parted?partition=${partition}`, 'PUT', { offset: 1 });
+  }
+}
+
+const FORMAT_4_PATHS = [
+  '/topics/parted/producers/5?partition=2',
+  ...[0, 1, 2].map((partition) => `/topics/parted/${ALL}&partition=${partition}`),
+];
+
+/** Kept, compacted and trimmed topics. Traffic then pushes their segments out, so that they are in packs. */
+async function addFormat5({ api }: LoggerProcess): Promise<void> {
+  const topics = `${api}/api/v1/topics`;
+  const forEver = { settings: { 'retention.ms': -1 } };
+  for (const topic of [RENAMED, 'orders', 'renewed', 'parted'])
+    await call(`${topics}/${topic}`, 'PATCH', forEver);
+  await call(`${topics}/users`, 'PUT', { settings: { 'cleanup.policy': 'compact' } });
+  await call(`${topics}/busy`, 'PUT');
+  const users = ['a', 'b', 'a', 'c', 'b', 'd'].map((key, at) => ({
+    key,
+    value: at === 4 ? null : `${key} ${at}`,
+  }));
+  await appendAs(`${topics}/users/log`, 6, 0, users);
+  await call(`${topics}/orders/records?below=3`, 'DELETE');
+  await sleep(COMPACTION_LAG_MS);
+  for (let round = 0; round < BUSY_ROUNDS; round++) {
+    await appendAs(`${topics}/busy/log`, 7, round, [String(round % 10).repeat(FILLER_BYTES)]);
+    await sleep(200);
+  }
+  await eventually('the first segment is deleted', async () => !existsSync(firstSegment));
+  await eventually('users is compacted', async () => {
+    const path = `/topics/users/${ALL}`;
+    return (await contentsOf(api, [path]))[path]?.rows.length === 4;
+  });
+}
+
+const FORMAT_5_PATHS = ['users', 'busy'].map((topic) => `/topics/${topic}/${ALL}`);
+
+async function restart(level: number): Promise<void> {
+  await logger.terminate();
+  logger.start(undefined, { ...settingsOf(level), ...s3?.environment });
+  await loggers.inSync();
+}
+
+/** Two backups, so that the newest has a parent. */
+async function addFormat6({ api }: LoggerProcess): Promise<void> {
+  for (const sequence of [0, 1]) {
+    await appendAs(`${api}/api/v1/topics/orders/log`, 8, sequence, ['with a bucket']);
+    await sleep(SETTLE_MS);
+    await eventually('all is saved', async () => (await logger.status())?.bucket?.backupAgeMs === 0);
+  }
+}
+
+async function download(server: S3Server, to: string): Promise<void> {
+  for (const Key of await server.keys(BUCKET_URL)) {
+    const { Body } = await server.client.send(new GetObjectCommand({ Bucket: BUCKET, Key }));
+    await mkdir(dirname(join(to, Key)), { recursive: true });
+    await writeFile(join(to, Key), await Body!.transformToByteArray());
+  }
+}
+
 const format = Number(process.argv[2]);
 const name = FORMATS[format];
-if (name === undefined) throw new Error(`expected a format: ${Object.keys(FORMATS).join(' or ')}`);
+if (name === undefined) throw new Error(`expected a format: ${Object.keys(FORMATS).join(', ')}`);
 
 await using ends = new AsyncDisposableStack();
 const owner = { after: (end: () => Promise<void>) => ends.defer(end), diagnostic: console.log };
 const clocks = await mkdtemp(join(tmpdir(), 'distributed-logger-clocks-'));
 ends.defer(() => rm(clocks, { recursive: true }));
 await writeFile(join(clocks, 'logger-0'), String(-AGE_MS));
+const s3 = format >= BUCKET_FORMAT ? await S3Server.start() : null;
+ends.defer(async () => s3?.close());
 const loggers = await Loggers.start(owner, {
   consulUrls: (await testConsul(owner)).urls,
   count: 1,
@@ -89,20 +182,36 @@ const loggers = await Loggers.start(owner, {
   environment: { DLOG_CLUSTER: CLUSTER, DLOG_SEGMENT_SIZE_BYTES: String(MiB), TEST_CLOCKS: clocks },
 });
 const [logger] = loggers.all as [LoggerProcess];
+const firstSegment = join(logger.dataDir, 'log', `${'0'.repeat(20)}.log`);
 const log = `${logger.api}/api/v1/log`;
 await appendAs(log, FIRST_BATCH.producer, 0, FIRST_BATCH.records);
 for (let round = 0; round < ROUNDS; round++) {
   // A second epoch.
-  if (round === 3) {
-    await logger.terminate();
-    logger.start();
-    await loggers.inSync();
-  }
+  if (round === 3) await restart(1);
   await appendAs(log, 2, 2 * round, [`round ${round}`, String(round).repeat(FILLER_BYTES)]);
   if (format >= 2) await addFormat2(logger, round);
 }
-const paths = [`/${ALL}`, '/producers/1', '/producers/2', ...(format >= 2 ? FORMAT_2_PATHS : [])];
+assert.ok(existsSync(firstSegment));
+if (format >= 3) await restart(3);
+if (format >= 4) await addFormat4(logger);
+if (format >= 5) {
+  await restart(format);
+  await addFormat5(logger);
+}
+if (format >= 6) await addFormat6(logger);
+await sleep(SETTLE_MS);
+if (format >= 3)
+  assert.equal(Number.parseInt(await readFile(join(logger.dataDir, 'format'), 'utf8'), 10), format);
+const paths = [
+  `/${ALL}`,
+  '/producers/1',
+  '/producers/2',
+  ...(format >= 2 ? FORMAT_2_PATHS : []),
+  ...(format >= 4 ? FORMAT_4_PATHS : []),
+  ...(format >= 5 ? FORMAT_5_PATHS : []),
+];
 const directory = dirname(logger.dataDir);
 await writeFile(join(directory, 'contents.json'), JSON.stringify(await contentsOf(logger.api, paths)));
 await logger.terminate();
-pack(format, directory, [basename(logger.dataDir), 'contents.json']);
+if (s3) await download(s3, join(directory, 'bucket'));
+pack(format, directory, [basename(logger.dataDir), 'contents.json', ...(s3 ? ['bucket'] : [])]);

@@ -1,16 +1,16 @@
 // The released versions, for tests that run them beside today's code. Each is unpacked from test/compat/releases and built
-// by its own `npm run build` on first use. It runs with today's node_modules.
+// by its own scripts on first use. It runs with today's node_modules.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { brotliDecompressSync } from 'node:zlib';
 
-/** Oldest first. To add one, run scripts/pack-release.ts. */
-export const RELEASES = ['f669eaa', 'f2165e4'] as const;
+/** Oldest first; docs/how-to/upgrade.md has their names. To add one, run scripts/pack-release.ts. */
+export const RELEASES = ['f669eaa', 'f2165e4', '052873f1'] as const;
 export type ReleaseName = (typeof RELEASES)[number];
 
 /** Inside the checkout, so that its node_modules is found. */
@@ -63,7 +63,13 @@ async function build(name: ReleaseName): Promise<string> {
     const unpacking = run('tar', ['-xf', '-', '-C', draft]);
     unpacking.child.stdin?.end(brotliDecompressSync(packed));
     await unpacking;
-    await run('npm', ['run', 'build'], { cwd: draft });
+    // The build copies files from ./node_modules.
+    await symlink('../../../node_modules', join(draft, 'node_modules'));
+    // Where there is this script, `npm run build` may also bundle the client, which tests import from its sources.
+    if (existsSync(join(draft, 'scripts/build.ts')))
+      await run(process.execPath, ['scripts/build.ts'], { cwd: draft });
+    else await run('npm', ['run', 'build'], { cwd: draft });
+    await rm(join(draft, 'node_modules'));
     await rename(draft, directory);
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
