@@ -23,7 +23,8 @@ services:
     restart: unless-stopped
 
   # Loggers send clients to the leader's address, so that must be the same on your machine and in the containers. It is 127.0.0.1: all
-  # programs share the network of this idle container. Give a client of your own `network_mode: service:network` too.
+  # programs share the network of this idle container. Your own containers reach HTTP at http://logger-0:8081, because redirects
+  # keep the name that a client used. Those that use Kafka's protocol, or ask Consul for the leader, need `network_mode: service:network`.
   network:
     build: .
     command: [-e, 'setInterval(() => {}, 1e9)']

@@ -1,10 +1,12 @@
 // Turns every error into an answer: a redirect to the leader, or a problem document (RFC 9457) with the status, code and header fields
 // of the table in src/errors.ts. The error may come from this API, the logger behind it, Fastify, Node's HTTP parser or a bug.
+import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyError, FastifyReply, FastifyRequest } from 'fastify';
 import type { Logger } from 'pino';
 import { JSON_TYPE, jsonOf, type LeaderAddress, PROBLEM } from '../contract/index.ts';
 import { type ErrorCode, LoggerError, problemOf } from '../errors.ts';
+import { urlForClient } from '../lib/addresses.ts';
 import { STATUS_CODES } from '../lib/node-http.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Connections } from './connections/connections.ts';
@@ -37,7 +39,7 @@ export function answerError(
   reply: FastifyReply,
   parts: ProblemParts,
 ): ErrorCode | 'redirected' {
-  const { code, answer } = answerTo(error, request, parts, isFromOwnPage(request.raw));
+  const { code, answer } = answerTo(error, request, parts, request.raw);
   sendEarly(reply, NOT_LEADING.includes(code) ? closing(answer) : answer, parts);
   return code;
 }
@@ -47,10 +49,13 @@ export function answerTo(
   error: unknown,
   { method, url }: { readonly method: string; readonly url: string },
   { service, log }: Pick<ProblemParts, 'service' | 'log'>,
-  isOwnPage = false,
+  raw?: IncomingMessage,
 ): { code: ErrorCode | 'redirected'; answer: Answer } {
   const leader = redirectTarget(error, service);
-  if (leader !== null && !isOwnPage) return { code: 'redirected', answer: redirectTo(leader, url) };
+  if (leader !== null && !(raw && isFromOwnPage(raw))) {
+    const api = raw ? urlForClient(leader.api, raw.socket.localAddress, raw.headers.host) : leader.api;
+    return { code: 'redirected', answer: redirectTo({ ...leader, api }, url) };
+  }
   const failure = leader === null ? loggerErrorOf(error) : leadsElsewhere(leader);
   if (failure.code === 'internal') log.error({ err: error, method, url }, 'a request failed');
   return { code: failure.code, answer: problemAnswer(failure, method) };

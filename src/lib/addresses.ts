@@ -45,3 +45,19 @@ export function loopback(interfaces = networkInterfaces()): string {
   const all = Object.values(interfaces).flatMap((list) => (list ?? []).map(({ address }) => address));
   return all.includes('::1') && !all.includes('127.0.0.1') ? '::1' : '127.0.0.1';
 }
+
+/** Also takes an IPv6 address in brackets, and an IPv4 address as an IPv6 socket reports it. */
+export const isLoopback = (host: string): boolean =>
+  /^(localhost|::1|\[::1\]|(::ffff:)?127(\.\d+){3})$/.test(host);
+
+/**
+ * The base URL of another logger, for a client that reached this one at `localAddress` under the name in `hostField`. A loopback address
+ * means this machine, which a client elsewhere, such as in another container, knows only by that name.
+ */
+export function urlForClient(url: string, localAddress = '', hostField = ''): string {
+  const [other, used] = [URL.parse(url), URL.parse(`http://${hostField}`)];
+  if (other === null || used === null || !isLoopback(other.hostname)) return url;
+  if (isLoopback(localAddress) || isLoopback(used.hostname)) return url;
+  other.hostname = used.hostname;
+  return other.href.replace(/\/$/, '');
+}

@@ -27,8 +27,9 @@ export function dateMs(text: string, zone: Zone): number | null {
   const at = (index: number): number => Number(parts[index] ?? 0);
   const [year, month, day, hour, minute, second] = [at(1), at(2) - 1, at(3), at(4), at(5), at(6)];
   const isDay = year >= 1000 && month >= 0 && month < 12 && day >= 1 && day <= daysIn(year, month);
-  // 60 is a leap second.
-  if (!isDay || hour > 23 || minute > 59 || second > 60) return Number.NaN;
+  // 24:00 is the end of the day, and 60 is a leap second.
+  const isHour = hour < 24 || (hour === 24 && minute + second + at(7) === 0);
+  if (!isDay || !isHour || minute > 59 || second > 60) return Number.NaN;
   const ms = Number((parts[7] ?? '').slice(0, 3).padEnd(3, '0'));
   if (parts[8] === undefined && zone === 'local')
     return new Date(year, month, day, hour, minute, second, ms).getTime();
@@ -60,11 +61,11 @@ export type Moment = { readonly ms: number } | { readonly problem: string };
 export function parseMoment(text: string, { nowMs, zone, bareSeconds = false }: MomentOptions): Moment {
   if (text === 'now') return { ms: nowMs };
   const ms = epochMs(text) ?? dateMs(text.replace(COMPACT_DATE, '$1-$2-$3'), zone);
-  if (Number.isNaN(ms)) return { problem: 'there is no such date or time' };
-  if (ms !== null) return { ms: Math.max(0, ms) };
+  if (ms !== null && !Number.isNaN(ms)) return { ms: Math.max(0, ms) };
   const isNumber = /^\d+$/.test(text);
   const ageMs = parseDurationMs(isNumber && bareSeconds ? `${text}s` : text);
   if (ageMs !== null) return { ms: Math.max(0, Math.round(nowMs - ageMs)) };
+  if (Number.isNaN(ms)) return { problem: 'there is no such date or time' };
   if (text === '0') return { ms: 0 };
   if (isNumber)
     return {

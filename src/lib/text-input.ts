@@ -1,15 +1,29 @@
 // Text as editors and programs on Windows save it: a byte order mark is dropped, and UTF-16 becomes UTF-8. All other bytes pass unchanged.
+// Binary data may begin like the mark of UTF-16 or UTF-32, so these count only if the first line is valid.
 import { TextDecoder } from 'node:util';
 
-/** In hexadecimal. Longer marks come first, because that of UTF-32 begins with that of UTF-16. */
-const MARKS = {
-  fffe0000: 'utf-32',
-  '0000feff': 'utf-32',
-  efbbbf: 'utf-8',
-  fffe: 'utf-16le',
-  feff: 'utf-16be',
-};
-const MARK_BYTES_MAX = 4;
+interface Mark {
+  readonly bytes: Buffer;
+  readonly encoding: 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32';
+  /** Reads one code unit, which is as long as the mark. */
+  readonly unitAt?: (bytes: Buffer, at: number) => number;
+}
+
+const hex = (text: string): Buffer => Buffer.from(text, 'hex');
+
+/** Longer marks come first, because that of UTF-32 begins with that of UTF-16. */
+const MARKS: readonly Mark[] = [
+  { bytes: hex('fffe0000'), encoding: 'utf-32', unitAt: (bytes, at) => bytes.readUInt32LE(at) },
+  { bytes: hex('0000feff'), encoding: 'utf-32', unitAt: (bytes, at) => bytes.readUInt32BE(at) },
+  { bytes: hex('efbbbf'), encoding: 'utf-8' },
+  { bytes: hex('fffe'), encoding: 'utf-16le', unitAt: (bytes, at) => bytes.readUInt16LE(at) },
+  { bytes: hex('feff'), encoding: 'utf-16be', unitAt: (bytes, at) => bytes.readUInt16BE(at) },
+];
+const NO_MARK: Mark = { bytes: hex(''), encoding: 'utf-8' };
+/** The part of the first line that is checked. */
+const CHECKED_BYTES = 4096;
+const LF = 0x0a;
+const MAX_CODE_POINT = 0x10ffff;
 
 /** Throws `refuse(problem)` for UTF-32. `problem` continues a sentence that begins with the name of the input. */
 export async function* textIn(
@@ -25,27 +39,53 @@ export async function* textIn(
       continue;
     }
     head = Buffer.concat([head, chunk]);
-    if (mayBeginMark(head)) continue;
-    decode = decoderFor(head, refuse);
+    const mark = markOf(head, true);
+    if (mark === null) continue;
+    decode = decoderFor(mark, head, refuse);
     yield decode(head, true);
   }
-  yield decode === null ? decoderFor(head, refuse)(head, false) : decode(Buffer.alloc(0), false);
+  if (decode !== null) yield decode(Buffer.alloc(0), false);
+  else yield decoderFor(markOf(head, false) ?? NO_MARK, head, refuse)(head, false);
 }
 
 /** The first call gets the mark too. */
 type Decode = (bytes: Buffer, hasMore: boolean) => Buffer;
 
-function decoderFor(head: Buffer, refuse: (problem: string) => Error): Decode {
-  const hex = head.toString('hex', 0, MARK_BYTES_MAX);
-  const [mark = '', encoding = 'utf-8'] = Object.entries(MARKS).find(([one]) => hex.startsWith(one)) ?? [];
-  if (encoding === 'utf-32') throw refuse('is UTF-32: save it as UTF-8');
-  if (encoding === 'utf-8') return (bytes) => (bytes === head ? bytes.subarray(mark.length / 2) : bytes);
-  const decoder = new TextDecoder(encoding);
+function decoderFor(mark: Mark, head: Buffer, refuse: (problem: string) => Error): Decode {
+  if (mark.encoding === 'utf-32') throw refuse('is UTF-32: save it as UTF-8');
+  if (mark.encoding === 'utf-8')
+    return (bytes) => (bytes === head ? bytes.subarray(mark.bytes.length) : bytes);
+  const decoder = new TextDecoder(mark.encoding);
   return (bytes, stream) => Buffer.from(decoder.decode(bytes, { stream }));
 }
 
-/** Only then is more input awaited: a short first line must not be held back. */
-function mayBeginMark(head: Buffer): boolean {
-  const hex = head.toString('hex', 0, MARK_BYTES_MAX);
-  return Object.keys(MARKS).some((mark) => mark.length > hex.length && mark.startsWith(hex));
+/** Null if more input is needed to decide. Input that cannot have a mark is never held back. */
+function markOf(head: Buffer, hasMore: boolean): Mark | null {
+  for (const mark of MARKS) {
+    const length = Math.min(head.length, mark.bytes.length);
+    if (head.compare(mark.bytes, 0, length, 0, length) !== 0) continue;
+    const isWhole = length === mark.bytes.length;
+    if (!isWhole && hasMore) return null;
+    const isText = isWhole && beginsWithText(head, mark, hasMore);
+    if (isText === null) return null;
+    if (isText) return mark;
+  }
+  return NO_MARK;
+}
+
+/** Whether the first line is valid in the mark's encoding. Null if more input is needed to decide. */
+function beginsWithText(head: Buffer, { bytes: mark, unitAt }: Mark, hasMore: boolean): boolean | null {
+  if (unitAt === undefined) return true;
+  const checked = head.subarray(0, CHECKED_BYTES);
+  let isInPair = false;
+  for (let at = mark.length; at + mark.length <= checked.length; at += mark.length) {
+    const unit = unitAt(checked, at);
+    if (unit > MAX_CODE_POINT || isInPair !== (unit >= 0xdc00 && unit <= 0xdfff)) return false;
+    if (unit === LF) return true;
+    isInPair = unit >= 0xd800 && unit <= 0xdbff;
+  }
+  // No line ends in this encoding. The byte LF then suggests lines of bytes, unless zero bytes suggest wide characters.
+  if (checked.length === CHECKED_BYTES) return !checked.includes(LF) || checked.includes(0);
+  if (hasMore) return null;
+  return head.length % mark.length === 0 && !isInPair && head.at(-1) !== LF;
 }

@@ -5,6 +5,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import type { FastifyContextConfig, FastifyInstance, FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
+import { isLoopback } from '../../lib/addresses.ts';
 import { type AccessRole, Permissions, type Tokens } from '../../security/index.ts';
 
 export interface Access {
@@ -149,8 +150,7 @@ export type KnownHosts = readonly string[] | null;
 
 /** The known hosts of a listener on `listenHost` whose API has the base URL `url`, and the further `names`. */
 export function knownHosts(listenHost: string, url: string, names: readonly string[] = []): KnownHosts {
-  const isLoopback = listenHost === 'localhost' || listenHost === '::1' || /^127(\.\d+){3}$/.test(listenHost);
-  return isLoopback ? [nameOf(url), ...names.map((name) => name.toLowerCase())] : null;
+  return isLoopback(listenHost) ? [nameOf(url), ...names.map((name) => name.toLowerCase())] : null;
 }
 
 /** The error for a request whose head is malformed, ambiguous or from a page of another site; null if it is fine. */

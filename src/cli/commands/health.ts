@@ -103,20 +103,22 @@ export function problemsIn(statuses: Statuses): string[] {
     ...(missing.length === 0 ? [] : [`not connected: ${missing.map(({ id }) => id).join(', ')}`]),
     ...(missing.length > 0 && lossesOf(view) === 0 ? ['one more loss stops writes'] : []),
     ...statuses.flatMap(ownProblems),
-    ...warningsIn(statuses),
+    ...warningsIn(statuses, HARMLESS),
   ];
 }
 
 /** These are found above at once, and also for older loggers, which report no warnings. */
 const DERIVED: readonly string[] = ['no-leader', 'quorum-at-risk'] satisfies WarningCode[];
 const DERIVED_IF_ASKED: readonly string[] = ['log-damaged', 'consul-unreachable'] satisfies WarningCode[];
+/** The summary shows these, but the cluster is healthy: a folder in quarantine outlasts the damage that it holds. */
+const HARMLESS: readonly string[] = ['log-set-aside'] satisfies WarningCode[];
 
 /** Each logger also passes on those of the others, which may not be reachable from here. Its own are newer. */
-function warningsIn(statuses: Statuses): string[] {
+function warningsIn(statuses: Statuses, ignored: readonly string[] = []): string[] {
   const asked = new Set(statuses.map(({ id }) => id));
   const found = statuses.flatMap(({ id, warnings = [] }) =>
     warnings.filter(({ code, logger }) => {
-      if (DERIVED.includes(code)) return false;
+      if (DERIVED.includes(code) || ignored.includes(code)) return false;
       return logger === id ? !DERIVED_IF_ASKED.includes(code) : !asked.has(logger);
     }),
   );

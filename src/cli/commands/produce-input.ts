@@ -28,7 +28,7 @@ export const produceCommand = (dlog: Parent) =>
     .description(
       `Appends each text as a record. Without texts, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Gives up when none is acknowledged for --timeout.
 
-Lines end with LF or CR LF, which is not part of the record. A byte order mark is dropped, and UTF-16 that begins with one becomes UTF-8. All other bytes are sent unchanged, UTF-8 or not. A record of more than 64 MiB is rejected as record-too-large.
+Lines end with LF or CR LF, which is not part of the record. A byte order mark is dropped, and valid UTF-16 that begins with one becomes UTF-8. All other bytes are sent unchanged, UTF-8 or not. A record of more than 64 MiB is rejected as record-too-large.
 
 With --non-blocking, dlog never ends or stops reading before its input ends, so the program that writes to it lives on. It cuts long lines, skips blank ones, keeps 16 MiB through an outage, and drops and reports the rest.`,
     )

@@ -3,6 +3,7 @@
 // Versions: CreateTopics 2-7, CreatePartitions 0-3, DeleteTopics 1-6.
 // Deviations from Kafka:
 //   - Every partition is on all members. A replication factor or an assignment is checked as in Kafka, and then has no effect.
+//     A factor of up to 3 is accepted with fewer members.
 //   - Names that differ only in dots and underscores do not collide.
 //   - The default topic keeps one partition, and cannot be deleted.
 //   - The response waits for the commit, whatever the request's time-out.
@@ -21,6 +22,9 @@ type Widening = RequestOf<'CreatePartitions'>['topics'][number];
 
 /** Leaves a number to the cluster. */
 const DEFAULT = -1;
+
+/** What most programs ask for. They must also run on a single logger. */
+const USUAL_FACTOR = 3;
 
 const byName = ({ name }: { readonly name: string }): string => name;
 
@@ -113,11 +117,11 @@ function refusalOf(wish: Wish, context: KafkaContext): Outcome | null {
       );
     return assignmentRefusal(assignments, context);
   }
-  const members = context.replicas().length;
-  if (replicationFactor !== DEFAULT && (replicationFactor < 1 || replicationFactor > members))
+  const maxFactor = Math.max(USUAL_FACTOR, context.replicas().length);
+  if (replicationFactor !== DEFAULT && (replicationFactor < 1 || replicationFactor > maxFactor))
     return outcome(
       KAFKA_ERRORS.INVALID_REPLICATION_FACTOR,
-      `The replication factor is ${replicationFactor}: expected -1, or 1 to ${members}, the number of loggers`,
+      `The replication factor is ${replicationFactor}: expected -1, or 1 to ${maxFactor}`,
     );
   if (numPartitions !== DEFAULT && numPartitions < 1)
     return outcome(KAFKA_ERRORS.INVALID_PARTITIONS, 'A topic has at least one partition');
@@ -143,7 +147,7 @@ function assignmentRefusal(
 }
 
 async function create(
-  { name, numPartitions, assignments, configs }: Wish,
+  { name, numPartitions, replicationFactor, assignments, configs }: Wish,
   validateOnly: boolean,
   source: AdminSource,
   context: KafkaContext,
@@ -155,11 +159,18 @@ async function create(
     validateOnly,
   });
   if (!isNew) return existing(name);
+  const members = context.replicas().length;
+  if (replicationFactor > members && !validateOnly)
+    context.warn(
+      'replication factor',
+      { event: 'kafka-fewer-replicas', clientId: context.clientId, topic: name, replicationFactor, members },
+      'A new topic has fewer replicas than its client asked for: one on each logger',
+    );
   return {
     ...DONE,
     ...(id !== '' && { topicId: id }),
     numPartitions: partitions,
-    replicationFactor: context.replicas().length,
+    replicationFactor: members,
     configs: describeTopic(settings, source, context),
   };
 }

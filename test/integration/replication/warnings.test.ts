@@ -52,8 +52,8 @@ test('loggers that start one after another warn of nothing, until a log is set a
     warningsOf(follower).some((line) => JSON.parse(line).event === 'log-set-aside'),
   );
   const health = await runCli(['health', '--url', leader.api]);
-  assert.equal(health.code, 1);
-  assert.match(health.errors, /set aside in quarantine-1/);
+  assert.equal(health.code, 0);
+  assert.match(health.output, /^healthy: .*set aside in quarantine-1/);
 
   await rm(folder, { recursive: true });
   await eventually('the warning ends', async () => (await codesOn(leader))?.length === 0);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { describe, it } from 'node:test';
-import { loopback, parseHostPort, reachableHost } from '../../../src/lib/addresses.ts';
+import { loopback, parseHostPort, reachableHost, urlForClient } from '../../../src/lib/addresses.ts';
 
 type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>;
 
@@ -51,4 +51,18 @@ it('host:port is parsed, with an IPv6 address in brackets', () => {
   assert.deepEqual(parseHostPort('[fd00::1]:9090'), { host: 'fd00::1', port: 9090 });
   for (const wrong of ['', 'logger-0', ':9090', 'a b:1', 'a/b:1', 'a:65536', '[a b]:1'])
     assert.equal(parseHostPort(wrong), null, wrong);
+});
+
+it('a client on another machine is sent to a loopback URL under the name that it used', () => {
+  const url = 'http://127.0.0.1:8082';
+  assert.equal(urlForClient(url, '::ffff:172.18.0.2', 'logger-0:8081'), 'http://logger-0:8082');
+  assert.equal(urlForClient(`${url}/base`, 'fd00::2', '[fd00::2]:8081'), 'http://[fd00::2]:8082/base');
+  for (const [localAddress, host] of [
+    ['::ffff:127.0.0.1', 'proxy.test'],
+    ['172.18.0.2', 'localhost:8081'],
+    ['172.18.0.2', 'no name'],
+    ['172.18.0.2', undefined],
+  ])
+    assert.equal(urlForClient(url, localAddress, host), url);
+  assert.equal(urlForClient('http://10.0.0.1:8082', '10.0.0.2', 'service'), 'http://10.0.0.1:8082');
 });

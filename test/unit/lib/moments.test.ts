@@ -47,11 +47,20 @@ test('days and times that do not exist are refused', () => {
   for (const text of [
     '2026-02-30',
     '2026-02-29T00:00Z',
-    '20261301',
-    '2026-01-31T24:00Z',
+    '2026-01-31T24:01Z',
+    '2026-01-31T24:00:00.5Z',
     '2026-01-31T12:00+0160',
   ])
     assert.match(parse(text, { bareSeconds: true }).problem, /no such date/, text);
+});
+
+test('24:00 is the end of the day', () => {
+  assert.deepEqual(parse('2026-01-31T24:00:00Z'), { ms: Date.UTC(2026, 1, 1) });
+});
+
+test('eight digits that are no date are seconds, where a number can be an age', () => {
+  assert.deepEqual(parse('20736000', { bareSeconds: true }), { ms: NOON_MS - 20_736_000_000 });
+  assert.match(parse('20261301').problem, /no such date/);
 });
 
 test('a short number is an age in seconds only on request', () => {

@@ -21,7 +21,7 @@ for (const [name, save] of Object.entries(SAVED))
   test(`${name} gives the text, however it is cut`, () =>
     fc.assert(
       fc.asyncProperty(fc.string({ unit: 'grapheme' }), chunkBytes, async (text, size) => {
-        assert.equal(String(await read(save(text), size)), text);
+        assert.equal(String(await read(save(`${text}\n${text}`), size)), `${text}\n${text}`);
       }),
       { seed: 35 },
     ));
@@ -29,6 +29,25 @@ for (const [name, save] of Object.entries(SAVED))
 test('bytes without a mark are unchanged, also those that begin like one', async () => {
   for (const hex of ['', 'ff', 'efbb', 'efbb41', '0000', '0000fe41', 'ff00fffe', '41efbbbf'])
     for (const size of [1, 9]) assert.equal((await read(Buffer.from(hex, 'hex'), size)).toString('hex'), hex);
+});
+
+test('UTF-16 needs no line end, however long its line is', async () => {
+  for (const text of ['', 'a', '上海', '🙂', '上海 '.repeat(5000), '海'.repeat(5000)])
+    for (const save of Object.values(SAVED)) assert.equal(String(await read(save(text), 1001)), text);
+});
+
+test('lines of bytes that begin like a mark are unchanged', async () => {
+  const long = `fffe${'61620a'.repeat(3000)}`;
+  for (const hex of [
+    'fffe410a420a',
+    'fffe0a41420a43',
+    'feff41420a43440a',
+    'fffe00d80a00',
+    'fffe0000ffff0a',
+    long,
+  ])
+    for (const size of [1, 9999])
+      assert.equal((await read(Buffer.from(hex, 'hex'), size)).toString('hex'), hex);
 });
 
 test('UTF-32 is refused by name', async () => {

@@ -40,7 +40,7 @@ describe('CreateTopics', () => {
     ['-2 partitions', { numPartitions: -2 }, 'INVALID_PARTITIONS'],
     ['no replica', { replicationFactor: 0 }, 'INVALID_REPLICATION_FACTOR'],
     ['-2 replicas', { replicationFactor: -2 }, 'INVALID_REPLICATION_FACTOR'],
-    ['more replicas than members', { replicationFactor: 3 }, 'INVALID_REPLICATION_FACTOR'],
+    ['more replicas than members, and than usual', { replicationFactor: 4 }, 'INVALID_REPLICATION_FACTOR'],
     ['an assignment beside a number', { ...assigning([0]), numPartitions: 1 }, 'INVALID_REQUEST'],
     ['an unknown broker', assigning([7]), 'INVALID_REPLICA_ASSIGNMENT'],
     ['a broker twice', assigning([0, 0]), 'INVALID_REPLICA_ASSIGNMENT'],
@@ -207,3 +207,12 @@ for (const [what, ask] of [
     assert.equal(await ask(await connect()), 'NOT_CONTROLLER');
     assert.match(lines.join(), /kafka-change-deferred.*logger-2 is too old/);
   });
+
+test('the usual replication factor of 3 is accepted with fewer members, with a warning', async (t) => {
+  const { connect, lines } = await servedLog(t);
+  const client = await connect();
+  assert.equal(await createTopic(client, 'two', { replicationFactor: 2 }), 'NONE');
+  assert.doesNotMatch(lines.join(), /kafka-fewer-replicas/);
+  assert.equal(await createTopic(client, 'three', { replicationFactor: 3 }), 'NONE');
+  assert.match(lines.join(), /kafka-fewer-replicas.*"topic":"three"/);
+});
