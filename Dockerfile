@@ -19,12 +19,6 @@ RUN node scripts/build.ts
 # because it runs within the memory limit of the logger beside it.
 RUN printf '#!/nodejs/bin/node --max-old-space-size=32\nimport("/app/dist/cli/main.js");\n' > /usr/local/bin/dlog && chmod 755 /usr/local/bin/dlog
 
-# For the native code. The bundle has the other dependencies, with their licenses and manifests.
-FROM node:24-slim AS dependencies
-WORKDIR /app
-COPY package.json package-lock.json ./
-RUN --mount=type=cache,target=/root/.npm npm ci --omit=dev --ignore-scripts --no-audit --no-fund
-
 # The sources, run as they are and started again when they change. The programs have the same names as in the product.
 FROM node:24-slim AS dev
 WORKDIR /app
@@ -44,7 +38,7 @@ CMD ["dist/logger/main.js"]
 # authorities and time zones. Vulnerability scanners find the Debian packages of these libraries in dpkg's status file.
 FROM node:24-slim AS runtime
 WORKDIR /runtime
-COPY --from=dependencies /app/node_modules/@node-rs /addons
+COPY --from=modules /app/node_modules/@node-rs /addons
 RUN install -D /usr/local/bin/node nodejs/bin/node \
     && libraries=$(ldd nodejs/bin/node /addons/*-gnu/*.node | grep -oP '/\S+(?= \()' | sort -u) \
     && cp --parents --dereference $libraries /etc/os-release /etc/debian_version . \
@@ -74,7 +68,8 @@ ENV MALLOC_MMAP_THRESHOLD_=2097152 MALLOC_TRIM_THRESHOLD_=16777216
 # A young generation of at most 16 MiB. V8's default depends on the memory that it sees, and reaches 128 MiB.
 ENV NODE_OPTIONS=--max-semi-space-size=8
 WORKDIR /app
-COPY --from=dependencies /app/node_modules/@node-rs ./node_modules/@node-rs
+# Native code. The bundle has the other dependencies, with their licenses and manifests.
+COPY --from=modules /app/node_modules/@node-rs ./node_modules/@node-rs
 COPY --from=build /app/dist ./dist
 COPY --from=build /usr/local/bin/dlog /usr/local/bin/dlog
 COPY package.json ./

@@ -1,5 +1,5 @@
 // `npm run build [DIRECTORY]`: bundles the programs with their dependencies. A logger then loads some 30 files instead of
-// hundreds, and neither the image nor the installed package needs these dependencies: in package.json they are for development.
+// hundreds, and neither the image nor the installed package needs these dependencies (manifest.js).
 import { cp, glob, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';

@@ -26,11 +26,9 @@ describe('the image', () => {
     assert.equal(podSecurityContext?.runAsUser, Number(user));
   });
 
-  it('contains only production dependencies', () => {
+  it('contains no packages besides the bundle and the native code', () => {
     const copies = product.match(/^COPY .*node_modules.*$/gm);
-    assert.deepEqual(copies, ['COPY --from=dependencies /app/node_modules/@node-rs ./node_modules/@node-rs']);
-    const [, dependencies] = /AS dependencies\n([\s\S]*?)\nFROM/.exec(dockerfile) ?? [];
-    assert.match(dependencies ?? '', /npm ci --omit=dev --ignore-scripts/);
+    assert.deepEqual(copies, ['COPY --from=modules /app/node_modules/@node-rs ./node_modules/@node-rs']);
   });
 
   it('is released for amd64 and arm64, and the lock has native code for both', async () => {

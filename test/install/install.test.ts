@@ -18,7 +18,8 @@ import {
 import { sharedConsul } from '../support/consul.ts';
 import { copyRepository, Machine, ROOT } from './machine.ts';
 
-const MAX_INSTALLED_MIB = 18;
+/** From git, npm installs the dependencies of the repository's manifest, although the bundles contain them. */
+const MAX_INSTALLED_MIB = { tarball: 18, git: 200 };
 const PACK_TIMEOUT_MS = 300_000;
 const ASSETS = [
   '/',
@@ -50,6 +51,24 @@ await copyRepository(repository);
 const packed = await run('npm', ['pack', '--silent'], { cwd: repository, timeoutMs: PACK_TIMEOUT_MS });
 const SOURCES = { tarball: join(repository, packed.trim()), git: `git+file://${repository}` };
 
+it('npm pack leaves the repository as it was', async () => {
+  assert.equal(await run('git', ['status', '--porcelain', '--untracked-files=no'], { cwd: repository }), '');
+});
+
+it('a clone runs the main job after npm ci --omit=dev', async (t) => {
+  const machine = await Machine.make(join(root, 'clone'), 22, join(root, 'cache'));
+  await machine.run('git', 'clone', '--quiet', repository, '.');
+  await machine.run('npm', 'ci', '--omit=dev', '--prefer-offline', '--no-audit');
+  const words = ['node', 'bin/dlog.js', 'start'];
+  const stack = new StackProcess(t, ['--rate', '20'], machine.environment, { words, cwd: machine.project });
+  const [{ api }] = (await stack.event('ready')).loggers;
+  await stack.event('record', ({ value }) => value === 'Message: 3');
+  for (const path of ASSETS) assert.equal((await fetch(api + path)).status, 200, path);
+  assert.match(await machine.run('node', 'bin/dlog.js', 'search', '"Message: 1"', '--url', api), /Message: 1/);
+  stack.child.kill('SIGTERM');
+  await stack.exited;
+});
+
 const CASES = [
   { source: 'tarball', place: 'project', node: 22 },
   { source: 'tarball', place: 'global', node: 20 },
@@ -79,8 +98,10 @@ for (const { source, place, node } of CASES)
     it('carries only what runs', async (t) => {
       const sizeMiB = Number.parseInt(await run('du', ['-sk', modules]), 10) / 1024;
       t.diagnostic(`${sizeMiB.toFixed(1)} MiB`);
-      assert.ok(sizeMiB < MAX_INSTALLED_MIB, `${sizeMiB} MiB`);
-      assert.deepEqual(await readdir(join(dlog, '..')), ['dlog'], 'it brings no other command, such as node');
+      assert.ok(sizeMiB < MAX_INSTALLED_MIB[source], `${sizeMiB} MiB`);
+      const commands = await readdir(join(dlog, '..'));
+      if (source === 'tarball') assert.deepEqual(commands, ['dlog']);
+      assert.ok(!commands.includes('node'), 'it would replace the Node of the project');
     });
 
     it('dlog start runs the main job through a failover, and ends at SIGTERM', async (t) => {
