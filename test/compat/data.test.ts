@@ -1,6 +1,7 @@
 // Data keeps opening: today's logger starts on a data directory of each format, as the released code wrote it (write-data.ts).
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';
 import { after, before, describe, it, type TestContext, test } from 'node:test';
 import { testConsul } from '../support/consul.ts';
@@ -29,8 +30,7 @@ function withFieldsOf(model: unknown, value: unknown): unknown {
   );
 }
 
-const writtenIn = async (directory: string): Promise<Contents> =>
-  JSON.parse(await readFile(join(directory, 'contents.json'), 'utf8'));
+const HOUR_MS = 3_600_000;
 
 async function assertServes(t: TestContext, { api }: LoggerProcess, written: Contents): Promise<void> {
   const log = `${api}/api/v1/log`;
@@ -54,11 +54,24 @@ async function assertServes(t: TestContext, { api }: LoggerProcess, written: Con
 async function unpacked(t: TestContext, format: number, environment: Record<string, string>) {
   // Each test has the same cluster name, so each needs a Consul.
   const consulUrls = (await testConsul(t)).urls;
-  const loggers = await Loggers.make(t, { consulUrls, count: 1, environment });
+  const nodeArguments = ['--import', new URL('../support/wrong-clock.ts', import.meta.url).href];
+  const clocks = await mkdtemp(join(tmpdir(), 'distributed-logger-clocks-'));
+  t.after(() => rm(clocks, { recursive: true }));
+  const options = {
+    consulUrls,
+    count: 1,
+    nodeArguments,
+    environment: { ...environment, TEST_CLOCKS: clocks },
+  };
+  const loggers = await Loggers.make(t, options);
   const [logger] = loggers.all as [LoggerProcess];
   const directory = dirname(logger.dataDir);
   unpack(format, directory);
-  return { loggers, logger, directory, written: await writtenIn(directory) };
+  const written: Contents = JSON.parse(await readFile(join(directory, 'contents.json'), 'utf8'));
+  // From format 5 on a leader writes commands of its own. A year after the data, these would let idle groups expire.
+  const first = Object.values(written)[0]?.rows[0] as { timestamp: number };
+  if (format >= 5) await writeFile(join(clocks, logger.id), String(first.timestamp + HOUR_MS - Date.now()));
+  return { loggers, logger, directory, written };
 }
 
 for (const format of Object.keys(FORMATS)
@@ -81,9 +94,8 @@ describe(`format ${BUCKET_FORMAT}, with its bucket`, () => {
   });
   after(() => s3?.close());
 
-  /** Stores the archive's objects under a URL that no other test uses. */
-  async function upload(directory: string): Promise<string> {
-    const url = s3.newUrl();
+  /** Stores the archive's objects under a URL. */
+  async function upload(directory: string, url: string): Promise<string> {
     const objects = join(directory, 'bucket', new URL(BUCKET_URL).pathname);
     for (const entry of await readdir(objects, { recursive: true, withFileTypes: true })) {
       const file = join(entry.parentPath, entry.name);
@@ -94,7 +106,10 @@ describe(`format ${BUCKET_FORMAT}, with its bucket`, () => {
 
   it('opens as a data directory', async (t) => {
     const { loggers, logger, directory, written } = await unpacked(t, BUCKET_FORMAT, s3.environment);
-    logger.start(undefined, { ...settingsOf(BUCKET_FORMAT), DLOG_BUCKET_URL: await upload(directory) });
+    logger.start(undefined, {
+      ...settingsOf(BUCKET_FORMAT),
+      DLOG_BUCKET_URL: await upload(directory, BUCKET_URL),
+    });
     await loggers.inSync();
     await assertServes(t, logger, written);
     const { format, warnings } = (await logger.status()) ?? {};
@@ -104,10 +119,10 @@ describe(`format ${BUCKET_FORMAT}, with its bucket`, () => {
     );
   });
 
-  it('is restored from its backup of version 1', async (t) => {
+  it('is restored from a copy of its backup of version 1', async (t) => {
     const { loggers, logger, directory, written } = await unpacked(t, BUCKET_FORMAT, s3.environment);
     await logger.wipe();
-    const url = await upload(directory);
+    const url = await upload(directory, s3.newUrl());
     logger.start(undefined, { ...settingsOf(BUCKET_FORMAT), DLOG_BUCKET_URL: url, DLOG_RESTORE_FROM: url });
     await loggers.inSync();
     await assertServes(t, logger, written);

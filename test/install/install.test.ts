@@ -64,7 +64,10 @@ it('a clone runs the main job after npm ci --omit=dev', async (t) => {
   const [{ api }] = (await stack.event('ready')).loggers;
   await stack.event('record', ({ value }) => value === 'Message: 3');
   for (const path of ASSETS) assert.equal((await fetch(api + path)).status, 200, path);
-  assert.match(await machine.run('node', 'bin/dlog.js', 'search', '"Message: 1"', '--url', api), /Message: 1/);
+  assert.match(
+    await machine.run('node', 'bin/dlog.js', 'search', '"Message: 1"', '--url', api),
+    /Message: 1/,
+  );
   stack.child.kill('SIGTERM');
   await stack.exited;
 });

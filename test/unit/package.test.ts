@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-const PACKAGE = /(?:^import |\bfrom |\bimport\(|\.meta\.resolve\()'(?!node:)((?:@[\w-]+\/)?\w[\w.-]*)(?:\/[^']*)?'/gm;
+const PACKAGE =
+  /(?:^import |\bfrom |\bimport\(|\.meta\.resolve\()'(?!node:)((?:@[\w-]+\/)?\w[\w.-]*)(?:\/[^']*)?'/gm;
 
 test('every package that the programs load is in dependencies', () => {
   const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
@@ -11,5 +12,8 @@ test('every package that the programs load is in dependencies', () => {
   );
   for (const name of ['@kubernetes/client-node', 'consul', 'fastify', 'prom-client', 'pino'])
     assert.ok(loaded.includes(name), name);
-  assert.deepEqual([...new Set(loaded)].filter((name) => !(name in dependencies)), []);
+  assert.deepEqual(
+    [...new Set(loaded)].filter((name) => !(name in dependencies)),
+    [],
+  );
 });
