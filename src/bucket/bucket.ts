@@ -1,17 +1,14 @@
-// A logger's bucket. Every logger reads old records from it and watches it; the leader also saves, expires and sweeps. Each of these is
-// a loop of its own, and nothing else in the logger waits for any of them.
-import { LoggerError, messageOf } from '../errors.ts';
-import { backoffMs } from '../lib/backoff.ts';
+// A logger's bucket. Every logger reads old records from it and watches it; the leader also saves and sweeps. Each of these is a job
+// of its own, and nothing else in the logger waits for any of them.
+import type { Job, Runner } from '../lib/runner.ts';
 import {
   type BucketState,
-  type Command,
   isSaved,
   type OffsetSpan,
   type OldRecords,
   type TopicOffset,
 } from '../log/index.ts';
 import { readBackup } from './backup.ts';
-import { expiredBelow, expiryPeriodMs } from './expiry.ts';
 import { backupsIn } from './find.ts';
 import { folderOf } from './keys.ts';
 import type { BucketParts } from './parts.ts';
@@ -24,7 +21,7 @@ const SAVE_POLL_MS = 100;
 const POLL_MS = 1000;
 const RETRY_MS = 1000;
 /** A failed backup may have uploaded a whole step. */
-const SAVE_BACKOFF = { firstMs: RETRY_MS, maxMs: 30_000 };
+const SAVE_BACKOFF_MAX_MS = 30_000;
 const PROBE_MS = 30_000;
 /** The rest of `backupMs` is for the upload. */
 const DUE_SHARE = 0.8;
@@ -39,43 +36,46 @@ const READ_MS = 10_000;
  * many partitions in turn. The read goes on, so its repetition finds the bytes in the cache.
  */
 const STALLED_READ_MS = 250;
-/** Errors of a leadership that has ended, or of a log that takes no command just now. */
-const PASSING = new Set(['not-leader', 'outcome-unknown', 'shutting-down', 'overloaded', 'offset-gone']);
-
-export type Job = 'probe' | 'save' | 'expire' | 'sweep';
 
 export class Bucket implements OldRecords {
   readonly #parts: BucketParts;
-  readonly #ending: AbortSignal;
   readonly #reader: Reader;
   readonly #saver: Saver;
-  readonly #problems = new Map<Job, string>();
+  #problem = (): string | null => null;
   #damage: string | null = null;
   /** When everything was last seen to be saved, in log time. */
   #savedMs = 0;
-  /** When each partition was last looked at for expired records, by id. */
-  #lookedMs = new Map<string, number>();
   /** The reads that have run for more than `READ_MS`, and still run. */
   readonly #overdue = new Set<Promise<unknown>>();
   #swept = { horizon: '', nextMs: 0, result: Promise.resolve() };
 
   constructor(parts: BucketParts, ending: AbortSignal) {
     this.#parts = parts;
-    this.#ending = ending;
     this.#reader = new Reader(parts.stores);
     this.#saver = new Saver(parts, this.#reader, ending);
   }
 
-  start(): void {
-    this.#repeat('probe', PROBE_MS, () => this.#probe());
-    this.#repeat('save', SAVE_POLL_MS, () => this.#save());
-    this.#repeat('expire', POLL_MS, () => this.#expire());
-    this.#repeat('sweep', POLL_MS, () => this.#sweep());
+  start(runner: Runner): void {
+    const confirmed = (work: () => Promise<void>) => (): Promise<void> =>
+      work().catch((error: unknown) => this.#confirm(error));
+    const jobs: Job[] = [
+      { name: 'Reaching the bucket', everyMs: PROBE_MS, work: () => this.#probe() },
+      {
+        name: 'The backup',
+        everyMs: SAVE_POLL_MS,
+        work: confirmed(() => this.#save()),
+        backoffMaxMs: SAVE_BACKOFF_MAX_MS,
+        progress: () => this.#parts.log.tables.atEnd.bucket?.at,
+      },
+      { name: 'The sweep of the bucket', everyMs: POLL_MS, work: confirmed(() => this.#sweep()) },
+    ];
+    for (const job of jobs) runner.start(job);
+    this.#problem = () => runner.problemOf(jobs);
   }
 
   /** Why the bucket cannot be used; null if the last attempt of each job succeeded. */
   get problem(): string | null {
-    return this.#problems.get('probe') ?? this.#problems.values().next().value ?? null;
+    return this.#problem();
   }
 
   /** The last object that was found missing or damaged since the start; null if none was. */
@@ -103,6 +103,10 @@ export class Bucket implements OldRecords {
 
   offsetAt(id: string, timeMs: number): Promise<TopicOffset | null> {
     return this.#reading((pointer) => this.#reader.offsetAt(pointer, id, timeMs));
+  }
+
+  startWithin(id: string, sinceMs: number, bytes: number): Promise<TopicOffset> {
+    return this.#reading((pointer) => this.#reader.startWithin(pointer, id, sinceMs, bytes));
   }
 
   #reading<T>(read: (pointer: Pointer) => Promise<T>): Promise<T> {
@@ -146,31 +150,6 @@ export class Bucket implements OldRecords {
   get #leads(): boolean {
     const { role, catchUp } = this.#parts.replicated;
     return role.kind === 'leader' && catchUp === 'current';
-  }
-
-  #repeat(job: Job, everyMs: number, work: () => Promise<void>): void {
-    let cancel = (): void => {};
-    let failures = 0;
-    const run = async (): Promise<void> => {
-      const { tables } = this.#parts.log;
-      const before = tables.atEnd.bucket?.at;
-      let waitMs = everyMs;
-      try {
-        await work().catch((error: unknown) => this.#confirm(error));
-        this.#problems.delete(job);
-        failures = 0;
-      } catch (error) {
-        const isPassing = error instanceof LoggerError && PASSING.has(error.code);
-        if (!isPassing) this.#problems.set(job, messageOf(error));
-        const isStuck = job === 'save' && !isPassing && tables.atEnd.bucket?.at === before;
-        failures = isStuck ? failures + 1 : 1;
-        // Only the leader saves, so there is no need for jitter.
-        waitMs = backoffMs(failures, SAVE_BACKOFF, () => 1);
-      }
-      if (!this.#ending.aborted) cancel = this.#parts.clock.after(waitMs, () => void run());
-    };
-    this.#ending.addEventListener('abort', () => cancel(), { once: true });
-    void run();
   }
 
   /** Rejects with the error. A deposed leader may miss objects that its successor has swept, so only the leader reports damage. */
@@ -217,38 +196,6 @@ export class Bucket implements OldRecords {
     if (isDue) await this.#saver.save();
   }
 
-  async #expire(): Promise<void> {
-    const { settings, log, replicated, command, clock } = this.#parts;
-    const pointer = this.#pointer;
-    if (!this.#leads || pointer === null) return;
-    const partitions = log.partitions();
-    const startedMs = clock.now();
-    // The table ignores a command whose topic has got other settings since.
-    const asOf = replicated.commit;
-    const parts = { reader: this.#reader, pointer, defaultMs: settings.retentionMs };
-    const nowMs = Math.floor(replicated.time.certainMs());
-    const commands: Command[] = [];
-    const lookedMs = new Map<string, number>();
-    const damages: LoggerError[] = [];
-    for (const partition of partitions) {
-      const { id, number, createdAt, start } = partition;
-      const lastMs = this.#lookedMs.get(id) ?? -Infinity;
-      const isDue = startedMs - lastMs >= expiryPeriodMs(partition, settings.retentionMs);
-      lookedMs.set(id, isDue ? startedMs : lastMs);
-      if (!isDue) continue;
-      // Damage may last, and must not hold up the other partitions.
-      const offset = await expiredBelow(partition, { ...parts, nowMs }).catch((error: unknown) => {
-        if (!isDamage(error)) throw error;
-        damages.push(error);
-        return start;
-      });
-      if (offset > start) commands.push({ startAt: { number, createdAt, asOf, offset } });
-    }
-    if (commands.length > 0) await command(...commands);
-    this.#lookedMs = lookedMs;
-    if (damages.length > 0) throw damages[0];
-  }
-
   async #sweep(): Promise<void> {
     const { settings, stores, log, replicated, clock } = this.#parts;
     const state = log.tables.committed.bucket;
@@ -258,7 +205,7 @@ export class Bucket implements OldRecords {
     // A failure counts until the next attempt, or a bucket that refuses deletions would never raise a warning.
     if (startedMs < this.#swept.nextMs) return await this.#swept.result;
     const head = await this.#reader.backup(pointer);
-    const horizon = horizonOf(head, replicated.time.certainMs(), settings.historyMs);
+    const horizon = horizonOf(head, replicated.time.certainMs(), this.#parts.historyMs());
     if (horizon === null || horizon.key === this.#swept.horizon) return;
     if (await this.#hasRival(state)) return await this.#saver.takeFolder();
     this.#swept.result = sweep(stores, pointer.url, head, horizon.key).then(

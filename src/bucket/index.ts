@@ -2,12 +2,13 @@
 // logger or a command that has a bucket. docs/reference/bucket.md describes the objects.
 //   - a backup: saver.ts, save.ts, uploads.ts, tidy.ts;
 //   - reading: reader.ts, extents.ts, objects.ts;
-//   - deleting: expiry.ts, sweep.ts;
+//   - deleting: sweep.ts;
 //   - a restore: find.ts, restore.ts.
 export type { SavedPartition } from './backup.ts';
 export { Bucket } from './bucket.ts';
 export { type Found, findBackup, listBackups } from './find.ts';
 export { folderOf, sourceOf } from './keys.ts';
+export type { BucketParts } from './parts.ts';
 export { Reader } from './reader.ts';
 export { seedOf } from './restore.ts';
 export { type Meter, s3Stores } from './s3-store.ts';

@@ -10,10 +10,6 @@ export interface BucketSettings {
   readonly backupMs: number;
   /** A backup also begins when this much is unsaved, so that the volume can drop it. */
   readonly backupBytes: number;
-  /** How long earlier backups stay. */
-  readonly historyMs: number;
-  /** For topics without their own retention; 0 keeps all. */
-  readonly retentionMs: number;
 }
 
 export interface BucketParts {
@@ -30,6 +26,8 @@ export interface BucketParts {
   };
   /** Appends commands in the turn of the call, and resolves once they are committed. */
   readonly command: (...commands: readonly Command[]) => Promise<void>;
+  /** How long earlier backups stay, as the members have agreed. */
+  readonly historyMs: () => number;
   readonly defaultTopic: () => string;
   readonly clock: Pick<Clock, 'now' | 'after'>;
   /** At least 12 random hexadecimal digits. */

@@ -106,10 +106,13 @@ export class Reader {
     return block.to;
   }
 
-  /** An offset from which on the backup has at least `bytes`, and less than a block more. 0 if it has fewer. */
-  async offsetKeeping(pointer: Pointer, id: string, bytes: number): Promise<number> {
+  /** Implements `OldRecords.startWithin`. By size it keeps less than a block too much. */
+  async startWithin(pointer: Pointer, id: string, sinceMs: number, bytes: number): Promise<number> {
     const opened = await this.#open(pointer, id);
-    return opened === null ? 0 : await offsetKeeping(opened.saved.extents, bytes, opened.list);
+    if (opened === null) return 0;
+    const bySize = bytes === Infinity ? 0 : await offsetKeeping(opened.saved.extents, bytes, opened.list);
+    const byAge = sinceMs > 0 ? ((await this.offsetAt(pointer, id, sinceMs)) ?? opened.saved.end) : 0;
+    return Math.max(bySize, byAge);
   }
 
   /** True if the block before this one was read lately. A search that jumps, or goes backward, would waste what is fetched ahead. */

@@ -131,7 +131,7 @@ export class Saver {
   }
 
   async #parentOf(state: BucketState, nowMs: number): Promise<{ parent: Backup | null; lineage: Lineage }> {
-    const { url, historyMs } = this.#parts.settings;
+    const { url } = this.#parts.settings;
     if (state.backup === null)
       return { parent: null, lineage: { parent: null, origin: null, sources: {}, milestones: [] } };
     const pointer = await this.#locate(state, state.backup);
@@ -141,7 +141,7 @@ export class Saver {
       // The parent may come from memory. If only its own object is lost, the next backup replaces it.
       if (!(await this.#exists(url, key)) && !(await this.#exists(url, parent.tables.key)))
         throw damaged(this.#parts.stores(url), key, 'is missing');
-      const milestones = milestonesAfter(parent, nowMs, historyMs);
+      const milestones = milestonesAfter(parent, nowMs, this.#parts.historyMs());
       return { parent, lineage: { parent: key, origin, sources, milestones } };
     }
     await this.#pin(pointer, parent, state.folder);

@@ -1,33 +1,22 @@
 // Retention by topic and compaction, as the leader. It keeps nothing that matters in memory: each round begins with the committed tables,
-// so a new leader continues where the old one stopped. Its three kinds of work run side by side, each about once a second.
+// so a new leader continues where the old one stopped. Its kinds of work run side by side (logger/storage.ts).
 
-import { type ErrorCode, LoggerError } from '../errors.ts';
+import { LoggerError } from '../errors.ts';
+import { isPassing } from '../lib/runner.ts';
 import { grouped } from '../lib/text.ts';
 import { hasOwnRetention } from '../log/index.ts';
 import { Compactor } from './compactor.ts';
 import { Expiry } from './expiry.ts';
 import { Packer } from './packer.ts';
-import { type CleanerParts, type LogRetention, partitionsOf, SupersededError } from './parts.ts';
+import { type CleanerParts, partitionsOf, SupersededError } from './parts.ts';
+import type { LogRetention, Retention } from './policy.ts';
 import { Reclaimer } from './reclaim.ts';
+import { SavedExpiry } from './saved-expiry.ts';
 
 /** Of `DLOG_RETENTION_BYTES`. With half of the log kept, each appended byte costs one more in copies. */
 const KEPT_SHARE = 0.5;
 /** Up to this share, partitions that keep little are spared the refusal. */
 const KEPT_SHARE_MAX = 0.75;
-
-/** What a change of leadership, a deleted topic or a full disk causes. The next round tries again. */
-const PASSING: readonly ErrorCode[] = [
-  'not-leader',
-  'outcome-unknown',
-  'shutting-down',
-  'overloaded',
-  'disk-full',
-  'not-ready',
-  'offset-gone',
-  // The bucket reports these itself.
-  'bucket-unavailable',
-  'bucket-damaged',
-];
 
 export interface CleanerFigures {
   /** Of the topics with their own retention or compaction. 0 unless this logger leads. */
@@ -56,6 +45,7 @@ export class Cleaner {
   readonly #parts: CleanerParts;
   readonly #packer: Packer;
   readonly #expiry: Expiry;
+  readonly #savedExpiry: SavedExpiry;
   readonly #reclaimer: Reclaimer;
   readonly #compactor: Compactor;
   #kept = NOTHING_KEPT;
@@ -64,6 +54,7 @@ export class Cleaner {
     this.#parts = parts;
     this.#packer = new Packer(parts);
     this.#expiry = new Expiry(parts);
+    this.#savedExpiry = new SavedExpiry(parts);
     this.#reclaimer = new Reclaimer(parts, this.#packer);
     this.#compactor = new Compactor(parts, this.#packer);
   }
@@ -95,14 +86,20 @@ export class Cleaner {
   }
 
   /** Makes records unreadable that are beyond their retention, and measures what is kept. */
-  async expire(retention: LogRetention): Promise<void> {
+  async expire(retention: Retention): Promise<void> {
     if (!this.#isOnDuty) this.#kept = NOTHING_KEPT;
     await this.#work(() => this.#expiry.run(retention));
     await this.#work(() => this.#measure(retention));
   }
 
+  /** The same for records in the bucket. */
+  async expireSaved(retention: Retention): Promise<void> {
+    if (this.#parts.log.tables.committed.bucket?.backup)
+      await this.#work(() => this.#savedExpiry.run(retention));
+  }
+
   /** Frees space for as long as that pays. */
-  reclaim(retention: LogRetention): Promise<void> {
+  reclaim(retention: Retention): Promise<void> {
     return this.#work(async () => {
       // Expiry comes first each time, or records that are due would be copied.
       while (this.#isOnDuty && (await this.#reclaimer.step(await this.#expiry.run(retention))));
@@ -121,7 +118,7 @@ export class Cleaner {
         failures.push(error),
       );
     }
-    if (failures.length > 0) throw failures[0];
+    if (failures.length > 0) throw failures.find((error) => !isPassing(error)) ?? failures[0];
   }
 
   /** A new leader's tables are old until it has committed what its predecessors left. */
@@ -135,8 +132,7 @@ export class Cleaner {
     try {
       if (this.#isOnDuty) await work();
     } catch (error) {
-      const isPassing = error instanceof LoggerError && PASSING.includes(error.code);
-      if (!isPassing && !(error instanceof SupersededError)) throw error;
+      if (!(error instanceof SupersededError)) throw error;
     }
   }
 

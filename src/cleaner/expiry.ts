@@ -1,11 +1,9 @@
-// Decides where each partition starts: by its own retention if it has one, and otherwise by the log's. Records below the start are
-// unreadable at once. Their space comes back later (reclaim.ts).
+// Raises the starts of partitions past records that are on the volume and no longer kept (policy.ts). Those are unreadable at once.
+// Their space comes back later (reclaim.ts).
 
 import { batchesOf, readHeader } from '../batch/index.ts';
 import {
   type Command,
-  dueSegments,
-  hasOwnRetention,
   type LogOffset,
   localFirstOf,
   type PartitionPacks,
@@ -13,19 +11,8 @@ import {
   type SegmentSpan,
   type TopicOffset,
 } from '../log/index.ts';
-import {
-  type CleanerParts,
-  type LogRetention,
-  type Partition,
-  partitionsOf,
-  readCommitted,
-} from './parts.ts';
-
-/** What the log's retention would delete if no topic had its own. */
-export interface Due {
-  readonly bySizeBelow: LogOffset;
-  readonly byAgeBelow: LogOffset;
-}
+import { type CleanerParts, partitionsOf, readCommitted } from './parts.ts';
+import { type Due, dueOf, type Limits, limitsOf, type Retention } from './policy.ts';
 
 /** What was found out about a partition as long as its packs stay the same, so that a quiet one costs no reads. */
 interface Known {
@@ -49,30 +36,25 @@ export class Expiry {
   }
 
   /** Resolves once the new starts are committed. A partition that cannot be read does not hold up the others. */
-  async run(retention: LogRetention): Promise<Due> {
+  async run(retention: Retention): Promise<Due> {
     const { log, replicated, appends } = this.#parts;
     const nowMs = Math.floor(replicated.time.certainMs());
     const { segments } = log.layout;
-    const endOfDue = (limits: LogRetention): LogOffset =>
-      dueSegments(segments, { ...limits, nowMs, commit: replicated.commit }, log.full).at(-1)?.end ?? 0;
-    // A full log cannot grow into the space that is left for packs, so it might never reach its size without that.
-    const maxBytes =
-      log.full && retention.maxBytes > 0
-        ? Math.max(1, retention.maxBytes - log.heldBackBytes)
-        : retention.maxBytes;
-    const due = {
-      bySizeBelow: endOfDue({ maxBytes, maxAgeMs: 0 }),
-      byAgeBelow: endOfDue({ ...retention, maxBytes: 0 }),
+    const volume = {
+      segments,
+      commit: replicated.commit,
+      isFull: log.full,
+      heldBackBytes: log.heldBackBytes,
     };
+    const due = dueOf(volume, retention, nowMs);
     const below = Math.max(due.bySizeBelow, due.byAgeBelow);
     const oldMs = retention.maxAgeMs > 0 ? nowMs - retention.maxAgeMs : -Infinity;
     const partitions = partitionsOf(this.#parts);
-    // The log's retention then only bounds the volume.
     const hasBucket = log.tables.committed.bucket !== null;
-    const inherited = hasBucket ? { ...retention, maxAgeMs: 0 } : retention;
     // Nothing may be committed between the look at the segments and this one.
-    const starts = partitions.map(({ place, settings }) =>
-      hasOwnRetention(settings) || hasBucket ? null : this.#startByLog(place, segments, below, oldMs),
+    const rules = partitions.map(
+      ({ place, settings }) =>
+        limitsOf(settings, retention, hasBucket) ?? this.#startByLog(place, segments, below, oldMs),
     );
     const commands: Command[] = [];
     const failures: unknown[] = [];
@@ -80,9 +62,10 @@ export class Expiry {
       failures.push(error);
       return 0;
     };
-    for (const [at, partition] of partitions.entries()) {
-      const { place, asOf } = partition;
-      const start = starts[at] ?? (await this.#startBySettings(partition, inherited, nowMs).catch(failed));
+    for (const [at, { place, asOf }] of partitions.entries()) {
+      const rule = rules[at] as Limits | TopicOffset;
+      const start =
+        typeof rule === 'number' ? rule : await this.#startWithin(place, rule, nowMs).catch(failed);
       const offset = Math.max(start, log.partition(place).first);
       if (this.#isWorthCommand(place, offset, segments))
         commands.push({ startAt: { ...place, asOf, offset } });
@@ -124,20 +107,12 @@ export class Expiry {
     return Math.max(unpacked, lastDue?.to ?? 0);
   }
 
-  async #startBySettings(
-    { place, settings }: Partition,
-    log: LogRetention,
-    nowMs: number,
-  ): Promise<TopicOffset> {
+  async #startWithin(place: PartitionPlace, { ageMs, bytes }: Limits, nowMs: number): Promise<TopicOffset> {
     const held = this.#parts.log.partition(place).committed;
-    // Records in the bucket expire by its index (src/bucket/expiry.ts), so that nothing here waits for it.
-    if (!settings.deletes || localFirstOf(held) > held.start) return 0;
-    // As a broker's default does in Kafka. But the last value of a key must not depend on which logger leads.
-    const inheritedMs = settings.compacts || log.maxAgeMs === 0 ? -1 : log.maxAgeMs;
-    const maxAgeMs = settings.retentionMs ?? inheritedMs;
-    const maxBytes = settings.retentionBytes ?? -1;
-    const byAge = maxAgeMs < 0 ? 0 : await this.#firstSince(place, nowMs - maxAgeMs);
-    const bySize = maxBytes < 0 ? 0 : await this.#firstWithin(place, maxBytes);
+    // Its first records are in the bucket, which nothing here waits for: see saved-expiry.ts.
+    if (localFirstOf(held) > held.start) return 0;
+    const byAge = ageMs === Infinity ? 0 : await this.#firstSince(place, nowMs - ageMs);
+    const bySize = bytes === Infinity ? 0 : await this.#firstWithin(place, bytes);
     return Math.min(Math.max(byAge, bySize), this.#parts.log.tables.commitOf(place.number));
   }
 

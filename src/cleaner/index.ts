@@ -1,3 +1,10 @@
-// The leader's work on old records once a topic has a retention or compaction of its own: cleaner.ts.
+// The leader's work on old records. policy.ts decides what is kept, and cleaner.ts carries that out.
 export { Cleaner, type CleanerFigures } from './cleaner.ts';
-export { type CleanerSizes, DEFAULT_SIZES, type LogRetention } from './parts.ts';
+export { type CleanerSizes, DEFAULT_SIZES } from './parts.ts';
+export {
+  agreedRetention,
+  type KeepSettings,
+  leavesBucket,
+  type MemberSettings,
+  type Retention,
+} from './policy.ts';

@@ -9,12 +9,6 @@ import type {
   TopicSettings,
 } from '../log/index.ts';
 
-/** `DLOG_RETENTION_BYTES` and `DLOG_RETENTION_MS` of this logger. 0 means no limit. */
-export interface LogRetention {
-  readonly maxBytes: number;
-  readonly maxAgeMs: number;
-}
-
 export interface CleanerSizes {
   /** A pack delays the appends behind it, so it is about as large as a message to a follower. */
   readonly packBytes: number;

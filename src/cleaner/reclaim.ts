@@ -2,9 +2,9 @@
 
 import { binarySearch } from '../lib/binary-search.ts';
 import type { LogOffset, SegmentSpan, TopicOffset } from '../log/index.ts';
-import type { Due } from './expiry.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
+import type { Due } from './policy.ts';
 
 /** About what a pack takes besides its batches. It counts as wanted, or small packs would look like space to be won. */
 const PACK_OVERHEAD_BYTES = 256;

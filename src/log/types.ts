@@ -307,6 +307,8 @@ export interface StoredPartition {
   bytesFrom(from: TopicOffset): Promise<number>;
   /** About the size of a span in the last backup. */
   savedBytes(span: OffsetSpan): Promise<number>;
+  /** See `OldRecords.startWithin`. */
+  savedStart(sinceMs: number, bytes: number): Promise<TopicOffset>;
   /** Both as of the end of the log, for the partition that has this number there. */
   producer(id: bigint): ProducerState | null;
   producers(): Iterable<ActiveProducer>;

@@ -1,5 +1,6 @@
-// Connects what loggers agree on besides the log's order: the format level and the name of the default topic.
+// Connects what loggers agree on besides the log's order: the format level, the name of the default topic, and what is kept.
 import type { Logger as PinoLogger } from 'pino';
+import type { KeepSettings } from '../cleaner/index.ts';
 import type { LoggerConfig } from '../config.ts';
 import { messageOf } from '../errors.ts';
 import { topicIdOf } from '../kafka/index.ts';
@@ -8,6 +9,7 @@ import type { DefaultName, WireTransport } from '../peers/index.ts';
 import { DefaultTopic } from './default-topic.ts';
 import type { ReplicationDriver } from './driver/index.ts';
 import { FormatGate } from './format-gate.ts';
+import { MemberProfiles } from './member-settings.ts';
 import { PeerNotes } from './peer-notes.ts';
 
 const UPDATE_MS = 1000;
@@ -18,29 +20,36 @@ export interface AgreementParts {
   readonly log: DurableLog;
   readonly transport: WireTransport;
   readonly replicated: ReplicationDriver;
+  readonly keeps: KeepSettings;
   readonly rename: (to: string) => Promise<void>;
 }
 
 export interface Agreements {
   readonly format: FormatGate;
   readonly defaultTopic: DefaultTopic;
+  readonly profiles: MemberProfiles;
 }
 
 /** Call it before the driver starts. */
 export async function agree(parts: AgreementParts, stack: AsyncDisposableStack): Promise<Agreements> {
-  const { config, out, log, transport, replicated, rename } = parts;
+  const { config, out, log, transport, replicated, keeps, rename } = parts;
   const { id, cluster } = config;
   const setting = config.kafkaTopic || cluster;
   const notes = await PeerNotes.load(config.dataDir, (error) =>
     out.warn(`What the other loggers said was not saved: ${messageOf(error)}`),
   );
   const members = (): string[] => replicated.members.map((member) => member.id);
-  const announce = (defaultName: DefaultName | null): void =>
-    transport.setProfile({
+  const profiles = new MemberProfiles(id, members);
+  const announce = (defaultName: DefaultName | null): void => {
+    const profile = {
       maxFormat: FORMAT_MAX,
       topicSetting: setting,
+      keeps,
       ...(defaultName && { defaultName }),
-    });
+    };
+    profiles.heard(id, profile);
+    transport.setProfile(profile);
+  };
   const format = new FormatGate({ log, notes, members, connected: () => transport.connectedIds() });
   const defaultTopic = new DefaultTopic({
     id,
@@ -64,6 +73,7 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     transport.requireFormat(log.format);
   });
   transport.onProfile((peer, profile) => {
+    profiles.heard(peer, profile);
     format.heard(peer, profile.maxFormat);
     defaultTopic.heard(peer, profile);
   });
@@ -77,5 +87,5 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     clearInterval(timer);
     return notes.save();
   });
-  return { format, defaultTopic };
+  return { format, defaultTopic, profiles };
 }

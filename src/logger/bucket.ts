@@ -8,13 +8,11 @@ import { messageOf } from '../errors.ts';
 import { pause } from '../lib/backoff.ts';
 import { realClock } from '../lib/clock.ts';
 import { bit, type Instruments } from '../lib/metrics.ts';
-import { everySecond } from '../lib/periodic.ts';
 import { RESTORE_FILE } from '../log/index.ts';
 import type { Seed } from '../replica/index.ts';
-import type { Service } from '../service/index.ts';
 import type { LoggerContext } from './cluster.ts';
-import type { ReplicationDriver } from './driver/index.ts';
 import type { Check } from './health/checks.ts';
+import type { Storage } from './storage.ts';
 
 const SEED_POLL_MS = 2000;
 /** About two seconds of the highest rate. With fewer partitions than 256, each gets an object of its own. */
@@ -95,9 +93,9 @@ function followBackup(
 }
 
 export interface BucketWiring {
-  readonly replicated: ReplicationDriver;
+  readonly storage: Storage;
   readonly instruments: Instruments;
-  readonly service: Pick<Service, 'command' | 'defaultTopic'>;
+  readonly defaultTopic: () => string;
 }
 
 /** Starts the bucket's work. Returns what the status says about it. */
@@ -105,16 +103,18 @@ export function keepBucket(
   context: LoggerContext,
   connected: Connected | null,
   wiring: BucketWiring,
-  stack: AsyncDisposableStack,
 ): () => BucketStatus | null {
   const { config, opened, health } = context;
   const bucket = connected && startBucket(context, connected, wiring);
-  if (config.bucketUrl === BUCKET_OFF) leaveBucket(context, wiring, stack);
   const status = (): BucketStatus | null => {
     const state = opened.log.tables.committed.bucket;
     const url = connected?.url ?? state?.url;
     if (url === undefined) return null;
-    const unset = `${config.id} has no bucket, but the log is saved in ${url}: set DLOG_BUCKET_URL`;
+    const remedy =
+      config.bucketUrl === BUCKET_OFF
+        ? `the log leaves it only when DLOG_BUCKET_URL is ${BUCKET_OFF} on all members`
+        : 'set DLOG_BUCKET_URL';
+    const unset = `${config.id} has no bucket, but the log is saved in ${url}: ${remedy}`;
     const ageMs = bucket?.backupAgeMs ?? null;
     return {
       url,
@@ -132,9 +132,9 @@ export function keepBucket(
 }
 
 function startBucket(
-  { config, out, opened }: Context,
+  { config, out }: Context,
   connected: Connected,
-  { replicated, service }: BucketWiring,
+  { storage, defaultTopic }: BucketWiring,
 ): Bucket {
   const { code, url, stores, ending } = connected;
   const settings = {
@@ -142,47 +142,20 @@ function startBucket(
     cluster: config.cluster,
     backupMs: config.bucketBackupMs,
     backupBytes: Math.min(BACKUP_MAX_BYTES, config.retentionBytes * BACKUP_SHARE || Infinity),
-    historyMs: config.bucketHistoryMs,
-    retentionMs: config.bucketRetentionMs,
   };
   const bucket = new code.Bucket(
     {
-      replicated,
-      command: (...commands) => service.command(...commands),
-      defaultTopic: () => service.defaultTopic.name,
+      ...storage.bucketParts,
+      defaultTopic,
       settings,
       stores,
-      log: opened.log,
-      clock: realClock,
       random: () => randomBytes(6).toString('hex'),
       note: (text) => out.info({ event: 'bucket' }, text),
     },
     ending,
   );
-  opened.log.useBucket(bucket);
-  bucket.start();
+  storage.useBucket(bucket);
   return bucket;
-}
-
-/** The operator's order to give up the records that only the bucket has. Its objects stay. */
-function leaveBucket(
-  { out, opened }: Context,
-  { replicated, service }: BucketWiring,
-  stack: AsyncDisposableStack,
-): void {
-  const ending = new AbortController();
-  stack.defer(() => ending.abort());
-  const leave = async (): Promise<void> => {
-    const state = opened.log.tables.atEnd.bucket;
-    if (state === null || replicated.role.kind !== 'leader' || replicated.catchUp !== 'current') return;
-    await service.command({ leaveBucket: true });
-    out.warn({ event: 'bucket' }, `The log no longer uses ${state.url}/${state.folder}`);
-  };
-  everySecond(
-    leave,
-    (error) => out.warn(`The log cannot leave its bucket: ${messageOf(error)}`),
-    ending.signal,
-  );
 }
 
 function checksOf(status: () => BucketStatus | null, { id, bucketBackupMs }: LoggerConfig): Check[] {

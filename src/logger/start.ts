@@ -3,6 +3,7 @@
 import { totalmem } from 'node:os';
 import pino from 'pino';
 import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/index.ts';
+import type { KeepSettings } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
@@ -16,15 +17,17 @@ import { adjustLimits, memoryWarning, messageBytesOf, retentionWarnings, segment
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
 import { followSetting, readTokens, type Tokens } from '../security/index.ts';
-import { Operator, randomTopicId, Service } from '../service/index.ts';
+import { type Appends, Operator, randomTopicId, Service } from '../service/index.ts';
 import { VERSION } from '../version.ts';
 import { type Agreements, agree } from './agreements.ts';
 import { connectBucket, keepBucket } from './bucket.ts';
 import { type Cluster, contextOf, type Die, joinCluster, type LoggerContext } from './cluster.ts';
 import { type DataDirectory, openDataDirectory } from './data-directory.ts';
+import { keptCheck } from './health/checks.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, serveKafka } from './kafka.ts';
 import { materialOf } from './material.ts';
+import { keepSettingsOf } from './member-settings.ts';
 import { cleaningMetrics } from './metrics/cleaning.ts';
 import { createGauges, fileSystemOf } from './metrics/gauges.ts';
 import { apiMetrics, createMetrics, kafkaMetrics, kubernetesHooks, onRecovered } from './metrics/metrics.ts';
@@ -32,6 +35,7 @@ import { RecentStats } from './metrics/stats.ts';
 import { Printer } from './printer.ts';
 import { startSearches } from './search.ts';
 import { shutdown } from './shutdown.ts';
+import { Storage, type StorageParts } from './storage.ts';
 import { keepUp } from './upkeep.ts';
 
 /** Starts a logger; resolves when it serves its API. Rejects with ConfigError for a wrong configuration. */
@@ -111,13 +115,25 @@ async function build(
   const cluster = await joinCluster(context, { label, seed: bucket?.seed }, stack);
   const { election, transport, replicated } = cluster;
   const rename = (to: string): Promise<void> => service.renameDefaultTopic(to);
-  const agreements = await agree({ config, out, log: opened.log, transport, replicated, rename }, stack);
-  const service = serviceOf(context, kubernetes, cluster, agreements, () => bucketStatus());
-  const bucketStatus = keepBucket(context, bucket, { replicated, instruments, service }, stack);
+  const keeps = keepSettingsOf(config, bucket !== null);
+  const agreements = await agree(
+    { config, out, log: opened.log, transport, replicated, keeps, rename },
+    stack,
+  );
+  const storage = storageOf(context, replicated, agreements, keeps, stack);
+  const service = serviceOf(context, kubernetes, cluster, agreements, {
+    appends: storage.appends,
+    bucket: () => bucketStatus(),
+  });
+  const defaultTopic = (): string => agreements.defaultTopic.name;
+  const bucketStatus = keepBucket(context, bucket, { storage, instruments, defaultTopic });
+  cleaningMetrics(instruments, storage.cleaner);
+  health.add(keptCheck(storage.cleaner));
   replicated.onRole(reactToRole({ label, catalog: election.catalog, metrics, out, after: realClock.after }));
   await serve({ context, instruments, kubernetes, cluster, service }, stack);
   replicated.start();
-  keepUp({ ...context, hasBucket: bucket !== null }, kubernetes, cluster, service, stack);
+  for (const job of storage.jobs()) storage.runner.start(job);
+  keepUp(context, kubernetes, cluster, service, stack);
   out.info(
     {
       event: 'started',
@@ -156,13 +172,39 @@ async function dataDirectoryOf(
   return opened;
 }
 
+function storageOf(
+  { config, out, opened, metrics, recent }: LoggerContext,
+  replicated: Cluster['replicated'],
+  { format, profiles }: Agreements,
+  own: KeepSettings,
+  stack: AsyncDisposableStack,
+): Storage {
+  const ending = stack.adopt(new AbortController(), (controller) => controller.abort());
+  const parts: StorageParts = {
+    log: opened.log,
+    replicated,
+    clock: realClock,
+    limits: config,
+    own,
+    members: () => profiles.keepSettings,
+    formatObstacle: (level) => format.obstacle(level),
+    report: (level, text) => out[level]({ event: 'storage' }, text),
+    onAppended: (records, bytes) => {
+      metrics.records.inc(records);
+      metrics.bytes.inc(bytes);
+      recent.stored(bytes);
+    },
+  };
+  return new Storage(parts, ending.signal);
+}
+
 /** The service behind the APIs, and the printer that follows the same log. */
 function serviceOf(
   { config, out, stdout, opened, metrics, recent, health }: LoggerContext,
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
   { format, defaultTopic }: Agreements,
-  bucket: () => BucketStatus | null,
+  stored: { readonly appends: Appends; readonly bucket: () => BucketStatus | null },
 ): Service {
   if (config.printRecords)
     new Printer({
@@ -201,15 +243,10 @@ function serviceOf(
     label: () => label.state(),
     damage: () => opened.log.damage,
     warnings: () => [...health.warnings, ...reports.warnings],
-    bucket,
+    ...stored,
     defaultTopic,
     format: () => opened.log.format,
     formatObstacle: (level) => format.obstacle(level),
-    onAppended: (records, bytes) => {
-      metrics.records.inc(records);
-      metrics.bytes.inc(bytes);
-      recent.stored(bytes);
-    },
     onRead: (records) => metrics.recordsRead.inc(records),
   });
 }
@@ -232,7 +269,6 @@ async function serve(
   const access = await accessOf(context, stack);
   const searches = startSearches({ dataDir: config.dataDir, service, transport, instruments, out }, stack);
   const api = apiOf(context, service, searches, access);
-  cleaningMetrics(instruments, service.cleaner);
   createGauges(instruments, {
     log: opened.log,
     replicated,

@@ -1,5 +1,4 @@
-// The periodic work of a logger: statistics, the recovery mark, reports, health, the leader's fitness, configured topics and retention.
-import type { LogRetention } from '../cleaner/index.ts';
+// The periodic work of a logger: statistics, the recovery mark, reports, health, the leader's fitness, and configured topics.
 import { messageOf } from '../errors.ts';
 import type { Kubernetes } from '../kubernetes/index.ts';
 import { watchFitness } from '../leadership/index.ts';
@@ -11,7 +10,7 @@ import { checkHealth } from './health/index.ts';
 
 /** Starts the periodic work, and follows the members that the StatefulSet wants. */
 export function keepUp(
-  context: LoggerContext & { readonly hasBucket: boolean },
+  context: LoggerContext,
   { wantedMembers }: Kubernetes,
   { replicated, history, reports, label }: Cluster,
   service: Service,
@@ -63,21 +62,4 @@ export function keepUp(
       signal,
     );
   }
-  const { retentionBytes: maxBytes, retentionMs: maxAgeMs } = config;
-  // Until the log has taken note of this logger's bucket, its retention would delete records that are to be saved.
-  const retention = (): LogRetention =>
-    context.hasBucket && opened.log.tables.committed.bucket === null
-      ? { maxBytes: 0, maxAgeMs: 0 }
-      : { maxBytes, maxAgeMs };
-  // What is written between two runs must fit into the space that retention leaves free.
-  if (maxBytes > 0 || maxAgeMs > 0)
-    everySecond(
-      () => replicated.retain(retention()),
-      logged('error', 'Old segments cannot be removed'),
-      signal,
-    );
-  const { cleaner } = service;
-  everySecond(() => cleaner.expire(retention()), logged('error', 'Old records cannot be expired'), signal);
-  everySecond(() => cleaner.reclaim(retention()), logged('error', 'Space cannot be reclaimed'), signal);
-  everySecond(() => cleaner.compact(), logged('error', 'A topic cannot be compacted'), signal);
 }

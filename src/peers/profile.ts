@@ -1,6 +1,6 @@
-// What a logger tells the others about its version and its default topic. It is part of the hello, and a keepalive carries
-// each change.
-import { type FieldsOf, flag, object, optional, positive, text } from '../lib/shapes.ts';
+// What a logger tells the others about its version, its default topic and its retention. It is part of the hello, and a keepalive
+// carries each change.
+import { type FieldsOf, flag, object, oneOf, optional, positive, text, whole } from '../lib/shapes.ts';
 
 export interface DefaultName {
   readonly name: string;
@@ -15,6 +15,10 @@ export interface Profile {
   readonly topicSetting?: string;
   /** The name in force. Absent until it has led or heard of one. */
   readonly defaultName?: DefaultName;
+  /** The variables by which it would delete records: see cleaner/policy.ts. */
+  readonly keeps?: Readonly<Record<'maxBytes' | 'maxAgeMs' | 'bucketAgeMs' | 'historyMs', number>> & {
+    readonly bucket: 'none' | 'set' | 'off';
+  };
 }
 
 export const isDefaultName = object({ name: text, isAgreed: flag }) as (
@@ -25,6 +29,15 @@ const PROFILE: FieldsOf<Profile> = {
   maxFormat: positive,
   topicSetting: optional(text),
   defaultName: optional(isDefaultName),
+  keeps: optional(
+    object({
+      maxBytes: whole,
+      maxAgeMs: whole,
+      bucketAgeMs: whole,
+      historyMs: whole,
+      bucket: oneOf('none', 'set', 'off'),
+    }),
+  ),
 };
 
 export const isProfile = object(PROFILE) as (value: unknown) => value is Profile;

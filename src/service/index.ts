@@ -12,6 +12,7 @@ export type {
 } from '../log/index.ts';
 export { checkSettings, hasOwnRetention, SETTINGS } from '../log/index.ts';
 export type { Admission } from './admission.ts';
+export { Appends, type AppendsParts } from './appends.ts';
 export { type DeclaredTopic, keepTopics, parseDeclaredTopics } from './declared-topics.ts';
 export { Operator } from './operator.ts';
 export type * from './replicated-log.ts';

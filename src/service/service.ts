@@ -1,7 +1,6 @@
 // Implements LoggerService on top of the log and replication. Time, randomness and the rest of the logger come in as parts,
 // so the simulation runs this code too.
 
-import { Cleaner, type CleanerSizes, DEFAULT_SIZES } from '../cleaner/index.ts';
 import type {
   BucketStatus,
   LeaderAddress,
@@ -19,7 +18,7 @@ import { FORMAT, FORMAT_MAX } from '../log/index.ts';
 import { majorityOf } from '../replica/index.ts';
 import { Admission, type AdmissionLimits } from './admission.ts';
 import { announcing } from './announce.ts';
-import { Appends, type AppendsParts } from './appends.ts';
+import type { AppendsParts } from './appends.ts';
 import { AutoCreation, type AutoCreationParts } from './auto-creation.ts';
 import { caughtUp } from './certainty.ts';
 import { GroupAccess } from './group-access.ts';
@@ -32,16 +31,14 @@ import type { LoggerService, NewTopic, Origin, ServedTopic, TopicKey, Validation
 import { LeaderWait, TopicWaiters } from './waiters.ts';
 
 export interface ServiceParts
-  extends Omit<TopicsParts, 'appends' | 'waiters'>,
-    Pick<AppendsParts, 'onAppended' | 'formatObstacle'>,
+  extends Omit<TopicsParts, 'waiters'>,
+    Pick<AppendsParts, 'formatObstacle'>,
     Pick<AutoCreationParts, 'autoCreateTopics' | 'warn'> {
   readonly newTopicId: () => string;
   /** The largest batch of one record that this logger accepts. */
   readonly messageBytes: number;
   readonly clock: Clock;
   readonly calls: RenewalsParts['calls'];
-  /** For the simulation, whose logs are tiny. */
-  readonly cleanerSizes?: CleanerSizes;
   readonly limits: AdmissionLimits & AppendsParts['limits'];
   readonly id: string;
   readonly cluster: string;
@@ -72,24 +69,17 @@ export class Service implements LoggerService {
   readonly admission: Admission;
   readonly coordinator: () => Coordinator;
   readonly groups: GroupAccess;
-  readonly cleaner: Cleaner;
-  /** For the bucket. */
-  readonly command: Appends['command'];
   #stopping = false;
 
   constructor(parts: ServiceParts) {
     const { log, replicated, limits, clock } = parts;
-    const appends = new Appends({ ...parts, lackOfRoom: (number) => this.cleaner.lackOfRoom(number) });
-    this.command = (...commands) => appends.command(...commands);
-    this.cleaner = new Cleaner({ log, replicated, appends, sizes: parts.cleanerSizes ?? DEFAULT_SIZES });
     this.#parts = parts;
     this.#waiters = new TopicWaiters(log.tables, clock);
     replicated.onCommit((commit) => this.#waiters.committed(commit));
     this.#leaderWait = new LeaderWait(replicated, limits.maxPendingRequests, clock);
-    this.#topics = new Topics({ ...parts, appends, waiters: this.#waiters });
+    this.#topics = new Topics({ ...parts, waiters: this.#waiters });
     this.#changes = new TopicChanges({
       ...parts,
-      appends,
       waiters: this.#waiters,
       topics: this.#topics,
       settingBounds: () => ({
@@ -101,7 +91,7 @@ export class Service implements LoggerService {
     this.#autoCreation = new AutoCreation(parts, this);
     this.admission = new Admission(limits, clock);
     this.coordinator = groupsOfLeader(
-      { ...parts, appends, topics: groupTopicsOf(this.#topics, parts.replicated) },
+      { ...parts, topics: groupTopicsOf(this.#topics, parts.replicated) },
       clock,
     );
     this.groups = new GroupAccess(

@@ -5,6 +5,7 @@ const TABLE = 'src/log/tables/pack-table.ts';
 const READER = 'src/log/partitions/partition-reader.ts';
 const RETENTION = 'src/log/retention.ts';
 const EXPIRY = 'src/cleaner/expiry.ts';
+const POLICY = 'src/cleaner/policy.ts';
 const COMPACTOR = 'src/cleaner/compactor.ts';
 
 const table: Command = { tests: ['test/unit/log/tables/pack-table.test.ts'] };
@@ -86,12 +87,12 @@ const FAULTS: Readonly<
     'keptBeyondRetention',
   ],
   "a compacted topic inherits the age of the log's retention": [
-    EXPIRY,
-    'settings.compacts || ',
+    POLICY,
+    'topic.compacts ? 0 : ',
     '',
     'compactedKey',
   ],
-  'a topic that is only compacted expires': [EXPIRY, '!settings.deletes || ', '', 'tombstones'],
+  'a topic that is only compacted expires': [POLICY, '!topic.deletes', 'false', 'tombstones'],
   'the space of other topics costs a topic without settings its packs': [
     EXPIRY,
     'below === 0 ? 0 : ',

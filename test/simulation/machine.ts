@@ -199,7 +199,7 @@ export class Machine implements Holder {
     );
     driver.onRole((role, reason) => this.#options.trace(`${id} ${role.kind} ${role.epoch} (${reason})`));
     const { ledger } = checker;
-    if ('readTopic' in log.inner)
+    if ('layout' in log.inner)
       this.front = new Front({ id, log, driver, clock, random: world.random, ledger });
     driver.onRole(({ kind }) => kind === 'leader' && this.#options.onLeads(this));
     driver.setWantedMembers(this.wanted);

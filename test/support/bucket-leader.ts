@@ -33,7 +33,8 @@ export async function leaderIn(
   };
   const members = [{ uid: log.uid }];
   const parts = {
-    settings: { url, cluster: 'c', historyMs: 1000, backupMs: 1000, backupBytes: Infinity, retentionMs: 0 },
+    settings: { url, cluster: 'c', backupMs: 1000, backupBytes: Infinity },
+    historyMs: () => 1000,
     stores,
     log,
     replicated: {

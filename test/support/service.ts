@@ -2,12 +2,14 @@
 import { encodeBatch, type ProducerStamp, type RecordInput } from '../../src/batch/index.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { realClock } from '../../src/lib/clock.ts';
-import type { PartitionLog } from '../../src/service/index.ts';
+import { Appends, type AppendsParts, type PartitionLog } from '../../src/service/index.ts';
 import { Service, type ServiceParts } from '../../src/service/service.ts';
 import { randomTopicId } from '../../src/service/topics.ts';
 
-export const serviceOn = (parts: Pick<ServiceParts, 'log' | 'replicated'> & Partial<ServiceParts>): Service =>
-  new Service({
+export const serviceOn = (
+  parts: Pick<ServiceParts, 'log' | 'replicated'> & Partial<ServiceParts & AppendsParts>,
+): Service => {
+  const all = {
     id: 'logger-0',
     cluster: 'test',
     version: '0.0.0',
@@ -32,8 +34,11 @@ export const serviceOn = (parts: Pick<ServiceParts, 'log' | 'replicated'> & Part
     warnings: () => [],
     onAppended() {},
     onRead() {},
+    lackOfRoom: () => null,
     ...parts,
-  });
+  } satisfies Omit<ServiceParts, 'appends'> & AppendsParts;
+  return new Service({ appends: new Appends(all), ...all });
+};
 
 export const offered = (records: readonly RecordInput[], producer: ProducerStamp | null) => ({
   bytes: encodeBatch(records, { timestampMs: 0, producer }),

@@ -65,6 +65,8 @@ export interface OldRecords {
   read(id: string, span: OffsetSpan, maxBytes: number): Promise<Buffer>;
   /** The offset of the first batch with this log time or a later one; null if there is none. */
   offsetAt(id: string, timeMs: number): Promise<number | null>;
+  /** Where the saved records begin that are not older than `sinceMs`, or the last `bytes` of them, whichever is later. */
+  startWithin(id: string, sinceMs: number, bytes: number): Promise<number>;
   /** About the size of the batches in the span. */
   sizeOf(id: string, span: OffsetSpan): Promise<number>;
 }

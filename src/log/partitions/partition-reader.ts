@@ -4,7 +4,7 @@ import { batchesOf } from '../../batch/batch.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import { LogDamagedError } from '../failures.ts';
-import type { OffsetSpan, OldRecords } from '../format/bucket-state.ts';
+import type { OldRecords } from '../format/bucket-state.ts';
 import { decodePack } from '../format/pack-batch.ts';
 import type { Content } from '../segments/content.ts';
 import { type LogReader, offsetGone } from '../segments/reader.ts';
@@ -72,7 +72,7 @@ export class PartitionReader {
       const span = { from, to: isPacked ? pack.to : (pack?.from ?? packedBelow) };
       const found = isPacked
         ? batchesFrom(await this.#batchesIn(pack), offset, limits.maxBytes)
-        : await this.#saved(partition, (bucket, id) => bucket.read(id, span, limits.maxBytes));
+        : await this.saved(partition, (bucket, id) => bucket.read(id, span, limits.maxBytes));
       // The bytes are shared, and a caller may change what it gets.
       if (found.length > 0) return [Buffer.from(found)];
       from = span.to;
@@ -81,10 +81,8 @@ export class PartitionReader {
     return await this.#unpacked.read(partition, Math.max(offset, packedBelow), limits);
   }
 
-  async #saved<T>(
-    partition: PartitionPlace,
-    ask: (bucket: OldRecords, id: string) => Promise<T>,
-  ): Promise<T> {
+  /** Asks the bucket about a partition. */
+  async saved<T>(partition: PartitionPlace, ask: (bucket: OldRecords, id: string) => Promise<T>): Promise<T> {
     const id = partitionIdIn(this.#content.tables.topics.committed, partition);
     if (id === null) throw new LoggerError('not-ready', 'the topic was deleted during the read');
     if (this.bucket === null)
@@ -95,10 +93,6 @@ export class PartitionReader {
     return await ask(this.bucket, id);
   }
 
-  savedBytes(partition: PartitionPlace, span: OffsetSpan): Promise<number> {
-    return this.#saved(partition, (bucket, id) => bucket.sizeOf(id, span));
-  }
-
   /** Null if the first record of this time is not one of those that only the bucket has. */
   async #savedOffsetAt(partition: PartitionPlace, timestampMs: number): Promise<TopicOffset | null> {
     const before = this.#table.of(partition);
@@ -107,7 +101,7 @@ export class PartitionReader {
     if (localFirst === before.start) return null;
     // They were all appended below the floor, so a recent time does not need the bucket.
     if ((await this.#reader.offsetAt(timestampMs)) > Math.max(floor.offset, this.#content.first)) return null;
-    const offset = await this.#saved(partition, (bucket, id) => bucket.offsetAt(id, timestampMs));
+    const offset = await this.saved(partition, (bucket, id) => bucket.offsetAt(id, timestampMs));
     return offset !== null && offset < localFirst ? offset : null;
   }
 

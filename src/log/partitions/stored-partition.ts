@@ -67,7 +67,13 @@ export class PartitionView implements StoredPartition {
   }
 
   savedBytes(span: OffsetSpan): Promise<number> {
-    return this.#parts.partitionReader.savedBytes(this.#place, span);
+    return this.#parts.partitionReader.saved(this.#place, (bucket, id) => bucket.sizeOf(id, span));
+  }
+
+  savedStart(sinceMs: number, bytes: number): Promise<TopicOffset> {
+    return this.#parts.partitionReader.saved(this.#place, (bucket, id) =>
+      bucket.startWithin(id, sinceMs, bytes),
+    );
   }
 
   producer(id: bigint): ProducerState | null {

@@ -204,6 +204,7 @@ export class ReplicationDriver implements ReplicatedLog {
   /** Deletes old segments as the leader; the followers do the same when they learn of it. Does nothing once the cleaner decides. */
   async retain(policy: { maxBytes: number; maxAgeMs: number }): Promise<void> {
     if (this.role.kind !== 'leader' || this.#options.log.tables.guardsDeletion) return;
+    if (policy.maxBytes === 0 && policy.maxAgeMs === 0) return;
     const nowMs = this.#time.certainMs();
     const first = await this.#options.log.retain({ ...policy, nowMs, commit: this.commit });
     this.#dispatch({ type: 'log-trimmed', first });

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { endOffsetOf, plainBatches, recordsOf } from '../../../src/batch/index.ts';
 import { type Backup, readBackup } from '../../../src/bucket/backup.ts';
 import { Bucket, folderOf, Reader, seedOf } from '../../../src/bucket/index.ts';
-import { type DurableLog, localFirstOf } from '../../../src/log/index.ts';
+import { localFirstOf } from '../../../src/log/index.ts';
 import { partitionIdIn } from '../../../src/log/partitions/cut.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import { Violation } from '../checker.ts';
@@ -84,15 +84,19 @@ export class Saving extends Keeping {
     const trouble = bucket?.damage ?? bucket?.problem;
     if (trouble && !EXPECTED.test(trouble) && !this.cluster.excused.has(machine))
       this.cluster.violated(new Violation(`${machine.id} reports: ${trouble}`));
-    // As src/logger/upkeep.ts does.
-    super.clean(machine, bucket && state === null ? { maxBytes: 0, maxAgeMs: 0 } : undefined);
+    super.clean(machine);
   }
 
   #start(machine: Machine): Bucket {
     const { world } = this.cluster;
-    const { service, process, driver } = machine;
-    const log = machine.log!.inner as DurableLog;
-    const retentionMs = this.shelf.bucketRetentionMs;
+    const { service, process } = machine;
+    const front = machine.front!;
+    front.keeps = {
+      ...front.keeps,
+      bucketAgeMs: this.shelf.bucketRetentionMs,
+      historyMs: HISTORY_MS,
+      bucket: 'set',
+    };
     const bucket = new Bucket(
       {
         settings: {
@@ -100,22 +104,16 @@ export class Saving extends Keeping {
           cluster: 'c',
           backupMs: 100,
           backupBytes: 4000,
-          historyMs: HISTORY_MS,
-          retentionMs,
         },
         stores: (url) => this.bucket.storeOf(url, process!),
-        log,
-        replicated: driver!,
-        command: service.command,
+        ...front.storage.bucketParts,
         defaultTopic: () => service.defaultTopic.name,
-        clock: machine.front!.clock,
         random: () => world.random.uuid().replaceAll('-', ''),
         note: (text) => this.cluster.trace(`${machine.id}: ${text}`),
       },
       new AbortController().signal,
     );
-    log.useBucket(bucket);
-    bucket.start();
+    front.storage.useBucket(bucket);
     return bucket;
   }
 

@@ -1,7 +1,8 @@
 // Runs the cleaner of every logger, and offers the requests and the checks of runs with retention by topic and compaction.
 import { contentCrc, encodeBatch, recordsOf } from '../../../src/batch/index.ts';
-import type { LogRetention } from '../../../src/cleaner/index.ts';
+import type { LogRetention } from '../../../src/cleaner/policy.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { isPassing } from '../../../src/lib/runner.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { Violation } from '../checker.ts';
 import type { Cluster } from '../cluster.ts';
@@ -41,23 +42,20 @@ export class Keeping {
   }
 
   /** What a logger does each second. */
-  clean(machine: Machine, retention = this.#retentions.get(machine) ?? NO_RETENTION): void {
+  clean(machine: Machine): void {
     const { process, front, driver } = machine;
     if (!process || !front || !driver || process.paused) return;
-    const { cleaner } = front.service;
+    front.keeps = { ...front.keeps, ...this.#retentions.get(machine) };
     const busy = this.#busy.get(process) ?? new Set();
     this.#busy.set(process, busy);
-    const works = {
-      retain: () => driver.retain(retention),
-      expire: () => cleaner.expire(retention),
-      reclaim: () => cleaner.reclaim(retention),
-      compact: () => cleaner.compact(),
-    };
-    for (const [name, work] of Object.entries(works)) {
+    for (const { name, work } of front.storage.jobs()) {
       if (busy.has(name)) continue;
       busy.add(name);
       work()
-        .catch((error: Error) => this.#failed(machine, process, error))
+        .catch((error: Error) => {
+          const isOfBucket = error instanceof LoggerError && error.code.startsWith('bucket-');
+          if (!isPassing(error) && !isOfBucket) this.#failed(machine, process, error);
+        })
         .finally(() => busy.delete(name));
     }
   }

@@ -1,5 +1,6 @@
 // What clients reach of one logger process: the product's service and Kafka's handlers. Only sockets and the wire format are left out.
 
+import type { KeepSettings } from '../../../src/cleaner/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import type { GroupTable } from '../../../src/groups/table.ts';
 import { failed } from '../../../src/kafka/outcome.ts';
@@ -11,8 +12,9 @@ import { APIS, type ApiName, type RequestOf, type ResponseOf } from '../../../sr
 import type { Clock } from '../../../src/lib/clock.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
 import { WorkQueue } from '../../../src/lib/turns.ts';
-import type { SharedLog } from '../../../src/log/index.ts';
+import type { DurableLog } from '../../../src/log/index.ts';
 import type { ReplicationDriver } from '../../../src/logger/driver/index.ts';
+import { Storage } from '../../../src/logger/storage.ts';
 import { Permissions } from '../../../src/security/index.ts';
 import type { Service } from '../../../src/service/index.ts';
 import { ADMIN_SOURCE } from '../../support/kafka-server.ts';
@@ -44,6 +46,8 @@ interface Parts {
 export class Front {
   readonly id: string;
   readonly service: Service;
+  readonly storage: Storage;
+  keeps: KeepSettings = { maxBytes: 0, maxAgeMs: 0, bucketAgeMs: 0, historyMs: 0, bucket: 'none' };
   readonly #parts: Parts;
   readonly #readAhead: ReadAhead;
   readonly #searches = new WorkQueue(4);
@@ -55,23 +59,35 @@ export class Front {
     this.id = id;
     this.#parts = parts;
     this.#readAhead = new ReadAhead(clock.after);
+    const wiring = { log: log.inner as DurableLog, replicated: driver, clock };
+    this.storage = new Storage(
+      {
+        ...wiring,
+        limits: { appendTimeoutMs: 5000 },
+        own: this.keeps,
+        members: () => [this.keeps],
+        formatObstacle: () => null,
+        onAppended() {},
+        report() {},
+        sizes: {
+          packBytes: 1500,
+          reclaimMinBytes: 2000,
+          keysMax: 16,
+          compactionLagMs: 200,
+          gentleTurnMs: Infinity,
+        },
+      },
+      new AbortController().signal,
+    );
     this.service = serviceOn({
       id,
-      log: log.inner as SharedLog,
-      replicated: driver,
-      clock,
+      ...wiring,
+      appends: this.storage.appends,
       defaultTopic: {
         id: DEFAULT.id,
         get name() {
           return log.tables.committed.defaultName ?? DEFAULT.name;
         },
-      },
-      cleanerSizes: {
-        packBytes: 1500,
-        reclaimMinBytes: 2000,
-        keysMax: 16,
-        compactionLagMs: 200,
-        gentleTurnMs: Infinity,
       },
       newTopicId: () => random.uuid(),
     });

@@ -9,6 +9,7 @@ import { Saver } from '../../../src/bucket/saver.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
 import { Packer } from '../../../src/cleaner/packer.ts';
+import { Runner } from '../../../src/lib/runner.ts';
 import { DEFAULT_PLACE, encodePack } from '../../../src/log/index.ts';
 import { leaderIn, URL, valuesIn } from '../../support/bucket-leader.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -34,7 +35,8 @@ function run(t, { parts }, { url = URL, stores = parts.stores, time = { ms: 0 } 
   };
   const clock = { now: () => (time.ms += 1), after };
   const bucket = new Bucket({ ...parts, stores, clock, settings: { ...parts.settings, url } }, t.signal);
-  bucket.start();
+  parts.log.useBucket(bucket);
+  bucket.start(new Runner(clock, t.signal, () => {}));
   return bucket;
 }
 
@@ -192,7 +194,7 @@ async function savedTopics(...retentionsMs: number[]) {
   const memory = new MemoryBucket();
   const leader = await leaderIn(memory);
   leader.clock.ms = 1000 * MINUTE_MS;
-  leader.parts.settings.historyMs = Number.MAX_SAFE_INTEGER;
+  leader.parts.historyMs = () => Infinity;
   for (const [at, ms] of retentionsMs.entries()) {
     const settings = [['retention.ms', String(ms)]];
     await leader.command({ create: { name: `t${at}`, id: `t${at}`, numbers: [at + 1], settings } });
@@ -200,33 +202,41 @@ async function savedTopics(...retentionsMs: number[]) {
   }
   const { partitions } = await leader.save();
   const startOf = (id: string) => leader.log.partitions().find((one) => one.id === id).start;
-  return { memory, leader, partitions, startOf };
+  const cleaner = new Cleaner({ ...leader.parts, appends: leader, sizes: DEFAULT_SIZES });
+  const bucket = new Bucket(leader.parts, AbortSignal.abort());
+  leader.log.useBucket(bucket);
+  return {
+    memory,
+    leader,
+    partitions,
+    startOf,
+    bucket,
+    expire: () => cleaner.expireSaved({ bucketAgeMs: 0 }),
+  };
 }
 
-test('a damaged object does not stop the retention of other partitions', async (t) => {
-  const { memory, leader, partitions, startOf } = await savedTopics(100 * MINUTE_MS, 1000);
+test('a damaged object does not stop the retention of other partitions', async () => {
+  const { memory, leader, partitions, startOf, bucket, expire } = await savedTopics(100 * MINUTE_MS, 1000);
   const [{ key }] = partitions[1].extents;
   memory.objects.delete(`${URL}/${key}`);
   leader.clock.ms += 5000;
-  const bucket = run(t, leader);
-  await eventually('the other has expired', () => startOf('t1-0') === 1);
-  await eventually('the object is named', () => bucket.damage?.includes(key));
+  await expire();
+  assert.equal(startOf('t1-0'), 1);
+  assert.ok(bucket.damage.includes(key));
   assert.equal(startOf('t0-0'), 0);
 });
 
 test('a short retention does not make the leader look at partitions with a long one as often', async (t) => {
-  const { leader, startOf } = await savedTopics(100 * MINUTE_MS, 1000);
+  const { leader, startOf, expire } = await savedTopics(100 * MINUTE_MS, 1000);
   const looks = t.mock.method(Reader.prototype, 'offsetAt');
   const looksAt = (id: string) => looks.mock.calls.filter((call) => call.arguments[1] === id).length;
-  const time = { ms: 0 };
-  run(t, leader, { time });
-  await eventually('it has looked', () => looksAt('t1-0') > 0);
+  await expire();
   leader.clock.ms += 5000;
-  time.ms += 5000;
-  await eventually('the short one has ended', () => startOf('t1-0') === 1);
-  assert.equal(looksAt('t0-0'), 1);
-  time.ms += 5 * MINUTE_MS;
-  await eventually('the long one has its turn', () => looksAt('t0-0') === 2);
+  await expire();
+  assert.deepEqual([startOf('t1-0'), looksAt('t0-0')], [1, 1]);
+  leader.clock.ms += 5 * MINUTE_MS;
+  await expire();
+  assert.equal(looksAt('t0-0'), 2);
 });
 
 test('a pack that begins in the bucket, before another pack, loses nothing in between', async () => {

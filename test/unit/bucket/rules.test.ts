@@ -218,7 +218,7 @@ test('a backup with many partitions is read as it was written', async () => {
 test('every backup of the history stays complete, and none outlives it by much more than half', async () => {
   const bucket = hookedBucket();
   const leader = await leaderIn(bucket);
-  const { historyMs } = leader.parts.settings;
+  const historyMs = leader.parts.historyMs();
   const all = [];
   for (let round = 0; round < 30; round += 1) {
     leader.clock.ms += historyMs / 10;

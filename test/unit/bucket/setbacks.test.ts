@@ -9,6 +9,7 @@ import { Saver } from '../../../src/bucket/saver.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
 import { sweep } from '../../../src/bucket/sweep.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { Runner } from '../../../src/lib/runner.ts';
 import { leaderIn, URL, valuesIn } from '../../support/bucket-leader.ts';
 import { eventually } from '../../support/eventually.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
@@ -93,7 +94,9 @@ test('the pause after a failed backup doubles, up to half a minute', async (t) =
     ...bucket.stores(url),
     put: (key, bytes) => turn().then(() => bucket.stores(url).put(key, bytes)),
   });
-  new Bucket({ ...parts, stores, clock: { now: () => 0, after } }, t.signal).start();
+  new Bucket({ ...parts, stores, clock: { now: () => 0, after } }, t.signal).start(
+    new Runner({ after }, t.signal, () => {}),
+  );
   await eventually('it has tried seven times', () => waits.length === 7);
   assert.deepEqual(waits, [1000, 2000, 4000, 8000, 16_000, 30_000, 30_000]);
 });

@@ -1,0 +1,120 @@
+// Decides what is kept. Every deletion that no client has asked for follows from these pure functions:
+//   1. `agreedRetention`: the log's retention, from the settings of all members. No single logger can shorten it.
+//   2. `limitsOf`: how much of a topic stays readable. expiry.ts and saved-expiry.ts find the offsets, and raise the starts.
+//   3. `dueOf`: which segments the log's retention is done with. They cost a topic without limits its records, unless there is a bucket.
+//   4. `leavesBucket`: whether the records that only the bucket has are given up.
+// Compaction (compactor.ts) removes only what a later record with the same key replaces.
+
+import {
+  dueSegments,
+  hasOwnRetention,
+  type LogOffset,
+  type SegmentSpan,
+  type TopicSettings,
+} from '../log/index.ts';
+import { majorityOf } from '../replica/index.ts';
+
+/** `DLOG_RETENTION_BYTES` and `DLOG_RETENTION_MS`. 0 means no limit. */
+export interface LogRetention {
+  readonly maxBytes: number;
+  readonly maxAgeMs: number;
+}
+
+export interface Retention extends LogRetention {
+  /** `DLOG_BUCKET_RETENTION_MS`. 0 means no limit. */
+  readonly bucketAgeMs: number;
+  /** `DLOG_BUCKET_HISTORY_MS`. Infinity keeps every backup. */
+  readonly historyMs: number;
+}
+
+/** What one logger's variables say. */
+export interface KeepSettings extends Retention {
+  readonly bucket: 'none' | 'set' | 'off';
+}
+
+/** `unheard`: not connected since this logger started. `older`: its version does not announce its settings. */
+export type MemberSettings = KeepSettings | 'unheard' | 'older';
+
+export interface LogState {
+  readonly hasBucket: boolean;
+  /** The volume is full or nearly so. */
+  readonly isTight: boolean;
+}
+
+const KEEP_ALL: Retention = { maxBytes: 0, maxAgeMs: 0, bucketAgeMs: 0, historyMs: Infinity };
+
+/** For each limit, the lowest value by which a majority of the members would delete. `members` includes this logger. */
+export function agreedRetention(
+  own: KeepSettings,
+  members: readonly MemberSettings[],
+  log: LogState,
+): Retention {
+  const wishOf = (member: MemberSettings): Retention => {
+    // A long rollout must not fill the volumes, so older loggers then count as agreeing.
+    if (member === 'older' && log.isTight) return wishOf(own);
+    if (typeof member === 'string') return KEEP_ALL;
+    // With a bucket, the limits are meant for the volume alone. Until the log has that bucket, they would delete records.
+    return member.bucket === 'set' && !log.hasBucket ? KEEP_ALL : member;
+  };
+  const wishes = members.map(wishOf);
+  const agreed = (limitOf: (wish: Retention) => number): number =>
+    wishes.map(limitOf).sort((one, other) => one - other)[majorityOf(wishes.length) - 1] ?? Infinity;
+  const limit = (name: keyof Retention): number => {
+    const value = agreed((wish) => wish[name] || Infinity);
+    return value === Infinity ? 0 : value;
+  };
+  return {
+    maxBytes: limit('maxBytes'),
+    maxAgeMs: limit('maxAgeMs'),
+    bucketAgeMs: limit('bucketAgeMs'),
+    historyMs: agreed(({ historyMs }) => historyMs),
+  };
+}
+
+/** It takes every member, because nothing brings those records back. */
+export const leavesBucket = (members: readonly MemberSettings[]): boolean =>
+  members.length > 0 && members.every((member) => typeof member !== 'string' && member.bucket === 'off');
+
+/** Infinity means no limit. */
+export interface Limits {
+  readonly ageMs: number;
+  readonly bytes: number;
+}
+
+/** The limits of each partition of a topic. Null if it has none of its own, and loses its records with the log's segments. */
+export function limitsOf(topic: TopicSettings, retention: Retention, hasBucket: boolean): Limits | null {
+  if (!hasOwnRetention(topic) && !hasBucket) return null;
+  if (!topic.deletes) return { ageMs: Infinity, bytes: Infinity };
+  // As a broker's default does in Kafka. But the last value of a key goes only if the topic's settings say so.
+  const defaultMs = topic.compacts ? 0 : hasBucket ? retention.bucketAgeMs : retention.maxAgeMs;
+  const limit = (value: number | null): number => (value === null || value < 0 ? Infinity : value);
+  return { ageMs: limit(topic.retentionMs ?? (defaultMs || null)), bytes: limit(topic.retentionBytes) };
+}
+
+/** The ends of the segments that are beyond the log's retention; 0 if none is. */
+export interface Due {
+  readonly bySizeBelow: LogOffset;
+  readonly byAgeBelow: LogOffset;
+}
+
+export interface Volume {
+  readonly segments: readonly SegmentSpan[];
+  readonly commit: LogOffset;
+  readonly isFull: boolean;
+  /** Free space that is left for packs. */
+  readonly heldBackBytes: number;
+}
+
+/** `nowMs` is a time that has certainly been reached. */
+export function dueOf(
+  { segments, commit, isFull, heldBackBytes }: Volume,
+  retention: LogRetention,
+  nowMs: number,
+): Due {
+  const endOfDue = (maxBytes: number, maxAgeMs: number): LogOffset =>
+    dueSegments(segments, { maxBytes, maxAgeMs, nowMs, commit }, isFull).at(-1)?.end ?? 0;
+  // A full log cannot grow into the space that is left for packs, so it might never reach its size without that.
+  const maxBytes =
+    isFull && retention.maxBytes > 0 ? Math.max(1, retention.maxBytes - heldBackBytes) : retention.maxBytes;
+  return { bySizeBelow: endOfDue(maxBytes, 0), byAgeBelow: endOfDue(0, retention.maxAgeMs) };
+}

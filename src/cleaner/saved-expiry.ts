@@ -1,0 +1,57 @@
+// Raises the starts of partitions past records that are in the bucket and beyond their limits (policy.ts). It is a job of its own, so
+// that expiry.ts never waits for the bucket. The bucket's sweep deletes the objects later.
+
+import { LoggerError } from '../errors.ts';
+import type { Command } from '../log/index.ts';
+import { type CleanerParts, partitionsOf } from './parts.ts';
+import { type Limits, limitsOf, type Retention } from './policy.ts';
+
+const PERIOD_MIN_MS = 1000;
+const PERIOD_MAX_MS = 5 * 60_000;
+/** Records outlive their retention by at most this share of it. */
+const PERIOD_SHARE = 1 / 20;
+const BY_SIZE_PERIOD_MS = 10_000;
+
+/** How often to look at a partition. Each new start costs a command, and so a backup. */
+function periodMs({ ageMs, bytes }: Limits): number {
+  const bySizeMs = bytes === Infinity ? Infinity : BY_SIZE_PERIOD_MS;
+  return Math.max(PERIOD_MIN_MS, Math.min(PERIOD_MAX_MS, ageMs * PERIOD_SHARE, bySizeMs));
+}
+
+export class SavedExpiry {
+  readonly #parts: CleanerParts;
+  /** When each number was last looked at, in log time. */
+  #lookedMs = new Map<number, number>();
+
+  constructor(parts: CleanerParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves once the new starts are committed. */
+  async run(retention: Retention): Promise<void> {
+    const { log, replicated, appends } = this.#parts;
+    const startedMs = replicated.time.now();
+    const nowMs = Math.floor(replicated.time.certainMs());
+    const commands: Command[] = [];
+    const lookedMs = new Map<number, number>();
+    for (const { place, settings, asOf } of partitionsOf(this.#parts)) {
+      const limits = limitsOf(settings, retention, true);
+      if (limits === null || (limits.ageMs === Infinity && limits.bytes === Infinity)) continue;
+      const lastMs = this.#lookedMs.get(place.number) ?? -Infinity;
+      const isDue = startedMs - lastMs >= periodMs(limits);
+      lookedMs.set(place.number, isDue ? startedMs : lastMs);
+      if (!isDue) continue;
+      const partition = log.partition(place);
+      const offset = await partition
+        .savedStart(nowMs - limits.ageMs, limits.bytes)
+        .catch((error: unknown) => {
+          // The bucket reports damage. It may last, and must not hold up the other partitions.
+          if (error instanceof LoggerError && error.code === 'bucket-damaged') return 0;
+          throw error;
+        });
+      if (offset > partition.committed.start) commands.push({ startAt: { ...place, asOf, offset } });
+    }
+    if (commands.length > 0) await appends.command(...commands);
+    this.#lookedMs = lookedMs;
+  }
+}

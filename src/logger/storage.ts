@@ -1,0 +1,94 @@
+// Assembles the work on stored records: the cleaner's jobs and the bucket's, on one runner. The simulation runs this too.
+import type { Bucket, BucketParts } from '../bucket/index.ts';
+import {
+  agreedRetention,
+  Cleaner,
+  type CleanerSizes,
+  DEFAULT_SIZES,
+  type KeepSettings,
+  leavesBucket,
+  type MemberSettings,
+  type Retention,
+} from '../cleaner/index.ts';
+import { LoggerError, messageOf } from '../errors.ts';
+import type { Clock } from '../lib/clock.ts';
+import { type Job, Runner } from '../lib/runner.ts';
+import type { DurableLog } from '../log/index.ts';
+import { Appends, type AppendsParts } from '../service/index.ts';
+import type { ReplicationDriver } from './driver/index.ts';
+
+export interface StorageParts extends Pick<AppendsParts, 'formatObstacle' | 'limits' | 'onAppended'> {
+  readonly log: DurableLog;
+  readonly replicated: ReplicationDriver;
+  readonly clock: Clock;
+  readonly own: KeepSettings;
+  /** What each member has announced, this logger included. */
+  readonly members: () => readonly MemberSettings[];
+  readonly report: (level: 'warn' | 'error', text: string) => void;
+  /** For the simulation, whose logs are tiny. */
+  readonly sizes?: CleanerSizes;
+}
+
+export class Storage {
+  readonly #parts: StorageParts;
+  readonly runner: Runner;
+  readonly appends: Appends;
+  readonly cleaner: Cleaner;
+
+  constructor(parts: StorageParts, ending: AbortSignal) {
+    const { log, replicated, clock, report, sizes = DEFAULT_SIZES } = parts;
+    this.#parts = parts;
+    this.appends = new Appends({ ...parts, lackOfRoom: (number) => this.cleaner.lackOfRoom(number) });
+    this.cleaner = new Cleaner({ log, replicated, appends: this.appends, sizes });
+    this.runner = new Runner(clock, ending, (job, error) => {
+      // A warning names the bucket's problems.
+      if (!(error instanceof LoggerError && error.code.startsWith('bucket-')))
+        report('error', `${job.name} has failed: ${messageOf(error)}`);
+    });
+  }
+
+  /** The retention that is in force. */
+  readonly retention = (): Retention => {
+    const { log, own, members } = this.#parts;
+    return agreedRetention(own, members(), {
+      hasBucket: log.tables.committed.bucket !== null,
+      isTight: log.isTight,
+    });
+  };
+
+  /** What a bucket needs of the rest of the storage. */
+  get bucketParts(): Pick<BucketParts, 'log' | 'replicated' | 'clock' | 'command' | 'historyMs'> {
+    const { log, replicated, clock } = this.#parts;
+    const command: BucketParts['command'] = (...commands) => this.appends.command(...commands);
+    return { log, replicated, clock, command, historyMs: () => this.retention().historyMs };
+  }
+
+  useBucket(bucket: Bucket): void {
+    this.#parts.log.useBucket(bucket);
+    bucket.start(this.runner);
+  }
+
+  /** What is written between two rounds must fit into the space that retention leaves free. */
+  jobs(everyMs = 1000): Job[] {
+    const { replicated } = this.#parts;
+    const { cleaner, retention } = this;
+    return [
+      { name: 'Removing old segments', everyMs, work: () => replicated.retain(retention()) },
+      { name: 'Expiry', everyMs, work: () => cleaner.expire(retention()) },
+      { name: 'Expiry in the bucket', everyMs, work: () => cleaner.expireSaved(retention()) },
+      { name: 'Reclaiming space', everyMs, work: () => cleaner.reclaim(retention()) },
+      { name: 'Compaction', everyMs, work: () => cleaner.compact() },
+      { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
+    ];
+  }
+
+  /** Gives up the records that only the bucket has. Its objects stay. */
+  async #leaveBucket(): Promise<void> {
+    const { log, replicated, members, report } = this.#parts;
+    const state = log.tables.atEnd.bucket;
+    const leads = replicated.role.kind === 'leader' && replicated.catchUp === 'current';
+    if (state === null || !leads || !leavesBucket(members())) return;
+    await this.appends.command({ leaveBucket: true });
+    report('warn', `The log no longer uses ${state.url}/${state.folder}`);
+  }
+}

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { agreedRetention, leavesBucket, limitsOf } from '../../../src/cleaner/policy.ts';
+import { settingsOf } from '../../../src/log/index.ts';
+
+const USUAL = { maxBytes: 900, maxAgeMs: 800, bucketAgeMs: 700, historyMs: 600 };
+const SHORT = { maxBytes: 1, maxAgeMs: 1, bucketAgeMs: 1, historyMs: 1 };
+const ALL = { maxBytes: 0, maxAgeMs: 0, bucketAgeMs: 0, historyMs: Infinity };
+const [usual, short, unlimited] = [USUAL, SHORT, ALL].map((limits) => ({ ...limits, bucket: 'none' }));
+const set = { ...SHORT, bucket: 'set' };
+
+describe('the retention in force', () => {
+  for (const [what, members, expected, log] of [
+    ['a single logger has its own', [short], SHORT],
+    ['one logger cannot shorten it', [short, usual, usual], USUAL],
+    ['one logger cannot lift it', [unlimited, usual, usual], USUAL],
+    ['a majority shortens it', [usual, short, short], SHORT],
+    ['two of five cannot', [short, short, usual, usual, unlimited], USUAL],
+    ['one of two cannot', [short, usual], USUAL],
+    ['it holds with a member down', [usual, usual, 'unheard'], USUAL],
+    ['a member that is down keeps all', [short, usual, 'unheard'], USUAL],
+    ['older loggers keep all', [short, 'older', 'older'], ALL],
+    ['older loggers agree once space is short', [usual, 'older', 'older'], USUAL, { isTight: true }],
+    ['short space gives one logger no more say', [short, usual, 'unheard'], USUAL, { isTight: true }],
+    ['limits that are meant for a bucket wait for it', [short, set, set], ALL],
+    ['they hold once the log has it', [short, set, set], SHORT, { hasBucket: true }],
+  ])
+    test(what, () => {
+      assert.deepEqual(
+        agreedRetention(members[0], members, { hasBucket: false, isTight: false, ...log }),
+        expected,
+      );
+    });
+});
+
+test('leaving the bucket takes every member', () => {
+  const off = { ...USUAL, bucket: 'off' };
+  assert.equal(leavesBucket([off, off, off]), true);
+  for (const other of [set, usual, 'unheard', 'older']) assert.equal(leavesBucket([off, off, other]), false);
+  assert.equal(leavesBucket([]), false);
+});
+
+test('the limits of a topic, without a bucket and with one', () => {
+  const limits = (given) =>
+    [false, true].map((hasBucket) => {
+      const found = limitsOf(settingsOf(given, 'LogAppendTime'), USUAL, hasBucket);
+      return found && `${found.ageMs} ms, ${found.bytes} B`;
+    });
+  const twice = (text) => [text, text];
+  assert.deepEqual(limits({}), [null, '700 ms, Infinity B']);
+  assert.deepEqual(limits({ 'retention.bytes': '5' }), ['800 ms, 5 B', '700 ms, 5 B']);
+  assert.deepEqual(limits({ 'retention.ms': '0' }), twice('0 ms, Infinity B'));
+  assert.deepEqual(limits({ 'retention.ms': '-1' }), twice('Infinity ms, Infinity B'));
+  assert.deepEqual(
+    limits({ 'cleanup.policy': 'compact', 'retention.ms': '5' }),
+    twice('Infinity ms, Infinity B'),
+  );
+  assert.deepEqual(limits({ 'cleanup.policy': 'compact,delete' }), twice('Infinity ms, Infinity B'));
+  assert.deepEqual(
+    limits({ 'cleanup.policy': 'compact,delete', 'retention.ms': '5' }),
+    twice('5 ms, Infinity B'),
+  );
+});
