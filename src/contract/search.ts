@@ -257,4 +257,8 @@ export const SEARCH_SCHEMAS = {
   SearchLine: SEARCH_LINE,
   SearchCounts: SEARCH_COUNTS,
   SearchValues: SEARCH_VALUES,
+  SearchStats: SEARCH_STATS,
+  SearchFields: SEARCH_FIELDS,
+  ContextEnd: CONTEXT_END,
+  ContextLine: CONTEXT_LINE,
 };

@@ -1,44 +1,77 @@
 // Where a search continues. It holds offsets and times only, so any logger can take it.
+//
+// Its numbers are in base 36: the order, a check, `-SINCE-UNTIL`, and `-POSITION` for each partition. In a search of several topics,
+// `_TAG` stands before the positions of each. A search by time adds `.` and the numbers of its mark.
+import { hash } from 'node:crypto';
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../errors.ts';
-import type { Period } from './types.ts';
+import type { Mark, Period } from './types.ts';
+
+/** By the tag of a topic, and by partition: the next offset, or backward the one above it. Those that are missing have not begun. */
+export type Positions = ReadonlyMap<number, readonly number[]>;
 
 /** The period is kept because `since=10m` means another time at each request. */
 export interface Cursor extends Period {
   readonly isBackward: boolean;
-  /** By partition: the next offset, or backward the one above it. Later partitions have not begun. */
-  readonly positions: readonly number[];
+  /** In a search by time they do not move: they are the commits at its start. */
+  readonly positions: Positions;
+  /** Only in a search by time. */
+  readonly byTime?: { readonly after: Mark | null } | undefined;
 }
 
+/** What a cursor is good for: one topic, or the topics that the parameter `topic` selects. */
+export type CursorScope = { readonly topicId: string } | { readonly patterns: readonly string[] };
+
 const RADIX = 36;
-const CURSOR = /^([no])([0-9a-z]{1,7})((?:-[0-9a-z]{1,11}){3,})$/;
+const NUMBER = '[0-9a-z]{1,11}';
+const CURSOR = new RegExp(
+  `^([no])([0-9a-z]{1,7})(((?:-${NUMBER}){2,})((?:_${NUMBER}(?:-${NUMBER})+)*)(\\.(?:-${NUMBER}){5}|\\.)?)$`,
+);
 /** Stands for no end. The others are stored one higher. */
 const OPEN = 0;
 
-/** Also covers the topic, so that the offsets of one are never applied to another. */
-const checkOf = (topicId: string, rest: string): string => crc32c(`${topicId} ${rest}`).toString(RADIX);
+/** 48 bits, so that no two topics of a log have the same. */
+export const topicTagOf = (topicId: string): number => 1 + hash('sha256', topicId, 'buffer').readUIntBE(0, 6);
 
-export function encodeCursor(topicId: string, { isBackward, sinceMs, untilMs, positions }: Cursor): string {
-  const numbers = [sinceMs, Number.isFinite(untilMs) ? untilMs + 1 : OPEN, ...positions];
+/** Also covers the scope, so that the offsets of one topic are never applied to another. */
+const checkOf = (scope: CursorScope, rest: string): string =>
+  crc32c(`${'topicId' in scope ? scope.topicId : scope.patterns.join()} ${rest}`).toString(RADIX);
+
+const textOf = (numbers: readonly number[]): string =>
+  numbers.map((one) => `-${one.toString(RADIX)}`).join('');
+const numbersIn = (text: string): number[] =>
+  (text.match(/[0-9a-z]+/g) ?? []).map((digits) => Number.parseInt(digits, RADIX));
+
+export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
+  const { isBackward, sinceMs, untilMs, positions, byTime } = cursor;
   const order = isBackward ? 'n' : 'o';
-  const rest = numbers.map((number) => `-${number.toString(RADIX)}`).join('');
-  return `${order}${checkOf(topicId, order + rest)}${rest}`;
+  const rest = [
+    textOf([sinceMs, Number.isFinite(untilMs) ? untilMs + 1 : OPEN]),
+    ...Array.from(
+      positions,
+      ([tag, offsets]) => ('topicId' in scope ? '' : `_${tag.toString(RADIX)}`) + textOf(offsets),
+    ),
+    byTime === undefined ? '' : `.${textOf(byTime.after ?? [])}`,
+  ].join('');
+  return `${order}${checkOf(scope, order + rest)}${rest}`;
 }
 
 /** Throws LoggerError: invalid-request. */
-export function decodeCursor(topicId: string, text: string): Cursor {
-  const [, order = '', check, rest = ''] = CURSOR.exec(text) ?? [];
-  const numbers = rest
-    .split('-')
-    .slice(1)
-    .map((digits) => Number.parseInt(digits, RADIX));
-  if (check !== checkOf(topicId, order + rest) || !numbers.every(Number.isSafeInteger))
+export function decodeCursor(scope: CursorScope, text: string): Cursor {
+  const [, order = '', check, rest = '', start = '', topics = '', mark] = CURSOR.exec(text) ?? [];
+  if (check !== checkOf(scope, order + rest) || !numbersIn(rest).every(Number.isSafeInteger))
     throw new LoggerError('invalid-request', 'the cursor is damaged, or is not from a search of this topic');
-  const [sinceMs = 0, until = OPEN, ...positions] = numbers;
+  const [sinceMs = 0, until = OPEN, ...offsets] = numbersIn(start);
+  const tagged =
+    'topicId' in scope
+      ? [[topicTagOf(scope.topicId), ...offsets]]
+      : topics.split('_').slice(1).map(numbersIn);
+  const after = mark === undefined || mark === '.' ? null : (numbersIn(mark) as unknown as Mark);
   return {
     isBackward: order === 'n',
     sinceMs,
     untilMs: until === OPEN ? Number.POSITIVE_INFINITY : until - 1,
-    positions,
+    positions: new Map(tagged.map(([tag = 0, ...positions]) => [tag, positions])),
+    byTime: mark === undefined ? undefined : { after },
   };
 }

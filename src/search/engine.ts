@@ -4,21 +4,24 @@ import { LoggerError } from '../errors.ts';
 import { Indexer } from './blocks/indexer.ts';
 import { Indexes, type IndexOptions } from './blocks/indexes.ts';
 import { queryOf } from './query/query.ts';
+import { TimeSearch } from './scan/by-time.ts';
+import { ContextSearch } from './scan/context.ts';
+import { hitMakerOf } from './scan/hits.ts';
 import { PartitionReader } from './scan/reader.ts';
 import { RowSearch } from './scan/rows.ts';
-import { FrequentValues, Histogram, type Tallying } from './scan/tallies.ts';
-import { Walk, type WalkParts } from './scan/walk.ts';
-import type { EngineCalls, IndexState, Order, ReadBatches, Slice, Tally, Upkeep } from './types.ts';
+import type { WalkParts } from './scan/walk.ts';
+import { FieldList, FrequentValues } from './tally/frequent.ts';
+import { Counts, Statistics } from './tally/statistics.ts';
+import { newestFirst } from './tally/tallying.ts';
+import type { EngineCalls, IndexState, Order, ReadBatches, Slice, Tally, Upkeep, Work } from './types.ts';
 
 const SLICE_MS = 50;
-
-interface Work {
-  next(isOver: () => boolean): Promise<Omit<Slice, 'readBytes'>>;
-}
+/** The heap that one tally may fill, and that all of them share. */
+const TALLY_BYTES_MAX = 12 * 1024 * 1024;
+const TALLIES_BYTES_MAX = 32 * 1024 * 1024;
 
 interface Search {
   readonly work: Work;
-  readonly tallying: Tallying | null;
   readonly readers: readonly PartitionReader[];
 }
 
@@ -26,9 +29,12 @@ export class Engine implements EngineCalls {
   readonly #read: ReadBatches;
   readonly #indexes: Indexes;
   readonly #searches = new Map<number, Search>();
+  readonly #sliceMs: number;
   readonly indexer: Indexer;
 
-  constructor(read: ReadBatches, options: IndexOptions) {
+  /** `sliceMs` is for tests. */
+  constructor(read: ReadBatches, options: IndexOptions & { readonly sliceMs?: number }) {
+    this.#sliceMs = options.sliceMs ?? SLICE_MS;
     this.#read = read;
     this.#indexes = new Indexes(options);
     this.indexer = new Indexer(this.#indexes, read, options.blockBytes);
@@ -47,19 +53,34 @@ export class Engine implements EngineCalls {
         index: await this.#indexes.of(range.partition, reader),
       });
     }
-    const { goal } = order;
     const readers = partitions.map(({ reader }) => reader);
-    if (goal.kind === 'rows') {
-      this.#searches.set(id, {
-        work: new RowSearch(partitions, order.isBackward, goal),
-        tallying: null,
-        readers,
-      });
-      return;
-    }
-    const tallying = goal.kind === 'counts' ? new Histogram(order, goal) : new FrequentValues(order, goal);
-    this.#searches.set(id, { work: newestFirst(partitions, tallying), tallying, readers });
+    this.#searches.set(id, { work: await this.#workOf(order, partitions), readers });
   }
+
+  async #workOf(order: Order, partitions: readonly WalkParts[]): Promise<Work> {
+    const { goal } = order;
+    switch (goal.kind) {
+      case 'rows':
+        return new RowSearch(partitions, order.isBackward, goal.limit, hitMakerOf(order, goal));
+      case 'rows-by-time':
+        return new TimeSearch(partitions, order, goal, hitMakerOf(order, goal));
+      case 'context':
+        return await ContextSearch.around(partitions[0] as WalkParts, goal, hitMakerOf(order, goal));
+      case 'counts':
+        return newestFirst(partitions, new Counts(order, goal), this.#tallyBytes);
+      case 'stats':
+        return newestFirst(partitions, new Statistics(order, goal), this.#tallyBytes);
+      case 'values':
+        return newestFirst(partitions, new FrequentValues(order, goal), this.#tallyBytes);
+      case 'fields':
+        return newestFirst(partitions, new FieldList(goal), this.#tallyBytes);
+    }
+  }
+
+  readonly #tallyBytes = (): number => {
+    const tallies = [...this.#searches.values()].filter(({ work }) => work.tally !== undefined);
+    return Math.min(TALLY_BYTES_MAX, TALLIES_BYTES_MAX / tallies.length);
+  };
 
   #search(id: number): Search {
     const search = this.#searches.get(id);
@@ -67,15 +88,15 @@ export class Engine implements EngineCalls {
     return search;
   }
 
-  async next(id: number): Promise<Slice> {
+  async next(id: number, isLate = false): Promise<Slice> {
     const { work, readers } = this.#search(id);
-    const endMs = performance.now() + SLICE_MS;
-    const slice = await work.next(() => performance.now() > endMs);
+    const endMs = performance.now() + this.#sliceMs;
+    const slice = await work.next(() => performance.now() > endMs, isLate);
     return { ...slice, readBytes: readers.reduce((sum, reader) => sum + reader.readBytes, 0) };
   }
 
   async tally(id: number): Promise<Tally> {
-    return (this.#search(id).tallying as Tallying).result();
+    return this.#search(id).work.tally?.() as Tally;
   }
 
   async close(id: number): Promise<void> {
@@ -86,21 +107,4 @@ export class Engine implements EngineCalls {
     void this.indexer.keepUp(upkeep);
     return this.indexer.state;
   }
-}
-
-/** If time runs out, the tally is that of the newest records of all partitions. */
-function newestFirst(partitions: readonly WalkParts[], tallying: Tallying): Work {
-  const walks = partitions.map((parts) => new Walk(parts));
-  const newest = (): Walk | null =>
-    walks.reduce<Walk | null>(
-      (best, walk) => (!walk.isDone && walk.frontierMs >= (best?.frontierMs ?? 0) ? walk : best),
-      null,
-    );
-  return {
-    async next(isOver) {
-      do await newest()?.step(tallying);
-      while (newest() !== null && !isOver());
-      return { hits: [], positions: walks.map(({ position }) => position), isDone: newest() === null };
-    },
-  };
 }

@@ -1,4 +1,20 @@
 // Finds records by their content. docs/internals/search.md explains the design. Only these files are loaded outside of the search thread.
-export { type Cursor, decodeCursor, encodeCursor } from './cursor.ts';
+export {
+  type Cursor,
+  type CursorScope,
+  decodeCursor,
+  encodeCursor,
+  type Positions,
+  topicTagOf,
+} from './cursor.ts';
 export { type OpenSearch, Searches, stateOf } from './searches.ts';
-export { AHEAD_MS_MAX, type Goal, type Hit, type Order, type Period, type Slice } from './types.ts';
+export {
+  AHEAD_MS_MAX,
+  type Goal,
+  type GoalOf,
+  type Hit,
+  type Order,
+  type Period,
+  type Range,
+  type Slice,
+} from './types.ts';

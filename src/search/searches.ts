@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
 import { LoggerError, messageOf } from '../errors.ts';
-import type { LoggerService, PartitionLog, ServedTopic } from '../service/index.ts';
+import type { LoggerService, PartitionLog } from '../service/index.ts';
 import { Calls } from './calls.ts';
 import type { EngineCalls, IndexState, Order, PartitionState, ReadBatches, Slice, Tally } from './types.ts';
 
@@ -21,7 +21,8 @@ export interface SearchesOptions {
 
 /** One search in the thread. All calls reject with search-failed if the thread ends. */
 export interface OpenSearch extends Disposable {
-  next(): Promise<Slice>;
+  /** See `Work.next`. */
+  next(isLate?: boolean): Promise<Slice>;
   tally(): Promise<Tally>;
 }
 
@@ -92,7 +93,7 @@ export class Searches {
   }
 
   /** Rejects with LoggerError: invalid-query, search-failed, shutting-down. */
-  async open({ topicId }: ServedTopic, order: Order): Promise<OpenSearch> {
+  async open(order: Order): Promise<OpenSearch> {
     if (this.#isClosed) throw new LoggerError('shutting-down');
     const thread = this.#thread ?? this.#start();
     const { calls } = thread;
@@ -100,12 +101,11 @@ export class Searches {
     const id = this.#lastId;
     await calls.call('open', id, order);
     thread.hasStarted = true;
-    this.#wanted.set(
-      topicId,
-      Math.max(this.#wanted.get(topicId) ?? 0, performance.now() + this.#timing.searchedMs),
-    );
+    const untilMs = performance.now() + this.#timing.searchedMs;
+    for (const { partition } of order.ranges)
+      this.#wanted.set(partition.topicId, Math.max(this.#wanted.get(partition.topicId) ?? 0, untilMs));
     return {
-      next: () => calls.call('next', id),
+      next: (isLate) => calls.call('next', id, isLate),
       tally: () => calls.call('tally', id),
       [Symbol.dispose]: () => void calls.call('close', id).catch(() => {}),
     };

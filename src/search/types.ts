@@ -1,5 +1,12 @@
 // What the logger's side of a search and its thread exchange.
-import type { SearchCounts, SearchValues } from '../contract/search.ts';
+import type {
+  ContextEnd,
+  SearchCounts,
+  SearchFields,
+  SearchStats,
+  SearchValues,
+  STATISTICS,
+} from '../contract/search.ts';
 
 /** A partition at one moment. */
 export interface PartitionState {
@@ -33,26 +40,76 @@ export interface Period {
  */
 export const AHEAD_MS_MAX = 24 * 60 * 60_000;
 
+/** A record's place in the order by time. These are compared in turn, so equal times keep the stored order. */
+export type Mark = readonly [
+  timeMs: number,
+  logMs: number,
+  topicTag: number,
+  partition: number,
+  offset: number,
+];
+
+export interface RowFormat {
+  readonly withFields: boolean;
+  readonly withHighlights: boolean;
+}
+
+/** At most `buckets` of a round width. They cover `span` even where nothing matches. */
+export interface Timing {
+  readonly buckets: number;
+  readonly span: readonly number[];
+}
+
 export type Goal =
-  | { readonly kind: 'rows'; readonly limit: number; readonly withFields: boolean }
-  /** The buckets cover `span` even where nothing matches. */
-  | { readonly kind: 'counts'; readonly buckets: number; readonly span: readonly number[] }
-  | { readonly kind: 'values'; readonly field: string; readonly limit: number };
+  | ({ readonly kind: 'rows'; readonly limit: number } & RowFormat)
+  | ({ readonly kind: 'rows-by-time'; readonly limit: number; readonly after: Mark | null } & RowFormat)
+  | ({
+      readonly kind: 'context';
+      readonly offset: number;
+      readonly before: number;
+      readonly after: number;
+      /** The fields that make a source; null to recognize them. */
+      readonly same: readonly string[] | null;
+    } & RowFormat)
+  /** Without `by`, by level. */
+  | ({ readonly kind: 'counts'; readonly by?: { readonly field: string; readonly limit: number } } & Timing)
+  | { readonly kind: 'values'; readonly field: string; readonly limit: number }
+  | { readonly kind: 'fields'; readonly limit: number; readonly values: number; readonly sample: number }
+  | {
+      readonly kind: 'stats';
+      readonly by: readonly string[];
+      readonly field: string | null;
+      readonly percents: readonly number[];
+      /** A number stands for that percentile. */
+      readonly sort: (typeof STATISTICS)[number] | number;
+      readonly limit: number;
+      readonly timing: Timing | null;
+    };
+
+export type GoalOf<Kind extends Goal['kind']> = Extract<Goal, { kind: Kind }>;
+
+/** The offsets [low, high) of one partition. */
+export interface Range {
+  readonly partition: PartitionState;
+  /** Stands for the topic in cursors, and orders topics. Above 0. */
+  readonly topicTag: number;
+  /** The name of the topic, if rows should have it. */
+  readonly topic?: string | undefined;
+  readonly low: number;
+  readonly high: number;
+}
 
 export interface Order extends Period {
   readonly query: string;
   readonly goal: Goal;
   readonly isBackward: boolean;
-  /** The offsets [low, high) are searched. By the index of the partition. */
-  readonly ranges: readonly {
-    readonly partition: PartitionState;
-    readonly low: number;
-    readonly high: number;
-  }[];
+  /** By `topicTag`, and then by partition. */
+  readonly ranges: readonly Range[];
 }
 
 export interface Hit {
-  readonly partition: number;
+  /** The place of its partition in `Order.ranges`. */
+  readonly lane: number;
   readonly offset: number;
   /** A batch of this record alone, without compression. */
   readonly batch: Uint8Array;
@@ -63,15 +120,26 @@ export interface Hit {
 /** The result of some milliseconds of work. */
 export interface Slice {
   readonly hits: readonly Hit[];
-  /** Where each partition continues after these hits. Backward, the offsets below are left. */
-  readonly positions: readonly number[];
+  /** In stored order: where each range continues after these hits. Backward, the offsets below are left. */
+  readonly positions?: readonly number[];
+  /** In the order by time: the mark to continue after, and about how many offsets are left. 0 only if no match is. */
+  readonly byTime?: { readonly after: Mark | null; readonly left: number };
   readonly readBytes: number;
   /** True if nothing is left, or the limit is reached. */
   readonly isDone: boolean;
 }
 
-type Totals = 'complete' | 'searched' | 'total' | 'readBytes';
-export type Tally = Omit<SearchCounts, Totals> | Omit<SearchValues, Totals>;
+type Bare<Answer> = Omit<Answer, 'complete' | 'searched' | 'total' | 'readBytes'>;
+export type Tally =
+  Bare<SearchCounts> | Bare<SearchValues> | Bare<SearchStats> | Bare<SearchFields> | ContextEnd;
+
+/** One goal, in the thread. */
+export interface Work {
+  /** Works until `isOver`, and always advances. With `isLate`, it stops looking and gives the rows that it has. */
+  next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>>;
+  /** Of what has been searched so far. */
+  tally?(): Tally;
+}
 
 export interface Upkeep {
   /** All that exist. The indexes of others are deleted. */
@@ -93,7 +161,7 @@ export interface IndexState {
 export interface EngineCalls {
   /** Rejects with invalid-query. */
   open(id: number, order: Order): Promise<void>;
-  next(id: number): Promise<Slice>;
+  next(id: number, isLate?: boolean): Promise<Slice>;
   /** Of what has been searched so far. */
   tally(id: number): Promise<Tally>;
   close(id: number): Promise<void>;

@@ -141,7 +141,7 @@ function encoded({ records, codec, baseOffset, logMs }, stays): Buffer {
 
 /** A partition in memory, with the methods that searches use. */
 class ModelPartition {
-  readonly topicId = 'model';
+  readonly topicId: string;
   readonly offsets = { first: 0, commit: 0 };
   readonly settings = {};
   readonly index: number;
@@ -149,7 +149,8 @@ class ModelPartition {
   bucketBelow = 0;
   batches = [];
 
-  constructor(index: number) {
+  constructor(topicId: string, index: number) {
+    this.topicId = topicId;
     this.index = index;
   }
 
@@ -205,12 +206,15 @@ class ModelPartition {
 }
 
 export class ModelTopic {
-  readonly topicId = 'model';
+  readonly topicId: string;
+  readonly name: string;
   readonly partitions: ModelPartition[];
   logMs = START_MS;
 
-  constructor(partitions: number) {
-    this.partitions = Array.from({ length: partitions }, (_, index) => new ModelPartition(index));
+  constructor(partitions: number, name = 'model') {
+    this.topicId = name;
+    this.name = name;
+    this.partitions = Array.from({ length: partitions }, (_, index) => new ModelPartition(name, index));
   }
 
   partition(index: number): ModelPartition {

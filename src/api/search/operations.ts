@@ -1,21 +1,39 @@
 // The search routes in the OpenAPI document.
 import { EVENTS, linesOf, NDJSON } from '../../contract/index.ts';
 import {
+  CONTEXT_LINE,
   SEARCH_COUNTS,
+  SEARCH_FIELDS,
   SEARCH_LINE,
   SEARCH_ORDERS,
   SEARCH_PARAMETERS,
+  SEARCH_SORTS,
+  SEARCH_STATS,
   SEARCH_VALUES,
 } from '../../contract/search.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 
 const TEXT = { type: 'string' };
 const FLAG = { type: 'boolean', default: false };
-const numberOf = ({ default: usual, max }: { default: number; max: number }) => ({
-  ...whole(1, max),
+const numberOf = ({ default: usual, max }: { default: number; max: number }, min = 1) => ({
+  ...whole(min, max),
   default: usual,
 });
 
+const LIST = { type: 'array', items: TEXT };
+const ANY_OFFSET = whole(0, Number.MAX_SAFE_INTEGER);
+
+/** scope.ts checks the token for each topic. */
+const READING = { tags: ['log'], roles: ['read'], limitedBy: 'handler' } as const;
+
+const FORMAT = [
+  parameter('query', 'fields', 'Add the fields of each record to its row', FLAG),
+  parameter('query', 'highlight', 'Add to each row which of its texts the query matches', FLAG),
+];
+const TALLY_TIMEOUT = parameter('query', 'timeout', 'When to answer with the numbers of the newest records', {
+  ...WAIT,
+  default: '30s',
+});
 const COMMON = [
   parameter(
     'query',
@@ -30,8 +48,15 @@ const COMMON = [
     TEXT,
   ),
   parameter('query', 'until', 'Only events before this time', TEXT),
+  parameter(
+    'query',
+    'topic',
+    'Unless the path names one: topics, prefixes such as `app-*`, or `*` for all that the token may read',
+    LIST,
+  ),
 ];
 const ERRORS = [
+  'unknown-topic',
   'invalid-query',
   'query-too-costly',
   'too-many-requests',
@@ -46,15 +71,18 @@ export const SEARCH: Operation = {
   operationId: 'search',
   summary: 'Search or follow the records that match a query',
   description: 'From any logger, in all partitions. `Accept: text/event-stream` follows the matches live.',
-  tags: ['log'],
-  roles: ['read'],
+  ...READING,
   parameters: [
     ...COMMON,
     parameter('query', 'limit', 'Maximum number of rows', numberOf(SEARCH_PARAMETERS.limit)),
     parameter('query', 'order', 'Which records come first', { enum: SEARCH_ORDERS, default: 'newest' }),
+    parameter('query', 'sort', 'Order by when records were stored, or by the time of their events', {
+      enum: SEARCH_SORTS,
+      default: 'stored',
+    }),
     parameter('query', 'cursor', 'Continue an earlier search, with its order, `since` and `until`', TEXT),
     parameter('query', 'timeout', 'When to end with a cursor, such as 2s', { ...WAIT, default: '30s' }),
-    parameter('query', 'fields', 'Add the fields of each record to its row', FLAG),
+    ...FORMAT,
     parameter('query', 'progress', 'Report progress between the rows', FLAG),
     parameter('header', 'Last-Event-ID', 'An event stream continues at this cursor', TEXT),
   ],
@@ -69,12 +97,19 @@ export const SEARCH: Operation = {
 
 export const COUNTS: Operation = {
   operationId: 'searchCounts',
-  summary: 'Count the matches of a query over time, by level',
-  tags: ['log'],
-  roles: ['read'],
+  summary: 'Count the matches of a query over time, by level or another field',
+  ...READING,
   parameters: [
     ...COMMON,
     parameter('query', 'buckets', 'Maximum number of buckets', numberOf(SEARCH_PARAMETERS.buckets)),
+    parameter('query', 'by', 'Count by the values of this field instead of by level', TEXT),
+    parameter(
+      'query',
+      'limit',
+      'With `by`: maximum number of values',
+      whole(1, SEARCH_PARAMETERS.series.max),
+    ),
+    TALLY_TIMEOUT,
   ],
   responses: { '200': json('The counts', SEARCH_COUNTS) },
   errors: ERRORS,
@@ -83,13 +118,101 @@ export const COUNTS: Operation = {
 export const VALUES: Operation = {
   operationId: 'searchValues',
   summary: 'Find the most frequent values of a field among the matches of a query',
-  tags: ['log'],
-  roles: ['read'],
+  ...READING,
   parameters: [
     { ...parameter('query', 'field', 'The name of the field, such as service', TEXT), required: true },
     ...COMMON,
     parameter('query', 'limit', 'Maximum number of values', numberOf(SEARCH_PARAMETERS.values)),
+    TALLY_TIMEOUT,
   ],
   responses: { '200': json('The values', SEARCH_VALUES) },
   errors: ERRORS,
+};
+
+export const STATS: Operation = {
+  operationId: 'searchStats',
+  summary: 'Count the matches of a query by fields, and measure a number, duration or size',
+  ...READING,
+  parameters: [
+    ...COMMON,
+    parameter('query', 'by', 'The fields to group by', { ...LIST, maxItems: 5 }),
+    parameter('query', 'field', 'The field to measure, such as duration', TEXT),
+    parameter('query', 'percentiles', 'With `field`: percents; 50, 95 and 99 by default', {
+      type: 'array',
+      items: { type: 'number', minimum: 0, maximum: 100 },
+      maxItems: 10,
+    }),
+    parameter('query', 'sort', 'count, sum, avg, min, max, or a percentile such as p95', {
+      ...TEXT,
+      default: 'count',
+    }),
+    parameter('query', 'limit', 'Maximum number of groups', numberOf(SEARCH_PARAMETERS.groups)),
+    parameter(
+      'query',
+      'buckets',
+      'Also divide each group into at most so many buckets of time',
+      whole(1, SEARCH_PARAMETERS.buckets.max),
+    ),
+    TALLY_TIMEOUT,
+  ],
+  responses: { '200': json('The groups', SEARCH_STATS) },
+  errors: ERRORS,
+};
+
+export const FIELDS: Operation = {
+  operationId: 'searchFields',
+  summary: 'List the fields of the matches of a query, with their most frequent values',
+  ...READING,
+  parameters: [
+    ...COMMON,
+    parameter('query', 'limit', 'Maximum number of fields', numberOf(SEARCH_PARAMETERS.fields)),
+    parameter(
+      'query',
+      'values',
+      'Maximum number of values of each',
+      numberOf(SEARCH_PARAMETERS.fieldValues, 0),
+    ),
+    parameter(
+      'query',
+      'sample',
+      'Look at only so many of the newest matches',
+      whole(1, Number.MAX_SAFE_INTEGER),
+    ),
+    TALLY_TIMEOUT,
+  ],
+  responses: { '200': json('The fields', SEARCH_FIELDS) },
+  errors: ERRORS,
+};
+
+export const CONTEXT: Operation = {
+  operationId: 'searchContext',
+  summary: 'Read the lines before and after a record that come from its source',
+  ...READING,
+  parameters: [
+    { ...parameter('query', 'offset', 'That of the record', ANY_OFFSET), required: true },
+    parameter('query', 'partition', 'That of the record', { ...whole(0, 2 ** 31 - 1), default: 0 }),
+    parameter('query', 'topic', 'That of the record, unless the path names it', TEXT),
+    parameter('query', 'before', 'Lines before it', numberOf(SEARCH_PARAMETERS.context, 0)),
+    parameter('query', 'after', 'Lines after it', numberOf(SEARCH_PARAMETERS.context, 0)),
+    parameter(
+      'query',
+      'same',
+      'The fields that make a source, instead of the recognized ones. Empty for all lines',
+      { ...LIST, maxItems: 5 },
+    ),
+    parameter('query', 'timeout', 'When to answer with the lines that were found', {
+      ...WAIT,
+      default: '5s',
+    }),
+    parameter('query', 'q', 'The query for `highlight`', TEXT),
+    ...FORMAT,
+  ],
+  responses: {
+    '200': {
+      description:
+        'The lines in stored order, the record among them, and a last line that names their source',
+      content: { [NDJSON]: { schema: linesOf(CONTEXT_LINE) } },
+    },
+  },
+  errors: [...ERRORS, 'unknown-partition', 'invalid-offset', 'offset-gone', 'offset-out-of-range'],
 };

@@ -1,9 +1,17 @@
 // The parameters of searches. All are checked before anything is read, except the query, which the search thread parses.
 import type { FastifyRequest } from 'fastify';
-import { SEARCH_ORDERS, SEARCH_PARAMETERS } from '../../contract/search.ts';
+import { SEARCH_ORDERS, SEARCH_PARAMETERS, SEARCH_SORTS, STATISTICS } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
 import { parseMoment } from '../../lib/moments.ts';
-import { type Cursor, decodeCursor, type Goal, type Period } from '../../search/index.ts';
+import {
+  type Cursor,
+  type CursorScope,
+  decodeCursor,
+  type Goal,
+  type GoalOf,
+  type Period,
+  type Positions,
+} from '../../search/index.ts';
 import {
   choiceOf,
   duration,
@@ -12,24 +20,42 @@ import {
   wantsEvents,
   wholeNumber,
 } from '../request/parameters.ts';
+import { partitionIndexOf } from '../request/topics.ts';
+import { listOf } from './scope.ts';
 
 export interface SearchRequest extends Period {
   readonly query: string;
   readonly goal: Goal;
   readonly isBackward: boolean;
   /** Those of a cursor; null at the beginning. */
-  readonly positions: readonly number[] | null;
+  readonly positions: Positions | null;
+  /** The only partition to search. */
+  readonly partition?: number;
+  readonly timeoutMs: number;
 }
 
 export interface RowsRequest extends SearchRequest {
   readonly isLive: boolean;
   readonly hasSince: boolean;
   readonly withProgress: boolean;
-  readonly timeoutMs: number;
 }
 
-const COMMON = ['q', 'since', 'until'] as const;
+export interface ContextRequest extends SearchRequest {
+  readonly goal: GoalOf<'context'>;
+  readonly partition: number;
+}
+
+const COMMON = ['q', 'since', 'until', 'topic', 'timeout'] as const;
+/** These may repeat. */
+const LISTS = ['topic', 'by', 'percentiles', 'same'];
 const FIELD_CHARS_MAX = 512;
+const FIELDS_MAX = 5;
+const PERCENTS_MAX = 10;
+const DEFAULT_PERCENTS = '50,95,99';
+/** In one answer: groups times buckets, or fields times values. */
+const POINTS_MAX = 10_000;
+/** The first line of a source has no lines before it, and only the whole log shows that. */
+const CONTEXT_MS = 5000;
 
 const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
 
@@ -46,71 +72,202 @@ function periodOf({ since, until }: Query<'since' | 'until'>, nowMs: number): Pe
   return { sinceMs, untilMs };
 }
 
+/** As `readQuery`. The values of a list that repeats are joined by commas. */
+function parametersOf<const Names extends readonly string[]>(
+  { query }: FastifyRequest,
+  names: Names,
+): Query<Names[number]> {
+  const given = Object.entries(query as Record<string, string | string[]>);
+  return readQuery(
+    Object.fromEntries(
+      given.map(([name, value]) => [name, LISTS.includes(name) ? listOf(value).join() : value]),
+    ),
+    names,
+  );
+}
+
 const numberOf = (
   name: string,
   text: string | undefined,
   bounds: { default: number; max: number },
-): number => (text === undefined ? bounds.default : wholeNumber(name, text, [1, bounds.max]));
+  min = 1,
+): number => (text === undefined ? bounds.default : wholeNumber(name, text, [min, bounds.max]));
 
 const flagOf = (name: string, text = 'false'): boolean => choiceOf(name, text, ['true', 'false']) === 'true';
 
-export function rowsRequestOf(
-  { query: given, headers }: FastifyRequest,
-  topicId: string,
-  maxMs: number,
-): RowsRequest {
-  const query = readQuery(given, [...COMMON, 'limit', 'order', 'cursor', 'progress', 'fields', 'timeout']);
+const formatOf = ({ fields, highlight }: Query<'fields' | 'highlight'>) => ({
+  withFields: flagOf('fields', fields),
+  withHighlights: flagOf('highlight', highlight),
+});
+
+function fieldOf(name: string, text = ''): string {
+  if (text === '' || text.length > FIELD_CHARS_MAX)
+    throw invalid(`${name} must be the name of a field, such as service`);
+  return text;
+}
+
+function fieldsOf(name: string, text = ''): string[] {
+  const fields = text === '' ? [] : listOf(text).map((one) => fieldOf(name, one.trim()));
+  if (fields.length > FIELDS_MAX) throw invalid(`${name} has more than ${FIELDS_MAX} fields`);
+  return fields;
+}
+
+function requireFewPoints(limit: number, name: string, each: number): void {
+  if (limit * each > POINTS_MAX)
+    throw invalid(`limit (${limit}) times ${name} (${each}) is more than ${POINTS_MAX}: lower one of them`);
+}
+
+/** A search of the whole period, the newest records first. */
+const commonOf = (query: Query<(typeof COMMON)[number]>, maxMs: number): Omit<SearchRequest, 'goal'> => ({
+  query: query.q ?? '',
+  ...periodOf(query, Date.now()),
+  isBackward: true,
+  positions: null,
+  timeoutMs: query.timeout === undefined ? maxMs : duration('timeout', query.timeout, maxMs),
+});
+
+export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs: number): RowsRequest {
+  const { headers } = request;
+  const query = parametersOf(request, [
+    ...COMMON,
+    'limit',
+    'order',
+    'sort',
+    'cursor',
+    'progress',
+    'fields',
+    'highlight',
+  ]);
   const isLive = wantsEvents(headers.accept);
   const order = query.order === undefined ? null : choiceOf('order', query.order, SEARCH_ORDERS);
+  const sort = query.sort === undefined ? null : choiceOf('sort', query.sort, SEARCH_SORTS);
   if (isLive && ((query.limit ?? query.progress ?? query.timeout) !== undefined || order === 'newest'))
     throw invalid('an event stream has no limit, progress or timeout, and its order is oldest');
+  if (isLive && sort === 'time') throw invalid('an event stream is in stored order: omit sort');
   // A browser that reconnects repeats its URL, and adds the last id that it received.
   const text = (isLive && String(headers['last-event-id'] ?? '')) || query.cursor;
-  const cursor: Cursor | null = text === undefined ? null : decodeCursor(topicId, text);
-  if (isLive && cursor?.isBackward) throw invalid('an event stream needs the cursor in `follow`');
+  const cursor: Cursor | null = text === undefined ? null : decodeCursor(scope, text);
+  const isByTime = cursor === null ? sort === 'time' : cursor.byTime !== undefined;
+  if (isLive && (cursor?.isBackward || isByTime))
+    throw invalid('an event stream needs the cursor in `follow`');
   if (cursor !== null && order !== null && cursor.isBackward !== (order === 'newest'))
     throw invalid('the cursor is from a search in the other order');
+  if (sort !== null && isByTime !== (sort === 'time'))
+    throw invalid('the cursor is from a search with another sort');
   const limit = isLive ? Number.POSITIVE_INFINITY : numberOf('limit', query.limit, SEARCH_PARAMETERS.limit);
+  const rows = { limit, ...formatOf(query) };
   return {
-    query: query.q ?? '',
-    goal: { kind: 'rows', limit, withFields: flagOf('fields', query.fields) },
+    ...commonOf(query, maxMs),
+    goal: isByTime
+      ? { kind: 'rows-by-time', after: cursor?.byTime?.after ?? null, ...rows }
+      : { kind: 'rows', ...rows },
     isLive,
     hasSince: query.since !== undefined,
-    timeoutMs: query.timeout === undefined ? maxMs : duration('timeout', query.timeout, maxMs),
     withProgress: flagOf('progress', query.progress),
-    ...periodOf(query, Date.now()),
-    ...(cursor ?? { isBackward: !isLive && order !== 'oldest', positions: null }),
+    ...(cursor ?? { isBackward: !isLive && order !== 'oldest' }),
   };
 }
 
-export function countsRequestOf(request: FastifyRequest): SearchRequest {
-  const query = readQuery(request.query, [...COMMON, 'buckets']);
-  const nowMs = Date.now();
-  const period = periodOf(query, nowMs);
-  const ends = [
-    ...(query.since === undefined ? [] : [period.sinceMs]),
-    ...(query.until !== undefined ? [period.untilMs - 1] : query.since === undefined ? [] : [nowMs]),
-  ];
-  const span = ends.map((ms) => Math.max(ms, period.sinceMs));
-  const buckets = numberOf('buckets', query.buckets, SEARCH_PARAMETERS.buckets);
+export function contextRequestOf(request: FastifyRequest, maxMs: number): ContextRequest {
+  const query = parametersOf(request, [
+    'offset',
+    'partition',
+    'before',
+    'after',
+    'same',
+    'topic',
+    'timeout',
+    'q',
+    'fields',
+    'highlight',
+  ]);
+  if (query.offset === undefined) throw invalid('offset must be that of the record');
   return {
-    query: query.q ?? '',
-    ...period,
-    isBackward: true,
-    positions: null,
-    goal: { kind: 'counts', buckets, span },
+    ...commonOf(query, maxMs),
+    ...(query.timeout === undefined && { timeoutMs: Math.min(maxMs, CONTEXT_MS) }),
+    partition: partitionIndexOf(request),
+    goal: {
+      kind: 'context',
+      offset: wholeNumber('offset', query.offset, [0, Number.MAX_SAFE_INTEGER - 1], 'invalid-offset'),
+      before: numberOf('before', query.before, SEARCH_PARAMETERS.context, 0),
+      after: numberOf('after', query.after, SEARCH_PARAMETERS.context, 0),
+      same: query.same === undefined ? null : fieldsOf('same', query.same),
+      ...formatOf(query),
+    },
   };
 }
 
-export function valuesRequestOf(request: FastifyRequest): SearchRequest {
-  const query = readQuery(request.query, [...COMMON, 'field', 'limit']);
-  const { field = '' } = query;
-  if (field === '' || field.length > FIELD_CHARS_MAX)
-    throw invalid('field must be the name of a field, such as service');
-  const goal = {
-    kind: 'values',
-    field,
-    limit: numberOf('limit', query.limit, SEARCH_PARAMETERS.values),
-  } as const;
-  return { query: query.q ?? '', ...periodOf(query, Date.now()), isBackward: true, positions: null, goal };
+function timingOf(query: Query<'since' | 'until' | 'buckets'>, { sinceMs, untilMs }: Period) {
+  const ends = [
+    ...(query.since === undefined ? [] : [sinceMs]),
+    ...(query.until !== undefined ? [untilMs - 1] : query.since === undefined ? [] : [Date.now()]),
+  ];
+  const span = ends.map((ms) => Math.max(ms, sinceMs));
+  return { buckets: numberOf('buckets', query.buckets, SEARCH_PARAMETERS.buckets), span };
+}
+
+export function countsRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+  const query = parametersOf(request, [...COMMON, 'buckets', 'by', 'limit']);
+  const common = commonOf(query, maxMs);
+  const timing = timingOf(query, common);
+  if (query.by === undefined && query.limit === undefined)
+    return { ...common, goal: { kind: 'counts', ...timing } };
+  const [field, other] = fieldsOf('by', query.by);
+  if (field === undefined || other !== undefined)
+    throw invalid('by must be the name of one field, such as service');
+  const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.series);
+  requireFewPoints(limit, 'buckets', timing.buckets);
+  return { ...common, goal: { kind: 'counts', by: { field, limit }, ...timing } };
+}
+
+export function valuesRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+  const query = parametersOf(request, [...COMMON, 'field', 'limit']);
+  const field = fieldOf('field', query.field);
+  const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.values);
+  return { ...commonOf(query, maxMs), goal: { kind: 'values', field, limit } };
+}
+
+export function fieldsRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+  const query = parametersOf(request, [...COMMON, 'limit', 'values', 'sample']);
+  const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.fields);
+  const values = numberOf('values', query.values, SEARCH_PARAMETERS.fieldValues, 0);
+  requireFewPoints(limit, 'values', values);
+  const sample = numberOf('sample', query.sample, {
+    default: Number.POSITIVE_INFINITY,
+    max: Number.MAX_SAFE_INTEGER,
+  });
+  return { ...commonOf(query, maxMs), goal: { kind: 'fields', limit, values, sample } };
+}
+
+const percentIn = (text: string): number | null =>
+  /^\d{1,3}(?:\.\d{1,4})?$/.test(text) && Number(text) <= 100 ? Number(text) : null;
+
+function percentsOf(text = DEFAULT_PERCENTS): number[] {
+  const percents = text === '' ? [] : listOf(text).map(percentIn);
+  if (percents.length <= PERCENTS_MAX && percents.every((one) => one !== null)) return percents;
+  throw invalid(
+    `percentiles is ${JSON.stringify(text)}: expected up to ${PERCENTS_MAX} numbers from 0 to 100, such as 50,99.9`,
+  );
+}
+
+function sortOf(text = 'count'): GoalOf<'stats'>['sort'] {
+  const sort = STATISTICS.find((one) => one === text) ?? (text[0] === 'p' ? percentIn(text.slice(1)) : null);
+  if (sort !== null) return sort;
+  throw invalid(
+    `sort is ${JSON.stringify(text)}: expected ${STATISTICS.join(', ')} or a percentile such as p95`,
+  );
+}
+
+export function statsRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+  const query = parametersOf(request, [...COMMON, 'field', 'by', 'percentiles', 'sort', 'limit', 'buckets']);
+  const common = commonOf(query, maxMs);
+  const field = query.field === undefined ? null : fieldOf('field', query.field);
+  const [sort, percents] = [sortOf(query.sort), percentsOf(query.percentiles)];
+  if (field === null && (sort !== 'count' || query.percentiles !== undefined))
+    throw invalid('percentiles, and a sort other than count, need the field to measure');
+  const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.groups);
+  const by = fieldsOf('by', query.by);
+  const timing = query.buckets === undefined ? null : timingOf(query, common);
+  requireFewPoints(by.length === 0 ? 1 : limit, 'buckets', timing?.buckets ?? 1);
+  return { ...common, goal: { kind: 'stats', by, field, percents, sort, limit, timing } };
 }

@@ -1,66 +1,69 @@
-// GET /api/v1/search, as rows or as an event stream, and its counts and values. The search thread does the work; these routes write
-// its results no faster than the client reads them.
+// GET /api/v1/search, as rows or as an event stream, with the context of a row and statistics. The search thread does the work;
+// these routes write its results no faster than the client reads them.
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { EVENTS, jsonOf, NDJSON } from '../../contract/index.ts';
-import type { SearchEnd } from '../../contract/search.ts';
-import type { LoggerError } from '../../errors.ts';
+import type { ContextEnd, SearchEnd } from '../../contract/search.ts';
+import { LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import type { Hit } from '../../search/index.ts';
-import type { ServedTopic } from '../../service/index.ts';
+import { type Hit, type Positions, topicTagOf } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
-import { topicOf, withTopics } from '../request/topics.ts';
-import { COUNTS, SEARCH, VALUES } from './operations.ts';
+import { partitionIn, withTopics } from '../request/topics.ts';
+import { CONTEXT, COUNTS, FIELDS, SEARCH, STATS, VALUES } from './operations.ts';
 import {
+  contextRequestOf,
   countsRequestOf,
+  fieldsRequestOf,
   type RowsRequest,
   rowsRequestOf,
   type SearchRequest,
+  statsRequestOf,
   valuesRequestOf,
 } from './request.ts';
 import { SearchRun } from './run.ts';
+import { type Scope, scopeNow, scopeOf } from './scope.ts';
 
 export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { service, bounds } = context;
   for (const [path, operation] of withTopics('/search', SEARCH))
     app.get(path, { config: { operation } }, async (request, reply) => {
-      const topic = await searchedTopic(request, context);
-      const wanted = rowsRequestOf(request, topic.topicId, context.bounds.searchMs);
-      await (wanted.isLive ? followLive : sendRows)(topic, wanted, reply, context);
+      const scope = await scopeOf(request, service);
+      const wanted = rowsRequestOf(request, scope, bounds.searchMs);
+      await (wanted.isLive ? followLive : sendRows)(scope, wanted, reply, context);
     });
+  for (const [path, operation] of withTopics('/search/context', CONTEXT))
+    app.get(path, { config: { operation } }, (request, reply) => sendContext(request, reply, context));
   const tallies = [
     ['/search/counts', COUNTS, countsRequestOf],
     ['/search/values', VALUES, valuesRequestOf],
+    ['/search/stats', STATS, statsRequestOf],
+    ['/search/fields', FIELDS, fieldsRequestOf],
   ] as const;
   for (const [route, described, requestOf] of tallies)
     for (const [path, operation] of withTopics(route, described))
       app.get(path, { config: { operation } }, async (request, reply) => {
-        const wanted = requestOf(request);
-        return await tally(await searchedTopic(request, context), wanted, reply, context);
+        const wanted = requestOf(request, bounds.searchMs);
+        return await tally(await scopeOf(request, service), wanted, reply, context);
       });
 }
 
-/** Every search covers this one topic, with all its partitions. */
-async function searchedTopic(request: FastifyRequest, { service }: ApiContext): Promise<ServedTopic> {
-  const topic = await topicOf(request, service);
-  // An answer says that it is complete, or that an event stream begins now.
-  await service.caughtUp();
-  return topic;
-}
-
 async function tally(
-  topic: ServedTopic,
+  scope: Scope,
   wanted: SearchRequest,
   reply: FastifyReply,
   context: ApiContext,
 ): Promise<object> {
   const inTime = within(context.bounds.searchMs, context.searchReaders.enter(reply.raw));
-  using run = await SearchRun.begin(context.searches, topic, wanted);
-  while (!run.isDone && !inTime.aborted) await run.slice(inTime).next();
-  const { progress, isDone: complete } = run;
+  using run = await SearchRun.begin(context.searches, scope, wanted);
+  // A slice that is under way is waited for, so that the numbers belong to the progress.
+  const endMs = performance.now() + wanted.timeoutMs;
+  do await run.slice(inTime).next();
+  while (!run.isDone && !inTime.aborted && performance.now() < endMs);
+  const { progress, isComplete: complete } = run;
   reply.header('cache-control', 'no-store');
   return { ...(await run.tally()), complete, ...progress };
 }
@@ -110,28 +113,32 @@ function failureOf(error: unknown, { log }: ApiContext): LoggerError {
 }
 
 async function sendRows(
-  topic: ServedTopic,
+  scope: Scope,
   wanted: RowsRequest,
   reply: FastifyReply,
   context: ApiContext,
 ): Promise<void> {
   const { bounds } = context;
   const left = context.searchReaders.enter(reply.raw);
-  using run = await SearchRun.begin(context.searches, topic, wanted);
+  using run = await SearchRun.begin(context.searches, scope, wanted);
   const inTime = within(wanted.timeoutMs, left);
+  const lateMs = performance.now() + bounds.searchMs;
   const response = begin(reply, NDJSON);
   if (reply.request.method === 'HEAD') return void response.end();
   response.flushHeaders();
   let failure: LoggerError | null = null;
+  let isLate = false;
   try {
     let reportMs = performance.now() + bounds.searchProgressMs;
     // The deadline counts only once the cursor has moved, so that each continuation advances.
     for (
       let signal = left;
-      !run.isDone && !signal.aborted;
-      signal = run.progress.searched > 0 ? inTime : left
+      !run.isDone && !signal.aborted && !isLate;
+      signal = run.hasMoved ? inTime : left
     ) {
-      if (!(await sendHits(run.slice(signal), AS_LINES, response, left, context)))
+      // Without an index, a search by time may have to read everything before it is sure of a row.
+      isLate = wanted.goal.kind === 'rows-by-time' && !run.hasMoved && performance.now() >= lateMs;
+      if (!(await sendHits(run.slice(signal, isLate), AS_LINES, response, left, context)))
         return void response.destroy();
       if (!wanted.withProgress || performance.now() < reportMs) continue;
       reportMs = performance.now() + bounds.searchProgressMs;
@@ -140,36 +147,71 @@ async function sendRows(
   } catch (error) {
     failure = failureOf(error, context);
   }
-  response.end(jsonOf({ end: endOf(run, failure) }));
+  response.end(jsonOf({ end: endOf(run, isLate, failure) }));
 }
 
-function endOf({ progress, isDone, cursor, follow }: SearchRun, failure: LoggerError | null): SearchEnd {
-  const complete = progress.searched === progress.total;
+const errorOf = (failure: LoggerError | null) =>
+  failure && { error: { code: failure.code, detail: failure.message } };
+
+function endOf(run: SearchRun, isLate: boolean, failure: LoggerError | null): SearchEnd {
+  const { progress, isComplete: complete, isDone, cursor, follow } = run;
   if (complete) return { complete, reason: 'complete', cursor: null, follow, ...progress };
-  if (failure === null)
-    return { complete, reason: isDone ? 'limit' : 'timeout', cursor, follow, ...progress };
+  const reason = failure !== null ? 'error' : isDone && !isLate ? 'limit' : 'timeout';
   return {
     complete,
-    reason: 'error',
+    reason,
     cursor,
     follow,
-    error: { code: failure.code, detail: failure.message },
+    ...(isLate && { partial: true }),
+    ...errorOf(failure),
     ...progress,
   };
 }
 
+async function sendContext(request: FastifyRequest, reply: FastifyReply, context: ApiContext): Promise<void> {
+  const wanted = contextRequestOf(request, context.bounds.searchMs);
+  const scope = await scopeOf(request, context.service);
+  const [topic, other] = scope.topics;
+  if (topic === undefined || other !== undefined)
+    throw new LoggerError('invalid-request', 'topic must be the one topic of the record');
+  await (await partitionIn(topic, wanted.partition, context.service)).requireReached(wanted.goal.offset + 1);
+  const left = context.searchReaders.enter(reply.raw);
+  using run = await SearchRun.begin(context.searches, scope, wanted);
+  const lateMs = performance.now() + wanted.timeoutMs;
+  const response = begin(reply, NDJSON);
+  if (request.method === 'HEAD') return void response.end();
+  let end: ContextEnd = { source: [], complete: false };
+  try {
+    while (!run.isDone && !left.aborted)
+      if (!(await sendHits(run.slice(left, performance.now() >= lateMs), AS_LINES, response, left, context)))
+        return void response.destroy();
+    if (run.isDone) end = (await run.tally()) as ContextEnd;
+  } catch (error) {
+    end = { ...end, ...errorOf(failureOf(error, context)) };
+  }
+  response.end(jsonOf({ end }));
+}
+
+const commitsOf = ({ partitions }: Scope['topics'][number]): number[] =>
+  partitions.map(({ offsets }) => offsets.commit);
+/** Changes with each commit, and when a topic joins or leaves. */
+const stateOf = ({ topics }: Scope): string =>
+  topics.map((topic) => [topic.topicId, commitsOf(topic)]).join();
+const nowOf = ({ topics }: Scope): Positions =>
+  new Map(topics.map((topic) => [topicTagOf(topic.topicId), commitsOf(topic)]));
+
 /** Searches what is new, again and again, until the client leaves. */
 async function followLive(
-  topic: ServedTopic,
+  first: Scope,
   wanted: RowsRequest,
   reply: FastifyReply,
   context: ApiContext,
 ): Promise<void> {
   const { bounds, searches } = context;
   const left = context.searchFollowers.enter(reply.raw);
-  const commits = (): number[] => topic.partitions.map(({ offsets }) => offsets.commit);
-  const positions = wanted.positions ?? (wanted.hasSince ? null : commits());
-  let run = await SearchRun.begin(searches, topic, { ...wanted, positions });
+  const positions = wanted.positions ?? (wanted.hasSince ? null : nowOf(first));
+  let searched = stateOf(first);
+  let run = await SearchRun.begin(searches, first, { ...wanted, positions });
   const response = begin(reply, EVENTS);
   const asEvents = { before: () => `id: ${run.cursor}\ndata: `, after: '\n\n' };
   let beatMs = performance.now();
@@ -188,10 +230,12 @@ async function followLive(
       }
       // One search for the records of this long costs less than one for each commit.
       await sleep(bounds.searchPauseMs);
-      topic.partition(0).requireCurrentCommit();
-      if (commits().every((commit, index) => commit === run.positions[index])) continue;
+      const scope = scopeNow(first, reply.request, context.service);
+      for (const topic of scope.topics) topic.partition(0).requireCurrentCommit();
+      if (stateOf(scope) === searched) continue;
+      searched = stateOf(scope);
       run[Symbol.dispose]();
-      run = await SearchRun.begin(searches, topic, { ...wanted, positions: run.positions });
+      run = await SearchRun.begin(searches, scope, { ...wanted, positions: run.positions });
     }
   } catch (error) {
     response.write(`event: problem\ndata: ${problemAnswer(failureOf(error, context), 'GET').body}\n`);

@@ -7,46 +7,56 @@ import {
   type Hit,
   type OpenSearch,
   type Order,
+  type Positions,
+  type Range,
   type Searches,
+  type Slice,
   stateOf,
+  topicTagOf,
 } from '../../search/index.ts';
 import type { ServedTopic } from '../../service/index.ts';
 import type { SearchRequest } from './request.ts';
+import type { Scope } from './scope.ts';
 
 export class SearchRun implements Disposable {
-  readonly #topicId: string;
+  readonly #scope: Scope;
   readonly #order: Order;
   readonly #open: OpenSearch;
+  /** By range. In a search by time they stay at its end. */
   #positions: number[];
+  #byTime: Slice['byTime'];
   #readBytes = 0;
   #isDone = false;
 
-  /** Rejects with LoggerError: invalid-query, search-failed, not-ready, offset-out-of-range. */
-  static async begin(searches: Searches, topic: ServedTopic, request: SearchRequest): Promise<SearchRun> {
+  /** Rejects with LoggerError: invalid-query, search-failed, not-ready, offset-out-of-range, offset-gone. */
+  static async begin(
+    searches: Pick<Searches, 'open'>,
+    scope: Scope,
+    request: SearchRequest,
+  ): Promise<SearchRun> {
     const { query, goal, isBackward, sinceMs, untilMs } = request;
-    const positions = request.positions ?? (isBackward ? null : await earliestOf(topic, sinceMs));
-    for (const [index, offset] of positions?.entries() ?? [])
-      await topic.partitions[index]?.requireReached(offset);
-    topic.partition(0).requireCurrentCommit();
-    const ranges = topic.partitions.map(stateOf).map((partition) => {
-      const { first, commit, index } = partition;
-      const position = positions === null ? null : (positions[index] ?? 0);
-      return isBackward
-        ? { partition, low: first, high: position ?? commit }
-        : { partition, low: Math.max(first, position ?? first), high: commit };
-    });
-    // This logger may not know yet of partitions that the cursor has.
-    if (positions !== null && positions.length > ranges.length)
-      throw new LoggerError('not-ready', 'this logger does not know all partitions of the cursor yet');
+    const ranges: Range[] = [];
+    for (const topic of scope.topics) {
+      const named = {
+        topicTag: topicTagOf(topic.topicId),
+        topic: 'patterns' in scope ? topic.name : undefined,
+      };
+      for (const range of await rangesOf(topic, named.topicTag, request)) ranges.push({ ...range, ...named });
+    }
+    ranges.sort((one, other) => one.topicTag - other.topicTag);
     const order = { query, goal, isBackward, sinceMs, untilMs, ranges };
-    return new SearchRun(topic.topicId, order, await searches.open(topic, order));
+    return new SearchRun(scope, order, await searches.open(order));
   }
 
-  private constructor(topicId: string, order: Order, open: OpenSearch) {
-    this.#topicId = topicId;
+  private constructor(scope: Scope, order: Order, open: OpenSearch) {
+    const { goal, isBackward, ranges } = order;
+    this.#scope = scope;
     this.#order = order;
     this.#open = open;
-    this.#positions = order.ranges.map(({ low, high }) => (order.isBackward ? high : low));
+    this.#positions = ranges.map(({ low, high }) =>
+      isBackward || goal.kind === 'rows-by-time' ? high : low,
+    );
+    if (goal.kind === 'rows-by-time') this.#byTime = { after: goal.after, left: Number.POSITIVE_INFINITY };
   }
 
   [Symbol.dispose](): void {
@@ -58,42 +68,73 @@ export class SearchRun implements Disposable {
     return this.#isDone;
   }
 
-  get positions(): readonly number[] {
-    return this.#positions;
+  /** True if nothing is left. */
+  get isComplete(): boolean {
+    const { searched, total } = this.progress;
+    return searched === total;
+  }
+
+  /** True once a search from `cursor` would not be this one again. */
+  get hasMoved(): boolean {
+    const { goal } = this.#order;
+    return goal.kind === 'rows-by-time'
+      ? `${this.#byTime?.after}` !== `${goal.after}`
+      : this.progress.searched > 0;
+  }
+
+  get positions(): Positions {
+    return this.#byTopic(this.#positions);
+  }
+
+  #byTopic(offsets: readonly number[]): Positions {
+    const positions = new Map<number, number[]>();
+    for (const [lane, { topicTag, partition }] of this.#order.ranges.entries()) {
+      const ofTopic = positions.get(topicTag) ?? [];
+      ofTopic[partition.index] = offsets[lane] as number;
+      positions.set(topicTag, ofTopic);
+    }
+    return positions;
   }
 
   get progress(): SearchProgress {
     let [left, total] = [0, 0];
-    for (const [index, { low, high }] of this.#order.ranges.entries()) {
-      const position = this.#positions[index] as number;
+    for (const [lane, { low, high }] of this.#order.ranges.entries()) {
+      const position = this.#positions[lane] as number;
       total += Math.max(0, high - low);
       left += Math.max(0, this.#order.isBackward ? position - low : high - position);
     }
-    return { searched: total - left, total, readBytes: this.#readBytes };
+    return { searched: Math.max(0, total - (this.#byTime?.left ?? left)), total, readBytes: this.#readBytes };
   }
 
-  /** After the last hit that was taken. */
+  /** After the last hit that was taken; in a search by time, after the last slice. */
   get cursor(): string {
-    return encodeCursor(this.#topicId, { ...this.#order, positions: this.#positions });
+    return encodeCursor(this.#scope, { ...this.#order, positions: this.positions, byTime: this.#byTime });
   }
 
   /** For the records that this search has not covered because they are newer. */
   get follow(): string {
-    const positions = this.#order.isBackward
-      ? this.#order.ranges.map(({ partition }) => partition.commit)
-      : this.#positions;
-    return encodeCursor(this.#topicId, { ...this.#order, isBackward: false, positions });
+    const offsets =
+      this.#order.isBackward && this.#byTime === undefined
+        ? this.#order.ranges.map(({ partition }) => partition.commit)
+        : this.#positions;
+    return encodeCursor(this.#scope, {
+      ...this.#order,
+      isBackward: false,
+      positions: this.#byTopic(offsets),
+    });
   }
 
-  /** The hits of the next slice. There are none if `signal` aborts first: the search must end then. */
-  async *slice(signal: AbortSignal): AsyncGenerator<Hit, void> {
-    const slice = await unlessAborted(this.#open.next(), signal);
+  /** The hits of the next slice. There are none if `signal` aborts first: the search must end then. For `isLate`, see `Work.next`. */
+  async *slice(signal: AbortSignal, isLate = false): AsyncGenerator<Hit, void> {
+    const slice = await unlessAborted(this.#open.next(isLate), signal);
     if (slice === null) return;
     for (const hit of slice.hits) {
-      this.#positions[hit.partition] = hit.offset + (this.#order.isBackward ? 0 : 1);
+      if (slice.positions !== undefined)
+        this.#positions[hit.lane] = hit.offset + (this.#order.isBackward ? 0 : 1);
       yield hit;
     }
-    this.#positions = [...slice.positions];
+    this.#positions = [...(slice.positions ?? this.#positions)];
+    this.#byTime = slice.byTime;
     this.#readBytes = slice.readBytes;
     this.#isDone = slice.isDone;
   }
@@ -101,6 +142,32 @@ export class SearchRun implements Disposable {
   tally(): ReturnType<OpenSearch['tally']> {
     return this.#open.tally();
   }
+}
+
+/** The offsets to search in each partition of a topic. */
+async function rangesOf(
+  topic: ServedTopic,
+  topicTag: number,
+  { goal, isBackward, sinceMs, positions: all, partition: only }: SearchRequest,
+): Promise<Pick<Range, 'partition' | 'low' | 'high'>[]> {
+  const positions = all === null ? null : (all.get(topicTag) ?? []);
+  for (const [index, offset] of positions?.entries() ?? [])
+    await topic.partitions[index]?.requireReached(offset);
+  const isUpperEnd = isBackward || goal.kind === 'rows-by-time';
+  const lows = isBackward
+    ? []
+    : isUpperEnd || positions === null
+      ? await earliestOf(topic, sinceMs)
+      : positions;
+  topic.partition(0).requireCurrentCommit();
+  // This logger may not know yet of partitions that the cursor has.
+  if (positions !== null && positions.length > topic.partitions.length)
+    throw new LoggerError('not-ready', 'this logger does not know all partitions of the cursor yet');
+  return (only === undefined ? topic.partitions : [topic.partition(only)]).map(stateOf).map((partition) => {
+    const { first, commit, index } = partition;
+    const high = isUpperEnd && positions !== null ? (positions[index] ?? 0) : commit;
+    return { partition, low: Math.max(first, lows[index] ?? 0), high };
+  });
 }
 
 /** By partition, an offset below which all events are before `sinceMs`. It spares the bucket; what is on the volume gets an index. */

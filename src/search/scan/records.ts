@@ -153,15 +153,21 @@ export class Records implements Disposable {
     return binarySearch(this.count, (place) => this.offsetAt(place) >= offset);
   }
 
+  /** The time of a record whose line has none. */
+  recordMsAt(place: number): number {
+    const createMs = this.#header.baseTimestampMs + this.#enter(place).next();
+    const isCreateTime = ((this.#head[FIELD.attributes + 1] as number) & LOG_APPEND_TIME) === 0;
+    return isCreateTime && createMs >= 0 && createMs <= this.logMs + AHEAD_MS_MAX ? createMs : this.logMs;
+  }
+
   /** With `words`, the entry is good for the index only: see `skimmedEntryOf`. */
   entryAt(place: number, words?: Hashes): Entry {
-    const reader = this.#enter(place);
-    const createMs = this.#header.baseTimestampMs + reader.next();
-    const isCreateTime = ((this.#head[FIELD.attributes + 1] as number) & LOG_APPEND_TIME) === 0;
+    // This leaves the reader at the offset delta.
+    const recordMs = this.recordMsAt(place);
+    const reader = this.#reader;
     reader.next();
     const key = this.#text(reader);
     const latestMs = this.logMs + AHEAD_MS_MAX;
-    const recordMs = isCreateTime && createMs >= 0 && createMs <= latestMs ? createMs : this.logMs;
     const length = Math.max(0, reader.next());
     const from = reader.skip(length);
     const to = from + Math.min(length, SEARCHED_BYTES_MAX);

@@ -1,18 +1,12 @@
-// Merges the matches of all partitions by log time, then partition, then offset. That order is the same on every logger.
-import type { Entry } from '../fields/entry.ts';
-import type { Goal, Hit, Slice } from '../types.ts';
-import type { Records } from './records.ts';
+// Merges the matches of all partitions by log time, then topic, partition and offset. That order is the same on every logger.
+import type { Hit, Slice, Work } from '../types.ts';
+import { HIT_BYTES, type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import { Walk, type WalkParts } from './walk.ts';
 
-/** For the matches that wait for their turn: of one partition, and of all. */
+/** For the matches of one partition that wait for their turn. */
 const LANE_BYTES_MAX = 1024 * 1024;
-const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 /** There may be four times as many event streams as other searches, and all their clients may stall. */
 const LIVE_WAITING_BYTES_MAX = WAITING_BYTES_MAX / 4;
-/** What a waiting match takes besides its record. */
-const HIT_BYTES = 512;
-const MESSAGE_CHARS_MAX = 8192;
-const FIELD_CHARS_MAX = 256 * 1024;
 
 interface Match {
   readonly offset: number;
@@ -28,19 +22,17 @@ interface Lane {
   waiting: Match[];
 }
 
-const sizeOf = ({ batch, members }: Hit): number => HIT_BYTES + batch.length + members.length;
-
-export class RowSearch {
+export class RowSearch implements Work {
   readonly #lanes: readonly Lane[];
   readonly #isBackward: boolean;
-  readonly #withFields: boolean;
+  readonly #hitOf: HitMaker;
   #left: number;
 
-  constructor(partitions: readonly WalkParts[], isBackward: boolean, goal: Extract<Goal, { kind: 'rows' }>) {
+  constructor(partitions: readonly WalkParts[], isBackward: boolean, limit: number, hitOf: HitMaker) {
     this.#lanes = partitions.map((parts) => ({ parts, walk: new Walk(parts), waiting: [] }));
     this.#isBackward = isBackward;
-    this.#withFields = goal.withFields;
-    this.#left = goal.limit;
+    this.#hitOf = hitOf;
+    this.#left = limit;
   }
 
   async next(isOver: () => boolean): Promise<Omit<Slice, 'readBytes'>> {
@@ -90,7 +82,7 @@ export class RowSearch {
     await lane.walk.step({
       take: (entry, records, place) => {
         const isLarge = this.#lanes.length > 1 && records.sizeAt(place) > maxBytes;
-        const hit = isLarge ? null : this.#hitOf(lane, entry, records, place);
+        const hit = isLarge ? null : this.#hitOf(lane.parts.range, entry, records, place);
         matches.push({ offset: records.offsetAt(place), logMs: records.logMs, hit });
         sizeBytes += hit === null ? HIT_BYTES : sizeOf(hit);
         return sizeBytes < maxBytes && matches.length < this.#left;
@@ -105,37 +97,10 @@ export class RowSearch {
     const walk = new Walk({ ...lane.parts, range: { ...lane.parts.range, low: offset, high: offset + 1 } });
     await walk.step({
       take: (entry, records, place) => {
-        hit = this.#hitOf(lane, entry, records, place);
+        hit = this.#hitOf(lane.parts.range, entry, records, place);
         return true;
       },
     });
     return hit;
   }
-
-  #hitOf({ parts }: Lane, entry: Entry, records: Records, place: number): Hit {
-    const partition = parts.range.partition.index;
-    const json = JSON.stringify({
-      partition,
-      time: entry.timeMs,
-      level: entry.level ?? undefined,
-      service: entry.service ?? undefined,
-      message: entry.message.slice(0, MESSAGE_CHARS_MAX).toWellFormed(),
-      fields: this.#withFields ? fieldsOf(entry) : undefined,
-    });
-    const members = json
-      .slice(1, -1)
-      .replace(/[\u007f-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
-    return { partition, offset: records.offsetAt(place), batch: records.batchAt(place), members };
-  }
-}
-
-/** Those that fit. Each repeats the names of its parents, so all may be far larger than their record. */
-function fieldsOf({ names, values }: Entry): { name: string; value: string }[] {
-  let leftChars = FIELD_CHARS_MAX;
-  return names.flatMap((name, field) => {
-    const value = values[field] as string;
-    if (name.length + value.length > leftChars) return [];
-    leftChars -= name.length + value.length;
-    return { name: name.toWellFormed(), value: value.toWellFormed() };
-  });
 }

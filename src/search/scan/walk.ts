@@ -9,7 +9,7 @@ import type { Entry } from '../fields/entry.ts';
 import type { Outlook } from '../query/outlook.ts';
 import { paced } from '../query/pace.ts';
 import type { Query } from '../query/query.ts';
-import { AHEAD_MS_MAX, type Order, type Period } from '../types.ts';
+import { AHEAD_MS_MAX, type Order, type Period, type Range } from '../types.ts';
 import type { PartitionReader } from './reader.ts';
 import { Records } from './records.ts';
 
@@ -21,9 +21,10 @@ export interface Sink {
 }
 
 export interface WalkParts {
+  /** The period may narrow during a walk. */
   readonly order: Pick<Order, 'sinceMs' | 'untilMs' | 'isBackward'>;
-  readonly query: Query;
-  readonly range: Order['ranges'][number];
+  readonly query: Pick<Query, 'matches' | 'outlook'>;
+  readonly range: Range;
   readonly index: PartitionIndex;
   readonly reader: PartitionReader;
 }

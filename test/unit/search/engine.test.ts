@@ -1,136 +1,27 @@
 // Searches against a naive scan, whatever the state of the index; and what the index saves and costs.
 import assert from 'node:assert/strict';
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
-import { Engine } from '../../../src/search/engine.ts';
-import { decodeCursor, stateOf } from '../../../src/search/index.ts';
+import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { Records } from '../../../src/search/scan/records.ts';
-import { batches, ModelTopic, query, START_MS, timeMs } from '../../support/search-model.ts';
+import {
+  ALWAYS,
+  damage,
+  history,
+  live,
+  loggerOf,
+  NEVER,
+  RUNS,
+  rows,
+  searched,
+  searches,
+} from '../../support/search-engine.ts';
+import { ModelTopic, START_MS } from '../../support/search-model.ts';
 
-const RUNS = Number(process.env.SEARCH_RUNS ?? 60);
-const GiB = 2 ** 30;
-const NEVER = new AbortController().signal;
-const ALWAYS = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };
-
-/** The engines of one logger, with blocks and files of a few records. */
-function loggerOf(topic, options = {}) {
-  const directory = mkdtempSync(`${tmpdir()}/dlog-search-`);
-  const volume = { sizeBytes: 100 * GiB, freeBytes: 50 * GiB };
-  const start = () =>
-    new Engine(topic.read, {
-      directory,
-      blockBytes: 600,
-      fileBytes: 1500,
-      cacheBytes: 3000,
-      volume: () => volume,
-      ...options,
-    });
-  let lastId = 0;
-  const logger = {
-    volume,
-    engine: start(),
-    restart: () => Object.assign(logger, { engine: start() }),
-    files: () => globSync(`${directory}/*/*/*`).sort(),
-    index: (partitions = topic.partitions) =>
-      logger.engine.indexer.keepUp({ partitions: partitions.map(stateOf), wanted: [topic.topicId] }),
-    async open(_, order) {
-      const [{ engine }, id] = [logger, ++lastId];
-      await engine.open(id, order);
-      return {
-        next: () => engine.next(id),
-        tally: () => engine.tally(id),
-        [Symbol.dispose]: () => engine.close(id),
-      };
-    },
-    async search(request) {
-      using run = await SearchRun.begin(logger, topic, {
-        isBackward: true,
-        positions: null,
-        ...ALWAYS,
-        ...request,
-      });
-      const hits = [];
-      while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
-      const { progress, cursor, follow } = run;
-      return { hits, ...progress, cursor, follow, ...(request.goal.kind !== 'rows' && (await run.tally())) };
-    },
-    [Symbol.dispose]: () => rmSync(directory, { recursive: true }),
-  };
-  return logger;
-}
-
-function damage(files, how, at) {
-  const path = files[at % files.length];
-  if (path === undefined) return;
-  const bytes = readFileSync(path);
-  if (how === 'delete') return rmSync(path);
-  bytes[at % bytes.length] ^= 1;
-  writeFileSync(path, how === 'cut' ? bytes.subarray(0, at % bytes.length) : bytes);
-}
-
-const history = fc.record({
-  partitions: fc.constantFrom(1, 1, 3),
-  batches,
-  events: fc.array(
-    fc.tuple(
-      fc.constantFrom(
-        'index',
-        'index',
-        'append',
-        'append',
-        'restart',
-        'flip',
-        'cut',
-        'delete',
-        'retain',
-        'compact',
-        'tier',
-      ),
-      fc.nat(5000),
-    ),
-    { maxLength: 8 },
-  ),
-});
-const searched = fc.record({
-  query,
-  sinceMs: fc.oneof(fc.constant(0), fc.constant(0), timeMs),
-  untilMs: fc.oneof(fc.constant(ALWAYS.untilMs), fc.constant(ALWAYS.untilMs), timeMs),
-});
-const searches = fc.array(searched, { minLength: 8, maxLength: 8 });
-
-/** Some records lose their index and move to a bucket, and a search reads a part of them. */
-async function tier(partition, at, logger) {
-  damage(logger.files(), 'delete', at);
-  partition.bucketBelow = at % (partition.offsets.commit + 1);
-  await logger.restart().search({ query: '', goal: rows(1 + (at % 90)), isBackward: at % 2 === 0 });
-  await logger.index();
-}
-
-async function live({ batches: all, events }, topic, logger) {
-  const left = [...all];
-  topic.append(left.splice(0, 25));
-  await logger.index();
-  for (const [event, at] of events) {
-    const partition = topic.partitions[at % topic.partitions.length];
-    if (event === 'index') await logger.index();
-    else if (event === 'tier') await tier(partition, at, logger);
-    else if (event === 'append') topic.append(left.splice(0, 8));
-    else if (event === 'restart') logger.restart();
-    else if (event === 'compact') partition.compact();
-    else if (event === 'retain')
-      partition.offsets.first = Math.min(partition.offsets.commit, partition.offsets.first + (at % 20));
-    else damage(logger.files(), event, at);
-  }
-  return left;
-}
-
-const rows = (limit) => ({ kind: 'rows', limit, withFields: false });
-const seen = ({ partition, offset, batch }) => {
+const seen = ({ lane: partition, offset, batch }) => {
   const [record] = recordsOf([Buffer.from(batch)]);
   assert.equal(record.offset, offset);
   return [partition, offset, record.value?.toString() ?? null];
@@ -163,7 +54,7 @@ describe('compared with a naive scan', () => {
                 ...from,
               });
               found.push(...end.hits.map(seen));
-              from = end.searched === end.total ? null : decodeCursor(topic.topicId, end.cursor);
+              from = end.searched === end.total ? null : decodeCursor(topic, end.cursor);
             }
             assert.deepEqual(
               isBackward ? found.reverse() : found,
@@ -188,7 +79,7 @@ describe('compared with a naive scan', () => {
         const after = await logger.search({
           ...request,
           goal: rows(1000),
-          ...decodeCursor(topic.topicId, before.follow),
+          ...decodeCursor(topic, before.follow),
         });
         assert.deepEqual(
           [...before.hits, ...after.hits].map(seen).sort(),
@@ -333,8 +224,14 @@ describe('the index', () => {
     await logger.index();
     assert.ok(logger.engine.indexer.state.sizeBytes <= 10_000);
     assert.equal(
-      (await logger.search({ ...COUNTS, goal: rows(1), query: 'level:error', positions: [1000] })).hits
-        .length,
+      (
+        await logger.search({
+          ...COUNTS,
+          goal: rows(1),
+          query: 'level:error',
+          positions: new Map([[topicTagOf('model'), [1000]]]),
+        })
+      ).hits.length,
       1,
     );
     assert.match(logger.files().at(-1), /9\d0\.blocks$/);
@@ -429,7 +326,7 @@ it('an event stream whose client stalls keeps about 1 MiB of matches', async (t)
     positions: null,
     ...ALWAYS,
   };
-  using run = await SearchRun.begin(logger, topic, request);
+  using run = await SearchRun.begin(logger, logger.scope, request);
   let sent = 0;
   while (sent === 0) sent += (await Array.fromAsync(run.slice(NEVER))).length;
   assert.ok(mock.callCount() - sent <= 12, `${mock.callCount()} made, ${sent} sent`);
@@ -442,7 +339,7 @@ it('matches that are too large to wait for their turn come in order too', async 
   using logger = loggerOf(topic);
   const { hits } = await logger.search({ query: 'big', goal: rows(10), isBackward: false });
   assert.deepEqual(
-    hits.map(({ partition, offset }) => `${partition}/${offset}`),
+    hits.map(({ lane: partition, offset }) => `${partition}/${offset}`),
     ['0/0', '0/1', '1/0', '1/1', '0/2', '0/3'],
   );
   assert.equal(seen(hits[2])[2], records[0].value);

@@ -22,10 +22,10 @@ it('a thread that ends fails its searches, and the next search starts another', 
     ranges: [{ partition: stateOf(topic.partition(0)), low: 0, high: 1 }],
   };
   const started = new Promise((resolve) => process.once('worker', resolve));
-  using first = await searches.open(topic, order);
+  using first = await searches.open(order);
   await (await started).terminate();
   await assert.rejects(first.next(), { code: 'search-failed' });
-  using second = await searches.open(topic, order);
+  using second = await searches.open(order);
   assert.equal((await second.next()).hits.length, 1);
 });
 
@@ -42,6 +42,6 @@ it('a thread that does not answer is ended', async (t) => {
   const ranges = [{ partition: stateOf(topic.partition(0)), low: 0, high: 1 }];
   const goal = { kind: 'rows', limit: 1, withFields: false };
   const order = { query: '/[0-4].{990}\\s/', goal, isBackward: true, sinceMs: 0, untilMs: 2 ** 50, ranges };
-  using search = await searches.open(topic, order);
+  using search = await searches.open(order);
   await assert.rejects(search.next(), { code: 'search-failed', message: /did not answer/ });
 });

@@ -1,0 +1,82 @@
+// The topics that a search covers: that of its path, the default one, or those that the parameter `topic` selects. The token must be
+// allowed to read each topic that is named. A pattern leaves out the others, so it does not reveal that they exist.
+import type { FastifyRequest } from 'fastify';
+import { LoggerError } from '../../errors.ts';
+import { TOPIC_NAME } from '../../lib/text.ts';
+import type { CursorScope } from '../../search/index.ts';
+import type { LoggerService, ServedTopic } from '../../service/index.ts';
+import { confirmLeadership } from '../leader/redirect.ts';
+import { forbidden, permissionsOf } from '../request/access.ts';
+import { topicOf } from '../request/topics.ts';
+
+export type Scope = CursorScope & { readonly topics: readonly ServedTopic[] };
+
+/** A cursor has a position for each partition, and must fit into a URL. */
+const TOPICS_MAX = 256;
+const PARTITIONS_MAX = 1024;
+const READ = ['read'] as const;
+
+const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
+const isPrefix = (pattern: string): boolean => pattern.endsWith('*');
+
+/** The values of a parameter that may repeat, and may have several with commas between them. */
+export const listOf = (given: string | readonly string[]): string[] =>
+  [given].flat().flatMap((one) => one.split(','));
+
+function patternsOf({ query, params }: FastifyRequest): string[] | null {
+  const { topic } = query as { readonly topic?: string | string[] };
+  if (topic === undefined) return null;
+  if ('topic' in (params as object)) throw invalid('the path names a topic: use `topic` with /api/v1/search');
+  const patterns = [...new Set(listOf(topic))].sort();
+  const wrong = patterns.find((one) => !TOPIC_NAME.test(one) && !/^[\w.-]{0,249}\*$/.test(one));
+  if (wrong !== undefined)
+    throw invalid(`topic is ${JSON.stringify(wrong)}: expected a name, a prefix with *, or * for all topics`);
+  if (patterns.length > TOPICS_MAX) throw invalid(`topic has more than ${TOPICS_MAX} names`);
+  return patterns;
+}
+
+function requireRead(request: FastifyRequest, name: string): void {
+  if (!permissionsOf(request).onTopic(READ, name))
+    throw forbidden(READ, `for the topic ${JSON.stringify(name)}`);
+}
+
+/** Rejects with invalid-request, forbidden, unknown-topic, and as `confirmLeadership`. */
+export async function scopeOf(request: FastifyRequest, service: LoggerService): Promise<Scope> {
+  const patterns = patternsOf(request);
+  if (patterns === null) {
+    const topic = await topicOf(request, service);
+    const scope = scopeNow({ topicId: topic.topicId, topics: [topic] }, request, service);
+    // An answer says that it is complete, or that an event stream begins now.
+    await service.caughtUp();
+    return scope;
+  }
+  const names = patterns.filter((one) => !isPrefix(one));
+  for (const name of names) requireRead(request, name);
+  await service.caughtUp();
+  if (names.some((name) => service.findTopic({ name }) === undefined)) await confirmLeadership(service);
+  return scopeNow({ patterns, topics: [] }, request, service);
+}
+
+/** With the topics that exist and that the token may read by now. Throws invalid-request, forbidden, unknown-topic. */
+export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerService): Scope {
+  if ('topicId' in scope) {
+    for (const { name } of scope.topics) requireRead(request, name);
+    return scope;
+  }
+  const { patterns } = scope;
+  const permissions = permissionsOf(request);
+  const prefixes = patterns.filter(isPrefix).map((one) => one.slice(0, -1));
+  const named = patterns.filter((one) => !isPrefix(one));
+  for (const name of named) requireRead(request, name);
+  const selected = service
+    .servedTopics()
+    .filter(({ name }) => !named.includes(name) && prefixes.some((prefix) => name.startsWith(prefix)))
+    .filter(({ name }) => permissions.onTopic(READ, name));
+  const topics = [...named.map((name) => service.topic(name)), ...selected];
+  const partitions = topics.reduce((sum, topic) => sum + topic.partitions.length, 0);
+  if (topics.length > TOPICS_MAX || (topics.length > 1 && partitions > PARTITIONS_MAX))
+    throw invalid(
+      `topic selects ${topics.length} topics with ${partitions} partitions: a search covers at most ${TOPICS_MAX} and ${PARTITIONS_MAX}`,
+    );
+  return { patterns, topics };
+}

@@ -1,0 +1,209 @@
+// Finds matches in the order of their events' times, although any offset may hold any time. The index bounds the times of each file
+// and block, so the search reads the most promising piece first, and sends a match once no unread piece can hold an earlier one.
+//
+// It keeps only the first few matches. When those are sent and others were dropped, it starts a new pass after the last one.
+import { binarySearch } from '../../lib/binary-search.ts';
+import type { Extent } from '../blocks/block.ts';
+import {
+  AHEAD_MS_MAX,
+  type GoalOf,
+  type Hit,
+  type Mark,
+  type Order,
+  type Slice,
+  type Work,
+} from '../types.ts';
+import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
+import { type Sink, Walk, type WalkParts } from './walk.ts';
+
+/** The unread offsets [from, to) of a partition: a file of the index, one of its blocks, or a gap without index. */
+interface Piece {
+  readonly kind: 'file' | 'block' | 'gap';
+  readonly parts: WalkParts;
+  readonly from: number;
+  readonly to: number;
+  /** None of its events comes before this time in the order of the search. */
+  readonly boundMs: number;
+  /** Once it has begun. */
+  readonly walk?: Walk;
+}
+
+interface Match {
+  readonly mark: Mark;
+  readonly hit: Hit;
+}
+
+export class TimeSearch implements Work {
+  readonly #partitions: readonly WalkParts[];
+  readonly #order: Order;
+  readonly #hitOf: HitMaker;
+  /** 1 for the oldest first, -1 for the newest. */
+  readonly #sign: number;
+  #left: number;
+  /** All matches up to this mark are sent. */
+  #after: Mark | null;
+  /** The first match that this pass has dropped. It keeps none beyond it. */
+  #dropped: Mark | null = null;
+  /** The times between those two marks. The walks share this object, and skip by it. */
+  readonly #window = { isBackward: false, sinceMs: 0, untilMs: 0 };
+  /** The most promising one last. */
+  #pieces: Piece[] = [];
+  /** In order. */
+  readonly #kept: Match[] = [];
+  #keptBytes = 0;
+
+  constructor(partitions: readonly WalkParts[], order: Order, goal: GoalOf<'rows-by-time'>, hitOf: HitMaker) {
+    this.#partitions = partitions;
+    this.#order = order;
+    this.#hitOf = hitOf;
+    this.#sign = order.isBackward ? -1 : 1;
+    this.#left = goal.limit;
+    this.#after = goal.after;
+    this.#beginPass();
+  }
+
+  async next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>> {
+    let hits = this.#release(isLate);
+    while (hits.length === 0 && !this.#isDone && !isLate) {
+      await this.#step();
+      hits = this.#release(false);
+      if (isOver()) break;
+    }
+    const left = this.#pieces.reduce((sum, { from, to }) => sum + to - from, this.#kept.length);
+    const byTime = { after: this.#after, left: left + (this.#dropped === null ? 0 : 1) };
+    return { hits, byTime, isDone: this.#isDone };
+  }
+
+  get #isDone(): boolean {
+    return this.#left === 0 || (this.#pieces.length + this.#kept.length === 0 && this.#dropped === null);
+  }
+
+  #precedes(one: Mark, other: Mark): boolean {
+    const at = one.findIndex((number, place) => number !== other[place]);
+    return at >= 0 && this.#sign * ((one[at] as number) - (other[at] as number)) < 0;
+  }
+
+  #beginPass(): void {
+    this.#dropped = null;
+    this.#narrow();
+    this.#pieces = this.#partitions
+      .flatMap((parts) => this.#piecesOf(parts))
+      .sort((one, other) => this.#sign * (other.boundMs - one.boundMs));
+  }
+
+  #narrow(): void {
+    const { isBackward, sinceMs, untilMs } = this.#order;
+    const [low, high] = isBackward ? [this.#dropped, this.#after] : [this.#after, this.#dropped];
+    this.#window.isBackward = isBackward;
+    this.#window.sinceMs = Math.max(sinceMs, low?.[0] ?? 0);
+    this.#window.untilMs = Math.min(untilMs, (high?.[0] ?? untilMs) + 1);
+  }
+
+  /** The files of a partition's index, and the gaps around them. */
+  #piecesOf(parts: WalkParts): Piece[] {
+    const { low, high } = parts.range;
+    const pieces: Piece[] = [];
+    let from = low;
+    const addGap = (to: number, lastLogMs: number): void => {
+      const boundMs = this.#order.isBackward ? lastLogMs + AHEAD_MS_MAX : 0;
+      if (from < to) pieces.push({ kind: 'gap', parts, from, to, boundMs });
+    };
+    for (const { extent } of parts.index.files) {
+      if (extent.to <= low || extent.from >= high) continue;
+      addGap(extent.from, extent.firstLogMs);
+      pieces.push(...this.#indexed('file', parts, extent, low, high));
+      from = extent.to;
+    }
+    addGap(high, Number.MAX_SAFE_INTEGER);
+    return pieces;
+  }
+
+  /** The part of an extent in [low, high), unless its times are outside of the window. */
+  #indexed(kind: Piece['kind'], parts: WalkParts, extent: Extent, low: number, high: number): Piece[] {
+    const { from, to, minMs, maxMs } = extent;
+    if (maxMs < this.#window.sinceMs || minMs >= this.#window.untilMs) return [];
+    const boundMs = this.#order.isBackward ? maxMs : minMs;
+    return [{ kind, parts, from: Math.max(from, low), to: Math.min(to, high), boundMs }];
+  }
+
+  #add(piece: Piece): void {
+    const pieces = this.#pieces;
+    const isBetter = (at: number): boolean =>
+      this.#sign * ((pieces[at] as Piece).boundMs - piece.boundMs) < 0;
+    pieces.splice(binarySearch(pieces.length, isBetter), 0, piece);
+  }
+
+  async #step(): Promise<void> {
+    if (this.#kept.length === 0 && this.#dropped !== null) this.#beginPass();
+    const piece = this.#pieces.pop();
+    if (piece === undefined) return;
+    if (piece.kind === 'file') return this.#split(piece);
+    const { kind, parts, from, to } = piece;
+    const walk =
+      piece.walk ??
+      new Walk({ ...parts, order: this.#window, range: { ...parts.range, low: from, high: to } });
+    await walk.step(this.#sinkOf(parts));
+    if (walk.isDone) return;
+    if (!this.#order.isBackward) return this.#add({ ...piece, walk, from: walk.position });
+    const boundMs = Math.min(piece.boundMs, walk.frontierMs + AHEAD_MS_MAX);
+    this.#add({ kind, parts, from, to: walk.position, boundMs, walk });
+  }
+
+  #split(file: Piece): void {
+    const { parts, to } = file;
+    for (let from = file.from; from < to; ) {
+      const block = parts.index.blockAt(from);
+      // The file was damaged or deleted meanwhile. Its bound still holds.
+      if (block === null) this.#add({ ...file, kind: 'gap', from });
+      else for (const piece of this.#indexed('block', parts, block, from, to)) this.#add(piece);
+      from = block?.to ?? to;
+    }
+  }
+
+  #sinkOf({ range }: WalkParts): Sink {
+    return {
+      take: (entry, records, place) => {
+        const { topicTag, partition } = range;
+        const mark: Mark = [entry.timeMs, records.logMs, topicTag, partition.index, records.offsetAt(place)];
+        if (this.#after !== null && !this.#precedes(this.#after, mark)) return true;
+        if (this.#dropped !== null && !this.#precedes(mark, this.#dropped)) return true;
+        const wasWide = this.#dropped === null;
+        this.#keep({ mark, hit: this.#hitOf(range, entry, records, place) });
+        // After the first drop, a new step can skip most records of the block by their indexed times.
+        return !wasWide || this.#dropped === null;
+      },
+    };
+  }
+
+  #keep(match: Match): void {
+    const kept = this.#kept;
+    const place = binarySearch(kept.length, (at) => this.#precedes(match.mark, (kept[at] as Match).mark));
+    kept.splice(place, 0, match);
+    this.#keptBytes += sizeOf(match.hit);
+    while (kept.length > this.#left || (kept.length > 1 && this.#keptBytes > WAITING_BYTES_MAX)) {
+      const { mark, hit } = kept.pop() as Match;
+      this.#keptBytes -= sizeOf(hit);
+      this.#dropped = mark;
+      this.#narrow();
+    }
+  }
+
+  /** Takes the matches that no unread piece can precede, or all of them, and moves `#after`. */
+  #release(all: boolean): Hit[] {
+    const kept = this.#kept;
+    const next = this.#pieces.at(-1);
+    const isUnsure = (at: number): boolean =>
+      !all && next !== undefined && this.#sign * ((kept[at] as Match).mark[0] - next.boundMs) >= 0;
+    const released = kept.splice(0, binarySearch(kept.length, isUnsure));
+    for (const { hit } of released) this.#keptBytes -= sizeOf(hit);
+    this.#left -= released.length;
+    this.#after = released.at(-1)?.mark ?? this.#after;
+    // Without a match, the cursor still moves up to the next piece. Not in a gap: a search from that cursor would read all of it again.
+    if (this.#dropped === null && next !== undefined && next.kind !== 'gap') {
+      const edge: Mark = [next.boundMs + (this.#order.isBackward ? 1 : 0), 0, 0, 0, 0];
+      if (this.#after === null || this.#precedes(this.#after, edge)) this.#after = edge;
+    }
+    this.#narrow();
+    return released.map(({ hit }) => hit);
+  }
+}

@@ -1,0 +1,229 @@
+// The lines before and after one record that come from its source, in stored order.
+//
+// A line with neither a source nor a time, as in a stack trace, continues the line before it. So the search looks for the lines that
+// name the source, where the index helps, and then reads on from each. It collects offsets first, and then reads their rows.
+import { LoggerError } from '../../errors.ts';
+import type { Entry } from '../fields/entry.ts';
+import type { GoalOf, Hit, Slice, Tally, Work } from '../types.ts';
+import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
+import type { Records } from './records.ts';
+import { queryFor, type Source, type SourceReader, sourceReaderOf } from './source.ts';
+import { Walk, type WalkParts } from './walk.ts';
+
+/** A line is continued for at most so many offsets, by lines that were stored at most so much later. */
+const TRACE_OFFSETS_MAX = 1000;
+const TRACE_MS_MAX = 10_000;
+/** To parse this many records between two rows costs less than to read their batch again. */
+const NEAR_OFFSETS = 200;
+
+const EVERY_LINE: WalkParts['query'] = { matches: () => true, outlook: () => true };
+
+/** A line that continues no other. */
+interface Head {
+  readonly offset: number;
+  readonly logMs: number;
+  /** False if the next line is known to be another head. */
+  readonly mayContinue: boolean;
+}
+
+/** Returns false if it wants no more lines. */
+type Visit = (entry: Entry, records: Records, place: number) => boolean;
+/** Pauses after each step of a walk. */
+type Steps<Result = void> = AsyncGenerator<void, Result, void>;
+
+export class ContextSearch implements Work {
+  readonly #parts: WalkParts;
+  readonly #goal: GoalOf<'context'>;
+  readonly #hitOf: HitMaker;
+  readonly #sourceOf: SourceReader;
+  #source: Source = [];
+  /** Of the line that names the source: the record, or the line that it continues. */
+  #headOffset: number;
+  /** The offsets that were found, the nearest first. */
+  readonly #before: number[] = [];
+  readonly #after: number[] = [];
+  /** The two directions take turns, so each gets its share if time runs out. */
+  readonly #looking: Steps[] = [];
+  /** The offsets whose rows are left to send, once the looking has ended. */
+  #unsent: number[] | null = null;
+
+  /** Rejects with offset-gone. */
+  static async around(parts: WalkParts, goal: GoalOf<'context'>, hitOf: HitMaker): Promise<ContextSearch> {
+    const search = new ContextSearch(parts, goal, hitOf);
+    await search.#begin();
+    return search;
+  }
+
+  private constructor(parts: WalkParts, goal: GoalOf<'context'>, hitOf: HitMaker) {
+    this.#parts = parts;
+    this.#goal = goal;
+    this.#hitOf = hitOf;
+    this.#headOffset = goal.offset;
+    this.#sourceOf = sourceReaderOf(goal.same);
+  }
+
+  /** Finds the source: that of the record, or of the line that it continues. */
+  async #begin(): Promise<void> {
+    const { offset } = this.#goal;
+    let logMs: number | null = null;
+    const steps = this.#walk(
+      offset - TRACE_OFFSETS_MAX,
+      offset + 1,
+      true,
+      EVERY_LINE,
+      (entry, records, place) => {
+        if (logMs === null && records.offsetAt(place) !== offset) return false;
+        logMs ??= records.logMs;
+        if (logMs - records.logMs > TRACE_MS_MAX) return false;
+        this.#source = this.#sourceOf(entry);
+        this.#headOffset = records.offsetAt(place);
+        return this.#continues(entry, records, place);
+      },
+    );
+    while (!(await steps.next()).done);
+    if (logMs === null) {
+      const { first, commit } = this.#parts.range.partition;
+      throw new LoggerError('offset-gone', `the record at offset ${offset} was deleted`, {
+        extra: { first, commit },
+      });
+    }
+    const query = queryFor(this.#source, this.#sourceOf);
+    this.#looking.push(this.#lookBack(query), this.#lookAhead(query));
+  }
+
+  #continues(entry: Entry, records: Records, place: number): boolean {
+    return (
+      entry.timeField < 0 && entry.timeMs === records.recordMsAt(place) && this.#sourceOf(entry).length === 0
+    );
+  }
+
+  #walkOf(low: number, high: number, isBackward: boolean, query: WalkParts['query']): Walk {
+    const { range, order } = this.#parts;
+    const clipped = { ...range, low: Math.max(low, range.low), high: Math.min(high, range.high) };
+    return new Walk({ ...this.#parts, order: { ...order, isBackward }, query, range: clipped });
+  }
+
+  async *#walk(
+    low: number,
+    high: number,
+    isBackward: boolean,
+    query: WalkParts['query'],
+    visit: Visit,
+  ): Steps {
+    const walk = this.#walkOf(low, high, isBackward, query);
+    let wantsMore = true;
+    const take: Visit = (...line) => {
+      wantsMore = visit(...line);
+      return wantsMore;
+    };
+    while (wantsMore && !walk.isDone) {
+      await walk.step({ take });
+      yield;
+    }
+  }
+
+  /** Calls `take` with the offsets of each head of the source and of the lines that continue it, until it returns false. */
+  async *#events(
+    [low, high]: readonly [number, number],
+    isBackward: boolean,
+    query: WalkParts['query'],
+    take: (offsets: readonly number[]) => boolean,
+  ): Steps {
+    const walk = this.#walkOf(low, high, isBackward, query);
+    let wantsMore = true;
+    while (wantsMore && !walk.isDone) {
+      const continued: Head[] = [];
+      await walk.step({
+        take: (_, records, place) => {
+          const head = this.#headAt(records, place);
+          if (head.mayContinue) continued.push(head);
+          else wantsMore = take([head.offset]);
+          return wantsMore && !head.mayContinue;
+        },
+      });
+      for (const head of continued) wantsMore = take(yield* this.#traceOf(head));
+      yield;
+    }
+  }
+
+  #headAt(records: Records, place: number): Head {
+    const next = place + 1;
+    // Without a source, continuing lines match as heads do.
+    const mayContinue =
+      this.#source.length > 0 &&
+      (next === records.count || this.#continues(records.entryAt(next), records, next));
+    return { offset: records.offsetAt(place), logMs: records.logMs, mayContinue };
+  }
+
+  async *#traceOf({ offset, logMs }: Head): Steps<number[]> {
+    const offsets = [offset];
+    yield* this.#walk(
+      offset + 1,
+      offset + 1 + TRACE_OFFSETS_MAX,
+      false,
+      EVERY_LINE,
+      (entry, records, place) => {
+        if (records.logMs - logMs > TRACE_MS_MAX || !this.#continues(entry, records, place)) return false;
+        offsets.push(records.offsetAt(place));
+        return true;
+      },
+    );
+    return offsets;
+  }
+
+  async *#lookBack(query: WalkParts['query']): Steps {
+    const { offset, before } = this.#goal;
+    if (before === 0) return;
+    yield* this.#events([0, offset], true, query, (offsets) => {
+      this.#before.push(...offsets.filter((one) => one < offset).reverse());
+      return this.#before.length < before;
+    });
+  }
+
+  async *#lookAhead(query: WalkParts['query']): Steps {
+    const { offset, after } = this.#goal;
+    if (after === 0) return;
+    yield* this.#events([this.#headOffset, this.#parts.range.high], false, query, (offsets) => {
+      this.#after.push(...offsets.filter((one) => one > offset));
+      return this.#after.length < after;
+    });
+  }
+
+  async next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>> {
+    while (this.#looking.length > 0 && !isLate) {
+      const steps = this.#looking.shift() as Steps;
+      if (!(await steps.next()).done) this.#looking.push(steps);
+      if (isOver()) return { hits: [], isDone: false };
+    }
+    const { offset, before, after } = this.#goal;
+    this.#unsent ??= [...this.#before.slice(0, before).reverse(), offset, ...this.#after.slice(0, after)];
+    const hits = await this.#read(this.#unsent);
+    return { hits, isDone: this.#unsent.length === 0 };
+  }
+
+  /** Takes some offsets from the start of `unsent`, and returns the rows of those that still exist. */
+  async #read(unsent: number[]): Promise<Hit[]> {
+    const hits: Hit[] = [];
+    let sizeBytes = 0;
+    const walk = this.#walkOf(unsent[0] as number, (unsent.at(-1) as number) + 1, false, EVERY_LINE);
+    await walk.step({
+      take: (entry, records, place) => {
+        const offset = records.offsetAt(place);
+        if (unsent.includes(offset)) {
+          const hit = this.#hitOf(this.#parts.range, entry, records, place);
+          hits.push(hit);
+          sizeBytes += sizeOf(hit);
+        }
+        const next = unsent.find((one) => one > offset) ?? offset;
+        return sizeBytes < WAITING_BYTES_MAX / 4 && next - offset < NEAR_OFFSETS;
+      },
+    });
+    unsent.splice(0, unsent.findLastIndex((one) => one < walk.position) + 1);
+    return hits;
+  }
+
+  tally(): Tally {
+    const source = this.#source.map(({ name, value }) => ({ name, value: value.toWellFormed() }));
+    return { source, complete: this.#looking.length === 0 };
+  }
+}

@@ -1,0 +1,46 @@
+// Makes a match into what the logger needs to write its row.
+import type { Entry } from '../fields/entry.ts';
+import type { Hit, Order, Range, RowFormat } from '../types.ts';
+import type { Records } from './records.ts';
+
+/** For all matches of one search that wait for their turn. */
+export const WAITING_BYTES_MAX = 4 * 1024 * 1024;
+/** What a waiting match takes besides its record. */
+export const HIT_BYTES = 512;
+const MESSAGE_CHARS_MAX = 8192;
+const FIELD_CHARS_MAX = 256 * 1024;
+
+export type HitMaker = (range: Range, entry: Entry, records: Records, place: number) => Hit;
+
+export const sizeOf = ({ batch, members }: Hit): number => HIT_BYTES + batch.length + members.length;
+
+export function hitMakerOf({ ranges }: Order, { withFields }: RowFormat): HitMaker {
+  const lanes = new Map(ranges.map((range, lane) => [range, lane]));
+  return (range, entry, records, place) => {
+    const json = JSON.stringify({
+      topic: range.topic,
+      partition: range.partition.index,
+      time: entry.timeMs,
+      level: entry.level ?? undefined,
+      service: entry.service ?? undefined,
+      message: entry.message.slice(0, MESSAGE_CHARS_MAX).toWellFormed(),
+      fields: withFields ? fieldsOf(entry) : undefined,
+    });
+    const members = json
+      .slice(1, -1)
+      .replace(/[\u007f-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    const lane = lanes.get(range) as number;
+    return { lane, offset: records.offsetAt(place), batch: records.batchAt(place), members };
+  };
+}
+
+/** Those that fit. Each repeats the names of its parents, so all may be far larger than their record. */
+function fieldsOf({ names, values }: Entry): { name: string; value: string }[] {
+  let leftChars = FIELD_CHARS_MAX;
+  return names.flatMap((name, field) => {
+    const value = values[field] as string;
+    if (name.length + value.length > leftChars) return [];
+    leftChars -= name.length + value.length;
+    return { name: name.toWellFormed(), value: value.toWellFormed() };
+  });
+}

@@ -1,0 +1,90 @@
+// The answers of /search/counts and /search/stats, from grouped matches.
+import { LEVELS, type SearchStats } from '../../contract/search.ts';
+import type { GoalOf, Period, Tally } from '../types.ts';
+import { type Cell, type Group, Groups, totalOf } from './groups.ts';
+import type { Tallying } from './tallying.ts';
+
+const countIn = (groups: readonly Group[], bucket: number): number =>
+  groups.reduce((sum, { cells }) => sum + (cells.get(bucket)?.count ?? 0), 0);
+
+const withoutZeros = (counts: readonly (readonly [string, number])[]): Record<string, number> =>
+  Object.fromEntries(counts.filter(([, count]) => count > 0));
+
+export class Counts extends Groups implements Tallying {
+  readonly #by: GoalOf<'counts'>['by'];
+
+  constructor(period: Period, { by, ...timing }: GoalOf<'counts'>) {
+    super(period, { by: [by?.field ?? 'level'], field: null, sort: 'count', timing });
+    this.#by = by;
+  }
+
+  result(): Tally {
+    const { stepMs, matches, isExact: exact } = this;
+    const ranked = this.ranked();
+    const groupsOf = (value: string | null): Group[] => ranked.filter(({ by }) => by[0] === value);
+    if (this.#by === undefined) {
+      const buckets = this.buckets.map((bucket) => ({
+        time: bucket * stepMs,
+        counts: withoutZeros([...LEVELS, null].map((one) => [one ?? 'none', countIn(groupsOf(one), bucket)])),
+      }));
+      return { stepMs, buckets, matches };
+    }
+    const shown = ranked.filter(({ by }) => by[0] !== null);
+    const [missing, others] = [groupsOf(null), [this.forgotten, ...shown.splice(this.#by.limit)]];
+    const buckets = this.buckets.map((bucket) => ({
+      time: bucket * stepMs,
+      counts: withoutZeros(shown.map((group) => [group.by[0] as string, countIn([group], bucket)])),
+      ...withoutZeros([
+        ['missing', countIn(missing, bucket)],
+        ['other', countIn(others, bucket)],
+      ]),
+    }));
+    return { stepMs, series: shown.map(({ by }) => by[0] as string), buckets, exact, matches };
+  }
+}
+
+const UNITS = { number: null, duration: 'ms', size: 'bytes' } as const;
+
+export class Statistics extends Groups implements Tallying {
+  readonly #goal: GoalOf<'stats'>;
+
+  constructor(period: Period, goal: GoalOf<'stats'>) {
+    super(period, goal);
+    this.#goal = goal;
+  }
+
+  result(): Tally {
+    const { limit, timing } = this.#goal;
+    const { stepMs, buckets } = this;
+    const ranked = this.ranked();
+    const groups = ranked.slice(0, limit).map((group) => ({
+      by: group.by,
+      ...this.#numbersOf(totalOf(group)),
+      ...(timing && {
+        buckets: buckets.map((bucket) => ({
+          time: bucket * stepMs,
+          ...this.#numbersOf(group.cells.get(bucket)),
+        })),
+      }),
+    }));
+    return {
+      unit: UNITS[this.kind],
+      ...(timing && { stepMs }),
+      groups,
+      groupCount: ranked.length,
+      exact: this.isExact,
+      percentileError: this.percentileError,
+      matches: this.matches,
+    };
+  }
+
+  #numbersOf({ count, measures }: Cell = { count: 0 }): Omit<SearchStats['groups'][number], 'by'> {
+    const { field, percents } = this.#goal;
+    const measure = measures?.[this.kind];
+    if (measure === undefined) return field === null ? { count } : { count, measured: 0 };
+    const percentiles = Object.fromEntries(
+      measure.percentiles(percents).map((one, at) => [percents[at], one]),
+    );
+    return { count, measured: measure.count, ...measure.summary, percentiles };
+  }
+}

@@ -1,0 +1,133 @@
+// The engine of the search thread on model topics, and random histories of their index.
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import fc from 'fast-check';
+import { SearchRun } from '../../src/api/search/run.ts';
+import { Engine } from '../../src/search/engine.ts';
+import { stateOf } from '../../src/search/index.ts';
+import { batches, query, timeMs } from './search-model.ts';
+
+export const RUNS = Number(process.env.SEARCH_RUNS ?? 60);
+const GiB = 2 ** 30;
+export const NEVER = new AbortController().signal;
+export const ALWAYS = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };
+
+/** The engines of one logger, with blocks and files of a few records. It searches one topic, or a list as the parameter `topic` does. */
+export function loggerOf(given, options = {}) {
+  const topics = [given].flat();
+  const read = (id, ...place) => topics.find(({ topicId }) => topicId === id).read(id, ...place);
+  const directory = mkdtempSync(`${tmpdir()}/dlog-search-`);
+  const volume = { sizeBytes: 100 * GiB, freeBytes: 50 * GiB };
+  const start = () =>
+    new Engine(read, {
+      directory,
+      blockBytes: 600,
+      fileBytes: 1500,
+      cacheBytes: 3000,
+      volume: () => volume,
+      ...options,
+    });
+  let lastId = 0;
+  const logger = {
+    volume,
+    scope: Array.isArray(given) ? { patterns: ['*'], topics } : { topicId: given.topicId, topics },
+    engine: start(),
+    restart: () => Object.assign(logger, { engine: start() }),
+    files: () => globSync(`${directory}/*/*/*`).sort(),
+    index: (partitions = topics.flatMap((topic) => topic.partitions)) =>
+      logger.engine.indexer.keepUp({
+        partitions: partitions.map(stateOf),
+        wanted: topics.map(({ topicId }) => topicId),
+      }),
+    async open(order) {
+      const [{ engine }, id] = [logger, ++lastId];
+      await engine.open(id, order);
+      return {
+        next: (isLate) => engine.next(id, isLate),
+        tally: () => engine.tally(id),
+        [Symbol.dispose]: () => engine.close(id),
+      };
+    },
+    async search(request) {
+      using run = await SearchRun.begin(logger, logger.scope, {
+        isBackward: true,
+        positions: null,
+        ...ALWAYS,
+        ...request,
+      });
+      const hits = [];
+      while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
+      const { progress, cursor, follow, isComplete } = run;
+      return { hits, ...progress, cursor, follow, isComplete, ...(await run.tally()) };
+    },
+    [Symbol.dispose]: () => rmSync(directory, { recursive: true }),
+  };
+  return logger;
+}
+
+export function damage(files, how, at) {
+  const path = files[at % files.length];
+  if (path === undefined) return;
+  const bytes = readFileSync(path);
+  if (how === 'delete') return rmSync(path);
+  bytes[at % bytes.length] ^= 1;
+  writeFileSync(path, how === 'cut' ? bytes.subarray(0, at % bytes.length) : bytes);
+}
+
+export const history = fc.record({
+  partitions: fc.constantFrom(1, 1, 3),
+  batches,
+  events: fc.array(
+    fc.tuple(
+      fc.constantFrom(
+        'index',
+        'index',
+        'append',
+        'append',
+        'restart',
+        'flip',
+        'cut',
+        'delete',
+        'retain',
+        'compact',
+        'tier',
+      ),
+      fc.nat(5000),
+    ),
+    { maxLength: 8 },
+  ),
+});
+export const searched = fc.record({
+  query,
+  sinceMs: fc.oneof(fc.constant(0), fc.constant(0), timeMs),
+  untilMs: fc.oneof(fc.constant(ALWAYS.untilMs), fc.constant(ALWAYS.untilMs), timeMs),
+});
+export const searches = fc.array(searched, { minLength: 8, maxLength: 8 });
+
+/** Some records lose their index and move to a bucket, and a search reads a part of them. */
+async function tier(partition, at, logger) {
+  damage(logger.files(), 'delete', at);
+  partition.bucketBelow = at % (partition.offsets.commit + 1);
+  await logger.restart().search({ query: '', goal: rows(1 + (at % 90)), isBackward: at % 2 === 0 });
+  await logger.index();
+}
+
+export async function live({ batches: all, events }, topic, logger) {
+  const left = [...all];
+  topic.append(left.splice(0, 25));
+  await logger.index();
+  for (const [event, at] of events) {
+    const partition = topic.partitions[at % topic.partitions.length];
+    if (event === 'index') await logger.index();
+    else if (event === 'tier') await tier(partition, at, logger);
+    else if (event === 'append') topic.append(left.splice(0, 8));
+    else if (event === 'restart') logger.restart();
+    else if (event === 'compact') partition.compact();
+    else if (event === 'retain')
+      partition.offsets.first = Math.min(partition.offsets.commit, partition.offsets.first + (at % 20));
+    else damage(logger.files(), event, at);
+  }
+  return left;
+}
+
+export const rows = (limit) => ({ kind: 'rows', limit, withFields: false });
