@@ -21,9 +21,10 @@ export interface Operation {
   readonly roles: readonly AccessRole[];
   /**
    * What a token that is limited to topics needs. By default, a call with the tag `log` concerns the topic in its path, or the default
-   * one. `handler`: the handler checks, or leaves out what the token does not cover.
+   * one. `handler`: the handler checks, or leaves out what the token does not cover. `handler-with-topic`: it does so if the
+   * query has the parameter `topic`.
    */
-  readonly limitedBy?: 'handler' | { readonly topicHeader: string };
+  readonly limitedBy?: 'handler' | 'handler-with-topic' | { readonly topicHeader: string };
   /** Only the leader answers, at least with some parameters. Other loggers redirect. */
   readonly mayRedirect?: true;
   /** Left out of the document, because OpenAPI cannot describe it. */

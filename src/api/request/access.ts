@@ -126,7 +126,7 @@ export const forbidden = ([role]: readonly AccessRole[], scope = ''): LoggerErro
 
 /** For a token with limits. It may look at the cluster, as its clients must, but not change it or read the metrics of all topics. */
 function limitRefusal(
-  { routeOptions, method, params, headers }: FastifyRequest,
+  { routeOptions, method, params, query, headers }: FastifyRequest,
   needed: readonly AccessRole[],
   permissions: Permissions,
   defaultTopic: () => string,
@@ -138,7 +138,9 @@ function limitRefusal(
     typeof limitedBy === 'object'
       ? headers[limitedBy.topicHeader]?.toString()
       : (params as { readonly topic?: string }).topic;
-  if (named === undefined && limitedBy === 'handler') return undefined;
+  const isLeftToHandler =
+    limitedBy === 'handler' || (limitedBy === 'handler-with-topic' && 'topic' in (query as object));
+  if (named === undefined && isLeftToHandler) return undefined;
   const topic = named ?? defaultTopic();
   return permissions.onTopic(needed, topic)
     ? undefined

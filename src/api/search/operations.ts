@@ -23,8 +23,7 @@ const numberOf = ({ default: usual, max }: { default: number; max: number }, min
 const LIST = { type: 'array', items: TEXT };
 const ANY_OFFSET = whole(0, Number.MAX_SAFE_INTEGER);
 
-/** scope.ts checks the token for each topic. */
-const READING = { tags: ['log'], roles: ['read'], limitedBy: 'handler' } as const;
+const READING = { tags: ['log'], roles: ['read'], limitedBy: 'handler-with-topic' } as const;
 
 const FORMAT = [
   parameter('query', 'fields', 'Add the fields of each record to its row', FLAG),

@@ -10,7 +10,7 @@ import { loopShare } from '../../lib/loop-share.ts';
 import { type Hit, type Positions, topicTagOf } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
-import { within, writeAndDrain } from '../reading/readers.ts';
+import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
 import { CONTEXT, COUNTS, FIELDS, SEARCH, STATS, VALUES } from './operations.ts';
@@ -63,6 +63,7 @@ async function tally(
   const endMs = performance.now() + wanted.timeoutMs;
   do await run.slice(inTime).next();
   while (!run.isDone && !inTime.aborted && performance.now() < endMs);
+  throwIfRevoked(inTime);
   const { progress, isComplete: complete } = run;
   reply.header('cache-control', 'no-store');
   return { ...(await run.tally()), complete, ...progress };
@@ -237,6 +238,7 @@ async function followLive(
       run[Symbol.dispose]();
       run = await SearchRun.begin(searches, scope, { ...wanted, positions: run.positions });
     }
+    throwIfRevoked(left);
   } catch (error) {
     response.write(`event: problem\ndata: ${problemAnswer(failureOf(error, context), 'GET').body}\n`);
   } finally {

@@ -35,39 +35,30 @@ function patternsOf({ query, params }: FastifyRequest): string[] | null {
   return patterns;
 }
 
-function requireRead(request: FastifyRequest, name: string): void {
-  if (!permissionsOf(request).onTopic(READ, name))
-    throw forbidden(READ, `for the topic ${JSON.stringify(name)}`);
-}
-
 /** Rejects with invalid-request, forbidden, unknown-topic, and as `confirmLeadership`. */
 export async function scopeOf(request: FastifyRequest, service: LoggerService): Promise<Scope> {
   const patterns = patternsOf(request);
   if (patterns === null) {
     const topic = await topicOf(request, service);
-    const scope = scopeNow({ topicId: topic.topicId, topics: [topic] }, request, service);
     // An answer says that it is complete, or that an event stream begins now.
     await service.caughtUp();
-    return scope;
+    return { topicId: topic.topicId, topics: [topic] };
   }
   const names = patterns.filter((one) => !isPrefix(one));
-  for (const name of names) requireRead(request, name);
+  const hidden = names.find((name) => !permissionsOf(request).onTopic(READ, name));
+  if (hidden !== undefined) throw forbidden(READ, `for the topic ${JSON.stringify(hidden)}`);
   await service.caughtUp();
   if (names.some((name) => service.findTopic({ name }) === undefined)) await confirmLeadership(service);
   return scopeNow({ patterns, topics: [] }, request, service);
 }
 
-/** With the topics that exist and that the token may read by now. Throws invalid-request, forbidden, unknown-topic. */
+/** With the topics that its patterns select by now. Throws invalid-request, unknown-topic. */
 export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerService): Scope {
-  if ('topicId' in scope) {
-    for (const { name } of scope.topics) requireRead(request, name);
-    return scope;
-  }
+  if ('topicId' in scope) return scope;
   const { patterns } = scope;
   const permissions = permissionsOf(request);
   const prefixes = patterns.filter(isPrefix).map((one) => one.slice(0, -1));
   const named = patterns.filter((one) => !isPrefix(one));
-  for (const name of named) requireRead(request, name);
   const selected = service
     .servedTopics()
     .filter(({ name }) => !named.includes(name) && prefixes.some((prefix) => name.startsWith(prefix)))

@@ -1,6 +1,7 @@
 // Makes a match into what the logger needs to write its row.
 import type { Entry } from '../fields/entry.ts';
 import type { Hit, Order, Range, RowFormat } from '../types.ts';
+import { type Highlighter, highlightsOf } from './highlights.ts';
 import type { Records } from './records.ts';
 
 /** For all matches of one search that wait for their turn. */
@@ -14,17 +15,21 @@ export type HitMaker = (range: Range, entry: Entry, records: Records, place: num
 
 export const sizeOf = ({ batch, members }: Hit): number => HIT_BYTES + batch.length + members.length;
 
-export function hitMakerOf({ ranges }: Order, { withFields }: RowFormat): HitMaker {
+export function hitMakerOf({ ranges, query }: Order, { withFields, withHighlights }: RowFormat): HitMaker {
   const lanes = new Map(ranges.map((range, lane) => [range, lane]));
+  const highlighterOf = withHighlights ? highlightsOf(query) : null;
   return (range, entry, records, place) => {
+    const highlight = highlighterOf?.(entry);
+    const message = entry.message.slice(0, MESSAGE_CHARS_MAX).toWellFormed();
     const json = JSON.stringify({
       topic: range.topic,
       partition: range.partition.index,
       time: entry.timeMs,
       level: entry.level ?? undefined,
       service: entry.service ?? undefined,
-      message: entry.message.slice(0, MESSAGE_CHARS_MAX).toWellFormed(),
-      fields: withFields ? fieldsOf(entry) : undefined,
+      message,
+      highlights: highlight?.(message, null),
+      fields: withFields ? fieldsOf(entry, highlight) : undefined,
     });
     const members = json
       .slice(1, -1)
@@ -35,12 +40,13 @@ export function hitMakerOf({ ranges }: Order, { withFields }: RowFormat): HitMak
 }
 
 /** Those that fit. Each repeats the names of its parents, so all may be far larger than their record. */
-function fieldsOf({ names, values }: Entry): { name: string; value: string }[] {
+function fieldsOf({ names, values, timeField }: Entry, highlight?: Highlighter): object[] {
   let leftChars = FIELD_CHARS_MAX;
   return names.flatMap((name, field) => {
     const value = values[field] as string;
     if (name.length + value.length > leftChars) return [];
     leftChars -= name.length + value.length;
-    return { name: name.toWellFormed(), value: value.toWellFormed() };
+    const highlights = field === timeField ? undefined : highlight?.(value, name);
+    return { name: name.toWellFormed(), value: value.toWellFormed(), highlights };
   });
 }

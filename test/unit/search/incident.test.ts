@@ -140,6 +140,15 @@ describe('the order by time', () => {
     assert.ok(found.readBytes < 8000, `${found.readBytes} bytes`);
   });
 
+  it('without an index is sure of no row before the end, and gives the best so far when it is late', async () => {
+    using logger = loggerOf(topicOf(Array.from({ length: 1000 }, (_, n) => timed(-n))), { sliceMs: -1 });
+    const request = { query: '', ...ALWAYS, isBackward: false, positions: null, goal: rowsOf(true, 3) };
+    using run = await SearchRun.begin(logger, logger.scope, request);
+    assert.deepEqual([await Array.fromAsync(run.slice(NEVER)), run.hasMoved], [[], false]);
+    assert.deepEqual(offsetsOf({ hits: await Array.fromAsync(run.slice(NEVER, true)) }), [9, 8, 7]);
+    assert.equal(run.isComplete, false);
+  });
+
   it('sorts more than it can keep', async () => {
     const times = Array.from({ length: 24 }, (_, n) => (n * 7) % 24);
     using logger = loggerOf(
