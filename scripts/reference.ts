@@ -17,6 +17,7 @@ const shortened = (takes: string): string =>
   takes
     .replace(/^a whole number from /, '')
     .replace(/,? or nothing$/, '')
+    .replace(/, or such a \w+ with a unit.*/, '')
     .replace(/^lower-case letters, digits and dashes, 63 at most.*/, 'a DNS label, such as `logger-0`');
 
 function settingsTable(settings: Readonly<Record<string, Setting<unknown>>>, ownHostName: string): string {
@@ -34,6 +35,10 @@ export function renderConfiguration(): string {
 The programs are configured by environment variables. With a wrong value, an unusable data directory or an occupied
 port, a program ends with exit code 78 and a message that names the variables. It warns about unknown variables \`DLOG_…\`.
 Files with tokens, certificates and keys are read again when they change.
+
+A size in bytes may have a unit: \`k\`, \`M\`, \`G\` or \`T\` for powers of 1000, \`Ki\`, \`Mi\`, \`Gi\` or \`Ti\` for powers of 1024, each
+with or without \`B\`. A time in milliseconds may have the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`. Examples: \`6Gi\`, \`1.5GB\`, \`7d\`,
+\`1h30m\`. The chart's values, [declared topics](../how-to/topics.md#declare-topics) and \`dlog topics --set\` take the same.
 
 This page is generated from the code (\`npm run docs\`).
 

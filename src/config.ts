@@ -13,7 +13,9 @@ import {
   optional,
   peerList,
   real,
+  size,
   text,
+  time,
   url,
   urls,
   type Values,
@@ -169,13 +171,13 @@ export const loggerSettings = {
   ),
   consulUrls: urls('DLOG_CONSUL_URLS', 'http://127.0.0.1:8500', 'Consul servers or agents, tried in turn'),
   ...consulAccess,
-  consulSessionTtlMs: whole(
+  consulSessionTtlMs: time(
     'DLOG_CONSUL_SESSION_TTL_MS',
     10 * seconds,
     [10 * seconds, 86_400 * seconds],
     'TTL of the Consul session, which releases the lock of a dead leader if nothing else does; Consul accepts no less than 10 s',
   ),
-  consulTimeoutMs: whole(
+  consulTimeoutMs: time(
     'DLOG_CONSUL_TIMEOUT_MS',
     300,
     [50, 60 * seconds],
@@ -216,7 +218,7 @@ export const loggerSettings = {
     /^[a-z0-9.-]*$/,
     'a name or nothing',
   ),
-  labelResyncMs: whole(
+  labelResyncMs: time(
     'DLOG_LABEL_RESYNC_MS',
     3 * seconds,
     [100, 10 * minutes],
@@ -230,19 +232,19 @@ export const loggerSettings = {
     'Records printed per second; one line lists the offsets of those left out; 0 prints all',
   ),
   logLevel: choice('DLOG_LOG_LEVEL', 'info', logLevels, 'Lowest severity of the log lines that are printed'),
-  segmentSizeBytes: whole(
+  segmentSizeBytes: size(
     'DLOG_SEGMENT_SIZE_BYTES',
     SEGMENT_SIZE_BYTES,
     [SEGMENT_MIN_BYTES, 2 * GiB - 1],
     'Size at which a new segment begins; at most a quarter of DLOG_RETENTION_BYTES, if that is set',
   ),
-  retentionBytes: whole(
+  retentionBytes: size(
     'DLOG_RETENTION_BYTES',
     0,
     [0, Number.MAX_SAFE_INTEGER],
     'Old segments are deleted as long as the remaining ones hold at least this much; on a full disk, as long as the log holds more; 0 keeps all',
   ),
-  retentionMs: whole(
+  retentionMs: time(
     'DLOG_RETENTION_MS',
     0,
     [0, Number.MAX_SAFE_INTEGER],
@@ -255,19 +257,19 @@ export const loggerSettings = {
     new RegExp(`^(|${BUCKET_OFF})$|${BUCKET_URL.source}`),
     `s3://bucket/prefix, ${BUCKET_OFF}, or nothing`,
   ),
-  bucketBackupMs: whole(
+  bucketBackupMs: time(
     'DLOG_BUCKET_BACKUP_MS',
     5 * minutes,
     [100, 24 * 60 * minutes],
     'Everything committed is in the bucket within this time',
   ),
-  bucketHistoryMs: whole(
+  bucketHistoryMs: time(
     'DLOG_BUCKET_HISTORY_MS',
     60 * minutes,
     [seconds, Number.MAX_SAFE_INTEGER],
     'Earlier backups can be restored for at least this time; expired and deleted records stay in the bucket for as long',
   ),
-  bucketRetentionMs: whole(
+  bucketRetentionMs: time(
     'DLOG_BUCKET_RETENTION_MS',
     0,
     [0, Number.MAX_SAFE_INTEGER],
@@ -280,19 +282,19 @@ export const loggerSettings = {
     new RegExp(`^$|${BUCKET_URL.source}`),
     's3://bucket/prefix, or nothing',
   ),
-  bodyLimitBytes: whole(
+  bodyLimitBytes: size(
     'DLOG_BODY_LIMIT_BYTES',
     4 * MiB,
     [KiB, BODY_MAX_BYTES],
     'Largest request body; for OTLP, up to eight times as much',
   ),
-  recordLimitBytes: whole(
+  recordLimitBytes: size(
     'DLOG_RECORD_LIMIT_BYTES',
     MiB,
     [1, BODY_MAX_BYTES],
     'Largest record: key, value and headers; also limited by DLOG_BODY_LIMIT_BYTES',
   ),
-  maxPendingBytes: whole(
+  maxPendingBytes: size(
     'DLOG_MAX_PENDING_BYTES',
     64 * MiB,
     [MiB, 4 * GiB],
@@ -304,7 +306,7 @@ export const loggerSettings = {
     [1, 1_000_000],
     'Number of appends that may wait for their commit; more get 429',
   ),
-  appendTimeoutMs: whole(
+  appendTimeoutMs: time(
     'DLOG_APPEND_TIMEOUT_MS',
     10 * seconds,
     [100, 10 * minutes],
@@ -316,13 +318,13 @@ export const loggerSettings = {
     [1, 100_000],
     'Number of live readers: event streams and long polls; more get 429',
   ),
-  lingerMs: whole(
+  lingerMs: time(
     'DLOG_LINGER_MS',
     250,
     [0, 60 * seconds],
     'How long a stopping leader still redirects clients after it has handed over',
   ),
-  shutdownTimeoutMs: whole(
+  shutdownTimeoutMs: time(
     'DLOG_SHUTDOWN_TIMEOUT_MS',
     20 * seconds,
     [100, 10 * minutes],
@@ -381,14 +383,14 @@ export const producerSettings = {
   ),
   host: listenHost('DLOG_PRODUCER_HOST', 'Address on which probes and metrics listen'),
   port: whole('DLOG_PRODUCER_PORT', 8081, [0, 65535], 'Port of probes and metrics; 0 takes a free one'),
-  requestTimeoutMs: whole(
+  requestTimeoutMs: time(
     'DLOG_REQUEST_TIMEOUT_MS',
     2 * seconds,
     [50, 10 * minutes],
     'Deadline of each attempt to send',
   ),
-  retryMaxMs: whole('DLOG_RETRY_MAX_MS', seconds, [10, 10 * minutes], 'Longest wait between two attempts'),
-  shutdownTimeoutMs: whole(
+  retryMaxMs: time('DLOG_RETRY_MAX_MS', seconds, [10, 10 * minutes], 'Longest wait between two attempts'),
+  shutdownTimeoutMs: time(
     'DLOG_SHUTDOWN_TIMEOUT_MS',
     10 * seconds,
     [100, 10 * minutes],

@@ -23,5 +23,9 @@ annotations:
       url: https://prometheus-operator.dev
   # Of this version. docs/how-to/upgrade.md lists what to do before an upgrade.
   artifacthub.io/changes: |
+    - kind: added
+      description: Sizes and ages may have units, such as 6Gi and 7d
     - kind: changed
-      description: The image has version 0.4.0
+      description: A memory limit that cannot run is refused
+    - kind: fixed
+      description: Helm 4.1 and later delete the test's pod when the test ends

@@ -56,9 +56,9 @@ logger:
   topics: []
   # Create a missing topic when a client with the produce role asks for it.
   autoCreateTopics: false
-  # Delete the oldest segments when the log is larger than this many bytes. 0: keep all, until the volume is full and appends get 507.
+  # Delete the oldest segments when the log is larger than this, in bytes or as in 6Gi. 0: keep all, until the volume is full and appends get 507.
   retentionBytes: 0
-  # Delete segments whose last record is older than this many milliseconds. 0: keep all.
+  # Delete segments whose last record is older than this, in milliseconds or as in 7d. 0: keep all.
   retentionMs: 0
   # More environment variables (docs/reference/configuration.md), in the format of a container. They override those of the chart.
   extraEnv: []
@@ -147,11 +147,11 @@ bucket:
   region: ""
   # Existing Secret whose keys become variables: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: none, as with a role in logger.serviceAccountAnnotations.
   secretName: ""
-  # Everything committed is in the bucket within this many milliseconds.
+  # Everything committed is in the bucket within this time, in milliseconds or as in 5m.
   backupMs: 300000
-  # Earlier backups can be restored for this many milliseconds.
+  # Earlier backups can be restored for this time, in milliseconds or as in 1h.
   historyMs: 3600000
-  # Delete records older than this many milliseconds, unless their topic has its own retention. 0: keep all.
+  # Delete records older than this, in milliseconds or as in 30d, unless their topic has its own retention. 0: keep all.
   retentionMs: 0
   # A new cluster begins with the newest backup at this URL, which is also the default of bucket.url. It may stay set: a cluster that has a log ignores it.
   restoreFrom: ""

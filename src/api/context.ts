@@ -53,6 +53,7 @@ export interface ApiContext {
   readonly searchFollowers: Readers;
   readonly connections: Connections;
   readonly hosts: KnownHosts;
+  readonly isDeclared: (topic: string) => Promise<boolean>;
   readonly forwarder: Forwarder;
   readonly onOversized: (format: IngestFormat, count: number) => void;
 }

@@ -48,6 +48,8 @@ export interface ApiOptions {
   readonly leaderTrust?: LeaderTrust;
   /** Accepted names in `Host`. Default: any. */
   readonly hosts?: KnownHosts;
+  /** Whether the configuration names a topic, which the leader then creates again after a deletion. */
+  readonly isDeclared?: ApiContext['isDeclared'];
   /** For tests only. */
   readonly bounds?: Partial<Bounds>;
 }
@@ -128,6 +130,7 @@ function contextOf(options: ApiOptions): ApiContext {
     service,
     limits,
     bounds,
+    isDeclared: options.isDeclared ?? (async () => false),
     log,
     version,
     hosts: options.hosts ?? null,

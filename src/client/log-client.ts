@@ -14,6 +14,7 @@ import { badField, isObject, listOf, object, optional, text, whole } from '../li
 import { objectOf, type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall } from './attempt.ts';
 import { Connection } from './connection.ts';
+import { headerOf } from './http.ts';
 import {
   type CountsOptions,
   countMatches,
@@ -240,16 +241,18 @@ export class LogClient implements AsyncDisposable {
 
   /**
    * Deletes a topic with its records. The request is not repeated: after a ClientError with outcome `unknown` the topic may be
-   * gone. Rejects with ClientError unknown-topic and others.
+   * gone. With `declared`, the loggers' configuration names the topic, so they create it again. Rejects with ClientError unknown-topic
+   * and others.
    */
-  async deleteTopic(name: string, { signal }: CallOptions = {}): Promise<void> {
-    const call: Call<void> = {
+  async deleteTopic(name: string, { signal }: CallOptions = {}): Promise<{ readonly declared: boolean }> {
+    const call: Call<boolean> = {
       method: 'DELETE',
       path: pathOfTopic(name),
       timeoutMs: this.#timeoutMs,
-      consume: async () => {},
+      consume: async (response) => headerOf(response, 'log-topic-declared') === 'true',
     };
-    await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: false });
+    const { value } = await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: false });
+    return { declared: value };
   }
 
   /**

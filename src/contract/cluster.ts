@@ -41,6 +41,7 @@ export const WARNING_CODES = [
   'disk-filling',
   'disk-full',
   'kept-limit',
+  'topics-not-applied',
   'log-damaged',
   'log-set-aside',
   'bucket-unusable',

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { parseHostPort } from './addresses.ts';
 import { ID, withoutUserInfo } from './text.ts';
+import { bytesOf, millisecondsOf } from './units.ts';
 
 export interface Setting<T> {
   readonly variable: string;
@@ -116,27 +117,32 @@ export const optional = <T>(inner: Setting<T>): Setting<T | null> => ({
 
 type Range = readonly [low: number, high: number];
 
-const numeric = (
-  variable: string,
-  fallback: number,
-  [low, high]: Range,
-  about: string,
-  pattern: RegExp,
-  kind: string,
-): Setting<number> => ({
-  variable,
-  fallback: String(fallback),
-  about,
-  takes: `${kind} from ${low} to ${high}`,
-  parse: (value) =>
-    pattern.test(value) && Number(value) >= low && Number(value) <= high ? Number(value) : refuse(),
-});
+/** Returns a function that declares settings of one kind. `read` returns null for text that is no such number. */
+const numeric =
+  (read: (text: string) => number | null, takes: (low: number, high: number) => string) =>
+  (variable: string, fallback: number, [low, high]: Range, about: string): Setting<number> => ({
+    variable,
+    fallback: String(fallback),
+    about,
+    takes: takes(low, high),
+    parse(value) {
+      const number = read(value);
+      return number !== null && number >= low && number <= high ? number : refuse();
+    },
+  });
 
-export const whole = (variable: string, fallback: number, range: Range, about: string): Setting<number> =>
-  numeric(variable, fallback, range, about, /^\d+$/, 'a whole number');
+const matching = (pattern: RegExp) => (text: string) => (pattern.test(text) ? Number(text) : null);
 
-export const real = (variable: string, fallback: number, range: Range, about: string): Setting<number> =>
-  numeric(variable, fallback, range, about, /^\d+(\.\d+)?$/, 'a number');
+export const whole = numeric(matching(/^\d+$/), (low, high) => `a whole number from ${low} to ${high}`);
+export const real = numeric(matching(/^\d+(\.\d+)?$/), (low, high) => `a number from ${low} to ${high}`);
+export const size = numeric(
+  bytesOf,
+  (low, high) => `${low} to ${high} bytes, or such a size with a unit, as in 64Mi`,
+);
+export const time = numeric(
+  millisecondsOf,
+  (low, high) => `${low} to ${high} milliseconds, or such a time with a unit, as in 30s or 7d`,
+);
 
 export const choice = <const C extends readonly string[]>(
   variable: string,

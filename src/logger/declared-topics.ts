@@ -7,11 +7,10 @@ import { type DeclaredTopic, parseDeclaredTopics } from '../service/index.ts';
 /** That of a ConfigMap. */
 const FILE_MAX_BYTES = 1024 * 1024;
 
+type Sources = Pick<LoggerConfig, 'topics' | 'topicsFile'>;
+
 /** Rejects if the file cannot be used. */
-export async function declaredTopics({
-  topics,
-  topicsFile,
-}: Pick<LoggerConfig, 'topics' | 'topicsFile'>): Promise<DeclaredTopic[]> {
+export async function declaredTopics({ topics, topicsFile }: Sources): Promise<DeclaredTopic[]> {
   const named = topics.map((name) => ({ name }));
   if (topicsFile === '') return named;
   try {
@@ -24,3 +23,7 @@ export async function declaredTopics({
     throw new Error(`DLOG_TOPICS_FILE: ${messageOf(cause)}`, { cause });
   }
 }
+
+/** While the file cannot be used, nothing is created. */
+export const isDeclared = async (sources: Sources, topic: string): Promise<boolean> =>
+  (await declaredTopics(sources).catch(() => [])).some(({ name }) => name === topic);

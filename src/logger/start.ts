@@ -23,6 +23,7 @@ import { type Agreements, agree } from './agreements.ts';
 import { connectBucket, keepBucket } from './bucket.ts';
 import { type Cluster, contextOf, type Die, joinCluster, type LoggerContext } from './cluster.ts';
 import { type DataDirectory, openDataDirectory } from './data-directory.ts';
+import { isDeclared } from './declared-topics.ts';
 import { keptCheck } from './health/checks.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, serveKafka } from './kafka.ts';
@@ -338,6 +339,7 @@ function apiOf(
     tls: material.apiTls,
     leaderTrust: material.leaderTrust,
     hosts: knownHosts(config.apiHost, apiUrl, config.apiHostNames),
+    isDeclared: (topic) => isDeclared(config, topic),
     limits: {
       bodyBytes: config.bodyLimitBytes,
       recordBytes: config.recordLimitBytes,

@@ -6,6 +6,7 @@ import { everySecond } from '../lib/periodic.ts';
 import { keepTopics, type Service } from '../service/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import { declaredTopics } from './declared-topics.ts';
+import { topicsCheck } from './health/checks.ts';
 import { checkHealth } from './health/index.ts';
 
 /** Starts the periodic work, and follows the members that the StatefulSet wants. */
@@ -54,10 +55,14 @@ export function keepUp(
   everySecond(checkHealth(context, service, replicated), logged('error', 'Health was not checked'), signal);
   watchFitness({ replicated, log: opened.log, reports, label, out }, signal);
   if (config.topics.length > 0 || config.topicsFile !== '') {
-    const note = (obstacle: string): void =>
-      out.warn({ event: 'declared-topics' }, `Declared topics cannot be applied: ${obstacle}`);
+    let obstacles: readonly string[] = [];
+    health.add(topicsCheck(() => obstacles));
+    const onCreated = (topic: string): void =>
+      out.info({ event: 'declared-topic', topic }, `Created the declared topic ${topic}, which was missing`);
     everySecond(
-      keepTopics(() => declaredTopics(config), service, note),
+      async () => {
+        obstacles = await keepTopics(() => declaredTopics(config), service, onCreated);
+      },
       logged('error', 'Declared topics cannot be applied'),
       signal,
     );

@@ -2,6 +2,7 @@
 // since to take either away could delete records.
 import { messageOf } from '../errors.ts';
 import { isObject } from '../lib/shapes.ts';
+import { withoutUnit } from '../lib/units.ts';
 import { checkSettings, type SettingChanges } from '../log/index.ts';
 import type { LoggerService } from './types.ts';
 
@@ -43,35 +44,39 @@ function declarationOf(entry: unknown, place: string): DeclaredTopic {
   if (!isObject(settings)) throw new Error(`${place}: settings is not an object`);
   const texts = Object.entries(settings).map(([key, value]) => [
     key,
-    value === null || typeof value === 'string' ? value : JSON.stringify(value),
+    value === null ? null : typeof value === 'string' ? withoutUnit(key, value) : JSON.stringify(value),
   ]);
   return { name, partitions, settings: Object.fromEntries(texts) };
 }
 
-/** Returns the periodic work. `note` is called once for each new obstacle. One topic's obstacle does not hold up the others. */
-export function keepTopics(
+/** Resolves with the obstacles; one topic's obstacle does not hold up the others. Does nothing on a follower. */
+export async function keepTopics(
   declared: () => Promise<readonly DeclaredTopic[]>,
   service: Topics,
-  note: (obstacle: string) => void,
-): () => Promise<void> {
-  let noted = new Set<string>();
-  return async () => {
-    if (!service.leadership().leading) return;
-    const obstacles = new Set<string>();
-    const add = (error: unknown): void => void obstacles.add(messageOf(error));
-    for (const topic of (await declared().catch(add)) ?? []) {
-      if (!service.leadership().leading) return;
-      await apply(topic, service).catch((error: unknown) => add(`${topic.name}: ${messageOf(error)}`));
-    }
-    for (const obstacle of obstacles) if (!noted.has(obstacle)) note(obstacle);
-    noted = obstacles;
-  };
+  onCreated: (name: string) => void,
+): Promise<string[]> {
+  if (!service.leadership().leading) return [];
+  const obstacles = new Set<string>();
+  const add = (error: unknown): void => void obstacles.add(messageOf(error));
+  for (const topic of (await declared().catch(add)) ?? []) {
+    if (!service.leadership().leading) return [];
+    await apply(topic, service, onCreated).catch((error: unknown) =>
+      add(`${topic.name}: ${messageOf(error)}`),
+    );
+  }
+  return [...obstacles];
 }
 
-async function apply({ name, partitions, settings = {} }: DeclaredTopic, service: Topics): Promise<void> {
+async function apply(
+  { name, partitions, settings = {} }: DeclaredTopic,
+  service: Topics,
+  onCreated: (name: string) => void,
+): Promise<void> {
   const topic = service.findTopic({ name });
-  if (topic === undefined)
-    return void (await service.createTopic(name, { partitions: partitions ?? 1, settings }));
+  if (topic === undefined) {
+    await service.createTopic(name, { partitions: partitions ?? 1, settings });
+    return onCreated(name);
+  }
   const { given } = topic.settings;
   const changes = Object.entries(checkSettings(settings)).filter(
     ([key, value]) => (given[key] ?? null) !== value,

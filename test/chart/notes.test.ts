@@ -27,7 +27,7 @@ const set = (...values: string[]): string[] => values.flatMap((value) => ['--set
 describe('the notes of the chart', () => {
   it('say that nothing is deleted, unless there is a retention', async () => {
     assert.match(await notes(), /Nothing is deleted by default.*\n.*logger\.retentionBytes/);
-    assert.doesNotMatch(await notes('--set', 'logger.retentionMs=86400000'), /Nothing is deleted/);
+    assert.doesNotMatch(await notes('--set', 'logger.retentionMs=1d'), /Nothing is deleted/);
   });
 
   it('say that with a bucket a retention only leaves room on the volumes', async () => {
@@ -57,6 +57,7 @@ describe('the notes of the chart', () => {
     );
     assert.match(text, /port-forward service\/demo-distributed-logger-leader 8080:8080$/m);
     assert.match(text, /port-forward service\/demo-distributed-logger-consul 8500:8500$/m);
+    assert.match(text, /api\/v1\/search\?q=hello'\n {2}http:\/\/localhost:8080\/$/m);
     assert.match(text, /logs --follow/);
     assert.match(text, /helm --namespace logs test demo --logs$/m);
     assert.doesNotMatch(text, /TOKEN|ca\.crt|distributed-logger\/client|consul kv/);

@@ -46,7 +46,10 @@ const REFUSED: Record<string, [unknown[], RegExp]> = {
   'too many partitions': [['a', { name: 'b', partitions: PARTITIONS_MAX }], /at most 510 partitions/],
   'partitions of the default topic': [[{ name: 'distributed-logger', partitions: 2 }], /default topic/],
   'an unknown setting': [[{ name: 'a', settings: { 'retention.days': 1 } }], /retention\.days/],
-  'a duration with a unit': [[{ name: 'a', settings: { 'retention.ms': '7d' } }], /retention\.ms/],
+  'a duration with an unknown unit': [
+    [{ name: 'a', settings: { 'retention.ms': '7 weeks' } }],
+    /retention\.ms/,
+  ],
   'a ratio above 1': [[{ name: 'a', settings: { 'min.cleanable.dirty.ratio': 2 } }], /dirty\.ratio/],
   'a batch above the limit': [
     [{ name: 'a', settings: { 'max.message.bytes': MESSAGE_BYTES + 1 } }],

@@ -108,6 +108,21 @@ const contradictory: Contradiction[] = [
     { values: { consul: { acl: { resources: { limits: { memory: '128m' } } } } } },
     /consul\.acl\.resources\.limits\.memory is 128m/,
   ],
+  [
+    'a memory limit with which a logger cannot start',
+    { values: { logger: { resources: { requests: { memory: '32Mi' }, limits: { memory: '32Mi' } } } } },
+    /logger\.resources\.limits\.memory is 32Mi\. With less than/,
+  ],
+  [
+    'a time with a unit beyond its range',
+    { values: { bucket: { url: 's3://logs/a', backupMs: '2d' } } },
+    /bucket\.backupMs is 2d: expected 100 to 86400000 milliseconds/,
+  ],
+  [
+    'a retention that would become none',
+    { values: { logger: { retentionMs: '0.5ms' } } },
+    /is 0\.5ms: expected/,
+  ],
   ['a topic that the logger rejects', { values: { logger: { topics: ['a', '..'] } } }, /no name for a topic/],
   [
     'redirects to all addresses',

@@ -6,7 +6,7 @@ import { after, before, describe } from 'node:test';
 import type { BenchResult } from '../../src/cli/commands/bench.ts';
 import type { Status } from '../../src/contract/index.ts';
 import { runCli, startCli } from '../support/cli.ts';
-import { eventually } from '../support/cluster.ts';
+import { eventually, run } from '../support/cluster.ts';
 import { nodeFaults } from '../support/kube-lab.ts';
 import { assertExactlyOnce, longestGapMs, numbersOf } from '../support/kube-numbers.ts';
 import { type LoggerPod, NAME, RECOVERY_MS, RELEASE, type Row, Stack } from '../support/kube-stack.ts';
@@ -107,6 +107,13 @@ describe('the stack on a cluster', () => {
 
   step('helm test passes', async () => {
     console.log(await stack.namespace.helm(['test', RELEASE, '--logs', '--timeout', '3m']));
+    const [major = 0, minor = 0] =
+      (await run('helm', ['version', '--short'])).match(/\d+/g)?.map(Number) ?? [];
+    // Earlier versions could not show the log of a deleted pod.
+    if (major > 4 || (major === 4 && minor >= 1))
+      await eventually('its pod is gone', RECOVERY_MS, async () =>
+        (await stack.namespace.pods('app.kubernetes.io/component=test')).length === 0 ? true : undefined,
+      );
   });
 
   step('dlog --kube, outside of the cluster: appends, reads, and measures through a handover', async () => {

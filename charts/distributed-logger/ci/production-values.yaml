@@ -1,7 +1,7 @@
 # A starting point for production: each server on its own node, a retention below the size of the volume, no producer.
 logger:
   printRecords: false
-  retentionBytes: 85899345920
+  retentionBytes: 80Gi
   persistence:
     size: 100Gi
   resources:

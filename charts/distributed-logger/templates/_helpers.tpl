@@ -142,3 +142,11 @@ spec:
     requests:
       storage: {{ $persistence.size }}
 {{- end -}}
+
+{{/*
+Not empty if Helm can delete the test's objects when the test ends; `helm uninstall` never does. Before 4.1, `helm test --logs` would fail
+because the pod is gone: https://github.com/helm/helm/pull/31579
+*/}}
+{{- define "distributed-logger.deletesTest" -}}
+{{- if semverCompare ">=4.1.0-0" .Capabilities.HelmVersion.Version }}true{{ end -}}
+{{- end -}}

@@ -55,11 +55,13 @@ nothing runs, and its part may change.
 {{- end -}}
 
 {{/*
-Refuses sizes whose unit is wrong or missing: 500m is half a byte. Some provisioners round a volume up, and its size cannot change in
+Refuses memory limits that cannot run, and sizes whose unit is wrong or missing: 500m is half a byte.
+Some provisioners round a volume up, and its size cannot change in
 place, so a StatefulSet that exists keeps it.
 */}}
 {{- define "distributed-logger.checkSizes" -}}
 {{- $fullname := include "distributed-logger.fullname" . -}}
+{{- $leastMemoryMi := dict "logger.resources.limits.memory" 64 "producer.resources.limits.memory" 24 "consul.resources.limits.memory" 24 "consul.acl.resources.limits.memory" 12 -}}
 {{- range $role, $name := dict "logger" $fullname "consul" (printf "%s-consul" $fullname) "producer" "" -}}
 {{- $values := get $.Values $role -}}
 {{- if or (eq $role "logger") $values.enabled -}}
@@ -72,14 +74,11 @@ place, so a StatefulSet that exists keeps it.
 {{- if and (lt $bytes 1e6) (or $bytes (eq $path "persistence.size")) -}}
 {{- fail (printf "%s.%s is %v, which is %v bytes. Write the unit as Mi or Gi" $role $path $size $bytes) -}}
 {{- end -}}
+{{- $leastMi := get $leastMemoryMi (printf "%s.%s" $role $path) | default 0 -}}
+{{- if and $bytes (lt $bytes (mulf $leastMi 1048576)) -}}
+{{- fail (printf "%s.%s is %v. With less than %dMi the program is killed as it starts" $role $path $size $leastMi) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
-
-{{/* A quantity, as 8Gi, as a number of bytes. A number in a values file is a float64, whose text would be 8e+09. */}}
-{{- define "distributed-logger.bytes" -}}
-{{- $size := kindIs "float64" . | ternary (int64 .) . | toString -}}
-{{- $units := dict "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024.0 "Mi" 1048576.0 "Gi" 1073741824.0 "Ti" 1099511627776.0 "Pi" 1125899906842624.0 -}}
-{{- mulf (regexFind "^[0-9.]+" $size) (get $units (regexFind "[A-Za-z]+$" $size) | default 1.0) -}}
 {{- end -}}

@@ -62,6 +62,7 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
       readQuery(request.query, []);
       refuseBody(request.raw);
       await service.deleteTopic(request.params.topic);
+      if (await context.isDeclared(request.params.topic)) reply.header('log-topic-declared', 'true');
       return reply.code(204).send();
     },
   );
@@ -132,6 +133,16 @@ const DELETE_TOPIC: Operation = {
   roles: ['operate'],
   mayRedirect: true,
   parameters: [TOPIC_NAME_PARAMETER],
-  responses: { '204': { description: 'It was deleted' } },
+  responses: {
+    '204': {
+      description: 'It was deleted',
+      headers: {
+        'Log-Topic-Declared': {
+          description: 'Present if the configuration declares the topic, so that it comes back empty',
+          schema: { const: 'true' },
+        },
+      },
+    },
+  },
   errors: ['unknown-topic', 'default-topic', 'outcome-unknown', 'overloaded', 'disk-full'],
 };

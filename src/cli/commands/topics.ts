@@ -4,6 +4,7 @@ import { Option } from '@commander-js/extra-typings';
 import type { TopicChange, TopicInfo } from '../../client/index.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { oneLine } from '../../lib/text.ts';
+import { withoutUnit } from '../../lib/units.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
@@ -154,7 +155,10 @@ async function alterTopic(context: CommandContext<AlterOptions>, name: string): 
 }
 
 function changeOf({ partitions, set = [], unset = [] }: AlterOptions): TopicChange {
-  const settings = [...unset.map((name) => [name, null]), ...set.map(({ key, value }) => [key, value])];
+  const settings = [
+    ...unset.map((name) => [name, null]),
+    ...set.map(({ key, value }) => [key, withoutUnit(key, value)]),
+  ];
   return {
     ...(partitions !== undefined && { partitions }),
     ...(settings.length > 0 && { settings: Object.fromEntries(settings) }),
@@ -178,6 +182,9 @@ async function trimTopic(
   );
 }
 
+const COMES_BACK =
+  'it will come back empty, because logger.topics, DLOG_TOPICS or DLOG_TOPICS_FILE declares it';
+
 async function deleteTopics(
   context: CommandContext<OptionsOf<typeof deleteCommand>>,
   names: readonly string[],
@@ -189,8 +196,9 @@ async function deleteTopics(
     throw new CliError('not-confirmed', 'nothing was deleted');
   const signal = deadlineOf(context);
   for (const name of names) {
-    await client.deleteTopic(name, { signal });
-    terminal.out(invocation.json ? jsonLine({ deleted: name }) : line(`deleted ${name}`));
+    const { declared } = await client.deleteTopic(name, { signal });
+    const text = declared ? `deleted ${name}; ${COMES_BACK}` : `deleted ${name}`;
+    terminal.out(invocation.json ? jsonLine({ deleted: name, ...(declared && { declared }) }) : line(text));
   }
 }
 

@@ -119,6 +119,16 @@ export const volumeChecks = (facts: VolumeFacts): Check[] => [
   },
 ];
 
+export const topicsCheck = (obstacles: () => readonly string[]): Check => ({
+  code: 'topics-not-applied',
+  runbook: 'topics-not-applied.md',
+  // An election or a busy leader is an obstacle too, for a moment.
+  afterMs: LEADERLESS_MS,
+  namesCause: true,
+  find: () =>
+    obstacles().length === 0 ? null : `Declared topics cannot be applied: ${obstacles().join('; ')}`,
+});
+
 export const keptCheck = (cleaner: {
   readonly figures: { keptBytes: number; keptLimitBytes: number };
 }): Check => ({

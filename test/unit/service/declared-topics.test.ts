@@ -7,11 +7,17 @@ async function declaring() {
   const { service, log } = await KafkaLog.open(1000);
   const notes: string[] = [];
   let json = '';
-  const keep = keepTopics(
-    async () => parseDeclaredTopics(json),
-    service,
-    (text) => notes.push(text),
-  );
+  const keep = async () => {
+    notes.splice(
+      0,
+      notes.length,
+      ...(await keepTopics(
+        async () => parseDeclaredTopics(json),
+        service,
+        () => {},
+      )),
+    );
+  };
   const declare = (topics: unknown): Promise<void> => {
     json = JSON.stringify(topics);
     return keep();
@@ -47,9 +53,9 @@ test('what is no longer declared stays', async () => {
   assert.deepEqual(shape('audit'), [2, { 'retention.ms': '-1' }]);
 });
 
-test('an impossible declaration is noted once, and the others are applied', async () => {
+test('an impossible declaration is an obstacle, and the others are applied', async () => {
   const { notes, declare, shape } = await declaring();
-  for (let round = 0; round < 2; round += 1) await declare([{ name: 'wrong', settings: { x: 1 } }, 'right']);
+  await declare([{ name: 'wrong', settings: { x: 1 } }, 'right']);
   assert.deepEqual(notes, ['wrong: "x" is no setting of a topic']);
   assert.deepEqual(shape('right'), [1, {}]);
 });
@@ -64,6 +70,18 @@ test('a malformed list changes nothing', async () => {
     [{ name: 'a', partitions: '2' }],
     [{ name: 'a', settings: [] }],
   ];
-  for (const list of lists) await declare(list);
-  assert.deepEqual([log.end, notes.length], [0, lists.length]);
+  for (const list of lists) {
+    await declare(list);
+    assert.deepEqual([log.end, notes.length], [0, 1]);
+  }
+});
+
+test('sizes and times may have units, and are applied once', async () => {
+  const { log, declare, shape } = await declaring();
+  const topics = [{ name: 'audit', settings: { 'retention.ms': '7d', 'retention.bytes': '6Gi' } }];
+  await declare(topics);
+  assert.deepEqual(shape('audit'), [1, { 'retention.ms': '604800000', 'retention.bytes': '6442450944' }]);
+  const { end } = log;
+  await declare(topics);
+  assert.equal(log.end, end);
 });

@@ -88,20 +88,19 @@ test('a commit wakes only the readers of its topic', async () => {
   assert.equal(await idle, false);
 });
 
-test('the leader creates the configured topics, and says once why it cannot', async () => {
+test('the leader creates the configured topics, and says why it cannot', async () => {
   const kafka = await KafkaLog.open(1000);
   const notes: string[] = [];
-  const keep = keepTopics(
-    async () => [{ name: 'a' }, { name: 'b' }],
-    kafka.service,
-    (text) => notes.push(text),
-  );
+  const keep = () =>
+    keepTopics(
+      async () => [{ name: 'a' }, { name: 'b' }],
+      kafka.service,
+      (name) => notes.push(name),
+    );
   kafka.formatObstacle = 'logger-2 is old';
-  await keep();
-  await keep();
-  assert.deepEqual(notes, ['a: logger-2 is old', 'b: logger-2 is old']);
+  assert.deepEqual(await keep(), ['a: logger-2 is old', 'b: logger-2 is old']);
   kafka.formatObstacle = null;
-  await keep();
+  assert.deepEqual([await keep(), notes], [[], ['a', 'b']]);
   assert.deepEqual(
     kafka.service.topics().map(({ name }) => name),
     ['logs', 'a', 'b'],

@@ -14,16 +14,16 @@ DLOG_PRINT_RECORDS: {{ .Values.logger.printRecords | quote }}
 DLOG_PRINT_RATE: {{ int64 .Values.logger.printRate | quote }}
 DLOG_TOPICS_FILE: /topics/topics.json
 DLOG_AUTO_CREATE_TOPICS: {{ .Values.logger.autoCreateTopics | quote }}
-DLOG_RETENTION_BYTES: {{ int64 .Values.logger.retentionBytes | quote }}
-DLOG_RETENTION_MS: {{ int64 .Values.logger.retentionMs | quote }}
+DLOG_RETENTION_BYTES: {{ include "distributed-logger.number" (list . "logger.retentionBytes") | quote }}
+DLOG_RETENTION_MS: {{ include "distributed-logger.number" (list . "logger.retentionMs") | quote }}
 {{- with .Values.bucket }}
 {{- $url := include "distributed-logger.bucketUrl" $ }}
 {{- if or $url .restoreFrom }}
 DLOG_BUCKET_URL: {{ $url | quote }}
 DLOG_RESTORE_FROM: {{ .restoreFrom | quote }}
-DLOG_BUCKET_BACKUP_MS: {{ int64 .backupMs | quote }}
-DLOG_BUCKET_HISTORY_MS: {{ int64 .historyMs | quote }}
-DLOG_BUCKET_RETENTION_MS: {{ int64 .retentionMs | quote }}
+DLOG_BUCKET_BACKUP_MS: {{ include "distributed-logger.number" (list $ "bucket.backupMs" 100 86400000) | quote }}
+DLOG_BUCKET_HISTORY_MS: {{ include "distributed-logger.number" (list $ "bucket.historyMs" 1000 9007199254740991) | quote }}
+DLOG_BUCKET_RETENTION_MS: {{ include "distributed-logger.number" (list $ "bucket.retentionMs") | quote }}
 {{- with .endpoint }}
 {{- /* Not AWS_ENDPOINT_URL, which would send the token of a web identity there too. */}}
 AWS_ENDPOINT_URL_S3: {{ . | quote }}
@@ -153,7 +153,7 @@ the ones that run. Three where the number is unknown or 0: an empty logger that 
 
 {{/* A warning if the retention does not fit the volume, otherwise nothing; by the rules of src/limits.ts. */}}
 {{- define "distributed-logger.retentionWarning" -}}
-{{- $retention := .Values.logger.retentionBytes | float64 -}}
+{{- $retention := include "distributed-logger.number" (list . "logger.retentionBytes") | float64 -}}
 {{- $segment := min 134217728 (divf $retention 4 | int64) -}}
 {{- $size := .Values.logger.persistence.size -}}
 {{- if and $retention (gt (addf $retention $segment 16777216) (include "distributed-logger.bytes" $size | float64)) -}}

@@ -19,7 +19,7 @@
 {{- else if gt $count 1 -}}
 {{- fail (printf "logger.topics: %q is the default topic, which has one partition" $topic.name) -}}
 {{- end -}}
-{{- if and (not $hasOwnLimit) (gt (get ($topic.settings | default dict) "max.message.bytes" | int64) 1048658) -}}
+{{- if and (not $hasOwnLimit) (gt (get ($topic.settings | default dict) "max.message.bytes" | default 0 | include "distributed-logger.bytes" | float64) 1048658.0) -}}
 {{- fail (printf "logger.topics: max.message.bytes of %q needs a higher DLOG_RECORD_LIMIT_BYTES in logger.extraEnv" $topic.name) -}}
 {{- end -}}
 {{- end -}}

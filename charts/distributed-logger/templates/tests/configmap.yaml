@@ -9,7 +9,7 @@ metadata:
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-1"
-    helm.sh/hook-delete-policy: before-hook-creation
+    helm.sh/hook-delete-policy: before-hook-creation{{ if include "distributed-logger.deletesTest" . }},hook-succeeded,hook-failed{{ end }}
 data:
   append-and-read.mjs: |
     {{- .Files.Get "files/append-and-read.mjs" | nindent 4 }}

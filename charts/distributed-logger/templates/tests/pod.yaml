@@ -1,6 +1,6 @@
 {{- include "distributed-logger.addDefaults" . -}}
 {{- if include "distributed-logger.testEnabled" . }}
-# The test runs with the Node of the loggers' image. The pod is not deleted, so that `helm test --logs` can read its log.
+# The test runs with the Node of the loggers' image.
 {{- $secrets := include "distributed-logger.clientSecrets" . | trim }}
 apiVersion: v1
 kind: Pod
@@ -10,7 +10,7 @@ metadata:
     {{- include "distributed-logger.labels" (list . "test") | nindent 4 }}
   annotations:
     helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation
+    helm.sh/hook-delete-policy: before-hook-creation{{ if include "distributed-logger.deletesTest" . }},hook-succeeded,hook-failed{{ end }}
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
