@@ -82,6 +82,14 @@ export class Checker {
     return this.#ackedEnd;
   }
 
+  /** For a log that is restored from a backup of `original`, which ends at `offset`. */
+  restore(original: Checker, offset: number): void {
+    for (const batch of original.ledger.batchesFrom(0)) if (batch.end <= offset) this.ledger.add(batch);
+    for (const [crc, values] of original.sent) this.sent.set(crc, values);
+    // No member has these batches until the first leader commits.
+    this.rebuiltEpoch = 0;
+  }
+
   #same(a: Batch, b: Batch): boolean {
     return a.base === b.base && a.end === b.end && a.headerCrc === b.headerCrc && a.epoch === b.epoch;
   }

@@ -54,6 +54,8 @@ export class Cluster {
   /** Consul has lost its register or was restored from a backup. */
   forgotten = false;
   onLeads: (machine: Machine) => void = () => undefined;
+  /** Set if the loggers run the jobs of their storage. Nothing else may delete then. */
+  onStarted: ((machine: Machine) => void) | null = null;
   #bursts = 0;
   #violation: Error | null = null;
   /** Failures that were injected, and may end the process. */
@@ -100,6 +102,7 @@ export class Cluster {
       onFatal: (machine, error) => this.#fatal(machine, error),
       onReplaced: (machine) => this.start(machine),
       onLeads: (machine) => this.onLeads(machine),
+      onStarted: (machine) => this.onStarted?.(machine),
       trace: (line) => this.trace(line),
     });
   }

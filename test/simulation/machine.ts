@@ -8,7 +8,7 @@ import type { Coordinator } from '../../src/groups/index.ts';
 import type { Clock } from '../../src/lib/clock.ts';
 import { DEFAULT_TOPIC, type Log, type StateFile } from '../../src/log/index.ts';
 import { ReplicationDriver } from '../../src/logger/driver/index.ts';
-import type { Rules, Timings } from '../../src/replica/index.ts';
+import type { Rules, Seed, Timings } from '../../src/replica/index.ts';
 import type { Service } from '../../src/service/index.ts';
 import type { Survival } from '../support/memory-disk.ts';
 import { type Batch, type Checker, type Holder, Violation } from './checker.ts';
@@ -55,6 +55,7 @@ export interface MachineOptions {
   /** Its disk was replaced, so it must be started again. */
   readonly onReplaced: (machine: Machine) => void;
   readonly onLeads: (machine: Machine) => void;
+  readonly onStarted: (machine: Machine) => void;
   readonly trace: (line: string) => void;
 }
 
@@ -77,6 +78,8 @@ export class Machine implements Holder {
   front: Front | null = null;
   uid = '';
   wanted: readonly string[] | null = null;
+  /** The backup that a new log begins with. It stays set, like DLOG_RESTORE_FROM. */
+  seed: Seed | null = null;
   /** Its uid from the damage of its log until it is certain of it again. */
   #spoiled: string | null = null;
   /** What is certainly on the disk while no process runs; null if the disk was damaged on purpose. */
@@ -171,6 +174,7 @@ export class Machine implements Holder {
         };
       },
     };
+    const { seed } = this;
     const driver = new ReplicationDriver({
       self,
       api: `http://${id}`,
@@ -184,6 +188,7 @@ export class Machine implements Holder {
       consulTimeMs: () => START_MS + world.now + consul.clockAheadMs,
       newUuid: () => world.random.uuid(),
       timings,
+      ...(seed && { seed: () => seed }),
       onNote: (text) => this.#options.trace(`${id}: ${text}`),
       onFatal: (error) => this.#options.onFatal(this, error),
       ...(this.#options.rules ? { rules: this.#options.rules } : {}),
@@ -204,6 +209,7 @@ export class Machine implements Holder {
     driver.onRole(({ kind }) => kind === 'leader' && this.#options.onLeads(this));
     driver.setWantedMembers(this.wanted);
     driver.start();
+    this.#options.onStarted(this);
   }
 
   /** Throws not-leader if no process runs. */

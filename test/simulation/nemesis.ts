@@ -243,6 +243,7 @@ const wantMembers: Deed = (cluster) => {
 };
 
 const retain: Deed = (cluster) => {
+  if (cluster.onStarted) return;
   const leader = running(cluster).find(({ isLeader }) => isLeader);
   const policy = cluster.clocks
     ? { maxBytes: Number.POSITIVE_INFINITY, maxAgeMs: KEPT_MS }

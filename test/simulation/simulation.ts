@@ -2,11 +2,12 @@
 import type { Rules } from '../../src/replica/index.ts';
 import { Saving } from './bucket/saving.ts';
 import { Violation } from './checker.ts';
-import { Cluster } from './cluster.ts';
+import { Cluster, type ClusterOptions } from './cluster.ts';
 import { DiskStorage } from './disk-storage.ts';
 import type { ModelFlaws } from './model-log.ts';
 import { ModelStorage } from './model-storage.ts';
 import { clockLeaps, heal, torment } from './nemesis.ts';
+import { Keeping } from './packs/keeping.ts';
 import { keepRandomly } from './packs/random-run.ts';
 import { PACK_SCHEDULES } from './packs/schedules.ts';
 import { MACHINES, SCHEDULES, type ScheduleName, TIMINGS } from './schedules.ts';
@@ -51,6 +52,7 @@ const CONVERGENCE_MS = 60_000;
 const SERVICE_SIZES = [3, 3, 3, 3, 5, 3, 3, 3, 2, 1];
 const USERS = 2;
 const FAULTS_END_MS = 2000;
+const RESTORE_CHANCE = 0.5;
 
 export class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure';
@@ -69,7 +71,7 @@ export async function simulate(options: RunOptions): Promise<RunResult> {
           clocks: false,
         }
       : shapeOf(seed);
-  const cluster = new Cluster({
+  const clusterOptions: ClusterOptions = {
     seed,
     machines: shape.machines,
     clients: shape.clients,
@@ -87,10 +89,21 @@ export async function simulate(options: RunOptions): Promise<RunResult> {
     rules: options.rules,
     flaws: options.flaws,
     trace: options.trace,
-  });
+  };
+  const clusters = [new Cluster(clusterOptions)];
+  let cluster = clusters[0]!;
+  /** Goes on with new loggers, volumes and Consul, at a later time. */
+  const replace = (): Cluster => {
+    const { now, steps, random } = cluster.world;
+    cluster = new Cluster({ ...clusterOptions, seed: random.whole(0, 2 ** 31) });
+    Object.assign(cluster.world, { now, steps });
+    clusters.push(cluster);
+    return cluster;
+  };
   try {
     if (options.schedule) await SCHEDULES[options.schedule](cluster);
-    else if (options.packs) await keep(cluster, steps, options.bucket);
+    else if (options.bucket) await saveAndRestore(cluster, steps, replace);
+    else if (options.packs) await keep(new Keeping(cluster), steps);
     else if (options.service) await serve(cluster, steps);
     else await trouble(cluster, shape.paceMs, steps);
     await recover(cluster);
@@ -102,7 +115,7 @@ export async function simulate(options: RunOptions): Promise<RunResult> {
       { cause: error },
     );
   } finally {
-    for (const { front } of cluster.machines) front?.close();
+    for (const { front } of clusters.flatMap(({ machines }) => machines)) front?.close();
   }
   return {
     seed,
@@ -136,18 +149,27 @@ async function serve(cluster: Cluster, steps: number): Promise<void> {
   cluster.addClient();
 }
 
-async function keep(cluster: Cluster, steps: number, hasBucket = false): Promise<void> {
+async function keep(keeping: Keeping, steps: number): Promise<void> {
+  const { cluster } = keeping;
+  const lastStep = cluster.world.steps + steps;
+  const ended = (): boolean => cluster.world.steps >= lastStep;
+  keepRandomly(keeping, ended);
   for (const machine of cluster.machines) cluster.start(machine);
-  const ended = (): boolean => cluster.world.steps >= steps;
-  const saving = hasBucket ? new Saving(cluster) : undefined;
-  const keeping = keepRandomly(cluster, ended, saving);
   await cluster.runUntil(ended, Number.POSITIVE_INFINITY);
-  saving?.heal();
+  keeping.heal();
   // Faults that were planned before the end must be over.
   await cluster.runFor(FAULTS_END_MS);
   const isCurrent = (): boolean => cluster.machines.every(({ driver }) => driver?.catchUp === 'current');
   await recover(cluster, isCurrent);
   await keeping.examine();
+}
+
+/** In some runs, a second cluster begins with what the bucket held when the faults ended. */
+async function saveAndRestore(cluster: Cluster, steps: number, replace: () => Cluster): Promise<void> {
+  const original = new Saving(cluster);
+  await keep(original, steps);
+  const restored = cluster.world.random.chance(RESTORE_CHANCE) && (await original.restoreInto(replace));
+  if (restored) await keep(restored, steps / 2);
 }
 
 async function answersAll(cluster: Cluster): Promise<void> {

@@ -1,39 +1,63 @@
-// Gives the loggers of a run with packs a bucket: from the start, or one after another in a rollout. Besides all that such a run checks,
-// the newest backup and those of the history must be complete at any moment, and each must be one state of the log.
-import assert from 'node:assert/strict';
-import { endOffsetOf, plainBatches, recordsOf } from '../../../src/batch/index.ts';
-import { type Backup, readBackup } from '../../../src/bucket/backup.ts';
-import { Bucket, folderOf, Reader, seedOf } from '../../../src/bucket/index.ts';
-import { localFirstOf } from '../../../src/log/index.ts';
-import { partitionIdIn } from '../../../src/log/partitions/cut.ts';
-import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
+// Gives the loggers of a run with packs a bucket: from the start, or one after another in a rollout. One logger may be set up wrongly,
+// and all may leave the bucket. Besides all that such a run checks, the newest backup and those of the history must be complete at any
+// moment.
+import { readBackup } from '../../../src/bucket/backup.ts';
+import { Bucket, folderOf, seedOf } from '../../../src/bucket/index.ts';
+import { stampOf } from '../../../src/bucket/keys.ts';
+import type { KeepSettings } from '../../../src/cleaner/index.ts';
 import { Violation } from '../checker.ts';
 import { START_MS } from '../clocks.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine.ts';
 import { Keeping } from '../packs/keeping.ts';
+import { type Named, Shelf } from '../packs/shelf.ts';
 import { isolate, join, until } from '../stage.ts';
+import { checkBackup } from './backups.ts';
 import { ON_PURPOSE, SimulatedBucket } from './store.ts';
 
-const URL = 's3://logs';
 const HISTORY_MS = 600;
 const LOOK_MS = 150;
 /** What a logger may report when the bucket fails, or its own disk. */
 const EXPECTED = new RegExp(`${ON_PURPOSE}|is no longer the last backup|disk is full`);
+const WRONG_URL = /this log is saved in|has no backup of this log/;
+
+type Setup = Pick<KeepSettings, 'bucket' | 'bucketAgeMs' | 'historyMs'> & { readonly url: string };
+type Place = Pick<Named, 'url' | 'key'>;
+
+const MISTAKES: readonly Partial<Setup>[] = [
+  { bucket: 'none' },
+  { bucket: 'off' },
+  { url: 's3://other' },
+  { historyMs: 0 },
+  { bucketAgeMs: 1 },
+];
+
+/** What a restored log begins with. */
+interface Origin {
+  readonly shelf: Shelf;
+  readonly objects: ReadonlyMap<string, Buffer>;
+  readonly backup: Place;
+}
 
 export class Saving extends Keeping {
   readonly bucket: SimulatedBucket;
-  /** Null for a process that has none. */
-  readonly #buckets = new WeakMap<object, Bucket | null>();
-  readonly #addedMs: number;
-  /** The keys of committed backups. */
-  readonly #committed = new Set<string>();
+  readonly #setups = new Map<Machine, Setup>();
+  /** Of the running process. */
+  readonly #buckets = new WeakMap<object, Bucket>();
+  readonly #origin: Origin | undefined;
+  /** What the operator means all loggers to have. */
+  #wanted: Setup;
+  #hasWrongUrl = false;
+  /** The bucket when the faults ended, and the backups that it had to have. Null until then. */
+  #left: { readonly objects: Map<string, Buffer>; readonly backups: Place[] } | null = null;
 
-  constructor(cluster: Cluster) {
-    super(cluster);
+  constructor(cluster: Cluster, origin?: Origin) {
+    super(cluster, origin?.shelf);
     const { world, machines } = cluster;
     const { random } = world;
+    this.#origin = origin;
     this.bucket = new SimulatedBucket(world);
+    for (const [url, bytes] of origin?.objects ?? []) this.bucket.memory.objects.set(url, bytes);
     this.bucket.faultChance = random.pick([0, 0.005, 0.02]);
     this.bucket.onError = (error) => cluster.violated(error);
     this.bucket.onPut = (key, sender) => {
@@ -41,19 +65,57 @@ export class Saving extends Keeping {
       if (machine && key.includes('/backups/') && random.chance(this.bucket.faultChance * 8))
         this.#depose(machine);
     };
-    this.shelf.bucketRetentionMs = random.pick([0, 0, 2500]);
-    this.#addedMs = random.pick([0, 0, 1500]);
-    for (const machine of this.#addedMs > 0 ? machines : [])
-      world.after(this.#addedMs + random.whole(0, 1000), null, () => this.#restart(machine, 10));
+    const url = origin ? random.pick([origin.backup.url, 's3://restored']) : 's3://logs';
+    this.#wanted = { url, bucket: 'set', bucketAgeMs: random.pick([0, 0, 2500]), historyMs: HISTORY_MS };
+    this.#planSetups();
     const look = (): void => {
       if (random.chance(this.bucket.faultChance))
         this.bucket.awayUntilMs = world.now + random.skewed(50, 2000);
+      for (const machine of machines) this.#checkReports(machine);
       this.#checkBackups().catch((error: Error) =>
         cluster.violated(new Violation(`a backup: ${error.message}`)),
       );
       world.after(LOOK_MS, null, look);
     };
     world.after(LOOK_MS, null, look);
+  }
+
+  #planSetups(): void {
+    const { world, machines } = this.cluster;
+    const { random } = world;
+    const later = (ms: number, run: () => void): void => world.after(ms, null, () => this.#left ?? run());
+    const rollOut = (ms: number, changes: Partial<Setup>): void =>
+      later(ms, () => {
+        this.#wanted = { ...this.#wanted, ...changes };
+        for (const machine of machines) later(random.whole(0, 1000), () => this.#set(machine, this.#wanted));
+      });
+    const isAdded = !this.#origin && random.chance(0.3);
+    for (const machine of machines) this.#set(machine, { ...this.#wanted, bucket: isAdded ? 'none' : 'set' });
+    if (isAdded) rollOut(1500, {});
+    else if (random.chance(0.15)) rollOut(random.whole(500, 3000), { bucket: 'off' });
+    if (random.chance(0.6))
+      later(random.pick([0, random.whole(0, 3000)]), () => {
+        const [machine, mistake] = [random.pick(machines), random.pick(MISTAKES)];
+        this.#hasWrongUrl ||= mistake.url !== undefined;
+        this.#set(machine, { ...this.#wanted, ...mistake });
+        // It can do harm only as the leader.
+        later(300, () =>
+          machines
+            .find(({ isLeader }) => isLeader)
+            ?.driver?.transfer(machine.id)
+            .catch(() => {}),
+        );
+      });
+  }
+
+  /** Restarts the logger with other variables. */
+  #set(machine: Machine, setup: Setup): void {
+    if (JSON.stringify(setup) === JSON.stringify(this.#setups.get(machine))) return;
+    this.cluster.trace(`${machine.id} is set to ${JSON.stringify(setup)}`);
+    if (machine.process) this.#restart(machine, 10);
+    const { url: _, ...variables } = setup;
+    this.#setups.set(machine, setup);
+    this.retain(variables, [machine]);
   }
 
   /** Between an upload and its commit. */
@@ -73,134 +135,104 @@ export class Saving extends Keeping {
     this.cluster.world.after(afterMs, null, () => this.cluster.start(machine));
   }
 
-  override clean(machine: Machine): void {
-    const { process, front, log } = machine;
-    if (!process || !front || !log || process.paused) return;
-    if (!this.#buckets.has(process))
-      this.#buckets.set(process, this.cluster.world.now >= this.#addedMs ? this.#start(machine) : null);
-    const bucket = this.#buckets.get(process);
-    const state = log.tables.committed.bucket;
-    if (state?.backup) this.#committed.add(state.backup);
-    const trouble = bucket?.damage ?? bucket?.problem;
-    if (trouble && !EXPECTED.test(trouble) && !this.cluster.excused.has(machine))
-      this.cluster.violated(new Violation(`${machine.id} reports: ${trouble}`));
-    super.clean(machine);
-  }
-
-  #start(machine: Machine): Bucket {
-    const { world } = this.cluster;
-    const { service, process } = machine;
-    const front = machine.front!;
-    front.keeps = {
-      ...front.keeps,
-      bucketAgeMs: this.shelf.bucketRetentionMs,
-      historyMs: HISTORY_MS,
-      bucket: 'set',
-    };
+  protected override started(machine: Machine): void {
+    super.started(machine);
+    const { url, bucket: kind } = this.#setups.get(machine)!;
+    if (kind !== 'set') return;
+    const { service, process, front } = machine;
     const bucket = new Bucket(
       {
-        settings: {
-          url: URL,
-          cluster: 'c',
-          backupMs: 100,
-          backupBytes: 4000,
-        },
-        stores: (url) => this.bucket.storeOf(url, process!),
-        ...front.storage.bucketParts,
+        ...front!.storage.bucketParts,
+        settings: { url, cluster: 'c', backupMs: 100, backupBytes: 4000 },
+        stores: (at) => this.bucket.storeOf(at, process!),
         defaultTopic: () => service.defaultTopic.name,
-        random: () => world.random.uuid().replaceAll('-', ''),
+        random: () => this.cluster.world.random.uuid().replaceAll('-', ''),
         note: (text) => this.cluster.trace(`${machine.id}: ${text}`),
       },
       new AbortController().signal,
     );
-    front.storage.useBucket(bucket);
-    return bucket;
+    front!.storage.useBucket(bucket);
+    this.#buckets.set(process!, bucket);
+  }
+
+  #checkReports(machine: Machine): void {
+    const bucket = machine.process && this.#buckets.get(machine.process);
+    const trouble = bucket?.damage ?? bucket?.problem;
+    if (!trouble || EXPECTED.test(trouble) || (this.#hasWrongUrl && WRONG_URL.test(trouble))) return;
+    if (!this.cluster.excused.has(machine))
+      this.cluster.violated(new Violation(`${machine.id} reports: ${trouble}`));
+  }
+
+  /** The newest of this log in the bucket, committed or not, and then the committed ones that the history covers. */
+  get #neededBackups(): Place[] {
+    const stored = [...this.bucket.memory.objects.keys()]
+      .filter((url) => url.includes('/backups/') && !this.#origin?.objects.has(url))
+      .map((url) => /^(?<url>s3:..\w+)\/(?<key>.*)$/.exec(url)!.groups as Place)
+      .sort((a, b) => (stampOf(a.key)! < stampOf(b.key)! ? -1 : 1));
+    const sinceMs = START_MS + this.cluster.world.now - this.shelf.consent.lowest.historyMs;
+    const history = this.shelf.backups.filter(
+      ({ key, timeMs }) => timeMs > sinceMs && folderOf(key) !== folderOf(this.#origin?.backup.key ?? '/'),
+    );
+    const newest = stored.at(-1) ?? this.#origin?.backup;
+    return newest ? [newest, ...history] : [];
   }
 
   /** Ends within one step, because the memory answers at once. */
   async #checkBackups(): Promise<void> {
-    const { world } = this.cluster;
-    const store = this.bucket.memory.stores(URL);
-    const stampOf = (key: string): string => key.slice(folderOf(key).length);
-    const keys = [...this.bucket.memory.objects.keys()]
-      .filter((url) => url.includes('/backups/'))
-      .map((url) => url.slice(URL.length + 1))
-      .sort((a, b) => (stampOf(a) < stampOf(b) ? -1 : 1));
-    const committed = keys.filter((key) => this.#committed.has(key));
-    const [oldest] = committed;
-    if (oldest === undefined) return;
-    await this.#check(await readBackup(store, keys.at(-1)!));
-    // One that was uploaded again after its sweep is older than the history.
-    const earlier = await readBackup(store, world.random.pick(committed));
-    if (earlier.timeMs > START_MS + world.now - HISTORY_MS) await this.#check(earlier);
-  }
-
-  async #check(backup: Backup): Promise<void> {
     const { stores } = this.bucket.memory;
-    if (backup.offset > this.cluster.checker.end)
-      throw new Error(`${backup.key} holds what is not committed`);
-    await this.#checkRestore(backup);
-    const reader = new Reader(stores);
-    for (const { id, partition, isDefault, start, end } of backup.partitions) {
-      const row = isDefault ? this.shelf.rows[0]! : this.shelf.find(id.replace(/-\d+$/, ''), partition)!;
-      if (start > row.mayStart) throw new Error(`${row.name} starts at ${start}, not by ${row.mayStart}`);
-      const found = new Set<number>();
-      for (let from = start; from < end; ) {
-        const stored = await reader.read({ url: URL, backup: backup.key }, id, { from, to: end }, Infinity);
-        if (stored.length === 0) break;
-        for (const { offset, value, epoch } of recordsOf(await plainBatches([stored], Infinity), from)) {
-          const known = row.records[offset];
-          if ((value && String(value)) !== known?.value || epoch !== known.epoch)
-            throw new Error(`${row.name} has ${value} at ${offset}`);
-          found.add(offset);
-          from = offset + 1;
-        }
-        from = Math.max(from, endOffsetOf(stored));
-      }
-      const last = new Map(row.records.slice(0, end).map(({ key }, offset) => [key, offset]));
-      for (let offset = start; offset < end; offset += 1) {
-        const { key, value, mayBeGone } = row.records[offset]!;
-        const lastOfKey = last.get(key)!;
-        const isNeeded = !mayBeGone || (lastOfKey === offset && value !== null);
-        if (isNeeded && !found.has(offset))
-          throw new Error(`${row.name} lacks offset ${offset} of key ${key}`);
-        if (key !== null && found.has(offset) && !found.has(lastOfKey))
-          throw new Error(`key ${key} of ${row.name} is back with its value of ${offset}`);
-      }
-    }
+    const needed = this.#neededBackups;
+    for (const { url, key } of needed.length > 0
+      ? new Set([needed[0]!, this.cluster.world.random.pick(needed)])
+      : [])
+      await checkBackup(stores, { url, backup: await readBackup(stores(url), key) }, this.shelf);
   }
 
-  /** A log that begins with the backup has its partitions, and looks for all their records in the bucket. */
-  async #checkRestore(backup: Backup): Promise<void> {
-    const { first, snapshot } = await seedOf(this.bucket.memory.stores, { url: URL, backup });
-    const { topics } = decodeSnapshot(snapshot)!;
-    const restored = Array.from(topics.places(), (place) => {
-      const held = topics.packs.of(place);
-      return [
-        partitionIdIn(topics, place),
-        [held.start, localFirstOf(held), topics.endOf(place.number, first)],
-      ];
-    });
-    assert.deepEqual(
-      Object.fromEntries(restored),
-      Object.fromEntries(backup.partitions.map(({ id, start, end }) => [id, [start, end, end]])),
-    );
-    assert.ok(!topics.packs.isIncomplete, 'a restored log would wait for packs');
-  }
-
-  heal(): void {
+  override heal(): void {
     this.bucket.faultChance = 0;
     this.bucket.awayUntilMs = 0;
+    this.#left = { objects: new Map(this.bucket.memory.objects), backups: this.#neededBackups };
+    this.#correctSetups();
+  }
+
+  /** The operator goes by the URL that the log has taken. */
+  #correctSetups(): void {
+    const { url } = this.shelf.backups.at(-1) ?? this.#wanted;
+    if (this.#hasWrongUrl) this.#wanted = { ...this.#wanted, url };
+    for (const machine of this.cluster.machines) this.#set(machine, this.#wanted);
   }
 
   override async examine(): Promise<void> {
     const { cluster } = this;
+    // A backup that was under way may have been committed since.
+    this.#correctSetups();
     const goal = cluster.checker.end;
-    const isSaved = ({ process, log }: Machine): boolean =>
-      !!process &&
-      !!this.#buckets.get(process) &&
-      (log?.tables.committed.bucket?.savedBelow ?? 0) + 1 >= goal;
-    await until(cluster, 'a backup of everything', () => cluster.machines.every(isSaved), 60_000);
+    const isOff = this.#wanted.bucket === 'off';
+    const isDone = ({ log }: Machine): boolean => {
+      const state = log?.tables.committed.bucket;
+      return isOff ? state === null : (state?.savedBelow ?? -Infinity) + 1 >= goal;
+    };
+    const what = isOff ? 'the log to leave the bucket' : 'a backup of everything';
+    await until(cluster, what, () => cluster.machines.every(isDone), 60_000);
     await super.examine();
+  }
+
+  /** Gives a new cluster one of the backups that there were when the faults ended. Null if there was none. */
+  async restoreInto(newCluster: () => Cluster): Promise<Saving | null> {
+    const { objects, backups } = this.#left!;
+    if (backups.length === 0) return null;
+    const { url, key } = this.cluster.world.random.pick([backups[0]!, ...backups]);
+    const { memory } = this.bucket;
+    for (const [name, bytes] of objects) memory.objects.set(name, bytes);
+    const backup = await readBackup(memory.stores(url), key);
+    const seed = await seedOf(memory.stores, { url, backup });
+    const cluster = newCluster();
+    cluster.trace(`a new cluster restores ${url}/${key}`);
+    cluster.checker.restore(this.cluster.checker, backup.offset);
+    for (const machine of cluster.machines) machine.seed = seed;
+    return new Saving(cluster, {
+      shelf: new Shelf(cluster.checker, this.shelf),
+      objects,
+      backup: { url, key },
+    });
   }
 }

@@ -1,8 +1,8 @@
-// Runs the cleaner of every logger, and offers the requests and the checks of runs with retention by topic and compaction.
+// Starts the jobs of every logger's storage, and offers the requests and the checks of runs with retention by topic and compaction.
 import { contentCrc, encodeBatch, recordsOf } from '../../../src/batch/index.ts';
-import type { LogRetention } from '../../../src/cleaner/policy.ts';
+import type { KeepSettings } from '../../../src/cleaner/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
-import { isPassing } from '../../../src/lib/runner.ts';
+import { MemberProfiles } from '../../../src/logger/member-settings.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { Violation } from '../checker.ts';
 import type { Cluster } from '../cluster.ts';
@@ -11,53 +11,63 @@ import { answerTo, until } from '../stage.ts';
 import { type Row, type Sent, Shelf } from './shelf.ts';
 
 const ROUND_MS = 100;
-const NO_RETENTION: LogRetention = { maxBytes: 0, maxAgeMs: 0 };
+const UNSET: KeepSettings = {
+  maxBytes: 0,
+  maxAgeMs: 0,
+  bucketAgeMs: 0,
+  historyMs: 86_400_000,
+  bucket: 'none',
+};
 
 export class Keeping {
   readonly cluster: Cluster;
   readonly shelf: Shelf;
-  /** Whether the cleaners run by themselves. */
+  /** Whether the cleaners' jobs do their work. */
   isCleaning = true;
-  readonly #retentions = new Map<Machine, LogRetention>();
-  /** The kinds of work that are running in each process. */
-  readonly #busy = new WeakMap<object, Set<string>>();
-  #values = 0;
+  /** The variables of each logger, by its id. */
+  readonly #variables = new Map<string, KeepSettings>();
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, shelf = new Shelf(cluster.checker)) {
     this.cluster = cluster;
-    this.shelf = new Shelf(cluster.checker);
-    const round = (): void => {
-      if (this.isCleaning) for (const machine of cluster.machines) this.clean(machine);
-      cluster.world.after(ROUND_MS * (0.5 + cluster.world.random.next()), null, round);
-    };
-    round();
+    this.shelf = shelf;
+    this.retain({});
+    cluster.onStarted = (machine) => this.started(machine);
+    for (const machine of cluster.machines) if (machine.front) this.started(machine);
   }
 
-  /** The DLOG_RETENTION_* of some loggers. */
-  retain(retention: Partial<LogRetention>, machines: readonly Machine[] = this.cluster.machines): void {
-    const { maxBytes, maxAgeMs } = { ...NO_RETENTION, ...retention };
-    for (const machine of machines) this.#retentions.set(machine, { maxBytes, maxAgeMs });
-    this.shelf.retention.bySize ||= maxBytes > 0;
-    if (maxAgeMs > 0) this.shelf.retention.maxAgeMs = Math.min(this.shelf.retention.maxAgeMs, maxAgeMs);
-  }
-
-  /** What a logger does each second. */
-  clean(machine: Machine): void {
-    const { process, front, driver } = machine;
-    if (!process || !front || !driver || process.paused) return;
-    front.keeps = { ...front.keeps, ...this.#retentions.get(machine) };
-    const busy = this.#busy.get(process) ?? new Set();
-    this.#busy.set(process, busy);
-    for (const { name, work } of front.storage.jobs()) {
-      if (busy.has(name)) continue;
-      busy.add(name);
-      work()
-        .catch((error: Error) => {
-          const isOfBucket = error instanceof LoggerError && error.code.startsWith('bucket-');
-          if (!isPassing(error) && !isOfBucket) this.#failed(machine, process, error);
-        })
-        .finally(() => busy.delete(name));
+  /** Changes variables of some loggers. */
+  retain(changes: Partial<KeepSettings>, machines: readonly Machine[] = this.cluster.machines): void {
+    for (const { id } of machines) {
+      const variables = { ...UNSET, ...this.#variables.get(id), ...changes };
+      this.#variables.set(id, variables);
+      this.shelf.consent.had(id, variables);
     }
+  }
+
+  protected started(machine: Machine): void {
+    const { id, process, driver, front } = machine;
+    const ids = (): string[] => driver!.members.map((member) => member.id);
+    const profiles = new MemberProfiles(id, ids);
+    const variables = this.#variables;
+    front!.host = {
+      get own() {
+        return variables.get(id)!;
+      },
+      // The simulated network carries no profiles.
+      members: () => {
+        for (const member of driver!.members)
+          if (member.connected || member.id === id)
+            profiles.heard(member.id, { maxFormat: 0, keeps: variables.get(member.id)! });
+        if (machine.isLeader) this.shelf.consent.decides(ids());
+        return profiles.keepSettings;
+      },
+      report: (level, text) => {
+        this.cluster.trace(`${id}: ${text}`);
+        if (level === 'error') this.#failed(machine, process!, new Error(text));
+      },
+    };
+    for (const job of front!.storage.jobs(ROUND_MS))
+      front!.storage.runner.start({ ...job, work: async () => this.isCleaning && (await job.work()) });
   }
 
   #failed(machine: Machine, process: { readonly alive: boolean }, error: Error): void {
@@ -73,7 +83,7 @@ export class Keeping {
     const records: Sent['records'] = keys.map((key) =>
       key?.startsWith('-')
         ? { key: key.slice(1), value: null }
-        : { key, value: `${this.#values++}`.padEnd(valueBytes, '.') },
+        : { key, value: `${this.shelf.values++}`.padEnd(valueBytes, '.') },
     );
     const bytesOf = (text: string | null) => (text === null ? null : Buffer.from(text));
     const inputs = records.map(({ key, value }) => ({ key: bytesOf(key), value: bytesOf(value) }));
@@ -132,26 +142,20 @@ export class Keeping {
     });
   }
 
-  /** A bucket's expiry continues without the cleaners, and may overtake a scan. The next one checks the new start. */
-  #scanAll(machine: Machine, partition: PartitionLog): Promise<Map<number, string | null>> {
-    const { first } = partition.offsets;
-    return this.scan(machine, partition).catch((error: LoggerError) => {
-      if (error.code !== 'offset-gone' || partition.offsets.first <= first) throw error;
-      return this.#scanAll(machine, partition);
-    });
-  }
+  /** Ends the faults that the nemesis does not know. */
+  heal(): void {}
 
   /** Stops the cleaners. Every logger must then catch up and serve all that is kept, and no deleted key may be back. */
   async examine(): Promise<void> {
     const { cluster } = this;
     this.isCleaning = false;
-    const isIdle = ({ process, driver }: Machine): boolean =>
-      process !== null && !this.#busy.get(process)?.size && driver?.commit === cluster.checker.end;
+    const isIdle = ({ front, driver }: Machine): boolean =>
+      front?.storage.runner.isIdle === true && driver?.commit === cluster.checker.end;
     await until(cluster, 'all loggers to catch up', () => cluster.machines.every(isIdle), 60_000);
     for (const machine of cluster.machines)
       for (const row of this.shelf.rows) {
         const partition = machine.service.topic(row.name).partition(row.index);
-        const found = await answerTo(cluster, this.#scanAll(machine, partition), 60_000).catch((error) => {
+        const found = await answerTo(cluster, this.scan(machine, partition), 60_000).catch((error) => {
           if (error instanceof Violation || !cluster.excused.has(machine)) throw error;
           return new Map<number, string | null>();
         });

@@ -1,11 +1,10 @@
-// Random use of topics with every kind of retention, under random faults. Loggers may have different retentions of the log.
+// Random use of topics with every kind of retention, under random faults. One logger may have another retention of the log.
 import { LoggerError } from '../../../src/errors.ts';
-import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine.ts';
 import { DEFAULT } from '../model.ts';
 import { anyFault } from '../nemesis.ts';
 import { isolate, join } from '../stage.ts';
-import { Keeping } from './keeping.ts';
+import type { Keeping } from './keeping.ts';
 
 const TOPICS = ['audit', 'state', 'debug'];
 const SETTINGS: readonly Record<string, string>[] = [
@@ -15,11 +14,13 @@ const SETTINGS: readonly Record<string, string>[] = [
   { 'retention.ms': '3000' },
   { 'retention.bytes': '1500' },
   { 'cleanup.policy': 'compact' },
+  { 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '900', 'min.cleanable.dirty.ratio': '0' },
   { 'cleanup.policy': 'compact', 'delete.retention.ms': '300', 'retention.ms': '1' },
   { 'cleanup.policy': 'compact,delete', 'delete.retention.ms': '0' },
   { 'cleanup.policy': 'compact,delete', 'retention.ms': '2000', 'retention.bytes': '3000' },
 ];
 const RETENTIONS = [{}, {}, { maxBytes: 30_000 }, { maxBytes: 80_000 }, { maxAgeMs: 1000 }];
+const MISTAKES = [{ maxBytes: 0, maxAgeMs: 0 }, { maxBytes: 8000 }, { maxAgeMs: 1 }];
 const KEYS = 25;
 
 type Act = (keeping: Keeping, leader: Machine, name: string) => unknown;
@@ -113,16 +114,12 @@ const FAULTS: readonly (readonly [number, Fault])[] = [
 ];
 
 /** Begins the run, which goes on until `ended` is true. */
-export function keepRandomly(
-  cluster: Cluster,
-  ended: () => boolean,
-  keeping = new Keeping(cluster),
-): Keeping {
+export function keepRandomly(keeping: Keeping, ended: () => boolean): void {
+  const { cluster } = keeping;
   const { world, machines } = cluster;
   const { random } = world;
-  keeping.shelf.isTrimmedFromTheStart = true;
   keeping.retain(random.pick(RETENTIONS));
-  if (random.chance(0.3)) keeping.retain(random.pick(RETENTIONS), [random.pick(machines)]);
+  if (random.chance(0.5)) keeping.retain(random.pick(MISTAKES), [random.pick(machines)]);
   const repeat = (paceMs: number, run: (leader: Machine) => void): void =>
     world.after(paceMs * 2 * random.next(), null, () => {
       if (ended()) return;
@@ -144,5 +141,4 @@ export function keepRandomly(
   repeat(random.pick([400, 1000]), (leader) =>
     random.weighted(FAULTS)(keeping, random.pick(machines), leader),
   );
-  return keeping;
 }

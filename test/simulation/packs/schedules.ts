@@ -382,8 +382,8 @@ const keptBeyondRetention: Schedule = async (cluster) => {
 const compactedKey: Schedule = async (cluster) => {
   const play = await Play.of(cluster, { state: { 'cleanup.policy': 'compact,delete' } });
   const [one, two, three] = cluster.machines as [Machine, Machine, Machine];
-  play.retain({ maxBytes: LOG_BYTES }, [one]);
-  play.retain({ maxAgeMs: 100 }, [two]);
+  play.retain({ maxBytes: LOG_BYTES }, [one, three]);
+  play.retain({ maxAgeMs: 100 }, [two, three]);
   await play.write('state', ['once']);
   const restarts = [
     () => one.crash(false, false),

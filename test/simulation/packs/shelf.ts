@@ -3,6 +3,7 @@
 import type { Command } from '../../../src/log/index.ts';
 import type { Batch, Checker } from '../checker.ts';
 import { DEFAULT } from '../model.ts';
+import { Consent } from './consent.ts';
 
 export interface Shelved {
   readonly key: string | null;
@@ -25,12 +26,21 @@ export interface Row {
   settings: Record<string, string | null>;
   /** It may start here, or lower. */
   mayStart: number;
+  /** The volumes may lack the records below it. */
+  droppedBelow: number;
 }
 
 /** What a client sent as one batch. */
 export interface Sent {
   readonly records: readonly { readonly key: string | null; readonly value: string | null }[];
   readonly sizeBytes: number;
+}
+
+/** A backup, as a command names it. */
+export interface Named {
+  readonly url: string;
+  readonly key: string;
+  readonly timeMs: number;
 }
 
 const INTERNAL = 511;
@@ -49,20 +59,44 @@ export class Shelf {
   readonly #all: Row[] = [...this.#rows.values()];
   #end = 0;
   #isGuarded = false;
-  /** Until a topic has a retention of its own, the log's may then delete anything. */
-  isTrimmedFromTheStart = false;
+  /** How many records each partition got before that. */
+  readonly #unguarded = new Map<Row, number>();
+  /** Where the log began or ceased to have a bucket. */
+  readonly #buckets: { readonly at: number; readonly isSet: boolean }[] = [];
+  readonly #backups: Named[] = [];
   /** By the CRC of the records. */
-  readonly sent = new Map<number, Sent>();
+  readonly sent: Map<number, Sent>;
   /** The offsets below which clients have asked to delete, as `id/index/offset`. */
-  readonly asked = new Set<string>();
-  /** The strictest retention of any logger. */
-  readonly retention = { bySize: false, maxAgeMs: Number.POSITIVE_INFINITY };
-  /** It replaces that retention once the log has a bucket. 0 keeps all. */
-  bucketRetentionMs = 0;
-  #hasBucket = false;
+  readonly asked: Set<string>;
+  readonly consent: Consent;
+  /** Counts the values that were sent, so that each is different. */
+  values: number;
 
-  constructor(checker: Checker) {
+  /** With `original`, the log is restored from a backup of that one. */
+  constructor(checker: Checker, original?: Shelf) {
     this.#checker = checker;
+    this.sent = new Map(original?.sent);
+    this.asked = new Set(original?.asked);
+    this.consent = original?.consent ?? new Consent();
+    this.values = original?.values ?? 0;
+    if (original === undefined) return;
+    for (const row of this.rows) row.droppedBelow = row.records.length;
+    this.#backups.length = 0;
+  }
+
+  get end(): number {
+    return this.#checker.end;
+  }
+
+  /** The committed ones, oldest first. */
+  get backups(): readonly Named[] {
+    this.#follow();
+    return this.#backups;
+  }
+
+  /** As the tables at a commit offset show it. */
+  hasBucket(commit = Infinity): boolean {
+    return this.#buckets.findLast(({ at }) => at < commit)?.isSet ?? false;
   }
 
   get rows(): readonly Row[] {
@@ -86,6 +120,10 @@ export class Shelf {
       if (batch.topic === INTERNAL) for (const command of batch.commands) this.#run(command, batch);
       else this.#add(batch);
     }
+    // Until a command guards it, the log's retention deletes without one.
+    const { maxBytes, maxAgeMs } = this.consent.lowest;
+    if (Math.min(maxBytes, maxAgeMs) === Infinity) return;
+    for (const [row, count] of this.#unguarded) row.mayStart = Math.max(row.mayStart, count);
   }
 
   #add({ topic, crc, epoch, timestampMs: timeMs }: Batch): void {
@@ -97,15 +135,12 @@ export class Shelf {
     const { records, sizeBytes } = this.sent.get(crc) ?? plain();
     for (const [at, record] of records.entries())
       row.records.push({ ...record, epoch, timeMs, sizeBytes: at === 0 ? sizeBytes : 0 });
-    if (!this.#isGuarded && this.isTrimmedFromTheStart) row.mayStart = row.records.length;
+    if (!this.#isGuarded) this.#unguarded.set(row, row.records.length);
   }
 
-  #run(
-    { create, configure, delete: deleted, startAt, pack, compacted, bucket }: Command,
-    { base, timestampMs }: Batch,
-  ): void {
-    this.#hasBucket ||= bucket !== undefined;
-    this.#isGuarded ||= this.#hasBucket;
+  #run(command: Command, { base, timestampMs }: Batch): void {
+    const { create, configure, delete: deleted, startAt, pack, compacted, deleteBelow, bucket } = command;
+    if (bucket || command.leaveBucket) this.#noteBucket(bucket, base);
     if (create) this.#create(create, base);
     for (const [number, row] of this.#rows) {
       if (row.id === deleted) this.#rows.delete(number);
@@ -115,12 +150,25 @@ export class Shelf {
           ...Object.fromEntries(configure.settings),
         };
       this.#isGuarded ||= isOwn(row) || startAt !== undefined;
+      if (deleteBelow && row.createdAt < deleteBelow.offset)
+        row.droppedBelow = Math.max(row.droppedBelow, deleteBelow.ends[number] ?? 0);
       if (startAt?.number === number) this.#startAt(row, startAt, timestampMs);
       if (pack?.number === number && compacts(row)) thin(row, pack, timestampMs);
       // A pass does not write again what it leaves unchanged.
       if (compacted?.number === number && compacts(row))
         thin(row, { from: 0, to: compacted.below }, timestampMs);
     }
+  }
+
+  /** Without `bucket`, the log leaves it. */
+  #noteBucket(bucket: Command['bucket'], at: number): void {
+    const isSet = bucket !== undefined;
+    if (isSet !== this.hasBucket()) this.#buckets.push({ at, isSet });
+    this.#isGuarded ||= isSet;
+    if (bucket?.backup && bucket.backup !== this.#backups.at(-1)?.key)
+      this.#backups.push({ url: bucket.url, key: bucket.backup, timeMs: bucket.timeMs });
+    if (!isSet && this.consent.mayLeaveBucket)
+      for (const row of this.#rows.values()) row.mayStart = Math.max(row.mayStart, row.droppedBelow);
   }
 
   #create(
@@ -135,19 +183,22 @@ export class Shelf {
     }
   }
 
-  #startAt(row: Row, { offset }: NonNullable<Command['startAt']>, nowMs: number): void {
+  #startAt(row: Row, { offset, asOf }: NonNullable<Command['startAt']>, nowMs: number): void {
     const isAsked = this.asked.has(`${row.id}/${row.index}/${offset}`);
-    let allowed = Math.max(row.mayStart, isAsked ? offset : this.#expiredBelow(row, nowMs));
+    let allowed = Math.max(
+      row.mayStart,
+      isAsked ? offset : this.#expiredBelow(row, nowMs, this.hasBucket(asOf)),
+    );
     // The first record that is left may lie behind a gap.
     while (row.records[allowed]?.mayBeGone) allowed += 1;
     row.mayStart = Math.max(row.mayStart, Math.min(offset, allowed));
   }
 
-  #expiredBelow(row: Row, nowMs: number): number {
+  #expiredBelow(row: Row, nowMs: number, hasBucket: boolean): number {
     const { records } = row;
-    const saved = { bySize: false, maxAgeMs: this.bucketRetentionMs || Number.POSITIVE_INFINITY };
-    const { bySize, maxAgeMs } = this.#hasBucket ? saved : this.retention;
-    if (!isOwn(row) && bySize) return records.length;
+    const { lowest } = this.consent;
+    const maxAgeMs = hasBucket ? lowest.bucketAgeMs : lowest.maxAgeMs;
+    if (!isOwn(row) && !hasBucket && lowest.maxBytes < Infinity) return records.length;
     if (!policyOf(row).includes('delete')) return 0;
     const ageMs = numberIn(row, 'retention.ms') ?? (compacts(row) ? -1 : maxAgeMs);
     const byAge = ageMs < 0 ? 0 : records.findLastIndex(({ timeMs }) => timeMs < nowMs - ageMs) + 1;
@@ -160,18 +211,19 @@ export class Shelf {
 }
 
 function newRow(name: string, id: string, index: number, createdAt: number, settings: Row['settings']): Row {
-  return { name, id, index, createdAt, settings, records: [], mayStart: 0 };
+  return { name, id, index, createdAt, settings, records: [], mayStart: 0, droppedBelow: 0 };
 }
 
-/** A pack of a compacted partition may lack replaced records, and tombstones that have been alone for long enough. */
+/** A pack of a compacted partition may lack replaced records that are old enough, and tombstones that have been alone for long enough. */
 function thin(row: Row, { from, to }: { from: number; to: number }, nowMs: number): void {
   const { records } = row;
   const last = new Map(records.map(({ key }, offset) => [key, offset]));
   const keptMs = numberIn(row, 'delete.retention.ms') ?? 86_400_000;
+  const lagMs = numberIn(row, 'min.compaction.lag.ms') ?? 0;
   for (let offset = from; offset < Math.min(to, records.length); offset += 1) {
     const record = records[offset]!;
     if (record.key === null) continue;
-    if (last.get(record.key)! > offset) record.mayBeGone = true;
+    if (last.get(record.key)! > offset && nowMs - record.timeMs >= lagMs) record.mayBeGone = true;
     if (record.value !== null) continue;
     record.aloneMs ??= nowMs;
     if (nowMs - record.aloneMs >= keptMs && offset < records.length - 1) record.mayBeGone = true;

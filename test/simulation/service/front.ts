@@ -1,6 +1,5 @@
 // What clients reach of one logger process: the product's service and Kafka's handlers. Only sockets and the wire format are left out.
 
-import type { KeepSettings } from '../../../src/cleaner/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import type { GroupTable } from '../../../src/groups/table.ts';
 import { failed } from '../../../src/kafka/outcome.ts';
@@ -14,7 +13,7 @@ import { loopShare } from '../../../src/lib/loop-share.ts';
 import { WorkQueue } from '../../../src/lib/turns.ts';
 import type { DurableLog } from '../../../src/log/index.ts';
 import type { ReplicationDriver } from '../../../src/logger/driver/index.ts';
-import { Storage } from '../../../src/logger/storage.ts';
+import { Storage, type StorageParts } from '../../../src/logger/storage.ts';
 import { Permissions } from '../../../src/security/index.ts';
 import type { Service } from '../../../src/service/index.ts';
 import { ADMIN_SOURCE } from '../../support/kafka-server.ts';
@@ -47,7 +46,8 @@ export class Front {
   readonly id: string;
   readonly service: Service;
   readonly storage: Storage;
-  keeps: KeepSettings = { maxBytes: 0, maxAgeMs: 0, bucketAgeMs: 0, historyMs: 0, bucket: 'none' };
+  /** Its variables and those of the members. Only runs with packs start the storage's jobs, and they set this first. */
+  host!: Pick<StorageParts, 'own' | 'members' | 'report'>;
   readonly #parts: Parts;
   readonly #readAhead: ReadAhead;
   readonly #searches = new WorkQueue(4);
@@ -60,15 +60,18 @@ export class Front {
     this.#parts = parts;
     this.#readAhead = new ReadAhead(clock.after);
     const wiring = { log: log.inner as DurableLog, replicated: driver, clock };
+    const host = () => this.host;
     this.storage = new Storage(
       {
         ...wiring,
         limits: { appendTimeoutMs: 5000 },
-        own: this.keeps,
-        members: () => [this.keeps],
+        get own() {
+          return host()?.own;
+        },
+        members: () => host().members(),
         formatObstacle: () => null,
         onAppended() {},
-        report() {},
+        report: (level, text) => host().report(level, text),
         sizes: {
           packBytes: 1500,
           reclaimMinBytes: 2000,
