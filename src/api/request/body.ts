@@ -82,13 +82,19 @@ async function decode(
   let size = 0;
   // The client may have left while the body waited.
   check(size);
-  for await (const chunk of decoded(body, coding)) {
-    size += chunk.length;
+  try {
+    for await (const chunk of decoded(body, coding)) {
+      size += chunk.length;
+      check(size);
+      chunks.push(chunk);
+    }
+    // The client may have left since the last chunk.
     check(size);
-    chunks.push(chunk);
+  } catch (error) {
+    // Under overload many large bodies are refused halfway.
+    chunks.forEach(free);
+    throw error;
   }
-  // The client may have left since the last chunk.
-  check(size);
   // Not after an error: a thread may still be reading it then.
   free(body);
   return joined(chunks, size);
