@@ -1,11 +1,11 @@
 // The changes of topics that clients ask of any broker, not of the controller: automatic creation, and settings. A follower passes them on to
 // the leader, as Kafka's brokers do.
 import { LoggerError, messageOf } from '../errors.ts';
-import { isObject, whole } from '../lib/shapes.ts';
+import type { Change, Configure, Edit, PeerCalls } from '../peers/index.ts';
 import { type LoggerService, type LogOffset, SETTINGS, type SettingChanges } from '../service/index.ts';
 import { KAFKA_ERRORS } from './errors.ts';
 import { DONE, failed, outcome, warnIfDeferred } from './outcome.ts';
-import type { Change, Configure, Edit, KafkaContext, Outcome } from './types.ts';
+import type { KafkaContext, Outcome } from './types.ts';
 
 /** Kafka's numbers for the operations on a setting. */
 export const OPERATIONS = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
@@ -54,14 +54,9 @@ const itemsOf = (list: string): string[] =>
     .map((item) => item.trim())
     .filter((item) => item !== '');
 
-const CALL_KIND = 'topic-change';
-
 export interface ForwardingParts {
   readonly service: LoggerService;
-  readonly calls: {
-    call(id: string, kind: string, request: object): Promise<unknown>;
-    serve(kind: string, handler: (request: unknown) => Promise<unknown>): void;
-  };
+  readonly calls: PeerCalls;
   readonly commit: () => LogOffset;
   /** Resolves once this logger's commit has reached the offset, or after a short time. */
   readonly reached: (commit: LogOffset) => Promise<unknown>;
@@ -69,49 +64,23 @@ export interface ForwardingParts {
 
 /** Serves the changes that other loggers pass on, and returns the function that passes them on from here. */
 export function forwarding({ service, calls, commit, reached }: ForwardingParts): KafkaContext['forward'] {
-  calls.serve(CALL_KIND, async (request) => {
-    const result = isChange(request)
-      ? await perform(request, service).catch((error) =>
-          outcome(KAFKA_ERRORS.UNKNOWN_SERVER_ERROR, messageOf(error)),
-        )
-      : outcome(KAFKA_ERRORS.INVALID_REQUEST, 'The leader does not know this change');
+  calls.serve('topic-change', async (request) => {
+    const result =
+      request !== null
+        ? await perform(request, service).catch((error) =>
+            outcome(KAFKA_ERRORS.UNKNOWN_SERVER_ERROR, messageOf(error)),
+          )
+        : outcome(KAFKA_ERRORS.INVALID_REQUEST, 'The leader does not know this change');
     return { ...result, commit: commit() };
   });
   return async (wanted) => {
     const leadership = service.leadership();
     if (leadership.leading || leadership.leader === null) return outcome(KAFKA_ERRORS.NOT_CONTROLLER);
     const reply = await calls
-      .call(leadership.leader.id, CALL_KIND, wanted)
+      .call(leadership.leader.id, 'topic-change', wanted)
       .catch((error) => ({ ...failed(error), commit: 0 }));
-    if (!isReply(reply)) return outcome(KAFKA_ERRORS.UNKNOWN_SERVER_ERROR);
     // The client's next request may ask this logger for the result.
     await reached(reply.commit);
     return outcome(reply.errorCode, reply.errorMessage);
   };
 }
-
-const isTextOrNull = (value: unknown): boolean => value === null || typeof value === 'string';
-
-const isEdit = (value: unknown): boolean =>
-  isObject(value) &&
-  typeof value.name === 'string' &&
-  whole(value.configOperation) &&
-  isTextOrNull(value.value);
-
-function isChange(value: unknown): value is Change {
-  if (!isObject(value) || typeof value.topic !== 'string') return false;
-  const { kind, edits, replace, validateOnly } = value;
-  if (kind !== 'configure') return kind === 'auto-create';
-  return (
-    Array.isArray(edits) &&
-    edits.every(isEdit) &&
-    typeof replace === 'boolean' &&
-    typeof validateOnly === 'boolean'
-  );
-}
-
-const isReply = (value: unknown): value is Outcome & { readonly commit: LogOffset } =>
-  isObject(value) &&
-  Number.isInteger(value.errorCode) &&
-  isTextOrNull(value.errorMessage) &&
-  whole(value.commit);

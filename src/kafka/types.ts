@@ -4,6 +4,7 @@
 import type { OfferedLimits } from '../batch/index.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { WorkQueue } from '../lib/turns.ts';
+import type { Change } from '../peers/index.ts';
 import type { Permissions } from '../security/index.ts';
 import type { LoggerService, LogOffset } from '../service/index.ts';
 import type { ProduceOrder } from './produce-order.ts';
@@ -39,25 +40,6 @@ export interface Outcome {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
-
-/** Of one setting. */
-export interface Edit {
-  readonly name: string;
-  readonly configOperation: number;
-  readonly value: string | null;
-}
-
-export interface Configure {
-  readonly kind: 'configure';
-  readonly topic: string;
-  readonly edits: readonly Edit[];
-  /** Whether all other settings are taken back. */
-  readonly replace: boolean;
-  readonly validateOnly: boolean;
-}
-
-/** What a follower passes on to the leader: see changes.ts. */
-export type Change = Configure | { readonly kind: 'auto-create'; readonly topic: string };
 
 /** What a handler knows besides the request. */
 export interface KafkaContext {

@@ -128,14 +128,12 @@ export async function serveKafka(parts: KafkaParts): Promise<KafkaServer> {
   return server;
 }
 
-const PING = 'ping';
-
 /** Replies to the pings of other loggers, and returns the function that pings the leader from here. */
 function servePings({ replicated, transport: { calls } }: KafkaParts): PingLeader {
-  calls.serve(PING, async () => null);
+  calls.serve('ping', async () => null);
   return () => {
     const { role } = replicated;
-    return role.kind === 'leader' || role.leader === null ? null : calls.call(role.leader.id, PING, {});
+    return role.kind === 'leader' || role.leader === null ? null : calls.call(role.leader.id, 'ping', {});
   };
 }
 

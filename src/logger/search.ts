@@ -2,12 +2,10 @@
 // of topics that get lines tells the others, which then index them too.
 import type { Logger as PinoLogger } from 'pino';
 import type { Instruments } from '../lib/metrics.ts';
-import { isObject, text } from '../lib/shapes.ts';
 import type { WireTransport } from '../peers/index.ts';
 import { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 
-const CALL = 'lines-topics';
 /** Repeated for loggers that have started since, or did not have the topic yet. */
 const TELL_MS = 5000;
 
@@ -24,7 +22,7 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
   const tell = (): void => {
     const ids = searches.linesTopics;
     for (const peer of ids.length > 0 ? transport.connectedIds() : [])
-      transport.calls.call(peer, CALL, { ids }).catch(() => {});
+      transport.calls.call(peer, 'lines-topics', { ids }).catch(() => {});
   };
   let timer: NodeJS.Timeout | undefined;
   const onLinesTopic = (): void => {
@@ -35,9 +33,8 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
     });
   };
   const searches = new Searches({ service, directory: `${dataDir}/search`, log: out, onLinesTopic });
-  transport.calls.serve(CALL, async (request) => {
-    const ids: unknown[] = isObject(request) && Array.isArray(request.ids) ? request.ids : [];
-    for (const id of ids) if (text(id)) searches.getsLines(id as string);
+  transport.calls.serve('lines-topics', async (request) => {
+    for (const id of request?.ids ?? []) searches.getsLines(id);
     return {};
   });
   stack.defer(async () => {

@@ -1,7 +1,8 @@
-// Requests from one logger to another that are no part of replication, such as a client's change of a topic that a follower passes on to the
-// leader. They travel in keepalives, so a logger that does not know the kind of a call ignores it, and the call times out.
+// Requests from one logger to another that are no part of replication; call-table.ts lists them.
+// They travel in keepalives, so a logger that does not know the kind of a call ignores it, and the call times out.
 import { LoggerError } from '../errors.ts';
 import { isObject, whole } from '../lib/shapes.ts';
+import { CALL_SHAPES, type CallKind, type ReplyOf, type RequestOf } from './call-table.ts';
 import { CALL_TIMEOUT_MS, CALLS_MAX } from './limits.ts';
 import type { Link } from './links.ts';
 import { KEEPALIVE } from './messages.ts';
@@ -15,18 +16,20 @@ interface Pending {
 export class Calls implements PeerCalls {
   readonly #linkTo: (id: string) => Link | undefined;
   readonly #pending = new Map<number, Pending>();
-  readonly #handlers = new Map<unknown, CallHandler>();
+  readonly #handlers = new Map<unknown, (request: unknown) => Promise<unknown>>();
   #lastNumber = 0;
 
   constructor(linkTo: (id: string) => Link | undefined) {
     this.#linkTo = linkTo;
   }
 
-  serve(kind: string, handler: CallHandler): void {
-    this.#handlers.set(kind, handler);
+  serve<Kind extends CallKind>(kind: Kind, handler: CallHandler<Kind>): void {
+    this.#handlers.set(kind, (request) =>
+      handler(CALL_SHAPES[kind].request(request) ? (request as RequestOf<Kind>) : null),
+    );
   }
 
-  call(id: string, kind: string, request: object): Promise<unknown> {
+  call<Kind extends CallKind>(id: string, kind: Kind, request: RequestOf<Kind>): Promise<ReplyOf<Kind>> {
     const link = this.#linkTo(id);
     if (link === undefined) return Promise.reject(new LoggerError('no-leader', `${id} is not connected`));
     if (this.#pending.size >= CALLS_MAX) return Promise.reject(new LoggerError('overloaded'));
@@ -37,7 +40,8 @@ export class Calls implements PeerCalls {
         clearTimeout(timer);
         this.#pending.delete(number);
         if (reply === null) reject(new LoggerError('outcome-unknown', `${id} did not reply`));
-        else resolve(reply.body);
+        else if (CALL_SHAPES[kind].reply(reply.body)) resolve(reply.body as ReplyOf<Kind>);
+        else reject(new LoggerError('internal', `${id} sent an invalid reply to ${kind}`));
       };
       const timer = setTimeout(end, CALL_TIMEOUT_MS, null).unref();
       this.#pending.set(number, { link, end });

@@ -1,10 +1,12 @@
 // The network between loggers. types.ts describes it, transport.ts implements it, and docs/internals/wire.md has the frames.
+export type { Change, Configure, Edit } from './call-table.ts';
 export { type DefaultName, isDefaultName, type Profile } from './profile.ts';
 export type { HeartbeatThread } from './spawn-thread.ts';
 export { createTransport } from './transport.ts';
 export type {
   CloseReason,
   PeerAddress,
+  PeerCalls,
   TlsMaterial,
   Transport,
   TransportHandlers,

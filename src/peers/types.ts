@@ -3,6 +3,7 @@
 
 import type { KafkaAddresses } from '../lib/addresses.ts';
 import type { Heartbeat, Member, Message } from '../replica/index.ts';
+import type { CallKind, ReplyOf, RequestOf } from './call-table.ts';
 import type { Profile } from './profile.ts';
 import type { HeartbeatThread } from './spawn-thread.ts';
 
@@ -87,13 +88,16 @@ export interface TransportOptions {
   readonly sendBufferBytesMax?: number;
 }
 
-/** Requests and replies are JSON values. A handler must check the request, and must not reject. */
-export type CallHandler = (request: unknown) => Promise<unknown>;
+/** Gets null for a request that does not have its shape, such as one of a later version. Must not reject. */
+export type CallHandler<Kind extends CallKind> = (request: RequestOf<Kind> | null) => Promise<ReplyOf<Kind>>;
 
 export interface PeerCalls {
-  serve(kind: string, handler: CallHandler): void;
-  /** Resolves with the reply. Rejects with no-leader or overloaded if nothing was sent, and with outcome-unknown if no reply came. */
-  call(id: string, kind: string, request: object): Promise<unknown>;
+  serve<Kind extends CallKind>(kind: Kind, handler: CallHandler<Kind>): void;
+  /**
+   * Resolves with the reply. Rejects with no-leader or overloaded if nothing was sent, with outcome-unknown if no reply came, and with
+   * internal if the reply does not have its shape.
+   */
+  call<Kind extends CallKind>(id: string, kind: Kind, request: RequestOf<Kind>): Promise<ReplyOf<Kind>>;
 }
 
 export interface WireTransport extends Transport {

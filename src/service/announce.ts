@@ -2,16 +2,14 @@
 // the client would. So the leader answers such a change only once its followers show it.
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
-import { isObject, whole } from '../lib/shapes.ts';
-import type { RenewalsParts } from './group-renewals.ts';
+import type { PeerCalls } from '../peers/index.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 import type { TopicWaiters } from './waiters.ts';
 
-const KIND = 'await-commit';
 export const ANNOUNCE_WAIT_MS = 750;
 
 export interface AnnounceParts {
-  readonly calls: RenewalsParts['calls'];
+  readonly calls: PeerCalls;
   readonly replicated: Pick<ReplicatedLog, 'role' | 'commit' | 'members'>;
   readonly waiters: Pick<TopicWaiters, 'until'>;
   readonly clock: Pick<Clock, 'after'>;
@@ -19,8 +17,8 @@ export interface AnnounceParts {
 
 /** Returns the function for the leader. It resolves once the connected followers have the present commit, or are late. */
 export function announcing({ calls, replicated, waiters, clock }: AnnounceParts): () => Promise<void> {
-  calls.serve(KIND, async (request) => {
-    const commit = isObject(request) && whole(request.commit) ? (request.commit as number) : 0;
+  calls.serve('await-commit', async (request) => {
+    const commit = request?.commit ?? 0;
     await waiters.until(() => replicated.commit >= commit, ANNOUNCE_WAIT_MS);
     return replicated.commit >= commit;
   });
@@ -38,13 +36,10 @@ export function announcing({ calls, replicated, waiters, clock }: AnnounceParts)
       };
       const cancel = clock.after(ANNOUNCE_WAIT_MS, () => end(false));
       if (late.has(id)) resolve();
-      calls.call(id, KIND, { commit: replicated.commit }).then(
-        (isReached) => end(isReached === true),
-        (error: unknown) => {
-          if (!(error instanceof LoggerError)) throw error;
-          end(false);
-        },
-      );
+      calls.call(id, 'await-commit', { commit: replicated.commit }).then(end, (error: unknown) => {
+        if (!(error instanceof LoggerError)) throw error;
+        end(false);
+      });
     });
 
   return async () => {

@@ -2,17 +2,11 @@
 // follower tells it.
 import { LoggerError } from '../errors.ts';
 import { GROUP_RENEWAL_MS, type GroupTable } from '../groups/index.ts';
-import { isObject, text } from '../lib/shapes.ts';
+import type { PeerCalls } from '../peers/index.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 
-const KIND = 'renew-group';
-
 export interface RenewalsParts {
-  /** Between loggers. */
-  readonly calls: {
-    serve(kind: string, handler: (request: unknown) => Promise<unknown>): void;
-    call(id: string, kind: string, request: object): Promise<unknown>;
-  };
+  readonly calls: PeerCalls;
   readonly replicated: Pick<ReplicatedLog, 'role' | 'time'>;
   readonly log: {
     readonly tables: { readonly committed: { readonly groups: Pick<GroupTable, 'idleSinceMs'> } };
@@ -24,9 +18,8 @@ export function renewalsAtLeader(
   { calls, replicated, log }: RenewalsParts,
   renew: (group: string) => void,
 ): (group: string) => void {
-  calls.serve(KIND, async (request) => {
-    if (replicated.role.kind === 'leader' && isObject(request) && text(request.group))
-      renew(request.group as string);
+  calls.serve('renew-group', async (request) => {
+    if (replicated.role.kind === 'leader' && request !== null) renew(request.group);
     return {};
   });
   let isCalling = false;
@@ -38,7 +31,7 @@ export function renewalsAtLeader(
     if (sinceMs === null || time.now() - sinceMs < GROUP_RENEWAL_MS) return;
     isCalling = true;
     calls
-      .call(role.leader.id, KIND, { group })
+      .call(role.leader.id, 'renew-group', { group })
       .catch((error: unknown) => {
         if (!(error instanceof LoggerError)) throw error;
       })

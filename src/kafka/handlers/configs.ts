@@ -6,12 +6,13 @@
 //   - DescribeConfigs refuses a resource that it is asked for twice, and sends no documentation.
 
 import { TOPIC_NAME } from '../../lib/text.ts';
+import type { Edit } from '../../peers/index.ts';
 import { checkSettings, SETTINGS } from '../../service/index.ts';
 import { change, OPERATIONS } from '../changes.ts';
 import { KAFKA_ERRORS } from '../errors.ts';
 import { DONE, eachOnce, failed, outcome, repeated } from '../outcome.ts';
 import { type AdminSource, type Described, describeBroker, describeTopic } from '../settings.ts';
-import type { Edit, Handlers, KafkaContext, Outcome } from '../types.ts';
+import type { Handlers, KafkaContext, Outcome } from '../types.ts';
 import { brokersOf } from './metadata.ts';
 import { DESCRIBING, findTopic, mayDescribe, mayUse, unknownTopic, usableTopics } from './partition.ts';
 

@@ -47,11 +47,20 @@ describe('links', () => {
 
   it('carry a call and its reply', async (t) => {
     const { a, b } = await bystander(t);
-    a.transport.calls.serve('echo', async (request) => ({ echo: request }));
+    a.transport.calls.serve('await-commit', async ({ commit }) => commit === 1);
     const replies = await Promise.all(
-      [1, 2].map((number) => b.transport.calls.call('a', 'echo', { number })),
+      [1, 2].map((commit) => b.transport.calls.call('a', 'await-commit', { commit })),
     );
-    assert.deepEqual(replies, [{ echo: { number: 1 } }, { echo: { number: 2 } }]);
+    assert.deepEqual(replies, [true, false]);
+  });
+
+  it('check the shapes of requests and replies, and allow further fields', async (t) => {
+    const { a, b } = await bystander(t);
+    const requests = [];
+    a.transport.calls.serve('await-commit', async (request) => (requests.push(request) === 1 ? true : 'yes'));
+    assert.equal(await b.transport.calls.call('a', 'await-commit', { commit: 1, later: 2 }), true);
+    await assert.rejects(b.transport.calls.call('a', 'await-commit', { commit: -1 }), { code: 'internal' });
+    assert.deepEqual(requests, [{ commit: 1, later: 2 }, null]);
   });
 
   it('end the calls that wait when they end, and take no more', async (t) => {
