@@ -1,6 +1,5 @@
 // Creates the metrics of a program: a registry with the common metrics, and functions that add more to it.
-import { Counter, collectDefaultMetrics, Gauge, type Metric, Registry } from 'prom-client';
-import { Histogram } from './histogram.ts';
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 
 const PREFIX = 'distributed_logger_';
 
@@ -118,12 +117,8 @@ export function createInstruments(build: Build) {
     },
     counter: <L extends string>(name: string, help: string, labelNames: readonly L[] = []) =>
       new Counter<L>({ name: PREFIX + name, help, labelNames, registers }),
-    histogram: (name: string, help: string, labelNames: readonly string[], bounds: readonly number[]) => {
-      const histogram = new Histogram(PREFIX + name, help, labelNames, bounds);
-      // The registry only calls `get`.
-      registry.registerMetric(histogram as unknown as Metric);
-      return histogram;
-    },
+    histogram: (name: string, help: string, labelNames: readonly string[], bounds: readonly number[]) =>
+      new Histogram({ name: PREFIX + name, help, labelNames, buckets: [...bounds], registers }),
   };
 }
 
