@@ -1,5 +1,6 @@
 // Serves the HTTP API of an in-memory logger on a real port, with clients for it: one over node:http, one
 // that sends raw bytes.
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
@@ -12,13 +13,12 @@ import type { Access } from '../../src/api/request/access.ts';
 import type { LeadershipEpoch, StatsSample } from '../../src/contract/index.ts';
 import { ERRORS, type ErrorCode, type Problem } from '../../src/errors.ts';
 import type { AdmissionLimits } from '../../src/service/admission.ts';
+import { eventually } from './eventually.ts';
 import { MemoryService } from './memory-service.ts';
 import { searchesOn } from './search.ts';
 import { until } from './until.ts';
 
 export { until };
-
-const DEADLINE_MS = 10_000;
 
 export const LIMITS: ApiLimits = {
   bodyBytes: 64 * 1024,
@@ -256,9 +256,8 @@ export class RawClient {
 
 /** Repeats a request until the response has this status. */
 export async function sendUntil(status: number, url: string): Promise<Answer> {
-  let answer = await send(url);
-  const deadlineMs = performance.now() + DEADLINE_MS;
-  for (; answer.status !== status; answer = await send(url))
-    assert.ok(performance.now() < deadlineMs, `${url} was not answered with ${status}`);
-  return answer;
+  return eventually(`${url} is answered with ${status}`, async () => {
+    const answer = await send(url);
+    return answer.status === status && answer;
+  });
 }

@@ -1,14 +1,14 @@
 // Access through kubectl and helm to any Kubernetes cluster that KUBECONFIG names. Nothing here depends on
 // the kind of cluster. Each suite uses its own namespace, which is deleted at the end.
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually as poll } from './eventually.ts';
 import { apiCall } from './kube-proxy.ts';
 
 /** Longer than any `--timeout` of the tests, so that kubectl and Helm can report what they waited for. */
 const RUN_TIMEOUT_MS = 330_000;
-const POLL_MS = 250;
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
 interface RunOptions {
@@ -51,18 +51,20 @@ export async function eventually<T>(
   deadlineMs: number,
   attempt: () => Promise<T | undefined>,
 ): Promise<T> {
-  const endMs = performance.now() + deadlineMs;
   let last: unknown;
-  do {
+  const ask = async () => {
     try {
       const result = await attempt();
-      if (result !== undefined) return result;
+      return result !== undefined && { result };
     } catch (error) {
       last = error;
+      return false;
     }
-    await sleep(POLL_MS);
-  } while (performance.now() < endMs);
-  throw new Error(`waited ${deadlineMs} ms until ${what}`, { cause: last });
+  };
+  const found = await poll(what, ask, deadlineMs).catch(({ message }) => {
+    throw new Error(message, { cause: last });
+  });
+  return found.result;
 }
 
 interface MaybeReady {

@@ -1,10 +1,10 @@
-// Polls for a change in another process. The deadline is so generous that only a fault exceeds it.
+// The tests' one way to poll. The deadline is so generous that only a fault exceeds it.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const DEADLINE_MS = 120_000;
 /** The pause grows, because polling takes processor time from the process that it waits for. */
-const POLL_FIRST_MS = 25;
+const POLL_FIRST_MS = 5;
 const POLL_MAX_MS = 150;
 const POLL_GROWTH = 1.25;
 

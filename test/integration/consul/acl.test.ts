@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import { before, describe, it, type TestContext } from 'node:test';
 import type { ConsulError } from '../../../src/consul/index.ts';
 import { Authority } from '../../support/authority.ts';
+import { eventually } from '../../support/eventually.ts';
 import { documentedRules, type SecureConsul, secureConsul } from '../../support/secure-consul.ts';
-import { claimOf, done, electionOf, eventually, renewed, type TestElection } from './support.ts';
+import { claimOf, done, electionOf, renewed, type TestElection } from './support.ts';
 
 const failing = (failure: string) => (error: ConsulError) => error.failure === failure;
 

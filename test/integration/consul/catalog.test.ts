@@ -4,7 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { IdentityTaken } from '../../../src/consul/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
-import { claimOf, consul, done, electionOf, eventually } from './support.ts';
+import { eventually } from '../../support/eventually.ts';
+import { claimOf, consul, done, electionOf } from './support.ts';
 
 const cluster = sharedConsul();
 const url = () => cluster().urls[0] as string;

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConsulError, RegisterMalformed, type Session } from '../../../src/consul/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
-import { claimOf, consul, done, electionOf, eventually, refusal } from './support.ts';
+import { eventually } from '../../support/eventually.ts';
+import { claimOf, consul, done, electionOf, refusal } from './support.ts';
 
 const cluster = sharedConsul();
 const url = () => cluster().urls[0] as string;

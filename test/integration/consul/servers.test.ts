@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'node:test';
 import type { ConsulError } from '../../../src/consul/index.ts';
 import { type ConsulCluster, type ConsulServer, sharedConsul } from '../../support/consul.ts';
-import { claimOf, done, electionOf, eventually, renewed } from './support.ts';
+import { eventually } from '../../support/eventually.ts';
+import { claimOf, done, electionOf, renewed } from './support.ts';
 
 const shared = sharedConsul({ servers: 3 });
 let cluster: ConsulCluster;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { sharedConsul } from '../../support/consul.ts';
-import { claimOf, consul, done, electionOf, eventually, renewed } from './support.ts';
+import { eventually } from '../../support/eventually.ts';
+import { claimOf, consul, done, electionOf, renewed } from './support.ts';
 
 const cluster = sharedConsul();
 const url = () => cluster().urls[0] as string;

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type CallReport,
   createElection,
@@ -12,6 +11,7 @@ import {
   type Session,
   type WriteOutcome,
 } from '../../../src/consul/index.ts';
+import { eventually } from '../../support/eventually.ts';
 
 interface Owner {
   after(end: () => void | Promise<void>): void;
@@ -103,21 +103,6 @@ export function done(outcome: WriteOutcome): RegisterSnapshot {
 
 export const refusal = (outcome: WriteOutcome): string =>
   outcome.kind === 'refused' ? outcome.reason : `not refused but ${outcome.kind}`;
-
-/** Waits for a condition in Consul, whose elections and restarts take seconds. */
-export async function eventually<T>(
-  what: string,
-  probe: () => Promise<T | null | false> | T | null | false,
-): Promise<T> {
-  const deadlineMs = 60_000;
-  const end = performance.now() + deadlineMs;
-  for (;;) {
-    const found = await probe();
-    if (found !== null && found !== false) return found;
-    assert.ok(performance.now() < end, `waited ${deadlineMs} ms until ${what}`);
-    await sleep(50);
-  }
-}
 
 /** Calls Consul's API directly, without the code under test. */
 export async function consul(

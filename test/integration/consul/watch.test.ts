@@ -3,7 +3,8 @@ import { rm } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
 import { RegisterMalformed, type RegisterSnapshot } from '../../../src/consul/index.ts';
 import { testConsul } from '../../support/consul.ts';
-import { claimOf, consul, done, electionOf, eventually, type TestElection } from './support.ts';
+import { eventually } from '../../support/eventually.ts';
+import { claimOf, consul, done, electionOf, type TestElection } from './support.ts';
 
 function watching(t: TestContext, { register }: TestElection) {
   const changes: RegisterSnapshot[] = [];

@@ -1,12 +1,13 @@
 // Searches of real loggers: each indexes the lines that the leader got, and all give the same answers through failures.
+
 import assert from 'node:assert/strict';
 import { existsSync, globSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { BOUNDS } from '../../../src/api/bounds.ts';
 import { LogClient } from '../../../src/client/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
+import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';
 
 const consul = sharedConsul();
@@ -38,10 +39,6 @@ async function ship({ api }, from, count) {
   assert.equal(response.status, 200, await response.text());
 }
 
-async function eventually(t, isMet) {
-  while (!(await isMet())) await sleep(100, undefined, { signal: t.signal });
-}
-
 async function found(target, options = {}) {
   await using client = new LogClient({ target, topic: TOPIC });
   const pages = await Array.fromAsync(
@@ -62,12 +59,14 @@ test('a cluster is searched', { timeout: 180_000 }, async (t) => {
     for (const { dataDir } of loggers.all) assert.ok(!existsSync(`${dataDir}/search`));
   });
 
-  await t.test('every logger indexes lines before anybody searches, and counts from that', async (t) => {
+  await t.test('every logger indexes lines before anybody searches, and counts from that', async () => {
     await ship(follower, 0, LINES);
-    await eventually(t, () => loggers.all.every((logger) => indexFiles(logger).length > 0));
+    await eventually('every logger has an index', () =>
+      loggers.all.every((logger) => indexFiles(logger).length > 0),
+    );
     await using counter = new LogClient({ target: other.api, topic: TOPIC });
     // A file of the index exists before it is complete.
-    await eventually(t, async () => {
+    await eventually('the logger finds them', async () => {
       const { matches, readBytes } = await counter.searchCounts({ query: QUERY, since: '10m' });
       return matches === LINES / 6 && readBytes === 0;
     });
@@ -82,7 +81,7 @@ test('a cluster is searched', { timeout: 180_000 }, async (t) => {
     ),
   );
 
-  await t.test('clients that leave give their places back', async (t) => {
+  await t.test('clients that leave give their places back', async () => {
     const url = `${follower.api}/api/v1/topics/${TOPIC}/search?limit=100000&fields=true`;
     const statusOf = () =>
       new Promise((resolve, reject) => {
@@ -91,7 +90,7 @@ test('a cluster is searched', { timeout: 180_000 }, async (t) => {
         ).on('error', reject);
       });
     for (let left = 0; left <= BOUNDS.maxSearches; left += 1)
-      await eventually(t, async () => (await statusOf()) === 200);
+      await eventually('the search succeeds', async () => (await statusOf()) === 200);
   });
 
   await t.test('a search and its live tail continue after the leader is killed', async (t) => {
@@ -114,10 +113,10 @@ test('a cluster is searched', { timeout: 180_000 }, async (t) => {
     assert.deepEqual(live, matches(LINES, 120));
   });
 
-  await t.test('a wiped logger builds its index again, and a damaged index changes no answer', async (t) => {
+  await t.test('a wiped logger builds its index again, and a damaged index changes no answer', async () => {
     await leader.wipe();
     leader.start();
-    await eventually(t, () => indexFiles(leader).length > 0);
+    await eventually('the leader has an index', () => indexFiles(leader).length > 0);
     for (const file of indexFiles(leader)) writeFileSync(file, 'damaged'.repeat(100));
     await leader.terminate();
     leader.start();

@@ -1,4 +1,5 @@
 // Runs `npm start -- --json` as a child process of a test, and reads its events and the loggers' log.
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { LogClient, type ReadRecord } from '../../../src/client/index.ts';
 import type { ReadyEvent, StackEvent } from '../../../src/stack/events.ts';
+import { eventually } from '../../support/eventually.ts';
 import { programFile } from '../../support/programs.ts';
 
 const main = programFile('stack');
@@ -122,11 +124,7 @@ export function runs(pid: number): boolean {
 }
 
 export async function untilGone(pids: readonly number[]): Promise<void> {
-  const deadline = performance.now() + GONE_DEADLINE_MS;
-  while (pids.some(runs)) {
-    assert.ok(performance.now() < deadline, `still running: ${pids.filter(runs)}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  await eventually(`the processes ${pids} have ended`, () => !pids.some(runs), GONE_DEADLINE_MS);
 }
 
 /** Reads the log from any logger, up to the message with number `last`. */
