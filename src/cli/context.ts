@@ -17,7 +17,7 @@ export interface Given<Options = unknown> {
 export interface Behaviour<Options = unknown, Values extends unknown[] = unknown[]> {
   /** Gets one value for each argument of the definition. */
   readonly act: (context: CommandContext<Options>, ...values: Values) => Promise<void>;
-  /** Roles that the token needs. */
+  /** Roles that the token needs. A command without any uses no logger. */
   readonly roles: readonly AccessRole[];
   /** Changes something, so its outcome can be unknown. */
   readonly writes?: true;

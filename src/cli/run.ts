@@ -46,7 +46,8 @@ export async function run(
 async function withLocalLogger(invocation: Invocation): Promise<Invocation> {
   const { client, local } = invocation;
   if (local.length === 0) return invocation;
-  const found = await Promise.all(local.map(async (url) => ({ url, is: await listenerAt(url) })));
+  const probed = invocation.behaviour.roles.length > 0 ? local : [];
+  const found = await Promise.all(probed.map(async (url) => ({ url, is: await listenerAt(url) })));
   const logger = found.find(({ is }) => is === 'logger');
   const busy = found.filter(({ is }) => is !== 'nothing').map(({ url }) => url);
   const target = logger ? [logger.url] : busy.length > 0 ? busy : local;
