@@ -39,6 +39,7 @@ const SIMPLE: ReadonlySet<string> = new Set([
   'groups describe',
   'groups reset',
   'transfer',
+  'backup',
   'kafka',
   'bucket',
   'completion',
@@ -128,6 +129,7 @@ go to stderr. With \`--json\`, each line is one object:
 | \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#members) |
 | \`topics\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
 | \`kafka check\` | \`{"topic", "leader", "security", "nodes"}\`; a node has \`node\`, \`address\` and \`problem\`, which is null if clients can use it |
+| \`backup\` | \`{"url", "timestamp"}\` |
 | \`transfer\` | \`{"epoch", "leader"}\`, once the new leader leads |
 | \`produce\` | \`{"offset", "count", "epoch"}\` for each acknowledged record |
 | \`tail\` | rows as in the API: \`{"offset", "timestamp", "epoch", "key"?, "value", "headers"?}\` |

@@ -5,6 +5,7 @@ import type { CleanerFigures } from '../src/cleaner/index.ts';
 import { loggerSettings, producerSettings, type Setting } from '../src/config.ts';
 import { createInstruments } from '../src/lib/metrics.ts';
 import { createBucketGauges } from '../src/logger/bucket.ts';
+import { bucketMeter } from '../src/logger/metrics/bucket-meter.ts';
 import { cleaningMetrics } from '../src/logger/metrics/cleaning.ts';
 import { createGauges, type GaugedParts } from '../src/logger/metrics/gauges.ts';
 import { createMetrics } from '../src/logger/metrics/metrics.ts';
@@ -102,6 +103,7 @@ function loggerRegistry(): Registry {
   const instruments = createInstruments(build);
   createGauges(instruments, noParts);
   createBucketGauges(instruments, () => null, 0);
+  bucketMeter(instruments);
   cleaningMetrics(instruments, { figures: {} as CleanerFigures });
   createMetrics(instruments);
   return instruments.registry;

@@ -265,7 +265,7 @@ export const loggerSettings = {
   ),
   bucketHistoryMs: time(
     'DLOG_BUCKET_HISTORY_MS',
-    60 * minutes,
+    24 * 60 * minutes,
     [seconds, Number.MAX_SAFE_INTEGER],
     'Earlier backups can be restored for at least this time; expired and deleted records stay in the bucket for as long',
   ),
@@ -274,6 +274,11 @@ export const loggerSettings = {
     0,
     [0, Number.MAX_SAFE_INTEGER],
     'With a bucket, records older than this are deleted, unless their topic has its own retention; 0 keeps all',
+  ),
+  autoRestore: flag(
+    'DLOG_AUTO_RESTORE',
+    false,
+    'A new cluster begins with the newest backup of its name in DLOG_BUCKET_URL, and empty only if there is none; may stay set',
   ),
   restoreFrom: text(
     'DLOG_RESTORE_FROM',

@@ -149,11 +149,13 @@ bucket:
   secretName: ""
   # Everything committed is in the bucket within this time, in milliseconds or as in 5m.
   backupMs: 300000
-  # Earlier backups can be restored for this time, in milliseconds or as in 1h.
-  historyMs: 3600000
+  # Earlier backups can be restored for this time, in milliseconds or as in 7d.
+  historyMs: 86400000
   # Delete records older than this, in milliseconds or as in 30d, unless their topic has its own retention. 0: keep all.
   retentionMs: 0
-  # A new cluster begins with the newest backup at this URL, which is also the default of bucket.url. It may stay set: a cluster that has a log ignores it.
+  # A new cluster begins with the newest backup of its name in bucket.url, and empty only if there is none. Set it from the start, and leave it set.
+  autoRestore: false
+  # A new cluster begins with the backup at this URL, which is also the default of bucket.url. It has precedence over bucket.autoRestore. A cluster that has a log ignores it.
   restoreFrom: ""
 
 peers:
@@ -422,4 +424,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 6
+valuesRevision: 7

@@ -2,6 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Logger } from 'pino';
+import type { BackupMade } from '../contract/index.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
@@ -34,6 +35,14 @@ export interface ApiMetrics {
   onReaders(count: number): void;
 }
 
+/** What operators do with the bucket. */
+export interface BackupAccess {
+  /** Rejects with no-bucket, not-leader or backup-unfinished. */
+  now(): Promise<BackupMade>;
+  /** Rejects with rebuild-impossible if the bucket has records that a rebuild would give up. */
+  checkRebuild(): Promise<void>;
+}
+
 export interface ApiContext {
   readonly service: LoggerService;
   readonly limits: ApiLimits;
@@ -47,6 +56,7 @@ export interface ApiContext {
   readonly liveReaders: Readers;
   /** Plain reads in progress. */
   readonly plainReads: Readers;
+  readonly backups: BackupAccess | undefined;
   readonly searches: Searches;
   /** Searches in progress, and their event streams. */
   readonly searchReaders: Readers;

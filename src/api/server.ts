@@ -23,6 +23,7 @@ import { Chunks } from './reading/chunks.ts';
 import { Readers } from './reading/readers.ts';
 import { type Access, guard, type KnownHosts } from './request/access.ts';
 import { appendRoute } from './routes/append.ts';
+import { backupRoutes } from './routes/backups.ts';
 import { deleteRecordsRoutes } from './routes/delete-records.ts';
 import { groupRoutes } from './routes/groups.ts';
 import { operateRoutes } from './routes/operate.ts';
@@ -35,6 +36,7 @@ import { streamRoute } from './stream/route.ts';
 export interface ApiOptions {
   readonly service: LoggerService;
   readonly searches: Searches;
+  readonly backups?: ApiContext['backups'];
   readonly limits: ApiLimits;
   readonly log: Logger;
   readonly metrics: ApiMetrics;
@@ -141,6 +143,7 @@ function contextOf(options: ApiOptions): ApiContext {
     chunks: new Chunks(bounds),
     liveReaders: new Readers(limits.readers, 'live readers', (count) => metrics.onReaders(count)),
     plainReads: new Readers(bounds.maxReads, 'reads'),
+    backups: options.backups,
     searches: options.searches,
     searchReaders: new Readers(bounds.maxSearches, 'searches'),
     searchFollowers: new Readers(bounds.maxSearchFollowers, 'live searches'),
@@ -166,6 +169,7 @@ function routes(app: FastifyInstance, context: ApiContext): void {
   groupRoutes(app, context);
   statusRoutes(app, context);
   operateRoutes(app, context);
+  backupRoutes(app, context);
   probeRoutes(app, context);
   pageRoutes(app);
 }

@@ -9,6 +9,7 @@ import {
   listOf,
   nullable,
   object,
+  optional,
   text,
   whole,
 } from '../lib/shapes.ts';
@@ -41,6 +42,8 @@ export interface Backup extends Milestone {
   readonly parent: string | null;
   /** The backup of another log that this log began with. */
   readonly origin: string | null;
+  /** With an origin: the log time of this log's first backup. Version 0.3.0 leaves it out. */
+  readonly beganMs?: number | undefined;
   /** The folders of that log and of its own origins, each with its URL; null if that is the URL of this backup. */
   readonly sources: Readonly<Record<string, string | null>>;
   /** A few earlier backups of this log, oldest first, from which the sweep chooses the oldest to keep. */
@@ -65,6 +68,7 @@ const HEAD: FieldsOf<Omit<Backup, 'partitions'>> = {
   cluster: text,
   parent: nullable(text),
   origin: nullable(text),
+  beganMs: optional(whole),
   sources: (urls) => isObject(urls) && Object.values(urls).every(nullable(text)),
   milestones: listOf(object({ key: text, timeMs: whole }), MILESTONES_MAX),
   offset: whole,

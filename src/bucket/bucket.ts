@@ -8,11 +8,11 @@ import {
   type OldRecords,
   type TopicOffset,
 } from '../log/index.ts';
-import { readBackup } from './backup.ts';
 import { backupsIn } from './find.ts';
 import { folderOf } from './keys.ts';
 import type { BucketParts } from './parts.ts';
 import { type Pointer, Reader } from './reader.ts';
+import { hasRival } from './rivals.ts';
 import { Saver } from './saver.ts';
 import { damaged, isDamage, unavailable } from './store.ts';
 import { horizonOf, sweep } from './sweep.ts';
@@ -47,6 +47,7 @@ export class Bucket implements OldRecords {
   #savedMs = 0;
   /** The reads that have run for more than `READ_MS`, and still run. */
   readonly #overdue = new Set<Promise<unknown>>();
+  #unrivalledEpoch = 0;
   #swept = { horizon: '', nextMs: 0, result: Promise.resolve() };
 
   constructor(parts: BucketParts, ending: AbortSignal) {
@@ -187,13 +188,21 @@ export class Bucket implements OldRecords {
     const isDue =
       !this.#isOwn(state) ||
       state.progress !== undefined ||
+      state.savedBelow < (this.#parts.wantedBelow?.() ?? 0) ||
       state.url !== settings.url ||
       // Otherwise an idle log could lose all its owners, one volume after another.
       replicated.members.some(({ uid }) => !state.owners.includes(uid)) ||
       ageMs >= settings.backupMs * DUE_SHARE ||
       (log.full && ageMs >= RETRY_MS) ||
       log.bytesFrom(state.savedBelow) >= settings.backupBytes;
-    if (isDue) await this.#saver.save();
+    if (!isDue) return;
+    const { epoch } = replicated.role;
+    // Before a leader's first backup, whose stamp would hide those of a rival.
+    const isRivalled = epoch !== this.#unrivalledEpoch && (await hasRival(this.#parts));
+    if (!this.#leads || replicated.role.epoch !== epoch) return;
+    if (isRivalled) return await this.#saver.takeFolder();
+    this.#unrivalledEpoch = epoch;
+    await this.#saver.save();
   }
 
   async #sweep(): Promise<void> {
@@ -207,7 +216,7 @@ export class Bucket implements OldRecords {
     const head = await this.#reader.backup(pointer);
     const horizon = horizonOf(head, replicated.time.certainMs(), this.#parts.historyMs());
     if (horizon === null || horizon.key === this.#swept.horizon) return;
-    if (await this.#hasRival(state)) return await this.#saver.takeFolder();
+    if ((await hasRival(this.#parts)) && this.#leads) return await this.#saver.takeFolder();
     this.#swept.result = sweep(stores, pointer.url, head, horizon.key).then(
       async ({ damage, missing: [missing] }) => {
         // A slow sweep may be overtaken by that of a successor.
@@ -223,15 +232,5 @@ export class Bucket implements OldRecords {
       const maxMs = this.#swept.horizon === horizon.key ? Infinity : FAILED_SWEEP_PAUSE_MAX_MS;
       this.#swept.nextMs = clock.now() + Math.min(maxMs, (clock.now() - startedMs) * SWEEP_PAUSE);
     }
-  }
-
-  /** True if a copy of all volumes, with their identities, runs elsewhere and saves into this folder too. */
-  async #hasRival({ url, folder }: BucketState): Promise<boolean> {
-    const store = this.#parts.stores(url);
-    const newest = (await backupsIn(store, folder)).at(-1);
-    const last = (): string => this.#parts.log.tables.atEnd.bucket?.backup ?? '';
-    if (newest === undefined || newest <= last()) return false;
-    const { parent } = await readBackup(store, newest);
-    return newest > last() && parent !== last() && this.#leads;
   }
 }

@@ -1,15 +1,21 @@
 // Finds the backup that a URL means, for a restore or an export. It never guesses between logs.
+import { LoggerError } from '../errors.ts';
 import { type Backup, readBackup } from './backup.ts';
-import { folderOf, isFolder, type Source, sourceOf, stampOf } from './keys.ts';
+import { folderOf, isFolder, sourceOf, stampOf } from './keys.ts';
+import { heirsOf, isBlank, recordsEverIn } from './lineage.ts';
 import { isDamage, type Store, type Stores, unavailable } from './store.ts';
 
 const FOLDERS_MAX = 200;
 const LISTED_MAX = 60;
+/** How many backups of a log are tried if its newest is damaged. */
+const TRIED_MAX = 10;
 
 export interface Found {
   /** Of the prefix that holds the logs' folders. */
   readonly url: string;
   readonly backup: Backup;
+  /** Set if the log has a newer backup, which is damaged. */
+  readonly damage?: Error;
 }
 
 /** The keys of a log's backups, oldest first. */
@@ -20,42 +26,74 @@ export async function backupsIn(store: Store, folder: string): Promise<string[]>
   return keys.sort();
 }
 
-/** The key of the newest backup of each log that the URL names. */
-async function newestKeys(store: Store, { folder, backup }: Source): Promise<string[]> {
-  if (backup !== null) return [backup];
-  const keys: string[] = [];
-  for (const one of folder === null ? await foldersIn(store) : [folder])
-    keys.push(...(await backupsIn(store, one)).slice(-1));
-  return keys;
+export async function foldersIn(store: Store): Promise<string[]> {
+  const folders: string[] = [];
+  for await (const name of store.list('')) {
+    if (isFolder(name.slice(0, -1))) folders.push(name.slice(0, -1));
+    if (folders.length > FOLDERS_MAX)
+      throw unavailable(`${store.url} holds more than ${FOLDERS_MAX} logs: add the folder of one to the URL`);
+  }
+  return folders.sort();
 }
 
-async function newestBackups(stores: Stores, from: string): Promise<Found[]> {
-  const source = sourceOf(from);
-  const store = stores(source.url);
-  const found: Found[] = [];
-  for (const key of await newestKeys(store, source))
-    found.push({ url: source.url, backup: await readBackup(store, key) });
-  return found;
+/** The last of these backups that is intact; null if there are no keys. Rejects if all that it tries are damaged. */
+async function lastIntact(store: Store, keys: readonly string[]): Promise<Found | null> {
+  let damage: Error | undefined;
+  for (const key of keys.slice(-TRIED_MAX).reverse()) {
+    try {
+      return { url: store.url, backup: await readBackup(store, key), ...(damage && { damage }) };
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      damage ??= error;
+    }
+  }
+  if (damage) throw damage;
+  return null;
+}
+
+/** The keys of the backups that a URL names, for each log. */
+async function keysByLog(stores: Stores, from: string): Promise<string[][]> {
+  const { url, folder, backup } = sourceOf(from);
+  if (backup !== null) return [[backup]];
+  const logs: string[][] = [];
+  for (const one of folder === null ? await foldersIn(stores(url)) : [folder])
+    logs.push(await backupsIn(stores(url), one));
+  return logs;
+}
+
+/** One for each log that the URL names. */
+export async function newestBackups(stores: Stores, from: string): Promise<Found[]> {
+  const all: Found[] = [];
+  for (const keys of await keysByLog(stores, from)) {
+    const found = await lastIntact(stores(sourceOf(from).url), keys);
+    if (found) all.push(found);
+  }
+  return all;
 }
 
 /**
- * For people: the newest backup of each log or, if the URL names a log, some of its backups from the oldest to the newest. A damaged
- * one does not hide the others, which are needed most then.
+ * For people: the newest backup of each log or, if the URL names a log, some of its backups from the oldest to the newest. With
+ * `beforeMs`, the last backup of each log before that time. A damaged one does not hide the others, which are needed most then.
  */
 export async function listBackups(
   stores: Stores,
   from: string,
+  beforeMs?: number,
 ): Promise<{ readonly all: Found[]; readonly damage: Error | null }> {
-  const source = sourceOf(from);
-  const { url, folder, backup } = source;
+  const { url, folder } = sourceOf(from);
   const store = stores(url);
-  const isLog = folder !== null && backup === null;
-  const keys = isLog ? someOf(await backupsIn(store, folder)) : await newestKeys(store, source);
+  const logs = await keysByLog(stores, from);
+  const rows = folder !== null && beforeMs === undefined ? someOf(logs.flat()).map((key) => [key]) : logs;
   const all: Found[] = [];
   let damage: Error | null = null;
-  for (const key of keys) {
+  for (const keys of rows) {
     try {
-      all.push({ url, backup: await readBackup(store, key) });
+      const found = await lastIntact(
+        store,
+        beforeMs === undefined ? keys : await before(store, keys, beforeMs),
+      );
+      if (found) all.push(found);
+      damage = found?.damage ?? damage;
     } catch (error) {
       if (!isDamage(error)) throw error;
       damage = error;
@@ -70,38 +108,59 @@ function someOf(keys: readonly string[]): string[] {
   return keys.filter((_, at) => (keys.length - 1 - at) % step === 0);
 }
 
-async function foldersIn(store: Store): Promise<string[]> {
-  const folders: string[] = [];
-  for await (const name of store.list('')) {
-    if (isFolder(name.slice(0, -1))) folders.push(name.slice(0, -1));
-    if (folders.length > FOLDERS_MAX)
-      throw unavailable(`${store.url} holds more than ${FOLDERS_MAX} logs: add the folder of one to the URL`);
+/** A binary search, because keys have no time. A damaged backup counts with the intact one before it. */
+async function before(store: Store, keys: readonly string[], timeMs: number): Promise<string[]> {
+  let [low, high] = [0, keys.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const { backup } = (await lastIntact(store, keys.slice(0, middle + 1))) as Found;
+    if (backup.timeMs < timeMs) low = middle + 1;
+    else high = middle;
   }
-  return folders.sort();
+  return keys.slice(0, low);
 }
 
-/** Counts also those that have expired. */
-const recordsEverIn = ({ partitions }: Backup): number => partitions.reduce((sum, { end }) => sum + end, 0);
-
 /**
- * Rejects with `bucket-unavailable` if there is no backup, or if the user must choose. A restored log does not replace its origin:
- * in the bucket, a trial beside an idle log looks the same as the successor of a lost one.
+ * Rejects with `bucket-unavailable` if there is no backup, or if the user must choose. A restored log does not replace its origin
+ * here: in the bucket, a trial beside an idle log looks the same as the successor of a lost one.
  */
 export async function findBackup(stores: Stores, from: string): Promise<Found> {
   const all = await newestBackups(stores, from);
+  const spoiled = all.find(({ damage }) => damage);
+  // A person is at hand, who may be able to repair it.
+  if (spoiled)
+    throw new LoggerError(
+      'bucket-damaged',
+      `${spoiled.damage?.message}; the last intact backup is ${spoiled.url}/${spoiled.backup.key}`,
+    );
   const origins = new Set(all.flatMap(({ backup }) => Object.keys(backup.sources)));
   // The others come from installations that lacked the restore value.
-  const used = all.filter(
-    ({ backup }) => recordsEverIn(backup) > 0 || backup.origin !== null || origins.has(folderOf(backup.key)),
+  const used = all.filter(({ backup }) => !isBlank(backup) || origins.has(folderOf(backup.key)));
+  const found = onlyOf(from, used.length > 0 ? used : all);
+  if (found === null) throw unavailable(`there is no backup in ${from}`);
+  return found;
+}
+
+/** The newest intact backup of a cluster's line of descent. Null only if the bucket has answered, and has no log of that name. */
+export async function findHeir(stores: Stores, url: string, cluster: string): Promise<Found | null> {
+  return onlyOf(url, await heirsIn(stores, url, cluster));
+}
+
+export async function heirsIn(stores: Stores, url: string, cluster: string): Promise<Found[]> {
+  const all = await newestBackups(stores, url);
+  const heirs = heirsOf(
+    cluster,
+    all.map(({ backup }) => backup),
   );
-  const choices = used.length > 0 ? used : all;
-  const [chosen] = choices;
-  if (chosen === undefined) throw unavailable(`there is no backup in ${from}`);
-  if (choices.length === 1) return chosen;
+  return all.filter(({ backup }) => heirs.includes(backup));
+}
+
+function onlyOf(from: string, choices: readonly Found[]): Found | null {
+  if (choices.length <= 1) return choices[0] ?? null;
   throw unavailable(`${from} holds several logs; name one of them: ${choices.map(described).join(', ')}`);
 }
 
-function described({ url, backup }: Found): string {
+export function described({ url, backup }: Found): string {
   const { key, cluster, timeMs, origin } = backup;
   const records = `${recordsEverIn(backup)} records until ${new Date(timeMs).toISOString()}`;
   const restored = origin === null ? '' : `, restored from ${folderOf(origin)}`;

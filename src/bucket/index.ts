@@ -3,11 +3,22 @@
 //   - a backup: saver.ts, save.ts, uploads.ts, tidy.ts;
 //   - reading: reader.ts, extents.ts, objects.ts;
 //   - deleting: sweep.ts;
-//   - a restore: find.ts, restore.ts.
+//   - a restore: find.ts, lineage.ts, restore.ts; other logs beside this one: rivals.ts, dependents.ts.
 export type { SavedPartition } from './backup.ts';
 export { Bucket } from './bucket.ts';
-export { type Found, findBackup, listBackups } from './find.ts';
+export { dependentsOf } from './dependents.ts';
+export {
+  described,
+  type Found,
+  findBackup,
+  findHeir,
+  foldersIn,
+  heirsIn,
+  listBackups,
+  newestBackups,
+} from './find.ts';
 export { folderOf, sourceOf } from './keys.ts';
+export { isBlank, isReplaced } from './lineage.ts';
 export type { BucketParts } from './parts.ts';
 export { Reader } from './reader.ts';
 export { seedOf } from './restore.ts';

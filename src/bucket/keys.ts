@@ -11,6 +11,10 @@ const SOURCE = new RegExp(`^(.+?)(?:/(${FOLDER})(?:/backups/(${STAMP})\\.json\\.
 export const newFolder = (nowMs: number, random: string): string =>
   `log-${new Date(nowMs).toISOString().slice(0, 10).replaceAll('-', '')}-${random.slice(0, 12)}`;
 
+/** The start of the day on which a folder was taken. */
+export const dayOf = (folder: string): number =>
+  Date.parse(folder.replace(/^log-(\d{4})(\d\d)(\d\d).*/, '$1-$2-$3'));
+
 export const isFolder = (name: string): boolean => IS_FOLDER.test(name);
 export const folderOf = (key: string): string => key.slice(0, key.indexOf('/'));
 

@@ -15,7 +15,10 @@ export interface BucketSettings {
 export interface BucketParts {
   readonly settings: BucketSettings;
   readonly stores: Stores;
-  readonly log: Pick<DurableLog, 'tables' | 'cut' | 'partitions' | 'read' | 'bytesFrom' | 'full'>;
+  readonly log: Pick<
+    DurableLog,
+    'tables' | 'cut' | 'partitions' | 'read' | 'bytesFrom' | 'full' | 'epochs' | 'end'
+  >;
   readonly replicated: {
     readonly role: { readonly kind: string; readonly epoch: number };
     readonly commit: LogOffset;
@@ -28,6 +31,8 @@ export interface BucketParts {
   readonly command: (...commands: readonly Command[]) => Promise<void>;
   /** How long earlier backups stay, as the members have agreed. */
   readonly historyMs: () => number;
+  /** A backup begins at once if the last one ends below this log offset. */
+  readonly wantedBelow?: () => number;
   readonly defaultTopic: () => string;
   readonly clock: Pick<Clock, 'now' | 'after'>;
   /** At least 12 random hexadecimal digits. */

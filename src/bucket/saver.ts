@@ -136,13 +136,13 @@ export class Saver {
       return { parent: null, lineage: { parent: null, origin: null, sources: {}, milestones: [] } };
     const pointer = await this.#locate(state, state.backup);
     const parent = await this.#reader.backup(pointer);
-    const { key, origin, sources } = parent;
+    const { key, origin, beganMs, sources } = parent;
     if (folderOf(key) === state.folder) {
       // The parent may come from memory. If only its own object is lost, the next backup replaces it.
       if (!(await this.#exists(url, key)) && !(await this.#exists(url, parent.tables.key)))
         throw damaged(this.#parts.stores(url), key, 'is missing');
       const milestones = milestonesAfter(parent, nowMs, this.#parts.historyMs());
-      return { parent, lineage: { parent: key, origin, sources, milestones } };
+      return { parent, lineage: { parent: key, origin, beganMs, sources, milestones } };
     }
     await this.#pin(pointer, parent, state.folder);
     const folders = Object.entries({ ...sources, [folderOf(key)]: null }).map(([folder, at]) => {
@@ -151,7 +151,13 @@ export class Saver {
     });
     return {
       parent,
-      lineage: { parent: key, origin: key, sources: Object.fromEntries(folders), milestones: [] },
+      lineage: {
+        parent: key,
+        origin: key,
+        beganMs: nowMs,
+        sources: Object.fromEntries(folders),
+        milestones: [],
+      },
     };
   }
 
@@ -195,4 +201,4 @@ export class Saver {
   }
 }
 
-type Lineage = Pick<Backup, 'parent' | 'origin' | 'sources' | 'milestones'>;
+type Lineage = Pick<Backup, 'parent' | 'origin' | 'beganMs' | 'sources' | 'milestones'>;

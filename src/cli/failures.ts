@@ -167,6 +167,9 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   overloaded: SLOW_DOWN,
   'shutting-down': 'retry in a moment, or use another logger with --url',
   'bucket-unavailable': 'dlog health says what is wrong with the bucket',
+  'backup-unfinished':
+    'dlog health says what is wrong with the bucket; a large backup needs a longer --timeout',
+  'no-bucket': 'set DLOG_BUCKET_URL: docs/how-to/use-a-bucket.md',
   'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/use-a-bucket.md',
   'bucket-damaged': 'see docs/how-to/runbooks/bucket-damaged.md',
   'not-ready': 'the logger is starting or has no leader: retry in a moment, or use another one with --url',

@@ -1,6 +1,7 @@
 // The TypeScript client of distributed-logger. `LogClient` reads and administers a log; `Producer` appends to it exactly once.
 
 export type {
+  BackupMade,
   GroupInfo,
   LeaderAddress,
   MemberStatus,

@@ -9,6 +9,7 @@ import type {
   TopicChange,
   TopicInfo,
 } from '../contract/index.ts';
+import { BACKUP_WAIT_MS, type BackupMade } from '../contract/index.ts';
 import type { SearchCounts, SearchValues } from '../contract/search.ts';
 import { badField, isObject, listOf, object, optional, text, whole } from '../lib/shapes.ts';
 import { objectOf, type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
@@ -371,6 +372,16 @@ export class LogClient implements AsyncDisposable {
       method: 'PUT',
       headers: { 'content-type': 'application/json' },
       body: Buffer.from(JSON.stringify({ ids })),
+    } as const;
+    return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
+  }
+
+  /** Resolves once everything that is committed now is in the bucket. Rejects with ClientError: no-bucket and others. */
+  async backup({ signal }: CallOptions = {}): Promise<BackupMade> {
+    const shape = { url: text, timestamp: whole };
+    const call = {
+      ...jsonCall<BackupMade>('/api/v1/backups', this.#timeoutMs + BACKUP_WAIT_MS, shape),
+      method: 'POST',
     } as const;
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }

@@ -33,7 +33,7 @@ export const MEMBER = object({
 });
 export interface MemberStatus extends ValueOf<typeof MEMBER> {}
 
-/** The states in which appends fail or soon will. */
+/** The states in which appends fail or soon will, or in which records are at risk. */
 export const WARNING_CODES = [
   'no-leader',
   'quorum-at-risk',
@@ -47,6 +47,8 @@ export const WARNING_CODES = [
   'bucket-unusable',
   'bucket-damaged',
   'backup-old',
+  'backup-ignored',
+  'restore-blocked',
 ] as const;
 export type WarningCode = (typeof WARNING_CODES)[number];
 
@@ -245,3 +247,12 @@ export interface Membership extends ValueOf<typeof MEMBERSHIP> {}
 export const REBUILD = object({
   id: { ...text, description: 'The logger that has written the register and will lead' },
 });
+
+/** How long a request for a backup waits for it. */
+export const BACKUP_WAIT_MS = 10_000;
+
+export const BACKUP_MADE = object({
+  url: { ...text, description: 'Of the backup, as DLOG_RESTORE_FROM takes it' },
+  timestamp: { ...INT64, description: 'The log time of the backup, in milliseconds since 1970' },
+});
+export interface BackupMade extends ValueOf<typeof BACKUP_MADE> {}

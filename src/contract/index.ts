@@ -3,6 +3,7 @@
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MAX } from '../batch/index.ts';
 import { ERRORS } from '../errors.ts';
 import {
+  BACKUP_MADE,
   HISTORY,
   LEADER,
   LEADERSHIP_EPOCH,
@@ -267,6 +268,7 @@ export const SCHEMAS = {
   WantedMembers: WANTED_MEMBERS,
   Membership: MEMBERSHIP,
   Rebuild: REBUILD,
+  BackupMade: BACKUP_MADE,
   Alive: ALIVE,
   Probe: PROBE,
   Redirect: REDIRECT,

@@ -230,6 +230,12 @@ export class GroupTable {
     this.#expire(timeMs);
   }
 
+  /** For a restored table. The time since its backup does not count towards the expiry, because nobody could use the groups. */
+  renewAll(timeMs: number): void {
+    for (const [group, { idleSinceMs }] of this.#groups)
+      if (idleSinceMs !== null && idleSinceMs < timeMs) this.#setIdle(this.#writable(group), timeMs);
+  }
+
   /** Call it when a topic is deleted: a later topic of this name begins at offset 0. */
   deleteTopic(topic: string): void {
     if (this.#readers === null) {

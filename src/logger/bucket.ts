@@ -1,20 +1,17 @@
 // Connects a logger to its bucket. src/bucket and the S3 client are loaded only if there is one.
 import { randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
-import type { Bucket, Stores } from '../bucket/index.ts';
-import { BUCKET_OFF, ConfigError, type LoggerConfig } from '../config.ts';
+import type { Bucket } from '../bucket/index.ts';
+import { BUCKET_OFF, type LoggerConfig } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
-import { messageOf } from '../errors.ts';
-import { pause } from '../lib/backoff.ts';
 import { realClock } from '../lib/clock.ts';
 import { bit, type Instruments } from '../lib/metrics.ts';
-import { RESTORE_FILE } from '../log/index.ts';
-import type { Seed } from '../replica/index.ts';
+import type { Config } from '../replica/index.ts';
 import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
+import { bucketMeter } from './metrics/bucket-meter.ts';
+import { followBackup, otherLogsCheck, type Reached, restoreSource } from './restore.ts';
 import type { Storage } from './storage.ts';
 
-const SEED_POLL_MS = 2000;
 /** About two seconds of the highest rate. With fewer partitions than 256, each gets an object of its own. */
 const BACKUP_MAX_BYTES = 64 * 1024 * 1024;
 /** Of `DLOG_RETENTION_BYTES`: the oldest segment must be saved before it is due. */
@@ -28,74 +25,38 @@ const OLD_MIN_MS = 60_000;
 type Context = Pick<LoggerContext, 'config' | 'out' | 'opened'>;
 
 /** What exists before the logger joins its cluster. */
-export interface Connected {
-  readonly code: typeof import('../bucket/index.ts');
-  readonly url: string;
-  readonly stores: Stores;
-  readonly ending: AbortSignal;
-  /** Set if a new log begins with a backup. */
-  readonly seed: (() => Seed | string) | undefined;
+export interface Connected extends Reached {
+  /** Set if a new log may begin with a backup. */
+  readonly seed: Config['seed'];
 }
 
 /** Null for a logger without a bucket. Does not wait for the bucket. */
 export async function connectBucket(
-  context: Context,
+  context: LoggerContext,
+  instruments: Instruments,
   stack: AsyncDisposableStack,
 ): Promise<Connected | null> {
-  const { config, opened } = context;
-  const from = config.restoreFrom || (await orderIn(config.dataDir));
-  const isNew = opened.log.epochs.length === 0;
-  if (config.bucketUrl === BUCKET_OFF && from !== '' && isNew)
-    throw new ConfigError([
-      `DLOG_BUCKET_URL is ${BUCKET_OFF}, but a restored log reads its records from the bucket`,
-    ]);
+  const { config } = context;
+  const from = await restoreSource(context);
   if (config.bucketUrl === BUCKET_OFF || (config.bucketUrl === '' && from === '')) return null;
   const code = await import('../bucket/index.ts');
   const ending = new AbortController();
   stack.defer(() => ending.abort());
-  const connected = { code, stores: code.s3Stores(ending.signal), ending: ending.signal };
   const { url } = code.sourceOf(config.bucketUrl || from);
-  return {
-    ...connected,
+  const reached = {
+    code,
     url,
-    seed: from !== '' && isNew ? followBackup(from, connected, context) : undefined,
+    stores: code.s3Stores(ending.signal, bucketMeter(instruments)),
+    ending: ending.signal,
   };
-}
-
-/** What `dlog restore --from` has left in the data directory; empty if nothing. */
-const orderIn = (directory: string): Promise<string> =>
-  readFile(`${directory}/${RESTORE_FILE}`, 'utf8').then(
-    (text) => text.trim(),
-    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? '' : Promise.reject(error)),
-  );
-
-/** Keeps the newest backup at hand until the log has begun. If the cluster has a log already, its leader sends that instead. */
-function followBackup(
-  from: string,
-  { code, stores, ending }: Pick<Connected, 'code' | 'stores' | 'ending'>,
-  { opened: { log } }: Context,
-): () => Seed | string {
-  let seed: Seed | string = `${from} has not answered yet`;
-  const follow = async (): Promise<void> => {
-    for (let key = ''; log.epochs.length === 0 && !ending.aborted; await pause(SEED_POLL_MS, ending)) {
-      try {
-        const found = await code.findBackup(stores, from);
-        if (found.backup.key !== key) seed = await code.seedOf(stores, found);
-        key = found.backup.key;
-      } catch (error) {
-        [seed, key] = [messageOf(error), ''];
-      }
-    }
-    seed = 'the log has begun';
-  };
-  void follow();
-  return () => seed;
+  return { ...reached, seed: followBackup(from, reached, context) };
 }
 
 export interface BucketWiring {
   readonly storage: Storage;
   readonly instruments: Instruments;
   readonly defaultTopic: () => string;
+  readonly wantedBelow: () => number;
 }
 
 /** Starts the bucket's work. Returns what the status says about it. */
@@ -127,6 +88,10 @@ export function keepBucket(
     };
   };
   health.add(...checksOf(status, config));
+  if (connected)
+    health.add(
+      otherLogsCheck(connected, context, () => wiring.storage.bucketParts.replicated.role.kind === 'leader'),
+    );
   createBucketGauges(wiring.instruments, status, config.bucketBackupMs);
   return status;
 }
@@ -134,7 +99,7 @@ export function keepBucket(
 function startBucket(
   { config, out }: Context,
   connected: Connected,
-  { storage, defaultTopic }: BucketWiring,
+  { storage, defaultTopic, wantedBelow }: BucketWiring,
 ): Bucket {
   const { code, url, stores, ending } = connected;
   const settings = {
@@ -147,6 +112,7 @@ function startBucket(
     {
       ...storage.bucketParts,
       defaultTopic,
+      wantedBelow,
       settings,
       stores,
       random: () => randomBytes(6).toString('hex'),

@@ -61,7 +61,7 @@ export interface Cluster {
 
 interface Joining extends Pick<Cluster, 'election' | 'transport' | 'reports' | 'label'> {
   /** Set if a new log begins with a backup. */
-  readonly seed: (() => Seed | string) | undefined;
+  readonly seed: (() => Seed | string | null) | undefined;
 }
 
 export function contextOf(given: Omit<LoggerContext, 'self' | 'apiUrl' | 'kafka'>): LoggerContext {

@@ -1,15 +1,17 @@
 // An orderly stop. A leader hands over, then redirects clients to its successor for a moment longer, so that
 // none finds a closed port. A pod that is removed by scaling down waits until it has been removed from the
-// members.
+// members. With a bucket, a logger also waits for a last backup.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger as PinoLogger } from 'pino';
 import type { LoggerConfig } from '../config.ts';
 import { messageOf } from '../errors.ts';
 import type { WantedMembers } from '../kubernetes/index.ts';
-import type { ReplicatedLog, Service } from '../service/index.ts';
+import type { Appends, ReplicatedLog, Service } from '../service/index.ts';
+import type { Backups } from './backups.ts';
 
 /** Fractions of `shutdownTimeoutMs`. */
 const REMOVAL_SHARE = 0.4;
+const BACKUP_SHARE = 0.4;
 const SUCCESSOR_SHARE = 0.2;
 const SUCCESSOR_POLL_MS = 5;
 const REMOVAL_POLL_MS = 500;
@@ -17,17 +19,20 @@ const REMOVAL_POLL_MS = 500;
 interface ShutdownParts {
   readonly config: Pick<LoggerConfig, 'id' | 'shutdownTimeoutMs' | 'lingerMs'>;
   readonly service: Pick<Service, 'beginShutdown'>;
+  readonly appends: Pick<Appends, 'close'>;
+  readonly backups: Pick<Backups, 'beforeStop'>;
   readonly replicated: Pick<ReplicatedLog, 'role' | 'members' | 'transfer'>;
   readonly wantedMembers: Pick<WantedMembers, 'ids' | 'refresh'>;
   readonly out: PinoLogger;
 }
 
 export async function shutdown(parts: ShutdownParts): Promise<void> {
-  const { service, replicated } = parts;
+  const { config, service, appends, backups, replicated } = parts;
   service.beginShutdown();
   // First, because clients wait for a leader, and a leader that is scaled away is removed by its successor.
   if (replicated.role.kind === 'leader') await handOver(parts);
-  await untilRemoved(parts);
+  const saving = backups.beforeStop(config.shutdownTimeoutMs * BACKUP_SHARE, () => appends.close());
+  await Promise.all([saving, untilRemoved(parts)]);
 }
 
 async function handOver({ config, replicated, out }: ShutdownParts): Promise<void> {

@@ -20,6 +20,7 @@ import { followSetting, readTokens, type Tokens } from '../security/index.ts';
 import { type Appends, Operator, randomTopicId, Service } from '../service/index.ts';
 import { VERSION } from '../version.ts';
 import { type Agreements, agree } from './agreements.ts';
+import { Backups } from './backups.ts';
 import { connectBucket, keepBucket } from './bucket.ts';
 import { type Cluster, contextOf, type Die, joinCluster, type LoggerContext } from './cluster.ts';
 import { type DataDirectory, openDataDirectory } from './data-directory.ts';
@@ -112,7 +113,7 @@ async function build(
     grace,
     health,
   });
-  const bucket = await connectBucket(context, stack);
+  const bucket = await connectBucket(context, instruments, stack);
   const cluster = await joinCluster(context, { label, seed: bucket?.seed }, stack);
   const { election, transport, replicated } = cluster;
   const rename = (to: string): Promise<void> => service.renameDefaultTopic(to);
@@ -127,11 +128,13 @@ async function build(
     bucket: () => bucketStatus(),
   });
   const defaultTopic = (): string => agreements.defaultTopic.name;
-  const bucketStatus = keepBucket(context, bucket, { storage, instruments, defaultTopic });
+  const backups: Backups = new Backups(context, cluster, bucket, () => bucketStatus());
+  const wantedBelow = (): number => backups.wantedBelow;
+  const bucketStatus = keepBucket(context, bucket, { storage, instruments, defaultTopic, wantedBelow });
   cleaningMetrics(instruments, storage.cleaner);
   health.add(keptCheck(storage.cleaner));
   replicated.onRole(reactToRole({ label, catalog: election.catalog, metrics, out, after: realClock.after }));
-  await serve({ context, instruments, kubernetes, cluster, service }, stack);
+  await serve({ context, instruments, kubernetes, cluster, service, backups }, stack);
   replicated.start();
   for (const job of storage.jobs()) storage.runner.start(job);
   keepUp(context, kubernetes, cluster, service, stack);
@@ -146,7 +149,16 @@ async function build(
     },
     `Started: API at ${context.apiUrl}, log positions ${opened.log.first} to ${opened.log.end}`,
   );
-  return () => shutdown({ config, service, replicated, wantedMembers: kubernetes.wantedMembers, out });
+  return () =>
+    shutdown({
+      config,
+      service,
+      backups,
+      appends: storage.appends,
+      replicated,
+      wantedMembers: kubernetes.wantedMembers,
+      out,
+    });
 }
 
 /** Opens the log, and warns if retention does not fit the volume. */
@@ -258,18 +270,19 @@ interface Served {
   readonly kubernetes: Kubernetes;
   readonly cluster: Cluster;
   readonly service: Service;
+  readonly backups: Backups;
 }
 
 /** Starts the listeners for clients, and the gauges that show their connections. */
 async function serve(
-  { context, instruments, kubernetes, cluster, service }: Served,
+  { context, instruments, kubernetes, cluster, service, backups }: Served,
   stack: AsyncDisposableStack,
 ): Promise<void> {
   const { config, out, opened, metrics, material } = context;
   const { election, transport, replicated } = cluster;
   const access = await accessOf(context, stack);
   const searches = startSearches({ dataDir: config.dataDir, service, transport, instruments, out }, stack);
-  const api = apiOf(context, service, searches, access);
+  const api = apiOf(context, { service, searches, backups }, access);
   createGauges(instruments, {
     log: opened.log,
     replicated,
@@ -326,15 +339,13 @@ function onAppend({ metrics, recent }: LoggerContext): ApiMetrics['onAppend'] {
 
 function apiOf(
   context: LoggerContext,
-  service: Service,
-  searches: Searches,
+  parts: { readonly service: Service; readonly searches: Searches; readonly backups: Backups },
   access: Access | null,
 ): ReturnType<typeof createApi> {
   const { config, out, metrics, material, apiUrl } = context;
   const { registry } = metrics;
   return createApi({
-    service,
-    searches,
+    ...parts,
     access,
     tls: material.apiTls,
     leaderTrust: material.leaderTrust,

@@ -84,7 +84,8 @@ export function firstStart(s: State, candidate: Candidate): readonly Member[] | 
   const isEmpty = ({ empty, position }: PreVoteAnswer): boolean =>
     empty || (candidate.forced && position.end === 0);
   if (!allAnswered(s, candidate) || ![...candidate.answers.values()].every(isEmpty)) return null;
-  if (!s.config.seed && [...candidate.answers.values()].some(({ restoring }) => restoring)) return null;
+  const beginsEmpty = (s.config.seed?.() ?? null) === null;
+  if (beginsEmpty && [...candidate.answers.values()].some(({ restoring }) => restoring)) return null;
   const configured = s.config.bootstrap;
   const present = reached(s, candidate).filter(({ id }) => configured.includes(id));
   if (!isMember(s, present) || new Set(present.map(({ id }) => id)).size !== present.length) return null;

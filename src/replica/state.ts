@@ -32,8 +32,8 @@ export interface Config {
   readonly rules: Rules;
   /** A new UUID at each call. */
   readonly newIncarnation: () => string;
-  /** Set if a new log begins with a backup. Returns it, or why it is not at hand. A log that has begun never asks. */
-  readonly seed?: () => Seed | string;
+  /** Set if a new log begins with a backup. Returns it, why it is not at hand, or null if the log may begin empty. */
+  readonly seed?: () => Seed | string | null;
 }
 
 /** Our view of the log. `end` moves with each append; the rest moves when the driver reports. */

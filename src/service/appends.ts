@@ -33,9 +33,15 @@ export interface AppendsParts {
 export class Appends {
   readonly #parts: AppendsParts;
   #lastTimestampMs = 0;
+  #isClosed = false;
 
   constructor(parts: AppendsParts) {
     this.#parts = parts;
+  }
+
+  /** From now on only commands and packs are appended. */
+  close(): void {
+    this.#isClosed = true;
   }
 
   /** Appends a batch that a client has encoded. Only its time and the number of its partition are set here. */
@@ -75,6 +81,7 @@ export class Appends {
   }
 
   async #propose(offered: OfferedBatch, settings: TopicSettings): Promise<AppendResult> {
+    if (this.#isClosed) throw new LoggerError('shutting-down');
     const { bytes: batch, count, producer } = offered;
     const refusal = refusalOf(offered, settings) ?? this.#parts.lackOfRoom(topicOf(batch));
     if (refusal !== null && !this.#isRepeat(offered)) throw refusal;

@@ -9,3 +9,7 @@ test('bucket.url takes off without quotes, which YAML reads as false, but not on
   );
   await assert.rejects(render({ values: { bucket: { url: true } } }), /bucket.url/);
 });
+
+test('bucket.autoRestore is refused without a bucket, where it would protect nothing', async () => {
+  await assert.rejects(render({ values: { bucket: { autoRestore: true } } }), /needs bucket.url/);
+});

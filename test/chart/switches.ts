@@ -246,6 +246,12 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'DLOG_RESTORE_FROM: "s3://b1/logs"',
     changes: [SETTINGS, LOGGERS],
   },
+  'bucket.autoRestore': {
+    value: true,
+    along: WITH_BUCKET,
+    line: 'DLOG_AUTO_RESTORE: "true"',
+    changes: [SETTINGS, LOGGERS],
+  },
   'bucket.endpoint': {
     value: 'http://s3.test:9000',
     along: WITH_BUCKET,
@@ -266,9 +272,9 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     changes: [SETTINGS, LOGGERS],
   },
   'bucket.historyMs': {
-    value: 86400000,
+    value: 604800000,
     along: WITH_BUCKET,
-    line: 'DLOG_BUCKET_HISTORY_MS: "86400000"',
+    line: 'DLOG_BUCKET_HISTORY_MS: "604800000"',
     changes: [SETTINGS, LOGGERS],
   },
   'bucket.retentionMs': {

@@ -256,7 +256,7 @@
     region: ""
     secretName: ""
     backupMs: 300000
-    historyMs: 3600000
+    historyMs: 86400000
     retentionMs: 0
     restoreFrom: ""
   networkPolicy:
@@ -264,3 +264,5 @@
       - 443
 - logger:
     autoCreateTopics: false
+- bucket:
+    autoRestore: false

@@ -39,10 +39,12 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
     return service.membership();
   });
   app.post('/api/v1/register/rebuild', { config: { operation: POST_REBUILD } }, async (request, reply) => {
-    const { empty = 'false' } = readQuery(request.query, ['empty']);
+    const { empty = 'false', ignoreBackup = 'false' } = readQuery(request.query, ['empty', 'ignoreBackup']);
     const isEmpty = choiceOf('empty', empty, ['true', 'false']) === 'true';
+    const isIgnored = choiceOf('ignoreBackup', ignoreBackup, ['true', 'false']) === 'true';
     refuseDeclaredSize(request.raw, limitOf(context));
     refuseBody(request.raw);
+    if (!isEmpty && !isIgnored) await context.backups?.checkRebuild();
     await service.rebuildRegister(isEmpty);
     reply.code(202);
     return { id: service.status().id };
@@ -131,7 +133,7 @@ const POST_REBUILD: Operation = {
   operationId: 'rebuildRegister',
   summary: 'Allow this logger to rebuild a lost register',
   description:
-    'With the members that are connected to it. Records that only missing members have are lost. The answer may take 3 s.',
+    'With the members that are connected to it. Records that only missing members have are lost. The answer may take 3 s, and 5 s more with a bucket.',
   tags: ['cluster'],
   roles: ['operate'],
   parameters: [
@@ -139,6 +141,12 @@ const POST_REBUILD: Operation = {
       'query',
       'empty',
       'Begin with an empty log. Refused while a logger that has records is connected',
+      { type: 'boolean', default: false },
+    ),
+    parameter(
+      'query',
+      'ignoreBackup',
+      'Continue although the bucket has newer records. They stay in their folder',
       { type: 'boolean', default: false },
     ),
   ],

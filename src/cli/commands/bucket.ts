@@ -1,14 +1,14 @@
-// The commands that read a bucket and need no logger: dlog bucket list, dlog bucket export and dlog restore --from.
+// dlog backup, and the commands that read a bucket and need no logger: dlog bucket list, dlog bucket export and dlog restore --from.
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped, printableJson } from '../../lib/text.ts';
-import type { CommandContext, Terminal } from '../context.ts';
+import { type CommandContext, deadlineOf, type Terminal } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
-import { bucketUrl, topic } from '../option-values.ts';
+import { bucketUrl, moment, topic } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -52,51 +52,87 @@ const exportCommand = (bucket: Parent) =>
 
 type ExportOptions = OptionsOf<typeof exportCommand>;
 
+const listCommand = (bucket: Parent) =>
+  bucket
+    .command('list')
+    .summary('list the backups in a bucket')
+    .description(
+      "Lists the newest backup of each log in a bucket, and which logs still need its folder. For a log's folder, lists earlier backups too.",
+    )
+    .argument('<url>', 'the URL of a bucket, or of a log in it', bucketUrl)
+    .option(
+      '--before <time>',
+      'the last backup of each log before a time, such as 2026-01-31T18:00Z or 2h',
+      moment,
+    )
+    .addHelpText('after', example('dlog bucket list s3://my-bucket/logs'));
+
+type ListOptions = OptionsOf<typeof listCommand>;
+
 export function addBucketCommands(dlog: Parent): void {
+  runs(
+    dlog
+      .command('backup')
+      .summary('make a backup in the bucket now')
+      .description(
+        'Waits until everything that is committed now is in the bucket, and prints the URL of that backup.',
+      )
+      .addHelpText('after', example('dlog backup && dlog topics delete orders')),
+    { act: backUp, roles: ['operate'] },
+  );
   const bucket = dlog
     .command('bucket')
     .summary('list the backups in a bucket, or export a topic')
     .description('Reads a bucket, with the endpoint and keys of the AWS_* variables. Needs no logger.')
     .addHelpText('after', example('dlog bucket list s3://my-bucket/logs'))
     .helpCommand(false);
-  runs(
-    bucket
-      .command('list')
-      .summary('list the backups in a bucket')
-      .description(
-        "Lists the newest backup of each log in a bucket. For a log's folder, lists earlier ones too.",
-      )
-      .argument('<url>', 'the URL of a bucket, or of a log in it', bucketUrl)
-      .addHelpText('after', example('dlog bucket list s3://my-bucket/logs')),
-    { act: listBucket, roles: [] },
-  );
+  runs(listCommand(bucket), { act: listBucket, roles: [] });
   runs(exportCommand(bucket), { act: exportTopic, roles: [] });
 }
 
-function listBucket({ invocation, terminal }: CommandContext, source: string): Promise<void> {
+async function backUp(context: CommandContext): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const made = await client.backup({ signal: deadlineOf(context) });
+  terminal.out(invocation.json ? jsonLine(made) : line(made.url));
+}
+
+function listBucket({ invocation, terminal }: CommandContext<ListOptions>, source: string): Promise<void> {
+  const { before } = invocation.options;
   return withBucket(terminal, async (code, stores) => {
-    const { all, damage } = await code.listBackups(stores, source);
+    const { all, damage } = await code.listBackups(stores, source, before);
+    // A log that is not listed, because it is damaged, may need any folder.
+    const isOverview = code.sourceOf(source).folder === null && before === undefined && damage === null;
+    const dependents = isOverview ? await code.dependentsOf(stores, all) : null;
+    const backups = all.map(({ backup }) => backup);
     const rows = all.map((found) => {
       const topics = [...new Set(found.backup.partitions.map(({ topic }) => topic))];
-      const { cluster, origin } = found.backup;
-      return { time: timeOf(found), cluster, records: offsetsIn(found), topics, origin, url: urlOf(found) };
+      const { cluster, origin, key } = found.backup;
+      const use = dependents && {
+        replaced: code.isReplaced(found.backup, backups),
+        neededBy: [...(dependents.get(code.folderOf(key)) ?? [])],
+      };
+      const row = {
+        time: timeOf(found),
+        cluster,
+        records: offsetsIn(found),
+        topics,
+        origin,
+        url: urlOf(found),
+      };
+      const cells = [row.time, cluster, String(topics.length), grouped(row.records), row.url];
+      return { json: { ...row, ...use }, cells: use ? [...cells, stateOf(use)] : cells };
     });
-    if (invocation.json) terminal.out(rows.map(jsonLine).join(''));
-    else
-      terminal.out(
-        table([
-          ['TIME', 'CLUSTER', 'TOPICS', 'RECORDS', 'BACKUP'],
-          ...rows.map((row) => [
-            row.time,
-            row.cluster,
-            String(row.topics.length),
-            grouped(row.records),
-            row.url,
-          ]),
-        ]),
-      );
+    const head = ['TIME', 'CLUSTER', 'TOPICS', 'RECORDS', 'BACKUP', ...(isOverview ? ['STATE'] : [])];
+    if (invocation.json) terminal.out(rows.map(({ json }) => jsonLine(json)).join(''));
+    else terminal.out(table([head, ...rows.map(({ cells }) => cells)]));
     if (damage !== null) throw damage;
   });
+}
+
+function stateOf({ replaced, neededBy }: { replaced: boolean; neededBy: readonly string[] }): string {
+  const state = replaced ? 'replaced' : 'current';
+  if (neededBy.length > 0) return `${state}, needed by ${neededBy.join(', ')}`;
+  return replaced ? `${state}, not needed` : state;
 }
 
 function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, source: string): Promise<void> {
@@ -138,7 +174,7 @@ function chosen(all: readonly SavedPartition[], topic?: string, partition?: numb
   throw new CliError('bucket-failed', `the topic has only the partitions 0 to ${ofTopic.length - 1}`);
 }
 
-/** Checks the backup, and leaves its URL in a new data directory. The logger does the rest: see src/logger/bucket.ts. */
+/** Checks the backup, and leaves its URL in a new data directory. The logger does the rest: see src/logger/restore.ts. */
 export function restoreFromBucket(
   { invocation, terminal }: CommandContext,
   directory: string,

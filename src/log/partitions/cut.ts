@@ -94,10 +94,11 @@ export async function restoredTables(
   snapshot: Buffer,
   bucket: BucketState,
   defaultName: string,
+  nowMs: number,
 ): Promise<Buffer> {
   const decoded = await inTurns(decodingOf(snapshot));
   if (decoded?.offset !== bucket.savedBelow) throw new RefusedError('the tables are not those of the backup');
   const { table, offset, topics } = decoded;
-  topics.restoreFrom(bucket, defaultName);
+  topics.restoreFrom(bucket, defaultName, nowMs);
   return await inTurns(encodingOf(table, offset, topics));
 }

@@ -21,7 +21,7 @@ export interface DriverOptions extends StopwatchHooks {
   readonly consulTimeMs?: () => number | null;
   readonly newUuid: () => string;
   /** See `Config.seed`. */
-  readonly seed?: () => Seed | string;
+  readonly seed?: () => Seed | string | null;
   readonly timings?: Partial<Timings>;
   readonly onReachable?: (reachable: boolean, cause?: Error) => void;
   /** The members have changed under this logger's leadership. */

@@ -85,6 +85,7 @@ export const OTHER_CASES: readonly WorstCase[] = [
   gets('page', ['/', '/docs/json']),
   command('transfer', 'POST /api/v1/leader/transfer'),
   command('members', 'PUT /api/v1/members'),
+  command('backup', 'POST /api/v1/backups'),
   command('rebuild', 'POST /api/v1/register/rebuild'),
   worst(
     'http-create-delete',

@@ -208,6 +208,7 @@ async function others({ url }: RunningApi): Promise<void> {
   assertDocumented('PUT', ofTopic, await send(billing, offset(99)));
   await send(billing, { method: 'DELETE' });
   assertDocumented('DELETE', ofTopic, await send(billing, { method: 'DELETE' }));
+  assertDocumented('POST', '/api/v1/backups', await send(`${url}/api/v1/backups`, { method: 'POST' }));
   const rebuild = '/api/v1/register/rebuild';
   assertDocumented('POST', rebuild, await send(url + rebuild, { method: 'POST' }));
   const path = '/api/v1/leader/transfer';

@@ -236,14 +236,14 @@ test('a damaged backup is named, and hides no other from a listing, but a restor
   const [leader, other] = [await leaderIn(bucket), await leaderIn(bucket)];
   const [earlier, last, others] = [await leader.save(), await leader.save(), await other.save()];
   bucket.objects.set(`${URL}/${last.key}`, Buffer.from('broken'));
-  for (const [from, { key }] of [
-    [`${URL}/${folderOf(last.key)}`, earlier],
-    [URL, others],
+  for (const [from, keys] of [
+    [`${URL}/${folderOf(last.key)}`, [earlier.key]],
+    [URL, [earlier.key, others.key]],
   ] as const) {
     const { all, damage } = await listBackups(bucket.stores, from);
     assert.deepEqual(
       all.map(({ backup }) => backup.key),
-      [key],
+      keys,
     );
     assert.ok(damage.message.includes(last.key));
     await assert.rejects(findBackup(bucket.stores, from), { code: 'bucket-damaged' });

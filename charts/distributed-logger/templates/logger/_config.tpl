@@ -18,9 +18,13 @@ DLOG_RETENTION_BYTES: {{ include "distributed-logger.number" (list . "logger.ret
 DLOG_RETENTION_MS: {{ include "distributed-logger.number" (list . "logger.retentionMs") | quote }}
 {{- with .Values.bucket }}
 {{- $url := include "distributed-logger.bucketUrl" $ }}
+{{- if and .autoRestore (not (or $url .restoreFrom)) }}{{ fail "bucket.autoRestore needs bucket.url" }}{{ end }}
 {{- if or $url .restoreFrom }}
 DLOG_BUCKET_URL: {{ $url | quote }}
 DLOG_RESTORE_FROM: {{ .restoreFrom | quote }}
+{{- if .autoRestore }}
+DLOG_AUTO_RESTORE: "true"
+{{- end }}
 DLOG_BUCKET_BACKUP_MS: {{ include "distributed-logger.number" (list $ "bucket.backupMs" 100 86400000) | quote }}
 DLOG_BUCKET_HISTORY_MS: {{ include "distributed-logger.number" (list $ "bucket.historyMs" 1000 9007199254740991) | quote }}
 DLOG_BUCKET_RETENTION_MS: {{ include "distributed-logger.number" (list $ "bucket.retentionMs") | quote }}

@@ -1,0 +1,24 @@
+// Counts what a store bills: requests, and the bytes of objects.
+import type { Meter } from '../../bucket/index.ts';
+import { beginAtZero, type Instruments } from '../../lib/metrics.ts';
+
+export function bucketMeter({ counter }: Instruments): Meter {
+  const requests = beginAtZero(
+    counter('bucket_requests_total', 'Requests to the bucket, with retries: put, get, list or delete', [
+      'operation',
+    ]),
+    ['put', 'get', 'list', 'delete'],
+  );
+  const bytes = beginAtZero(
+    counter(
+      'bucket_bytes_total',
+      'Bytes of objects sent to the bucket and received from it: upload or download',
+      ['direction'],
+    ),
+    ['upload', 'download'],
+  );
+  return {
+    request: (operation) => requests.labels(operation).inc(),
+    bytes: (direction, count) => bytes.labels(direction).inc(count),
+  };
+}

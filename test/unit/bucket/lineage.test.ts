@@ -1,0 +1,174 @@
+// Several logs in one URL: which one a cluster continues, which folders are still needed, and when a log must leave its folder.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeBackup } from '../../../src/bucket/backup.ts';
+import {
+  dependentsOf,
+  findBackup,
+  findHeir,
+  folderOf,
+  listBackups,
+  newestBackups,
+} from '../../../src/bucket/index.ts';
+import { hasRival } from '../../../src/bucket/rivals.ts';
+import { leaderIn, URL } from '../../support/bucket-leader.ts';
+import { MemoryBucket } from '../../support/memory-bucket.ts';
+
+const DAY_MS = 24 * 3600 * 1000;
+
+/** A log that saves one more record at each of these times. */
+async function logIn(bucket: MemoryBucket, times: number[], { from = '', cluster = 'c', url = URL } = {}) {
+  const leader = await leaderIn(bucket, { url, restoreFrom: from && `${URL}/${from}` });
+  leader.parts.settings.cluster = cluster;
+  const keys: string[] = [];
+  const saveAt = async (timeMs: number) => {
+    leader.clock.ms = timeMs;
+    leader.append(`at ${timeMs}`);
+    keys.push((await leader.save()).key);
+  };
+  for (const timeMs of times) await saveAt(timeMs);
+  return { ...leader, keys, saveAt, folder: folderOf(keys[0]) };
+}
+
+const heirIn = async ({ stores }: MemoryBucket, cluster = 'c') =>
+  (await findHeir(stores, URL, cluster))?.backup.key ?? null;
+
+test('a cluster continues the last of a line of restores, and no log of another name', async () => {
+  const bucket = new MemoryBucket();
+  assert.equal(await heirIn(bucket), null);
+  let last = await logIn(bucket, [2000]);
+  for (const timeMs of [3000, 4000]) {
+    assert.equal(await heirIn(bucket), last.keys[0]);
+    last = await logIn(bucket, [timeMs], { from: last.folder });
+  }
+  const trial = await logIn(bucket, [5000], { from: last.folder, cluster: 'trial' });
+  assert.equal(await heirIn(bucket), last.keys[0]);
+  assert.equal(await heirIn(bucket, 'trial'), trial.keys[0]);
+  assert.equal(await heirIn(bucket, 'new'), null);
+});
+
+test('a restored log replaces its origin also if its clock is behind', async () => {
+  const bucket = new MemoryBucket();
+  const first = await logIn(bucket, [5000]);
+  const second = await logIn(bucket, [2000], { from: first.folder });
+  assert.equal(await heirIn(bucket), second.keys[0]);
+});
+
+test('a log that was restored from an earlier backup replaces the stopped original', async () => {
+  const bucket = new MemoryBucket();
+  const original = await logIn(bucket, [2000, 3000]);
+  const restored = await logIn(bucket, [4000, 5000], { from: original.keys[0] });
+  assert.equal(await heirIn(bucket), restored.keys[1]);
+});
+
+test('a trial with the same name never replaces an original that has saved since', async () => {
+  const bucket = new MemoryBucket();
+  const original = await logIn(bucket, [2000]);
+  const trial = await logIn(bucket, [3000], { from: original.folder });
+  await original.saveAt(4000);
+  assert.equal(await heirIn(bucket), original.keys[1]);
+  await trial.saveAt(5000);
+  await assert.rejects(heirIn(bucket), /holds several logs/);
+});
+
+test('a log that began empty by mistake counts once it has records, until somebody has chosen', async () => {
+  const bucket = new MemoryBucket();
+  const real = await logIn(bucket, [2000]);
+  const mistaken = await leaderIn(bucket);
+  mistaken.clock.ms = 3000;
+  await mistaken.save();
+  assert.equal(await heirIn(bucket), real.keys[0]);
+  mistaken.append('new');
+  await mistaken.save();
+  await assert.rejects(heirIn(bucket), /holds several logs/);
+  const chosen = await logIn(bucket, [4000], { from: real.folder });
+  assert.equal(await heirIn(bucket), chosen.keys[0]);
+});
+
+test('a backup of 0.3.0 replaces the logs that stopped before the day of its folder', async () => {
+  const bucket = new MemoryBucket();
+  const original = await logIn(bucket, [2000, 3000]);
+  const restored = await leaderIn(bucket, { restoreFrom: `${URL}/${original.keys[0]}`, takesFolder: false });
+  restored.clock.ms = DAY_MS + 1000;
+  await restored.saver.takeFolder();
+  const backup = await restored.save();
+  bucket.objects.set(`${URL}/${backup.key}`, await encodeBackup({ ...backup, beganMs: undefined }));
+  assert.equal(await heirIn(bucket), backup.key);
+});
+
+test('a damaged backup gives way to the one before it, and never to an empty log', async () => {
+  const bucket = new MemoryBucket();
+  const { keys } = await logIn(bucket, [2000, 3000]);
+  bucket.objects.get(`${URL}/${keys[1]}`)[30] ^= 1;
+  const { backup, damage } = await findHeir(bucket.stores, URL, 'c');
+  await assert.rejects(findBackup(bucket.stores, URL), {
+    message: new RegExp(`intact backup is .*${keys[0]}`),
+  });
+  assert.equal(backup.key, keys[0]);
+  assert.ok(damage.message.includes(keys[1]));
+  bucket.objects.get(`${URL}/${keys[0]}`)[30] ^= 1;
+  await assert.rejects(heirIn(bucket), { code: 'bucket-damaged' });
+});
+
+test('the last backup before a time is found among all', async () => {
+  const bucket = new MemoryBucket();
+  const { keys } = await logIn(bucket, [2000, 3000, 4000, 5000, 6000]);
+  for (const [at, timeMs] of [2000, 2001, 3500, 5000, 5001, 9000].entries()) {
+    const { all } = await listBackups(bucket.stores, URL, timeMs);
+    assert.equal(all[0]?.backup.key, keys[at - 1]);
+  }
+});
+
+test('an old folder is needed until no kept backup names it, and while a log elsewhere has a pin', async () => {
+  const bucket = new MemoryBucket();
+  const old = await logIn(bucket, [2000]);
+  const restored = await logIn(bucket, [3000], { from: old.folder });
+  const dependents = async () => [
+    ...(await dependentsOf(bucket.stores, await newestBackups(bucket.stores, URL))).get(old.folder),
+  ];
+  assert.deepEqual(await dependents(), [restored.folder]);
+  const elsewhere = await logIn(bucket, [3500], { from: restored.folder, url: 's3://other/a' });
+
+  const [{ number, createdAt }] = restored.log.partitions();
+  await restored.command({ startAt: { number, createdAt, offset: 1 } });
+  await restored.saveAt(4000);
+  assert.deepEqual((await dependents()).sort(), [restored.folder, elsewhere.folder]);
+  bucket.objects.delete(`${URL}/${restored.keys[0]}`);
+  assert.deepEqual(await dependents(), [elsewhere.folder]);
+  bucket.objects.delete(`${URL}/${restored.folder}/pins/${elsewhere.folder}.json.gz`);
+  assert.deepEqual(await dependents(), []);
+});
+
+test('a newer backup in the folder is a rival unless the log has its records and its parent', async () => {
+  const bucket = new MemoryBucket();
+  const { parts, log, append, save } = await logIn(bucket, [2000]);
+  const last = await save();
+  append('unsaved');
+  assert.equal(await hasRival(parts), false);
+  const key = `${folderOf(last.key)}/backups/000000000001-0000000099-abcdef.json.gz`;
+  const isRival = async (change: object) => {
+    const backup = { ...last, key, parent: last.key, offset: log.end, ...change };
+    bucket.objects.set(`${URL}/${key}`, await encodeBackup(backup));
+    return await hasRival(parts);
+  };
+  assert.equal(await isRival({}), false, 'that of a deposed leader');
+  assert.equal(await isRival({ parent: null }), true);
+  assert.equal(await isRival({ offset: log.end + 1 }), true);
+  assert.equal(await isRival({ epoch: { epoch: 2, start: 1 } }), true);
+  // After a rebuild, new records take the offsets of the lost ones.
+  await log.addEpoch({ epoch: 1002, start: log.end });
+  parts.replicated.role.epoch = 1002;
+  const fork = log.end;
+  assert.equal(await isRival({ offset: fork }), false);
+  assert.equal(
+    await hasRival({ ...parts, log: { tables: log.tables, epochs: log.epochs, end: fork + 9 } }),
+    false,
+  );
+  await isRival({ offset: fork + 1 });
+  assert.equal(
+    await hasRival({ ...parts, log: { tables: log.tables, epochs: log.epochs, end: fork + 9 } }),
+    true,
+  );
+  bucket.objects.set(`${URL}/${key}`, Buffer.from('damaged'));
+  assert.equal(await hasRival(parts), true);
+});
