@@ -69,7 +69,7 @@ async function wipe(arena: Arena, pod: string, newLeader: boolean): Promise<Stri
 }
 
 /** Mounts a new file system over a directory and copies the directory's contents to it. */
-class OwnDisk {
+export class OwnDisk {
   readonly #arena: Arena;
   readonly #pod: string;
   readonly #folder: string;
@@ -231,9 +231,11 @@ export const DISKS: readonly Fault[] = [
     name: 'disk full and freed, the leader',
     needs: 'lab',
     alone: true,
+    // It waits three seconds for reports that the others have not filled up too.
+    goal: { gapMs: 5000, noFailure: true },
     prepare: async (arena) => {
       const { pod, disk } = await leaderOnOwnDisk(arena);
-      return fill(pod, disk);
+      return { ...fill(pod, disk), newLeader: true };
     },
   },
   {
