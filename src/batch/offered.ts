@@ -40,6 +40,8 @@ interface GoodOffer {
   readonly producer: ProducerStamp | null;
   /** Every record has a key. */
   readonly isKeyed?: true;
+  /** Every record has a key and no value. */
+  readonly isTombstones?: true;
 }
 
 /** An attribute that only producers with transactions set. */
@@ -162,8 +164,9 @@ function* walk(
       return malformed('records', `record ${record + 1}: ${error.message}`);
     }
   }
-  if (parser.bytesLeft === 0) return parser.isKeyed ? { ...offer, isKeyed: true } : offer;
-  return malformed('records', `${parser.bytesLeft} bytes follow its last record`);
+  if (parser.bytesLeft !== 0) return malformed('records', `${parser.bytesLeft} bytes follow its last record`);
+  if (!parser.isKeyed) return offer;
+  return parser.hasValue ? { ...offer, isKeyed: true } : { ...offer, isKeyed: true, isTombstones: true };
 }
 
 /** Passes over records without creating objects. Throws RangeError for one that is malformed. */
@@ -175,6 +178,8 @@ class RecordParser {
   #sizeBytes = 0;
   /** Every record so far had a key. */
   isKeyed = true;
+  /** Some record so far had a value. */
+  hasValue = false;
 
   constructor(bytes: Buffer, from: number) {
     this.#bytes = bytes;
@@ -195,7 +200,7 @@ class RecordParser {
     this.#skipVarlong(); // the producer's time
     if (this.#varint() !== delta) throw new RangeError(`its offset delta is not ${delta}`);
     if (this.#blob() === ABSENT) this.isKeyed = false;
-    this.#blob(); // the value
+    if (this.#blob() !== ABSENT) this.hasValue = true;
     const headers = this.#varint();
     if (headers < 0 || headers > length) throw new RangeError(`it counts ${headers} headers`);
     if (headers > HEADERS_PER_RECORD_MAX)

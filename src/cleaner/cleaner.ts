@@ -8,7 +8,7 @@ import { hasOwnRetention } from '../log/index.ts';
 import { Compactor } from './compactor.ts';
 import { Expiry } from './expiry.ts';
 import { Packer } from './packer.ts';
-import { type CleanerParts, partitionsOf, SupersededError } from './parts.ts';
+import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
 import type { LogRetention, Retention } from './policy.ts';
 import { Reclaimer } from './reclaim.ts';
 import { SavedExpiry } from './saved-expiry.ts';
@@ -17,6 +17,8 @@ import { SavedExpiry } from './saved-expiry.ts';
 const KEPT_SHARE = 0.5;
 /** Up to this share, partitions that keep little are spared the refusal. */
 const KEPT_SHARE_MAX = 0.75;
+/** Of the limit: tombstones are the way back below it, but those of unknown keys only add to what is kept. */
+const TOMBSTONES_SHARE = 0.25;
 
 export interface CleanerFigures {
   /** Of the topics with their own retention or compaction. 0 unless this logger leads. */
@@ -32,6 +34,8 @@ export interface CleanerFigures {
 interface Kept {
   readonly totalBytes: number;
   readonly limitBytes: number;
+  /** The lowest total since it went above the limit; null while it is within. */
+  readonly exceededAtBytes: number | null;
   /** By number. */
   readonly partitions: ReadonlyMap<
     number,
@@ -39,7 +43,12 @@ interface Kept {
   >;
 }
 
-const NOTHING_KEPT: Kept = { totalBytes: 0, limitBytes: Infinity, partitions: new Map() };
+const NOTHING_KEPT: Kept = {
+  totalBytes: 0,
+  limitBytes: Infinity,
+  exceededAtBytes: null,
+  partitions: new Map(),
+};
 
 export class Cleaner {
   readonly #parts: CleanerParts;
@@ -70,9 +79,10 @@ export class Cleaner {
   }
 
   /** The error for an append to a partition that keeps its records by its own settings, if there is no room for more. */
-  lackOfRoom(number: number): LoggerError | null {
-    const { totalBytes, limitBytes, partitions } = this.#kept;
-    if (totalBytes <= limitBytes) return null;
+  lackOfRoom(number: number, isTombstones = false): LoggerError | null {
+    const { totalBytes, limitBytes, exceededAtBytes, partitions } = this.#kept;
+    if (exceededAtBytes === null) return null;
+    if (isTombstones && totalBytes <= exceededAtBytes + TOMBSTONES_SHARE * limitBytes) return null;
     const kept = partitions.get(number);
     // The number may belong to another partition by now.
     if (kept === undefined || kept.topicId !== this.#parts.log.tables.atEnd.partitionOf(number)?.topicId)
@@ -114,11 +124,20 @@ export class Cleaner {
       this.#parts.log.isTight || this.#kept.totalBytes > this.#kept.limitBytes / 2;
     for (const partition of partitionsOf(this.#parts)) {
       if (!partition.settings.compacts) continue;
-      await this.#work(() => this.#compactor.run(partition, isPressed)).catch((error) =>
+      await this.#work(() => this.#compactor.run(this.#hurried(partition), isPressed)).catch((error) =>
         failures.push(error),
       );
     }
     if (failures.length > 0) throw failures.find((error) => !isPassing(error)) ?? failures[0];
+  }
+
+  /** Tombstones are too small to reach any share of new bytes. So while appends are refused, every new record is reason for a pass. */
+  #hurried(partition: Partition): Partition {
+    const { log } = this.#parts;
+    // With a bucket, compaction frees nothing on the volume.
+    const isRefusing =
+      this.#kept.exceededAtBytes !== null || (log.isNearlyFull && log.tables.committed.bucket === null);
+    return isRefusing ? { ...partition, settings: { ...partition.settings, minDirtyRatio: 0 } } : partition;
   }
 
   /** A new leader's tables are old until it has committed what its predecessors left. */
@@ -146,6 +165,9 @@ export class Cleaner {
       partitions.set(place.number, { topicId, sizeBytes });
       totalBytes += sizeBytes;
     }
-    this.#kept = { totalBytes, limitBytes: maxBytes === 0 ? Infinity : maxBytes * KEPT_SHARE, partitions };
+    const limitBytes = maxBytes === 0 ? Infinity : maxBytes * KEPT_SHARE;
+    const exceededAtBytes =
+      totalBytes > limitBytes ? Math.min(this.#kept.exceededAtBytes ?? Infinity, totalBytes) : null;
+    this.#kept = { totalBytes, limitBytes, exceededAtBytes, partitions };
   }
 }

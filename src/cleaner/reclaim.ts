@@ -8,8 +8,12 @@ import type { Due } from './policy.ts';
 
 /** About what a pack takes besides its batches. It counts as wanted, or small packs would look like space to be won. */
 const PACK_OVERHEAD_BYTES = 256;
+/** About what a pack takes in the snapshot of each later segment. */
+const PACK_LISTED_BYTES = 100;
 /** When space is short, this many bytes are copied to free one. Otherwise only one. */
 const COPIES_MAX = 7;
+/** And this many once the volume is full: no other append gets through then. */
+const COPIES_MAX_WHEN_FULL = 1000;
 /** Small packs of different partitions share their wait for the disk. */
 const PARTITIONS_AT_ONCE = 16;
 
@@ -38,9 +42,41 @@ export function paysToReclaim(segments: readonly Weighed[], pressure: Pressure):
   });
 }
 
+/** What is wanted of a segment, and the number of packs that it makes. */
+interface Wanted {
+  readonly wantedBytes: number;
+  readonly packs: number;
+}
+
+const NOTHING_WANTED: Wanted = { wantedBytes: 0, packs: 0 };
+
+/**
+ * The same for a volume that is full, where a small gain must do. So it counts what moving costs, and refuses if that would use up
+ * `roomBytes` before the gain is reached.
+ */
+export function paysWhenFull(
+  segments: readonly (Weighed & Wanted)[],
+  { roomBytes, reclaimMinBytes }: { readonly roomBytes: number; readonly reclaimMinBytes: number },
+): boolean {
+  let copiedBytes = 0;
+  let freedBytes = 0;
+  let listed = 0;
+  for (const { sizeBytes, wantedBytes, packs } of segments) {
+    if (wantedBytes > Math.max(0, roomBytes + freedBytes)) return false;
+    copiedBytes += wantedBytes;
+    listed += packs;
+    // One more is the command that deletes the segment.
+    freedBytes += sizeBytes - wantedBytes - (packs + 1) * PACK_OVERHEAD_BYTES - listed * PACK_LISTED_BYTES;
+    if (freedBytes >= reclaimMinBytes && copiedBytes <= COPIES_MAX_WHEN_FULL * freedBytes) return true;
+  }
+  return false;
+}
+
 export class Reclaimer {
   readonly #parts: CleanerParts;
   readonly #packer: Packer;
+  /** Where the log ended when the volume was last full. The work goes on up to there, or the first free bytes would end it. */
+  #fullAt: LogOffset = 0;
 
   constructor(parts: CleanerParts, packer: Packer) {
     this.#parts = parts;
@@ -49,15 +85,19 @@ export class Reclaimer {
 
   /** Frees one segment with wanted records, or all up to the first of those. Resolves with false if there is nothing to do now. */
   async step(due: Due): Promise<boolean> {
-    const { log, replicated, appends, sizes } = this.#parts;
+    const { log, replicated, appends } = this.#parts;
     // As of the look at the segments: what was not committed then may be truncated during the step, and replaced.
     const { commit } = replicated;
     const floor = log.tables.committed.packs.floor.offset;
     const segments = log.layout.segments.filter(({ end }) => end > floor);
     if (log.tables.committed.bucket !== null) return await this.#dropSaved(segments, due);
-    const wanted = await this.#wantedBytes(segments);
-    const weighed = segments.map((segment) => ({ ...segment, wantedBytes: wanted.get(segment.base) ?? 0 }));
-    if (!paysToReclaim(weighed, { ...due, isTight: log.isTight, reclaimMinBytes: sizes.reclaimMinBytes }))
+    const wanted = await this.#wanted(segments);
+    const weighed = segments.map((segment) => ({
+      ...segment,
+      ...(wanted.get(segment.base) ?? NOTHING_WANTED),
+    }));
+    // Copies that cannot be completed would free nothing, and take the last space from groups and tombstones.
+    if (!this.#pays(weighed, due) || (weighed[0]?.wantedBytes ?? 0) > Math.max(0, log.roomForPacksBytes))
       return false;
     const firstKept = weighed.find(({ wantedBytes }, at) => at > 0 && wantedBytes > 0) ?? weighed.at(-1);
     if (firstKept === undefined || firstKept === weighed[0]) {
@@ -68,6 +108,17 @@ export class Reclaimer {
     if (firstKept.base > commit) return false;
     await this.#deleteBelow(firstKept);
     return log.tables.committed.packs.floor.offset > floor;
+  }
+
+  #pays(segments: readonly (SegmentSpan & Wanted)[], due: Due): boolean {
+    const { log, sizes } = this.#parts;
+    const { reclaimMinBytes } = sizes;
+    if (log.isNearlyFull) this.#fullAt = log.end;
+    const old = segments.filter(({ base }) => base < this.#fullAt);
+    return (
+      paysToReclaim(segments, { ...due, isTight: log.isTight, reclaimMinBytes }) ||
+      paysWhenFull(old, { roomBytes: log.roomForPacksBytes, reclaimMinBytes })
+    );
   }
 
   /** With a bucket nothing is copied: segments go when they are due and saved, and one goes when space is short. */
@@ -97,12 +148,14 @@ export class Reclaimer {
   }
 
   /** By the base of the segment. */
-  async #wantedBytes(segments: readonly SegmentSpan[]): Promise<Map<LogOffset, number>> {
+  async #wanted(segments: readonly SegmentSpan[]): Promise<Map<LogOffset, Wanted>> {
     const { log } = this.#parts;
-    const wanted = new Map<LogOffset, number>();
+    const wanted = new Map<LogOffset, Wanted>();
     let totalBytes = 0;
     const count = (base: LogOffset, sizeBytes: number): void => {
-      wanted.set(base, (wanted.get(base) ?? 0) + sizeBytes);
+      const { wantedBytes, packs } = wanted.get(base) ?? NOTHING_WANTED;
+      const more = Math.max(1, Math.round(sizeBytes / this.#packer.packBytes));
+      wanted.set(base, { wantedBytes: wantedBytes + sizeBytes, packs: packs + more });
       totalBytes += sizeBytes;
     };
     const baseOf = (offset: LogOffset): LogOffset =>

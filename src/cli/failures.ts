@@ -173,7 +173,8 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/use-a-bucket.md',
   'bucket-damaged': 'see docs/how-to/runbooks/bucket-damaged.md',
   'not-ready': 'the logger is starting or has no leader: retry in a moment, or use another one with --url',
-  'disk-full': 'the disks of a majority of the loggers are full: enlarge them or keep records for less time',
+  'disk-full':
+    'the disks of a majority of the loggers are full: delete a topic or records, keep records for less time, or enlarge the disks',
   // Errors of the client.
   closed: REPORT,
   'queue-full': REPORT,

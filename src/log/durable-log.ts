@@ -9,7 +9,7 @@ import type { DiskSpace, Use } from './disk/disk-space.ts';
 import type { DurableStateFile } from './disk/state-file.ts';
 import type { Fatal } from './failures.ts';
 import type { OldRecords } from './format/bucket-state.ts';
-import { INTERNAL_TOPIC, levelOfBatch, parseCommands } from './format/commands.ts';
+import { type Command, INTERNAL_TOPIC, levelOfBatch, parseCommands } from './format/commands.ts';
 import { type Cut, cutOf, type LogPartition, partitionIdIn } from './partitions/cut.ts';
 import { Layout } from './partitions/layout.ts';
 import { type PartitionParts, PartitionView } from './partitions/stored-partition.ts';
@@ -20,6 +20,7 @@ import { addEpoch, lastEpoch, settleEpochs, truncateEpochsAbove } from './segmen
 import { offsetGone } from './segments/reader.ts';
 import { tablesAt, truncate } from './truncate.ts';
 import type {
+  BatchOrigin,
   EpochEntry,
   LogOffset,
   LogTables,
@@ -108,8 +109,16 @@ export class DurableLog implements SharedLog {
     return this.#parts.diskSpace.isTight;
   }
 
+  get isNearlyFull(): boolean {
+    return this.#parts.diskSpace.isNearlyFull;
+  }
+
+  get roomForPacksBytes(): number {
+    return this.#parts.diskSpace.roomForPacksBytes;
+  }
+
   get headroomBytes(): number {
-    return this.#parts.content.headroomBytes;
+    return this.#parts.diskSpace.headroomBytes;
   }
 
   get isLimitedByFollowers(): boolean {
@@ -152,7 +161,7 @@ export class DurableLog implements SharedLog {
     return segments.bytesFrom(Math.max(first, Math.min(offset, end)), end);
   }
 
-  append(batches: readonly Buffer[], origin: 'proposed' | 'received' = 'received'): void {
+  append(batches: readonly Buffer[], origin: BatchOrigin = 'received'): void {
     const { fatal, content, format, writer, unwrittenMaxBytes } = this.#parts;
     fatal.check();
     if (this.#changing) throw new Error(`append during ${this.#changing}`);
@@ -172,25 +181,19 @@ export class DurableLog implements SharedLog {
     writer.wake();
   }
 
-  #useOf(batches: readonly { readonly bytes: Buffer }[], origin: 'proposed' | 'received'): Use {
+  #useOf(batches: readonly { readonly bytes: Buffer }[], origin: BatchOrigin): Use {
     const commands = batches.flatMap(({ bytes }) =>
       topicOf(bytes) === INTERNAL_TOPIC ? parseCommands(bytes) : [],
     );
-    const { guardsDeletion } = this.tables;
-    const releases = commands.some(
-      (command) =>
-        command.configure ||
-        command.startAt ||
-        command.compacted ||
-        command.deleteBelow ||
-        command.newSegment ||
-        command.bucket ||
-        command.leaveBucket ||
-        (command.delete && guardsDeletion),
-    );
-    if (origin === 'received') return releases || guardsDeletion ? 'following' : 'received';
-    if (releases) return 'release';
-    return commands.some(({ pack }) => pack) ? 'packs' : 'records';
+    if (origin === 'received')
+      return commands.length > 0 || this.tables.guardsDeletion ? 'following' : 'received';
+    const has = (...names: readonly (keyof Command)[]): boolean =>
+      commands.some((command) => names.some((name) => command[name]));
+    if (has('delete', 'deleteBelow', 'newSegment')) return 'deletion';
+    if (has('configure', 'startAt', 'compacted', 'bucket', 'leaveBucket')) return 'release';
+    if (has('pack')) return 'packs';
+    const isOfGroups = has('commitOffsets', 'deleteOffsets', 'setMembers', 'deleteGroup');
+    return isOfGroups || origin === 'tombstones' ? 'upkeep' : 'records';
   }
 
   sync(): Promise<Synced> {

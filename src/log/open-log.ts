@@ -52,6 +52,8 @@ export interface OpenOptions {
   /** Called once, when a read finds that durable bytes have changed. The log continues. */
   readonly onDamage?: (error: Error) => void;
   readonly segmentSizeBytes?: number;
+  /** The `maxBytes` with which `retain` will be called. */
+  readonly retentionBytes?: number;
   readonly recentBytes?: number;
   readonly reserveBytes?: number;
   readonly unwrittenMaxBytes?: number;
@@ -191,18 +193,26 @@ async function startOver(
 }
 
 async function assemble(options: OpenOptions, recovered: RecoveredLog, format: FormatFile, fatal: Fatal) {
-  const { disk, waitForRoom, reserveBytes = RESERVE_BYTES } = options;
+  const { disk, waitForRoom, reserveBytes = RESERVE_BYTES, retentionBytes = 0 } = options;
   const directory = `${options.directory}/${LOG_DIRECTORY}`;
   const { segments, end, epochs, tables, mark } = recovered;
   const recentBatches = new RecentBatches(options.recentBytes ?? RECENT_BYTES);
   const segmentSizeBytes = options.segmentSizeBytes ?? SEGMENT_SIZE_BYTES;
-  const content = new Content({ segments, recentBatches, segmentSizeBytes, end, epochs, tables });
+  const content = new Content({
+    segments,
+    recentBatches,
+    segmentSizeBytes,
+    retentionBytes,
+    end,
+    epochs,
+    tables,
+  });
   const files = new SegmentFiles(disk, directory, content, segmentSizeBytes);
   const diskSpace = new DiskSpace({
     disk,
     directory,
     reserveBytes,
-    headroomBytes: () => content.headroomBytes,
+    headroomBytes: (capacityBytes) => content.headroomBytes(capacityBytes),
     sizeBytes: () => content.segments.sizeBytes,
     waitForRoom,
   });

@@ -188,6 +188,12 @@ export interface Synced {
   readonly generation: number;
 }
 
+/**
+ * Decides how much of a nearly full disk a batch may use. What a leader has `proposed` leaves more free than what a follower has
+ * `received`. `tombstones` are a leader's batch that only deletes keys of a compacted topic.
+ */
+export type BatchOrigin = 'proposed' | 'tombstones' | 'received';
+
 export interface Log {
   /** A UUID, created with the data directory. A log that replaces a quarantined one gets a new uid. */
   readonly uid: string;
@@ -214,9 +220,9 @@ export interface Log {
    * `overloaded` when too many bytes wait for the disk, and RangeError when the batches do not continue the log in
    * offset, epoch (that of the last epoch entry) and timestamp, and UnknownFormatError for a command of a later version.
    * The log is unchanged in all these cases. CRCs are not
-   * checked here: see `batchesProblem`. What a leader has `proposed` leaves more of the disk free than what a follower has `received`.
+   * checked here: see `batchesProblem`.
    */
-  append(batches: readonly Buffer[], origin?: 'proposed' | 'received'): void;
+  append(batches: readonly Buffer[], origin?: BatchOrigin): void;
   /**
    * Resolves when everything appended before the call is durable. Group commit: one fdatasync runs at a time and covers
    * everything written during the previous one. A failed fsync ends the log: see `onFatal`.
@@ -320,6 +326,12 @@ export interface SharedLog extends Log {
   readonly layout: LogLayout;
   /** True if the volume is full or nearly so. */
   readonly isTight: boolean;
+  /** True if records are refused, or are about to be. It implies `isTight`. */
+  readonly isNearlyFull: boolean;
+  /** The free space that records must leave for packs; 0 if this log cannot or need not have any. */
+  readonly headroomBytes: number;
+  /** The size of the packs that can be appended now. */
+  readonly roomForPacksBytes: number;
   /** False if the rest of the volume is needed to move what is wanted of the oldest segment. */
   readonly hasRoomToCompact: boolean;
   /** Free space that records could use if they did not have to leave it for packs. */

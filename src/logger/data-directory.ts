@@ -11,6 +11,7 @@ export type DataDirectory = Awaited<ReturnType<typeof openLog>>;
 export interface DataDirectoryOptions {
   readonly directory: string;
   readonly segmentSizeBytes: number;
+  readonly retentionBytes: number;
   readonly out: PinoLogger;
   /** Duration of every fdatasync. */
   readonly onSync: (seconds: number) => void;
@@ -32,13 +33,14 @@ export interface Recovered {
 const ROOM_RETRY_MS = 1000;
 
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
-  const { directory, segmentSizeBytes, out, onSync, onRecovered, onFatal } = options;
+  const { directory, segmentSizeBytes, retentionBytes, out, onSync, onRecovered, onFatal } = options;
   const disk = new NodeDisk(onSync);
   const startedMs = performance.now();
   const opened = await openLog({
     disk,
     directory,
     segmentSizeBytes,
+    retentionBytes,
     randomUuid: randomUUID,
     onFatal,
     onDamage: ({ message }) =>

@@ -169,6 +169,7 @@ async function dataDirectoryOf(
   const opening = openDataDirectory({
     directory: config.dataDir,
     segmentSizeBytes: segmentSizeOf(config),
+    retentionBytes: config.retentionBytes,
     out,
     onSync: (seconds) => {
       metrics.fsyncDuration.observe(seconds);

@@ -38,7 +38,7 @@ export class Storage {
   constructor(parts: StorageParts, ending: AbortSignal) {
     const { log, replicated, clock, report, sizes = DEFAULT_SIZES } = parts;
     this.#parts = parts;
-    this.appends = new Appends({ ...parts, lackOfRoom: (number) => this.cleaner.lackOfRoom(number) });
+    this.appends = new Appends({ ...parts, lackOfRoom: (...append) => this.cleaner.lackOfRoom(...append) });
     this.cleaner = new Cleaner({ log, replicated, appends: this.appends, sizes });
     this.runner = new Runner(clock, ending, (job, error) => {
       // A warning names the bucket's problems.

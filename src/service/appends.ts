@@ -23,7 +23,7 @@ export interface AppendsParts {
   readonly formatObstacle: (level: number) => string | null;
   readonly replicated: Pick<ReplicatedLog, 'propose' | 'time'>;
   /** The error for an append to the partition with this number while too much is kept; otherwise null. */
-  readonly lackOfRoom: (number: number) => LoggerError | null;
+  readonly lackOfRoom: (number: number, isTombstones: boolean) => LoggerError | null;
   readonly clock: Pick<Clock, 'after'>;
   readonly limits: { readonly appendTimeoutMs: number };
   /** Called after each committed append of a client. */
@@ -83,9 +83,10 @@ export class Appends {
   async #propose(offered: OfferedBatch, settings: TopicSettings): Promise<AppendResult> {
     if (this.#isClosed) throw new LoggerError('shutting-down');
     const { bytes: batch, count, producer } = offered;
-    const refusal = refusalOf(offered, settings) ?? this.#parts.lackOfRoom(topicOf(batch));
+    const isTombstones = settings.compacts && hasOnlyTombstones(offered);
+    const refusal = refusalOf(offered, settings) ?? this.#parts.lackOfRoom(topicOf(batch), isTombstones);
     if (refusal !== null && !this.#isRepeat(offered)) throw refusal;
-    const settled = this.#parts.replicated.propose(batch, count, producer);
+    const settled = this.#parts.replicated.propose(batch, count, producer, isTombstones);
     const result = await this.#withinDeadline(settled);
     this.#parts.onAppended(count, batch.length);
     return result;
@@ -131,5 +132,11 @@ function refusalOf(
 function hasKeys({ bytes, isKeyed }: OfferedBatch): boolean {
   if (isKeyed || isCompressed(bytes)) return isKeyed === true;
   for (const { key } of keyedRecordsOf(bytes)) if (key === null) return false;
+  return true;
+}
+
+function hasOnlyTombstones({ bytes, isTombstones }: OfferedBatch): boolean {
+  if (isTombstones || isCompressed(bytes)) return isTombstones === true;
+  for (const { isTombstone } of keyedRecordsOf(bytes)) if (!isTombstone) return false;
   return true;
 }

@@ -1,10 +1,17 @@
 // Gives this logger a coordinator of consumer groups for as long as it leads.
 import { randomUUID } from 'node:crypto';
 import { type ErrorCode, LoggerError } from '../errors.ts';
-import { Coordinator, Gatherer, GroupRefusal, type GroupTopic } from '../groups/index.ts';
+import {
+  Coordinator,
+  Gatherer,
+  GROUP_RENEWAL_MS,
+  type GroupCommand,
+  GroupRefusal,
+  type GroupTopic,
+} from '../groups/index.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
 import { LoopShare } from '../lib/loop-share.ts';
-import type { Log } from '../log/index.ts';
+import type { SharedLog } from '../log/index.ts';
 import type { Appends } from './appends.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 import type { Topics } from './topics.ts';
@@ -17,7 +24,7 @@ export interface GroupsParts {
     ReplicatedLog,
     'role' | 'commit' | 'time' | 'onRole' | 'onCommit' | 'confirmLeadership'
   >;
-  readonly log: Pick<Log, 'epochs' | 'tables'>;
+  readonly log: Pick<SharedLog, 'epochs' | 'tables' | 'end' | 'isNearlyFull'>;
   readonly appends: Pick<Appends, 'command'>;
   readonly topics: () => readonly GroupTopic[];
 }
@@ -36,7 +43,8 @@ export function groupsOfLeader(parts: GroupsParts, clock: Clock = realClock): ()
     const epoch = log.epochs.at(-1);
     const isComplete = role.kind === 'leader' && epoch?.epoch === role.epoch && commit >= epoch.start;
     if (coordinator !== null || !isComplete) return;
-    const gatherer = new Gatherer((commands) => parts.appends.command(...commands).catch(refuse), clock.soon);
+    const append = appendingChanges(parts);
+    const gatherer = new Gatherer((commands) => append(commands).catch(refuse), clock.soon);
     coordinator = new Coordinator({
       table: log.tables.committed.groups,
       topics,
@@ -58,6 +66,40 @@ export function groupsOfLeader(parts: GroupsParts, clock: Clock = realClock): ()
     if (coordinator !== null) return coordinator;
     const isLeader = replicated.role.kind === 'leader';
     throw new GroupRefusal(isLeader ? 'COORDINATOR_LOAD_IN_PROGRESS' : 'NOT_COORDINATOR');
+  };
+}
+
+/**
+ * Consumers commit every few seconds, also when a full volume has brought them no record for days. There, commits that change nothing are
+ * not appended, or they would use up the space of those that do.
+ */
+function appendingChanges({
+  log,
+  replicated,
+  appends,
+}: GroupsParts): (commands: readonly GroupCommand[]) => Promise<void> {
+  const changesNothing = ({ commitOffsets: commit }: GroupCommand): boolean => {
+    if (commit === undefined || commit.offsets.length === 0) return false;
+    const { groups } = log.tables.committed;
+    const idleSinceMs = groups.idleSinceMs(commit.group);
+    if (idleSinceMs !== null && replicated.time.now() - idleSinceMs >= GROUP_RENEWAL_MS) return false;
+    return commit.offsets.every(({ topic, partition, offset, leaderEpoch, metadata }) => {
+      const stored = groups.offset(commit.group, topic, partition);
+      return stored?.offset === offset && stored.leaderEpoch === leaderEpoch && stored.metadata === metadata;
+    });
+  };
+  let appending = 0;
+  return async (commands) => {
+    // An earlier command could still change the offsets. During a transfer it is not even in the log.
+    const isSettled = appending === 0 && replicated.commit === log.end;
+    if (log.isNearlyFull && isSettled && commands.every(changesNothing))
+      return await replicated.confirmLeadership();
+    appending += 1;
+    try {
+      await appends.command(...commands);
+    } finally {
+      appending -= 1;
+    }
   };
 }
 

@@ -44,9 +44,14 @@ export interface ReplicatedLog {
   /**
    * Appends one encoded batch as the leader and resolves once it is committed. Rejects with LoggerError: not-leader,
    * outcome-unknown, disk-full, sequence-gap, sequence-conflict, producer-fenced, producer-moved, overloaded, unknown-topic,
-   * shutting-down. The batch belongs to the log from here on.
+   * shutting-down. The batch belongs to the log from here on. A full disk still takes one that `isTombstones`.
    */
-  propose(batch: Buffer, count: number, producer: ProducerStamp | null): Promise<AppendResult>;
+  propose(
+    batch: Buffer,
+    count: number,
+    producer: ProducerStamp | null,
+    isTombstones?: boolean,
+  ): Promise<AppendResult>;
   /** Hands leadership to `to`, or to the most caught-up follower. Rejects with not-leader or transfer-impossible. */
   transfer(to: string | null, reason?: TransferReason): Promise<{ epoch: number; to: string }>;
   /** Resolves once it is certain that this logger leads now; rejects with not-leader or outcome-unknown. */

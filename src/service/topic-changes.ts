@@ -18,6 +18,11 @@ import type { TopicParts } from './partition-access.ts';
 import type { Topics } from './topics.ts';
 import type { CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
 
+/** It allows no deletion, but puts the cleaner in charge of the segments. */
+const BEGIN_PACKS: Command = { deleteBelow: { offset: 0, ends: [] } };
+/** The cleaner frees no less. */
+const WORTH_PACKS_BYTES = 1024 * 1024;
+
 export interface TopicChangesParts extends TopicParts {
   readonly topics: Topics;
   readonly newTopicId: () => string;
@@ -44,6 +49,16 @@ export function requireTopicName(name: string): void {
 function requirePartitions(count: number): void {
   if (Number.isInteger(count) && count >= 1 && count <= PARTITIONS_MAX) return;
   throw new LoggerError('invalid-partitions', `a topic has 1 to ${PARTITIONS_MAX} partitions, not ${count}`);
+}
+
+async function isLarge({ partitions }: ServedTopic): Promise<boolean> {
+  let sizeBytes = 0;
+  for (const partition of partitions) {
+    // A topic that cannot be read must still be deleted.
+    sizeBytes += await partition.storedBytes().catch(() => 0);
+    if (sizeBytes >= WORTH_PACKS_BYTES) return true;
+  }
+  return false;
 }
 
 const found = (topic: ServedTopic, isNew: boolean): CreatedTopic => ({
@@ -187,11 +202,16 @@ export class TopicChanges {
   }
 
   async delete(name: string): Promise<void> {
-    const { appends, topics } = this.#parts;
+    const { log, appends, topics, formatObstacle } = this.#parts;
     const topic = topics.find({ name }) ?? (await this.#existing(name));
     if (topic === topics.default)
       throw new LoggerError('default-topic', `${name} is the default topic, which cannot be deleted`);
-    await appends.command({ delete: topic.topicId });
+    // Only packs free its space. They raise the format level, so a log begins them only if that gains something.
+    const mayBegin =
+      !log.tables.guardsDeletion && log.headroomBytes > 0 && log.sizeBytes >= WORTH_PACKS_BYTES;
+    const gains = mayBegin && (log.isTight || (await isLarge(topic)));
+    const more = gains && formatObstacle(FORMAT.packs) === null ? [BEGIN_PACKS] : [];
+    await appends.command({ delete: topic.topicId }, ...more);
   }
 
   async #existing(name: string): Promise<ServedTopic> {

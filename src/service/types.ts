@@ -28,6 +28,8 @@ export interface OfferedBatch {
   readonly producer: ProducerStamp | null;
   /** From `judgeCompressed`. A compacted topic takes a compressed batch only with it. */
   readonly isKeyed?: true | undefined;
+  /** From there too: every record is a tombstone. */
+  readonly isTombstones?: true | undefined;
 }
 
 /** Consecutive committed records, and the offset at which to continue. */

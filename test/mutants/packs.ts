@@ -70,7 +70,7 @@ const FAULTS: Readonly<
   'a follower keeps its active segment': ['src/log/segments/content.ts', '!beginsSegment(batch) &&', '', log],
   'clients fill the space that packs need': [
     'src/log/disk/disk-space.ts',
-    'this.#usableBytes - headroomBytes()',
+    'this.#usableBytes - this.headroomBytes',
     'this.#usableBytes',
     log,
   ],
@@ -82,8 +82,8 @@ const FAULTS: Readonly<
   ],
   'no limit is set to what is kept': [
     'src/cleaner/cleaner.ts',
-    'totalBytes <= limitBytes)',
-    'totalBytes >= 0)',
+    'exceededAtBytes === null)',
+    'true)',
     'keptBeyondRetention',
   ],
   "a compacted topic inherits the age of the log's retention": [

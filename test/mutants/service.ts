@@ -139,8 +139,8 @@ const TOO_EARLY: Faults = {
   ],
   'a deletion is acknowledged before it is committed': [
     CHANGES,
-    'await appends.command({ delete: topic.topicId });',
-    'appends.command({ delete: topic.topicId }).catch(() => {});',
+    'await appends.command({ delete: topic.topicId }, ...more);',
+    'appends.command({ delete: topic.topicId }, ...more).catch(() => {});',
   ],
   'a topic counts as deleted before that is committed': [
     ACCESS,

@@ -5,6 +5,7 @@
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { SERVICE_MUTANTS } from './service.ts';
+import { SPACE_MUTANTS } from './space.ts';
 
 /** What to run: test files, or the simulation with the seeds from 1 on, either a schedule or random use. */
 export type Command =
@@ -362,6 +363,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...SERVICE_MUTANTS,
   ...BUCKET_MUTANTS,
   ...PACK_MUTANTS,
+  ...SPACE_MUTANTS,
 };
 
 /** The source with the mutant applied; null if it does not apply. */

@@ -97,7 +97,7 @@ export class WatchedLog implements Log {
     return this.inner.tables;
   }
 
-  append(buffers: readonly Buffer[], origin?: 'proposed' | 'received'): void {
+  append(buffers: readonly Buffer[], origin?: Parameters<Log['append']>[1]): void {
     this.inner.append(buffers, origin);
     for (const buffer of buffers) this.shadow.push(...describe(buffer));
     if (this.#flaws.tableKept) this.#tell(buffers);

@@ -168,8 +168,10 @@ async function prepare(
 async function batchOfBody(body: Buffer, limits: RecordLimits): Promise<OfferedBatch> {
   const offer = await judgeOffered(body, limits);
   switch (offer.kind) {
-    case 'good':
-      return { bytes: body, count: offer.count, producer: offer.producer, isKeyed: offer.isKeyed };
+    case 'good': {
+      const { count, producer, isKeyed, isTombstones } = offer;
+      return { bytes: body, count, producer, isKeyed, isTombstones };
+    }
     case 'malformed':
       throw new LoggerError('invalid-batch', `the body is not a valid record batch: ${offer.problem}`);
     case 'too-many':

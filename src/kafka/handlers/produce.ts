@@ -186,7 +186,7 @@ async function append(
         `record ${offer.record + 1} has ${offer.sizeBytes} bytes; ${limits.recordBytes} are allowed`,
       );
   }
-  const { count, isKeyed } = offer;
+  const { count, isKeyed, isTombstones } = offer;
   const producer = offer.producer && { ...offer.producer, mayBeFirst: batch.mayBeFirst };
   const startedMs = performance.now();
   const onEnd = (code: ErrorCode | 'ok'): void => {
@@ -198,7 +198,7 @@ async function append(
     // The request was admitted by its compressed size.
     if (batch.stored.length > batch.sent.length)
       grown = context.service.admission.enter(batch.stored.length - batch.sent.length);
-    const { offset, epoch } = await appendOnce(batch, { count, producer, isKeyed }, log);
+    const { offset, epoch } = await appendOnce(batch, { count, producer, isKeyed, isTombstones }, log);
     onEnd('ok');
     const stored = readHeader(batch.stored, 0);
     const hasLogTime = log.settings.timestampType === 'LogAppendTime';

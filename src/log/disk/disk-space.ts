@@ -18,21 +18,34 @@ const NEED_MAX_BYTES = 16 * 1024 * 1024;
  * How much of the free space an append may use. Deleting can need appends (tables/pack-table.ts), so each kind leaves room for the next:
  *   - `records`: what clients append. They leave the headroom.
  *   - `received`: what a follower stores while deleting needs no appends. It leaves the reserve.
+ *   - `upkeep`: tombstones and the commands of groups. Clients can send any number of them, so they have an allowance.
  *   - `packs`: they may use some of the reserve, because a volume may be full before any headroom was kept.
- *   - `release`: the leader's commands that free space.
+ *   - `release`: commands that make records unwanted. Clients can repeat them.
+ *   - `deletion`: commands that delete a topic or segments. Each can be repeated only after it has had its effect.
  *   - `following`: what a follower must store to get to such a command.
  */
-export type Use = 'records' | 'received' | 'packs' | 'release' | 'following';
+export type Use = 'records' | 'received' | 'upkeep' | 'packs' | 'release' | 'deletion' | 'following';
 
-const RESERVE_SHARE = { received: 0, packs: 0.25, release: 0.375, following: 0.5 };
+const RESERVE_SHARE = {
+  received: 0,
+  upkeep: 0.125,
+  packs: 0.25,
+  release: 0.375,
+  deletion: 0.4,
+  following: 0.5,
+};
+/** The allowance of `upkeep`, as a share of the headroom. */
+const ALLOWANCE_SHARE = 1 / 8;
+/** What `upkeep` gets beyond that, as a share of the reserve: packs borrow the headroom while they are copied, and some logs have none. */
+const OVERDRAFT_SHARE = 1 / 16;
 
 interface DiskSpaceParts {
   readonly disk: Disk;
   readonly directory: string;
   /** Free space that appends do not use. */
   readonly reserveBytes: number;
-  /** Further space that records leave for packs. */
-  readonly headroomBytes: () => number;
+  /** Further space that records leave for packs, on a volume that the log can fill up to this size. */
+  readonly headroomBytes: (capacityBytes: number) => number;
   /** The size of the log. */
   readonly sizeBytes: () => number;
   /** Resolves when the full disk should be checked again; rejects when `signal` aborts. */
@@ -48,6 +61,8 @@ export class DiskSpace {
   /** The space that the disk must have before it counts as no longer full; null while it is not full. */
   #neededBytes: number | null = null;
   #waiting = false;
+  /** What `upkeep` has taken since its allowance last had room. */
+  #overdraftBytes = 0;
   /** A leader's records must fit into this too, or its followers could not store the commands behind them that free space. */
   followersCapacityBytes = Number.POSITIVE_INFINITY;
 
@@ -62,17 +77,31 @@ export class DiskSpace {
 
   /** True if records will soon be refused. */
   get isTight(): boolean {
-    return this.isFull || this.#usableBytes < 2 * this.#parts.headroomBytes();
+    return this.isFull || this.#usableBytes < 2 * this.headroomBytes;
+  }
+
+  /** True if records are refused, or are about to be. */
+  get isNearlyFull(): boolean {
+    return this.isFull || this.#budget('records') < ALLOWANCE_SHARE * this.headroomBytes;
+  }
+
+  get headroomBytes(): number {
+    const { headroomBytes, sizeBytes } = this.#parts;
+    return headroomBytes(sizeBytes() + this.#usableBytes);
+  }
+
+  get roomForPacksBytes(): number {
+    return this.#budget('packs');
   }
 
   /** True if only the space for the copies of one segment is left. */
   get isDownToOneSegment(): boolean {
-    return this.#usableBytes < this.#parts.headroomBytes() / 2;
+    return this.#usableBytes < this.headroomBytes / 2;
   }
 
   /** As much of the headroom as is free. */
   get heldBackBytes(): number {
-    return Math.max(0, Math.min(this.#usableBytes, this.#parts.headroomBytes()));
+    return Math.max(0, Math.min(this.#usableBytes, this.headroomBytes));
   }
 
   /** The size at which the log would reach the reserve. Unlike the free space, it does not depend on how far a follower lags. */
@@ -96,7 +125,7 @@ export class DiskSpace {
 
   /** A new segment brings an index and a snapshot, which no append has paid for. They must not eat the headroom unnoticed. */
   noteRoll(): void {
-    if (this.#parts.headroomBytes() > 0) this.#recheckAtBytes = Number.POSITIVE_INFINITY;
+    if (this.headroomBytes > 0) this.#recheckAtBytes = Number.POSITIVE_INFINITY;
   }
 
   /** A write has failed. Nothing is measured until it succeeds, and the last measurement would promise room to the other loggers. */
@@ -112,20 +141,30 @@ export class DiskSpace {
     const free = await this.#parts.disk.freeBytes(this.#parts.directory);
     this.#leftBytes = free - this.#parts.reserveBytes - unwrittenBytes();
     this.#recheckAtBytes = this.#leftBytes - Math.min(RECHECK_BYTES, RECHECK_SHARE * this.#leftBytes);
+    if (this.#allowanceBytes > 0) this.#overdraftBytes = 0;
     if (this.#neededBytes !== null && this.#neededBytes <= this.#budget('records')) this.#neededBytes = null;
   }
 
   /** Takes `bytes` from the budget. Returns false if it is too small. */
   take(bytes: number, use: Use): boolean {
     if (bytes > this.#budget(use)) return false;
+    if (use === 'upkeep') this.#overdraftBytes += Math.max(0, bytes - Math.max(0, this.#allowanceBytes));
     this.#leftBytes -= bytes;
     return true;
   }
 
+  get #allowanceBytes(): number {
+    return this.#usableBytes - (1 - ALLOWANCE_SHARE) * this.headroomBytes;
+  }
+
   #budget(use: Use): number {
-    const { headroomBytes, reserveBytes } = this.#parts;
-    if (use === 'records') return this.#usableBytes - headroomBytes();
-    return this.#leftBytes + RESERVE_SHARE[use] * reserveBytes;
+    if (use === 'records') return this.#usableBytes - this.headroomBytes;
+    const { reserveBytes } = this.#parts;
+    // An append that the followers cannot store would hold up the deletions behind it.
+    const budgetBytes = this.#usableBytes + RESERVE_SHARE[use] * reserveBytes;
+    if (use !== 'upkeep') return budgetBytes;
+    const overdraftLeftBytes = OVERDRAFT_SHARE * reserveBytes - this.#overdraftBytes;
+    return Math.min(budgetBytes, Math.max(0, this.#allowanceBytes) + overdraftLeftBytes);
   }
 
   /**

@@ -25,6 +25,7 @@ export class Content {
   readonly segments: Segments;
   readonly recentBatches: RecentBatches;
   readonly #segmentSizeBytes: number;
+  readonly #retentionBytes: number;
   end: LogOffset;
   lastTimestampMs: number;
   epochs: readonly EpochEntry[];
@@ -36,6 +37,7 @@ export class Content {
     readonly segments: Segments;
     readonly recentBatches: RecentBatches;
     readonly segmentSizeBytes: number;
+    readonly retentionBytes: number;
     readonly end: number;
     readonly epochs: readonly EpochEntry[];
     readonly tables: Tables;
@@ -43,6 +45,7 @@ export class Content {
     this.segments = parts.segments;
     this.recentBatches = parts.recentBatches;
     this.#segmentSizeBytes = parts.segmentSizeBytes;
+    this.#retentionBytes = parts.retentionBytes;
     this.end = parts.end;
     this.lastTimestampMs = parts.segments.maxTimestampMs;
     this.epochs = parts.epochs;
@@ -58,11 +61,15 @@ export class Content {
   }
 
   /**
-   * Free space that clients must leave, once deleting needs packs: one segment for the copies, and one because a follower's segments may
-   * begin at other offsets, so that it deletes later.
+   * Free space that clients must leave for packs: one segment for the copies, and one because a follower's segments may begin at other
+   * offsets, so that it deletes later. A log without packs needs it too, because the deletion of a topic brings them.
    */
-  get headroomBytes(): number {
-    if (!this.tables.topics.guardsDeletion) return 0;
+  headroomBytes(capacityBytes: number): number {
+    const { guardsDeletion, isPlain } = this.tables.topics;
+    // Such a retention keeps the volume from filling up, but only as long as the log does without the headroom.
+    const spareBytes = this.#retentionBytes > 0 ? capacityBytes - this.#retentionBytes : -1;
+    const fitsOnlyWithout = spareBytes >= 0 && spareBytes < 3 * this.#segmentSizeBytes;
+    if (!guardsDeletion && (isPlain || fitsOnlyWithout)) return 0;
     return Math.min(2 * this.#segmentSizeBytes, this.segments.sizeBytes);
   }
 

@@ -171,9 +171,14 @@ export class ReplicationDriver implements ReplicatedLog {
     handler(this.commit);
   }
 
-  propose(batch: Buffer, count: number, producer: ProducerStamp | null): Promise<AppendResult> {
+  propose(
+    batch: Buffer,
+    count: number,
+    producer: ProducerStamp | null,
+    isTombstones = false,
+  ): Promise<AppendResult> {
     if (this.#stopped) return Promise.reject(new LoggerError('shutting-down'));
-    return this.#proposals.propose(batch, count, producer);
+    return this.#proposals.propose(batch, count, producer, isTombstones);
   }
 
   async transfer(

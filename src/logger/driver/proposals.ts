@@ -58,12 +58,17 @@ export class Proposals {
     for (const { run } of held) run();
   }
 
-  propose(batch: Buffer, count: number, producer: ProducerStamp | null): Promise<AppendResult> {
+  propose(
+    batch: Buffer,
+    count: number,
+    producer: ProducerStamp | null,
+    isTombstones = false,
+  ): Promise<AppendResult> {
     if (this.#epoch === null) return Promise.reject(notLeading());
-    if (!this.#holding) return this.#append(batch, count, producer, this.#epoch);
+    if (!this.#holding) return this.#append(batch, count, producer, isTombstones, this.#epoch);
     if (this.#held.length >= HELD_MAX) return Promise.reject(new LoggerError('overloaded'));
     return new Promise((resolve, reject) => {
-      const run = (): void => resolve(this.propose(batch, count, producer));
+      const run = (): void => resolve(this.propose(batch, count, producer, isTombstones));
       this.#held.push({ run, reject });
     });
   }
@@ -72,6 +77,7 @@ export class Proposals {
     batch: Buffer,
     count: number,
     producer: ProducerStamp | null,
+    isTombstones: boolean,
     epoch: number,
   ): Promise<AppendResult> {
     const topic = topicOf(batch);
@@ -89,7 +95,7 @@ export class Proposals {
     const { end, tables } = this.#log;
     const result = { offset: tables.endOf(topic), count, epoch };
     stampBatch(batch, end, epoch);
-    this.#log.append([batch], 'proposed');
+    this.#log.append([batch], isTombstones ? 'tombstones' : 'proposed');
     const settled = this.#pending.wait(end + count, result, false);
     this.#appended(this.#log.end);
     return settled;

@@ -97,8 +97,8 @@ export const volumeChecks = (facts: VolumeFacts): Check[] => [
       const { id, log } = facts;
       if (!log.full) return null;
       return log.isLimitedByFollowers
-        ? `The volumes of the followers are full, so ${id} accepts no more records: set a retention, or enlarge the volumes`
-        : `The volume of ${id} is full, so it stores no more records: set a retention, or enlarge the volume`;
+        ? `The volumes of the followers are full, so ${id} accepts no more records: delete a topic or records, set a retention, or enlarge the volumes`
+        : `The volume of ${id} is full, so it stores no more records: delete a topic or records, set a retention, or enlarge the volume`;
     },
   },
   { code: 'disk-filling', runbook: 'disk-filling.md', find: () => filling(facts) },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { paysToReclaim } from '../../../src/cleaner/reclaim.ts';
+import { paysToReclaim, paysWhenFull } from '../../../src/cleaner/reclaim.ts';
 
 const CALM = { bySizeBelow: 0, byAgeBelow: 0, isTight: false, reclaimMinBytes: 10 };
 
@@ -23,4 +23,25 @@ test('above its size or on a full volume, a log copies seven bytes to free one, 
 test("a few bytes stay, unless the log's retention is due", () => {
   const few = { reclaimMinBytes: 1000 };
   assert.deepEqual([pays([0], few), pays([0], { ...few, byAgeBelow: 1 })], [false, true]);
+});
+
+const MiB = 2 ** 20;
+
+/** Segments of 128 MiB that are all wanted, and then one with so many unwanted MiB. */
+const paysAfter = (kept: number, unwantedMiB: number, roomMiB = 256): boolean =>
+  paysWhenFull(
+    [...Array(kept).fill(128), 128 - unwantedMiB].map((wanted) => ({
+      sizeBytes: 128 * MiB,
+      wantedBytes: wanted * MiB,
+      packs: wanted,
+    })),
+    { roomBytes: roomMiB * MiB, reclaimMinBytes: MiB },
+  );
+
+test('a full log is copied for a small gain, unless the packs and their lists take more', () => {
+  assert.deepEqual([paysAfter(60, 64), paysAfter(60, 20), paysAfter(6, 20)], [true, false, true]);
+});
+
+test('a full log is not copied if the room would end before the gain', () => {
+  assert.deepEqual([paysAfter(60, 128, 160), paysAfter(60, 128, 140)], [true, false]);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_PLACE } from '../../../../src/log/index.ts';
+import { stampBatch } from '../../../../src/batch/index.ts';
+import { DEFAULT_PLACE, encodeCommands } from '../../../../src/log/index.ts';
 import {
   appendMany,
   assertBytes,
@@ -115,6 +116,20 @@ test('appends leave the reserve free for promises and epoch entries', async () =
   });
   await log.addEpoch({ epoch: 2, start: 5 });
   assert.ok(disk.capacityBytes > disk.usedBytes);
+});
+
+test("a follower stores a group's commit that its leader has taken on a full disk", async () => {
+  const { log } = await nearlyFull(0);
+  const batch = encodeCommands([{ commitOffsets: { group: 'g', offsets: [] } }], log.lastTimestampMs);
+  stampBatch(batch, log.end, 1);
+  log.append([batch], 'received');
+  assert.equal((await log.sync()).end, 6);
+});
+
+test('a leader has no more room for packs than its followers', async () => {
+  const { log } = await fullableLog();
+  log.limitToFollowers(5000);
+  assert.equal(log.roomForPacksBytes, 5000 + RESERVE_BYTES / 4);
 });
 
 test('appends continue when there is space again', async () => {
