@@ -1,6 +1,7 @@
 // A backup: the log as of one offset. It names the tables and, for each partition, the roots of its extents. In the bucket it is
 // JSON in gzip, whose CRC guards it: a line for the backup, and one for each partition.
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { messageOf } from '../errors.ts';
 import {
   badField,
   type FieldsOf,
@@ -15,7 +16,8 @@ import {
 } from '../lib/shapes.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import { areExtents, type Extent } from './extents.ts';
-import { damaged, type Store, unavailable } from './store.ts';
+import { copyKeyOf } from './keys.ts';
+import { type Damage, damaged, isDamage, type Store, unavailable } from './store.ts';
 
 export interface SavedPartition {
   /** The name of its folder. A later topic with the same name has another. */
@@ -48,6 +50,8 @@ export interface Backup extends Milestone {
   readonly sources: Readonly<Record<string, string | null>>;
   /** A few earlier backups of this log, oldest first, from which the sweep chooses the oldest to keep. */
   readonly milestones: readonly Milestone[];
+  /** Earlier backups that could not be read, and that extents may refer to: see stand-in.ts. */
+  readonly lost?: readonly string[] | undefined;
   /** The log offset of the cut, and the epoch entry there. */
   readonly offset: number;
   readonly epoch: { readonly epoch: number; readonly start: number };
@@ -60,6 +64,7 @@ export const VERSION = 1;
 const TEXT_MAX_BYTES = 64 * 1024 * 1024;
 const PIECE_BYTES = 64 * 1024;
 const MILESTONES_MAX = 1024;
+export const LOST_MAX = 64;
 
 const HEAD: FieldsOf<Omit<Backup, 'partitions'>> = {
   version: whole,
@@ -71,6 +76,7 @@ const HEAD: FieldsOf<Omit<Backup, 'partitions'>> = {
   beganMs: optional(whole),
   sources: (urls) => isObject(urls) && Object.values(urls).every(nullable(text)),
   milestones: listOf(object({ key: text, timeMs: whole }), MILESTONES_MAX),
+  lost: optional(listOf(text, LOST_MAX)),
   offset: whole,
   epoch: object({ epoch: whole, start: whole }),
   tables: object({ key: text, at: whole, size: whole, crc: whole }),
@@ -104,9 +110,35 @@ function* writing(values: readonly object[]): Steps<Buffer> {
   return Buffer.concat([...pieces, gzipSync(lines)]);
 }
 
-/** Rejects with `bucket-damaged` if the object is missing or is no backup. */
-export async function readBackup(store: Store, key: string): Promise<Backup> {
-  const bytes = await store.get(key);
+/** Rejects with `bucket-damaged` if both copies are missing or are no backup. `onDamage` is called if only the first is. */
+export async function readBackup(
+  store: Store,
+  key: string,
+  onDamage?: (damage: Damage) => void,
+): Promise<Backup> {
+  try {
+    return await decodeBackup(store, key, await store.get(key));
+  } catch (error) {
+    const copyKey = copyKeyOf(key);
+    if (!isDamage(error) || copyKey === null) throw error;
+    const copy = await decodeBackup(store, key, await store.get(copyKey)).catch(() => Promise.reject(error));
+    onDamage?.(error);
+    return copy;
+  }
+}
+
+/** Writes a backup or a progress, unless a reader would refuse it. */
+export async function writeBackup(store: Store, backup: Backup): Promise<void> {
+  const bytes = await encodeBackup(backup);
+  await decodeBackup(store, backup.key, bytes).catch((error: unknown) => {
+    throw new Error(`the backup could not be read again: ${messageOf(error)}`);
+  });
+  const copyKey = copyKeyOf(backup.key);
+  if (copyKey !== null) await store.put(copyKey, bytes);
+  await store.put(backup.key, bytes);
+}
+
+async function decodeBackup(store: Store, key: string, bytes: Buffer | null): Promise<Backup> {
   if (bytes === null) throw damaged(store, key, 'is missing');
   let values: unknown[];
   try {

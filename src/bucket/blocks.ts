@@ -80,6 +80,12 @@ export class Blocks {
   }
 }
 
+/** The log time of its first batch; undefined if it has none. */
+export function firstTimeOf({ pieces }: Block): number | undefined {
+  const first = pieces.find(({ at, end }) => at < end);
+  return first && timeAt(first.buffer, first.at);
+}
+
 /** Copies a block into `target`. The CRC of a batch does not cover its offset. */
 export function writeBlock({ pieces }: Block, target: Buffer): void {
   let at = 0;

@@ -4,6 +4,7 @@ import type { Job, Runner } from '../lib/runner.ts';
 import {
   type BucketState,
   isSaved,
+  type LogOffset,
   type OffsetSpan,
   type OldRecords,
   type TopicOffset,
@@ -11,10 +12,12 @@ import {
 import { backupsIn } from './find.ts';
 import { folderOf } from './keys.ts';
 import type { BucketParts } from './parts.ts';
+import { type OwnBackup, Probe } from './probe.ts';
 import { type Pointer, Reader } from './reader.ts';
+import { Repair } from './repair.ts';
 import { hasRival } from './rivals.ts';
 import { Saver } from './saver.ts';
-import { damaged, isDamage, unavailable } from './store.ts';
+import { damaged, isBucketGone, isDamage, unavailable } from './store.ts';
 import { horizonOf, sweep } from './sweep.ts';
 
 const SAVE_POLL_MS = 100;
@@ -22,13 +25,12 @@ const POLL_MS = 1000;
 const RETRY_MS = 1000;
 /** A failed backup may have uploaded a whole step. */
 const SAVE_BACKOFF_MAX_MS = 30_000;
-const PROBE_MS = 30_000;
+const PROBE_BACKOFF_MAX_MS = 30_000;
 /** The rest of `backupMs` is for the upload. */
 const DUE_SHARE = 0.8;
 /** The pause after a sweep, as a multiple of its duration. */
 const SWEEP_PAUSE = 20;
-/** A failed sweep is reported until the next one, and may have spent its time waiting. */
-const FAILED_SWEEP_PAUSE_MAX_MS = 60_000;
+const SWEEP_BACKOFF_MAX_MS = 60_000;
 /** Kafka's clients give up after 30 s. */
 const READ_MS = 10_000;
 /**
@@ -42,25 +44,34 @@ export class Bucket implements OldRecords {
   readonly #reader: Reader;
   readonly #saver: Saver;
   #problem = (): string | null => null;
-  #damage: string | null = null;
+  readonly #repair: Repair;
+  readonly #probe: Probe;
   /** When everything was last seen to be saved, in log time. */
   #savedMs = 0;
   /** The reads that have run for more than `READ_MS`, and still run. */
   readonly #overdue = new Set<Promise<unknown>>();
   #unrivalledEpoch = 0;
-  #swept = { horizon: '', nextMs: 0, result: Promise.resolve() };
+  #swept = { horizon: '', nextMs: 0 };
 
   constructor(parts: BucketParts, ending: AbortSignal) {
     this.#parts = parts;
-    this.#reader = new Reader(parts.stores);
-    this.#saver = new Saver(parts, this.#reader, ending);
+    // A sweep deletes the first copy of a backup before the second, so only a wrong content is certainly damage.
+    this.#reader = new Reader(parts.stores, (damage) => damage.isMissing || this.#repair.note(damage));
+    this.#repair = new Repair(parts, this.#reader);
+    this.#saver = new Saver(parts, this.#reader, ending, (damage) => this.#repair.note(damage));
+    this.#probe = new Probe(parts);
   }
 
   start(runner: Runner): void {
     const confirmed = (work: () => Promise<void>) => (): Promise<void> =>
       work().catch((error: unknown) => this.#confirm(error));
     const jobs: Job[] = [
-      { name: 'Reaching the bucket', everyMs: PROBE_MS, work: () => this.#probe() },
+      {
+        name: 'Reaching the bucket',
+        everyMs: POLL_MS,
+        work: confirmed(() => this.#probe.run(this.#ownBackup, this.#leads)),
+        backoffMaxMs: PROBE_BACKOFF_MAX_MS,
+      },
       {
         name: 'The backup',
         everyMs: SAVE_POLL_MS,
@@ -68,7 +79,12 @@ export class Bucket implements OldRecords {
         backoffMaxMs: SAVE_BACKOFF_MAX_MS,
         progress: () => this.#parts.log.tables.atEnd.bucket?.at,
       },
-      { name: 'The sweep of the bucket', everyMs: POLL_MS, work: confirmed(() => this.#sweep()) },
+      {
+        name: 'The sweep of the bucket',
+        everyMs: POLL_MS,
+        work: confirmed(() => this.#sweep()),
+        backoffMaxMs: SWEEP_BACKOFF_MAX_MS,
+      },
     ];
     for (const job of jobs) runner.start(job);
     this.#problem = () => runner.problemOf(jobs);
@@ -81,7 +97,7 @@ export class Bucket implements OldRecords {
 
   /** The last object that was found missing or damaged since the start; null if none was. */
   get damage(): string | null {
-    return this.#damage ?? this.#saver.damage;
+    return this.#repair.last?.message ?? null;
   }
 
   /** For how long something committed has been unsaved. Null until the log has a folder. */
@@ -110,8 +126,22 @@ export class Bucket implements OldRecords {
     return this.#reading((pointer) => this.#reader.startWithin(pointer, id, sinceMs, bytes));
   }
 
-  #reading<T>(read: (pointer: Pointer) => Promise<T>): Promise<T> {
+  async confirm(offset: LogOffset, ends: readonly TopicOffset[]): Promise<void> {
     const pointer = this.#pointer;
+    if (this.#repair.pending !== null) throw this.#repair.pending;
+    if (pointer === null) throw unavailable('this logger knows no backup yet');
+    try {
+      await this.#repair.confirm(pointer, offset, ends, (request) => this.#reading(request, pointer));
+    } catch (error) {
+      const found = isBucketGone(error)
+        ? damaged(this.#parts.stores(pointer.url), pointer.backup, 'is missing')
+        : error;
+      if (isDamage(found)) this.#repair.pending = found;
+      throw found;
+    }
+  }
+
+  #reading<T>(read: (pointer: Pointer) => Promise<T>, pointer = this.#pointer): Promise<T> {
     if (pointer === null) return Promise.reject(unavailable('this logger knows no backup yet'));
     const { clock } = this.#parts;
     const waitMs = this.#overdue.size > 0 ? STALLED_READ_MS : READ_MS;
@@ -133,7 +163,7 @@ export class Bucket implements OldRecords {
     if (!isDamage(error)) throw error;
     if (await this.#isSwept(pointer))
       throw unavailable(`${pointer.url}/${pointer.backup} is no longer the last backup`);
-    this.#damage = error.message;
+    this.#repair.note(error);
     throw error;
   }
 
@@ -157,19 +187,13 @@ export class Bucket implements OldRecords {
   async #confirm(error: unknown): Promise<never> {
     if (!isDamage(error)) throw error;
     await this.#parts.replicated.confirmLeadership();
-    this.#damage = error.message;
+    this.#repair.note(error);
     throw error;
   }
 
-  /** Shows a wrong bucket, key or prefix on every logger, before that logger leads or is asked for old records. */
-  async #probe(): Promise<void> {
-    const { settings, stores, log } = this.#parts;
-    const store = stores(settings.url);
-    const state = log.tables.committed.bucket;
-    const isOwn = state !== null && this.#isOwn(state);
-    for await (const _ of store.list(isOwn ? `${state.folder}/backups/` : '')) return;
-    if (isOwn)
-      throw unavailable(`${settings.url} has no backup of this log, which was last saved to ${state.url}`);
+  get #ownBackup(): OwnBackup | null {
+    const state = this.#parts.log.tables.committed.bucket;
+    return state?.backup && this.#isOwn(state) ? { ...state, backup: state.backup } : null;
   }
 
   #isOwn(state: BucketState): boolean {
@@ -193,7 +217,8 @@ export class Bucket implements OldRecords {
       // Otherwise an idle log could lose all its owners, one volume after another.
       replicated.members.some(({ uid }) => !state.owners.includes(uid)) ||
       ageMs >= settings.backupMs * DUE_SHARE ||
-      (log.full && ageMs >= RETRY_MS) ||
+      this.#repair.pending !== null ||
+      (this.#waitsForBackup(state) && ageMs >= RETRY_MS) ||
       log.bytesFrom(state.savedBelow) >= settings.backupBytes;
     if (!isDue) return;
     const { epoch } = replicated.role;
@@ -202,7 +227,21 @@ export class Bucket implements OldRecords {
     if (!this.#leads || replicated.role.epoch !== epoch) return;
     if (isRivalled) return await this.#saver.takeFolder();
     this.#unrivalledEpoch = epoch;
+    await this.#backUp();
+  }
+
+  /** True if space is short, and only a backup can free some. */
+  #waitsForBackup({ savedBelow }: BucketState): boolean {
+    const { log } = this.#parts;
+    return log.full || (log.isTight && savedBelow < (log.layout.segments[0]?.end ?? 0));
+  }
+
+  async #backUp(): Promise<void> {
+    const { pending } = this.#repair;
+    const pointer = this.#pointer;
+    if (pending !== null && pointer !== null && (await this.#repair.lacksLocal(pointer))) this.#saver.redo();
     await this.#saver.save();
+    if (this.#repair.pending === pending) this.#repair.pending = null;
   }
 
   async #sweep(): Promise<void> {
@@ -211,26 +250,20 @@ export class Bucket implements OldRecords {
     const pointer = this.#pointer;
     if (!this.#leads || !state || !pointer || !this.#isOwn(state) || pointer.url !== settings.url) return;
     const startedMs = clock.now();
-    // A failure counts until the next attempt, or a bucket that refuses deletions would never raise a warning.
-    if (startedMs < this.#swept.nextMs) return await this.#swept.result;
+    if (startedMs < this.#swept.nextMs) return;
     const head = await this.#reader.backup(pointer);
     const horizon = horizonOf(head, replicated.time.certainMs(), this.#parts.historyMs());
     if (horizon === null || horizon.key === this.#swept.horizon) return;
     if ((await hasRival(this.#parts)) && this.#leads) return await this.#saver.takeFolder();
-    this.#swept.result = sweep(stores, pointer.url, head, horizon.key).then(
-      async ({ damage, missing: [missing] }) => {
-        // A slow sweep may be overtaken by that of a successor.
-        if ((damage !== null || missing !== undefined) && (await this.#isSwept(pointer))) return;
-        this.#swept.horizon = horizon.key;
-        if (damage !== null) throw damage;
-        if (missing !== undefined) throw damaged(stores(pointer.url), missing, 'is missing');
-      },
-    );
-    try {
-      await this.#swept.result;
-    } finally {
-      const maxMs = this.#swept.horizon === horizon.key ? Infinity : FAILED_SWEEP_PAUSE_MAX_MS;
-      this.#swept.nextMs = clock.now() + Math.min(maxMs, (clock.now() - startedMs) * SWEEP_PAUSE);
-    }
+    const { damage, missing } = await sweep(stores, pointer.url, head, horizon.key);
+    // A slow sweep may be overtaken by that of a successor.
+    if ((damage !== null || missing.length > 0) && (await this.#isSwept(pointer))) return;
+    const found = [
+      ...missing.map((key) => damaged(stores(pointer.url), key, 'is missing')),
+      ...(damage ? [damage] : []),
+    ];
+    if (found.length > 0) await replicated.confirmLeadership();
+    for (const one of found) this.#repair.note(one);
+    this.#swept = { horizon: horizon.key, nextMs: clock.now() + (clock.now() - startedMs) * SWEEP_PAUSE };
   }
 }

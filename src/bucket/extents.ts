@@ -2,6 +2,7 @@
 // backup adds roots and shares the rest with the one before, so its size does not depend on that of the bucket.
 import { binarySearch } from '../lib/binary-search.ts';
 import { type FieldsOf, flag, listOf, object, optional, text, whole } from '../lib/shapes.ts';
+import { BATCH_MAX_SIZE_BYTES } from '../limits.ts';
 
 /** A range of a partition's offsets, and the bytes that hold it. */
 export interface Extent {
@@ -13,8 +14,12 @@ export interface Extent {
   /** Of all batches below it: their size and their latest log time. */
   readonly batchBytes: number;
   readonly timeMs: number;
+  /** No batch below it is older. It may be absent. */
+  readonly firstMs?: number | undefined;
   /** Set if `batchBytes` includes batches that no longer count. */
   readonly isPartial?: true;
+  /** If set, `key` names a backup, and the list is that of the partition with this id there. */
+  readonly partition?: string;
   readonly key: string;
   readonly at: number;
   readonly size: number;
@@ -27,7 +32,6 @@ export type ReadList = (extent: Extent) => Promise<readonly Extent[]>;
 
 const LIST_MAX = 4096;
 const DEPTH_MAX = 64;
-const SIZE_MAX_BYTES = 64 * 1024 * 1024;
 
 const EXTENT: FieldsOf<Extent> = {
   from: whole,
@@ -35,10 +39,13 @@ const EXTENT: FieldsOf<Extent> = {
   depth: (depth) => whole(depth) && depth <= DEPTH_MAX,
   batchBytes: whole,
   timeMs: whole,
+  firstMs: optional(whole),
   isPartial: optional(flag),
+  partition: optional(text),
   key: text,
   at: whole,
-  size: (size) => whole(size) && size <= SIZE_MAX_BYTES,
+  // A block is larger than usual only if it is a single batch or pack.
+  size: (size) => whole(size) && size <= BATCH_MAX_SIZE_BYTES,
   crc: whole,
 };
 
@@ -76,6 +83,7 @@ export const summaryOf = (
   to: (list.at(-1) as Extent).to,
   batchBytes: list.reduce((sum, { batchBytes }) => sum + batchBytes, 0),
   timeMs: Math.max(...list.map(({ timeMs }) => timeMs)),
+  ...(list[0]?.firstMs !== undefined && { firstMs: list[0].firstMs }),
   ...(list.some(({ isPartial }) => isPartial) && { isPartial: true }),
 });
 

@@ -2,6 +2,7 @@
 // logger or a command that has a bucket. docs/reference/bucket.md describes the objects.
 //   - a backup: saver.ts, save.ts, uploads.ts, tidy.ts;
 //   - reading: reader.ts, extents.ts, objects.ts;
+//   - damage: probe.ts, repair.ts, stand-in.ts;
 //   - deleting: sweep.ts;
 //   - a restore: find.ts, lineage.ts, restore.ts; other logs beside this one: rivals.ts, dependents.ts.
 export type { SavedPartition } from './backup.ts';

@@ -27,6 +27,9 @@ export const stampOf = (key: string): string | null =>
   HAS_STAMP.exec(key.slice(key.lastIndexOf('/') + 1))?.[0] ?? null;
 
 export const backupKey = (folder: string, stamp: string): string => `${folder}/backups/${stamp}.json.gz`;
+/** Of the second copy of a backup. Null for other keys. */
+export const copyKeyOf = (key: string): string | null =>
+  key.startsWith(`${folderOf(key)}/backups/`) ? `${folderOf(key)}/shared/${stampOf(key)}.backup` : null;
 export const progressKey = (folder: string, stamp: string): string => `${folder}/shared/${stamp}.progress`;
 export const pinKey = (folder: string, holder: string): string => `${folder}/pins/${holder}.json.gz`;
 export const sharedFolder = (folder: string): string => `${folder}/shared/`;

@@ -1,11 +1,13 @@
 // Reads the bytes that a backup names, from whichever folder they are in, and checks them.
 import { crc32c } from '@node-rs/crc32';
-import type { Backup } from './backup.ts';
+import { type Backup, readBackup } from './backup.ts';
 import { areExtents, type Extent } from './extents.ts';
 import { folderOf } from './keys.ts';
 import { damaged, type Store, type Stores } from './store.ts';
 
 export type Bytes = Backup['tables'];
+
+export const FIRST_BYTE = { at: 0, size: 1 };
 
 export class Objects {
   readonly #stores: Stores;
@@ -35,6 +37,13 @@ export class Objects {
     return bytes;
   }
 
+  /** Rejects like `read` if the object is missing or ends before these bytes do. It downloads one byte. */
+  async confirm({ key, at, size }: Bytes): Promise<void> {
+    const store = this.#storeOf(key);
+    const last = await store.get(key, { at: at + size - 1, size: 1 });
+    if (last?.length !== 1) throw damaged(store, key, last ? 'is damaged: its end is cut off' : 'is missing');
+  }
+
   /** The list in bytes that `read` has returned. */
   listIn({ key, depth }: Extent, bytes: Buffer): readonly Extent[] {
     try {
@@ -46,6 +55,13 @@ export class Objects {
     throw damaged(this.#storeOf(key), key, 'is damaged: it has no list of extents');
   }
 
-  readonly list = async (extent: Extent): Promise<readonly Extent[]> =>
-    this.listIn(extent, await this.read(extent));
+  readonly list = async (extent: Extent): Promise<readonly Extent[]> => {
+    if (extent.partition === undefined) return this.listIn(extent, await this.read(extent));
+    const store = this.#storeOf(extent.key);
+    const saved = (await readBackup(store, extent.key)).partitions.find(({ id }) => id === extent.partition);
+    // Each reference leads to an earlier backup, so there is no circle.
+    if (saved?.extents.every(({ partition, key }) => partition === undefined || key < extent.key))
+      return saved.extents;
+    throw damaged(store, extent.key, `is damaged: it lacks partition ${extent.partition}`);
+  };
 }

@@ -17,7 +17,7 @@ export interface BucketParts {
   readonly stores: Stores;
   readonly log: Pick<
     DurableLog,
-    'tables' | 'cut' | 'partitions' | 'read' | 'bytesFrom' | 'full' | 'epochs' | 'end'
+    'tables' | 'cut' | 'partitions' | 'read' | 'bytesFrom' | 'full' | 'epochs' | 'end' | 'isTight' | 'layout'
   >;
   readonly replicated: {
     readonly role: { readonly kind: string; readonly epoch: number };
@@ -33,6 +33,8 @@ export interface BucketParts {
   readonly historyMs: () => number;
   /** A backup begins at once if the last one ends below this log offset. */
   readonly wantedBelow?: () => number;
+  /** True if a majority of the members has this logger's URL and endpoint. */
+  readonly isSharedStore: () => boolean;
   readonly defaultTopic: () => string;
   readonly clock: Pick<Clock, 'now' | 'after'>;
   /** At least 12 random hexadecimal digits. */

@@ -14,7 +14,7 @@ import {
   within,
 } from './extents.ts';
 import { Objects } from './objects.ts';
-import { type Stores, unavailable } from './store.ts';
+import { type Damage, type Stores, unavailable } from './store.ts';
 
 const CACHE_BYTES = 32 * 1024 * 1024;
 /** What an entry of the cache costs at least. */
@@ -22,6 +22,7 @@ const ENTRY_BYTES = 4096;
 const AHEAD_BYTES = 4 * 1024 * 1024;
 const AHEAD_BLOCKS = 8;
 const ENDS_MAX = 1024;
+const FOUND_MAX = 1024;
 const FETCHES_AT_ONCE = 12;
 const FETCHES_MAX = 1024;
 
@@ -42,14 +43,20 @@ export class Reader {
   readonly #ends = new Set<string>();
   #last: (Pointer & { readonly loaded: Promise<Backup> }) | null = null;
 
-  constructor(stores: Stores) {
+  /** The last answer of `offsetAt` for each partition, and the times that have the same answer in that block. */
+  readonly #found = new Map<string, Found>();
+  readonly #onDamage: ((damage: Damage) => void) | undefined;
+
+  /** `onDamage` is called for a backup of which only the second copy can be read. */
+  constructor(stores: Stores, onDamage?: (damage: Damage) => void) {
+    this.#onDamage = onDamage;
     this.#stores = stores;
   }
 
   /** The last one is kept. */
   backup({ url, backup }: Pointer): Promise<Backup> {
     if (this.#last?.backup === backup && this.#last.url === url) return this.#last.loaded;
-    const loaded = readBackup(this.#stores(url), backup);
+    const loaded = readBackup(this.#stores(url), backup, this.#onDamage);
     this.#last = { url, backup, loaded };
     loaded.catch(() => {
       if (this.#last?.loaded === loaded) this.#last = null;
@@ -68,7 +75,12 @@ export class Reader {
     if (saved === undefined) return null;
     const objects = new Objects(this.#stores, pointer.url, backup);
     const read = (extent: Extent): Promise<Buffer> => this.#cached(extent, objects);
-    return { saved, read, list: async (extent) => objects.listIn(extent, await read(extent)) };
+    return { saved, read, list: (extent) => this.list(extent, objects) };
+  }
+
+  async list(extent: Extent, objects: Objects): Promise<readonly Extent[]> {
+    if (extent.partition !== undefined) return await objects.list(extent);
+    return objects.listIn(extent, await this.#cached(extent, objects));
   }
 
   /**
@@ -100,10 +112,15 @@ export class Reader {
     const opened = await this.#open(pointer, id);
     const block = opened && (await blockAt(opened.saved.extents, timeMs, opened.list));
     if (!block) return null;
-    const batches = batchesBetween(await opened.read(block), block.from, block.to);
-    for (let at = 0; at < batches.length; at += batchSizeAt(batches, at))
-      if (timeAt(batches, at) >= timeMs) return Math.max(block.from, baseAt(batches, at));
-    return block.to;
+    // Retention and compaction ask again and again, and the blocks of all partitions do not fit into the cache.
+    const name = `${block.key}@${block.at}:${block.to}`;
+    let found = this.#found.get(id);
+    if (found?.name !== name || timeMs <= found.afterMs || timeMs > found.untilMs) {
+      found = { name, ...firstSince(batchesBetween(await opened.read(block), 0, block.to), timeMs) };
+      if (this.#found.size >= FOUND_MAX) this.#found.clear();
+      this.#found.set(id, found);
+    }
+    return Math.min(block.to, Math.max(block.from, found.offset));
   }
 
   /** Implements `OldRecords.startWithin`. By size it keeps less than a block too much. */
@@ -111,7 +128,8 @@ export class Reader {
     const opened = await this.#open(pointer, id);
     if (opened === null) return 0;
     const bySize = bytes === Infinity ? 0 : await offsetKeeping(opened.saved.extents, bytes, opened.list);
-    const byAge = sinceMs > 0 ? ((await this.offsetAt(pointer, id, sinceMs)) ?? opened.saved.end) : 0;
+    const mayBeOlder = sinceMs > (opened.saved.extents[0]?.firstMs ?? 0);
+    const byAge = mayBeOlder ? ((await this.offsetAt(pointer, id, sinceMs)) ?? opened.saved.end) : 0;
     return Math.max(bySize, byAge);
   }
 
@@ -155,6 +173,24 @@ export class Reader {
       this.#fetches -= 1;
     }
   }
+}
+
+/** `offset` is the answer for all times above `afterMs` and up to `untilMs`. */
+interface Found {
+  readonly name: string;
+  readonly afterMs: number;
+  readonly untilMs: number;
+  readonly offset: number;
+}
+
+function firstSince(batches: Buffer, timeMs: number): Omit<Found, 'name'> {
+  let afterMs = -Infinity;
+  for (let at = 0; at < batches.length; at += batchSizeAt(batches, at)) {
+    const untilMs = timeAt(batches, at);
+    if (untilMs >= timeMs) return { afterMs, untilMs, offset: baseAt(batches, at) };
+    afterMs = untilMs;
+  }
+  return { afterMs, untilMs: Infinity, offset: Infinity };
 }
 
 interface Opened {

@@ -144,7 +144,7 @@ class S3Store implements Store {
       return await this.#clients.use(this.#bucket, (client) => send(client, call.signal));
     } catch (error) {
       const reason = call.signal.aborted ? `no answer within ${CALL_MS} ms` : reasonOf(error as Error);
-      throw unavailable(`cannot ${verb} ${this.url}/${key}: ${reason}`);
+      throw unavailable(`cannot ${verb} ${this.url}/${key}: ${reason}`, { name: (error as Error).name });
     } finally {
       clearTimeout(timer);
     }

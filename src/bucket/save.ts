@@ -16,13 +16,27 @@ const GATHERED_MAX_BYTES = 32 * 1024 * 1024;
 const TIDIED_AT_ONCE = 4;
 
 /** The partitions, as far as the log holds them below `offset`. */
-export type Progress = Pick<Backup, 'offset' | 'partitions'>;
+export interface Progress {
+  readonly offset: number;
+  readonly partitions: readonly Pick<SavedPartition, 'id' | 'end' | 'extents'>[];
+}
+
+/** The progress from which a backup uploads all that the volume holds. The given extents stay for the rest. */
+export function fromTheVolume(cut: Cut, saved: readonly Pick<SavedPartition, 'id' | 'extents'>[]): Progress {
+  const extents = new Map(saved.map((one) => [one.id, one.extents]));
+  const partitions = cut.partitions.map(({ id, offsetAtFirst }) => ({
+    id,
+    end: offsetAtFirst,
+    extents: extents.get(id) ?? [],
+  }));
+  return { offset: cut.first, partitions };
+}
 
 export interface SaveParts extends TidyParts {
   readonly log: Pick<Log, 'read'>;
   readonly cut: Cut;
   /** The last backup, or the last step since. It may be of an earlier cut: what a later one names there, that one named too. */
-  readonly parent: Progress | null;
+  readonly parent: Progress;
   /** The step ends after about this much of the log. */
   readonly stepBytes: number;
   /** Throws once the backup can no longer be committed. */
@@ -38,17 +52,16 @@ interface Saving {
 }
 
 /** One step towards the cut, which must be committed. Some uploads may still run when this resolves. */
-export async function savePartitions(parts: SaveParts): Promise<Progress> {
+export async function savePartitions(parts: SaveParts): Promise<Pick<Backup, 'offset' | 'partitions'>> {
   const { log, cut, parent, stepBytes, uploads, assertWanted } = parts;
-  const before = new Map(parent?.partitions.map((saved) => [saved.id, saved]));
+  const before = new Map(parent.partitions.map((saved) => [saved.id, saved]));
   const all = cut.partitions.map((partition): Saving => {
-    const { end = 0, extents = [] } = before.get(partition.id) ?? {};
-    const next = parent ? end : partition.offsetAtFirst;
+    const { end: next = 0, extents = [] } = before.get(partition.id) ?? {};
     return { partition, next, gathered: new Blocks(), extents: within(extents, partition.start, Infinity) };
   });
   const gather = gatherer(all);
   let gatheredBytes = 0;
-  let offset = parent?.offset ?? cut.first;
+  let offset = parent.offset;
   for (let leftBytes = stepBytes; offset < cut.offset && leftBytes > 0; ) {
     assertWanted();
     const maxBytes = Math.min(READ_BYTES, Math.ceil(leftBytes));

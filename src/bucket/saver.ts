@@ -3,33 +3,40 @@
 // continue it. A step that fails deletes its objects, or leaves them to the sweep.
 import { LoggerError, messageOf } from '../errors.ts';
 import type { BucketState, Cut } from '../log/index.ts';
-import { type Backup, encodeBackup, readBackup, VERSION } from './backup.ts';
+import { type Backup, encodeBackup, LOST_MAX, readBackup, VERSION, writeBackup } from './backup.ts';
 import type { Extent } from './extents.ts';
 import { backupKey, folderOf, newFolder, newStamp, pinKey, progressKey } from './keys.ts';
-import { Objects } from './objects.ts';
+import { FIRST_BYTE, Objects } from './objects.ts';
 import type { BucketParts } from './parts.ts';
 import type { Pointer, Reader } from './reader.ts';
-import { type Progress, savePartitions } from './save.ts';
-import { damaged, isDamage, unavailable } from './store.ts';
+import { fromTheVolume, type Progress, savePartitions } from './save.ts';
+import { backupBefore, standInExtents } from './stand-in.ts';
+import { type Damage, damaged, isDamage, unavailable } from './store.ts';
 import { milestonesAfter } from './sweep.ts';
 import { Uploads } from './uploads.ts';
 
 const COMMIT_POLL_MS = 10;
 /** A step, as a multiple of `backupBytes`. The usual backup is a single one. */
 const STEP_BACKUPS = 4;
-const FIRST_BYTE = { at: 0, size: 1 };
 
 export class Saver {
   readonly #parts: BucketParts;
   readonly #reader: Reader;
   readonly #ending: AbortSignal;
   #attempts = 0;
-  /** The key of a progress that names a damaged block. */
+  /** The key of a progress that names a damaged block, or that began before damage was found. */
   #spoiled: string | undefined;
-  /** The last damaged block that a backup has taken over from the one before; null if there was none. */
-  damage: string | null = null;
+  #isRedoing = false;
+  readonly #onDamage: (damage: Damage) => void;
 
-  constructor(parts: BucketParts, reader: Reader, ending: AbortSignal) {
+  /** `onDamage` is called for damage that a backup has gone on beside. */
+  constructor(
+    parts: BucketParts,
+    reader: Reader,
+    ending: AbortSignal,
+    onDamage: (damage: Damage) => void = () => {},
+  ) {
+    this.#onDamage = onDamage;
     this.#parts = parts;
     this.#reader = reader;
     this.#ending = ending;
@@ -38,6 +45,14 @@ export class Saver {
   /** Members change one at a time, so a log that has none of those of its last backup is a copy, and the original may still run. */
   owns({ owners }: BucketState): boolean {
     return this.#parts.replicated.members.some(({ uid }) => owners.includes(uid));
+  }
+
+  /** The next backup uploads all that the volume holds, also what the last one names. Do not call it during a backup. */
+  redo(): void {
+    if (this.#isRedoing) return;
+    this.#isRedoing = true;
+    this.#spoiled = this.#parts.log.tables.atEnd.bucket?.progress;
+    this.#parts.note('The bucket lacks records that the volumes still have, so they are uploaded again');
   }
 
   /** Gives the log a new folder. What it has saved so far stays where it is. */
@@ -69,26 +84,29 @@ export class Saver {
     };
     for (assertWanted(); replicated.commit < cut.offset; assertWanted()) await this.#pause(COMMIT_POLL_MS);
 
-    const { parent, lineage } = await this.#parentOf(state, cut.timeMs);
+    const { parent, lineage } = await this.#parentOf(state, cut);
     const objects = new Objects(stores, url, lineage);
     const head = { version: VERSION, timeMs: cut.timeMs, cluster: settings.cluster, ...lineage } as const;
     const stepBytes = settings.backupBytes * STEP_BACKUPS;
-    let damage: string | null = null;
-    const onDamage = ({ key }: Extent, error: Error): void => {
+    let damage: Damage | null = null;
+    const onDamage = ({ key }: Extent, error: Damage): void => {
       // The volumes still have the records of a newer block, so those are uploaded again.
-      if (!parent?.partitions.some(({ extents }) => extents.some((old) => old.key === key))) throw error;
-      damage = error.message;
+      if (!parent.partitions.some(({ extents }) => extents.some((old) => old.key === key))) throw error;
+      damage = error;
     };
     const parts = { log, cut, objects, stepBytes, assertWanted, onDamage };
-    let done: Progress | null = (await this.#progressOf(state, cut)) ?? parent;
+    let done =
+      (await this.#progressOf(state, cut)) ??
+      (this.#isRedoing ? fromTheVolume(cut, parent.partitions) : parent);
     let tables: Backup['tables'] | undefined;
     for (;;) {
       this.#attempts += 1;
       const stamp = newStamp(epoch, this.#attempts, random());
       const uploads = new Uploads(stores(url), state.folder, stamp);
+      let step: Pick<Backup, 'offset' | 'partitions'>;
       try {
         tables ??= await uploads.tables(await cut.tables());
-        done = await savePartitions({ ...parts, parent: done, uploads });
+        step = await savePartitions({ ...parts, parent: done, uploads });
         // A restore takes the newest backup that it finds, committed or not. So it is written last.
         await uploads.finished();
         // Uploads succeed into a bucket that was emptied meanwhile, too.
@@ -102,18 +120,21 @@ export class Saver {
         void uploads.discard(error);
         throw error;
       }
+      done = step;
       const isWhole = done.offset >= cut.offset;
       const key = (isWhole ? backupKey : progressKey)(state.folder, stamp);
-      const backup: Backup = { ...head, key, epoch: cut.epoch, tables, ...done };
-      await stores(url).put(key, await encodeBackup(backup));
+      const backup: Backup = { ...head, key, epoch: cut.epoch, tables, ...step };
+      await writeBackup(stores(url), backup);
       assertWanted();
       const { at: _, progress: __, ...before } = state;
       const saved = { url, owners: this.#owners(), backup: key, savedBelow: cut.offset, timeMs: cut.timeMs };
       const committed = command({ bucket: { ...before, ...(isWhole ? saved : { progress: key }) } });
       at = log.tables.atEnd.bucket?.at ?? at;
       await committed;
-      this.damage = damage ?? this.damage;
-      if (isWhole) return this.#reader.remember(url, backup);
+      if (damage !== null) this.#onDamage(damage);
+      if (!isWhole) continue;
+      this.#isRedoing = false;
+      return this.#reader.remember(url, backup);
     }
   }
 
@@ -130,19 +151,27 @@ export class Saver {
     }
   }
 
-  async #parentOf(state: BucketState, nowMs: number): Promise<{ parent: Backup | null; lineage: Lineage }> {
+  async #parentOf(state: BucketState, cut: Cut): Promise<Continued> {
+    const nowMs = cut.timeMs;
     const { url } = this.#parts.settings;
-    if (state.backup === null)
-      return { parent: null, lineage: { parent: null, origin: null, sources: {}, milestones: [] } };
+    if (state.backup === null) return { parent: fromTheVolume(cut, []), lineage: NO_LINEAGE };
     const pointer = await this.#locate(state, state.backup);
-    const parent = await this.#reader.backup(pointer);
-    const { key, origin, beganMs, sources } = parent;
+    let parent: Backup;
+    try {
+      parent = await this.#reader.backup(pointer);
+    } catch (error) {
+      if (!isDamage(error) || folderOf(state.backup) !== state.folder) throw error;
+      return await this.#standIn(state, cut, error);
+    }
+    const { key, sources } = parent;
     if (folderOf(key) === state.folder) {
       // The parent may come from memory. If only its own object is lost, the next backup replaces it.
-      if (!(await this.#exists(url, key)) && !(await this.#exists(url, parent.tables.key)))
-        throw damaged(this.#parts.stores(url), key, 'is missing');
-      const milestones = milestonesAfter(parent, nowMs, this.#parts.historyMs());
-      return { parent, lineage: { parent: key, origin, beganMs, sources, milestones } };
+      if (!(await this.#exists(url, key)) && !(await this.#exists(url, parent.tables.key))) {
+        await this.#parts.replicated.confirmLeadership();
+        this.#onDamage(damaged(this.#parts.stores(url), key, 'is missing'));
+        this.redo();
+      }
+      return { parent, lineage: this.#lineageAfter(parent, nowMs) };
     }
     await this.#pin(pointer, parent, state.folder);
     const folders = Object.entries({ ...sources, [folderOf(key)]: null }).map(([folder, at]) => {
@@ -159,6 +188,30 @@ export class Saver {
         milestones: [],
       },
     };
+  }
+
+  #lineageAfter(parent: Backup, nowMs: number): Lineage {
+    const { key, origin, beganMs, sources, lost } = parent;
+    const milestones = milestonesAfter(parent, nowMs, this.#parts.historyMs());
+    return { parent: key, origin, beganMs, sources, milestones, ...(lost && { lost }) };
+  }
+
+  /** For a last backup that cannot be read. */
+  async #standIn(state: BucketState, cut: Cut, damage: Damage): Promise<Continued> {
+    const { settings, stores, replicated, isSharedStore } = this.#parts;
+    const key = state.backup as string;
+    const earlier = await backupBefore(stores(settings.url), key);
+    if (earlier === null && !isSharedStore()) throw damage;
+    // A deposed leader's last backup may just have been swept.
+    await replicated.confirmLeadership();
+    this.#onDamage(damage);
+    const lineage = earlier ? this.#lineageAfter(earlier, cut.timeMs) : { ...NO_LINEAGE, parent: key };
+    // The volume has all that came after it.
+    if (earlier !== null && earlier.offset >= cut.first) return { parent: earlier, lineage };
+    const saved = standInExtents(cut, earlier, { key, timeMs: state.timeMs });
+    const isReferred = saved.some(({ extents }) => extents.some((extent) => extent.key === key));
+    const lost = [...(lineage.lost ?? []), key].slice(-LOST_MAX);
+    return { parent: fromTheVolume(cut, saved), lineage: isReferred ? { ...lineage, lost } : lineage };
   }
 
   /** The objects may have been copied to the configured URL. If they were not, only a restored log continues there. */
@@ -201,4 +254,12 @@ export class Saver {
   }
 }
 
-type Lineage = Pick<Backup, 'parent' | 'origin' | 'beganMs' | 'sources' | 'milestones'>;
+type Lineage = Pick<Backup, 'parent' | 'origin' | 'beganMs' | 'sources' | 'milestones' | 'lost'>;
+
+const NO_LINEAGE: Lineage = { parent: null, origin: null, sources: {}, milestones: [] };
+
+/** What the next backup continues. */
+interface Continued {
+  readonly parent: Progress;
+  readonly lineage: Lineage;
+}

@@ -25,10 +25,26 @@ export interface Store {
 /** The store of a URL. All share the endpoint and the credentials. */
 export type Stores = (url: string) => Store;
 
-export const unavailable = (detail: string): LoggerError => new LoggerError('bucket-unavailable', detail);
+export const unavailable = (detail: string, cause?: unknown): LoggerError =>
+  new LoggerError('bucket-unavailable', detail, { cause });
 
-export const isDamage = (error: unknown): error is LoggerError =>
-  error instanceof LoggerError && error.code === 'bucket-damaged';
+/** True if the store has answered that the whole bucket does not exist. */
+export const isBucketGone = (error: unknown): boolean =>
+  error instanceof LoggerError && (error.cause as Error | undefined)?.name === 'NoSuchBucket';
 
-export const damaged = (store: Store, key: string, problem: string): LoggerError =>
-  new LoggerError('bucket-damaged', `${store.url}/${key} ${problem}`);
+/** An object is missing or damaged. */
+export class Damage extends LoggerError {
+  readonly key: string;
+  readonly isMissing: boolean;
+
+  constructor(url: string, key: string, problem: string) {
+    super('bucket-damaged', `${url}/${key} ${problem}`);
+    this.key = key;
+    this.isMissing = problem === 'is missing';
+  }
+}
+
+export const isDamage = (error: unknown): error is Damage => error instanceof Damage;
+
+export const damaged = (store: Store, key: string, problem: string): Damage =>
+  new Damage(store.url, key, problem);

@@ -4,9 +4,9 @@
 import { type Backup, type Milestone, readBackup } from './backup.ts';
 import { collectKeys, type ReadList } from './extents.ts';
 import { backupsIn } from './find.ts';
-import { folderOf, isShared, partitionFolder, sharedFolder, stampOf } from './keys.ts';
+import { copyKeyOf, folderOf, isShared, partitionFolder, sharedFolder, stampOf } from './keys.ts';
 import { Objects } from './objects.ts';
-import { isDamage, type Store, type Stores } from './store.ts';
+import { type Damage, isDamage, type Store, type Stores } from './store.ts';
 
 const REMOVALS_AT_ONCE = 8;
 const MISSING_MAX = 10;
@@ -28,7 +28,7 @@ export interface Swept {
   /** Some keys that the newest backup names, but the bucket lacks. */
   readonly missing: readonly string[];
   /** About an object that could not be read; null if all could. */
-  readonly damage: Error | null;
+  readonly damage: Damage | null;
 }
 
 /** `head` is a committed backup, and `horizonKey` names it or one of its milestones. */
@@ -40,14 +40,19 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
   if (!(await backupsIn(store, folder)).includes(horizonKey))
     return { removed: 0, missing: [], damage: null };
   const horizon = await readBackup(store, horizonKey);
-  let removed = await removeIn(store, `${folder}/backups/`, (_, stamp) => stamp < limit);
+  let removed = await removeIn(
+    store,
+    `${folder}/backups/`,
+    (key, stamp) => stamp < limit && !head.lost?.includes(key),
+  );
   // Only now: a restore writes its pin and then checks that its backup is still there. One of the two sees the other.
   const kept = [horizon];
   for await (const name of store.list(`${folder}/pins/`))
     kept.push(await readBackup(store, `${folder}/pins/${name}`));
+  const copies = new Set([...kept.map(({ key }) => key), ...(head.lost ?? [])].map(copyKeyOf));
   const objects = new Objects(stores, url, head);
   const missing: string[] = [];
-  let damage: Error | null = null;
+  let damage: Damage | null = null;
   const noteDamage = (error: unknown): void => {
     if (!isDamage(error)) throw error;
     damage ??= error;
@@ -67,7 +72,7 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
         return [];
       });
     const keysOf = (backup: Backup): Promise<Set<string>> => collect(backup, list);
-    const needed = await Promise.all(kept.map(keysOf));
+    const needed = [copies, ...(await Promise.all(kept.map(keysOf)))];
     const unseen = await keysOf(head);
     removed += await removeIn(store, path, (key, stamp) => {
       unseen.delete(key);

@@ -4,7 +4,7 @@ import { Blocks } from './blocks.ts';
 import type { Extent } from './extents.ts';
 import { isShared } from './keys.ts';
 import type { Objects } from './objects.ts';
-import { isDamage } from './store.ts';
+import { type Damage, isDamage } from './store.ts';
 import type { Uploads } from './uploads.ts';
 
 /** Less than this is not worth an object. */
@@ -28,7 +28,7 @@ export interface TidyParts {
   readonly objects: Objects;
   readonly uploads: Uploads;
   /** Throws, unless the block may stay as it is. */
-  readonly onDamage: (block: Extent, error: Error) => void;
+  readonly onDamage: (block: Extent, error: Damage) => void;
 }
 
 /** The same records in at most `ROOTS_MAX` extents. Only damaged blocks stay in a shared object, where they can be put back. */

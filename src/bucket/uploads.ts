@@ -2,8 +2,8 @@
 // read or named only after `finished`.
 import { crc32c } from '@node-rs/crc32';
 import { inTurns, type Steps } from '../lib/turns.ts';
-import { type Block, writeBlock } from './blocks.ts';
-import { type Extent, summaryOf } from './extents.ts';
+import { type Block, firstTimeOf, writeBlock } from './blocks.ts';
+import { areExtents, type Extent, summaryOf } from './extents.ts';
 import { partitionFolder, sharedFolder } from './keys.ts';
 import type { Bytes } from './objects.ts';
 import type { Store } from './store.ts';
@@ -38,7 +38,7 @@ export class Uploads {
     }
     const summary = summaryOf(extents);
     const at = summary.batchBytes;
-    const size = bytes.write(JSON.stringify(extents), at);
+    const size = bytes.write(listText(extents), at);
     await this.#put(key, bytes.subarray(0, at + size));
     return { ...summary, depth: 1, key, at, size, crc: crc32c(bytes.subarray(at, at + size)) };
   }
@@ -58,7 +58,7 @@ export class Uploads {
     return {
       ...summaryOf(extents),
       depth,
-      ...(await this.#whole(key, Buffer.from(JSON.stringify(extents)))),
+      ...(await this.#whole(key, Buffer.from(listText(extents)))),
     };
   }
 
@@ -116,6 +116,11 @@ export class Uploads {
   }
 }
 
+function listText(extents: readonly Extent[]): string {
+  if (!areExtents(extents)) throw new Error(`a list of ${extents.length} extents could not be read again`);
+  return JSON.stringify(extents);
+}
+
 /** An extent as JSON, without its key, is shorter. */
 const EXTENT_MAX_BYTES = 256;
 
@@ -130,7 +135,19 @@ function* layOut(key: string, blocks: readonly Block[]): Steps<{ bytes: Buffer; 
     const { from, to, size, timeMs } = block;
     const target = bytes.subarray(at, at + size);
     writeBlock(block, target);
-    extents.push({ from, to, batchBytes: size, timeMs, depth: 0, key, at, size, crc: crc32c(target) });
+    const firstMs = firstTimeOf(block);
+    extents.push({
+      from,
+      to,
+      batchBytes: size,
+      timeMs,
+      ...(firstMs !== undefined && { firstMs }),
+      depth: 0,
+      key,
+      at,
+      size,
+      crc: crc32c(target),
+    });
     if (Math.floor((at + size) / COPY_STEP_BYTES) > Math.floor(at / COPY_STEP_BYTES)) yield;
     at += size;
   }

@@ -9,7 +9,7 @@ import { Compactor } from './compactor.ts';
 import { Expiry } from './expiry.ts';
 import { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
-import type { LogRetention, Retention } from './policy.ts';
+import { backupBytesOf, type LogRetention, type Retention } from './policy.ts';
 import { Reclaimer } from './reclaim.ts';
 import { SavedExpiry } from './saved-expiry.ts';
 
@@ -117,14 +117,21 @@ export class Cleaner {
   }
 
   /** Compacts the partitions that are due, one after another. One that fails does not hold up the others. */
-  async compact(): Promise<void> {
-    if (!this.#isOnDuty) return;
+  async compact(retention?: LogRetention): Promise<void> {
+    const { log } = this.#parts;
+    const partitions = this.#isOnDuty ? partitionsOf(this.#parts) : [];
+    this.#compactor.keepFor(partitions);
     const failures: unknown[] = [];
-    const isPressed = (): boolean =>
-      this.#parts.log.isTight || this.#kept.totalBytes > this.#kept.limitBytes / 2;
-    for (const partition of partitionsOf(this.#parts)) {
+    const pressure = {
+      isPressed: (): boolean =>
+        log.tables.committed.bucket === null &&
+        (log.isTight || this.#kept.totalBytes > this.#kept.limitBytes / 2),
+      // One backup can be uploaded while the next is written.
+      unsavedMaxBytes: 2 * backupBytesOf(retention?.maxBytes ?? 0),
+    };
+    for (const partition of partitions) {
       if (!partition.settings.compacts) continue;
-      await this.#work(() => this.#compactor.run(this.#hurried(partition), isPressed)).catch((error) =>
+      await this.#work(() => this.#compactor.run(this.#hurried(partition), pressure)).catch((error) =>
         failures.push(error),
       );
     }

@@ -3,8 +3,10 @@ export { Cleaner, type CleanerFigures } from './cleaner.ts';
 export { type CleanerSizes, DEFAULT_SIZES } from './parts.ts';
 export {
   agreedRetention,
+  backupBytesOf,
   type KeepSettings,
   leavesBucket,
   type MemberSettings,
   type Retention,
+  sharesStore,
 } from './policy.ts';

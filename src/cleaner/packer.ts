@@ -66,7 +66,7 @@ export class Packer {
       packBytes * Math.min(GROWTH_MAX, Math.ceil(wantedBytes / packBytes / PACKS_WANTED_MAX) || 1);
   }
 
-  /** Resolves with the end of the pack once the table has it. Rejects with SupersededError if the table ignored it. */
+  /** Resolves with the end of the pack once the table has it, or at once if compaction would change nothing in it. Rejects with SupersededError if the table ignored it. */
   pack(partition: Partition, order: PackOrder): Promise<TopicOffset> {
     const { number } = partition.place;
     const run = (): Promise<TopicOffset> => this.#pack(partition, order);
@@ -78,7 +78,7 @@ export class Packer {
   async #pack({ place, asOf: settingsAsOf }: Partition, order: PackOrder): Promise<TopicOffset> {
     const { log, replicated, appends } = this.#parts;
     const asOf = replicated.commit;
-    const { start, packs, configuredAt } = log.partition(place).committed;
+    const { start, packs, packedBelow, configuredAt } = log.partition(place).committed;
     if (configuredAt >= settingsAsOf) throw new SupersededError();
     // Compaction frees nothing by itself, so it must not take the space with which segments are freed.
     if (order.thin && !log.hasRoomToCompact) throw new LoggerError('disk-full');
@@ -91,7 +91,9 @@ export class Packer {
       order,
     );
     const { from, to, batches, sizeBytes } = draft;
-    const isSame = from >= (replaced[0]?.from ?? Infinity) && to === replaced[0]?.to && !draft.isThinned;
+    // Packs must follow each other, so records where they were appended are copied even if all stay.
+    const isSame =
+      !draft.isThinned && to <= packedBelow && replaced.filter((pack) => pack.from < to).length <= 1;
     if (order.thin && isSame) return to;
     const last = batches.at(-1);
     const maxTimestampMs = last ? readHeader(last, 0).maxTimestampMs : 0;

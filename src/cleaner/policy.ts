@@ -30,6 +30,8 @@ export interface Retention extends LogRetention {
 /** What one logger's variables say. */
 export interface KeepSettings extends Retention {
   readonly bucket: 'none' | 'set' | 'off';
+  /** A digest of its bucket's URL and endpoint. */
+  readonly store?: string;
 }
 
 /** `unheard`: not connected since this logger started. `older`: its version does not announce its settings. */
@@ -75,6 +77,11 @@ export function agreedRetention(
 export const leavesBucket = (members: readonly MemberSettings[]): boolean =>
   members.length > 0 && members.every((member) => typeof member !== 'string' && member.bucket === 'off');
 
+/** False if this logger may be the odd one out, whose bucket only looks emptied. */
+export const sharesStore = (own: KeepSettings, members: readonly MemberSettings[]): boolean =>
+  members.filter((member) => typeof member !== 'string' && member.store === own.store).length >=
+  majorityOf(members.length);
+
 /** Infinity means no limit. */
 export interface Limits {
   readonly ageMs: number;
@@ -118,3 +125,10 @@ export function dueOf(
     isFull && retention.maxBytes > 0 ? Math.max(1, retention.maxBytes - heldBackBytes) : retention.maxBytes;
   return { bySizeBelow: endOfDue(maxBytes, 0), byAgeBelow: endOfDue(0, retention.maxAgeMs) };
 }
+
+/** About two seconds of the highest rate. With fewer partitions than 256, each gets an object of its own. */
+const BACKUP_MAX_BYTES = 64 * 1024 * 1024;
+
+/** A backup begins when this much is unsaved: the oldest segment must be saved before it is due. */
+export const backupBytesOf = (maxBytes: number): number =>
+  Math.min(BACKUP_MAX_BYTES, maxBytes / 4 || Infinity);

@@ -1,5 +1,6 @@
 // Frees the space of records that are no longer wanted: copies the others out of the oldest segment, then allows its deletion.
 
+import { LoggerError } from '../errors.ts';
 import { binarySearch } from '../lib/binary-search.ts';
 import type { LogOffset, SegmentSpan, TopicOffset } from '../log/index.ts';
 import type { Packer } from './packer.ts';
@@ -141,9 +142,12 @@ export class Reclaimer {
     }
     const ends: TopicOffset[] = [];
     for (const { place } of partitionsOf(this.#parts)) ends[place.number] = firstKept.startOf(place);
-    await appends.command({
-      deleteBelow: { offset: firstKept.base, ends: Array.from(ends, (end) => end ?? 0) },
+    const deleteBelow = { offset: firstKept.base, ends: Array.from(ends, (end) => end ?? 0) };
+    await log.confirmSaved(deleteBelow.offset, deleteBelow.ends).catch((error: unknown) => {
+      // During an outage, what the bucket has confirmed once goes before appends are refused.
+      if (!(log.isTight && error instanceof LoggerError && error.code === 'bucket-unavailable')) throw error;
     });
+    await appends.command({ deleteBelow });
     return log.tables.committed.packs.floor.offset > floor.offset;
   }
 

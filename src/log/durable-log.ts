@@ -255,6 +255,10 @@ export class DurableLog implements SharedLog {
     this.#parts.partitionReader.bucket = bucket;
   }
 
+  async confirmSaved(offset: LogOffset, ends: readonly number[]): Promise<void> {
+    await this.#parts.partitionReader.requireBucket().confirm(offset, ends);
+  }
+
   /** As of the commit offset. */
   partitions(): LogPartition[] {
     const { committed } = this.tables;

@@ -323,6 +323,9 @@ export interface StoredPartition {
 /** A log that can be read by partition. */
 export interface SharedLog extends Log {
   partition(place: PartitionPlace): StoredPartition;
+  /** See `OldRecords.confirm`. */
+  confirmSaved(offset: LogOffset, ends: readonly TopicOffset[]): Promise<void>;
+  bytesFrom(offset: LogOffset): number;
   readonly layout: LogLayout;
   /** True if the volume is full or nearly so. */
   readonly isTight: boolean;

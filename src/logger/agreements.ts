@@ -6,10 +6,11 @@ import { messageOf } from '../errors.ts';
 import { topicIdOf } from '../kafka/index.ts';
 import { type DurableLog, FORMAT_MAX } from '../log/index.ts';
 import type { DefaultName, WireTransport } from '../peers/index.ts';
+import type { DeclaredTopic } from '../service/index.ts';
 import { DefaultTopic } from './default-topic.ts';
 import type { ReplicationDriver } from './driver/index.ts';
 import { FormatGate } from './format-gate.ts';
-import { MemberProfiles } from './member-settings.ts';
+import { digestOf, MemberProfiles } from './member-settings.ts';
 import { PeerNotes } from './peer-notes.ts';
 
 const UPDATE_MS = 1000;
@@ -28,6 +29,8 @@ export interface Agreements {
   readonly format: FormatGate;
   readonly defaultTopic: DefaultTopic;
   readonly profiles: MemberProfiles;
+  /** Announces this logger's declared topics. Returns whether a majority of the members declares the same. */
+  declare(topics: readonly DeclaredTopic[]): boolean;
 }
 
 /** Call it before the driver starts. */
@@ -40,11 +43,13 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
   );
   const members = (): string[] => replicated.members.map((member) => member.id);
   const profiles = new MemberProfiles(id, members);
+  let declares: string | undefined;
   const announce = (defaultName: DefaultName | null): void => {
     const profile = {
       maxFormat: FORMAT_MAX,
       topicSetting: setting,
       keeps,
+      ...(declares && { declares }),
       ...(defaultName && { defaultName }),
     };
     profiles.heard(id, profile);
@@ -87,5 +92,11 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     clearInterval(timer);
     return notes.save();
   });
-  return { format, defaultTopic, profiles };
+  const declare = (topics: readonly DeclaredTopic[]): boolean => {
+    const before = declares;
+    declares = digestOf(topics);
+    if (declares !== before) announce(notes.value.defaultName);
+    return profiles.isMajority((profile) => profile.declares === declares);
+  };
+  return { format, defaultTopic, profiles, declare };
 }

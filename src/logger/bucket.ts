@@ -1,6 +1,7 @@
 // Connects a logger to its bucket. src/bucket and the S3 client are loaded only if there is one.
 import { randomBytes } from 'node:crypto';
 import type { Bucket } from '../bucket/index.ts';
+import { backupBytesOf } from '../cleaner/index.ts';
 import { BUCKET_OFF, type LoggerConfig } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
 import { realClock } from '../lib/clock.ts';
@@ -12,10 +13,6 @@ import { bucketMeter } from './metrics/bucket-meter.ts';
 import { followBackup, otherLogsCheck, type Reached, restoreSource } from './restore.ts';
 import type { Storage } from './storage.ts';
 
-/** About two seconds of the highest rate. With fewer partitions than 256, each gets an object of its own. */
-const BACKUP_MAX_BYTES = 64 * 1024 * 1024;
-/** Of `DLOG_RETENTION_BYTES`: the oldest segment must be saved before it is due. */
-const BACKUP_SHARE = 0.25;
 /** A server that restarts, or one failed upload, is no reason for a warning. */
 const PROBLEM_MS = 10_000;
 /** As in the chart's alert: a backup is old when two in a row have failed. */
@@ -106,7 +103,7 @@ function startBucket(
     url,
     cluster: config.cluster,
     backupMs: config.bucketBackupMs,
-    backupBytes: Math.min(BACKUP_MAX_BYTES, config.retentionBytes * BACKUP_SHARE || Infinity),
+    backupBytes: backupBytesOf(config.retentionBytes),
   };
   const bucket = new code.Bucket(
     {

@@ -27,3 +27,17 @@ export async function declaredTopics({ topics, topicsFile }: Sources): Promise<D
 /** While the file cannot be used, nothing is created. */
 export const isDeclared = async (sources: Sources, topic: string): Promise<boolean> =>
   (await declaredTopics(sources).catch(() => [])).some(({ name }) => name === topic);
+
+/**
+ * Settings can delete records, so no single logger's count: those topics wait until `declare` finds a majority with the same. Call it on
+ * every logger. Rejects like `declaredTopics`.
+ */
+export async function agreedTopics(
+  sources: Sources,
+  declare: (topics: readonly DeclaredTopic[]) => boolean,
+): Promise<{ readonly agreed: DeclaredTopic[]; readonly waiting: string[] }> {
+  const all = await declaredTopics(sources);
+  const configured = all.filter(({ settings = {} }) => Object.keys(settings).length > 0);
+  const waiting = declare(configured) ? [] : configured.map(({ name }) => name);
+  return { agreed: all.filter(({ name }) => !waiting.includes(name)), waiting };
+}

@@ -1,16 +1,25 @@
 // The settings by which each member would delete records, as their profiles announce them. cleaner/policy.ts combines them.
+import { hash } from 'node:crypto';
 import type { KeepSettings, MemberSettings } from '../cleaner/index.ts';
 import { BUCKET_OFF, type LoggerConfig } from '../config.ts';
 import { MEMBERS_MAX } from '../limits.ts';
 import type { Profile } from '../peers/index.ts';
+import { majorityOf } from '../replica/index.ts';
 
-/** `hasBucket`: also true if only a restore has named one. */
-export const keepSettingsOf = (config: LoggerConfig, hasBucket: boolean): KeepSettings => ({
+export const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64url');
+
+/** `url` is that of its bucket, which a restore may have named too. */
+export const keepSettingsOf = (
+  config: LoggerConfig,
+  url: string | undefined,
+  env: NodeJS.ProcessEnv,
+): KeepSettings => ({
   maxBytes: config.retentionBytes,
   maxAgeMs: config.retentionMs,
   bucketAgeMs: config.bucketRetentionMs,
   historyMs: config.bucketHistoryMs,
-  bucket: hasBucket ? 'set' : config.bucketUrl === BUCKET_OFF ? 'off' : 'none',
+  bucket: url ? 'set' : config.bucketUrl === BUCKET_OFF ? 'off' : 'none',
+  ...(url && { store: digestOf([url, env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL || '']) }),
 });
 
 export class MemberProfiles {
@@ -32,11 +41,15 @@ export class MemberProfiles {
   }
 
   /** Of each member; undefined if it has not been connected since this logger started. */
-  get all(): (Profile | undefined)[] {
+  get #all(): (Profile | undefined)[] {
     return this.#members().map((id) => this.#profiles.get(id));
   }
 
+  isMajority(has: (profile: Profile) => boolean): boolean {
+    return this.#all.filter((profile) => profile && has(profile)).length >= majorityOf(this.#all.length);
+  }
+
   get keepSettings(): MemberSettings[] {
-    return this.all.map((profile) => (profile === undefined ? 'unheard' : (profile.keeps ?? 'older')));
+    return this.#all.map((profile) => (profile === undefined ? 'unheard' : (profile.keeps ?? 'older')));
   }
 }

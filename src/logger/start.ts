@@ -117,7 +117,7 @@ async function build(
   const cluster = await joinCluster(context, { label, seed: bucket?.seed }, stack);
   const { election, transport, replicated } = cluster;
   const rename = (to: string): Promise<void> => service.renameDefaultTopic(to);
-  const keeps = keepSettingsOf(config, bucket !== null);
+  const keeps = keepSettingsOf(config, bucket?.url, process.env);
   const agreements = await agree(
     { config, out, log: opened.log, transport, replicated, keeps, rename },
     stack,
@@ -137,7 +137,7 @@ async function build(
   await serve({ context, instruments, kubernetes, cluster, service, backups }, stack);
   replicated.start();
   for (const job of storage.jobs()) storage.runner.start(job);
-  keepUp(context, kubernetes, cluster, service, stack);
+  keepUp(context, kubernetes, cluster, service, agreements, stack);
   out.info(
     {
       event: 'started',

@@ -9,6 +9,7 @@ import {
   leavesBucket,
   type MemberSettings,
   type Retention,
+  sharesStore,
 } from '../cleaner/index.ts';
 import { LoggerError, messageOf } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -57,10 +58,20 @@ export class Storage {
   };
 
   /** What a bucket needs of the rest of the storage. */
-  get bucketParts(): Pick<BucketParts, 'log' | 'replicated' | 'clock' | 'command' | 'historyMs'> {
-    const { log, replicated, clock } = this.#parts;
+  get bucketParts(): Pick<
+    BucketParts,
+    'log' | 'replicated' | 'clock' | 'command' | 'historyMs' | 'isSharedStore'
+  > {
+    const { log, replicated, clock, own, members } = this.#parts;
     const command: BucketParts['command'] = (...commands) => this.appends.command(...commands);
-    return { log, replicated, clock, command, historyMs: () => this.retention().historyMs };
+    return {
+      log,
+      replicated,
+      clock,
+      command,
+      historyMs: () => this.retention().historyMs,
+      isSharedStore: () => sharesStore(own, members()),
+    };
   }
 
   useBucket(bucket: Bucket): void {
@@ -77,7 +88,7 @@ export class Storage {
       { name: 'Expiry', everyMs, work: () => cleaner.expire(retention()) },
       { name: 'Expiry in the bucket', everyMs, work: () => cleaner.expireSaved(retention()) },
       { name: 'Reclaiming space', everyMs, work: () => cleaner.reclaim(retention()) },
-      { name: 'Compaction', everyMs, work: () => cleaner.compact() },
+      { name: 'Compaction', everyMs, work: () => cleaner.compact(retention()) },
       { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
     ];
   }

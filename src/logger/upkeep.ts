@@ -4,8 +4,9 @@ import type { Kubernetes } from '../kubernetes/index.ts';
 import { watchFitness } from '../leadership/index.ts';
 import { everySecond } from '../lib/periodic.ts';
 import { keepTopics, type Service } from '../service/index.ts';
+import type { Agreements } from './agreements.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
-import { declaredTopics } from './declared-topics.ts';
+import { agreedTopics } from './declared-topics.ts';
 import { topicsCheck } from './health/checks.ts';
 import { checkHealth } from './health/index.ts';
 
@@ -15,6 +16,7 @@ export function keepUp(
   { wantedMembers }: Kubernetes,
   { replicated, history, reports, label }: Cluster,
   service: Service,
+  { declare }: Agreements,
   stack: AsyncDisposableStack,
 ): void {
   const { config, out, opened, recent, health } = context;
@@ -61,7 +63,12 @@ export function keepUp(
       out.info({ event: 'declared-topic', topic }, `Created the declared topic ${topic}, which was missing`);
     everySecond(
       async () => {
-        obstacles = await keepTopics(() => declaredTopics(config), service, onCreated);
+        const topics = agreedTopics(config, declare);
+        const { waiting } = await topics.catch(() => ({ waiting: [] }));
+        const found = await keepTopics(async () => (await topics).agreed, service, onCreated);
+        const isWaiting = waiting.length > 0 && service.leadership().leading;
+        const wait = `${waiting.join(', ')}: a majority of the members must declare the same settings`;
+        obstacles = isWaiting ? [wait, ...found] : found;
       },
       logged('error', 'Declared topics cannot be applied'),
       signal,

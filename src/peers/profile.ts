@@ -15,9 +15,12 @@ export interface Profile {
   readonly topicSetting?: string;
   /** The name in force. Absent until it has led or heard of one. */
   readonly defaultName?: DefaultName;
+  /** A digest of the topics that it declares with settings. */
+  readonly declares?: string;
   /** The variables by which it would delete records: see cleaner/policy.ts. */
   readonly keeps?: Readonly<Record<'maxBytes' | 'maxAgeMs' | 'bucketAgeMs' | 'historyMs', number>> & {
     readonly bucket: 'none' | 'set' | 'off';
+    readonly store?: string;
   };
 }
 
@@ -29,6 +32,7 @@ const PROFILE: FieldsOf<Profile> = {
   maxFormat: positive,
   topicSetting: optional(text),
   defaultName: optional(isDefaultName),
+  declares: optional(text),
   keeps: optional(
     object({
       maxBytes: whole,
@@ -36,6 +40,7 @@ const PROFILE: FieldsOf<Profile> = {
       bucketAgeMs: whole,
       historyMs: whole,
       bucket: oneOf('none', 'set', 'off'),
+      store: optional(text),
     }),
   ),
 };

@@ -6,6 +6,7 @@ const READER = 'src/log/partitions/partition-reader.ts';
 const RETENTION = 'src/log/retention.ts';
 const EXPIRY = 'src/cleaner/expiry.ts';
 const POLICY = 'src/cleaner/policy.ts';
+const PASS = 'src/cleaner/pass.ts';
 const COMPACTOR = 'src/cleaner/compactor.ts';
 
 const table: Command = { tests: ['test/unit/log/tables/pack-table.test.ts'] };
@@ -100,12 +101,12 @@ const FAULTS: Readonly<
     'shortRetention',
   ],
   'compaction removes the last value of a key': [
-    COMPACTOR,
+    PASS,
     'keys.get(key) <= offset',
     'keys.get(key) < offset',
     'compactedKey',
   ],
-  'compaction removes the last record': [COMPACTOR, 'offset >= below - 1', 'offset >= below', 'tombstones'],
+  'compaction removes the last record': [PASS, 'offset >= below - 1', 'offset >= below', 'tombstones'],
   'a tombstone goes at once': [
     COMPACTOR,
     'tombstones.sinceMs + settings.deleteRetentionMs',

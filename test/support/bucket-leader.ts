@@ -35,6 +35,7 @@ export async function leaderIn(
   const parts = {
     settings: { url, cluster: 'c', backupMs: 1000, backupBytes: Infinity },
     historyMs: () => 1000,
+    isSharedStore: () => true,
     stores,
     log,
     replicated: {
@@ -55,7 +56,8 @@ export async function leaderIn(
     note() {},
   };
   const reader = new Reader(stores);
-  const saver = new Saver(parts, reader, new AbortController().signal);
+  const damages: Error[] = [];
+  const saver = new Saver(parts, reader, new AbortController().signal, (damage) => damages.push(damage));
   if (takesFolder) await saver.takeFolder();
   return {
     log,
@@ -63,6 +65,7 @@ export async function leaderIn(
     parts,
     appendBatch: append,
     saver,
+    damages,
     members,
     command: parts.command,
     append: (value: string, topic = 0) =>

@@ -67,6 +67,8 @@ export interface OldRecords {
   offsetAt(id: string, timeMs: number): Promise<number | null>;
   /** Where the saved records begin that are not older than `sinceMs`, or the last `bytes` of them, whichever is later. */
   startWithin(id: string, sinceMs: number, bytes: number): Promise<number>;
+  /** Resolves if the bucket still has what the log holds below this log offset, where the partitions have these `ends`, by number. */
+  confirm(offset: number, ends: readonly number[]): Promise<void>;
   /** About the size of the batches in the span. */
   sizeOf(id: string, span: OffsetSpan): Promise<number>;
 }

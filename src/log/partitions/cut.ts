@@ -29,7 +29,7 @@ export interface LogPartition extends PartitionPlace {
 
 export interface CutPartition
   extends PartitionPlace,
-    Pick<PartitionPacks, 'start' | 'packedBelow' | 'packs'> {
+    Pick<PartitionPacks, 'start' | 'packedBelow' | 'packs' | 'gapsBelow'> {
   readonly id: string;
   readonly topic: string;
   readonly index: number;
@@ -65,7 +65,7 @@ export function cutOf(
   const partitions = Array.from(table.places(), ({ number, createdAt }): CutPartition => {
     const place = { number, createdAt };
     const { topicId = '', index = 0 } = table.partitionOf(number) ?? {};
-    const { start, packedBelow, packs } = table.packs.of(place);
+    const { start, packedBelow, packs, gapsBelow } = table.packs.of(place);
     return {
       ...place,
       id: partitionIdIn(table, place) as string,
@@ -75,6 +75,7 @@ export function cutOf(
       start,
       packedBelow,
       packs,
+      gapsBelow,
       end: table.endOf(number, end),
       offsetAtFirst: startIn(segments.first, place),
     };

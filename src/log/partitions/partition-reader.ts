@@ -85,12 +85,16 @@ export class PartitionReader {
   async saved<T>(partition: PartitionPlace, ask: (bucket: OldRecords, id: string) => Promise<T>): Promise<T> {
     const id = partitionIdIn(this.#content.tables.topics.committed, partition);
     if (id === null) throw new LoggerError('not-ready', 'the topic was deleted during the read');
+    return await ask(this.requireBucket(), id);
+  }
+
+  requireBucket(): OldRecords {
     if (this.bucket === null)
       throw new LoggerError(
         'bucket-unavailable',
         'these records are in a bucket, but this logger has no DLOG_BUCKET_URL',
       );
-    return await ask(this.bucket, id);
+    return this.bucket;
   }
 
   /** Null if the first record of this time is not one of those that only the bucket has. */

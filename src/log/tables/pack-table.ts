@@ -44,7 +44,11 @@ export const hasOwnRetention = ({ retentionMs, retentionBytes, compacts }: Topic
   retentionMs !== null || retentionBytes !== null || compacts;
 
 /** The lowest offset from which on the log itself holds a partition. Below it, what no pack holds is in the bucket. */
-export function localFirstOf({ start, packedBelow, packs }: PartitionPacks): TopicOffset {
+export function localFirstOf({
+  start,
+  packedBelow,
+  packs,
+}: Pick<PartitionPacks, 'start' | 'packedBelow' | 'packs'>): TopicOffset {
   let first = packedBelow;
   for (let at = packs.length - 1; packs[at]?.to === first; at -= 1) first = packs[at]?.from ?? first;
   return Math.max(start, first);

@@ -6,7 +6,7 @@ import { encodeBatch, stampBatch } from '../../../src/batch/index.ts';
 import { type Backup, encodeBackup, readBackup } from '../../../src/bucket/backup.ts';
 import { collectKeys, type Extent, offsetKeeping, within } from '../../../src/bucket/extents.ts';
 import { findBackup } from '../../../src/bucket/find.ts';
-import { sourceOf } from '../../../src/bucket/keys.ts';
+import { copyKeyOf, sourceOf } from '../../../src/bucket/keys.ts';
 import { Objects } from '../../../src/bucket/objects.ts';
 import { Reader } from '../../../src/bucket/reader.ts';
 import { sweep } from '../../../src/bucket/sweep.ts';
@@ -27,10 +27,11 @@ test('510 quiet partitions share one object in each backup, and end up with one 
   for (const round of numbers(16)) {
     for (const number of all) leader.append(round, number);
     head = await leader.save();
-    if (round === '14') assert.equal(bucket.objects.size, 15 * 3, 'a backup, its tables and its records');
+    if (round === '14')
+      assert.equal(bucket.objects.size, 15 * 4, 'a backup, its copy, its tables and its records');
   }
   await sweep(bucket.stores, URL, head, head.key);
-  assert.equal(bucket.objects.size, 510 + 2);
+  assert.equal(bucket.objects.size, 510 + 3);
   assert.deepEqual(await valuesIn(bucket, head, 510), numbers(16));
   assert.ok(
     JSON.stringify(leader.log.tables.committed.packs).length < 500,
@@ -113,7 +114,7 @@ test('the sweep deletes expired records and deleted topics, and leaves what a lo
   await sweep(bucket.stores, URL, head, head.key);
   assert.deepEqual(
     [...bucket.objects.keys()],
-    [note, head.tables.key, head.key].map((one) => `${URL}/${one}`),
+    [note, head.tables.key, copyKeyOf(head.key), head.key].map((one) => `${URL}/${one}`),
   );
 });
 

@@ -190,7 +190,7 @@ test('the age of the backup counts from the last moment at which everything was 
 });
 
 /** Each topic has one saved record, in an object of its own. */
-async function savedTopics(...retentionsMs: number[]) {
+async function savedTopics(retentionsMs: number[], laterMs = 0) {
   const memory = new MemoryBucket();
   const leader = await leaderIn(memory);
   leader.clock.ms = 1000 * MINUTE_MS;
@@ -200,6 +200,8 @@ async function savedTopics(...retentionsMs: number[]) {
     await leader.command({ create: { name: `t${at}`, id: `t${at}`, numbers: [at + 1], settings } });
     leader.append('large'.padEnd(300_000), at + 1);
   }
+  leader.clock.ms += laterMs;
+  if (laterMs > 0) leader.append('later', 1);
   const { partitions } = await leader.save();
   const startOf = (id: string) => leader.log.partitions().find((one) => one.id === id).start;
   const cleaner = new Cleaner({ ...leader.parts, appends: leader, sizes: DEFAULT_SIZES });
@@ -216,10 +218,9 @@ async function savedTopics(...retentionsMs: number[]) {
 }
 
 test('a damaged object does not stop the retention of other partitions', async () => {
-  const { memory, leader, partitions, startOf, bucket, expire } = await savedTopics(100 * MINUTE_MS, 1000);
+  const { memory, partitions, startOf, bucket, expire } = await savedTopics([1000, 1000], 5000);
   const [{ key }] = partitions[1].extents;
   memory.objects.delete(`${URL}/${key}`);
-  leader.clock.ms += 5000;
   await expire();
   assert.equal(startOf('t1-0'), 1);
   assert.ok(bucket.damage.includes(key));
@@ -227,8 +228,8 @@ test('a damaged object does not stop the retention of other partitions', async (
 });
 
 test('a short retention does not make the leader look at partitions with a long one as often', async (t) => {
-  const { leader, startOf, expire } = await savedTopics(100 * MINUTE_MS, 1000);
-  const looks = t.mock.method(Reader.prototype, 'offsetAt');
+  const { leader, startOf, expire } = await savedTopics([100 * MINUTE_MS, 1000]);
+  const looks = t.mock.method(Reader.prototype, 'startWithin');
   const looksAt = (id: string) => looks.mock.calls.filter((call) => call.arguments[1] === id).length;
   await expire();
   leader.clock.ms += 5000;

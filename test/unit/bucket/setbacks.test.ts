@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Backup } from '../../../src/bucket/backup.ts';
 import { Bucket, findBackup, folderOf, listBackups, Reader } from '../../../src/bucket/index.ts';
-import { pinKey } from '../../../src/bucket/keys.ts';
+import { copyKeyOf, pinKey } from '../../../src/bucket/keys.ts';
 import { Saver } from '../../../src/bucket/saver.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
 import { sweep } from '../../../src/bucket/sweep.ts';
@@ -113,7 +113,7 @@ test('backups go on beside a damaged shared block, which is named and kept for i
     leader.append(value.padEnd(Number(value) < 20 ? 0 : LARGE_BYTES));
     head = await leader.save();
   }
-  assert.ok(leader.saver.damage.includes(key));
+  assert.equal(leader.damages.at(-1).key, key);
   assert.ok(head.partitions[0].extents[0].depth > 1, 'an index names the block');
   await sweep(bucket.stores, URL, head, head.key);
   assert.ok(bucket.objects.has(`${URL}/${key}`));
@@ -154,7 +154,7 @@ test('a log that may only read its source says which pin it needs, and takes one
   assert.deepEqual(await valuesIn(bucket, await restored.save(), 0, url), ['0', '1']);
 });
 
-test('no backup continues one whose objects were all lost, so that none is taken for complete', async () => {
+test('a backup whose parent has lost all its objects uploads the volume again, and reports that', async () => {
   const bucket = new MemoryBucket();
   const leader = await leaderIn(bucket);
   leader.append('0');
@@ -164,8 +164,8 @@ test('no backup continues one whose objects were all lost, so that none is taken
   assert.deepEqual(await valuesIn(bucket, head), ['0', '1'], 'a lost backup alone is replaced');
   bucket.objects.clear();
   leader.append('2');
-  await assert.rejects(leader.save(), { code: 'bucket-damaged', message: `${URL}/${head.key} is missing` });
-  assert.deepEqual([leader.log.tables.atEnd.bucket.savedBelow, bucket.objects.size], [head.offset, 0]);
+  assert.deepEqual(await valuesIn(bucket, await leader.save()), ['0', '1', '2']);
+  assert.equal(leader.damages.at(-1).message, `${URL}/${head.key} is missing`);
 });
 
 test('a first backup begins anew if the bucket is emptied between its steps', async () => {
@@ -235,7 +235,8 @@ test('a damaged backup is named, and hides no other from a listing, but a restor
   const bucket = new MemoryBucket();
   const [leader, other] = [await leaderIn(bucket), await leaderIn(bucket)];
   const [earlier, last, others] = [await leader.save(), await leader.save(), await other.save()];
-  bucket.objects.set(`${URL}/${last.key}`, Buffer.from('broken'));
+  for (const key of [last.key, copyKeyOf(last.key)])
+    bucket.objects.set(`${URL}/${key}`, Buffer.from('broken'));
   for (const [from, keys] of [
     [`${URL}/${folderOf(last.key)}`, [earlier.key]],
     [URL, [earlier.key, others.key]],
