@@ -38,11 +38,13 @@ const BROKER_NAMES: Readonly<Record<string, string>> = {
   'unclean.leader.election.enable': 'unclean.leader.election.enable',
 };
 
-/** Kafka 4 refuses these. Older programs may set them, but they are shown only then. */
-const OBSOLETE: readonly string[] = [
+/** Kafka 4 refuses these: its older ones, and ours. They are shown only if they are set. */
+const NOT_IN_KAFKA: readonly string[] = [
   'message.downconversion.enable',
   'message.format.version',
   'message.timestamp.difference.max.ms',
+  'search.pattern',
+  'search.timezone',
 ];
 
 const BY_NAME = [...SETTINGS].sort(([one], [other]) => (one < other ? -1 : 1));
@@ -97,7 +99,7 @@ export function describeTopic(
     ...(hasOwnRetention(settings) && { 'retention.bytes': -1 }),
     ...(settings.compacts && { 'retention.ms': -1 }),
   };
-  return BY_NAME.filter(([name]) => name in given || !OBSOLETE.includes(name)).map(([name, kind]) => {
+  return BY_NAME.filter(([name]) => name in given || !NOT_IN_KAFKA.includes(name)).map(([name, kind]) => {
     const value = given[name];
     const own = value === undefined ? [] : [{ name, value, source: SOURCES.topic }];
     return described(name, kind.type, [...own, defaultOf(name, kind, defaults)]);

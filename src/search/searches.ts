@@ -46,6 +46,11 @@ interface Thread {
   unansweredTicks: number;
 }
 
+function readingSettingsOf({ settings }: PartitionLog): PartitionState['reading'] {
+  const { 'search.pattern': pattern = null, 'search.timezone': zone = null } = settings.given;
+  return pattern === null && zone === null ? null : { pattern, zone };
+}
+
 export const stateOf = (partition: PartitionLog): PartitionState => ({
   topicId: partition.topicId,
   index: partition.index,
@@ -53,6 +58,7 @@ export const stateOf = (partition: PartitionLog): PartitionState => ({
   localFirst: partition.localFirst,
   commit: partition.offsets.commit,
   gapsBelow: partition.gapsBelow,
+  reading: readingSettingsOf(partition),
 });
 
 export class Searches {

@@ -8,6 +8,12 @@ import type {
   STATISTICS,
 } from '../contract/search.ts';
 
+/** The settings of a topic that decide how its lines are read. */
+export interface ReadingSettings {
+  readonly pattern: string | null;
+  readonly zone: string | null;
+}
+
 /** A partition at one moment. */
 export interface PartitionState {
   readonly topicId: string;
@@ -18,6 +24,8 @@ export interface PartitionState {
   readonly commit: number;
   /** Below it, records may be gone since they were indexed. */
   readonly gapsBelow: number;
+  /** Null if the topic has none of these settings. */
+  readonly reading: ReadingSettings | null;
 }
 
 /** As `PartitionLog.readBatches`, in one buffer. */

@@ -70,6 +70,14 @@ const found = (topic: ServedTopic, isNew: boolean): CreatedTopic => ({
   settings: topic.settings,
 });
 
+async function requireLinePattern(pattern: string): Promise<void> {
+  const problem = (await import('../lib/line-pattern.ts')).linePatternProblem(pattern);
+  if (problem !== null)
+    throw new LoggerError('invalid-setting', `search.pattern is invalid: ${problem}`, {
+      extra: { setting: 'search.pattern' },
+    });
+}
+
 export class TopicChanges {
   readonly #parts: TopicChangesParts;
 
@@ -83,6 +91,7 @@ export class TopicChanges {
     requireTopicName(name);
     requirePartitions(partitions);
     const settings = withChanges({}, this.#checked(options.settings ?? {}));
+    if (settings['search.pattern']) await requireLinePattern(settings['search.pattern']);
     const id = newTopicId();
     for (;;) {
       if (name === topics.default.name) return found(topics.default, false);
@@ -184,7 +193,9 @@ export class TopicChanges {
     { replace = false, validateOnly }: Validation & { readonly replace?: boolean },
   ): Promise<void> {
     const { log, topics, appends, replicated } = this.#parts;
-    const settings = Object.entries(this.#checked(changes));
+    const checked = this.#checked(changes);
+    if (checked['search.pattern']) await requireLinePattern(checked['search.pattern']);
+    const settings = Object.entries(checked);
     const topic = await this.#existing(name);
     // Below that level no topic has settings. To take some back changes nothing, and must not raise it.
     if (log.tables.atEnd.format < FORMAT.partitions && settings.every(([, value]) => value === null))

@@ -13,7 +13,7 @@ import { json } from './targets/json.ts';
 import { kafka } from './targets/kafka.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
-import { search } from './targets/search.ts';
+import { fields, search } from './targets/search.ts';
 import { settings } from './targets/settings.ts';
 import { subscriptions } from './targets/subscriptions.ts';
 import { tls } from './targets/tls/tls.ts';
@@ -27,6 +27,7 @@ export const TARGETS: readonly AnyTarget[] = [
   lines,
   otlp,
   search,
+  fields,
   settings,
   kafka,
   subscriptions,

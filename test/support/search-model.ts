@@ -55,6 +55,8 @@ const line = fc.oneof(
       .join(' '),
   ),
   words.map((text) => `ERROR ${text}`),
+  json.map((text) => `cart-1  | ${text}`),
+  words.map((text) => `<11>Sep 21 14:13:20 web cart[42]: out: ${text}`),
   words.map((text) => text.replace('r', '\u001b[31mr')),
   words.map((text) => JSON.stringify({ level: 30, msg: `\u001b[32m${text.replace('r', '\u001b[0mr')}` })),
 );
@@ -101,6 +103,14 @@ const term = fc.oneof(
     `time:${START_MS + 1}`,
     String(START_MS + 1),
   ),
+  fc.constantFrom(
+    '"level=50 time"',
+    '/n=4\\d/',
+    '/"n":4/',
+    '"\\"name\\":\\"cart\\",\\"msg"',
+    'out: ask',
+    'o:out',
+  ),
   fc.constantFrom('/Time.ut/', '/(?i)ASK/', '/(?i)timeOUT/', '/err(or)?s|x<y/', '/(ask)* out/', '/^4/'),
 );
 export const query = fc.letrec((tie) => ({
@@ -143,7 +153,7 @@ function encoded({ records, codec, baseOffset, logMs }, stays): Buffer {
 class ModelPartition {
   readonly topicId: string;
   readonly offsets = { first: 0, commit: 0 };
-  readonly settings = {};
+  readonly settings = { given: {} };
   readonly index: number;
   gapsBelow = 0;
   bucketBelow = 0;

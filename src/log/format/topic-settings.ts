@@ -1,4 +1,4 @@
-// The settings of a topic, with Kafka's names, ranges and defaults. Both front doors and the declared topics check them here. The
+// The settings of a topic, with Kafka's names, ranges and defaults, and two for search. Both front doors and the declared topics check them here. The
 // log stores them as texts, so a table never depends on what a version accepts.
 
 import { LoggerError } from '../../errors.ts';
@@ -39,6 +39,7 @@ interface Values {
   /** As in Kafka's ConfigDef. */
   readonly type: 'boolean' | 'string' | 'int' | 'long' | 'double' | 'list';
   readonly expected: string;
+  readonly lengthMax?: number;
   /** The value in its usual spelling; null if it is invalid. */
   readonly parse: (text: string) => string | null;
 }
@@ -102,6 +103,26 @@ const VERSION: Values = {
   parse: (text) => (/^\d[\w.-]*$/.test(text) ? text : null),
 };
 
+/** `TopicChanges` compiles it. */
+const PATTERN: Values = {
+  type: 'string',
+  expected: 'an RE2 expression with named groups, of up to 1,000 characters',
+  lengthMax: 1000,
+  parse: (text) => text || null,
+};
+const TIME_ZONE: Values = {
+  type: 'string',
+  expected: 'UTC, a name such as Europe/Berlin, or an offset such as +05:30',
+  parse(text) {
+    try {
+      new Intl.DateTimeFormat('en', { timeZone: text }).format(0);
+      return /^UTC$|\/|^[+-]/.test(text) ? text : null;
+    } catch {
+      return null;
+    }
+  },
+};
+
 const honoured = (values: Values, value: string): SettingKind => ({
   ...values,
   default: value,
@@ -128,6 +149,9 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     'min.compaction.lag.ms': honoured(long(0n), '0'),
     'retention.bytes': honoured(long(-LONG_MAX - 1n), '-1'),
     'retention.ms': honoured(long(-1n), String(7 * DAY_MS)),
+    // These need no format level of their own: a logger that does not know them keeps them, and only searches without them.
+    'search.pattern': honoured(PATTERN, ''),
+    'search.timezone': honoured(TIME_ZONE, ''),
 
     'compression.gzip.level': kept(int(-1n, 9n), '-1'),
     'compression.lz4.level': kept(int(1n, 17n), '9'),
@@ -187,7 +211,7 @@ function checked(name: string, text: string | null, bounds?: SettingBounds): str
   const kind = SETTINGS.get(name);
   if (kind === undefined) throw refusal(`${JSON.stringify(setting)} is no setting of a topic`);
   if (text === null) return null;
-  const value = text.length > VALUE_LENGTH_MAX ? null : kind.parse(text.trim());
+  const value = text.length > (kind.lengthMax ?? VALUE_LENGTH_MAX) ? null : kind.parse(text.trim());
   if (value === null)
     throw refusal(`${name} is ${JSON.stringify(text.slice(0, VALUE_LENGTH_MAX))}: expected ${kind.expected}`);
   if (kind.only && value !== kind.only.value)

@@ -10,7 +10,7 @@ import { hashWords } from '../words.ts';
 import { FilterWriter, filterOf } from './filter.ts';
 
 /** Names the directory. It must rise with any change of this encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 3;
+export const INDEX_VERSION = 4;
 
 export interface Extent {
   /** The offsets [from, to). */
@@ -73,6 +73,7 @@ export class BlockWriter {
     for (let field = 0; field < values.length; field += 1)
       if (field !== timeField && (field === skipped || values[field] !== hashed[field]))
         hashWords(values[field] as string, this.words);
+    for (const line of entry.textLines) hashWords(line, this.words);
     this.#minMs = Math.min(this.#minMs, timeMs);
     this.#maxMs = Math.max(this.#maxMs, timeMs);
     if (!this.#hasColumns) return;

@@ -2,6 +2,7 @@
 import { batchesOf } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
+import { readingOf } from '../fields/reading.ts';
 import { PartitionReader } from '../scan/reader.ts';
 import { Records } from '../scan/records.ts';
 import type { IndexState, PartitionState, ReadBatches, Upkeep } from '../types.ts';
@@ -99,7 +100,7 @@ export class Indexer {
 
   /** Writes a block at the start of the first gap in `span`. False if there is none, or too little for a block. */
   async #addBlock(
-    { first, commit }: PartitionState,
+    { first, commit, reading }: PartitionState,
     index: PartitionIndex,
     reader: PartitionReader,
     span: Span,
@@ -116,7 +117,7 @@ export class Indexer {
       const stored = await reader.read(range.to, READ_BYTES);
       for (const { header, bytes } of batchesOf(stored)) {
         if (range.to >= end || plainBytes >= this.#blockBytes) break;
-        using records = await Records.of(bytes, header);
+        using records = await Records.of(bytes, header, readingOf(reading));
         await addRecords(records, range.to, end, writer);
         plainBytes += records.sizeBytes;
         range.to = Math.min(end, header.baseOffset + header.lastOffsetDelta + 1);
@@ -136,7 +137,7 @@ export class Indexer {
 }
 
 /** Between two looks at the clock. */
-const RECORDS_IN_A_ROW = 256;
+const RECORDS_IN_A_ROW = 16;
 
 async function addRecords(records: Records, from: number, to: number, writer: BlockWriter): Promise<void> {
   for (let place = 0; place < records.count; place += 1) {

@@ -1,4 +1,5 @@
 // The indexes of all partitions, in DATA/search/VERSION/TOPIC_ID.PARTITION, and the room that they may take.
+import { hash } from 'node:crypto';
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { batchesOf } from '../../batch/index.ts';
@@ -29,7 +30,11 @@ const SHARE_MAX = 0.1;
 /** With less free space, files are deleted, and below twice as much none are written. On a small volume, a twentieth of it. */
 const FREE_MIN_BYTES = 256 * MiB;
 
-const nameOf = ({ topicId, index }: PartitionState): string => `${encodeURIComponent(topicId)}.${index}`;
+/** With other settings, lines have other levels and times. So the name changes, and the former index is deleted. */
+function nameOf({ topicId, index, reading }: PartitionState): string {
+  const settings = reading === null ? '' : `.${hash('sha256', JSON.stringify(reading)).slice(0, 16)}`;
+  return `${encodeURIComponent(topicId)}.${index}${settings}`;
+}
 
 export class Indexes {
   readonly #options: IndexOptions;

@@ -1,10 +1,18 @@
 // A record as queries see it: its fields, and the level, service, message and time among them.
+//
+// A record may have layers: a shipper's wrapping or a prefix, the application's line in it, and data that the application quotes in its
+// message. Each layer adds its fields. For level and time, the application's line wins over both others.
 import type { Level } from '../../contract/search.ts';
 import type { Hashes } from '../words.ts';
-import { levelInText, levelOf, roleOf, timeInText, timeOf, withoutColours } from './conventions.ts';
+import { withoutColours } from './colours.ts';
+import { formatOf, type Match, type Prefix, prefixOf } from './formats.ts';
 import { addJsonFields, type Fields } from './json.ts';
-import { addLogfmtFields } from './logfmt.ts';
+import { addLogfmtFields, beginsWithPair } from './logfmt.ts';
+import { type Reading, USUAL_READING } from './reading.ts';
+import { NO_RANK, type Roles, rolesOf, SERVICE_CHARS_MAX } from './roles.ts';
 import { skimJson } from './skim.ts';
+import { addGroups, type Head, headOf, levelOfGroups, timeOfGroups } from './text.ts';
+import type { Groups, Surroundings } from './times.ts';
 
 export interface Entry extends Fields {
   level: Level | null;
@@ -13,146 +21,223 @@ export interface Entry extends Fields {
   timeMs: number;
   /** The field that was recognized as the time, or -1. Words are not searched in it: it differs in each line, and would double the index. */
   timeField: number;
+  /** The layers that are in no field as they were written, such as logfmt. The index has all their words. */
+  readonly textLines: string[];
+  /** The same for JSON, of which the index has only the values. */
+  readonly jsonLines: string[];
 }
 
-/** Shippers wrap a line in a field, and may wrap the result again. */
-const WRAPPINGS_MAX = 3;
-const SERVICE_CHARS_MAX = 256;
-/** What container runtimes write before each line. */
-const CRI_PREFIX = /^(\d{4}-\d\d-\d\dT\S{8,30}) (stdout|stderr) [FP] /;
-/** Among other text, as in `added user name=bob created=1600000000`, these describe a thing and not the event. */
-const IN_PROSE: ReadonlySet<string> = new Set(['name', 'created', 'date']);
-const NO_RANK = 1000;
+const LAYERS_MAX = 6;
 
-const emptyEntry = (timeMs: number): Entry => ({
-  names: [],
-  values: [],
-  level: null,
-  service: null,
-  message: '',
-  timeMs,
-  timeField: -1,
+interface Context extends Surroundings {
+  readonly entry: Entry;
+  readonly reading: Reading;
+  nearMs: number;
+  /** Of the best name so far, in any layer. */
+  serviceRank: number;
+  layers: number;
+  /** The time is a container runtime's, which is the event's and has a zone. A shipper's says when it read the line, perhaps days later. */
+  hasExactTime: boolean;
+  /** The layers from here on are data in the application's message. */
+  isQuoted: boolean;
+}
+
+/** What a layer is: fields of which one is the message, fields alone, or a text that the caller must keep as the message. */
+type Layer = 'message' | 'fields' | 'text';
+
+const contextOf = (recordMs: number, reading: Reading): Context => ({
+  entry: {
+    names: [],
+    values: [],
+    level: null,
+    service: null,
+    message: '',
+    timeMs: recordMs,
+    timeField: -1,
+    textLines: [],
+    jsonLines: [],
+  },
+  reading,
+  nearMs: recordMs,
+  zone: reading.zone,
+  serviceRank: NO_RANK,
+  layers: 0,
+  hasExactTime: false,
+  isQuoted: false,
 });
 
-/** For the index: level, service and time are those of `entryOf`, and each of its words is in `values` or goes to `words`. */
+/** For the index: level, service, time and `textLines` are those of `entryOf`, and each of its words is in `values` or goes to `words`. */
 export function skimmedEntryOf(
   bytes: Buffer,
   from: number,
   to: number,
   recordMs: number,
   words: Hashes,
+  reading = USUAL_READING,
 ): Entry {
-  const entry = emptyEntry(recordMs);
-  if (!skimJson(bytes, from, to, entry, words)) return entryOf(bytes.toString('utf8', from, to), recordMs);
-  recognize(0, 0, { entry, recordMs, serviceRank: NO_RANK });
-  return entry;
+  const context = contextOf(recordMs, reading);
+  if (!skimJson(bytes, from, to, context.entry, words))
+    return entryOf(bytes.toString('utf8', from, to), recordMs, reading);
+  context.layers = 1;
+  recognize(0, context);
+  return context.entry;
 }
 
 /** `recordMs` is the time of the record, for lines without one. */
-export function entryOf(line: string, recordMs: number): Entry {
-  const entry = emptyEntry(recordMs);
-  const context = { entry, recordMs, serviceRank: NO_RANK };
-  const cri = CRI_PREFIX.exec(line);
-  if (cri === null) addLine(line, 0, context);
-  else {
-    entry.names.push('time', 'stream', 'log');
-    entry.values.push(cri[1] as string, cri[2] as string, line.slice(cri[0].length));
-    recognize(0, 0, context);
-  }
-  return entry;
+export function entryOf(line: string, recordMs: number, reading = USUAL_READING): Entry {
+  const context = contextOf(recordMs, reading);
+  const plain = withoutColours(line);
+  if (addLayer(plain, context) === 'text') addMessage(plain, context.entry);
+  return context.entry;
 }
 
-interface Context {
-  readonly entry: Entry;
-  readonly recordMs: number;
-  /** Of the best name so far. For the other roles, an inner line wins over its wrapping. */
-  serviceRank: number;
+function addMessage(text: string, entry: Entry): void {
+  entry.message = text;
+  entry.names.push('message');
+  entry.values.push(text);
 }
 
-function addLine(given: string, depth: number, context: Context): void {
+function addLayer(line: string, context: Context): Layer {
   const { entry } = context;
   const from = entry.names.length;
-  if (addJsonFields(given, entry)) {
-    entry.message = given;
-    recognize(from, depth, context);
-    return;
-  }
-  const line = withoutColours(given);
-  const isLogfmt = addLogfmtFields(line, entry);
+  context.layers += 1;
   entry.message = line;
-  if (isLogfmt) {
-    recognize(from, depth, context);
-    return;
+  if (addJsonFields(line, entry)) {
+    entry.jsonLines.push(line);
+    return recognize(from, context);
   }
-  entry.level = levelInText(line) ?? entry.level;
-  // A container runtime's `time` is the event's, and has a zone. Other wrappings say when a shipper read the line, perhaps days later.
-  if (entry.names[entry.timeField] !== 'time') entry.timeMs = timeInText(line, entry.timeMs) ?? entry.timeMs;
-  recognize(from, WRAPPINGS_MAX, context, IN_PROSE);
-  entry.message = line;
-  entry.names.push('message');
+  const own = context.isQuoted ? null : (context.reading.match?.(line) ?? null);
+  const prefix = own === null && !context.isQuoted && context.layers < LAYERS_MAX ? prefixOf(line) : null;
+  if (prefix !== null) return addPrefixed(line, prefix, context);
+  if (addLogfmtFields(line, entry) && own === null) {
+    entry.textLines.push(line);
+    return recognize(from, context);
+  }
+  if (context.isQuoted) return 'text';
+  const isNearlyLogfmt = own === null && beginsWithPair(line);
+  const pairs = rolesOf(entry, from, context, !isNearlyLogfmt);
+  const match = own ?? formatOf(line);
+  takeText(headOf(line, match, context), pairs, isNearlyLogfmt, context);
+  if (match === null) return 'text';
+  addGroups(match.groups, entry);
+  takeService(match.groups, context);
+  if (!match.groups.message) return 'text';
+  entry.message = match.groups.message;
+  entry.names.push('line');
   entry.values.push(line);
+  return 'message';
 }
 
-/** Finds the roles among the fields from `from` on, and unwraps the message. */
-function recognize(from: number, depth: number, context: Context, ignored?: ReadonlySet<string>): void {
-  const { entry, recordMs } = context;
-  const { names, values } = entry;
-  let levelRank = NO_RANK;
-  let messageRank = NO_RANK;
-  let timeRank = NO_RANK;
-  let messageField = -1;
-  for (let field = from; field < names.length; field += 1) {
-    const found = roleOf(names[field] as string);
-    if (found === undefined || ignored?.has(names[field] as string)) continue;
-    const { role, rank } = found;
-    const value = values[field] as string;
-    if (role === 'level' && rank < levelRank) {
-      const level = levelOf(value);
-      if (level === null) continue;
-      entry.level = level;
-      levelRank = rank;
-    } else if (role === 'time' && rank < timeRank) {
-      const timeMs = timeOf(value, recordMs);
-      if (timeMs === null) continue;
-      entry.timeMs = timeMs;
-      entry.timeField = field;
-      timeRank = rank;
-    } else if (role === 'service' && rank < context.serviceRank) {
-      if (value === '' || value.length > SERVICE_CHARS_MAX) continue;
-      entry.service = value;
-      context.serviceRank = rank;
-    } else if (role === 'message' && rank <= messageRank) {
-      entry.message = value;
-      messageField = field;
-      messageRank = rank;
-    }
-  }
-  if (messageField < 0) return;
-  // The end of a colour's code would join the word after it.
-  entry.message = withoutColours(entry.message);
-  values[messageField] = entry.message;
-  if (depth < WRAPPINGS_MAX) unwrap(messageField, depth, context);
+function takeTime(timeMs: number, context: Context): void {
+  context.entry.timeMs = timeMs;
+  context.nearMs = timeMs;
 }
 
-/** Replaces a field that holds a whole line by the fields of that line. */
-function unwrap(field: number, depth: number, context: Context): void {
+function takeService({ service }: Groups, { entry }: Context): void {
+  if (service && service !== '-' && service.length <= SERVICE_CHARS_MAX) entry.service = service;
+}
+
+function takeNamedService({ serviceField, serviceRank }: Roles, context: Context): void {
+  if (serviceRank >= context.serviceRank) return;
+  context.entry.service = context.entry.values[serviceField] as string;
+  context.serviceRank = serviceRank;
+}
+
+/** In `ERROR not sent severity=info timestamp=1600000000` the pairs are data. They count only where nothing else gives a level. */
+function takeText(head: Head, pairs: Roles, isNearlyLogfmt: boolean, context: Context): void {
   const { entry } = context;
-  const value = entry.values[field] as string;
-  const name = entry.names[field];
-  // A message with a level beside it is the application's own, unless it is JSON.
-  const isLine = name === 'log' || value[0] === '{' || (name === 'message' && entry.level === null);
-  if (!isLine) return;
-  entry.names.splice(field, 1);
-  entry.values.splice(field, 1);
-  if (entry.timeField > field) entry.timeField -= 1;
-  addLine(value.trimEnd(), depth + 1, context);
+  const known = head.isGuessed ? (entry.level ?? head.level) : (head.level ?? entry.level);
+  entry.level = isNearlyLogfmt ? (head.level ?? pairs.level ?? known) : (known ?? pairs.level);
+  const arePairsOwn = isNearlyLogfmt || (known === null && pairs.level !== null);
+  if (head.timeMs !== null && !context.hasExactTime) takeTime(head.timeMs, context);
+  else if (head.timeMs === null && arePairsOwn && pairs.timeField >= 0) takeTime(pairs.timeMs, context);
+  takeNamedService(pairs, context);
 }
 
-/** The names that a field of a query stands for. OTLP's attributes need no prefix. */
+function addPrefixed(line: string, { row, groups, end }: Match<Prefix>, context: Context): Layer {
+  const { entry } = context;
+  const timeMs = timeOfGroups(groups, context);
+  if (timeMs !== null) {
+    if (!context.hasExactTime) takeTime(timeMs, context);
+    context.hasExactTime ||= row.hasExactTime === true;
+    entry.timeField = entry.names.push('time') - 1;
+    entry.values.push(groups.time as string);
+  }
+  entry.level = levelOfGroups(groups) ?? entry.level;
+  addGroups(groups, entry);
+  // Syslog's structured data.
+  if (groups.msgid) addLogfmtFields(line.slice(0, end), entry);
+  const { serviceRank } = context;
+  const jsonLines = entry.jsonLines.length;
+  const layer = addLayer(line.slice(end), context);
+  if (entry.service === null || (layer === 'text' && context.serviceRank < serviceRank))
+    takeService(groups, context);
+  // A line without a message of its own stays whole.
+  if (layer !== 'message' && !row.isHidden) return 'text';
+  if (layer === 'text') addMessage(line.slice(end), entry);
+  (entry.jsonLines.length > jsonLines ? entry.jsonLines : entry.textLines).push(line);
+  return layer === 'text' ? 'message' : layer;
+}
+
+function winsOverOuterTime({ level, timeField }: Roles, { entry, isQuoted }: Context): boolean {
+  if (entry.timeField < 0) return true;
+  if (isQuoted) return entry.names[entry.timeField] === 'observedTime';
+  // An object without a level may be a thing that has a date.
+  return level !== null || !['created', 'date'].includes(entry.names[timeField] as string);
+}
+
+/** Takes the roles among the fields from `from` on, and reads on in their message. */
+function recognize(from: number, context: Context): Layer {
+  const { entry } = context;
+  const roles = rolesOf(entry, from, context);
+  const { level, timeField, messageField } = roles;
+  // Quoted data only fills gaps, and only if it is a log line itself.
+  const isLogLine = level !== null && messageField >= 0;
+  entry.level = context.isQuoted ? (entry.level ?? level) : (level ?? entry.level);
+  if (timeField >= 0 && (isLogLine || !context.isQuoted) && winsOverOuterTime(roles, context)) {
+    takeTime(roles.timeMs, context);
+    entry.timeField = timeField;
+    context.hasExactTime = entry.names[timeField] === 'time' || roles.isTransport;
+  }
+  if (!context.isQuoted || (isLogLine && entry.service === null)) takeNamedService(roles, context);
+  if (messageField < 0) return 'fields';
+  entry.message = entry.values[messageField] as string;
+  if (context.layers < LAYERS_MAX) unwrap(roles, context);
+  return 'message';
+}
+
+/** Where shippers put a line. Beside a level, these hold the application's own message. */
+const WRAPPERS: ReadonlySet<string> = new Set(['message', 'MESSAGE', 'short_message', '_msg', 'body']);
+/** These give way to the fields of the line in them. */
+const REPLACED: ReadonlySet<string> = new Set(['log', 'message', 'msg']);
+
+function unwrap({ messageField: field, level, isTransport }: Roles, context: Context): void {
+  const { entry } = context;
+  const name = entry.names[field] as string;
+  const isWrapped =
+    name === 'log' || name === 'body.log' || ((level === null || isTransport) && WRAPPERS.has(name));
+  if (!isWrapped && entry.message[0] !== '{') return;
+  const isQuoted = context.isQuoted || !isWrapped;
+  context.isQuoted = isQuoted;
+  const line = entry.message.trimEnd();
+  const layer = addLayer(line, context);
+  if (REPLACED.has(name) && (layer === 'message' || (layer === 'fields' && !isQuoted))) {
+    entry.names.splice(field, 1);
+    entry.values.splice(field, 1);
+    if (entry.timeField > field) entry.timeField -= 1;
+  } else if (layer !== 'message') {
+    entry.message = line;
+    entry.values[field] = line;
+    if (name === 'log') entry.names[field] = 'message';
+  }
+}
+
+/** The names that a field of a query stands for. OTLP's attributes and the members of its body need no prefix. */
 export const namesFor = (field: string): readonly string[] => [
   field,
   `attributes.${field}`,
   `resource.attributes.${field}`,
+  `body.${field}`,
 ];
 
 const messageOf = ({ message, values }: Entry): string[] => (values.includes(message) ? [message] : []);

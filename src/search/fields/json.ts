@@ -1,5 +1,6 @@
 // The fields of a JSON object, flat and as text. JSON.parse would round 64-bit ids, and keep only the last of the members with one name,
 // which pino writes for child loggers.
+import { withoutColours } from './colours.ts';
 
 /** Two lists of the same length. A name may repeat, as for the elements of an array. */
 export interface Fields {
@@ -48,13 +49,24 @@ export function closingQuote(line: string, open: number): number {
 
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 
-/** The text between two quotes. Unknown escapes stay as they are. */
+const PARSED_CHARS_MIN = 32;
+/** Also true for some valid texts, such as one with an escaped backslash before a d. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: JSON forbids them
+const NOT_JSON = /[\u0000-\u001f]|\\(?!["\\/bfnrt]|u[\da-fA-F]{4})/;
+
+/** The text between two quotes. Unknown escapes stay as they are, and escaped colours are removed. */
 export function unquoted(line: string, open: number, close: number): string {
   const text = line.slice(open + 1, close);
   if (!text.includes('\\')) return text;
-  return text.replace(/\\(?:u([\da-fA-F]{4})|(["\\/bfnrt]))/g, (_, hex: string | undefined, one: string) =>
-    hex === undefined ? (ESCAPES[one] ?? one) : String.fromCharCode(Number.parseInt(hex, 16)),
+  // Far faster than the replacement, for the lines that Docker wraps.
+  if (text.length > PARSED_CHARS_MIN && !NOT_JSON.test(text))
+    return withoutColours(JSON.parse(`"${text}"`) as string);
+  const plain = text.replace(
+    /\\(?:u([\da-fA-F]{4})|(["\\/bfnrt]))/g,
+    (_, hex: string | undefined, one: string) =>
+      hex === undefined ? (ESCAPES[one] ?? one) : String.fromCharCode(Number.parseInt(hex, 16)),
   );
+  return withoutColours(plain);
 }
 
 // Each of these returns the position after what it has read, or INVALID.

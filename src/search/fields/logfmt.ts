@@ -1,7 +1,7 @@
 // The key=value pairs of a line: all of it in logfmt, or some among other text.
 import { closingQuote, FIELDS_MAX, type Fields, unquoted } from './json.ts';
 
-const KEY = /[A-Za-z_@][\w.@/-]{0,127}=/y;
+const KEY = /[\w@][\w.@/-]{0,127}=/y;
 const BLANKS = /\s*/y;
 const REST = /\S*/y;
 
@@ -9,6 +9,8 @@ function skip(pattern: RegExp, line: string, from: number): number {
   pattern.lastIndex = from;
   return pattern.test(line) ? pattern.lastIndex : from;
 }
+
+export const beginsWithPair = (line: string): boolean => skip(KEY, line, 0) > 0;
 
 /** Adds the pairs. Returns true if the line consists of pairs alone. */
 export function addLogfmtFields(line: string, fields: Fields): boolean {

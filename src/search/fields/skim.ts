@@ -1,8 +1,8 @@
 // The indexer's short cut through a JSON line. Most values matter to it only for their words, so one pass over the bytes hashes those,
 // and makes texts of the others alone. It gives up on anything unusual, which json.ts then reads.
 import { ASCII_LETTERS, FNV_BASIS, type Hashes, hashStep } from '../words.ts';
-import { ROLE_NAMES } from './conventions.ts';
 import { type Fields, NAME_CHARS_MAX, unquoted } from './json.ts';
+import { ROLE_NAMES } from './roles.ts';
 
 /** Within these, a line stays within the bounds of json.ts. */
 const LINE_BYTES_MAX = 16 * 1024;
@@ -13,6 +13,7 @@ const COMMA = 0x2c;
 const COLON = 0x3a;
 const BACKSLASH = 0x5c;
 const SPACE = 0x20;
+const ESCAPE = 0x1b;
 const DOT = 0x2e;
 const MINUS = 0x2d;
 const OPEN_ARRAY = 0x5b;
@@ -72,7 +73,7 @@ function skimObject(line: Line, open: number, parent: number, nameBytes: number,
     for (at += 1; at < to; at += 1) {
       const byte = bytes[at] as number;
       if (byte === QUOTE) break;
-      if (byte === BACKSLASH) return INVALID;
+      if (byte === BACKSLASH || byte === ESCAPE) return INVALID;
       if (state !== NOWHERE) state = byte < ASCII ? (NEXT[state * ASCII + byte] as number) : NOWHERE;
     }
     const sizeBytes = nameBytes + at - start;
@@ -129,7 +130,8 @@ function scalarEnd({ bytes, from, to, text }: Line, start: number): number {
   return at;
 }
 
-const isPlain = (byte: number): boolean => byte !== QUOTE && byte !== BACKSLASH && byte < ASCII;
+const isPlain = (byte: number): boolean =>
+  byte !== QUOTE && byte !== BACKSLASH && byte !== ESCAPE && byte < ASCII;
 
 function plainEnd({ bytes, to }: Line, start: number): number {
   let at = start;
@@ -164,6 +166,7 @@ function addEscaped(line: Line, name: string, open: number, plainTo: number): nu
   while (at < to && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
   if (at >= to) return INVALID;
   const text = bytes.toString('utf8', open + 1, at);
+  if (text.includes('\u001b')) return INVALID;
   add(line, name, unquoted(text, -1, text.length));
   return at + 1;
 }

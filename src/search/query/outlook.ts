@@ -19,10 +19,21 @@ export function allOf(outlooks: readonly Outlook[]): Outlook {
   return parts.length > 1 ? { kind: 'all', parts } : (parts[0] ?? true);
 }
 
+const isNeedle = (outlook: Outlook): outlook is Needle =>
+  typeof outlook === 'object' && outlook.kind === 'needle';
+
+/** Bytes with `user:bob` have `bob`, so one pass over them serves for both. */
+const implies = (one: Outlook, other: Outlook): boolean =>
+  isNeedle(one) &&
+  isNeedle(other) &&
+  one.text.length > other.text.length &&
+  one.text.endsWith(other.text) &&
+  (one.endsWord || !other.endsWord);
+
 export function anyOf(outlooks: readonly Outlook[]): Outlook {
   if (outlooks.includes(true)) return true;
   if (outlooks.includes(MAYBE)) return MAYBE;
-  const parts = outlooks.filter((one) => one !== false);
+  const parts = outlooks.filter((one) => one !== false && !outlooks.some((other) => implies(one, other)));
   return parts.length > 1 ? { kind: 'any', parts } : (parts[0] ?? false);
 }
 

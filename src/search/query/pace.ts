@@ -71,6 +71,7 @@ export function limited(matches: (entry: Entry) => boolean, cost: number): (entr
   return (entry) => {
     let chars = 0;
     for (const value of entry.values) chars += value.length;
+    for (const line of entry.jsonLines) chars += line.length;
     if (chars * cost <= UNLIMITED_STEPS_MAX) return matches(entry);
     if (pace.isInSlowLane) return withinLongLimit(() => matches(entry));
     const result = within(SHORT_MS, () => matches(entry));

@@ -1,10 +1,11 @@
 // A query, ready to be run: on a parsed record, and on what the index knows of a block.
 import { LEVELS, type Level } from '../../contract/search.ts';
-import { roleOf } from '../fields/conventions.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
+import { mayBeTime } from '../fields/roles.ts';
 import { fold } from '../words.ts';
 import { allOf, anyOf, MAYBE, type Outlook } from './outlook.ts';
 import { limited } from './pace.ts';
+import { pastedOf } from './pasted.ts';
 import { invalidQuery, parseQuery, type Syntax, type Term } from './syntax.ts';
 import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
 
@@ -31,8 +32,23 @@ const TEXT_CHARS_PER_STEP = 4;
 
 /** Throws LoggerError: invalid-query (extra: position). */
 export function queryOf(text: string): Query {
+  try {
+    const [syntax, pasted] = [parseQuery(text), pastedOf(text, true)];
+    return compileAll(pasted === null ? syntax : { kind: 'or', operands: [syntax, pasted] }, text);
+  } catch (refusal) {
+    try {
+      const pasted = pastedOf(text, false);
+      if (pasted !== null) return compileAll(pasted, text);
+    } catch {
+      // The first refusal has the right position.
+    }
+    throw refusal;
+  }
+}
+
+function compileAll(syntax: Syntax, text: string): Query {
   const spent = { instructions: 0 };
-  const { matches, outlook } = compile(parseQuery(text), spent);
+  const { matches, outlook } = compile(syntax, spent);
   return { matches: limited(matches, spent.instructions + text.length / TEXT_CHARS_PER_STEP), outlook };
 }
 
@@ -78,8 +94,11 @@ function inAnyField(term: Term, value: ValueTest): Query {
   // The word error also finds pino's level 50.
   const named = LEVELS.find((level) => term.kind === 'text' && level === fold(term.text));
   return {
-    matches: ({ level, values, timeField }) =>
-      level === named || values.some((one, field) => field !== timeField && value.test(one)),
+    matches: ({ level, values, timeField, textLines, jsonLines }) =>
+      level === named ||
+      values.some((one, field) => field !== timeField && value.test(one)) ||
+      (value.lines !== undefined && textLines.some(value.test)) ||
+      (value.lines === 'all' && jsonLines.some(value.test)),
     outlook(kind, words) {
       if (named !== undefined && kind === null) return MAYBE;
       return (named !== undefined && kind?.level === named) || inValues(value, words);
@@ -105,6 +124,6 @@ function inField(field: string, term: Term, value: ValueTest): Query {
       names.some((name) => parents.some((one) => name.startsWith(one)));
     return { matches: (entry) => matches(entry) || hasChild(entry), outlook: () => MAYBE };
   }
-  const isIndexed = roleOf(field)?.role !== 'time';
+  const isIndexed = !namesFor(field).some(mayBeTime);
   return { matches, outlook: (_, words) => inValues(value, isIndexed ? words : null) };
 }

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { dateMs, epochMs } from '../../lib/moments.ts';
 import { fold } from '../words.ts';
-import { type Quantity, quantityOf, unitOfField } from './quantities.ts';
+import { NUMBER, type Quantity, quantityOf, unitOfField } from './quantities.ts';
 import type { Bound } from './syntax.ts';
 
 /** The place of a text on a scale, or null if it has none. */
@@ -27,7 +27,7 @@ function quantities(kind: Quantity['kind'], field: string): Scale {
   const factorOf = (of: Quantity['kind']): number | null =>
     unit?.kind === of ? unit.value : of === 'size' ? 1 : null;
   return (text) => {
-    if (kind === 'number' && LONG_INTEGER.test(text)) return BigInt(text);
+    if (kind === 'number' && NUMBER.test(text)) return LONG_INTEGER.test(text) ? BigInt(text) : Number(text);
     const found = quantityOf(text);
     if (found === null) return null;
     if (found.kind === kind) return found.value;

@@ -1,8 +1,8 @@
 // Lucene's query syntax, as a grammar for Chevrotain. It looks one token ahead and never backtracks. NOT binds closer than AND, and
-// AND closer than OR; terms side by side mean AND.
+// AND closer than OR; terms side by side mean AND. As in Lucene, `-a` or `+a` beside other terms holds for its whole group.
 import { createToken, EmbeddedActionsParser, EOF, type IToken, Lexer, type TokenType } from 'chevrotain';
 import { LoggerError } from '../../errors.ts';
-import { levelOf } from '../fields/conventions.ts';
+import { levelOf } from '../fields/levels.ts';
 
 export interface Bound {
   readonly value: string;
@@ -11,7 +11,12 @@ export interface Bound {
 
 /** `field` is null for a term that is searched in all fields. */
 export type Term = { readonly field: string | null; readonly position: number } & (
-  | { readonly kind: 'text'; readonly text: string; readonly isWhole: boolean }
+  | {
+      readonly kind: 'text';
+      readonly text: string;
+      readonly isWhole: boolean;
+      readonly origin?: 'quoted' | 'pasted';
+    }
   /** Literal texts, with `*` or `?` at the odd places between them. */
   | { readonly kind: 'wildcard'; readonly parts: readonly string[]; readonly isWhole: boolean }
   | { readonly kind: 'expression'; readonly source: string }
@@ -69,10 +74,10 @@ const Pair = token('Pair', /[\w.@-]+(?:=(?=["'“])|\s+=\s+(?=["'“\w-]))|"[\w.
 const Phrase = token('Phrase', /"(?:[^"\\]|\\.)*"|(?:'[^']+'|“[^”]+”)(?![^\s)\]}])/);
 /** A path such as /cart/1 is a word. */
 const Expression = token('Expression', /\/(?:[^/\\]|\\.)+\/i?(?![^\s)])/);
-/** So are 12:30 and http://host. Kibana also writes `name : value` and `ms >= 5`. */
+/** So are 12:30, http://host and 5xx:7, which `termOf` also reads as a field. Kibana also writes `name : value` and `ms >= 5`. */
 const Field = token(
   'Field',
-  /(?!\d)(?:(?:[^\s()[\]{}":\\]|\\.)+:(?!\/\/|:)|[\w.@-]+(?:\s+:(?=[\s"])|(?=\s*[!=]=\s*[^\s=)])|(?=\s*[<>]=?\s*(?:[-\d"]|now\b)))|level(?=\s*[<>]))/,
+  /(?!\d)(?:(?:[^\s()[\]{}":\\]|\\.)+:(?!\/\/|:)|[\w.@-]+(?:\s+:(?=[\s"])|(?=\s*[!=]=\s*[^\s=)])|(?=\s*[<>]=?\s*(?:[-\d"]|now\b)))|level(?=\s*[<>]))|\d[\w.-]*:(?=[<>=[{("]|!=|\*(?![^\s)]))|\d+[a-zA-Z][\w.]*(?=\s*[<>]=?\s*\d)/,
   'no value',
 );
 const Word = token('Word', /(?:[^\s()[\]{}"\\]|\\.)+/);
@@ -101,6 +106,29 @@ const textOf = ({ tokenType, image }: IToken): string =>
 const joined = (kind: 'and' | 'or', operands: Syntax[]): Syntax =>
   operands.length === 1 ? (operands[0] as Syntax) : { kind, operands };
 
+interface Clause {
+  readonly syntax: Syntax;
+  /** It is negated or required. */
+  readonly hasSign: boolean;
+  /** No operator stands between it and the clause before it. */
+  readonly isBeside?: boolean;
+}
+
+/** `a OR b -c` excludes c from both. With an operator before it, as in `a OR b AND NOT c`, a clause stays in its alternative. */
+function groupOf(alternatives: readonly (readonly Clause[])[]): Syntax {
+  const common: Syntax[] = [];
+  const operands = alternatives.map((clauses, place) => {
+    const isCommon = ({ hasSign, isBeside }: Clause, at: number): boolean =>
+      hasSign && (place === 0 && at === 0 ? clauses[1]?.isBeside : isBeside) === true;
+    const mayMove = alternatives.length > 1 && !clauses.every(isCommon);
+    const own: Syntax[] = [];
+    for (const [at, clause] of clauses.entries())
+      (mayMove && isCommon(clause, at) ? common : own).push(clause.syntax);
+    return joined('and', own);
+  });
+  return joined('and', [joined('or', operands), ...common]);
+}
+
 class Grammar extends EmbeddedActionsParser {
   constructor() {
     super(TOKENS, { maxLookahead: 1 });
@@ -108,31 +136,34 @@ class Grammar extends EmbeddedActionsParser {
   }
 
   readonly anyOf = this.RULE('anyOf', (field: string | null): Syntax => {
-    const operands: Syntax[] = [];
-    this.AT_LEAST_ONE_SEP({ SEP: Or, DEF: () => operands.push(this.SUBRULE(this.allOf, { ARGS: [field] })) });
-    return joined('or', operands);
-  });
-
-  readonly allOf = this.RULE('allOf', (field: string | null): Syntax => {
-    const operands = [this.SUBRULE(this.clause, { ARGS: [field] })];
-    this.MANY(() => {
-      this.OPTION(() => this.CONSUME(And));
-      operands.push(this.SUBRULE2(this.clause, { ARGS: [field] }));
+    const alternatives: Clause[][] = [];
+    this.AT_LEAST_ONE_SEP({
+      SEP: Or,
+      DEF: () => alternatives.push(this.SUBRULE(this.allOf, { ARGS: [field] })),
     });
-    return joined('and', operands);
+    return this.ACTION(() => groupOf(alternatives));
   });
 
-  readonly clause = this.RULE('clause', (outer: string | null): Syntax => {
+  readonly allOf = this.RULE('allOf', (field: string | null): Clause[] => {
+    const clauses = [this.SUBRULE(this.clause, { ARGS: [field] })];
+    this.MANY(() => {
+      const isBeside = this.OPTION(() => this.CONSUME(And)) === undefined;
+      clauses.push({ ...this.SUBRULE2(this.clause, { ARGS: [field] }), isBeside });
+    });
+    return clauses;
+  });
+
+  readonly clause = this.RULE('clause', (outer: string | null): Clause => {
     let isNegated = false;
     this.MANY(() => {
       this.CONSUME(Not);
       isNegated = !isNegated;
     });
-    this.OPTION(() => this.CONSUME(Must));
+    const isRequired = this.OPTION(() => this.CONSUME(Must)) !== undefined;
     const named = this.OPTION2(() => this.CONSUME(Field));
     const field = this.ACTION(() => (named === undefined ? outer : fieldOf(named)));
     const operand = this.SUBRULE(this.operand, { ARGS: [field] });
-    return isNegated ? { kind: 'not', operand } : operand;
+    return { syntax: isNegated ? { kind: 'not', operand } : operand, hasSign: isNegated || isRequired };
   });
 
   readonly operand = this.RULE(
@@ -235,6 +266,9 @@ function pairOf(field: string | null, { image, startOffset: position }: IToken, 
 /** Elasticsearch's name for the whole value of a field. */
 const KEYWORD = '.keyword';
 
+/** 5xx:7 and 404:7, but no time or address. */
+const NUMBERED_FIELD = /^(\d+[a-z_][\w.-]*|\d{3,}):([^:]+)$/i;
+
 function termOf(field: string | null, value: IToken, isWhole: boolean): Syntax {
   const { image, startOffset: position } = value;
   if (field?.endsWith(KEYWORD) && !isWhole)
@@ -245,8 +279,8 @@ function termOf(field: string | null, value: IToken, isWhole: boolean): Syntax {
   if (field === '_exists_')
     return { kind: 'wildcard', field: textOf(value), position, isWhole: false, parts: partsOf('*') };
   if (value.tokenType === Phrase) {
-    const phrase = { kind: 'text', field, position, isWhole, text: textOf(value) } as const;
-    // The text of a logfmt line is in none of its fields.
+    const phrase = { kind: 'text', field, position, isWhole, text: textOf(value), origin: 'quoted' } as const;
+    // The same pair in JSON.
     const [, name, text] = (field === null && /^([\w.-]+)=([^\s"]+)$/.exec(phrase.text)) || [];
     const isPair = name !== undefined && text !== undefined && (name !== 'level' || levelOf(text) !== null);
     return isPair ? { kind: 'or', operands: [phrase, { ...phrase, field: name, text }] } : phrase;
@@ -264,7 +298,8 @@ function termOf(field: string | null, value: IToken, isWhole: boolean): Syntax {
       : { kind: 'wildcard', field: name, position, isWhole, parts };
   };
   // People search for a pair as they see it in logfmt.
-  const [, name, rest] = (field === null && /^([\w.-]+)=(.+)$/s.exec(image)) || [];
+  const [, name, rest] =
+    (field === null && (/^([\w.-]+)=(.+)$/s.exec(image) ?? NUMBERED_FIELD.exec(image))) || [];
   if (name === undefined || rest === undefined) return wordIn(field, image);
   return { kind: 'or', operands: [wordIn(null, image), wordIn(name, rest)] };
 }

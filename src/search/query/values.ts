@@ -2,8 +2,9 @@
 import { RE2JS } from 're2js';
 import { LEVELS } from '../../contract/search.ts';
 import { messageOf } from '../../errors.ts';
+import { expandedChars } from '../../lib/patterns.ts';
 import { Expression } from '../expression.ts';
-import { levelOf } from '../fields/conventions.ts';
+import { levelOf, numberedLevelOf } from '../fields/levels.ts';
 import { fold, hashWords, hasPhrase, isLetterAt } from '../words.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Outlook } from './outlook.ts';
 import { NUMBER } from './quantities.ts';
@@ -18,6 +19,8 @@ export interface ValueTest {
   readonly words: readonly number[];
   /** For the record of a matching value. Never a boolean. */
   readonly needles: Outlook;
+  /** A term without a field also tests these lines as they were written. */
+  readonly lines?: 'text' | 'all';
   /** Instructions of re2js that each character may take. */
   readonly cost: number;
 }
@@ -31,6 +34,8 @@ export function valueTestOf(term: Term): ValueTest {
   const isName = term.field === 'level' || term.field === 'service';
   switch (term.kind) {
     case 'text':
+      if (term.field === null && term.origin !== undefined && !term.isWhole)
+        return phraseTest(term.text, term.origin === 'pasted');
       return textTest(
         term.field === 'level' ? levelIn(term, term.text) : term.text,
         isName || term.isWhole,
@@ -46,7 +51,7 @@ export function valueTestOf(term: Term): ValueTest {
 }
 
 function levelIn({ position }: Term, text: string): string {
-  const level = levelOf(text);
+  const level = levelOf(text) ?? numberedLevelOf(text);
   if (level !== null) return level;
   throw invalidQuery(position, `unknown level ${JSON.stringify(text)}: expected one of ${LEVELS.join(', ')}`);
 }
@@ -69,6 +74,36 @@ function textTest(text: string, isWhole: boolean, field: string | null): ValueTe
   return { test, words: [...words], needles: needleOf(phrase, true), cost: 0 };
 }
 
+/** Only a text with these can reach beyond one value of JSON. */
+const JSON_SYNTAX = /":|",|,"|\{"|\\["\\/nrtu]/;
+/** The index has no names of JSON, and no times. */
+const JSON_STRINGS = /": ?"([^"\\:]*)"/g;
+
+/** A phrase may span fields. In pasted text, any space stands for any other: shells and browsers join them. */
+function phraseTest(text: string, isPasted: boolean): ValueTest {
+  const exact = textTest(text, false, null);
+  const own = isPasted && /\s/.test(text) ? spacedTest(fold(text), exact) : exact;
+  if (!JSON_SYNTAX.test(text)) return /[\s="]/.test(text) ? { ...own, lines: 'text' } : own;
+  const words = new Set<number>();
+  for (const [, value = ''] of text.matchAll(JSON_STRINGS))
+    if (!/\d{10}|\d{6}[Tt ]\d{6}/.test(value)) hashWords(value, words);
+  return { ...own, words: [...words], lines: 'all' };
+}
+
+function spacedTest(text: string, exact: ValueTest): ValueTest {
+  const parts = text.split(/\s+/);
+  const [phrase, longest] = [parts.join(' '), longestOf(parts)];
+  const test = (value: string): boolean => {
+    if (value.length < phrase.length) return false;
+    const folded = fold(value);
+    return folded.includes(longest) && hasPhrase(folded.replace(/\s+/g, ' '), phrase);
+  };
+  return { ...exact, test, needles: needleOf(parts.join('\n'), true) };
+}
+
+const longestOf = (texts: readonly string[]): string =>
+  texts.reduce((best, one) => (one.length > best.length ? one : best));
+
 const NO_LETTER = String.raw`[^\pL\pN\pM]`;
 
 function wildcardTest(parts: readonly string[], isWhole: boolean, position: number): ValueTest {
@@ -85,8 +120,7 @@ function wildcardTest(parts: readonly string[], isWhole: boolean, position: numb
     const folded = fold(value);
     return literals.every((literal) => folded.includes(literal)) && pattern.test(folded);
   };
-  const longest = literals.reduce((best, one) => (one.length > best.length ? one : best));
-  return { test, words: [], needles: needleOf(longest, false), cost: pattern.instructions };
+  return { test, words: [], needles: needleOf(longestOf(literals), false), cost: pattern.instructions };
 }
 
 /** Repetitions multiply, and re2js writes them out before their size can be asked for. */
@@ -109,7 +143,10 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
     counts.reduce((product, count) => product * count, 1),
   );
   const classCost = classCostOf(source);
-  if (repeats * source.length > REPEATED_CHARS_MAX || classCost > INSTRUCTIONS_MAX)
+  if (
+    Math.min(repeats * source.length, expandedChars(source)) > REPEATED_CHARS_MAX ||
+    classCost > INSTRUCTIONS_MAX
+  )
     throw invalidQuery(position, 'the expression is too large');
   const pattern = compiled(source, position);
   const test = (value: string): boolean => pattern.test(value, isWhole);
@@ -122,6 +159,7 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
     test,
     words: [],
     needles: needlesOf(prefilter, ignoresCase),
+    lines: 'all',
     cost: pattern.instructions + classCost,
   };
 }

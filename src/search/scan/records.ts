@@ -14,6 +14,7 @@ import {
 import { binarySearch } from '../../lib/binary-search.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { type Entry, entryOf, skimmedEntryOf } from '../fields/entry.ts';
+import type { Reading } from '../fields/reading.ts';
 import type { Needle, Outlook } from '../query/outlook.ts';
 import { AHEAD_MS_MAX } from '../types.ts';
 import type { Hashes } from '../words.ts';
@@ -95,13 +96,15 @@ export class Records implements Disposable {
   readonly #body: Buffer;
   readonly #starts: Int32Array;
   readonly #reader: VarintReader;
+  readonly #reading: Reading;
   #piece: Piece | null = null;
 
-  static async of(stored: Buffer, header: BatchHeader): Promise<Records> {
-    return new Records(stored, header, await plainOf(stored));
+  static async of(stored: Buffer, header: BatchHeader, reading: Reading): Promise<Records> {
+    return new Records(stored, header, await plainOf(stored), reading);
   }
 
-  private constructor(stored: Buffer, header: BatchHeader, body: Buffer) {
+  private constructor(stored: Buffer, header: BatchHeader, body: Buffer, reading: Reading) {
+    this.#reading = reading;
     this.#head = stored.subarray(0, HEADER_SIZE_BYTES);
     this.#header = header;
     this.#body = body;
@@ -173,8 +176,8 @@ export class Records implements Disposable {
     const to = from + Math.min(length, SEARCHED_BYTES_MAX);
     const entry =
       words === undefined
-        ? entryOf(this.#body.toString('utf8', from, to), recordMs)
-        : skimmedEntryOf(this.#body, from, to, recordMs, words);
+        ? entryOf(this.#body.toString('utf8', from, to), recordMs, this.#reading)
+        : skimmedEntryOf(this.#body, from, to, recordMs, words, this.#reading);
     if (entry.timeMs > latestMs) entry.timeMs = recordMs;
     if (key !== null) addField(entry, 'key', key);
     const end = reader.position + SEARCHED_BYTES_MAX;
@@ -275,12 +278,13 @@ export class Records implements Disposable {
     for (const place of piece.hiding) marks[place - piece.from] = 1;
     const start = this.#startOf(piece.from);
     const pattern = patternOf(needle);
+    // A topic's pattern may cut a value out of a word, such as 12 out of 12ms.
+    const endsWord = needle.endsWord && this.#reading.match === null;
     pattern.lastIndex = 0;
     for (let place = piece.from; pattern.test(piece.text); ) {
       const end = start + pattern.lastIndex;
       while (this.#startOf(place + 1) < end) place += 1;
-      const continues =
-        needle.endsWord && isAlphanumeric(this.#body[end] ?? 0) && this.#isInValue(place, end);
+      const continues = endsWord && isAlphanumeric(this.#body[end] ?? 0) && this.#isInValue(place, end);
       if (!continues) marks[place - piece.from] = 1;
       // The next one may overlap this one.
       pattern.lastIndex = continues

@@ -6,6 +6,7 @@ import { WorkQueue } from '../../lib/turns.ts';
 import { type Block, type Columns, columnsOf, type Extent } from '../blocks/block.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import type { Entry } from '../fields/entry.ts';
+import { readingOf } from '../fields/reading.ts';
 import type { Outlook } from '../query/outlook.ts';
 import { paced } from '../query/pace.ts';
 import type { Query } from '../query/query.ts';
@@ -166,7 +167,7 @@ export class Walk {
       const [low, high] = [Math.max(from, header.baseOffset), Math.min(to, endOf(header))];
       if (low < high) {
         this.frontierMs = header.maxTimestampMs;
-        using records = await Records.of(bytes, header);
+        using records = await Records.of(bytes, header, readingOf(this.#parts.range.partition.reading));
         if (!this.#scanRecords(records, low, high, stretch, sink)) return;
       }
       this.#pass(low, high);

@@ -4,8 +4,11 @@ import * as fc from 'fast-check';
 import { encodeBatch, readHeader } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { BlockWriter, decodeBlocks } from '../../../src/search/blocks/block.ts';
+import { USUAL_READING } from '../../../src/search/fields/reading.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
 import { Records } from '../../../src/search/scan/records.ts';
+import { FORMAT_LINES } from '../../support/format-lines.ts';
+import { compareReaders, jsonText } from '../../support/json-fields.ts';
 import { byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';
 
@@ -14,6 +17,7 @@ const LINES = [
   '{"log":"{\\"level\\":\\"warn\\",\\"msg\\":\\"timed\\\\nout\\"}\\n","time":"2026-01-31T12:00:00Z"}',
   'time=2026-01-31T12:00:00Z level=error service=cart msg="timed \\"out\\"" a.b=1.5',
   '2026-01-31T12:00:00.1Z stdout F 2026-01-31 12:00:00,000 \u001b[31mERROR\u001b[0m ask timed out',
+  ...Object.values(FORMAT_LINES).map(([line]) => line),
 ];
 const TERMS = [
   'timed',
@@ -39,7 +43,7 @@ const piece = fc.oneof(
 
 async function check(text: string, value: Buffer): Promise<void> {
   const batch = encodeBatch([{ value }], { timestampMs: 1, producer: null });
-  const records = await Records.of(batch, readHeader(batch, 0));
+  const records = await Records.of(batch, readHeader(batch, 0), USUAL_READING);
   const entry = records.entryAt(0);
   assert.ok(Number.isSafeInteger(entry.timeMs) && entry.timeMs >= 0);
   const writer = new BlockWriter();
@@ -61,11 +65,29 @@ export const search = target({
   about: 'queries, and the lines that they run on',
   shortCases: 1000,
   cases: fc.record({
-    text: fc.array(piece, { maxLength: 5 }).map((pieces) => pieces.join('')),
-    line: fc.nat(LINES.length - 1),
+    text: fc.oneof(
+      fc.array(piece, { maxLength: 5 }).map((pieces) => pieces.join('')),
+      // A part of the line itself: pasted, in quotes, or as the value of a field.
+      fc.record({ from: fc.nat(20), count: fc.nat(12), form: fc.nat(2) }),
+    ),
+    line: fc.oneof(fc.nat(3), fc.nat(LINES.length - 1)),
     damages: fc.array(byteDamage, { maxLength: 3 }),
   }),
-  open: pure(({ text, line, damages }) =>
-    check(text, damageBytes(Buffer.from(LINES[line] as string), damages)),
-  ),
+  open: pure(({ text, line, damages }) => {
+    const value = damageBytes(Buffer.from(LINES[line] as string), damages);
+    if (typeof text === 'string') return check(text, value);
+    const part = String(value)
+      .split(/\b/)
+      .slice(2 * text.from, 2 * text.from + text.count)
+      .join('');
+    return check([part, JSON.stringify(part), `message:${JSON.stringify(part)}`][text.form] as string, value);
+  }),
+});
+
+export const fields = target({
+  name: 'fields',
+  about: 'JSON lines, as searches and the index read them',
+  shortCases: 500,
+  cases: fc.record({ line: jsonText, damages: fc.array(byteDamage, { maxLength: 3 }) }),
+  open: pure(({ line, damages }) => compareReaders(damageBytes(Buffer.from(line), damages))),
 });

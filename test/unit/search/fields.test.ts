@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
 import { entryOf, skimmedEntryOf } from '../../../src/search/fields/entry.ts';
 import { addJsonFields } from '../../../src/search/fields/json.ts';
-import { hashWords } from '../../../src/search/words.ts';
 
 const NOON_MS = Date.UTC(2026, 0, 31, 12);
 const STORED_MS = NOON_MS + 5 * 86_400_000;
@@ -150,74 +148,6 @@ describe('the time of a text in a wrapping', () => {
 });
 
 describe('a line that is skimmed for the index', () => {
-  const name = fc.constantFrom(
-    'level',
-    'log',
-    'log.level',
-    'service',
-    'name',
-    'time',
-    'date',
-    'msg',
-    'message',
-    'a',
-    'ö',
-    '"',
-    '',
-  );
-  const { object } = fc.letrec((tie) => ({
-    object: fc.dictionary(name, tie('value'), { maxKeys: 4 }),
-    value: fc.oneof(
-      { maxDepth: 3 },
-      fc.constantFrom(
-        50,
-        'warn',
-        NOON,
-        NOON_MS,
-        PINO,
-        'level=info app=cart',
-        'Größe a\nb',
-        '\u001b[31mred',
-        '2026-01-30 12:00:00 up',
-        -1.5,
-        1e30,
-        true,
-        null,
-      ),
-      fc.string(),
-      tie('object'),
-      fc.array(tie('value'), { maxLength: 3 }),
-    ),
-  }));
-  const whole = fc
-    .tuple(object, fc.boolean())
-    .map(([one, isSpaced]) => json(one).replace(/[,:](?=")/g, isSpaced ? '$& ' : '$&'));
-  const damaged = fc
-    .tuple(whole, fc.nat(60), fc.constantFrom('', '"', '}', ',', '\\', ' ', 'x'))
-    .map(([text, at, put]) => text.slice(0, at) + put + text.slice(at + 1));
-  const wordsOf = ({ values, timeField }, words = new Set()) => {
-    for (const [field, value] of values.entries()) if (field !== timeField) hashWords(value, words);
-    return words;
-  };
-
-  it('has the level, service, time and words of the parsed line', () =>
-    fc.assert(
-      fc.property(fc.oneof(whole, damaged), fc.constantFrom('', '"}', '1}'), (line, next) => {
-        const words = new Set();
-        const skimmed = skimmedEntryOf(
-          Buffer.from(`ab${line}${next}`),
-          2,
-          2 + Buffer.byteLength(line),
-          STORED_MS,
-          words,
-        );
-        const parsed = entryOf(line, STORED_MS);
-        for (const role of ['level', 'service', 'timeMs']) assert.equal(skimmed[role], parsed[role]);
-        assert.ok(wordsOf(skimmed, words).isSupersetOf(wordsOf(parsed)));
-      }),
-      { numRuns: 2000 },
-    ));
-
   it('makes texts of the fields with a role only', () => {
     const bytes = Buffer.from(PINO);
     assert.deepEqual(skimmedEntryOf(bytes, 0, bytes.length, 0, new Set()).names, [
@@ -249,24 +179,5 @@ describe('JSON', () => {
       `{"a":[${'1,'.repeat(20_000)}1]}`,
     ])
       assert.equal(fieldsOf(line), null);
-  });
-
-  it('has the fields that JSON.parse finds', () => {
-    const flat = (value, name) =>
-      typeof value !== 'object' || value === null
-        ? [[name, String(value)]]
-        : Object.entries(value).flatMap(([key, one]) =>
-            flat(one, Array.isArray(value) ? name : name === null ? key : `${name}.${key}`),
-          );
-    const objects = fc.dictionary(
-      fc.string({ unit: 'binary' }),
-      fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' }),
-    );
-    fc.assert(
-      fc.property(objects, fc.constantFrom(0, 1), (object, indent) => {
-        const line = json(object, null, indent);
-        assert.deepEqual(fieldsOf(line), flat(JSON.parse(line), null));
-      }),
-    );
   });
 });

@@ -110,6 +110,16 @@ describe('what a query finds', () => {
     '"ms":5': 'ok',
     '/REQUEST f/i': 'failed',
     'msg:/^SLOW|^HI/i': 'logfmt otlp',
+    'slow OR request -failed': 'ok logfmt',
+    'failed OR slow -service:checkout': 'logfmt',
+    '-service:checkout slow OR failed': 'logfmt',
+    'failed NOT checkout OR slow': 'logfmt',
+    'failed OR slow +cart': 'logfmt',
+    'failed OR slow AND NOT checkout': 'failed logfmt',
+    'failed OR (slow -checkout)': 'failed logfmt',
+    'failed OR -request': 'failed v2 text otlp',
+    '-request -größe OR slow': 'logfmt text otlp',
+    'level:35': 'ok otlp',
     'NOT NOT slow': 'logfmt',
     'request NOT service:checkout': 'logfmt',
   };
@@ -125,6 +135,32 @@ it('a pair is also found within a message', () => {
     [true, true, true, true, false, false],
   );
 });
+
+it("a field's name may begin with a digit", () => {
+  const queries = [
+    '5xx:7',
+    '5xx:>6',
+    '5xx >= 7',
+    '5xx:="7"',
+    '5xx:[1 TO 9]',
+    '5xx:*',
+    '5xx:(7 OR 8)',
+    '404:1',
+    '5xx=7',
+  ];
+  for (const text of queries) {
+    const lines = ['{"5xx":7,"404":1}', '5xx=7 404=1', '{"4xx":7}'];
+    assert.deepEqual(
+      lines.map((line) => queryOf(text).matches(entryOf(line, 0))),
+      [true, true, false],
+      text,
+    );
+  }
+  assert.ok(queryOf('5xx:7').matches(entryOf('counted 5xx:7', 0)));
+});
+
+it('the members of an OTLP body need no prefix', () =>
+  assert.ok(queryOf('order:7 msg:declined').matches(entryOf('{"body":{"msg":"declined","order":7}}', 0))));
 
 it('a range of dates compares times, however they are written', () => {
   const { matches } = queryOf('at:[2026-01-31T13:00+02:00 TO 2026-02-01}');
@@ -142,7 +178,7 @@ describe('a wrong query is refused with its position', () => {
     ['(a b', 4, /not closed/],
     ['a) b', 1, /unexpected \)/],
     ['a "b', 2, /quote is not closed/],
-    ['a [b]', 2, /in quotes/],
+    ['a AND [b]', 6, /in quotes/],
     ['ms:[1 5]', 6, /a range is written/],
     ['a level:eror', 8, /unknown level "eror"/],
     ['a /(/', 2, /missing closing/],
@@ -152,7 +188,7 @@ describe('a wrong query is refused with its position', () => {
     ['@timestamp > now-15m', 11, /since and until/],
     ['roam~2', 4, /fuzzy/],
     ['('.repeat(4000), 16, /nested/],
-    ['a '.repeat(200), 256, /terms/],
+    ['a OR '.repeat(200), 640, /terms/],
     ['a'.repeat(5000), 4096, /characters/],
     ['/a{1000}/ /b{1000}/', 10, /too large/],
     [`/(${'ab'.repeat(1000)}){1000}/`, 0, /too large/],

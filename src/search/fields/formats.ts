@@ -1,0 +1,148 @@
+// The formats of text lines, as expressions with named groups. A topic's own pattern has the same groups:
+//
+//   time, or year, month, day, hour and so on   the time
+//   level, or syslog's priority                 the level
+//   any other                                   a field
+//
+// A format needs a row only for its fields, or if text.ts does not find its level and time. The first row that matches wins. Repetitions
+// are bounded, since V8 backtracks. All groups have names, and none ends within a word: scan/records.ts relies on that.
+import { LOUD_LEVELS } from './levels.ts';
+import { CLOCK, type Groups } from './times.ts';
+
+const { raw } = String;
+
+interface Format {
+  readonly pattern: RegExp;
+}
+
+/** What stands before a line of another program. */
+export interface Prefix extends Format {
+  /** Its time is when the line was written, with a zone. It wins over a time in plain text. */
+  readonly hasExactTime?: boolean;
+  /** It is no part of the message of a plain line. */
+  readonly isHidden?: boolean;
+}
+
+const at = (...parts: string[]): RegExp => new RegExp(`^${parts.join('')}`);
+
+const RFC_3339 = raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:?\d\d)`;
+const TIME = raw`(?<time>(?:[\d/-]{6,10}(?:T| {1,2}))?\d\d?:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z| ?[+-][\d:]{2,5}| (?!INFO|WARN|LOG)[A-Z]{3,4})?)`;
+const LEVEL = `(?<level>${LOUD_LEVELS})`;
+const NO_LEVEL = raw`(?!\[?(?i:${LOUD_LEVELS}|ERR|WRN|INF|DBG)\]?:? )`;
+const PID = raw`(?<pid>\d{1,10})`;
+const HOST = raw`${NO_LEVEL}(?<hostname>\w[\w.@/:-]{0,255}(?<!:))`;
+const TAG = raw`${NO_LEVEL}(?<service>[\w/][^\s:[(]{0,127})(?:\([^\s)]{1,64}\))?`;
+const TAG_END = raw`(?:\[${PID}\])?(?: \([^)]{1,128}\))?:(?: |$)`;
+const PRIORITY = raw`<(?<priority>\d{1,3})>`;
+const quoted = (name: string): string => raw`"(?<${name}>(?:[^"\\]|\\.){0,8192})"`;
+const REQUEST = raw`"(?:(?<method>[A-Z]{3,16}) (?<path>[^\s"]{1,8192})(?: (?<protocol>HTTP/[\d.]{1,3}))?|(?:[^"\\]|\\.){0,8192})"`;
+const THREAD = raw`\[ {0,20}(?<thread>[^\]]{1,128})\]`;
+const LOGGER = raw`(?<logger>[\w$.]{1,256})(?::\d{1,6})? {0,40}(?: -|:) `;
+
+const PREFIXES: readonly Prefix[] = Object.values({
+  'containerd and CRI-O': {
+    pattern: at(raw`(?<time>\d{4}-\d\d-\d\dT\S{8,30}) (?<stream>stdout|stderr) [FP] `),
+    hasExactTime: true,
+    isHidden: true,
+  },
+  'kubectl logs --prefix': {
+    pattern: at(raw`\[pod/(?<pod>[\w.-]{1,253})/(?<container>(?<service>[\w.-]{1,63}))\] `),
+  },
+  'docker compose logs': {
+    pattern: at(NO_LEVEL, raw`(?<container>(?<service>[a-z][\w.-]{0,127}?)(?:[-_]\d{1,4})?) {1,64}\| `),
+  },
+  'syslog, RFC 5424': {
+    pattern: at(
+      raw`${PRIORITY}1 (?<time>\S{1,40}) (?<hostname>\S{1,255}) (?<service>\S{1,48}) (?<pid>\S{1,128}) (?<msgid>\S{1,32}) `,
+      raw`(?:-|(?:\[(?:[^\]\\]|\\.){1,4096}\]){1,16})(?: \ufeff?|$)`,
+    ),
+  },
+  'syslog, RFC 3164': {
+    pattern: at(
+      raw`(?:${PRIORITY})?(?<time>[A-Z][a-z]{2} {1,2}\d\d? \d\d:\d\d:\d\d(?:\.\d{1,9})?) (?:${HOST} )?${TAG}${TAG_END}`,
+    ),
+  },
+  // Any sentence after a time could pass for host and tag, so it needs a priority, a process or the kernel.
+  'syslog with a full time, as rsyslog and journalctl write it': {
+    pattern: at(
+      raw`(?=<|\S{20,35} \S{1,255} (?:\S{1,128}\[\d{1,10}\]|kernel|sudo): )`,
+      raw`(?:${PRIORITY})?(?<time>${RFC_3339}) ${HOST} ${TAG}${TAG_END}`,
+    ),
+  },
+  'a priority alone': { pattern: at(PRIORITY, '(?:1 )?') },
+  // With fewer digits, the time is the program's own.
+  '--timestamps of kubectl and Docker': {
+    pattern: at(raw`(?=\S{19}\.\d{9}\D|\S{20,35} \{)(?<time>${RFC_3339}) `),
+    hasExactTime: true,
+  },
+});
+
+const FORMATS: readonly Format[] = Object.values({
+  'access logs of Apache, nginx, ingress-nginx and Traefik': at(
+    raw`(?:(?<vhost>\S{1,255}) )?(?<client>\S{1,255}) \S{1,255} (?<user>\S{1,255}) \[(?<time>[^\]]{19,35})\] ${REQUEST} `,
+    raw`(?<status>\d{3}) (?<bytes>\d{1,20}|-)(?!\S)(?: ${quoted('referer')} ${quoted('user_agent')}`,
+    raw`(?: ${quoted('forwarded_for')}| \d{1,20} (?<request_time>\d{1,9}\.\d{3}) \[(?<upstream>[^\]]{0,255})\])?)?`,
+  ),
+  "Envoy's access log": at(raw`\[(?<time>${RFC_3339})\] ${REQUEST} (?<status>\d{1,3}) `),
+  "nginx's error log": at(
+    raw`${TIME} \[(?<level>[a-z]{4,6})\] ${PID}#\d{1,10}: `,
+    raw`(?:.{0,2048}?, client: (?<client>[^,\s]{1,64}), server: (?<server>[^,\s]{0,255})(?![^,\s])`,
+    `(?:, request: ${REQUEST})?(?:, upstream: ${quoted('upstream')})?(?:, host: ${quoted('host')})?)?`,
+  ),
+  "Apache's error log": at(
+    raw`\[(?<time>\w{3} \w{3} [ \d]\d [\d:.]{8,15} \d{4})\] \[(?:(?<module>\w{0,64}):)?(?<level>\w{4,6})\]`,
+    raw`(?: \[pid ${PID}(?::tid \d{1,20})?\])?(?:[^[]{0,200} \[(?:client|remote) (?<client>[^\]]{1,64})\])?(?: (?<code>AH\d{5}):)?`,
+  ),
+  'klog and glog': at(
+    raw`(?<level>[IWEF])(?<year>\d{4}|\d\d)?(?<month>\d\d)(?<day>\d\d) ${CLOCK}(?: {1,8}\d{1,20} (?<source>[^\s\]]{1,255})\])?`,
+  ),
+  PostgreSQL: at(
+    raw`${TIME}(?: |:\S{0,255}:)\[${PID}(?:-\d{1,10})?\]:? ?(?:\[[\d-]{1,20}\] )?(?:(?<user>[^\s@]{0,64})@(?<database>\S{0,64}) |\S{1,255} )?`,
+    raw`(?<level>[A-Z]{3,9}\d?): {2}`,
+  ),
+  'MySQL and MariaDB': at(
+    raw`${TIME} (?:(?<thread>\d{1,20}) )?\[(?<level>System|Note|Warning|ERROR)\](?: \[(?<code>MY-\d{6})\] \[(?<subsystem>\w{1,32})\])?`,
+  ),
+  'MongoDB before 4.4': at(raw`${TIME} (?<level>[FEWI]|D\d?) {1,2}(?<component>[A-Z_-]{1,16}) {1,10}\[`),
+  Redis: at(raw`${PID}:[MSCX] (?<time>\d\d \w{3}(?: \d{4})? [\d:.]{8,12}) (?<level>[.*#-]) `),
+  'Log4j and Logback, thread first': at(`${TIME} ${THREAD} ${LEVEL} {1,2}${LOGGER}`),
+  'Log4j and Logback, level first': at(`${TIME} {1,2}${LEVEL} {1,2}${THREAD} ${LOGGER}`),
+  'Spring Boot': at(
+    raw`${TIME} {1,2}${LEVEL} ${PID} --- (?:\[(?<service>[\w.-]{1,64})\] )?${THREAD} ${LOGGER}`,
+  ),
+  Monolog: at(raw`\[${TIME}\] (?<channel>[\w.-]{1,64})\.(?<level>[A-Z]{4,9}): `),
+  PHP: at(
+    raw`(?:\[(?<time>[^\]]{20,64})\] )?PHP (?<level>Fatal|Parse|Warning|Notice|Deprecated)(?: error)?:`,
+  ),
+  '.NET': at(raw`(?:${TIME} )?(?<level>trce|dbug|info|warn|fail|crit): (?<logger>[\w.]{1,256})\[\d{1,10}\]`),
+  logrus: at(raw`(?<level>TRAC|DEBU|INFO|WARN|ERRO|FATA|PANI)\[(?<time>[^\]]{4,35})\]`),
+  Telegraf: at(`${TIME} (?<level>[DIWE])! `),
+  logcat: at(raw`(?<time>\d\d-\d\d [\d:.]{12}) {1,6}(?:${PID} {1,6}\d{1,10} )?(?<level>[VDIWEF])[ /]`),
+  Squid: at(raw`(?<time>1\d{9}\.\d{3,9}) `),
+  'seconds since 1970 before their date': at(raw`(?:\S{1,32} )?(?<time>1\d{9}) \d{4}[.-]\d\d[.-]\d\d `),
+  "a file's name before the line": at(
+    raw`(?<file>[\w/.-]{1,255}\.log[^\s:]{0,32}(?::\d\d){0,2})[ :](?=\d{4}-)${TIME}`,
+  ),
+}).map((pattern) => ({ pattern }));
+
+export interface Match<Row> {
+  readonly row: Row;
+  readonly groups: Groups;
+  readonly end: number;
+}
+
+function matcherOf<Row extends Format>(rows: readonly Row[]): (line: string) => Match<Row> | null {
+  // One expression finds the row: its empty group is the only one that matches.
+  const sources = rows.map(({ pattern }) => `${pattern.source.slice(1).replace(/\(\?<\w+>/g, '(?:')}()`);
+  const anyRow = new RegExp(`^(?:${sources.join('|')})`);
+  return (line) => {
+    const place = anyRow.exec(line)?.indexOf('', 1);
+    if (place === undefined) return null;
+    const row = rows[place - 1] as Row;
+    const found = row.pattern.exec(line) as RegExpExecArray;
+    return { row, groups: found.groups ?? {}, end: found[0].length };
+  };
+}
+
+export const prefixOf = matcherOf(PREFIXES);
+export const formatOf = matcherOf(FORMATS);

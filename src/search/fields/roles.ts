@@ -1,0 +1,179 @@
+// Which fields of a structured line hold its level, service, message and time.
+import type { Level } from '../../contract/search.ts';
+import type { Fields } from './json.ts';
+import { levelOf, markedLevelOf, numberedLevelOf, syslogLevelOf } from './levels.ts';
+import { type Surroundings, timeOf } from './times.ts';
+
+/** The names of the fields for each role. An earlier name wins. Those below `body` are for OTLP records whose body is a map. */
+const NAMES = {
+  level: `level levelname level_name log.level severity severityText severity_text lvl loglevel log_level logLevel Level LogLevel
+    @l @level body.level body.severity body.levelname`,
+  service: `service service.name service_name serviceName resource.attributes.service.name app application app_name appname
+    kubernetes.labels.app.kubernetes.io/name kubernetes.pod_labels.app.kubernetes.io/name kubernetes.labels.app
+    kubernetes.pod_labels.app name kubernetes.container_name container_name body.service _service _container_name CONTAINER_NAME
+    SYSLOG_IDENTIFIER _SYSTEMD_UNIT`,
+  message: `message msg Message MESSAGE @m @message _msg short_message RenderedMessage @mt MessageTemplate body event log
+    body.message body.msg body.event body.log`,
+  time: `time timestamp @timestamp ts Timestamp @t _time datetime timeMillis instant.epochSecond __REALTIME_TIMESTAMP t.$date
+    created asctime date body.time body.timestamp body.ts observedTime`,
+} as const;
+
+type Role = keyof typeof NAMES;
+
+/** A format whose own level or time would lose to a field of the application's data, or needs another reading. */
+interface Dialect {
+  readonly level?: string;
+  readonly levelOf?: (text: string) => Level | null;
+  /** For a line that lacks the field. */
+  readonly defaultLevel?: Level;
+  readonly time?: string;
+  /** It carries the lines of other programs, and its level may only say which stream they were written to. */
+  readonly isTransport?: boolean;
+}
+
+/** By a field that shows the format. */
+const DIALECTS: Readonly<Record<string, Dialect>> = {
+  // Python
+  levelname: { level: 'levelname' },
+  // zap and go-kit
+  caller: { time: 'ts' },
+  // Logback's Logstash encoder, and ECS
+  '@version': { time: '@timestamp' },
+  'ecs.version': { level: 'log.level', time: '@timestamp' },
+  // Serilog's compact format
+  '@t': { level: '@l', defaultLevel: 'info', time: '@t' },
+  // MongoDB and PostgreSQL
+  't.$date': { level: 's', levelOf: markedLevelOf, time: 't.$date' },
+  error_severity: { level: 'error_severity', levelOf: markedLevelOf },
+  // journald, GELF, and syslog as Vector parses it
+  PRIORITY: { level: 'PRIORITY', levelOf: syslogLevelOf, time: '__REALTIME_TIMESTAMP', isTransport: true },
+  short_message: { level: 'level', levelOf: syslogLevelOf, isTransport: true },
+  procid: { isTransport: true },
+};
+
+interface Known {
+  role?: Role;
+  rank: number;
+  dialect?: Dialect;
+  readonly isInBody: boolean;
+}
+
+export const NO_RANK = 1000;
+const KNOWN = new Map<string, Known>();
+
+function know(name: string, more: Partial<Known>): void {
+  KNOWN.set(name, { rank: NO_RANK, isInBody: name.startsWith('body.'), ...KNOWN.get(name), ...more });
+}
+
+for (const [mark, dialect] of Object.entries(DIALECTS)) {
+  know(mark, { dialect });
+  if (dialect.level !== undefined) know(dialect.level, { role: 'level' });
+}
+for (const role of Object.keys(NAMES) as Role[])
+  for (const [rank, name] of NAMES[role].split(/\s+/).entries()) know(name, { role, rank });
+
+/** All names that `rolesOf` looks at. */
+export const ROLE_NAMES: readonly string[] = [...KNOWN.keys()];
+
+/** Most names are ruled out by their length and first character, which is cheaper than their hash. */
+const sketchOf = (name: string): number => ((name.length & 0x3f) << 7) | (name.charCodeAt(0) & 0x7f);
+const SKETCHES = new Uint8Array(2 ** 13);
+for (const name of KNOWN.keys()) SKETCHES[sketchOf(name)] = 1;
+
+const knownOf = (name: string): Known | undefined =>
+  SKETCHES[sketchOf(name)] === 1 ? KNOWN.get(name) : undefined;
+
+export const mayBeTime = (name: string): boolean => knownOf(name)?.role === 'time';
+
+/** The places of fields are -1 if there is none. */
+export interface Roles {
+  level: Level | null;
+  timeMs: number;
+  timeField: number;
+  serviceField: number;
+  serviceRank: number;
+  messageField: number;
+  readonly isTransport: boolean;
+}
+
+export const SERVICE_CHARS_MAX = 256;
+const NO_DIALECT: Dialect = {};
+
+/** Among other text, as in `added user name=bob created=1600000000 level=20`, these describe a thing and not the event. */
+const describesThing = (name: string, value: string): boolean =>
+  name === 'name' ||
+  name === 'created' ||
+  name === 'date' ||
+  (knownOf(name)?.role === 'level' && /^\d/.test(value));
+
+function levelIn(name: string, value: string, dialect: Dialect): Level | null {
+  if (name === dialect.level && dialect.levelOf !== undefined) return dialect.levelOf(value);
+  return levelOf(value) ?? (name === 'level' ? numberedLevelOf(value) : null);
+}
+
+// The known names of the line in `rolesOf`, and their places. Reused, since it runs for every line.
+const found: Known[] = [];
+const fields: number[] = [];
+
+/** The roles among the fields from `from` on. */
+export function rolesOf(
+  { names, values }: Fields,
+  from: number,
+  around: Surroundings,
+  isProse = false,
+): Roles {
+  let dialect = NO_DIALECT;
+  let hasOwnMessage = false;
+  let count = 0;
+  for (let field = from; field < names.length; field += 1) {
+    const known = knownOf(names[field] as string);
+    if (known === undefined) continue;
+    if (isProse && describesThing(names[field] as string, values[field] as string)) continue;
+    if (dialect === NO_DIALECT) dialect = known.dialect ?? NO_DIALECT;
+    hasOwnMessage ||= known.role === 'message' && !known.isInBody;
+    found[count] = known;
+    fields[count] = field;
+    count += 1;
+  }
+  const roles: Roles = {
+    level: dialect.defaultLevel ?? null,
+    timeMs: 0,
+    timeField: -1,
+    serviceField: -1,
+    serviceRank: NO_RANK,
+    messageField: -1,
+    isTransport: dialect.isTransport === true,
+  };
+  let levelRank = roles.level === null ? NO_RANK : 0;
+  let timeRank = NO_RANK;
+  let messageRank = NO_RANK;
+  for (let at = 0; at < count; at += 1) {
+    const { role, rank: usualRank, isInBody } = found[at] as Known;
+    // Beside a message, a body is that of a request.
+    if (isInBody && hasOwnMessage) continue;
+    const field = fields[at] as number;
+    const name = names[field] as string;
+    const value = values[field] as string;
+    const rank = name === dialect.level || name === dialect.time ? -1 : usualRank;
+    if (role === 'level' && rank < levelRank) {
+      const level = levelIn(name, value, dialect);
+      if (level === null) continue;
+      roles.level = level;
+      levelRank = rank;
+    } else if (role === 'time' && rank < timeRank) {
+      const timeMs = timeOf(value, around);
+      if (timeMs === null) continue;
+      roles.timeMs = timeMs;
+      roles.timeField = field;
+      timeRank = rank;
+    } else if (role === 'service' && rank < roles.serviceRank) {
+      if (value === '' || value.length > SERVICE_CHARS_MAX) continue;
+      roles.serviceField = field;
+      roles.serviceRank = rank;
+    } else if (role === 'message' && rank <= messageRank) {
+      roles.messageField = field;
+      messageRank = rank;
+    }
+  }
+  return roles;
+}

@@ -1,0 +1,75 @@
+// People paste a message into the search box. In `dial tcp db:5432: connect` the syntax sees fields, and in `init() failed` a mistake. So a
+// text that does not look like a query is also searched as it stands: besides what it means as a query, or instead of being refused.
+import { parseQuery, QUERY_MAX, type Syntax } from './syntax.ts';
+
+/** Without any of these, the words of a text find its line anyway. */
+const SPECIAL = /[:()[\]{}"'“\\*?<>!|]|[=&]\s|==|(?:^|\s)[-+/=]|\b(?:and|or|not)\b/i;
+
+const QUOTED = /"(?:[^"\\]|\\.)*"/gs;
+const NAME = String.raw`(?:[\p{L}\p{N}_.@-]|\\.){1,512}`;
+const VALUE = String.raw`(?:=?${QUOTED.source}|[^\s()"]+)`;
+/** Conditions around the text, such as those that the page adds. */
+const FILTER_AFTER = new RegExp(
+  String.raw`\s(?:AND\s+((?:NOT\s+|-)?${NAME}:${VALUE})|(?<!(?:OR|NOT|or|not|\|\|)\s+)(-?(?:level|service):${VALUE}))$`,
+  'su',
+);
+const FILTER_BEFORE = new RegExp(
+  String.raw`^((?:level|service):${VALUE})\s+(?:AND\s|(?!OR\s|or\s|\|\||\s))`,
+  'su',
+);
+
+/** Words that people write in a query and programs rarely in a message. */
+const MARKS = [
+  /^\(*(?:AND|OR|NOT|&&|\|\||[<>]=?|[!=]=)\)*$/,
+  /^[-+!(]*(?:level|service|_exists_):\S/,
+  /\w:(?:=|\*\)*$|[<>[{]=?(?:[-\d*"]|now)[^\]}>,]*$)|\*:\S/,
+  /^[-+!(]*[a-zA-Z_][\w.]*[<>]=?\d/,
+  /^[-+!(]*(?:[\w.]+:)?\/.+\/i?\)*$/,
+  /\w(?:~[\d.]*|\^[\d.]+)$/,
+];
+const FIRST_MARK = /^(?:[-!][^\s-]|not\s|level\s*[:=<>!])/;
+/** An expression, a phrase or a pair, and nothing else. */
+const ONE_TERM = /^(?:(?:[\w.]+:)?\/.*\/i?|(?:[\w.@-]+\s*[:=]\s*|"":\s*)?""|"":\s*[\w.-]+)$/s;
+
+/** A wrong query is refused unless it has more ordinary words than this for each mark, and for an open quote or parenthesis. */
+const WORDS_PER = { mark: 6, opening: 3 } as const;
+/** It costs a valid query little to be searched as text too. */
+const WORDS_MIN = 3;
+
+function readsAsText(text: string, isValid: boolean): boolean {
+  const bare = text.replace(QUOTED, '""');
+  if (text === '' || ONE_TERM.test(bare) || (isValid && !SPECIAL.test(text))) return false;
+  let [marks, words] = [0, 0];
+  for (const [at, word] of bare.split(/\s+/).entries())
+    if ((at === 0 && FIRST_MARK.test(bare)) || MARKS.some((mark) => mark.test(word))) marks += 1;
+    else if (/[\p{L}\p{N}]/u.test(word) && !/^(?:and|or|not)$/.test(word)) words += 1;
+  if (isValid) return marks === 0 || (words >= WORDS_MIN && words > marks);
+  const count = (character: string): number => bare.split(character).length - 1;
+  const isOpen = count('"') % 2 === 1 || count('(') !== count(')');
+  return (
+    words > WORDS_PER.mark * marks + (isOpen ? WORDS_PER.opening : 0) ||
+    (marks === 0 && /^\{".*\}$/s.test(text))
+  );
+}
+
+/** The query as pasted text, or null if it is meant as a query. Throws LoggerError: invalid-query. */
+export function pastedOf(query: string, isValid: boolean): Syntax | null {
+  if (query.length > QUERY_MAX.chars) return null;
+  const filters: Syntax[] = [];
+  let text = query.trim();
+  while (filters.length < QUERY_MAX.depth) {
+    const found = FILTER_AFTER.exec(text) ?? FILTER_BEFORE.exec(text);
+    if (found === null) break;
+    filters.push(parseQuery(found[1] ?? found[2] ?? ''));
+    const rest = text.slice(0, found.index) + text.slice(found.index + found[0].length);
+    text = rest.trim().replace(/^\((.*)\)$/s, '$1');
+  }
+  if (!readsAsText(text, isValid)) return null;
+  return {
+    kind: 'and',
+    operands: [
+      ...filters,
+      { kind: 'text', field: null, position: 0, isWhole: false, text, origin: 'pasted' },
+    ],
+  };
+}

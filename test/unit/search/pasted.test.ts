@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { entryOf } from '../../../src/search/fields/entry.ts';
+import { queryOf } from '../../../src/search/query/query.ts';
+import { FORMAT_LINES } from '../../support/format-lines.ts';
+
+const json = JSON.stringify;
+const finds = (text, line) => queryOf(text).matches(entryOf(line, 0));
+
+describe('a pasted message finds its line, and no other', () => {
+  const MESSAGES = [
+    'TypeError: Cannot read properties of undefined',
+    'dial tcp db:5432: connect: connection refused',
+    'at com.example.Shop.pay(Shop.java:42)',
+    'worker ended with code -1',
+    'init() failed',
+    '[preauth]',
+    'retrying:',
+    'NOT NULL constraint failed: users.name',
+    'relation "users" does not exist: 42P01',
+    'cannot open C:\\temp\\new (file',
+    'unexpected " at the end of input',
+    'battery level: 5 is too low to go on',
+    'plugged=2 level=3',
+    'crop:[0, 48] size:<1024, 1> in frame 7 of 9',
+    'version:[516A]',
+    'could not run SELECT count(*) FROM t WHERE a AND b[1]',
+  ];
+  const linesOf = (msg) => [
+    `2026-01-31 12:00:00 ERROR ${msg}`,
+    json({ level: 50, msg }),
+    `level=error msg=${json(msg)}`,
+    json({ log: json({ level: 50, err: { stack: `Error\n\t${msg}\n` } }) }),
+  ];
+  for (const text of MESSAGES)
+    it(text, () => {
+      for (const message of MESSAGES)
+        for (const line of linesOf(message)) assert.equal(finds(text, line), message === text, line);
+    });
+
+  it('whatever its spaces', () => assert.ok(finds(' pool: a b ', 'ERROR pool:  a\tb')));
+
+  it('between filters', () => {
+    const line = json({ level: 50, pod: 'a "1"', msg: 'init() failed: 7' });
+    const queries = [
+      'level:error init() failed: 7',
+      'init() failed: 7 level:error',
+      '((init() failed: 7) AND pod:="a \\"1\\"") AND NOT level:="warn"',
+      'level:warn init() failed: 7',
+      'init() failed: 7 AND NOT pod:="a \\"1\\""',
+    ];
+    assert.deepEqual(
+      queries.map((text) => finds(text, line)),
+      [true, true, true, false, false],
+    );
+  });
+});
+
+it('a whole line of each format finds itself, pasted, in quotes and as an expression', () => {
+  for (const [coloured] of Object.values(FORMAT_LINES)) {
+    const line = coloured.replace(/.\[\d+m/g, '');
+    const expression = `/^${line.replace(/[^\w\s\ufeff]/g, '\\$&')}$/`;
+    for (const text of [line, `"${line.replace(/["\\]/g, '\\$&')}"`, expression])
+      assert.ok(finds(text, coloured), text);
+  }
+});
+
+it('a phrase and an expression span the fields of a line in any wrapping', () => {
+  const CASES = [
+    ['level=error status=502 user=bob', '"status=502 user=bob"', '/status=5\\d\\d/'],
+    ['{"status":502,"user":"bob"}', '"\\"status\\":502,\\"user"', '/"status":5\\d\\d/'],
+  ];
+  for (const [line, ...queries] of CASES)
+    for (const whole of [
+      line,
+      json({ log: line }),
+      `2026-01-31T12:00:00.1Z stdout F ${line}`,
+      `web-1 | ${line}`,
+    ])
+      for (const text of queries) assert.ok(finds(text, whole), `${text} in ${whole}`);
+});
+
+it('colours hide no word of any field', () =>
+  assert.ok(finds('timeout', json({ msg: 'ended', detail: '\u001b[31mtimeout\u001b[0m' }))));
+
+it('what is meant as a query is not searched as text', () => {
+  for (const text of ['level:error', '-probe', 'NOT probe', 'ms:>5', 'id=5', '"id":5'])
+    assert.equal(
+      finds(text, `level=info probe_id=5 msg=${json(text.includes('id') ? 'probe' : `probe ${text}`)}`),
+      false,
+      text,
+    );
+});
