@@ -22,29 +22,6 @@ function helpOf(command: Parent): string {
   return text;
 }
 
-/** A command without a section: the help of dlog itself, or of its parent, says enough. */
-const SIMPLE: ReadonlySet<string> = new Set([
-  'status',
-  'health',
-  'history',
-  'version',
-  'start',
-  'members',
-  'members add',
-  'members remove',
-  'topics',
-  'topics create',
-  'topics delete',
-  'groups',
-  'groups describe',
-  'groups reset',
-  'transfer',
-  'backup',
-  'kafka',
-  'bucket',
-  'completion',
-]);
-
 /** The options of every command are listed once, in the help of dlog itself. */
 function section(command: Parent): string {
   const name = nameOf(command) ?? '';
@@ -108,13 +85,10 @@ dlog shares the pod's memory limit with the logger. Run \`dlog verify\` on long 
 
 ## Commands
 
-\`dlog help COMMAND\` shows the same texts, and those of the shorter commands. \`dlog completion\` prints
+\`dlog help COMMAND\` shows the same texts. \`dlog completion\` prints
 a script for bash, zsh or fish.
 
-${commandsOf(dlog)
-  .filter((command) => !SIMPLE.has(nameOf(command) ?? ''))
-  .map(section)
-  .join('\n')}
+${commandsOf(dlog).map(section).join('\n')}
 ## Output
 
 Records are printed one a line: on a terminal without control characters, into a file or a pipe as unchanged bytes. Messages
@@ -128,11 +102,16 @@ go to stderr. With \`--json\`, each line is one object:
 | \`version\` | \`{"dlog", "loggers"}\`; a logger has \`id\` and \`version\` |
 | \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#members) |
 | \`topics\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
+| \`topics create\` | \`{"topics"}\`, those that were named |
+| \`topics describe\`, \`topics alter\`, \`groups describe\`, \`groups reset\` | the topic or the group, as in the [API](api.md#topics) |
+| \`topics trim\` | \`{"topic", "partition", "first"}\` |
+| \`topics delete\`, \`groups delete\` | \`{"deleted", "declared"?}\` for each; a declared topic comes back |
 | \`kafka check\` | \`{"topic", "leader", "security", "nodes"}\`; a node has \`node\`, \`address\` and \`problem\`, which is null if clients can use it |
 | \`backup\` | \`{"url", "timestamp"}\` |
 | \`transfer\` | \`{"epoch", "leader"}\`, once the new leader leads |
 | \`produce\` | \`{"offset", "count", "epoch"}\` for each acknowledged record |
 | \`tail\` | rows as in the API: \`{"offset", "timestamp", "epoch", "key"?, "value", "headers"?}\` |
+| \`search\` | [rows](search.md#rows) as in the API |
 | \`bench\` | \`{"records", "recordBytes", "producers", "ratePerSecond", "inFlight", "seconds", "recordsPerSecond", "bytesPerSecond", "latencyMs": {"min", "mean", "p50", "p90", "p99", "p999", "max"}, "offsets": {"first", "last"}, "epochs": {"first", "last"}, "retries", "check": {"records", "lost", "repeated", "misplaced"}}\` |
 | \`load\` | the history, unless \`--history\` names a file; then only its last line, the summary |
 | \`verify\` | \`{"verdict", "anomalies", "counts", "summary", "notes"}\`, see [verify.md](verify.md#the-report) |

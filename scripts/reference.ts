@@ -9,7 +9,9 @@ import { bucketMeter } from '../src/logger/metrics/bucket-meter.ts';
 import { cleaningMetrics } from '../src/logger/metrics/cleaning.ts';
 import { createGauges, type GaugedParts } from '../src/logger/metrics/gauges.ts';
 import { createMetrics } from '../src/logger/metrics/metrics.ts';
+import { searchGauges } from '../src/logger/search.ts';
 import { createProducerMetrics } from '../src/producer/metrics.ts';
+import type { Searches } from '../src/search/index.ts';
 import { renderCli } from './cli-page.ts';
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
@@ -106,6 +108,7 @@ function loggerRegistry(): Registry {
   bucketMeter(instruments);
   cleaningMetrics(instruments, { figures: {} as CleanerFigures });
   createMetrics(instruments);
+  searchGauges(instruments, {} as Searches);
   return instruments.registry;
 }
 const producerRegistry = (): Registry => createProducerMetrics(build).registry;

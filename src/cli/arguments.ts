@@ -162,8 +162,10 @@ function conflictIn(command: Parent, given: GlobalOptions): string | null {
 /** dlog's own variable, then those of the logger and of the producer, because dlog also runs in their containers. */
 const URL_VARIABLES = ['DLOG_URL', 'DLOG_API_URL', 'DLOG_TARGET'] as const;
 
-/** The default port of a logger, and that of the first logger of `npm start` and compose.yaml. */
-const LOCAL_URLS = [loggerSettings.apiPort.fallback, 8081].map((port) => `http://127.0.0.1:${port}`);
+/** The default port of a logger, and those of the three loggers of `npm start` and compose.yaml, of which one may be down. */
+const LOCAL_URLS = [loggerSettings.apiPort.fallback, 8081, 8082, 8083].map(
+  (port) => `http://127.0.0.1:${port}`,
+);
 
 /** Empty if nothing names the loggers. `--consul` replaces the URLs of the environment, but not `--url`. */
 function targetsOf(

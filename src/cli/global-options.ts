@@ -10,7 +10,7 @@ export const withGlobalOptions = (dlog: Command) =>
     .addOption(
       new Option(
         '--url <url>',
-        'URL of the leader Service or of any logger; repeatable (default: $DLOG_URL, or a logger on this machine at port 8080 or 8081)',
+        'URL of the leader Service or of any logger; repeatable (default: $DLOG_URL, or a logger on this machine at a port from 8080 to 8083)',
       ).argParser(all(baseUrl)),
     )
     .addOption(

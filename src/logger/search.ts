@@ -41,15 +41,15 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
     await searches.close();
     clearInterval(timer);
   });
-  instruments.read(
-    'search_index_bytes',
-    'Size of the search index on this volume',
-    () => searches.index.sizeBytes,
-  );
-  instruments.read(
+  searchGauges(instruments, searches);
+  return searches;
+}
+
+export function searchGauges({ read }: Instruments, searches: Pick<Searches, 'index'>): void {
+  read('search_index_bytes', 'Size of the search index on this volume', () => searches.index.sizeBytes);
+  read(
     'search_unindexed_records',
     'Records of indexed topics that searches must scan, including the last half MiB of each partition',
     () => searches.index.lag,
   );
-  return searches;
 }

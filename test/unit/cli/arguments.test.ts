@@ -40,7 +40,7 @@ test('the options of a command may stand before it', () => {
 
 test('the target comes from an option, the environment, the default or Consul', () => {
   const { client, local } = parse('status');
-  assert.deepEqual([client, local], [{}, ['http://127.0.0.1:8080', 'http://127.0.0.1:8081']]);
+  assert.deepEqual([client, local], [{}, [8080, 8081, 8082, 8083].map((port) => `http://127.0.0.1:${port}`)]);
   for (const named of ['--url http://a', '--consul http://c', '--kube'])
     assert.deepEqual(parse(`status ${named}`).local, []);
   const environment = { DLOG_URL: 'http://a:1, http://b:2', DLOG_CONSUL_TOKEN: 'secret' };
