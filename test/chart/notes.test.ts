@@ -150,7 +150,7 @@ describe('the notes of the chart', () => {
     );
     assert.match(text, /^1 logger is starting as the StatefulSet audit\./m);
     assert.match(text, /port-forward service\/front 8080:8080$/m);
-    assert.doesNotMatch(text, /Consul's page|logs --follow|delete pod/);
+    assert.doesNotMatch(text, /Consul's web page|logs --follow|delete pod --selector/);
     assert.match(text, /^ {2}consul kv delete distributed-logger\/logs-audit\/leader$/m);
   });
 

@@ -1,5 +1,6 @@
 // The part of a version's public surface that needs no running logger. Each function returns one line for each thing that a
 // program may rely on.
+import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -171,6 +172,8 @@ export async function dlogLines(version: Version): Promise<string[][]> {
   const lines = [['status', '--kube', '--cluster', 'a']];
   for (const [name, flags] of await dlogFlags(version)) {
     const command = [...name.split(' '), ...(OPERANDS[name] ?? [])];
+    // Otherwise none of its lines would be compared.
+    assert.ok(accepts(command), `OPERANDS lacks what dlog ${name} needs`);
     lines.push(command, ['help', ...name.split(' ')]);
     for (const flag of flags)
       for (const along of ALONG) {

@@ -8,7 +8,6 @@ import { after, before, describe } from 'node:test';
 import { parse } from 'yaml';
 import { ROLE_LABEL } from '../../src/kubernetes/index.ts';
 import { eventually, isReady, Namespace, run } from '../support/cluster.ts';
-import { dockerfile } from '../support/dockerfile.ts';
 import { API_PORT, LOGGERS, RECOVERY_MS } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 
@@ -23,18 +22,14 @@ const { patches } = parse(await readFile('skaffold.yaml', 'utf8')).profiles.find
 );
 const patched = (end: string) => patches.find(({ path }) => path.endsWith(end)).value;
 
-async function loadImage(directory: string): Promise<void> {
-  const target = patched('/docker/target');
-  if (!LAB) {
-    await run('docker', ['build', '--target', target, '--tag', IMAGE, '.'], SLOW);
+async function loadImage(): Promise<void> {
+  const target = ['--target', patched('/docker/target')];
+  if (LAB) await run(LAB, ['image', IMAGE, '.', 'Dockerfile', ...target], SLOW);
+  else {
+    await run('docker', ['build', ...target, '--tag', IMAGE, '.'], SLOW);
     const cluster = (await run('kubectl', ['config', 'current-context'])).trim().replace(/^kind-/, '');
     await run('kind', ['load', 'docker-image', IMAGE, '--name', cluster], SLOW);
-    return;
   }
-  // The lab builds the last stage.
-  const file = join(directory, 'Dockerfile');
-  await writeFile(file, `${dockerfile}\nFROM ${target}\n`);
-  await run(LAB, ['image', IMAGE, '.', file], SLOW);
 }
 
 describe('skaffold with the profile dev', () => {
@@ -64,7 +59,7 @@ describe('skaffold with the profile dev', () => {
 
   before(async () => {
     directory = await mkdtemp(join(tmpdir(), 'distributed-logger-skaffold-'));
-    await loadImage(directory);
+    await loadImage();
     namespace = await Namespace.create('skaffold');
   });
   after(async () => {
