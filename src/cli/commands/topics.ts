@@ -41,7 +41,7 @@ const alterCommand = (topics: Parent) =>
     .option('--partitions <n>', 'new number of partitions; it can only rise', partitionCount)
     .addOption(setting())
     .option('--unset <name>', 'a setting to take back; repeatable', all(notEmpty))
-    .addHelpText('after', example('dlog topics alter orders --partitions 6 --set retention.ms=86400000'));
+    .addHelpText('after', example('dlog topics alter orders --partitions 6 --set retention.ms=1d'));
 
 const trimCommand = (topics: Parent) =>
   topics
