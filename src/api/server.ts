@@ -84,7 +84,7 @@ export function createApi(options: ApiOptions): Api {
   });
   if (options.access)
     guard(app, options.access, {
-      defaultTopic: () => context.service.defaultTopic.name,
+      defaultTopic: () => context.service.topics.default.name,
       onChange() {
         for (const readers of [liveReaders, plainReads, searchReaders, searchFollowers]) readers.endRevoked();
       },

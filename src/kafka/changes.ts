@@ -13,15 +13,15 @@ export const OPERATIONS = { set: 0, delete: 1, append: 2, subtract: 3 } as const
 /** On any logger. The caller has checked the client's role. */
 export async function change(wanted: Change, context: KafkaContext): Promise<Outcome> {
   const { service, forward } = context;
-  await service.leaderKnown();
-  const result = service.leadership().leading ? perform(wanted, service) : forward(wanted);
+  await service.cluster.leaderKnown();
+  const result = service.cluster.leadership().leading ? perform(wanted, service) : forward(wanted);
   return warnIfDeferred(await result, context);
 }
 
 async function perform(wanted: Change, service: LoggerService): Promise<Outcome> {
   try {
     if (wanted.kind === 'configure') await configure(wanted, service);
-    else await service.autoCreateTopic(wanted.topic, 'kafka');
+    else await service.topics.autoCreate(wanted.topic, 'kafka');
     return DONE;
   } catch (error) {
     return failed(error);
@@ -29,12 +29,12 @@ async function perform(wanted: Change, service: LoggerService): Promise<Outcome>
 }
 
 async function configure({ topic, edits, replace, validateOnly }: Configure, service: LoggerService) {
-  await service.caughtUp();
-  const { given } = service.topic(topic).settings;
+  await service.cluster.caughtUp();
+  const { given } = service.topics.named(topic).settings;
   const changes: SettingChanges = Object.fromEntries(
     edits.map((edit) => [edit.name, valueAfter(edit, given)]),
   );
-  await service.configureTopic(topic, changes, { replace, validateOnly });
+  await service.topics.configure(topic, changes, { replace, validateOnly });
 }
 
 function valueAfter({ name, configOperation, value }: Edit, given: SettingChanges): string | null {
@@ -74,7 +74,7 @@ export function forwarding({ service, calls, commit, reached }: ForwardingParts)
     return { ...result, commit: commit() };
   });
   return async (wanted) => {
-    const leadership = service.leadership();
+    const leadership = service.cluster.leadership();
     if (leadership.leading || leadership.leader === null) return outcome(KAFKA_ERRORS.NOT_CONTROLLER);
     const reply = await calls
       .call(leadership.leader.id, 'topic-change', wanted)

@@ -117,7 +117,7 @@ export function describeBroker(source: AdminSource, context: KafkaContext): Desc
   const { host = '', port } = nodes().find(({ id }) => id === nodeId) ?? {};
   const own: readonly (readonly [string, SettingKind['type'], unknown])[] = [
     ['advertised.listeners', 'list', `${source.securityProtocol}://${inUrl(host)}:${port}`],
-    ['auto.create.topics.enable', 'boolean', service.autoCreatesTopics],
+    ['auto.create.topics.enable', 'boolean', service.topics.autoCreates],
     ['broker.id', 'int', nodeId],
     ['default.replication.factor', 'int', replicas().length],
     ['delete.topic.enable', 'boolean', true],

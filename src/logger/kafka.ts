@@ -149,7 +149,7 @@ export function peersOf({
   transport,
 }: Pick<KafkaParts, 'config' | 'addresses' | 'log' | 'service' | 'transport'>): readonly KafkaPeer[] {
   // `connected` is the leader's view, so all loggers agree even if two followers cannot reach each other.
-  const others = service
+  const others = service.cluster
     .membership()
     .members.filter(({ id }) => id !== config.id)
     .map(({ id, connected, end }) => ({

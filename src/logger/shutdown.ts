@@ -18,7 +18,7 @@ const REMOVAL_POLL_MS = 500;
 
 interface ShutdownParts {
   readonly config: Pick<LoggerConfig, 'id' | 'shutdownTimeoutMs' | 'lingerMs'>;
-  readonly service: Pick<Service, 'beginShutdown'>;
+  readonly service: Pick<Service, 'cluster'>;
   readonly appends: Pick<Appends, 'close'>;
   readonly backups: Pick<Backups, 'beforeStop'>;
   readonly replicated: Pick<ReplicatedLog, 'role' | 'members' | 'transfer'>;
@@ -28,7 +28,7 @@ interface ShutdownParts {
 
 export async function shutdown(parts: ShutdownParts): Promise<void> {
   const { config, service, appends, backups, replicated } = parts;
-  service.beginShutdown();
+  service.cluster.beginShutdown();
   // First, because clients wait for a leader, and a leader that is scaled away is removed by its successor.
   if (replicated.role.kind === 'leader') await handOver(parts);
   const saving = backups.beforeStop(config.shutdownTimeoutMs * BACKUP_SHARE, () => appends.close());

@@ -116,7 +116,7 @@ async function build(
   const bucket = await connectBucket(context, instruments, stack);
   const cluster = await joinCluster(context, { label, seed: bucket?.seed }, stack);
   const { election, transport, replicated } = cluster;
-  const rename = (to: string): Promise<void> => service.renameDefaultTopic(to);
+  const rename = (to: string): Promise<void> => service.topics.renameDefault(to);
   const keeps = keepSettingsOf(config, bucket?.url, process.env);
   const agreements = await agree(
     { config, out, log: opened.log, transport, replicated, keeps, rename },

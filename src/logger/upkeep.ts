@@ -1,9 +1,10 @@
 // The periodic work of a logger: statistics, the recovery mark, reports, health, the leader's fitness, and configured topics.
+
 import { messageOf } from '../errors.ts';
 import type { Kubernetes } from '../kubernetes/index.ts';
 import { watchFitness } from '../leadership/index.ts';
 import { everySecond } from '../lib/periodic.ts';
-import { keepTopics, type Service } from '../service/index.ts';
+import { infoOf, keepTopics, type Service } from '../service/index.ts';
 import type { Agreements } from './agreements.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import { agreedTopics } from './declared-topics.ts';
@@ -29,7 +30,7 @@ export function keepUp(
       out[level](`${text}: ${messageOf(error)}`);
   recent.keep(() => {
     const { role, commit, members } = replicated;
-    return { role: role.kind, epoch: role.epoch, commit, topics: service.topics(), members };
+    return { role: role.kind, epoch: role.epoch, commit, topics: service.topics.all.map(infoOf), members };
   }, signal);
   wantedMembers.start((ids) => replicated.setWantedMembers(ids));
   // The closer the mark is to the end of the log, the shorter is the tail that recovery must judge after a crash.
@@ -66,7 +67,7 @@ export function keepUp(
         const topics = agreedTopics(config, declare);
         const { waiting } = await topics.catch(() => ({ waiting: [] }));
         const found = await keepTopics(async () => (await topics).agreed, service, onCreated);
-        const isWaiting = waiting.length > 0 && service.leadership().leading;
+        const isWaiting = waiting.length > 0 && service.cluster.leadership().leading;
         const wait = `${waiting.join(', ')}: a majority of the members must declare the same settings`;
         obstacles = isWaiting ? [wait, ...found] : found;
       },

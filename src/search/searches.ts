@@ -9,7 +9,7 @@ import { Calls } from './calls.ts';
 import type { EngineCalls, IndexState, Order, PartitionState, ReadBatches, Slice, Tally } from './types.ts';
 
 export interface SearchesOptions {
-  readonly service: Pick<LoggerService, 'findTopic' | 'servedTopics' | 'defaultTopic' | 'isFarBehind'>;
+  readonly service: Pick<LoggerService, 'topics' | 'cluster'>;
   /** For the index. Its parent must exist. */
   readonly directory: string;
   readonly log: Logger;
@@ -88,7 +88,7 @@ export class Searches {
   /** From now on, the records of the topic with this id are indexed as they arrive. */
   getsLines(topicId: string): void {
     if (this.#wanted.get(topicId) === Number.POSITIVE_INFINITY || this.#isClosed) return;
-    if (this.#options.service.findTopic({ id: topicId }) === undefined) return;
+    if (this.#options.service.topics.find({ id: topicId }) === undefined) return;
     this.#wanted.set(topicId, Number.POSITIVE_INFINITY);
     this.#keepTicking();
     this.#options.onLinesTopic?.();
@@ -164,7 +164,7 @@ export class Searches {
   }
 
   readonly #read: ReadBatches = async (id, index, offset, maxBytes) => {
-    const topic = this.#options.service.findTopic({ id });
+    const topic = this.#options.service.topics.find({ id });
     if (topic === undefined) throw new LoggerError('unknown-topic', 'the topic was deleted');
     const partition = topic.partition(index);
     const batches = await partition.readBatches(offset, maxBytes).catch((error: unknown) => {
@@ -181,16 +181,16 @@ export class Searches {
   #tick(): void {
     const { service } = this.#options;
     for (const [id, untilMs] of this.#wanted)
-      if (untilMs < performance.now() || service.findTopic({ id }) === undefined) this.#wanted.delete(id);
+      if (untilMs < performance.now() || service.topics.find({ id }) === undefined) this.#wanted.delete(id);
     if (this.#thread === null && (performance.now() < this.#restartAtMs || !this.#isCurrent())) return;
     const thread = this.#thread ?? this.#start();
     if (thread.unansweredTicks > 0 && !thread.hasStarted) return;
     thread.unansweredTicks += 1;
     if (thread.unansweredTicks > this.#timing.hungTicks) this.#end(thread, 'it did not answer');
     if (thread.unansweredTicks > 1) return;
-    const partitions = service.servedTopics().flatMap((topic) => topic.partitions.map(stateOf));
+    const partitions = service.topics.all.flatMap((topic) => topic.partitions.map(stateOf));
     // A logger that catches up has no time for more.
-    const wanted = service.isFarBehind ? [] : [...this.#wanted.keys()];
+    const wanted = service.cluster.isFarBehind ? [] : [...this.#wanted.keys()];
     thread.calls.call('keepUp', { partitions, wanted }).then(
       (index) => {
         thread.hasStarted = true;
@@ -209,7 +209,7 @@ export class Searches {
   /** Before that, topics and offsets may be missing, and their index would be deleted. */
   #isCurrent(): boolean {
     try {
-      this.#options.service.defaultTopic.partition(0).requireCurrentCommit();
+      this.#options.service.topics.default.partition(0).requireCurrentCommit();
       return true;
     } catch {
       return false;

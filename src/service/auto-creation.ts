@@ -2,8 +2,9 @@
 // ask for any number of names, so both are bounded.
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
+import type { ReplicatedLog } from './replicated-log.ts';
 import { requireTopicName } from './topic-changes.ts';
-import type { LoggerService, Origin, ServedTopic } from './types.ts';
+import type { Origin, ServedTopic, Topics } from './types.ts';
 
 /** Creations in progress. A client whose wish finds no room asks again. */
 export const AUTO_CREATIONS_MAX = 64;
@@ -13,35 +14,34 @@ export const WARNINGS_PER_PERIOD = 10;
 
 export interface AutoCreationParts {
   readonly autoCreateTopics: boolean;
+  readonly replicated: Pick<ReplicatedLog, 'role'>;
   readonly clock: Pick<Clock, 'now' | 'after'>;
   readonly warn: (fields: object, text: string) => void;
 }
 
-type Topics = Pick<LoggerService, 'findTopic' | 'mayMissTopic' | 'createTopic' | 'leadership'>;
-
 export class AutoCreation {
   readonly #parts: AutoCreationParts;
-  readonly #topics: Topics;
+  readonly #topics: Pick<Topics, 'find' | 'mayMiss' | 'create'>;
   readonly #running = new Map<string, Promise<ServedTopic | null>>();
   readonly #warned = new Set<string>();
   #periodEndMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: AutoCreationParts, topics: Topics) {
+  constructor(parts: AutoCreationParts, topics: Pick<Topics, 'find' | 'mayMiss' | 'create'>) {
     this.#parts = parts;
     this.#topics = topics;
   }
 
-  /** Implements `LoggerService.autoCreateTopic`. */
+  /** Implements `Topics.autoCreate`. */
   async create(name: string, origin: Origin): Promise<ServedTopic | null> {
-    const topic = this.#topics.findTopic({ name });
+    const topic = this.#topics.find({ name });
     if (topic !== undefined) return topic;
     requireTopicName(name);
     if (!this.#parts.autoCreateTopics) {
       const remedy = `create it with "dlog topics create ${name}", or set DLOG_AUTO_CREATE_TOPICS=true`;
-      if (!this.#topics.mayMissTopic({ name })) this.#warn(name, remedy);
+      if (!this.#topics.mayMiss({ name })) this.#warn(name, remedy);
       throw new LoggerError('unknown-topic', `there is no topic "${name}": ${remedy}`);
     }
-    if (!this.#topics.leadership().leading) throw new LoggerError('not-leader');
+    if (this.#parts.replicated.role.kind !== 'leader') throw new LoggerError('not-leader');
     const creation = this.#running.get(name) ?? this.#begin(name, origin);
     if (creation === null) return null;
     return await new Promise((resolve, reject) => {
@@ -52,7 +52,7 @@ export class AutoCreation {
   #begin(name: string, origin: Origin): Promise<ServedTopic | null> | null {
     if (this.#running.size >= AUTO_CREATIONS_MAX) return null;
     const creation = this.#topics
-      .createTopic(name, { origin })
+      .create(name, { origin })
       .then(
         ({ topic }) => topic,
         (error: unknown) => {

@@ -13,7 +13,7 @@ interface Parts {
   readonly waiters: Pick<TopicWaiters, 'until'>;
 }
 
-/** Implements `LoggerService.caughtUp`. */
+/** Implements `Cluster.caughtUp`. */
 export async function caughtUp({ replicated, waiters }: Parts): Promise<void> {
   if (replicated.catchUp === 'behind')
     await waiters.until(() => replicated.catchUp !== 'behind', CATCH_UP_WAIT_MS);

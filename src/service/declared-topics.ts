@@ -12,11 +12,6 @@ export interface DeclaredTopic {
   readonly settings?: SettingChanges;
 }
 
-type Topics = Pick<
-  LoggerService,
-  'leadership' | 'findTopic' | 'createTopic' | 'addPartitions' | 'configureTopic'
->;
-
 /** Reads a JSON array of names and of objects with `name`, `partitions` and `settings`. Checks only its form. Throws Error. */
 export function parseDeclaredTopics(json: string): DeclaredTopic[] {
   const list: unknown = JSON.parse(json);
@@ -52,14 +47,14 @@ function declarationOf(entry: unknown, place: string): DeclaredTopic {
 /** Resolves with the obstacles; one topic's obstacle does not hold up the others. Does nothing on a follower. */
 export async function keepTopics(
   declared: () => Promise<readonly DeclaredTopic[]>,
-  service: Topics,
+  service: LoggerService,
   onCreated: (name: string) => void,
 ): Promise<string[]> {
-  if (!service.leadership().leading) return [];
+  if (!service.cluster.leadership().leading) return [];
   const obstacles = new Set<string>();
   const add = (error: unknown): void => void obstacles.add(messageOf(error));
   for (const topic of (await declared().catch(add)) ?? []) {
-    if (!service.leadership().leading) return [];
+    if (!service.cluster.leadership().leading) return [];
     await apply(topic, service, onCreated).catch((error: unknown) =>
       add(`${topic.name}: ${messageOf(error)}`),
     );
@@ -69,19 +64,19 @@ export async function keepTopics(
 
 async function apply(
   { name, partitions, settings = {} }: DeclaredTopic,
-  service: Topics,
+  service: LoggerService,
   onCreated: (name: string) => void,
 ): Promise<void> {
-  const topic = service.findTopic({ name });
+  const topic = service.topics.find({ name });
   if (topic === undefined) {
-    await service.createTopic(name, { partitions: partitions ?? 1, settings });
+    await service.topics.create(name, { partitions: partitions ?? 1, settings });
     return onCreated(name);
   }
   const { given } = topic.settings;
   const changes = Object.entries(checkSettings(settings)).filter(
     ([key, value]) => (given[key] ?? null) !== value,
   );
-  if (changes.length > 0) await service.configureTopic(name, Object.fromEntries(changes));
+  if (changes.length > 0) await service.topics.configure(name, Object.fromEntries(changes));
   if (partitions !== undefined && partitions !== topic.partitions.length)
-    await service.addPartitions(name, partitions);
+    await service.topics.addPartitions(name, partitions);
 }

@@ -3,7 +3,7 @@ import type { GroupInfo } from '../contract/index.ts';
 import { type ErrorCode, LoggerError } from '../errors.ts';
 import { type Coordinator, GroupRefusal, inPartition } from '../groups/index.ts';
 import { eachGroup, highestLags, membersOf, mostLaggingGroups } from './group-progress.ts';
-import type { GroupLag, Groups, LoggerService } from './types.ts';
+import type { GroupLag, Groups, Topics } from './types.ts';
 
 /** Refusals of the coordinator besides those for which there is a check here. */
 const CODES: Readonly<Partial<Record<GroupRefusal['code'], ErrorCode>>> = {
@@ -21,19 +21,19 @@ const NO_MEMBER = { memberId: '', instanceId: null, generation: -1 };
 type Filter = (group: GroupInfo) => boolean;
 
 export class GroupAccess implements Groups {
-  readonly #coordinator: () => Coordinator;
-  readonly #service: Pick<LoggerService, 'findTopic' | 'topic'>;
+  readonly coordinator: () => Coordinator;
+  readonly #topics: Topics;
   readonly #renewAtLeader: (group: string) => void;
 
   /** `coordinator` throws GroupRefusal if this logger has none. */
   constructor(
     coordinator: () => Coordinator,
-    service: Pick<LoggerService, 'findTopic' | 'topic'>,
+    topics: Topics,
     renewAtLeader: (group: string) => void = () => {},
   ) {
     this.#renewAtLeader = renewAtLeader;
-    this.#coordinator = coordinator;
-    this.#service = service;
+    this.coordinator = coordinator;
+    this.#topics = topics;
   }
 
   list(isShown: Filter = () => true): Promise<AsyncIterable<GroupInfo>> {
@@ -53,7 +53,7 @@ export class GroupAccess implements Groups {
 
   async highestLags(limit: number): Promise<readonly GroupLag[]> {
     try {
-      return await highestLags(eachGroup(this.#coordinator(), this.#service), limit);
+      return await highestLags(eachGroup(this.coordinator(), this.#topics), limit);
     } catch (error) {
       if (error instanceof GroupRefusal) return [];
       throw error;
@@ -80,9 +80,9 @@ export class GroupAccess implements Groups {
   commit(group: string, topic: string, offset: number, partition = 0): Promise<void> {
     return this.#ask(async (coordinator) => {
       // The refusals below are final, so they need a confirmed leader: a replaced one may lack the partition or its newest records.
-      if (offset > (this.#service.findTopic({ name: topic })?.partitions[partition]?.offsets.commit ?? -1))
+      if (offset > (this.#topics.find({ name: topic })?.partitions[partition]?.offsets.commit ?? -1))
         await coordinator.currentTable();
-      const { first, commit } = this.#service.topic(topic).partition(partition).offsets;
+      const { first, commit } = this.#topics.named(topic).partition(partition).offsets;
       if (offset > commit)
         throw new LoggerError('offset-out-of-range', `${topic} is committed up to offset ${commit}`, {
           extra: { first, commit },
@@ -112,7 +112,7 @@ export class GroupAccess implements Groups {
 
   async *#each(coordinator: Coordinator, isShown: Filter): AsyncGenerator<GroupInfo> {
     try {
-      for await (const group of eachGroup(coordinator, this.#service)) if (isShown(group)) yield group;
+      for await (const group of eachGroup(coordinator, this.#topics)) if (isShown(group)) yield group;
     } catch (error) {
       throw translated(error);
     }
@@ -120,7 +120,7 @@ export class GroupAccess implements Groups {
 
   async #ask<Answer>(question: (coordinator: Coordinator) => Promise<Answer>): Promise<Answer> {
     try {
-      return await question(this.#coordinator());
+      return await question(this.coordinator());
     } catch (error) {
       throw translated(error);
     }

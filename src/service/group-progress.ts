@@ -3,9 +3,8 @@
 import type { GroupInfo } from '../contract/index.ts';
 import type { Coordinator, Group } from '../groups/index.ts';
 import { loopShare } from '../lib/loop-share.ts';
-import type { GroupLag, LoggerService, PartitionLog } from './types.ts';
+import type { GroupLag, PartitionLog, Topics } from './types.ts';
 
-type Topics = Pick<LoggerService, 'findTopic'>;
 type TopicProgress = GroupInfo['topics'][number];
 type Progress = Omit<TopicProgress, 'topic' | 'partitions'>;
 
@@ -22,7 +21,7 @@ export async function* eachGroup(coordinator: Coordinator, topics: Topics): Asyn
       offsets.set(topic, (offsets.get(topic) ?? new Map()).set(partition, offset));
     for (const topic of subscribed ?? []) if (!offsets.has(topic)) offsets.set(topic, new Map());
     const progress = Array.from(offsets, ([topic, committed]) => {
-      const logs = topics.findTopic({ name: topic })?.partitions ?? [];
+      const logs = topics.find({ name: topic })?.partitions ?? [];
       return progressInTopic(topic, logs, committed, subscribed?.has(topic) ?? false);
     });
     yield { id, state, members, topics: progress };

@@ -14,7 +14,7 @@ import { LoopShare } from '../lib/loop-share.ts';
 import type { SharedLog } from '../log/index.ts';
 import type { Appends } from './appends.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
-import type { Topics } from './topics.ts';
+import type { CommittedTopics } from './topics.ts';
 
 /** The clients look for another coordinator. After all other errors they ask this one again. */
 const NOT_LEADING: readonly ErrorCode[] = ['not-leader', 'no-leader', 'shutting-down'];
@@ -111,7 +111,7 @@ function refuse(error: unknown): never {
 
 /** Returns a function for all topics. Its result is the same array until a topic is created or deleted, or gets more partitions. */
 export function groupTopicsOf(
-  topics: Pick<Topics, 'all' | 'default'>,
+  topics: Pick<CommittedTopics, 'all' | 'default'>,
   replicated: Pick<ReplicatedLog, 'commit'>,
 ): () => readonly GroupTopic[] {
   let last: readonly GroupTopic[] = [];

@@ -1,4 +1,4 @@
-// What both front doors, HTTP and Kafka's protocol, call. types.ts describes it; service.ts implements it on top of a log
+// What both front doors, HTTP and Kafka's protocol, call. types.ts describes it; service.ts assembles it on top of a log
 // and of replication, which replicated-log.ts describes. Reads and appends enter at partition-access.ts. An append continues in
 // appends.ts and src/logger/driver/proposals.ts, a read in src/log/partitions/unpacked-reader.ts.
 export type {

@@ -15,7 +15,7 @@ import {
   withChanges,
 } from '../log/index.ts';
 import type { TopicParts } from './partition-access.ts';
-import type { Topics } from './topics.ts';
+import type { CommittedTopics } from './topics.ts';
 import type { CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
 
 /** It allows no deletion, but puts the cleaner in charge of the segments. */
@@ -24,7 +24,7 @@ const BEGIN_PACKS: Command = { deleteBelow: { offset: 0, ends: [] } };
 const WORTH_PACKS_BYTES = 1024 * 1024;
 
 export interface TopicChangesParts extends TopicParts {
-  readonly topics: Topics;
+  readonly topics: CommittedTopics;
   readonly newTopicId: () => string;
   readonly formatObstacle: (level: number) => string | null;
   readonly settingBounds: () => SettingBounds;

@@ -15,7 +15,7 @@ export interface TopicsParts extends TopicParts {
   readonly defaultTopic: Pick<Topic, 'name' | 'id'>;
 }
 
-export class Topics {
+export class CommittedTopics {
   readonly #parts: TopicsParts;
   /** It has existed since before the first record, and no command creates it. */
   readonly default: TopicAccess;

@@ -1,4 +1,4 @@
-// The interface that both front doors call: the logger, its topics and its consumer groups.
+// The interface that both front doors call: the topics, the consumer groups and the cluster.
 import type { ProducerStamp } from '../batch/index.ts';
 import type {
   AppendResult,
@@ -8,7 +8,6 @@ import type {
   Membership,
   Stats,
   Status,
-  TopicInfo,
 } from '../contract/index.ts';
 import type { Coordinator } from '../groups/index.ts';
 import type {
@@ -190,6 +189,8 @@ export interface PartitionLog {
  * those that change something also with group-in-use while the group has members, and as `PartitionLog.append`.
  */
 export interface Groups {
+  /** For the members of consumer groups. Throws GroupRefusal if this logger does not coordinate them. */
+  coordinator(): Coordinator;
   /** Each group is looked up when its turn comes, so a slow reader holds little. */
   list(isShown?: (group: GroupInfo) => boolean): Promise<AsyncIterable<GroupInfo>>;
   /** The groups with the highest lag, highest first, and the number of all. */
@@ -225,8 +226,49 @@ export interface GroupLag {
 /** A topic is found by its name or by its id. */
 export type TopicKey = { readonly name: string } | { readonly id: string };
 
-/** One logger. It shows a topic from the commit of its creation until the commit of its deletion. */
-export interface LoggerService {
+/** A logger shows a topic from the commit of its creation until the commit of its deletion. */
+export interface Topics {
+  /** The topic of requests that name none. */
+  readonly default: ServedTopic;
+  /** Takes constant time. */
+  find(key: TopicKey): ServedTopic | undefined;
+  /** Whether `find` may miss a committed topic with this key, because this logger is behind or has no leader. */
+  mayMiss(key: TopicKey): boolean;
+  /** Like `find`, but throws unknown-topic. */
+  named(name: string): ServedTopic;
+  /** The default topic comes first. */
+  readonly all: readonly ServedTopic[];
+  /**
+   * Resolves once the topic exists, which it may have done before, and its creation is committed. Rejects with LoggerError:
+   * invalid-request (the name), invalid-partitions, invalid-setting, too-many-topics, topics-unsupported, and as `append`.
+   */
+  create(name: string, options?: NewTopic): Promise<CreatedTopic>;
+  /**
+   * Raises the number of partitions to `total`. Resolves with false if the topic has just as many. Rejects with unknown-topic,
+   * invalid-partitions (it has more, or is the default topic), too-many-topics, topics-unsupported, and as `append`.
+   */
+  addPartitions(name: string, total: number, options?: Validation): Promise<boolean>;
+  /**
+   * Changes the named settings. With `replace`, all others are taken back. Rejects with unknown-topic, invalid-setting,
+   * topics-unsupported, and as `append`.
+   */
+  configure(
+    name: string,
+    changes: SettingChanges,
+    options?: Validation & { readonly replace?: boolean },
+  ): Promise<void>;
+  readonly autoCreates: boolean;
+  /**
+   * For a client that has the produce role and misses a topic. Resolves with the topic, or with null if it is not there within a second.
+   * Rejects with unknown-topic if automatic creation is off, which also warns the operator; otherwise as `create`.
+   */
+  autoCreate(name: string, origin: Origin): Promise<ServedTopic | null>;
+  /** Resolves once the deletion is committed. Rejects with unknown-topic, default-topic, and as `append`. */
+  delete(name: string): Promise<void>;
+}
+
+/** This logger's place in its cluster, and what operators ask of the cluster. */
+export interface Cluster {
   status(): Status;
   /** The epoch of the present leadership, as far as this logger knows. */
   readonly epoch: number;
@@ -247,50 +289,6 @@ export interface LoggerService {
    * is behind and does not catch up within a second.
    */
   caughtUp(): Promise<void>;
-  /** Every append must hold a ticket of this gate until it is answered. */
-  readonly admission: AppendGate;
-  /** The topic of requests that name none. */
-  readonly defaultTopic: ServedTopic;
-  /** Takes constant time. */
-  findTopic(key: TopicKey): ServedTopic | undefined;
-  /** Whether `findTopic` may miss a committed topic with this key, because this logger is behind or has no leader. */
-  mayMissTopic(key: TopicKey): boolean;
-  /** Like `findTopic`, but throws unknown-topic. */
-  topic(name: string): ServedTopic;
-  /** The default topic comes first. */
-  servedTopics(): readonly ServedTopic[];
-  /** The same with their offsets, as the API shows them. */
-  topics(): readonly TopicInfo[];
-  /**
-   * Resolves once the topic exists, which it may have done before, and its creation is committed. Rejects with LoggerError:
-   * invalid-request (the name), invalid-partitions, invalid-setting, too-many-topics, topics-unsupported, and as `append`.
-   */
-  createTopic(name: string, options?: NewTopic): Promise<CreatedTopic>;
-  /**
-   * Raises the number of partitions to `total`. Resolves with false if the topic has just as many. Rejects with unknown-topic,
-   * invalid-partitions (it has more, or is the default topic), too-many-topics, topics-unsupported, and as `append`.
-   */
-  addPartitions(name: string, total: number, options?: Validation): Promise<boolean>;
-  /**
-   * Changes the named settings. With `replace`, all others are taken back. Rejects with unknown-topic, invalid-setting,
-   * topics-unsupported, and as `append`.
-   */
-  configureTopic(
-    name: string,
-    changes: SettingChanges,
-    options?: Validation & { readonly replace?: boolean },
-  ): Promise<void>;
-  readonly autoCreatesTopics: boolean;
-  /**
-   * For a client that has the produce role and misses a topic. Resolves with the topic, or with null if it is not there within a second.
-   * Rejects with unknown-topic if automatic creation is off, which also warns the operator; otherwise as `createTopic`.
-   */
-  autoCreateTopic(name: string, origin: Origin): Promise<ServedTopic | null>;
-  /** Resolves once the deletion is committed. Rejects with unknown-topic, default-topic, and as `append`. */
-  deleteTopic(name: string): Promise<void>;
-  readonly groups: Groups;
-  /** For the members of consumer groups. Throws GroupRefusal if this logger does not coordinate them. */
-  coordinator(): Coordinator;
   /** Hands leadership over. Resolves with the next epoch once the handover has begun. */
   transfer(to: string | null): Promise<{ epoch: number; to: string }>;
   /**
@@ -315,4 +313,12 @@ export interface LoggerService {
   history(): Promise<readonly LeadershipEpoch[]>;
   live(): { ok: boolean; reason: string };
   ready(): { ok: boolean; reason: string };
+}
+
+export interface LoggerService {
+  readonly topics: Topics;
+  readonly groups: Groups;
+  readonly cluster: Cluster;
+  /** Every append must hold a ticket of this gate until it is answered. */
+  readonly admission: AppendGate;
 }

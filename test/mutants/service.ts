@@ -200,7 +200,7 @@ const TOO_EARLY: Faults = {
   ],
   'Fetch on a replaced leader refuses an offset for good': [
     'src/kafka/handlers/fetch.ts',
-    'await context.service.confirmLeadership().then(',
+    'await context.service.cluster.confirmLeadership().then(',
     'await Promise.resolve().then(',
   ],
   'a read on a replaced leader is refused for good': [

@@ -185,8 +185,8 @@ export class Cluster {
       this.checker.sent.set(crc, [value]);
       const floor = this.checker.ackedEnd;
       const sent = topic
-        ? machine.service
-            .topic(topic.name)
+        ? machine.service.topics
+            .named(topic.name)
             .partition(0)
             .appendBatch({ bytes: batch, count: 1, producer: null })
         : machine.append(batch, 1, null);

@@ -57,11 +57,11 @@ const replacedCoordinator: Schedule = async (cluster) => {
 /** The deletion of a topic overtakes a commit. The group must read a new topic of that name from its start. */
 const offsetOfDeletedTopic: Schedule = async (cluster) => {
   const leader = await begin(cluster, 5);
-  await answerTo(cluster, leader.service.createTopic('orders'));
+  await answerTo(cluster, leader.service.topics.create('orders'));
   await answerTo(cluster, leader.commitOffset(GROUP, 2, 'orders'));
   const overtaken = leader.commitOffset(GROUP, 4, 'orders');
-  await answerTo(cluster, Promise.all([leader.service.deleteTopic('orders'), overtaken]));
-  await answerTo(cluster, leader.service.createTopic('orders'));
+  await answerTo(cluster, Promise.all([leader.service.topics.delete('orders'), overtaken]));
+  await answerTo(cluster, leader.service.topics.create('orders'));
   assert.equal(await answerTo(cluster, leader.committedOffset(GROUP, 'orders')), 0);
 };
 
@@ -70,11 +70,11 @@ const offsetAfterRename: Schedule = async (cluster) => {
   const old = await begin(cluster, 5);
   await answerTo(cluster, old.commitOffset(GROUP, 2));
   isolate(cluster, old);
-  await answerTo(cluster, assert.rejects(old.service.renameDefaultTopic('lost')));
+  await answerTo(cluster, assert.rejects(old.service.topics.renameDefault('lost')));
   const next = await successorOf(cluster, old);
   assert.equal(await answerTo(cluster, next.committedOffset(GROUP)), 2);
   const overtaken = next.commitOffset(GROUP, 4);
-  await answerTo(cluster, Promise.all([next.service.renameDefaultTopic('audit'), overtaken]));
+  await answerTo(cluster, Promise.all([next.service.topics.renameDefault('audit'), overtaken]));
   join(cluster, old);
   await until(cluster, 'the truncation', () => settled(cluster));
   await handOver(cluster, old);
@@ -135,13 +135,13 @@ const memberEpochAfterFailover: Schedule = async (cluster) => {
 const partitionsAfterFailover: Schedule = async (cluster) => {
   const old = await begin(cluster, 5);
   let ask = asking(cluster, old);
-  const { id } = await answerTo(cluster, old.service.createTopic('orders', { partitions: 2 }));
+  const { id } = await answerTo(cluster, old.service.topics.create('orders', { partitions: 2 }));
   const beat = (memberId: string, epoch: number, owned: readonly string[]) =>
     ask((groups) =>
       groups.consumerHeartbeat(GROUP, { ...heartbeat(memberId, epoch, owned), topicNames: ['orders'] }),
     );
   const { epoch: earlier } = await beat('first', 0, []);
-  await answerTo(cluster, old.service.addPartitions('orders', 3));
+  await answerTo(cluster, old.service.topics.addPartitions('orders', 3));
   const all = partitionKeys(id, 3);
   const { epoch, assigned } = await beat('first', earlier, all.slice(0, 2));
   assert.deepEqual(assigned, all);

@@ -220,7 +220,7 @@ export class Machine implements Holder {
 
   /** Sends a request to the coordinator of consumer groups. Rejects with GroupRefusal, or with not-leader if no process runs. */
   async coordinate<Answer>(request: (coordinator: Coordinator) => Answer | Promise<Answer>): Promise<Answer> {
-    return request(this.service.coordinator());
+    return request(this.service.groups.coordinator());
   }
 
   /** Commits an offset without being a member of the group. */

@@ -12,7 +12,7 @@ import { answerTo, begin, handOver, isolate, join, leaderOf, others, settled, un
 type Schedule = (cluster: Cluster) => Promise<void>;
 
 const created = (cluster: Cluster, leader: Machine, name: string): Promise<TopicName> =>
-  answerTo(cluster, leader.service.createTopic(name));
+  answerTo(cluster, leader.service.topics.create(name));
 
 /** A request to a leader that is cut off. */
 const inVain = (cluster: Cluster, request: Promise<unknown>): void =>
@@ -33,7 +33,10 @@ async function sendOnce(cluster: Cluster, leader: Machine, topic: TopicName): Pr
   const bytes = encodeBatch([{ value: Buffer.from('once') }], { timestampMs: 0, producer });
   const crc = contentCrc(bytes);
   cluster.checker.sent.set(crc, ['once']);
-  const sent = leader.service.topic(topic.name).partition(0).appendBatch({ bytes, count: 1, producer });
+  const sent = leader.service.topics
+    .named(topic.name)
+    .partition(0)
+    .appendBatch({ bytes, count: 1, producer });
   const answer = await answerTo(cluster, sent);
   cluster.checker.acknowledged({ ...answer, crc, floor: 0, name: 'once', topic });
   assert.equal(answer.offset, 0);
@@ -51,8 +54,8 @@ const topicsAfterCut: Schedule = async (cluster) => {
   await everywhere(cluster, 'the first orders');
   isolate(cluster, old);
   cluster.burst(old, 5, false, orders);
-  inVain(cluster, old.service.deleteTopic('audit'));
-  inVain(cluster, old.service.createTopic('lost'));
+  inVain(cluster, old.service.topics.delete('audit'));
+  inVain(cluster, old.service.topics.create('lost'));
   const next = await leaderOf(cluster, [old]);
   const payments = await created(cluster, next, 'payments');
   for (const topic of [orders, payments]) cluster.burst(next, 2, false, topic);
@@ -66,11 +69,11 @@ const topicsAfterCut: Schedule = async (cluster) => {
 /** Two clients create a topic at the same time, and then so does a leader that was cut off. There must be one, the first. */
 const topicCreatedTwice: Schedule = async (cluster) => {
   const old = await begin(cluster, 5);
-  const both = Promise.all([old.service.createTopic('orders'), old.service.createTopic('orders')]);
+  const both = Promise.all([old.service.topics.create('orders'), old.service.topics.create('orders')]);
   const [first, second] = await answerTo(cluster, both);
   assert.deepEqual([first.isNew, second.isNew, second.id], [true, false, first.id]);
   isolate(cluster, old);
-  inVain(cluster, old.service.createTopic('audit'));
+  inVain(cluster, old.service.topics.create('audit'));
   const audit = await created(cluster, await leaderOf(cluster, [old]), 'audit');
   join(cluster, old);
   await until(cluster, 'the truncation', () => settled(cluster));
@@ -89,7 +92,7 @@ const topicCreatedAgain: Schedule = async (cluster) => {
     await sendOnce(cluster, leader, topic);
     cluster.burst(leader, 2, false, topic);
     await everywhere(cluster, 'the orders');
-    await answerTo(cluster, leader.service.deleteTopic(topic.name));
+    await answerTo(cluster, leader.service.topics.delete(topic.name));
     cluster.burst(leader, 3);
     await everywhere(cluster, 'later records');
     await cluster.runFor(1000);
@@ -124,7 +127,7 @@ const readsDuringDeletion: Schedule = async (cluster) => {
       for (const question of [fetch, fetch, endOfEpoch]) void ask(cluster, next, question, 'orders');
     });
   await cluster.runFor(0.5);
-  await answerTo(cluster, next.service.deleteTopic('orders'));
+  await answerTo(cluster, next.service.topics.delete('orders'));
   await cluster.runFor(500);
 };
 
@@ -135,7 +138,7 @@ const deletionAtReplacedLeader: Schedule = async (cluster) => {
   isolate(cluster, old);
   await created(cluster, await leaderOf(cluster, [old]), 'orders');
   old.resume();
-  await assert.rejects(answerTo(cluster, old.service.deleteTopic('orders')), {
+  await assert.rejects(answerTo(cluster, old.service.topics.delete('orders')), {
     code: /leader|outcome-unknown/,
   });
 };
@@ -150,7 +153,7 @@ async function readsWhole(cluster: Cluster, machine: Machine, topic: string): Pr
 }
 
 const withPartitions = (cluster: Cluster, leader: Machine, name: string): Promise<TopicName> =>
-  answerTo(cluster, leader.service.createTopic(name, { partitions: 2 }));
+  answerTo(cluster, leader.service.topics.create(name, { partitions: 2 }));
 
 /**
  * A leader that was cut off deletes a topic and creates another one, and both are undone. The first topic must still have its records
@@ -162,8 +165,8 @@ const numberOfUndoneDeletion: Schedule = async (cluster) => {
   cluster.burst(old, 3, false, orders);
   await everywhere(cluster, 'the orders');
   isolate(cluster, old);
-  inVain(cluster, old.service.deleteTopic('orders'));
-  inVain(cluster, old.service.createTopic('lost'));
+  inVain(cluster, old.service.topics.delete('orders'));
+  inVain(cluster, old.service.topics.create('lost'));
   await until(cluster, 'the creation', () => old.log?.tables.atEnd.named('lost') !== undefined);
   assert.equal(old.log?.tables.atEnd.numbered(1), undefined, 'a number whose deletion may be undone');
   await leaderOf(cluster, [old]);
@@ -187,7 +190,7 @@ const numberPassedOn: Schedule = async (cluster) => {
     cluster.burst(leader, 3, false, topic);
     if (name === 'orders') await everywhere(cluster, 'the orders').then(() => isolate(cluster, away));
     await cluster.runFor(50);
-    if (name !== 'audit') await answerTo(cluster, leader.service.deleteTopic(name));
+    if (name !== 'audit') await answerTo(cluster, leader.service.topics.delete(name));
   }
   join(cluster, away);
   await until(cluster, 'the return', () => settled(cluster));

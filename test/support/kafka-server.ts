@@ -52,7 +52,7 @@ export interface TestServer {
 export interface TestServerOptions extends Partial<Omit<KafkaOptions, 'handlers'>> {
   readonly handlers?: Partial<Handlers>;
   /** Replaces that of the service. */
-  readonly coordinator?: LoggerService['coordinator'];
+  readonly coordinator?: LoggerService['groups']['coordinator'];
   readonly side?: 'inside' | 'outside';
 }
 
@@ -70,15 +70,16 @@ function oneTopic(): LoggerService {
   };
   const topic = { ...named, partitions: [log], partition: () => log };
   return {
-    defaultTopic: topic,
-    findTopic: ({ name, id }: Partial<typeof TOPIC>) =>
-      name === TOPIC.name || id === TOPIC.id ? topic : undefined,
-    topics: () => [TOPIC],
-    servedTopics: () => [topic],
-    mayMissTopic: () => false,
-    autoCreateTopic: () => Promise.reject(new LoggerError('unknown-topic')),
-    caughtUp: async () => {},
-    coordinator: unexpected,
+    topics: {
+      default: topic,
+      all: [topic],
+      find: ({ name, id }: Partial<typeof TOPIC>) =>
+        name === TOPIC.name || id === TOPIC.id ? topic : undefined,
+      mayMiss: () => false,
+      autoCreate: () => Promise.reject(new LoggerError('unknown-topic')),
+    },
+    cluster: { caughtUp: async () => {} },
+    groups: { coordinator: unexpected },
   } as unknown as LoggerService;
 }
 
@@ -87,6 +88,7 @@ export async function kafkaServer(
   options: TestServerOptions = {},
 ): Promise<TestServer> {
   const { handlers, side = 'inside', bounds, service = oneTopic(), coordinator, ...others } = options;
+  if (coordinator) Object.assign(service.groups, { coordinator });
   const seen = {
     closed: [] as CloseReason[],
     requests: [] as { api: string; error: string }[],
@@ -97,7 +99,7 @@ export async function kafkaServer(
   const server = new KafkaServer({
     id: 'logger-0',
     cluster: 'test',
-    service: Object.assign(service, coordinator && { coordinator }),
+    service,
     limits: { recordBytes: 1_000, batchBytes: 100_000, maxRecords: 100 },
     maxPendingBytes: 1_000_000,
     members: () => PEERS,

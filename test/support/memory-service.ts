@@ -22,7 +22,6 @@ import type {
   Stats,
   StatsSample,
   Status,
-  TopicInfo,
 } from '../../src/contract/index.ts';
 import { type ErrorCode, LoggerError } from '../../src/errors.ts';
 import { type Coordinator, GroupRefusal } from '../../src/groups/index.ts';
@@ -37,7 +36,6 @@ import type {
   ServedTopic,
   TopicKey,
 } from '../../src/service/index.ts';
-import { infoOf } from '../../src/service/topics.ts';
 import { SimulatedGroups } from './groups.ts';
 
 interface Waiter {
@@ -71,7 +69,7 @@ export class MemoryService implements LoggerService, ServedTopic, PartitionLog {
   storesCompressed = true;
   /** The batches of `appendBatch`, as they came. */
   readonly offered: Buffer[] = [];
-  readonly defaultTopic = this;
+  readonly cluster = this;
   readonly id = 'logger-0';
   readonly name: string = 'test';
   get topicId(): string {
@@ -279,19 +277,28 @@ export class MemoryService implements LoggerService, ServedTopic, PartitionLog {
   readonly endOfEpoch = notForHttp;
   readonly producers = notForHttp;
   readonly endAt = notForHttp;
-  readonly mayMissTopic = notForHttp;
   readonly firstAtOrAfter = notForHttp;
   readonly latestByTime = notForHttp;
-  readonly addPartitions = notForHttp;
-  readonly configureTopic = notForHttp;
-  readonly autoCreatesTopics = false;
-  readonly autoCreateTopic = async (name: string): Promise<MemoryService> => this.topic(name);
+  readonly topics = Object.defineProperty(
+    {
+      default: this,
+      find: (key) => this.findTopic(key),
+      mayMiss: () => false,
+      named: (name) => this.topic(name),
+      create: (name) => this.createTopic(name),
+      delete: (name) => this.deleteTopic(name),
+      autoCreates: false,
+      autoCreate: async (name) => this.topic(name),
+    },
+    'all',
+    { get: () => [this, ...this.created.values()] },
+  );
 
   /** Topics are loggers of their own here, with the same epoch. */
   readonly created = new Map<string, MemoryService>();
 
   readonly coordinated = new SimulatedGroups();
-  readonly groups = new GroupAccess(() => this.coordinator(), this);
+  readonly groups = new GroupAccess(() => this.coordinator(), this.topics);
 
   coordinator(): Coordinator {
     if (this.#role === 'follower') throw new GroupRefusal('NOT_COORDINATOR');
@@ -314,14 +321,6 @@ export class MemoryService implements LoggerService, ServedTopic, PartitionLog {
     const partition = this.partitions[index];
     if (partition === undefined) throw new LoggerError('unknown-partition');
     return partition;
-  }
-
-  servedTopics(): readonly MemoryService[] {
-    return [this, ...this.created.values()];
-  }
-
-  topics(): readonly TopicInfo[] {
-    return this.servedTopics().map(infoOf);
   }
 
   async createTopic(name: string): ReturnType<LoggerService['createTopic']> {

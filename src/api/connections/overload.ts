@@ -55,7 +55,7 @@ function refusalOf(request: IncomingMessage, service: LoggerService): AppendRefu
   const { method, url, headers } = request;
   if (method !== 'POST' || !appendRouteOf(url) || headers.expect !== undefined) return null;
   const sizeBytes = Number(headers['content-length'] ?? Number.NaN);
-  if (!(sizeBytes <= SMALL_BODY_BYTES) || !service.leadership().leading) return null;
+  if (!(sizeBytes <= SMALL_BODY_BYTES) || !service.cluster.leadership().leading) return null;
   return service.admission.refusal(sizeBytes);
 }
 

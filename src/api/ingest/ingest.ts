@@ -80,7 +80,7 @@ async function storeBody(
   const batchBytes = log.settings.maxMessageBytes ?? Number.POSITIVE_INFINITY;
   const recordBytes = Math.min(limits.recordBytes, recordRoom(batchBytes));
   const batches = new Batches(producer, body.length, batchBytes);
-  const compresses = service.storesCompressed;
+  const compresses = service.cluster.storesCompressed;
   const { result: oversized, stored } = await encode(read(body, recordBytes, batches), batches, {
     compresses,
     onSize(sizeBytes) {
@@ -89,11 +89,11 @@ async function storeBody(
       ticket.resize(Math.min(body.length + sizeBytes, pendingBytes));
     },
   });
-  if (compresses && !service.storesCompressed)
+  if (compresses && !service.cluster.storesCompressed)
     throw new LoggerError('not-ready', 'a logger that is too old for compressed batches has just joined');
   const result =
     stored.length === 0
-      ? { offset: log.offsets.commit, count: 0, epoch: service.epoch }
+      ? { offset: log.offsets.commit, count: 0, epoch: service.cluster.epoch }
       : await store(log, stored);
   searches.getsLines(log.topicId);
   if (oversized > 0) onOversized(format, oversized);

@@ -49,7 +49,7 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
 }
 
 async function attempt(delivery: Delivery, context: ApiContext): Promise<Answer> {
-  const state = context.service.leadership();
+  const state = context.service.cluster.leadership();
   if (state.leading) return delivery.storeHere();
   if (state.leader === null) throw new LoggerError('no-leader');
   if (delivery.request.headers[FORWARDED] !== undefined) throw new LoggerError('not-leader');
@@ -86,6 +86,6 @@ async function forward(
 }
 
 function isReplaced({ id }: LeaderAddress, service: LoggerService): boolean {
-  const state = service.leadership();
+  const state = service.cluster.leadership();
   return state.leading || (state.leader !== null && state.leader.id !== id);
 }

@@ -22,7 +22,7 @@ export async function forwardIfAsked(
   { service, forwarder }: ApiContext,
 ): Promise<boolean> {
   const { forward = 'false' } = request.query as { readonly forward?: string };
-  const state = service.leadership();
+  const state = service.cluster.leadership();
   if (choiceOf('forward', String(forward), ['true', 'false']) === 'false' || state.leading) return false;
   if (state.leader === null || FORWARDED in request.headers) throw new LoggerError('no-leader');
   const { status, headers, body } = await forwarder.get(

@@ -17,7 +17,7 @@ class LeaderElsewhere extends Error {
 }
 
 export function refuseUnlessLeading(service: LoggerService): void {
-  const state = service.leadership();
+  const state = service.cluster.leadership();
   if (state.leading) return;
   if (state.leader === null) throw new LoggerError('no-leader');
   throw new LeaderElsewhere(state.leader);
@@ -27,7 +27,7 @@ export function refuseUnlessLeading(service: LoggerService): void {
 export async function confirmLeadership(service: LoggerService): Promise<void> {
   refuseUnlessLeading(service);
   try {
-    await service.confirmLeadership();
+    await service.cluster.confirmLeadership();
   } catch (error) {
     if (!(error instanceof LoggerError) || error.code !== 'outcome-unknown') throw error;
     // A read has no outcome that could be unknown.
@@ -42,7 +42,7 @@ export async function confirmLeadership(service: LoggerService): Promise<void> {
 export function redirectTarget(error: unknown, service: LoggerService): LeaderAddress | null {
   if (error instanceof LeaderElsewhere) return error.leader;
   if (!(error instanceof LoggerError) || error.code !== 'not-leader') return null;
-  const state = service.leadership();
+  const state = service.cluster.leadership();
   return state.leading ? null : state.leader;
 }
 

@@ -48,21 +48,21 @@ export const withPartitions = (path: string, operation: Operation): ReturnType<t
 /** The topic that the path names; the default one if it names none. Rejects with unknown-topic, and as `confirmLeadership`. */
 export async function topicOf({ params }: FastifyRequest, service: LoggerService): Promise<ServedTopic> {
   const { topic: name } = params as { readonly topic?: string };
-  const topic = name === undefined ? service.defaultTopic : service.findTopic({ name });
+  const topic = name === undefined ? service.topics.default : service.topics.find({ name });
   if (topic !== undefined) return topic;
   // Clients give up after this answer. A follower may not have the newest topics yet, nor may a leader that was replaced.
   await confirmLeadership(service);
-  return service.topic(name as string);
+  return service.topics.named(name as string);
 }
 
 /** As `topicOf`, on the leader and for a producer: a missing topic is created, if this logger does that. */
 export async function topicToWrite(name: string | undefined, service: LoggerService): Promise<ServedTopic> {
-  const known = name === undefined ? service.defaultTopic : service.findTopic({ name });
+  const known = name === undefined ? service.topics.default : service.topics.find({ name });
   if (known !== undefined) return known;
   // A creation needs no confirmation, which would let later appends of a connection overtake this one.
-  if (!service.autoCreatesTopics) await confirmLeadership(service);
-  if (!TOPIC_NAME.test(name as string)) return service.topic(name as string);
-  const topic = await service.autoCreateTopic(name as string, 'http');
+  if (!service.topics.autoCreates) await confirmLeadership(service);
+  if (!TOPIC_NAME.test(name as string)) return service.topics.named(name as string);
+  const topic = await service.topics.autoCreate(name as string, 'http');
   if (topic === null) throw new LoggerError('not-ready', `the topic ${name} is being created`);
   return topic;
 }
@@ -79,7 +79,7 @@ export async function partitionIn(
   index: number,
   service: LoggerService,
 ): Promise<PartitionLog> {
-  if (index >= topic.partitions.length && topic !== service.defaultTopic) await confirmLeadership(service);
+  if (index >= topic.partitions.length && topic !== service.topics.default) await confirmLeadership(service);
   return topic.partition(index);
 }
 

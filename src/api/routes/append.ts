@@ -41,7 +41,7 @@ async function append(
 ): Promise<AppendResult> {
   const { service, limits } = context;
   // During a takeover, wait a moment for the new leader. The condition saves an `await` in the usual case.
-  if (!isLeaderKnown(service)) await service.leaderKnown();
+  if (!isLeaderKnown(service)) await service.cluster.leaderKnown();
   // Sends clients to the leader before they send a body. The check that keeps the log safe is in the driver (`Proposals.propose`), since
   // leadership may end at any time after this one.
   refuseUnlessLeading(service);
@@ -79,7 +79,7 @@ export function appendMessage(
   const { service, limits } = context;
   refuseUnlessLeading(service);
   if (body.length > limits.bodyBytes) throw tooLarge(limitOf(BATCH_TYPE, limits));
-  return admit(service, service.defaultTopic.partition(0), socket, sample, (ticket) => {
+  return admit(service, service.topics.default.partition(0), socket, sample, (ticket) => {
     ticket.resize(body.length);
     return prepare(BATCH_TYPE, body, { headers: {}, sample }, ticket, context);
   });
@@ -105,7 +105,7 @@ async function admit(
     return { offset, count, epoch };
   } catch (error) {
     // Leadership ended before the records were stored. Wait for the new leader, so that the answer is a redirect to it.
-    if (error instanceof LoggerError && error.code === 'not-leader') await service.leaderKnown();
+    if (error instanceof LoggerError && error.code === 'not-leader') await service.cluster.leaderKnown();
     throw error;
   } finally {
     place.leave();
@@ -114,7 +114,7 @@ async function admit(
 }
 
 function isLeaderKnown(service: LoggerService): boolean {
-  const state = service.leadership();
+  const state = service.cluster.leadership();
   return state.leading || state.leader !== null;
 }
 

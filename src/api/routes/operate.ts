@@ -19,7 +19,7 @@ import { choiceOf, contentType, fieldOf, isLoggerId, readQuery } from '../reques
 export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service } = context;
   app.post('/api/v1/leader/transfer', { config: { operation: POST_TRANSFER } }, async (request, reply) => {
-    const { epoch, to } = await service.transfer(targetOf(await commandOf(request, reply, context)));
+    const { epoch, to } = await service.cluster.transfer(targetOf(await commandOf(request, reply, context)));
     reply.code(202);
     return { epoch, to };
   });
@@ -27,16 +27,16 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
     refuseUnlessLeading(service);
     readQuery(request.query, []);
     reply.header('cache-control', 'no-store');
-    return service.membership();
+    return service.cluster.membership();
   });
   app.put('/api/v1/members', { config: { operation: PUT_MEMBERS } }, async (request, reply) => {
     const ids = idsOf(await commandOf(request, reply, context));
     // Leadership may have ended while the body arrived.
     refuseUnlessLeading(service);
-    service.setWantedMembers(ids);
+    service.cluster.setWantedMembers(ids);
     // The leader changes one member at a time, so the answer shows the order, not its result.
     reply.code(202);
-    return service.membership();
+    return service.cluster.membership();
   });
   app.post('/api/v1/register/rebuild', { config: { operation: POST_REBUILD } }, async (request, reply) => {
     const { empty = 'false', ignoreBackup = 'false' } = readQuery(request.query, ['empty', 'ignoreBackup']);
@@ -45,9 +45,9 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
     refuseDeclaredSize(request.raw, limitOf(context));
     refuseBody(request.raw);
     if (!isEmpty && !isIgnored) await context.backups?.checkRebuild();
-    await service.rebuildRegister(isEmpty);
+    await service.cluster.rebuildRegister(isEmpty);
     reply.code(202);
-    return { id: service.status().id };
+    return { id: service.cluster.status().id };
   });
 }
 

@@ -71,7 +71,7 @@ async function read(
     group === null || wanted.isResumed ? null : await service.groups.offset(group, topic.name, topic.index);
   if (group !== null) service.groups.renew(group);
   const start = committed ?? wanted.start;
-  if (start === 'latest') await service.caughtUp();
+  if (start === 'latest') await service.cluster.caughtUp();
   const from = offsetOf(start, topic);
   if (wanted.kind === 'rows') return readRows(wanted, from, request, reply, context);
   await followLive(from, group, request, reply, context);
@@ -95,7 +95,7 @@ async function readRows(
   topic.requireCurrentCommit();
   if (from > topic.offsets.commit && wanted.waitMs === 0) await topic.requireReached(from);
   // An empty answer tells the client that it has read everything.
-  if (from >= topic.offsets.commit) await context.service.caughtUp();
+  if (from >= topic.offsets.commit) await context.service.cluster.caughtUp();
   const entered = from < topic.gapsBelow ? context.plainReads.enter(reply.raw) : null;
   const to = entered
     ? await context.chunks.endOfPage(topic, from, wanted.limit)
@@ -208,7 +208,7 @@ async function followLive(
     // Otherwise nginx delays events until a buffer is full.
     'x-accel-buffering': 'no',
     // The stream may wait for the logger to catch up, but an old commit must not pass for the end.
-    ...(!context.service.isFarBehind && { 'log-commit': String(context.topic.offsets.commit) }),
+    ...(!context.service.cluster.isFarBehind && { 'log-commit': String(context.topic.offsets.commit) }),
   });
   if (request.method === 'HEAD') return void response.end();
   const heartbeat = setInterval(() => {

@@ -17,15 +17,15 @@ export const PROBE_ROUTES: readonly string[] = ['/livez', '/readyz', '/leaderz',
 export function probeRoutes(app: FastifyInstance, { service, metricsText }: ApiContext): void {
   // Another process with the same name reads id and cluster here, without a token, to find out who holds the name.
   app.get('/livez', { config: { operation: LIVEZ } }, async (_request, reply) => {
-    const { id, cluster } = service.status();
-    return { ...probe(service.live(), reply), id, cluster };
+    const { id, cluster } = service.cluster.status();
+    return { ...probe(service.cluster.live(), reply), id, cluster };
   });
   app.get('/readyz', { config: { operation: READYZ } }, async (_request, reply) =>
-    probe(service.ready(), reply),
+    probe(service.cluster.ready(), reply),
   );
   app.get('/leaderz', { config: { operation: LEADERZ } }, async (_request, reply) =>
     probe(
-      service.leadership().leading
+      service.cluster.leadership().leading
         ? { ok: true, reason: 'this logger leads' }
         : { ok: false, reason: 'this logger does not lead' },
       reply,
@@ -49,18 +49,18 @@ export function statusRoutes(app: FastifyInstance, context: ApiContext): void {
     const query = readQuery(request.query, ['wait', 'epoch-above']);
     reply.header('cache-control', 'no-store');
     await waitForLeader(query, reply, context);
-    return context.service.status();
+    return context.service.cluster.status();
   });
   app.get('/api/v1/stats', { config: { operation: GET_STATS } }, async (request, reply) => {
     const { since = '0' } = readQuery(request.query, ['since']);
     const after = wholeNumber('since', since, [0, Number.MAX_SAFE_INTEGER]);
     reply.header('cache-control', 'no-store');
-    return context.service.stats(after);
+    return context.service.cluster.stats(after);
   });
   app.get('/api/v1/history', { config: { operation: GET_HISTORY } }, async (request, reply) => {
     readQuery(request.query, []);
     reply.header('cache-control', 'no-store');
-    return { epochs: await context.service.history() };
+    return { epochs: await context.service.cluster.history() };
   });
   for (const [path, operation] of withPartitions('/producers/:id', GET_PRODUCER))
     app.get<{ Params: { id: string } }>(path, { config: { operation } }, async (request, reply) => {
@@ -86,7 +86,7 @@ async function waitForLeader(
     above === undefined ? NO_EPOCH : wholeNumber('epoch-above', above, [0, Number.MAX_SAFE_INTEGER]);
   if (waitMs > 0) {
     const ended = liveReaders.enter(reply.raw);
-    await service.leaderAbove(epoch, within(waitMs, ended));
+    await service.cluster.leaderAbove(epoch, within(waitMs, ended));
     throwIfRevoked(ended);
   } else if (above !== undefined) throw new LoggerError('invalid-request', 'epoch-above needs wait');
 }

@@ -19,15 +19,15 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
   app.get('/api/v1/topics', { config: { operation: GET_TOPICS } }, async (request, reply) => {
     readQuery(request.query, []);
     reply.header('cache-control', 'no-store');
-    await service.caughtUp();
+    await service.cluster.caughtUp();
     const permissions = permissionsOf(request);
-    return { topics: service.topics().filter(({ name }) => permissions.onTopic(ROLES, name)) };
+    return { topics: service.topics.all.map(infoOf).filter(({ name }) => permissions.onTopic(ROLES, name)) };
   });
   app.get(TOPIC_ROUTE, { config: { operation: GET_TOPIC } }, async (request, reply) => {
     readQuery(request.query, []);
     reply.header('cache-control', 'no-store');
     const topic = await topicOf(request, service);
-    await service.caughtUp();
+    await service.cluster.caughtUp();
     topic.partition(0).requireCurrentCommit();
     return infoOf(topic);
   });
@@ -38,7 +38,7 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
       refuseUnlessLeading(service);
       readQuery(request.query, []);
       const body = hasBody(request.raw) ? await commandOf(request, reply, context) : Buffer.alloc(0);
-      const { isNew, topic } = await service.createTopic(request.params.topic, topicChangeOf(body));
+      const { isNew, topic } = await service.topics.create(request.params.topic, topicChangeOf(body));
       reply.code(isNew ? 201 : 200);
       return topic && infoOf(topic);
     },
@@ -48,9 +48,10 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
     const topic = await topicOf(request, service);
     // Checks both changes before it makes one.
     for (const validateOnly of [true, false]) {
-      if (partitions !== undefined) await service.addPartitions(topic.name, partitions, { validateOnly });
+      if (partitions !== undefined)
+        await service.topics.addPartitions(topic.name, partitions, { validateOnly });
       if (Object.keys(settings).length > 0)
-        await service.configureTopic(topic.name, settings, { validateOnly });
+        await service.topics.configure(topic.name, settings, { validateOnly });
     }
     return infoOf(topic);
   });
@@ -61,7 +62,7 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
       refuseUnlessLeading(service);
       readQuery(request.query, []);
       refuseBody(request.raw);
-      await service.deleteTopic(request.params.topic);
+      await service.topics.delete(request.params.topic);
       if (await context.isDeclared(request.params.topic)) reply.header('log-topic-declared', 'true');
       return reply.code(204).send();
     },

@@ -41,14 +41,14 @@ export async function scopeOf(request: FastifyRequest, service: LoggerService): 
   if (patterns === null) {
     const topic = await topicOf(request, service);
     // An answer says that it is complete, or that an event stream begins now.
-    await service.caughtUp();
+    await service.cluster.caughtUp();
     return { topicId: topic.topicId, topics: [topic] };
   }
   const names = patterns.filter((one) => !isPrefix(one));
   const hidden = names.find((name) => !permissionsOf(request).onTopic(READ, name));
   if (hidden !== undefined) throw forbidden(READ, `for the topic ${JSON.stringify(hidden)}`);
-  await service.caughtUp();
-  if (names.some((name) => service.findTopic({ name }) === undefined)) await confirmLeadership(service);
+  await service.cluster.caughtUp();
+  if (names.some((name) => service.topics.find({ name }) === undefined)) await confirmLeadership(service);
   return scopeNow({ patterns, topics: [] }, request, service);
 }
 
@@ -59,11 +59,10 @@ export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerS
   const permissions = permissionsOf(request);
   const prefixes = patterns.filter(isPrefix).map((one) => one.slice(0, -1));
   const named = patterns.filter((one) => !isPrefix(one));
-  const selected = service
-    .servedTopics()
+  const selected = service.topics.all
     .filter(({ name }) => !named.includes(name) && prefixes.some((prefix) => name.startsWith(prefix)))
     .filter(({ name }) => permissions.onTopic(READ, name));
-  const topics = [...named.map((name) => service.topic(name)), ...selected];
+  const topics = [...named.map((name) => service.topics.named(name)), ...selected];
   const partitions = topics.reduce((sum, topic) => sum + topic.partitions.length, 0);
   if (topics.length > TOPICS_MAX || (topics.length > 1 && partitions > PARTITIONS_MAX))
     throw invalid(

@@ -179,7 +179,7 @@ class AppendStream {
     } else if (this.#partial && nowMs - this.#partial.sinceMs > bounds.requestTimeoutMs) this.#ws.terminate();
     else if (this.#unanswered > 0) return;
     else if (this.#isRevoked) this.#ws.close(POLICY_VIOLATION);
-    else if (closing.aborted || !service.leadership().leading) this.#ws.close(GOING_AWAY);
+    else if (closing.aborted || !service.cluster.leadership().leading) this.#ws.close(GOING_AWAY);
     else if (nowMs - this.#activeMs > bounds.keepAliveTimeoutMs) this.#ws.close(NORMAL);
   }
 }

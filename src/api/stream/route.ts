@@ -26,7 +26,7 @@ export function streamRoute(app: FastifyInstance, context: StreamContext): void 
     const problem = crossSiteProblem(raw);
     if (problem !== null) throw problem;
     const { openStream } = await import('./append-stream.ts');
-    await service.leaderKnown();
+    await service.cluster.leaderKnown();
     refuseUnlessLeading(service);
     await openStream(raw, head, context);
     // `ws` has sent the answer. This tells the metrics, which count the request when the stream ends.

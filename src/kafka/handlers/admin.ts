@@ -39,7 +39,7 @@ export const adminHandlers = (source: AdminSource) =>
         const refused = (errorCode: number) => ({ errorCode, activeProducers: [] });
         const log = findPartition({ name, partition }, context);
         if (!mayUse({ name }, context, DESCRIBING)) return refused(KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED);
-        if (context.service.isFarBehind) return refused(KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER);
+        if (context.service.cluster.isFarBehind) return refused(KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER);
         if (log === null)
           return refused(unknownTopic({ name }, context, KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER));
         const errorCode = refuseRepeated(log);

@@ -62,7 +62,7 @@ export const configHandlers = (source: AdminSource) =>
       if (!mayDescribe(context)) return refused(KAFKA_ERRORS.CLUSTER_AUTHORIZATION_FAILED);
       if (resourceTypes.some((type) => type !== TOPIC && type !== BROKER && !OTHER_TYPES.includes(type)))
         return refused(KAFKA_ERRORS.UNSUPPORTED_VERSION);
-      if (context.service.isFarBehind) return refused(KAFKA_ERRORS.LEADER_NOT_AVAILABLE);
+      if (context.service.cluster.isFarBehind) return refused(KAFKA_ERRORS.LEADER_NOT_AVAILABLE);
       const all = [
         ...brokersOf(context).map(({ id }) => ({ resourceType: BROKER, resourceName: String(id) })),
         ...usableTopics(context, DESCRIBING).map(({ name }) => ({ resourceType: TOPIC, resourceName: name })),
@@ -138,7 +138,7 @@ function refusalOf(
   if (!mayUse({ name }, context, ['operate'])) return unauthorized(resourceType);
   if (resourceType !== TOPIC) return invalid('Only the settings of topics can be changed');
   if (!TOPIC_NAME.test(name)) return outcome(KAFKA_ERRORS.INVALID_TOPIC_EXCEPTION);
-  if (findTopic({ name }, context) === null && !context.service.mayMissTopic({ name }))
+  if (findTopic({ name }, context) === null && !context.service.topics.mayMiss({ name }))
     return outcome(KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION);
   if (repeated(configs.map((config) => config.name)).size > 0) return invalid('A setting is named twice');
   if (

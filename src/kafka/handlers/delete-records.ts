@@ -36,7 +36,7 @@ async function deleteBelow(offset: number, log: PartitionLog, context: KafkaCont
   if (!log.settings.deletes) return refused(KAFKA_ERRORS.POLICY_VIOLATION);
   if (offset < HIGH_WATERMARK) return refused(KAFKA_ERRORS.OFFSET_OUT_OF_RANGE);
   try {
-    await context.service.caughtUp();
+    await context.service.cluster.caughtUp();
     const lowWatermark = await log.deleteBelow(offset === HIGH_WATERMARK ? log.offsets.commit : offset);
     return { errorCode: KAFKA_ERRORS.NONE, lowWatermark };
   } catch (error) {

@@ -118,7 +118,7 @@ function wantedOf(
     records: [],
   };
   if (errorCode !== 0 || isLeading(context)) return wanted;
-  const isServed = rackId !== '' && !context.service.isFarBehind;
+  const isServed = rackId !== '' && !context.service.cluster.isFarBehind;
   return isServed ? wanted : { ...wanted, errorCode: KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER };
 }
 
@@ -131,7 +131,7 @@ async function routeAsLeader(
   const beyond = partitions.filter(({ next, log }) => next > log.offsets.end);
   if (beyond.length > 0) {
     // Clients drop their position after OFFSET_OUT_OF_RANGE, and a leader that was replaced may only lack the newest records.
-    const errorCode = await context.service.confirmLeadership().then(
+    const errorCode = await context.service.cluster.confirmLeadership().then(
       () => KAFKA_ERRORS.OFFSET_OUT_OF_RANGE,
       () => KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER,
     );
@@ -155,7 +155,7 @@ const isReadable = (wanted: Wanted): wanted is Readable =>
   wanted.log !== null && wanted.errorCode === 0 && wanted.preferredReadReplica === undefined;
 
 const isDeleted = ({ topicId }: PartitionLog, service: KafkaContext['service']): boolean =>
-  service.findTopic({ id: topicId }) === undefined;
+  service.topics.find({ id: topicId }) === undefined;
 
 function answerOf(wanted: Wanted, context: KafkaContext): PartitionAnswer {
   const { index, log, preferredReadReplica, records } = wanted;

@@ -187,7 +187,7 @@ function describeConsumer(
   const partitionsOf = (keys: readonly string[]) => ({
     // A member has a deleted topic until its next heartbeat.
     topicPartitions: [...partitionsByTopic(keys)].flatMap(([topicId, partitions]) => {
-      const topic = context.service.findTopic({ id: topicId });
+      const topic = context.service.topics.find({ id: topicId });
       return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions }];
     }),
   });

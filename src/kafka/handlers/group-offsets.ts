@@ -116,7 +116,7 @@ interface NameOrId {
 }
 
 const topicOf = ({ name, topicId }: NameOrId, { service }: KafkaContext): ServedTopic | undefined =>
-  service.findTopic(name === '' ? { id: topicId } : { name });
+  service.topics.find(name === '' ? { id: topicId } : { name });
 
 /** A token without the role is refused for the group, as clients expect. */
 const isDenied = (asked: NameOrId, context: KafkaContext): boolean =>
@@ -167,7 +167,7 @@ function fetchOffsets(groups: readonly Group[], context: KafkaContext): Promise<
             Map.groupBy(table.offsets(groupId), ({ topic }) => topic),
             ([name, offsets]) => ({
               name,
-              topicId: context.service.findTopic({ name })?.topicId ?? '',
+              topicId: context.service.topics.find({ name })?.topicId ?? '',
               partitionIndexes: offsets.map(({ partition = 0 }) => partition),
             }),
           );

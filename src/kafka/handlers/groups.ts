@@ -91,7 +91,7 @@ export async function coordinate<Answer>(
   // Many small requests, or one about many groups, take as long as a large one.
   if (loopShare.spent()) await loopShare.turn();
   try {
-    const coordinator = context.service.coordinator();
+    const coordinator = context.service.groups.coordinator();
     const isLimited = !context.permissions.everywhere(roles);
     if (isLimited && !(await mayUseGroup(context, coordinator, concerned))) return refused(denied);
     return await ask(coordinator);

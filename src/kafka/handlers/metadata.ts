@@ -140,7 +140,7 @@ function lookUp(asked: AskedTopic, context: KafkaContext): Found {
 
 /** The list has no error code, and clients take a topic that it lacks for deleted. After a closed connection they ask again. */
 async function allTopics(context: KafkaContext): Promise<readonly ServedTopic[]> {
-  await context.service.caughtUp().catch((error: unknown) => {
+  await context.service.cluster.caughtUp().catch((error: unknown) => {
     throw new Refusal('refused', `it asked for all topics, but ${messageOf(error)}`);
   });
   return usableTopics(context, ROLES);
@@ -182,7 +182,7 @@ const FINAL: readonly number[] = [KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION, KAFKA
 
 async function autoCreate(missing: Found, context: KafkaContext): Promise<Found> {
   const name = missing.name as string;
-  const { errorCode } = await context.service.autoCreateTopic(name, 'kafka').then(
+  const { errorCode } = await context.service.topics.autoCreate(name, 'kafka').then(
     () => ({ errorCode: KAFKA_ERRORS.NONE }),
     (error) =>
       error instanceof LoggerError && error.code === 'not-leader'

@@ -111,9 +111,9 @@ async function list(
     case LATEST:
     case MAX_TIMESTAMP:
       // The commit of a new leader may lag behind that of the former one until it has reached the start of its epoch.
-      if (commit < ((await log.endOfEpoch(service.epoch - 1))?.end ?? first))
+      if (commit < ((await log.endOfEpoch(service.cluster.epoch - 1))?.end ?? first))
         throw new LoggerError('not-ready');
-      if (timestamp === LATEST) return { ...NOTHING, offset: commit, leaderEpoch: service.epoch };
+      if (timestamp === LATEST) return { ...NOTHING, offset: commit, leaderEpoch: service.cluster.epoch };
       return listed(await searches.run(() => log.latestByTime()));
     case LATEST_TIERED:
     case EARLIEST_PENDING_UPLOAD:

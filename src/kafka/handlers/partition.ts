@@ -22,7 +22,7 @@ const keyOf = ({ name, topicId = '' }: AskedTopic): TopicKey => (name === '' ? {
 export const findTopic = (
   asked: AskedTopic,
   { service }: Pick<KafkaContext, 'service'>,
-): ServedTopic | null => service.findTopic(keyOf(asked)) ?? null;
+): ServedTopic | null => service.topics.find(keyOf(asked)) ?? null;
 
 export const findPartition = (
   asked: AskedPartition,
@@ -50,7 +50,7 @@ export function mayUse(asked: AskedTopic, context: KafkaContext, roles: readonly
 export const usableTopics = (
   { service, permissions }: KafkaContext,
   roles: readonly AccessRole[],
-): ServedTopic[] => service.servedTopics().filter(({ name }) => permissions.onTopic(roles, name));
+): ServedTopic[] => service.topics.all.filter(({ name }) => permissions.onTopic(roles, name));
 
 export const DESCRIBING: readonly AccessRole[] = ['read', 'operate'];
 
@@ -63,8 +63,8 @@ export const mayDescribe = ({ permissions }: KafkaContext): boolean => permissio
  */
 export function unknownTopic(asked: AskedTopic, { service }: KafkaContext, retriable: number): number {
   const key = keyOf(asked);
-  if (service.mayMissTopic(key)) return retriable;
-  return 'id' in key && service.findTopic(key) === undefined
+  if (service.topics.mayMiss(key)) return retriable;
+  return 'id' in key && service.topics.find(key) === undefined
     ? KAFKA_ERRORS.UNKNOWN_TOPIC_ID
     : KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION;
 }
@@ -99,12 +99,12 @@ export async function eachPartition<Topic extends { readonly partitions: readonl
   return answers;
 }
 
-export const isLeading = ({ service }: KafkaContext): boolean => service.leadership().leading;
+export const isLeading = ({ service }: KafkaContext): boolean => service.cluster.leadership().leading;
 
 /** The error for a client that knows another epoch than this logger; 0 if it knows the same, or none. */
 export function epochError(currentLeaderEpoch: number, { service }: KafkaContext): number {
-  if (currentLeaderEpoch === -1 || currentLeaderEpoch === service.epoch) return KAFKA_ERRORS.NONE;
-  return currentLeaderEpoch < service.epoch
+  if (currentLeaderEpoch === -1 || currentLeaderEpoch === service.cluster.epoch) return KAFKA_ERRORS.NONE;
+  return currentLeaderEpoch < service.cluster.epoch
     ? KAFKA_ERRORS.FENCED_LEADER_EPOCH
     : KAFKA_ERRORS.UNKNOWN_LEADER_EPOCH;
 }

@@ -134,7 +134,7 @@ function produce(
   // A small batch can take milliseconds to decompress, and a client may send a hundred batches at once.
   const takesLong = isOneOfMany || (sent.length > HEADER_SIZE_BYTES && isCompressed(sent));
   const offer = takesLong && loopShare.spent() ? loopShare.turn().then(judge) : judge();
-  if (service.storesCompressed)
+  if (service.cluster.storesCompressed)
     return order.enqueue(offer, (judged) =>
       append({ sent: own, stored: own, mayBeFirst }, judged, log, context),
     );

@@ -84,7 +84,7 @@ async function refusalToAll(context: KafkaContext): Promise<Outcome | null> {
   if (!context.permissions.somewhere(['operate'])) return outcome(KAFKA_ERRORS.CLUSTER_AUTHORIZATION_FAILED);
   if (!isLeading(context)) return outcome(KAFKA_ERRORS.NOT_CONTROLLER);
   // A new leader may not have committed the latest creations and deletions yet.
-  return context.service.caughtUp().then(() => null, failed);
+  return context.service.cluster.caughtUp().then(() => null, failed);
 }
 
 const denial = (topic: AskedTopic, context: KafkaContext): Outcome | null =>
@@ -152,7 +152,7 @@ async function create(
   source: AdminSource,
   context: KafkaContext,
 ): Promise<Created> {
-  const { id, isNew, partitions, settings } = await context.service.createTopic(name, {
+  const { id, isNew, partitions, settings } = await context.service.topics.create(name, {
     partitions: Math.max(1, numPartitions, assignments.length),
     settings: Object.fromEntries(configs.map((config) => [config.name, config.value ?? ''])),
     origin: 'kafka',
@@ -195,12 +195,12 @@ async function widen(
     const refusal = assignmentRefusal(assignments, context);
     if (refusal !== null) return refusal;
   }
-  return (await context.service.addPartitions(name, count, { validateOnly })) ? DONE : enough(count);
+  return (await context.service.topics.addPartitions(name, count, { validateOnly })) ? DONE : enough(count);
 }
 
 async function remove(asked: AskedTopic, context: KafkaContext): Promise<Outcome> {
   const topic = findTopic(asked, context);
   if (topic === null) return outcome(unknownTopic(asked, context, KAFKA_ERRORS.NOT_CONTROLLER));
-  await context.service.deleteTopic(topic.name);
+  await context.service.topics.delete(topic.name);
   return DONE;
 }

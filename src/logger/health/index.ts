@@ -11,7 +11,7 @@ import { clusterChecks, mayBeNew, volumeChecks } from './checks.ts';
 /** Returns the work of each second. */
 export function checkHealth(
   { config, opened, grace, health }: LoggerContext,
-  service: Pick<Service, 'status'>,
+  service: Pick<Service, 'cluster'>,
   replicated: Pick<ReplicationDriver, 'state'>,
 ): () => Promise<void> {
   const { id, dataDir, retentionBytes } = config;
@@ -19,7 +19,7 @@ export function checkHealth(
   let quarantines: readonly string[] | null = null;
   health.add(
     ...clusterChecks({
-      status: () => service.status(),
+      status: () => service.cluster.status(),
       isAssembling: () => grace.isRunning && mayBeNew(replicated.state),
     }),
     ...volumeChecks({
@@ -34,7 +34,7 @@ export function checkHealth(
     }),
   );
   return () => {
-    if (grace.isRunning && isWhole(service.status(), config.peers.length)) grace.end();
+    if (grace.isRunning && isWhole(service.cluster.status(), config.peers.length)) grace.end();
     return health.look();
   };
 }

@@ -145,7 +145,7 @@ export class Saving extends Keeping {
         ...front!.storage.bucketParts,
         settings: { url, cluster: 'c', backupMs: 100, backupBytes: 4000 },
         stores: (at) => this.bucket.storeOf(at, process!),
-        defaultTopic: () => service.defaultTopic.name,
+        defaultTopic: () => service.topics.default.name,
         random: () => this.cluster.world.random.uuid().replaceAll('-', ''),
         note: (text) => this.cluster.trace(`${machine.id}: ${text}`),
       },

@@ -133,7 +133,7 @@ export class Keeping {
   /** A scan that may fail as a logger may that is behind, or whose topic is deleted. */
   probe(machine: Machine, name: string, index = 0, from?: number): void {
     const { process, front } = machine;
-    const partition = front?.service.findTopic({ name })?.partitions[index];
+    const partition = front?.service.topics.find({ name })?.partitions[index];
     if (!process || process.paused || !partition) return;
     this.scan(machine, partition, from).catch((error: Error) => {
       const code = error instanceof LoggerError ? error.code : '';
@@ -154,7 +154,7 @@ export class Keeping {
     await until(cluster, 'all loggers to catch up', () => cluster.machines.every(isIdle), 60_000);
     for (const machine of cluster.machines)
       for (const row of this.shelf.rows) {
-        const partition = machine.service.topic(row.name).partition(row.index);
+        const partition = machine.service.topics.named(row.name).partition(row.index);
         const found = await answerTo(cluster, this.scan(machine, partition), 60_000).catch((error) => {
           if (error instanceof Violation || !cluster.excused.has(machine)) throw error;
           return new Map<number, string | null>();

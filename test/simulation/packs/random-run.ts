@@ -26,7 +26,7 @@ const KEYS = 25;
 type Act = (keeping: Keeping, leader: Machine, name: string) => unknown;
 
 const partitionOf = ({ cluster }: Keeping, leader: Machine, name: string) =>
-  cluster.world.random.pick(leader.service.topic(name).partitions);
+  cluster.world.random.pick(leader.service.topics.named(name).partitions);
 
 const append: Act = (keeping, leader, name) => {
   const { random } = keeping.cluster.world;
@@ -37,7 +37,7 @@ const append: Act = (keeping, leader, name) => {
 };
 
 const create: Act = ({ cluster: { world } }, leader, name) =>
-  leader.service.createTopic(name, {
+  leader.service.topics.create(name, {
     partitions: world.random.whole(1, 2),
     settings: world.random.pick(SETTINGS),
   });
@@ -45,7 +45,7 @@ const create: Act = ({ cluster: { world } }, leader, name) =>
 const configure: Act = ({ cluster: { world } }, leader, name) =>
   name === DEFAULT.name && world.random.chance(0.7)
     ? undefined
-    : leader.service.configureTopic(
+    : leader.service.topics.configure(
         name,
         { ...world.random.pick(SETTINGS.slice(0, name === DEFAULT.name ? 5 : undefined)) },
         { replace: true },
@@ -71,7 +71,7 @@ const ACTS: readonly (readonly [number, Act])[] = [
   [4, create],
   [1, configure],
   [0.4, deleteRecords],
-  [0.4, (_, leader, name) => leader.service.deleteTopic(name)],
+  [0.4, (_, leader, name) => leader.service.topics.delete(name)],
 ];
 
 type Fault = (keeping: Keeping, machine: Machine, leader: Machine) => void;

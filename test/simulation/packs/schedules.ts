@@ -28,19 +28,19 @@ class Play extends Keeping {
 
   get leader(): Machine {
     const leaders = this.cluster.machines.filter(({ isLeader }) => isLeader);
-    return leaders.toSorted((one, other) => one.service.epoch - other.service.epoch).at(-1)!;
+    return leaders.toSorted((one, other) => one.service.cluster.epoch - other.service.cluster.epoch).at(-1)!;
   }
 
   partition(name: string, machine = this.leader) {
-    return machine.service.topic(name).partition(0);
+    return machine.service.topics.named(name).partition(0);
   }
 
   async create(name: string, settings: Settings): Promise<void> {
-    await answerTo(this.cluster, this.leader.service.createTopic(name, { settings }));
+    await answerTo(this.cluster, this.leader.service.topics.create(name, { settings }));
   }
 
   async configure(name: string, settings: Settings): Promise<void> {
-    await answerTo(this.cluster, this.leader.service.configureTopic(name, settings, { replace: true }));
+    await answerTo(this.cluster, this.leader.service.topics.configure(name, settings, { replace: true }));
   }
 
   /** One batch for each key. */
@@ -217,7 +217,7 @@ const numberUsedAgain: Schedule = async (cluster) => {
     await play.create('old', kind === 'pack' ? COMPACT : { 'retention.ms': '300' });
     const { service } = play.leader;
     const replace = async (): Promise<void> => {
-      await answerTo(cluster, service.deleteTopic('old'));
+      await answerTo(cluster, service.topics.delete('old'));
       await play.create('new', {});
       await play.write('new', keysOf(8));
       assert.ok(play.leader.log!.tables.atEnd.isOpen(1), 'the number is used again');
@@ -230,7 +230,7 @@ const numberUsedAgain: Schedule = async (cluster) => {
     await cluster.runFor(500);
     await play.examine();
     assert.equal((await play.keysIn('new')).length, 8);
-    await answerTo(cluster, service.deleteTopic('new'));
+    await answerTo(cluster, service.topics.delete('new'));
   }
 };
 
@@ -242,7 +242,7 @@ const deletionDuringPacking: Schedule = async (cluster) => {
   await play.overtake(
     'pack',
     () => play.retain({ maxBytes: LOG_BYTES }),
-    () => answerTo(cluster, play.leader.service.deleteTopic('later')),
+    () => answerTo(cluster, play.leader.service.topics.delete('later')),
   );
   await until(cluster, 'the deletion', () => cluster.machines.every(({ log }) => log!.first > 20));
   await play.examine();

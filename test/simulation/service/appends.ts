@@ -79,7 +79,7 @@ const REFUSALS: readonly ErrorCode[] = [
 async function appendRecords(visit: Visit, offer: Offer, crc: number): Promise<void> {
   const floor = visit.checker.ackedEnd;
   try {
-    const topic = visit.front.service.topic(visit.topic.name).partition(visit.topic.index);
+    const topic = visit.front.service.topics.named(visit.topic.name).partition(visit.topic.index);
     const { offset, count, epoch } = await appendTo(topic, recordsOf(offer), offer.producer);
     const stored = acknowledged(visit, offer, crc, offset, floor);
     const isRight = count === offer.values.length && epoch === stored.epoch;

@@ -15,14 +15,12 @@ export function audit(front: Front): void {
   };
   same(
     'the topics',
-    front.service
-      .servedTopics()
-      .map(({ name, topicId, settings, partitions }) => [
-        name,
-        topicId,
-        settings.given,
-        partitions.map(({ offsets }) => [offsets.first, offsets.commit]),
-      ]),
+    front.service.topics.all.map(({ name, topicId, settings, partitions }) => [
+      name,
+      topicId,
+      settings.given,
+      partitions.map(({ offsets }) => [offsets.first, offsets.commit]),
+    ]),
     commit.topics
       .filter(({ index }) => index === 0)
       .map(({ name, id, settings }) => [
@@ -33,11 +31,15 @@ export function audit(front: Front): void {
       ]),
   );
   const [oldest, committed, newest] = [first, commit, end].map((state) => endIn(state, DEFAULT.id));
-  same('the status', front.service.status().offsets, { first: oldest, commit: committed, end: newest });
+  same('the status', front.service.cluster.status().offsets, {
+    first: oldest,
+    commit: committed,
+    end: newest,
+  });
   for (const { id, index, end: expectedEnd } of end.topics) {
     const name = topicIn(commit, id)?.name;
     if (name === undefined) continue;
-    const topic = front.service.topic(name).partition(index);
+    const topic = front.service.topics.named(name).partition(index);
     same(`in ${name} the end`, topic.offsets.end, expectedEnd);
     const expected: Record<string, unknown> = {};
     for (const { epoch, next, batches, topicId } of end.producers.values()) {

@@ -30,8 +30,8 @@ function rangeAt(visit: Visit, timestampMs: number): readonly [number, number] {
 
 export const offsetAt: Question = async (visit) => {
   const timestampMs = someTime(visit);
-  const offset = await visit.front.service
-    .topic(visit.topic.name)
+  const offset = await visit.front.service.topics
+    .named(visit.topic.name)
     .partition(visit.topic.index)
     .offsetAt(timestampMs);
   const [low, high] = rangeAt(visit, timestampMs);

@@ -28,7 +28,7 @@ export async function readFrom(visit: Visit, offset: number): Promise<number> {
   const { random, checker, front, topic } = visit;
   const limits = { maxRecords: random.whole(1, 40), maxBytes: random.whole(1, READ_MAX_BYTES) };
   const wasLeader = front.isLeader;
-  const request = () => front.service.topic(topic.name).partition(topic.index).read(offset, limits);
+  const request = () => front.service.topics.named(topic.name).partition(topic.index).read(offset, limits);
   const read = await outcomeOf(request, 'offset-gone', 'offset-out-of-range');
   if (read instanceof LoggerError) {
     const isGone = read.code === 'offset-gone';
@@ -72,7 +72,9 @@ export const waitForCommit: Question = async (visit) => {
   const { front, topic } = visit;
   const offset = offsetIn(visit, topic);
   const wait = patience(visit);
-  if (await front.service.topic(topic.name).partition(topic.index).waitForCommit(offset, wait.signal)) {
+  if (
+    await front.service.topics.named(topic.name).partition(topic.index).waitForCommit(offset, wait.signal)
+  ) {
     const isReached = visit.range('commit')[1] > offset || visit.isGone();
     return visit.require(isReached, `a reader at ${offset} was woken before the commit`);
   }

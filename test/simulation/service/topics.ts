@@ -28,7 +28,7 @@ const createNamed =
   async (visit) => {
     const { front, random } = visit;
     if (random.chance(0.5)) {
-      const { id, isNew, topic: served } = await front.service.createTopic(name);
+      const { id, isNew, topic: served } = await front.service.topics.create(name);
       const { first, commit } = served!.partition(0).offsets;
       requireCreated(visit, name, id, isNew);
       const topic = topicIn(visit.now.commit, id);
@@ -51,9 +51,12 @@ export const changeTopic: Question = async (visit) => {
   const { front, random, topic } = visit;
   if (!front.isLeader) throw new Unanswered();
   if (topic.id === DEFAULT.id || random.chance(0.2))
-    return await front.service.configureTopic(topic.name, { 'segment.ms': random.pick(['1', '2', null]) });
+    return await front.service.topics.configure(topic.name, { 'segment.ms': random.pick(['1', '2', null]) });
   const total = Math.min(3, partitionsIn(visit.before.commit, topic.name).length + 1);
-  const outcome = await outcomeOf(() => front.service.addPartitions(topic.name, total), 'invalid-partitions');
+  const outcome = await outcomeOf(
+    () => front.service.topics.addPartitions(topic.name, total),
+    'invalid-partitions',
+  );
   const exist = knownStates(visit).some((state) => partitionsIn(state, topic.name).length >= total);
   visit.require(
     exist,
@@ -71,7 +74,7 @@ export const deleteNamed =
     const isHttp = random.chance(0.5);
     if (isHttp)
       wasThere = !(
-        (await outcomeOf(() => front.service.deleteTopic(name), 'unknown-topic')) instanceof LoggerError
+        (await outcomeOf(() => front.service.topics.delete(name), 'unknown-topic')) instanceof LoggerError
       );
     else {
       const { responses } = await front.kafka('DeleteTopics', { topics: [], topicNames: [name] });

@@ -22,7 +22,7 @@ const as = (token) => ({ authorization: `Bearer ${token}` });
 const get = (path, token = 'all') => send(`${root}/${path}`, { headers: as(token) });
 const json = async (path, token?) => JSON.parse((await get(path, token)).text);
 async function write(topic, ...lines) {
-  await service.createTopic(topic);
+  await service.topics.create(topic);
   assert.equal(
     (await send(`${root}/topics/${topic}/lines`, { body: lines.join('\n'), headers: as('writer') })).status,
     200,

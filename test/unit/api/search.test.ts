@@ -16,7 +16,7 @@ const lineOf = (n) =>
 let running: RunningApi;
 let stop: () => Promise<void>;
 const append = (...values) =>
-  running.service.defaultTopic.partition(0).append(
+  running.service.topics.default.partition(0).append(
     values.map((value) => ({ value: Buffer.from(value) })),
     null,
   );

@@ -128,7 +128,7 @@ async function failing({ url }: { readonly url: string }, args: readonly string[
 async function obedient(t: TestContext): Promise<RunningApi> {
   const api = await startApi(t);
   const { service } = api;
-  const [own] = service.membership().members;
+  const [own] = service.cluster.membership().members;
   Object.defineProperty(service, 'membership', {
     value: () => ({
       wanted: service.wanted,
@@ -150,7 +150,7 @@ test('status prints a summary, or everything as JSON', async (t) => {
   assert.match(output, /^records {2}0 to 2 committed, end 2, in the default topic$/m);
   assert.match(output, /^MEMBER {4}ROLE {4}CONNECTED {2}LOG-POSITION {2}LAG {2}PEER$/m);
   const json = await dlog(api, ['status', '--json']);
-  assert.deepEqual(JSON.parse(json.output), JSON.parse(JSON.stringify(api.service.status())));
+  assert.deepEqual(JSON.parse(json.output), JSON.parse(JSON.stringify(api.service.cluster.status())));
 });
 
 test('status --watch prints a line for each change of the cluster', async (t) => {
@@ -177,7 +177,7 @@ test('status --watch prints a line for each change of the cluster', async (t) =>
 test('status --watch continues with another member when its logger freezes', async (t) => {
   const api = await startApi(t);
   const frozen = await ScriptedLogger.start(t, [], silence);
-  const status = api.service.status();
+  const status = api.service.cluster.status();
   frozen.status = {
     ...status,
     leader: null,
@@ -612,7 +612,7 @@ test('transfer waits for the new leader until the timeout', async (t) => {
   api.service.wanted = ['logger-0', 'logger-1'];
   const moved = start(api.url, ['transfer', 'logger-1', '--json']);
   await until('it was asked for', () => api.service.transfers.length === 1);
-  api.service.epoch = 2;
+  api.service.cluster.epoch = 2;
   api.service.follow({ id: 'logger-1', api: 'http://leader.test' });
   assert.equal(await moved.done, null);
   assert.deepEqual(JSON.parse(moved.output), { epoch: 2, leader: 'logger-1' });

@@ -28,7 +28,7 @@ describe('dlog on a real log', () => {
     ({ url } = await startApi({ after: (end) => ends.push(end) }, { service: kafka.service }));
     await append('/lines', event(0, 50, 'checkout'), event(1, 30, 'checkout'), event(2, 50, 'checkout-v2'));
     await append('/lines', event(3, 50, 'checkout', 'a\u001b[2J\nb'));
-    await kafka.service.createTopic('orders', { partitions: 2 });
+    await kafka.service.topics.create('orders', { partitions: 2 });
   });
   after(() => Promise.all(ends.map((end) => end())));
 
@@ -110,7 +110,7 @@ describe('dlog on a real log', () => {
   });
 
   it('tail -n with --since gives the last records, but none from before', async () => {
-    await kafka.service.createTopic('times');
+    await kafka.service.topics.create('times');
     await append('/topics/times/lines', 'old');
     kafka.nowMs = NOON_MS;
     await append('/topics/times/lines', 'a', 'b');

@@ -35,7 +35,7 @@ test('a logger is down once neither this one nor the leader has been connected t
     peersOf({
       config: { id: 'logger-0' },
       log: { end: 0 },
-      service: { membership: () => ({ members: [{ id: 'logger-1', connected, end: null }] }) },
+      service: { cluster: { membership: () => ({ members: [{ id: 'logger-1', connected, end: null }] }) } },
       transport: { kafkaAddresses: () => null, absentMs: () => absentMs },
     } as never)[1]?.isUp;
   assert.deepEqual([isUp(false, 100), isUp(true, 60_000), isUp(false, 60_000)], [true, true, false]);

@@ -258,8 +258,8 @@ test('with several topics, lines and summaries have the offsets of their topic',
   const logger = await KafkaLog.open(1000);
   const { service, log, replicated } = logger;
   const append = (topic: string, count: number) =>
-    appendTo(service.topic(topic).partition(0), Array(count).fill({ value: Buffer.from('x') }), null);
-  await service.createTopic('orders');
+    appendTo(service.topics.named(topic).partition(0), Array(count).fill({ value: Buffer.from('x') }), null);
+  await service.topics.create('orders');
   await append('logs', 5);
   const lines: (Line & { topic?: string })[] = [];
   const timers: (() => void)[] = [];
@@ -281,7 +281,7 @@ test('with several topics, lines and summaries have the offsets of their topic',
     onPrinted() {},
   });
   await append('orders', 4);
-  await service.createTopic('payments');
+  await service.topics.create('payments');
   await append('logs', 3);
   await until('both summaries are printed', () => {
     timers.shift()?.();

@@ -41,7 +41,7 @@ it('a match that needs more than the short limit succeeds in the slow lane', asy
 it('a query that takes too long on a record fails alone', async (t) => {
   const { url, service } = await startApi(t);
   const values = ['small one', noise(900_000), 'small two'];
-  await service.defaultTopic.partition(0).append(
+  await service.topics.default.partition(0).append(
     values.map((value) => ({ value: Buffer.from(value) })),
     null,
   );

@@ -11,7 +11,7 @@ it('a thread that ends fails its searches, and the next search starts another', 
   const service = new MemoryService();
   const { searches, remove } = searchesOn(service);
   t.after(remove);
-  const topic = service.defaultTopic;
+  const topic = service.topics.default;
   await appendTo(topic.partition(0), [{ value: Buffer.from('one') }], null);
   const order = {
     query: 'one',
@@ -33,7 +33,7 @@ it('a thread that does not answer is ended', async (t) => {
   const service = new MemoryService();
   const { searches, remove } = searchesOn(service, { timing: { tickMs: 20, hungTicks: 5 } });
   t.after(remove);
-  const topic = service.defaultTopic;
+  const topic = service.topics.default;
   await appendTo(
     topic.partition(0),
     [{ value: Buffer.from(Array.from({ length: 60_000 }, Math.random).join('')) }],

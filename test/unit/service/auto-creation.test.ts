@@ -15,8 +15,8 @@ async function creating(autoCreateTopics: boolean) {
     },
   };
   const auto = new AutoCreation(
-    { autoCreateTopics, clock, warn: (_, text) => warnings.push(text) },
-    kafka.service,
+    { autoCreateTopics, replicated: kafka.replicated, clock, warn: (_, text) => warnings.push(text) },
+    kafka.service.topics,
   );
   return { kafka, auto, warnings, timers };
 }
@@ -25,7 +25,7 @@ test('many wishes for a topic create it once, with the timestamps of their proto
   const { kafka, auto } = await creating(true);
   const topics = await Promise.all([auto.create('web', 'kafka'), auto.create('web', 'kafka')]);
   assert.deepEqual(
-    topics.map((topic) => topic === kafka.service.topic('web')),
+    topics.map((topic) => topic === kafka.service.topics.named('web')),
     [true, true],
   );
   assert.equal(topics[0]?.settings.timestampType, 'CreateTime');

@@ -16,11 +16,11 @@ async function follower(catchUp: KafkaLog['catchUp']): Promise<KafkaLog> {
 
 describe('an offset beyond the commit', { concurrency: true }, () => {
   const reach = ({ service }: KafkaLog, offset: number) =>
-    service.defaultTopic.partition(0).requireReached(offset);
+    service.topics.default.partition(0).requireReached(offset);
 
   test('is served by a follower that hears of its commit a moment later', async () => {
     const logger = await follower('current');
-    const reading = logger.service.defaultTopic.partition(0).read(2, { maxRecords: 1, maxBytes: 1 });
+    const reading = logger.service.topics.default.partition(0).read(2, { maxRecords: 1, maxBytes: 1 });
     setImmediate(() => logger.commitTo(2));
     assert.deepEqual(await reading, { batches: [], commit: 2, next: 2 });
   });
@@ -47,22 +47,22 @@ describe('an offset beyond the commit', { concurrency: true }, () => {
 });
 
 test('a logger that is far behind is not ready, and one without a leader stays ready', async () => {
-  assert.equal((await follower('far-behind')).service.ready().ok, false);
-  assert.equal((await follower('unsure')).service.ready().ok, true);
+  assert.equal((await follower('far-behind')).service.cluster.ready().ok, false);
+  assert.equal((await follower('unsure')).service.cluster.ready().ok, true);
 });
 
 test('a follower with a full disk is ready, so that a rollout continues, but names no end', async () => {
   const logger = await follower('far-behind');
   Object.defineProperty(logger.log, 'full', { value: true });
-  assert.equal(logger.service.ready().ok, false, 'without a leader');
+  assert.equal(logger.service.cluster.ready().ok, false, 'without a leader');
   logger.role = { kind: 'follower', epoch: 1, leader: { id: 'logger-1', api: 'http://logger-1' } };
-  assert.equal(logger.service.ready().ok, true);
-  await assert.rejects(logger.service.caughtUp(), { code: 'not-ready' });
+  assert.equal(logger.service.cluster.ready().ok, true);
+  await assert.rejects(logger.service.cluster.caughtUp(), { code: 'not-ready' });
 });
 
 test('the end of a topic by time waits until a logger has caught up', async () => {
   const logger = await follower('behind');
-  const finding = logger.service.defaultTopic.partition(0).offsetAt(logger.nowMs + 1);
+  const finding = logger.service.topics.default.partition(0).offsetAt(logger.nowMs + 1);
   setTimeout(() => {
     logger.catchUp = 'current';
     logger.commitTo(2);
@@ -72,18 +72,18 @@ test('the end of a topic by time waits until a logger has caught up', async () =
 
 test('a logger that is far behind finds old records by time, but not the end', async () => {
   const { service, nowMs } = await follower('far-behind');
-  assert.equal(await service.defaultTopic.partition(0).offsetAt(0), 0);
-  await assert.rejects(service.defaultTopic.partition(0).offsetAt(nowMs + 1), { code: 'not-ready' });
+  assert.equal(await service.topics.default.partition(0).offsetAt(0), 0);
+  await assert.rejects(service.topics.default.partition(0).offsetAt(nowMs + 1), { code: 'not-ready' });
 });
 
 test('a follower does not deny a topic whose creation it holds', async () => {
   const logger = await KafkaLog.open(1000);
   logger.commits = false;
-  const creating = assert.rejects(logger.service.createTopic('orders'));
+  const creating = assert.rejects(logger.service.topics.create('orders'));
   logger.stopLeading();
   await creating;
-  assert.equal(logger.service.mayMissTopic({ name: 'orders' }), true);
-  assert.equal(logger.service.mayMissTopic({ name: 'payments' }), false);
+  assert.equal(logger.service.topics.mayMiss({ name: 'orders' }), true);
+  assert.equal(logger.service.topics.mayMiss({ name: 'payments' }), false);
 });
 
 test('a group commit beyond the commit of a new leader is to be repeated', async () => {
@@ -96,5 +96,5 @@ test('a group commit beyond the commit of a new leader is to be repeated', async
 test('a replaced leader does not deny the topic of a deletion', async () => {
   const logger = await KafkaLog.open(1000);
   logger.isReplaced = true;
-  await assert.rejects(logger.service.deleteTopic('orders'), { code: 'outcome-unknown' });
+  await assert.rejects(logger.service.topics.delete('orders'), { code: 'outcome-unknown' });
 });

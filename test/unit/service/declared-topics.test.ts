@@ -22,7 +22,10 @@ async function declaring() {
     json = JSON.stringify(topics);
     return keep();
   };
-  const shape = (name: string) => [service.topic(name).partitions.length, service.topic(name).settings.given];
+  const shape = (name: string) => [
+    service.topics.named(name).partitions.length,
+    service.topics.named(name).settings.given,
+  ];
   return { log, notes, declare, shape };
 }
 

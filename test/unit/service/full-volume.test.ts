@@ -58,7 +58,7 @@ async function leader(t, { retentionBytes = 0, formatObstacle = (_level) => null
   const small = { packBytes: 64 * KiB, reclaimMinBytes: 8 * KiB, keysMax: 10_000 };
   const cleaner = new Cleaner({ ...parts, appends, sizes: { ...DEFAULT_SIZES, ...small } });
   const service = serviceOn({ ...parts, appends });
-  const partition = (name: string) => service.topic(name).partition(0);
+  const partition = (name: string) => service.topics.named(name).partition(0);
   const write = (name: string, key = 'k', value = VALUE) =>
     appendTo(partition(name), [{ key: Buffer.from(key), value }]);
   /** Calls `next` until the volume refuses it, and returns how often it succeeded. */
@@ -126,12 +126,12 @@ const SHARES = {
 for (const [share, isDebug] of Object.entries(SHARES))
   test(`a deleted topic that had ${share} gives its space back, and the others lose nothing`, async (t) => {
     const { log, service, fill, clean, keysIn, write } = await leader(t);
-    for (const name of ['debug', 'audit']) await service.createTopic(name);
+    for (const name of ['debug', 'audit']) await service.topics.create(name);
     await fill((at) => (isDebug(at) ? 'debug' : at % 3 ? 'audit' : 'test'));
     const kept = [await keysIn('audit'), await keysIn('test')];
     const goalBytes = log.sizeBytes - 0.4 * (await keysIn('debug')).length * VALUE.length;
     assert.equal(log.format, FORMAT.topics);
-    await service.deleteTopic('debug');
+    await service.topics.delete('debug');
     await clean();
     assert.ok(log.sizeBytes < goalBytes, `${log.sizeBytes} bytes are left`);
     assert.deepEqual([await keysIn('audit'), await keysIn('test')], kept);
@@ -141,10 +141,10 @@ for (const [share, isDebug] of Object.entries(SHARES))
 test('deleted records and a shorter retention give their space back', async (t) => {
   for (const order of [
     ({ partition }) => partition('debug').deleteBelow(partition('debug').offsets.commit),
-    ({ service }) => service.configureTopic('debug', { 'retention.ms': '1' }),
+    ({ service }) => service.topics.configure('debug', { 'retention.ms': '1' }),
   ]) {
     const full = await leader(t);
-    await full.service.createTopic('debug');
+    await full.service.topics.create('debug');
     await full.fill((at) => (at < 40 ? 'test' : 'debug'));
     const kept = await full.keysIn('test');
     await order(full);
@@ -159,10 +159,10 @@ test('a deletion raises the format level only if that frees space, and if all me
     const { log, disk, service, write } = await leader(t, options);
     if (!options.retentionBytes) disk.capacityBytes = Infinity;
     await log.measureCapacity();
-    await service.createTopic('debug');
+    await service.topics.create('debug');
     for (let at = 0; at < 140; at += 1) await write(at < records ? 'debug' : 'test');
-    await service.deleteTopic('debug');
-    assert.equal(service.findTopic({ name: 'debug' }), undefined);
+    await service.topics.delete('debug');
+    assert.equal(service.topics.find({ name: 'debug' }), undefined);
     return log.format;
   };
   assert.equal(await levelAfter(140), FORMAT.packs);
@@ -175,18 +175,18 @@ test('a deletion raises the format level only if that frees space, and if all me
 test('a log without packs reaches a retention that leaves no room for them', async (t) => {
   const retentionBytes = VOLUME_BYTES - 2 * SEGMENT_BYTES;
   const { log, service, fill } = await leader(t, { retentionBytes });
-  await service.createTopic('debug');
+  await service.topics.create('debug');
   await fill(() => 'debug');
   assert.ok(log.sizeBytes > retentionBytes + SEGMENT_BYTES);
 });
 
 test('a volume without room for the copies keeps its last space for groups', async (t) => {
   const { log, service, fill, clean, write, leaveRoom } = await leader(t);
-  for (const name of ['debug', 'audit']) await service.createTopic(name);
+  for (const name of ['debug', 'audit']) await service.topics.create(name);
   for (let at = 0; at < 40; at += 1) await write(at % 2 ? 'test' : 'audit', 'k', Buffer.alloc(KiB / 3));
   await fill(() => 'debug');
   await leaveRoom(0);
-  await service.deleteTopic('debug');
+  await service.topics.delete('debug');
   await clean();
   assert.equal(log.first, 0);
   await service.groups.commit('readers', 'test', 1);
@@ -197,7 +197,7 @@ test('a volume without room for the copies keeps its last space for groups', asy
 
 test('a full compacted topic takes tombstones, also compressed, and their keys give their space back', async (t) => {
   const { log, service, partition, fill, clean, keysIn, write } = await leader(t);
-  await service.createTopic('state', COMPACT);
+  await service.topics.create('state', COMPACT);
   const count = await fill(() => 'state');
   await clean();
   const sizeBytes = log.sizeBytes;
@@ -222,7 +222,7 @@ test('a full compacted topic takes tombstones, also compressed, and their keys g
 
 test('a compacted topic that keeps more than its share takes tombstones, but not without end', async (t) => {
   const { service, write, clean, untilRefused } = await leader(t, { retentionBytes: 4 * SEGMENT_BYTES });
-  await service.createTopic('state', COMPACT);
+  await service.topics.create('state', COMPACT);
   const overLimit = async (): Promise<void> => {
     for (let at = 0; at < 50; at += 1) await write('state', `k${at}`);
     await clean();
@@ -296,14 +296,14 @@ test('a commit of the stored offset needs a confirmed leader, and a log without 
 
 test('endless commits and tombstones leave the room that a deletion needs', async (t) => {
   const { log, service, fill, clean, keysIn, write, untilRefused } = await leader(t);
-  await service.createTopic('state', COMPACT);
-  await service.createTopic('debug');
+  await service.topics.create('state', COMPACT);
+  await service.topics.create('debug');
   await fill((at) => (at < 40 ? 'test' : 'debug'));
   const kept = await keysIn('test');
   const commits = await untilRefused((at) => service.groups.commit('readers', 'test', at % 2));
   assert.ok(commits > 100, `${commits} commits`);
   await untilRefused((at) => write('state', `k${at}`, null));
-  await service.deleteTopic('debug');
+  await service.topics.delete('debug');
   await clean();
   assert.ok(log.sizeBytes < VOLUME_BYTES / 4, `${log.sizeBytes} bytes are left`);
   assert.deepEqual(await keysIn('test'), kept);
@@ -311,7 +311,7 @@ test('endless commits and tombstones leave the room that a deletion needs', asyn
 
 test('groups commit while the copies have borrowed the headroom, but not without end', async (t) => {
   const { service, fill, leaveRoom, untilRefused } = await leader(t);
-  await service.createTopic('debug');
+  await service.topics.create('debug');
   await fill(() => 'test');
   const commits = () => untilRefused((at) => service.groups.commit('readers', 'test', at % 2));
   for (let rounds = 0; rounds < 2; rounds += 1) {
@@ -324,10 +324,10 @@ test('groups commit while the copies have borrowed the headroom, but not without
 
 test('endless changes of settings leave room for the deletion of a topic', async (t) => {
   const { log, service, fill, clean, untilRefused } = await leader(t);
-  await service.createTopic('debug');
+  await service.topics.create('debug');
   await fill(() => 'debug');
-  await untilRefused((at) => service.configureTopic('debug', { 'max.message.bytes': `${100_000 + at}` }));
-  await service.deleteTopic('debug');
+  await untilRefused((at) => service.topics.configure('debug', { 'max.message.bytes': `${100_000 + at}` }));
+  await service.topics.delete('debug');
   await clean();
   assert.ok(log.sizeBytes < VOLUME_BYTES / 4, `${log.sizeBytes} bytes are left`);
 });

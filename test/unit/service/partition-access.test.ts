@@ -7,8 +7,8 @@ const LIMITS = { maxRecords: 1, maxBytes: 1e6 };
 
 async function withRecords(origin: 'http' | 'kafka') {
   const { service } = await KafkaLog.open(1000);
-  await service.createTopic('state', { origin });
-  const partition = service.topic('state').partition(0);
+  await service.topics.create('state', { origin });
+  const partition = service.topics.named('state').partition(0);
   await appendTo(partition, [{ value: Buffer.from('a'), createTimeMs: 5 }], null);
   return { service, partition };
 }
@@ -18,7 +18,7 @@ test('a read that a deletion overtakes is refused, because its gaps are no longe
   const readBatches = partition.readBatches.bind(partition);
   partition.readBatches = async (...request) => {
     const batches = await readBatches(...request);
-    await service.deleteTopic('state');
+    await service.topics.delete('state');
     return batches;
   };
   await assert.rejects(partition.read(0, LIMITS), { code: 'unknown-topic' });
@@ -27,7 +27,7 @@ test('a read that a deletion overtakes is refused, because its gaps are no longe
 for (const origin of ['http', 'kafka'] as const)
   test(`a search by time does not take a deleted topic from ${origin} for an empty one`, async () => {
     const { service, partition } = await withRecords(origin);
-    await service.deleteTopic('state');
+    await service.topics.delete('state');
     await assert.rejects(partition.firstAtOrAfter(0), { code: 'unknown-topic' });
     await assert.rejects(partition.latestByTime(), { code: 'unknown-topic' });
   });

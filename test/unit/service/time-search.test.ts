@@ -13,8 +13,8 @@ const timed = (...times: number[]) =>
 
 async function topicFrom(origin: 'kafka' | 'http') {
   const kafka = await KafkaLog.open(1000);
-  await kafka.service.createTopic('events', { origin });
-  const log = kafka.service.topic('events').partition(0);
+  await kafka.service.topics.create('events', { origin });
+  const log = kafka.service.topics.named('events').partition(0);
   const times = async () => {
     const { batches } = await log.read(0, { maxRecords: 100, maxBytes: 10_000 });
     return Array.from(recordsOf(batches), ({ createTimeMs, timestampMs }) => [createTimeMs, timestampMs]);
@@ -46,7 +46,7 @@ test('each record keeps the type of time that its topic had when it was stored',
   const { kafka, log, times } = await topicFrom('http');
   await appendTo(log, timed(1), null);
   for (const type of ['CreateTime', null]) {
-    await kafka.service.configureTopic('events', { 'message.timestamp.type': type });
+    await kafka.service.topics.configure('events', { 'message.timestamp.type': type });
     await appendTo(log, timed(9000), null);
   }
   assert.deepEqual(

@@ -19,8 +19,8 @@ async function valuesOf(partition: PartitionLog): Promise<string[]> {
 
 test('each partition has offsets and producers of its own', async () => {
   const { service } = await open();
-  await service.createTopic('orders', { partitions: 3 });
-  const { partitions } = service.topic('orders');
+  await service.topics.create('orders', { partitions: 3 });
+  const { partitions } = service.topics.named('orders');
   for (const partition of partitions) await appendTo(partition, text(`of ${partition.index}`), STAMP);
   await appendTo(partitions[1], text('more'), null);
   assert.deepEqual(await Promise.all(partitions.map(valuesOf)), [
@@ -28,52 +28,52 @@ test('each partition has offsets and producers of its own', async () => {
     ['0 of 1', '1 more'],
     ['0 of 2'],
   ]);
-  assert.throws(() => service.topic('orders').partition(3), { code: 'unknown-partition' });
+  assert.throws(() => service.topics.named('orders').partition(3), { code: 'unknown-partition' });
 });
 
 test('added partitions begin empty, and the others stay the same objects', async () => {
   const { service } = await open();
-  await service.createTopic('orders');
-  const orders = service.topic('orders');
+  await service.topics.create('orders');
+  const orders = service.topics.named('orders');
   const first = orders.partition(0);
   await appendTo(first, text('a'), null);
   assert.deepEqual(
-    [await service.addPartitions('orders', 3), await service.addPartitions('orders', 3)],
+    [await service.topics.addPartitions('orders', 3), await service.topics.addPartitions('orders', 3)],
     [true, false],
   );
   assert.deepEqual(
     orders.partitions.map(({ offsets }) => offsets.commit),
     [1, 0, 0],
   );
-  assert.equal(service.topic('orders').partition(0), first);
+  assert.equal(service.topics.named('orders').partition(0), first);
 });
 
 test('two requests for more partitions at once do not add up', async () => {
   const { service } = await open();
-  await service.createTopic('orders');
-  await Promise.all([service.addPartitions('orders', 3), service.addPartitions('orders', 4)]);
-  assert.equal(service.topic('orders').partitions.length, 4);
+  await service.topics.create('orders');
+  await Promise.all([service.topics.addPartitions('orders', 3), service.topics.addPartitions('orders', 4)]);
+  assert.equal(service.topics.named('orders').partitions.length, 4);
 });
 
 test('impossible numbers of partitions are refused', async () => {
   const { service } = await open();
-  await service.createTopic('orders', { partitions: 2 });
+  await service.topics.create('orders', { partitions: 2 });
   const refused = { code: 'invalid-partitions' };
   for (const partitions of [0, -1, 1.5, PARTITIONS_MAX + 1])
-    await assert.rejects(service.createTopic('other', { partitions }), refused);
-  await assert.rejects(service.addPartitions('orders', 1), refused);
-  await assert.rejects(service.addPartitions(TOPIC.name, 2), refused);
-  await assert.rejects(service.addPartitions('missing', 2), { code: 'unknown-topic' });
+    await assert.rejects(service.topics.create('other', { partitions }), refused);
+  await assert.rejects(service.topics.addPartitions('orders', 1), refused);
+  await assert.rejects(service.topics.addPartitions(TOPIC.name, 2), refused);
+  await assert.rejects(service.topics.addPartitions('missing', 2), { code: 'unknown-topic' });
 });
 
 test('only existing partitions count towards the limit', async () => {
   const { service } = await open();
-  await service.createTopic('all', { partitions: PARTITIONS_MAX });
-  const former = service.topic('all').partition(0);
+  await service.topics.create('all', { partitions: PARTITIONS_MAX });
+  const former = service.topics.named('all').partition(0);
   await appendTo(former, text('old'), STAMP);
-  await assert.rejects(service.createTopic('next'), { code: 'too-many-topics' });
-  await Promise.all([service.deleteTopic('all'), service.createTopic('next')]);
-  const next = service.topic('next').partition(0);
+  await assert.rejects(service.topics.create('next'), { code: 'too-many-topics' });
+  await Promise.all([service.topics.delete('all'), service.topics.create('next')]);
+  const next = service.topics.named('next').partition(0);
   assert.equal((await appendTo(next, text('new'), STAMP)).offset, 0);
   assert.deepEqual(await valuesOf(next), ['0 new']);
   assert.throws(() => appendTo(former, text('late'), null), { code: 'unknown-topic' });
@@ -82,11 +82,11 @@ test('only existing partitions count towards the limit', async () => {
 test('the format level rises only when no unused number is left', async () => {
   const { service, log } = await open();
   for (let count = 0; count < PARTITIONS_MAX; count += 1) {
-    await service.createTopic('again');
-    await service.deleteTopic('again');
+    await service.topics.create('again');
+    await service.topics.delete('again');
   }
   assert.equal(log.format, FORMAT.topics);
-  assert.equal((await service.createTopic('again')).isNew, true);
+  assert.equal((await service.topics.create('again')).isNew, true);
   assert.equal(log.format, FORMAT.partitions);
 });
 
@@ -94,63 +94,67 @@ test('a logger that does not know the commit of a deletion yet keeps its clients
   const [leader, late] = [await open(), await open()];
   const follow = async () =>
     late.log.append(await leader.log.read(late.log.end, { maxBytes: 10_000, below: leader.log.end }));
-  await leader.service.createTopic('former', { partitions: 2 });
+  await leader.service.topics.create('former', { partitions: 2 });
   await follow();
   late.commitTo();
-  await leader.service.deleteTopic('former');
-  await leader.service.createTopic('next');
+  await leader.service.topics.delete('former');
+  await leader.service.topics.create('next');
   await follow();
-  const former = late.service.topic('former').partition(0);
+  const former = late.service.topics.named('former').partition(0);
   assert.throws(() => appendTo(former, text('lost'), null), { code: 'not-ready' });
 });
 
 test('settings are changed one by one, taken back or replaced, also those of the default topic', async () => {
   const { service } = await open();
-  await service.createTopic('orders', { settings: { 'retention.ms': '5', 'segment.bytes': '52428800' } });
-  await service.configureTopic(TOPIC.name, { 'retention.ms': '5', 'segment.bytes': '52428800' });
-  for (const topic of service.servedTopics()) {
-    await service.configureTopic(topic.name, { 'cleanup.policy': 'compact', 'segment.bytes': null });
+  await service.topics.create('orders', { settings: { 'retention.ms': '5', 'segment.bytes': '52428800' } });
+  await service.topics.configure(TOPIC.name, { 'retention.ms': '5', 'segment.bytes': '52428800' });
+  for (const topic of service.topics.all) {
+    await service.topics.configure(topic.name, { 'cleanup.policy': 'compact', 'segment.bytes': null });
     assert.deepEqual(topic.settings.given, { 'cleanup.policy': 'compact', 'retention.ms': '5' });
-    await service.configureTopic(topic.name, { 'retention.bytes': '9' }, { replace: true });
+    await service.topics.configure(topic.name, { 'retention.bytes': '9' }, { replace: true });
     assert.deepEqual(topic.settings.given, { 'retention.bytes': '9' });
   }
 });
 
 test("replacing all settings keeps CreateTime in a topic of Kafka's clients", async () => {
   const { service } = await open();
-  await service.createTopic('orders', { origin: 'kafka' });
-  await service.configureTopic('orders', { 'retention.ms': '5' }, { replace: true });
-  assert.equal(service.topic('orders').settings.timestampType, 'CreateTime');
+  await service.topics.create('orders', { origin: 'kafka' });
+  await service.topics.configure('orders', { 'retention.ms': '5' }, { replace: true });
+  assert.equal(service.topics.named('orders').settings.timestampType, 'CreateTime');
 });
 
 test('a snapshot has the partitions and all settings', async () => {
   const { service, log } = await open();
-  await service.createTopic('orders', { partitions: 2, origin: 'kafka', settings: { 'retention.ms': '5' } });
-  await service.addPartitions('orders', 3);
-  await appendTo(service.topic('orders').partition(2), text('a', 'b'), null);
+  await service.topics.create('orders', {
+    partitions: 2,
+    origin: 'kafka',
+    settings: { 'retention.ms': '5' },
+  });
+  await service.topics.addPartitions('orders', 3);
+  await appendTo(service.topics.named('orders').partition(2), text('a', 'b'), null);
   for (const type of ['CreateTime', 'LogAppendTime'])
-    await service.configureTopic(TOPIC.name, { 'message.timestamp.type': type });
+    await service.topics.configure(TOPIC.name, { 'message.timestamp.type': type });
   const topics = decodeSnapshot(await log.snapshotAt(log.end))?.topics;
   assert.deepEqual(topics?.list(), log.tables.atEnd.list());
-  assert.deepEqual(topics?.settingsOf(0), service.defaultTopic.settings);
+  assert.deepEqual(topics?.settingsOf(0), service.topics.default.settings);
   assert.equal(topics?.endOf(3, log.end), 2);
 });
 
 test('a validation changes nothing, and refuses what the change would', async () => {
   const { service, log } = await open();
-  await service.createTopic('orders');
+  await service.topics.create('orders');
   const [end, validateOnly] = [log.end, true];
-  const planned = await service.createTopic('new', { partitions: 4, origin: 'kafka', validateOnly });
+  const planned = await service.topics.create('new', { partitions: 4, origin: 'kafka', validateOnly });
   assert.deepEqual(
     [planned.isNew, planned.partitions, planned.settings.timestampType],
     [true, 4, 'CreateTime'],
   );
-  assert.equal(await service.addPartitions('orders', 2, { validateOnly }), true);
-  await service.configureTopic('orders', { 'retention.ms': '1' }, { validateOnly });
-  await assert.rejects(service.createTopic('new', { partitions: PARTITIONS_MAX, validateOnly }), {
+  assert.equal(await service.topics.addPartitions('orders', 2, { validateOnly }), true);
+  await service.topics.configure('orders', { 'retention.ms': '1' }, { validateOnly });
+  await assert.rejects(service.topics.create('new', { partitions: PARTITIONS_MAX, validateOnly }), {
     code: 'too-many-topics',
   });
-  await assert.rejects(service.configureTopic('orders', { x: '1' }, { validateOnly }), {
+  await assert.rejects(service.topics.configure('orders', { x: '1' }, { validateOnly }), {
     code: 'invalid-setting',
   });
   assert.equal(log.end, end);
@@ -158,7 +162,7 @@ test('a validation changes nothing, and refuses what the change would', async ()
 
 test('taking back a setting that no topic can have keeps the format level', async () => {
   const { service, log } = await open();
-  await service.configureTopic(TOPIC.name, { 'retention.ms': null }, { replace: true });
+  await service.topics.configure(TOPIC.name, { 'retention.ms': null }, { replace: true });
   assert.equal(log.format, FORMAT.plain);
 });
 
@@ -167,20 +171,20 @@ test('while a logger is too old for partitions, only topics that ask for nothing
   const { service } = kafka;
   kafka.agreedFormat = FORMAT.renames;
   kafka.formatObstacle = 'logger-2 is too old';
-  const { settings } = await service.createTopic('plain', { origin: 'kafka' });
+  const { settings } = await service.topics.create('plain', { origin: 'kafka' });
   assert.deepEqual([settings.timestampType, kafka.log.format], ['LogAppendTime', FORMAT.topics]);
   const refused = { code: 'topics-unsupported', message: 'logger-2 is too old' };
-  await assert.rejects(service.createTopic('new', { partitions: 2 }), refused);
-  await assert.rejects(service.createTopic('new', { settings: { 'retention.ms': '1' } }), refused);
-  await assert.rejects(service.addPartitions('plain', 2), refused);
+  await assert.rejects(service.topics.create('new', { partitions: 2 }), refused);
+  await assert.rejects(service.topics.create('new', { settings: { 'retention.ms': '1' } }), refused);
+  await assert.rejects(service.topics.addPartitions('plain', 2), refused);
 });
 
 test('max.message.bytes refuses a larger batch, unless it repeats a stored one', async () => {
   const { service } = await open();
-  const log = service.defaultTopic.partition(0);
+  const log = service.topics.default.partition(0);
   const large = text('x'.repeat(100));
   await appendTo(log, large, STAMP);
-  await service.configureTopic(TOPIC.name, { 'max.message.bytes': '100' });
+  await service.topics.configure(TOPIC.name, { 'max.message.bytes': '100' });
   assert.equal((await appendTo(log, large, STAMP)).offset, 0);
   await assert.rejects(appendTo(log, large, null), {
     code: 'record-too-large',

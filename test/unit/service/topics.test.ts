@@ -4,6 +4,7 @@ import { recordsOf } from '../../../src/batch/index.ts';
 import { FORMAT } from '../../../src/log/index.ts';
 import { keepTopics } from '../../../src/service/declared-topics.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
+import { infoOf } from '../../../src/service/index.ts';
 import { KafkaLog } from '../../support/kafka-log.ts';
 import { appendTo } from '../../support/service.ts';
 
@@ -18,14 +19,14 @@ async function valuesOf(topic: PartitionLog, from = 0) {
 
 test('each topic has offsets and producers of its own', async () => {
   const { service } = await KafkaLog.open(1000);
-  await appendTo(service.defaultTopic.partition(0), text('first'), null);
-  const created = await service.createTopic('orders');
+  await appendTo(service.topics.default.partition(0), text('first'), null);
+  const created = await service.topics.create('orders');
   assert.deepEqual([created.name, created.isNew, created.partitions], ['orders', true, 1]);
   assert.deepEqual(created.topic?.partition(0).offsets, { first: 0, commit: 0, end: 0 });
-  const orders = service.topic('orders').partition(0);
+  const orders = service.topics.named('orders').partition(0);
   const stamp = { id: 7n, epoch: 0, sequence: 0 };
   assert.deepEqual(await appendTo(orders, text('a'), stamp), { offset: 0, count: 1, epoch: 1 });
-  assert.deepEqual(await appendTo(service.defaultTopic.partition(0), text('second'), stamp), {
+  assert.deepEqual(await appendTo(service.topics.default.partition(0), text('second'), stamp), {
     offset: 1,
     count: 1,
     epoch: 1,
@@ -34,11 +35,11 @@ test('each topic has offsets and producers of its own', async () => {
   assert.deepEqual(await appendTo(orders, text('a'), stamp), { offset: 0, count: 1, epoch: 1 }, 'a repeat');
   assert.deepEqual(orders.producer(7n), { id: 7n, epoch: 0, lastSequence: 0, lastOffset: 0 });
   assert.deepEqual(await valuesOf(orders), [2, '0 a', '1 b']);
-  assert.deepEqual(await valuesOf(service.defaultTopic.partition(0)), [2, '0 first', '1 second']);
+  assert.deepEqual(await valuesOf(service.topics.default.partition(0)), [2, '0 first', '1 second']);
   assert.deepEqual(await valuesOf(orders, 1), [2, '1 b']);
   await assert.rejects(valuesOf(orders, 3), { code: 'offset-out-of-range' });
   assert.deepEqual(
-    service.topics().map(({ name, commit }) => [name, commit]),
+    service.topics.all.map(infoOf).map(({ name, commit }) => [name, commit]),
     [
       ['logs', 2],
       ['orders', 2],
@@ -49,40 +50,40 @@ test('each topic has offsets and producers of its own', async () => {
 test('a topic is created once, however many ask for it', async () => {
   const { service } = await KafkaLog.open(1000);
   const names = ['a', 'b', 'a', 'logs', 'b', 'c'];
-  const created = await Promise.all(names.map((name) => service.createTopic(name)));
+  const created = await Promise.all(names.map((name) => service.topics.create(name)));
   assert.equal(created.filter(({ isNew }) => isNew).length, 3);
   assert.deepEqual(
-    service.topics().map(({ name }) => name),
+    service.topics.all.map(infoOf).map(({ name }) => name),
     ['logs', 'a', 'b', 'c'],
   );
-  assert.equal((await service.createTopic('a')).isNew, false);
-  await assert.rejects(service.createTopic('no spaces'), { code: 'invalid-request' });
+  assert.equal((await service.topics.create('a')).isNew, false);
+  await assert.rejects(service.topics.create('no spaces'), { code: 'invalid-request' });
 });
 
 test('a deleted topic is gone for those who still have it, and a new one with its name is empty', async () => {
   const { service } = await KafkaLog.open(1000);
-  await service.createTopic('orders');
-  const former = service.topic('orders').partition(0);
+  await service.topics.create('orders');
+  const former = service.topics.named('orders').partition(0);
   await appendTo(former, text('old'), null);
   const woken = former.waitForCommit(1, AbortSignal.timeout(10_000));
-  await service.deleteTopic('orders');
+  await service.topics.delete('orders');
   assert.equal(await woken, true);
   await assert.rejects(former.read(0, LIMITS), { code: 'unknown-topic' });
   assert.throws(() => former.requireCurrentCommit(), { code: 'unknown-topic' });
   assert.throws(() => appendTo(former, text('late'), null), { code: 'unknown-topic' });
-  await service.createTopic('orders');
-  assert.deepEqual(await valuesOf(service.topic('orders').partition(0)), [0]);
-  await assert.rejects(service.deleteTopic('logs'), { code: 'default-topic' });
-  await assert.rejects(service.deleteTopic('payments'), { code: 'unknown-topic' });
+  await service.topics.create('orders');
+  assert.deepEqual(await valuesOf(service.topics.named('orders').partition(0)), [0]);
+  await assert.rejects(service.topics.delete('logs'), { code: 'default-topic' });
+  await assert.rejects(service.topics.delete('payments'), { code: 'unknown-topic' });
 });
 
 test('a commit wakes only the readers of its topic', async () => {
   const { service } = await KafkaLog.open(1000);
-  await service.createTopic('orders');
+  await service.topics.create('orders');
   const leaving = new AbortController();
-  const idle = service.defaultTopic.partition(0).waitForCommit(0, leaving.signal);
-  const waiting = service.topic('orders').partition(0).waitForCommit(0, AbortSignal.timeout(10_000));
-  await appendTo(service.topic('orders').partition(0), text('a'), null);
+  const idle = service.topics.default.partition(0).waitForCommit(0, leaving.signal);
+  const waiting = service.topics.named('orders').partition(0).waitForCommit(0, AbortSignal.timeout(10_000));
+  await appendTo(service.topics.named('orders').partition(0), text('a'), null);
   assert.equal(await waiting, true);
   leaving.abort();
   assert.equal(await idle, false);
@@ -102,33 +103,36 @@ test('the leader creates the configured topics, and says why it cannot', async (
   kafka.formatObstacle = null;
   assert.deepEqual([await keep(), notes], [[], ['a', 'b']]);
   assert.deepEqual(
-    kafka.service.topics().map(({ name }) => name),
+    kafka.service.topics.all.map(infoOf).map(({ name }) => name),
     ['logs', 'a', 'b'],
   );
 });
 
 test('a topic is found by its name and by its id, the default topic too', async () => {
   const { service } = await KafkaLog.open(1000);
-  await service.createTopic('orders');
-  const found = service
-    .topics()
-    .map(({ name, id }) => [service.findTopic({ name })?.topicId === id, service.findTopic({ id })?.name]);
+  await service.topics.create('orders');
+  const found = service.topics.all
+    .map(infoOf)
+    .map(({ name, id }) => [
+      service.topics.find({ name })?.topicId === id,
+      service.topics.find({ id })?.name,
+    ]);
   assert.deepEqual(found, [
     [true, 'logs'],
     [true, 'orders'],
   ]);
-  assert.equal(service.findTopic({ id: 'orders' }), undefined);
+  assert.equal(service.topics.find({ id: 'orders' }), undefined);
 });
 
-const namesIn = ({ service }: KafkaLog) => service.topics().map(({ name }) => name);
+const namesIn = ({ service }: KafkaLog) => service.topics.all.map(infoOf).map(({ name }) => name);
 
 test('a topic is not shown before its creation is committed', async () => {
   const kafka = await KafkaLog.open(1000);
   kafka.commits = false;
-  const creating = kafka.service.createTopic('orders');
+  const creating = kafka.service.topics.create('orders');
   assert.equal(kafka.log.tables.atEnd.named('orders')?.name, 'orders');
   assert.deepEqual(namesIn(kafka), ['logs']);
-  assert.equal(kafka.service.findTopic({ name: 'orders' }), undefined);
+  assert.equal(kafka.service.topics.find({ name: 'orders' }), undefined);
   kafka.commitTo();
   await creating;
   assert.deepEqual(namesIn(kafka), ['logs', 'orders']);
@@ -137,8 +141,8 @@ test('a topic is not shown before its creation is committed', async () => {
 test('a creation that was truncated is not confirmed by the commit of other records', async () => {
   const kafka = await KafkaLog.open(1000);
   kafka.commits = false;
-  const first = assert.rejects(kafka.service.createTopic('orders'), { code: 'outcome-unknown' });
-  const second = assert.rejects(kafka.service.createTopic('orders'), { code: 'not-leader' });
+  const first = assert.rejects(kafka.service.topics.create('orders'), { code: 'outcome-unknown' });
+  const second = assert.rejects(kafka.service.topics.create('orders'), { code: 'not-leader' });
   kafka.stopLeading();
   await kafka.log.truncate(0);
   kafka.replicate('other');
@@ -148,11 +152,11 @@ test('a creation that was truncated is not confirmed by the commit of other reco
 
 test('a topic is not denied before its deletion is committed', async () => {
   const kafka = await KafkaLog.open(1000);
-  await kafka.service.createTopic('orders');
-  const orders = kafka.service.topic('orders').partition(0);
+  await kafka.service.topics.create('orders');
+  const orders = kafka.service.topics.named('orders').partition(0);
   await appendTo(orders, text('a'), null);
   kafka.commits = false;
-  const deleting = assert.rejects(kafka.service.deleteTopic('orders'), { code: 'outcome-unknown' });
+  const deleting = assert.rejects(kafka.service.topics.delete('orders'), { code: 'outcome-unknown' });
   const appending = assert.rejects(appendTo(orders, text('b'), null), { code: 'outcome-unknown' });
   assert.deepEqual(namesIn(kafka), ['logs', 'orders']);
   await assert.rejects(orders.read(0, LIMITS), { code: 'not-ready' });
@@ -164,9 +168,9 @@ test('a topic is not denied before its deletion is committed', async () => {
 
 test('an append behind a deletion is refused once the deletion is committed', async () => {
   const { service } = await KafkaLog.open(1000);
-  await service.createTopic('orders');
-  const deleting = service.deleteTopic('orders');
-  await assert.rejects(appendTo(service.topic('orders').partition(0), text('late'), null), {
+  await service.topics.create('orders');
+  const deleting = service.topics.delete('orders');
+  await assert.rejects(appendTo(service.topics.named('orders').partition(0), text('late'), null), {
     code: 'unknown-topic',
   });
   await deleting;
@@ -174,10 +178,10 @@ test('an append behind a deletion is refused once the deletion is committed', as
 
 test('only the first rename of the default topic announces its format level', async () => {
   const { service, log } = await KafkaLog.open(1000);
-  await service.createTopic('orders');
+  await service.topics.create('orders');
   assert.deepEqual([log.end, log.tables.atEnd.format], [1, FORMAT.topics]);
-  await service.renameDefaultTopic('audit');
+  await service.topics.renameDefault('audit');
   assert.deepEqual([log.end, log.tables.atEnd.format], [3, FORMAT.renames]);
-  await service.renameDefaultTopic('other');
+  await service.topics.renameDefault('other');
   assert.equal(log.end, 4);
 });

@@ -32,7 +32,7 @@ test('another value or another epoch at one logger is found', async (t) => {
   a.service.fill('one', 'two');
   b.service.fill('one', 'other');
   a.service.fill('three');
-  b.service.epoch = 2;
+  b.service.cluster.epoch = 2;
   b.service.fill('three');
   const { verdict, anomalies } = await check(a, b);
   assert.equal(verdict, 'invalid');
@@ -49,12 +49,12 @@ test('another value or another epoch at one logger is found', async (t) => {
 test('a topic is compared by itself', async (t) => {
   const apis = await two(t);
   for (const { service } of apis) {
-    await service.createTopic('orders');
-    service.topic('orders').fill('one');
+    await service.topics.create('orders');
+    service.topics.named('orders').fill('one');
   }
   apis[0].service.fill('only here');
-  apis[0].service.topic('orders').fill('two');
-  apis[1].service.topic('orders').fill('other');
+  apis[0].service.topics.named('orders').fill('two');
+  apis[1].service.topics.named('orders').fill('other');
   const { anomalies, summary } = await verifyLive({
     loggers: apis.map(({ url }) => url),
     topic: 'orders',
@@ -71,9 +71,9 @@ test('a topic is compared by itself', async (t) => {
 
 test('a falling epoch is found', async (t) => {
   const api = await startApi(t);
-  api.service.epoch = 3;
+  api.service.cluster.epoch = 3;
   api.service.fill('one');
-  api.service.epoch = 2;
+  api.service.cluster.epoch = 2;
   api.service.fill('two');
   const { counts } = await check(api);
   assert.deepEqual(counts, { 'epoch-falls': 1 });
@@ -99,7 +99,7 @@ test('loggers with TLS and a token can be read', async (t) => {
 
 /** `api` reports another member at `url`. */
 function tellsOf({ service }: RunningApi, url: string | null): void {
-  const status = service.status();
+  const status = service.cluster.status();
   const [own] = status.members;
   const members = [own!, { ...own!, id: 'logger-1', api: url }];
   const told = (): Status => ({ ...status, offsets: service.offsets, members });

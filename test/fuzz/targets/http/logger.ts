@@ -143,7 +143,7 @@ export class SoloLogger {
       history: new LeadershipHistory(log, tmpdir()),
       defaultTopic: { name: 'fuzz', id: 'fuzz' },
     });
-    this.topic = new WatchedTopic(service.defaultTopic.partition(0));
+    this.topic = new WatchedTopic(service.topics.default.partition(0));
     const ignore = (): void => {};
     this.api = createApi({
       service,

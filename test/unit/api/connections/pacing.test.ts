@@ -33,10 +33,10 @@ function keepLoopBusy(t: TestContext) {
 
 test('pipelined requests are served one per turn of the event loop', async (t) => {
   const api = await startApi(t);
-  const status = api.service.status();
+  const status = api.service.cluster.status();
   let inThisTurn = 0;
   let most = 0;
-  api.service.status = () => {
+  api.service.cluster.status = () => {
     inThisTurn += 1;
     most = Math.max(most, inThisTurn);
     setImmediate(() => {

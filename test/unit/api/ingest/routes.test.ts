@@ -83,7 +83,7 @@ test('a cut line is marked with its size, and counted in the answer', async (t) 
 test('batches are compressed unless a member is too old', async (t) => {
   const api = await startApi(t);
   await lines(api, 'a line\n'.repeat(200));
-  api.service.storesCompressed = false;
+  api.service.cluster.storesCompressed = false;
   await lines(api, 'a line\n'.repeat(200));
   assert.deepEqual(api.service.offered.map(isCompressed), [true, false]);
   assert.deepEqual(await values(api), Array(400).fill('a line'));

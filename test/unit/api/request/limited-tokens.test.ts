@@ -19,7 +19,7 @@ const tokens = new Tokens(
 async function start(t) {
   const { service } = await KafkaLog.open(30_000);
   for (const name of ['mine', 'secret']) {
-    await service.createTopic(name);
+    await service.topics.create(name);
     await service.groups.commit(name, name, 0);
   }
   const { url } = await startApi(t, { service, access: { tokens: () => tokens, metricsNeedToken: true } });

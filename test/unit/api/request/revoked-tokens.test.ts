@@ -13,7 +13,7 @@ const reading = (limits) => ({ token: 'user', role: 'read', ...limits });
 
 async function start(t, first, bounds = {}) {
   const { service } = await KafkaLog.open(30_000);
-  for (const name of ['a', 'b']) await service.createTopic(name);
+  for (const name of ['a', 'b']) await service.topics.create(name);
   let tokens = new Tokens([WRITER, first]);
   const access = { tokens: () => tokens, metricsNeedToken: false };
   const api = await startApi(t, { service, access, bounds, limits: { readers: 16 } });

@@ -194,7 +194,7 @@ test('an append refused because leadership has just ended is redirected once the
     service.follow(null);
     return append(batch);
   };
-  service.leaderKnown = async () => service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  service.cluster.leaderKnown = async () => service.follow({ id: 'logger-1', api: 'http://leader.test' });
   const answer = await post(api, 'a');
   assert.equal(answer.status, 307);
   assert.equal(answer.headers.location, 'http://leader.test/api/v1/log');

@@ -7,7 +7,7 @@ import { send, startApi } from '../../../support/api.ts';
 async function statusWhileBehind(t: Parameters<typeof startApi>[0], path: string): Promise<number> {
   const { url, service } = await startApi(t);
   service.fill('a');
-  service.caughtUp = () => Promise.reject(new LoggerError('not-ready'));
+  service.cluster.caughtUp = () => Promise.reject(new LoggerError('not-ready'));
   return (await send(`${url}/api/v1${path}`)).status;
 }
 

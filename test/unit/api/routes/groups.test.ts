@@ -126,7 +126,7 @@ test('the list of many groups is whole, and looks up only the topics that they r
   const ids = Array.from({ length: 3_000 }, (_, at) => `group-${at}`);
   for (const group of ids) api.service.coordinated.table.apply({ commitOffsets: { group, offsets } }, 0);
   const unread = t.mock.getter(
-    (await api.service.createTopic('unread')) && api.service.topic('unread'),
+    (await api.service.topics.create('unread')) && api.service.topics.named('unread'),
     'offsets',
   );
   assert.deepEqual(

@@ -193,7 +193,7 @@ test('a long poll ends when its client disconnects', async (t) => {
 test('a client that disconnects before its read begins does not count', async (t) => {
   const { service, port, readers, requests } = await startApi(t);
   const gate = Promise.withResolvers<void>();
-  service.confirmLeadership = () => gate.promise;
+  service.cluster.confirmLeadership = () => gate.promise;
   const client = new RawClient(port);
   client.write(`GET ${LOG}?wait=60s&consistency=linearizable HTTP/1.1\r\nHost: x\r\n\r\n`);
   await new Promise((sent) => client.socket.write('', sent));
@@ -225,7 +225,8 @@ test('a linearizable read goes to the leader, which first asks a majority', asyn
   service.follow(null);
   assertProblem(await send(url + path), 'no-leader');
   service.lead();
-  service.confirmLeadership = () => Promise.reject(new LoggerError('outcome-unknown', 'not confirmed'));
+  service.cluster.confirmLeadership = () =>
+    Promise.reject(new LoggerError('outcome-unknown', 'not confirmed'));
   assert.equal(assertProblem(await send(url + path), 'not-ready').detail, 'not confirmed');
 });
 

@@ -9,7 +9,7 @@ test('the status is that of the logger, with its role', async (t) => {
   const { service, url } = await startApi(t);
   service.fill('a');
   const leading = await send(`${url}/api/v1/status`);
-  assert.deepEqual(JSON.parse(leading.text), service.status());
+  assert.deepEqual(JSON.parse(leading.text), service.cluster.status());
   assert.equal(leading.headers['cache-control'], 'no-store');
   service.follow({ id: 'logger-1', api: 'http://leader.test' });
   const following = JSON.parse((await send(`${url}/api/v1/status`)).text);
@@ -135,7 +135,7 @@ for (const [probe, state] of [
     const { service, url } = await startApi(t);
     const good = await send(`${url}/${probe}`);
     assert.equal(good.status, 200);
-    const { id, cluster } = service.status();
+    const { id, cluster } = service.cluster.status();
     const who = probe === 'livez' ? { id, cluster } : {};
     assert.deepEqual(JSON.parse(good.text), { ...service[state], ...who });
     service[state] = { ok: false, reason: 'catching up: 5 records behind' };

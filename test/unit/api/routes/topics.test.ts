@@ -51,7 +51,7 @@ test('a follower sends the readers of a topic that it does not know to the leade
 test('a leader that was replaced does not say that a topic is missing', async (t) => {
   const { url, service } = await startApi(t);
   const log = `${url}/api/v1/topics/new/log`;
-  service.confirmLeadership = async () => {
+  service.cluster.confirmLeadership = async () => {
     service.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
     throw new LoggerError('not-leader');
   };

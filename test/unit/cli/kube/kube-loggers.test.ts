@@ -118,7 +118,7 @@ test('after a port-forward times out, another logger is used', async (t) => {
   const asked = client.status();
   await until('both were tried', () => double.forwards.includes('demo-1'));
   double.forwardFault = null;
-  assert.equal((await asked).cluster, leader.service.status().cluster);
+  assert.equal((await asked).cluster, leader.service.cluster.status().cluster);
 });
 
 test("the kubelet's message about a closed port is reported", async (t) => {

@@ -103,10 +103,10 @@ test('a follower is preferred only if it has the offset in that topic', async (t
   // Its log ends after the creation and the three records of the default topic.
   const members = PEERS.map((peer) => ({ ...peer, isUp: true, end: 4 }));
   const { connect, kafka } = await servedLog(t, { members: () => members });
-  await kafka.service.createTopic(name);
+  await kafka.service.topics.create(name);
   const records = ['a', 'b', 'c'].map((value) => ({ value: Buffer.from(value) }));
   for (const topic of [TOPIC.name, name])
-    await appendTo(kafka.service.topic(topic).partition(0), records, null);
+    await appendTo(kafka.service.topics.named(topic).partition(0), records, null);
   const client = await connect();
   const preferred = async (topic: string) => {
     const { responses } = await client.ask('Fetch', 12, fetching(topic, 2, 'rack') as never);

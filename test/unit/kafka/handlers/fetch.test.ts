@@ -49,7 +49,7 @@ function parsed(response: Awaited<ReturnType<typeof KafkaClient.prototype.ask<'F
 /** Stores each value as a separate batch. */
 async function fill({ service }: KafkaLog, ...values: string[]): Promise<void> {
   for (const value of values)
-    await service.defaultTopic
+    await service.topics.default
       .partition(0)
       .appendBatch({ bytes: batchOf([value]), count: 1, producer: null });
 }
@@ -57,7 +57,7 @@ async function fill({ service }: KafkaLog, ...values: string[]): Promise<void> {
 describe('Fetch', () => {
   test('returns committed batches as they are stored, the one that holds the offset included', async (t) => {
     const { connect, kafka } = await servedLog(t);
-    await kafka.service.defaultTopic
+    await kafka.service.topics.default
       .partition(0)
       .appendBatch({ bytes: batchOf(['a', 'b']), count: 2, producer: null });
     await fill(kafka, 'c');

@@ -15,7 +15,6 @@ const topicId = TOPIC.id;
 
 async function start(t: TestContext, partitions = 3, options: TestServerOptions = {}) {
   const service = Object.defineProperty(new MemoryService(), 'topicId', { value: topicId });
-  Object.assign(service, { mayMissTopic: () => false });
   while (service.partitions.length < partitions) service.partitions.push(new MemoryService());
   service.coordinated.topics = [{ id: topicId, name, partitions }];
   const { port } = await kafkaServer(t, { service, ...options });

@@ -37,7 +37,7 @@ const joining = (groupId, subscription) => ({
 async function start(t) {
   const served = await servedLog(t, { tokens: () => tokens, autoCreateTopics: true });
   // The sessions of members would keep the process alive for 45 s.
-  t.after(() => served.kafka.service.coordinator().close());
+  t.after(() => served.kafka.service.groups.coordinator().close());
   const login = async (token) => {
     const client = await served.connect();
     await client.ask('SaslAuthenticate', 2, { authBytes: Buffer.from(`\0user\0${token}`) });
@@ -48,7 +48,7 @@ async function start(t) {
     assert.equal(await createTopic(all, name), 'NONE');
     assert.deepEqual(errorsIn(await all.ask('OffsetCommit', 9, commit(name, name))), []);
   }
-  return { all, limited, idOf: (name) => served.kafka.service.topic(name).topicId };
+  return { all, limited, idOf: (name) => served.kafka.service.topics.named(name).topicId };
 }
 
 const errorsIn = (answer) => [

@@ -11,7 +11,7 @@ import { until } from '../../../support/until.ts';
 async function fill(kafka: KafkaLog, ...timesMs: number[]): Promise<void> {
   for (const timeMs of timesMs) {
     kafka.nowMs = timeMs;
-    await kafka.service.defaultTopic
+    await kafka.service.topics.default
       .partition(0)
       .appendBatch({ bytes: batchOf(['a', 'b']), count: 2, producer: null });
   }

@@ -91,7 +91,7 @@ test('each partition has its own records and offsets', async (t) => {
 
 test('a missing partition of a topic that is named by its id does not deny the id', async (t) => {
   const { client, kafka } = await withOrders(t);
-  const { topicId } = kafka.service.topic(NAME);
+  const { topicId } = kafka.service.topics.named(NAME);
   assert.deepEqual(await produce(client, { 3: batchOf(['a']) }, { name: '', topicId }), [UNKNOWN]);
 });
 
@@ -260,7 +260,7 @@ test('a Fetch waits for a silent bucket once, not for each partition, and serves
   const { client, kafka } = await withOrders(t);
   await produce(client, { 0: batchOf(['old']), 1: batchOf(['old']), 2: batchOf(['recent']) });
   let waits = 0;
-  for (const partition of kafka.service.findTopic({ name: NAME }).partitions.slice(0, 2)) {
+  for (const partition of kafka.service.topics.find({ name: NAME }).partitions.slice(0, 2)) {
     Object.defineProperty(partition, 'localFirst', { value: 1 });
     partition.readBatches = async () => {
       waits += 1;

@@ -20,9 +20,8 @@ test("a producer's batch that fails once its topic is deleted gets its error cod
     order: new ProduceOrder(),
     limits: { recordBytes: 1000, batchBytes: 1000, maxRecords: 10 },
     service: {
-      findTopic: () => ({ partitions: [deleted], partition: () => deleted }),
-      leadership: () => ({ leading: true }),
-      storesCompressed: true,
+      topics: { find: () => ({ partitions: [deleted], partition: () => deleted }) },
+      cluster: { leadership: () => ({ leading: true }), storesCompressed: true },
     },
     permissions: Permissions.ALL,
     onAppend() {},

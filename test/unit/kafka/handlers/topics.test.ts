@@ -202,7 +202,7 @@ for (const [what, ask] of [
 ] as [string, (client: KafkaClient) => Promise<string>][])
   test(`the logger says why ${what} has to wait for an upgrade`, async (t) => {
     const { connect, kafka, lines } = await servedLog(t);
-    await kafka.service.createTopic('orders');
+    await kafka.service.topics.create('orders');
     kafka.formatObstacle = 'logger-2 is too old';
     assert.equal(await ask(await connect()), 'NOT_CONTROLLER');
     assert.match(lines.join(), /kafka-change-deferred.*logger-2 is too old/);

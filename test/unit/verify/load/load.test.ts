@@ -97,12 +97,12 @@ test('older records are not part of a recording; its first line has the start, i
 
 test('the workload can use a topic', async (t) => {
   const api = await startApi(t);
-  await api.service.createTopic('orders');
+  await api.service.topics.create('orders');
   const loading = start(t, api.url, { topic: 'orders', callTimeoutMs: 10_000 });
   await acknowledged(loading, 30);
   await ended(loading);
   assert.equal(api.service.values.length, 0);
-  assert.ok(api.service.topic('orders').values.length >= 30);
+  assert.ok(api.service.topics.named('orders').values.length >= 30);
 });
 
 test('values are announced, and some appends have several records', async (t) => {

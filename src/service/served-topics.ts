@@ -1,0 +1,68 @@
+// The topics as clients get them: the committed ones (topics.ts), and their changes (topic-changes.ts). A change is answered once the
+// followers show it too (announce.ts).
+import type { SettingChanges } from '../log/index.ts';
+import { majorityOf } from '../replica/index.ts';
+import { type AnnounceParts, announcing } from './announce.ts';
+import { AutoCreation, type AutoCreationParts } from './auto-creation.ts';
+import { TopicChanges, type TopicChangesParts } from './topic-changes.ts';
+import { CommittedTopics, type TopicsParts } from './topics.ts';
+import type { CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } from './types.ts';
+
+export type ServedTopicsParts = TopicsParts &
+  AnnounceParts &
+  AutoCreationParts &
+  Pick<TopicChangesParts, 'newTopicId' | 'formatObstacle'> & {
+    /** The largest batch of one record that this logger accepts. */
+    readonly messageBytes: number;
+  };
+
+export class ServedTopics extends CommittedTopics implements Topics {
+  readonly autoCreates: boolean;
+  readonly #changes: TopicChanges;
+  readonly #announce: () => Promise<void>;
+  readonly #autoCreation: AutoCreation;
+
+  constructor(parts: ServedTopicsParts) {
+    super(parts);
+    const { replicated, messageBytes } = parts;
+    const settingBounds = () => ({ majority: majorityOf(replicated.members.length), messageBytes });
+    this.autoCreates = parts.autoCreateTopics;
+    this.#changes = new TopicChanges({ ...parts, topics: this, settingBounds });
+    this.#announce = announcing(parts);
+    this.#autoCreation = new AutoCreation(parts, this);
+  }
+
+  create(name: string, options: NewTopic = {}): Promise<CreatedTopic> {
+    return this.#announced(this.#changes.create(name, options));
+  }
+
+  addPartitions(name: string, total: number, options: Validation = {}): Promise<boolean> {
+    return this.#announced(this.#changes.addPartitions(name, total, options));
+  }
+
+  configure(
+    name: string,
+    changes: SettingChanges,
+    options: Parameters<Topics['configure']>[2] = {},
+  ): Promise<void> {
+    return this.#announced(this.#changes.configure(name, changes, options));
+  }
+
+  delete(name: string): Promise<void> {
+    return this.#announced(this.#changes.delete(name));
+  }
+
+  autoCreate(name: string, origin: Origin): Promise<ServedTopic | null> {
+    return this.#autoCreation.create(name, origin);
+  }
+
+  renameDefault(to: string): Promise<void> {
+    return this.#changes.renameDefault(to);
+  }
+
+  async #announced<Result>(change: Promise<Result>): Promise<Result> {
+    const result = await change;
+    await this.#announce();
+    return result;
+  }
+}
