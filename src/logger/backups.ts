@@ -2,12 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BACKUP_WAIT_MS, type BackupMade, type BucketStatus } from '../contract/index.ts';
 import { LoggerError, messageOf } from '../errors.ts';
-import { isObject, whole } from '../lib/shapes.ts';
 import { isSaved } from '../log/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import type { Reached } from './restore.ts';
 
-const CALL = 'last-backup';
 const POLL_MS = 50;
 /** Longer than a handover or an election. A stopping logger that finds no leader for this long has lost its majority. */
 const LEADERLESS_MS = 1500;
@@ -32,9 +30,7 @@ export class Backups {
     this.#cluster = cluster;
     this.#bucket = bucket;
     this.#status = status;
-    cluster.transport.calls.serve(CALL, async (request) =>
-      isObject(request) && whole(request.below) ? this.#mayStop(request.below) : null,
-    );
+    cluster.transport.calls.serve('last-backup', async (request) => request && this.#mayStop(request.below));
   }
 
   /** The leader begins a backup at once if the last one ends below this log position. */
@@ -122,11 +118,13 @@ export class Backups {
   }
 
   /** Null if no leader answers. */
-  async #askLeader(below: number): Promise<unknown> {
+  async #askLeader(below: number): Promise<boolean | null> {
     const { replicated, transport } = this.#cluster;
     const { role } = replicated;
     if (role.kind === 'leader') return this.#mayStop(below);
-    return role.leader && (await transport.calls.call(role.leader.id, CALL, { below }).catch(() => null));
+    return (
+      role.leader && (await transport.calls.call(role.leader.id, 'last-backup', { below }).catch(() => null))
+    );
   }
 
   /** Null unless this logger leads. Also null while the bucket fails, so that nobody waits long for it. */
