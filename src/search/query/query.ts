@@ -27,11 +27,16 @@ export interface Query {
   outlook(kind: Kind | null, words: WordFilter | null): Outlook;
 }
 
+interface WholeQuery extends Query {
+  /** How the text was read: as a query, as a pasted message, or as both. */
+  readonly syntax: Syntax;
+}
+
 /** A text that nearly matches everywhere is compared at each character of a value, though far faster than an instruction runs. */
 const TEXT_CHARS_PER_STEP = 4;
 
 /** Throws LoggerError: invalid-query (extra: position). */
-export function queryOf(text: string): Query {
+export function queryOf(text: string): WholeQuery {
   try {
     const [syntax, pasted] = [parseQuery(text), pastedOf(text, true)];
     return compileAll(pasted === null ? syntax : { kind: 'or', operands: [syntax, pasted] }, text);
@@ -46,10 +51,11 @@ export function queryOf(text: string): Query {
   }
 }
 
-function compileAll(syntax: Syntax, text: string): Query {
+function compileAll(syntax: Syntax, text: string): WholeQuery {
   const spent = { instructions: 0 };
   const { matches, outlook } = compile(syntax, spent);
-  return { matches: limited(matches, spent.instructions + text.length / TEXT_CHARS_PER_STEP), outlook };
+  const cost = spent.instructions + text.length / TEXT_CHARS_PER_STEP;
+  return { matches: limited(matches, cost), outlook, syntax };
 }
 
 function compile(syntax: Syntax, spent: { instructions: number }): Query {

@@ -2,7 +2,8 @@
 import { RE2JS } from 're2js';
 import { Expression } from '../expression.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
-import { parseQuery, type Syntax, type Term } from '../query/syntax.ts';
+import { queryOf } from '../query/query.ts';
+import type { Syntax, Term } from '../query/syntax.ts';
 import { valueTestOf } from '../query/values.ts';
 import { fold, isLetterAt } from '../words.ts';
 
@@ -120,7 +121,7 @@ function joined(spans: Span[]): Span[] {
 
 /** `query` must be valid. */
 export function highlightsOf(query: string): (entry: Entry) => Highlighter {
-  const markers = positiveTerms(parseQuery(query)).map(markerOf);
+  const markers = positiveTerms(queryOf(query).syntax).map(markerOf);
   return (entry) => {
     let steps = STEPS_MAX;
     const spend: Spend = (more) => {

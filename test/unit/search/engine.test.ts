@@ -190,6 +190,24 @@ describe('the index', () => {
     assert.equal((await logger.restart().search({ query: 'other500', goal: rows(1) })).hits.length, 1);
   });
 
+  it("is not used after a change of the topic's pattern, and is written again", async () => {
+    const topic = hundredBatches();
+    const records = Array(50).fill({ value: 'job E 12ms' });
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records }]);
+    using logger = loggerOf(topic);
+    await logger.index();
+    const former = logger.files();
+    topic.partition(0).settings.given['search.pattern'] = String.raw`^job (?<level>\w) (?<ms>\d+)`;
+    const counts = async () => [
+      (await logger.search({ query: 'level:error', goal: rows(100) })).hits.length,
+      (await logger.search({ query: 'ms:12', goal: rows(100) })).hits.length,
+    ];
+    assert.deepEqual(await counts(), [60, 50]);
+    await logger.index();
+    assert.deepEqual(await counts(), [60, 50]);
+    assert.ok(logger.files().length > 0 && !logger.files().some((file) => former.includes(file)));
+  });
+
   it('follows retention', async () => {
     const topic = hundredBatches();
     using logger = loggerOf(topic);

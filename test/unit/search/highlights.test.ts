@@ -21,6 +21,8 @@ it('marks what the positive terms match in the message', () => {
     ['timeout AND NOT (bob OR NOT timed)', ['Timeout', 'timed']],
     ['user:bob took:>1s', ['bob', '12s']],
     ['user:timeout OR message:timed', ['timed']],
+    ['timeouts: Größe', ['timeouts: Größe']],
+    ['Größe timed out user=bob took=12s (', []],
     ['*', []],
     ['', []],
   ])

@@ -160,6 +160,28 @@ test('a validation changes nothing, and refuses what the change would', async ()
   assert.equal(log.end, end);
 });
 
+test('a pattern and a zone for searches are checked, and need no more than any setting', async () => {
+  const { service, log } = await open();
+  for (const [settings, message] of [
+    [{ 'search.pattern': '(?<level>' }, /missing closing/],
+    [{ 'search.pattern': '(?<a>x)(?=y)' }, /unsupported/],
+    [{ 'search.pattern': '(\\w+)' }, /no named group/],
+    [{ 'search.pattern': '(?<a>x{900}y{900})' }, /too large/],
+    [{ 'search.pattern': `(?<a>${'x'.repeat(1000)})` }, /1,000 characters/],
+    [{ 'search.timezone': 'Europe/Nowhere' }, /Europe\/Berlin/],
+    [{ 'search.timezone': 'IST' }, /Europe\/Berlin/],
+  ]) {
+    await assert.rejects(service.createTopic('jobs', { settings }), { code: 'invalid-setting', message });
+    await assert.rejects(service.configureTopic(TOPIC.name, settings, {}), {
+      code: 'invalid-setting',
+      message,
+    });
+  }
+  const settings = { 'search.pattern': `(?<level>\\w)${'x'.repeat(300)}`, 'search.timezone': 'Asia/Kolkata' };
+  assert.deepEqual((await service.createTopic('jobs', { settings })).settings.given, settings);
+  assert.equal(log.format, FORMAT.partitions);
+});
+
 test('taking back a setting that no topic can have keeps the format level', async () => {
   const { service, log } = await open();
   await service.topics.configure(TOPIC.name, { 'retention.ms': null }, { replace: true });
