@@ -4,6 +4,7 @@
 
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { PACK_MUTANTS } from './packs.ts';
+import { PROOF_MUTANTS } from './proofs.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SPACE_MUTANTS } from './space.ts';
 
@@ -360,6 +361,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     replace: 'void replicated;',
     killedBy: { schedule: 'deletionAtReplacedLeader' },
   },
+  ...PROOF_MUTANTS,
   ...SERVICE_MUTANTS,
   ...BUCKET_MUTANTS,
   ...PACK_MUTANTS,

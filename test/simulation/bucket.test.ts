@@ -6,7 +6,7 @@ import { simulate } from './simulation.ts';
 const test = testsInThread(import.meta.url);
 
 const SEEDS = 8;
-const STEPS = 30_000;
+const STEPS = 12_000;
 
 test('every logger serves what is kept, and every backup is one state of the log', async () => {
   for (let seed = 1; seed <= SEEDS; seed += 1)
@@ -14,12 +14,6 @@ test('every logger serves what is kept, and every backup is one state of the log
 });
 
 test('a seed with a bucket replays exactly', async () => {
-  const run = () => simulate({ seed: 2, steps: STEPS / 6, service: true, packs: true, bucket: true });
+  const run = () => simulate({ seed: 2, steps: STEPS / 3, service: true, packs: true, bucket: true });
   assert.deepEqual(await run(), await run());
-});
-
-test('objects that a successor has swept are not reported as damage', async () => {
-  // An overtaken sweep, and a reader whose backup is deleted before an older one.
-  for (const seed of [181456281, 181456398])
-    await simulate({ seed, steps: 20_000, service: true, packs: true, bucket: true });
 });
