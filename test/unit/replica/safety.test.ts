@@ -184,3 +184,80 @@ test('rule 6: a rebuild that an operator allows waits for each connected member,
   assert.equal(membersOf(story.register), 'b c');
   assert.match(story.log('c'), /^x1 x2 /);
 });
+
+test('rule 2: a leader that is uncertain does not count its own promise', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.hold('b', 'state-stored');
+  story.hold('c', 'state-stored');
+  story.event('a', { type: 'transfer', to: 'b' });
+  story.pass(20);
+  Object.assign(story.state('b'), { uncertain: true });
+  story.release('b');
+  story.pass(20);
+  assert.equal(story.state('b').leading?.phase, 'promising');
+  story.release('c');
+  story.pass(20);
+  assert.equal(story.state('b').leading?.phase, 'serving');
+});
+
+test('rule 5: neither the leader nor a follower counts records that it has not synced', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  for (const id of ['a', 'b']) story.hold(id, 'synced');
+  story.append('a', 'x2');
+  story.pass(50);
+  assert.equal(story.state('a').commit, 1);
+  story.release('a');
+  story.pass(100);
+  assert.deepEqual([story.state('a').commit, story.state('b').log.end, story.state('b').commit], [2, 2, 1]);
+});
+
+const isConfirmed = (story: Story, id: string): boolean => {
+  story.event(id, { type: 'confirm', request: 1 });
+  return story.state(id).leading!.confirmations.length === 0;
+};
+
+test('a confirmation waits until the commit has reached the start of the epoch', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.tamper = (message) => (message.type === 'ack' ? { ...message, stream: -1 } : message);
+  story.append('a', 'x2');
+  story.crash('a');
+  for (let waits = 0; waits < 100 && !leaderOf(story, 'b', 'c'); waits += 1) story.pass(10);
+  assert.equal(isConfirmed(story, leaderOf(story, 'b', 'c')!), false);
+});
+
+test('a replica that has promised a higher epoch confirms no earlier leader', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  const { claim } = story.state('a').leading!;
+  askPromise(story, 'b', 'c', { epoch: claim.epoch + 1, incarnation: 'later' });
+  story.event('b', { type: 'message', link: linkTo(story, 'b', 'a'), message: { type: 'confirm', claim, round: 1 } });
+  assert.ok(!story.sent.includes('b confirmed a'));
+});
+
+test('rule 6: during a change, a confirmation needs a majority of the new members too', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.writesLost = true;
+  story.event('a', { type: 'want-members', ids: ['a', 'b'] });
+  story.pass(10);
+  story.isolate('b');
+  assert.equal(isConfirmed(story, 'a'), false);
+});
+
+test('rule 6: joint counting continues until a majority of the old members has stored the new ones', () => {
+  const story = Story.begin(['a', 'b', 'c', 'd'], 'a', 'x1');
+  for (const id of ['c', 'd']) story.hold(id, 'state-stored');
+  story.event('a', { type: 'want-members', ids: ['a', 'b', 'c'] });
+  story.pass(200);
+  assert.equal(story.state('a').leading?.change?.phase, 'saving');
+  story.release('d');
+  story.pass(50);
+  assert.equal(story.state('a').leading?.change, null);
+});
+
+test('rule 6: the promise of a voter that knows newer members does not count', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  const newerMembers = { epoch: 99, revision: 0 };
+  story.tamper = (message) => (message.type === 'promised' ? { ...message, newerMembers } : message);
+  story.event('a', { type: 'transfer', to: 'b' });
+  story.pass(100);
+  assert.equal(story.state('b').leading?.phase, 'promising');
+});

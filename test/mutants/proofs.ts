@@ -1,0 +1,37 @@
+// The conditions of sections 1 to 8 of docs/internals/proofs.md that are neither a named rule nor in table.ts.
+import { type Faults, mutantsOf, unit } from './faults.ts';
+
+const MEMBERS = 'src/replica/members.ts';
+const COMMIT = 'src/replica/commit.ts';
+const RECEIVER = 'src/replica/receiver.ts';
+const LEADERSHIP = 'src/replica/leadership.ts';
+const RECOVER = 'src/log/recovery/recover.ts';
+const OPEN = 'src/log/open-log.ts';
+
+const safety = unit('replica/safety');
+const stories = unit('replica/stories');
+const recovery = unit('log/recovery/recover');
+
+const FAULTS: Faults = {
+  'a write of the register does not check its index': ['src/consul/register.ts', 'Index: seen.index }', 'Index: seen.index + 1 }', unit('consul/register')],
+  'a leader starts before what it adopts is on its disk': [LEADERSHIP, 's.log.changing || comparePositions(durablePosition(s), from.position) !== 0', 's.log.changing', safety],
+  'an odd tail is removed before the logger is uncertain': [RECOVER, 'if (oddTail !== null) await log.becomeUncertain();', '', recovery],
+  'a promise does not say that its voter is uncertain': ['src/replica/promise.ts', '...newer, ...uncertainty(s) }', '...newer }', stories],
+  "a leader's own promise counts though it is uncertain": [LEADERSHIP, 'uncertain: s.uncertain }', 'uncertain: false }', safety],
+  'a follower is certain before it has the commit on its disk': [RECEIVER, ' && s.log.syncedEnd >= receiver.leaderCommit', '', stories],
+  'the promises of all members are not enough if some are uncertain': ['src/replica/predicates.ts', 'if (votes.length === count) return true;', "if (votes.length === count && quorum === 'all') return true;", stories],
+  'a follower serves what it has not synced': [RECEIVER, 'matched ? s.log.syncedEnd : s.log.end', 's.log.end', safety],
+  "a leader's own records count before they are synced": [COMMIT, 'return s.log.syncedEnd;', 'return s.log.end;', safety],
+  'a read is confirmed before the commit has reached the epoch': [COMMIT, 's.commit >= (leading.start ?? 0) && ', '', safety],
+  'a read is confirmed by a replica that has promised a higher epoch': [COMMIT, 'if (sameClaim(claim, s.promised))', 'if (s.promised)', safety],
+  'a read is confirmed without the new members': [COMMIT, 'ready && joint && ', 'ready && ', safety],
+  'the members change before the new set has the commit': [MEMBERS, 'agreedEnd(s, leading) < s.commit && ', 'false && ', stories],
+  'a second change of members begins during the first': [MEMBERS, 'leading.change ??= nextChange(s, leading);', 'leading.change = nextChange(s, leading) ?? leading.change;', unit('replica/leaderless')],
+  'only the new set must have stored a change of members': [MEMBERS, '[leading.members, members].every', '[members].every', safety],
+  'a promise counts though its voter knows newer members': [LEADERSHIP, 'if (!newerMembers) leading', 'leading', safety],
+  'a quarantined log keeps its uid': [OPEN, 'formerUid, uid: randomUuid() }', 'formerUid, uid: formerUid ?? randomUuid() }', recovery],
+  'a torn first copy of the state file hides the second': ['src/log/disk/state-file.ts', 'first ?? parseState(two)', 'first', unit('log/disk/state-file')],
+  'a starting process relies on records in the page cache': [RECOVER, 'await rewrite(file, unsureFrom ?? scanned.position, scanned.position);', '', { tests: ['test/simulation/crash-steps.test.ts'] }],
+};
+
+export const PROOF_MUTANTS = mutantsOf(FAULTS);
