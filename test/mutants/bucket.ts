@@ -1,13 +1,14 @@
 // Faults in saving, deleting and restoring.
 import type { Command, SourceMutant } from './table.ts';
 
-const simulated: Command = { tests: ['test/simulation/bucket.test.ts'] };
+const rules: Command = { tests: ['test/unit/bucket/rules.test.ts'] };
+const withBucket: Command = { tests: ['test/unit/cleaner/with-bucket.test.ts'] };
 const unit: Command = { tests: ['test/unit/bucket/backups.test.ts'] };
 
 const SAVER = 'src/bucket/saver.ts';
 const SWEEP = 'src/bucket/sweep.ts';
 
-const mutant = (file: string, find: string, replace: string, killedBy = simulated): SourceMutant => ({
+const mutant = (file: string, find: string, replace: string, killedBy = rules): SourceMutant => ({
   file,
   find,
   replace,
@@ -46,6 +47,7 @@ export const BUCKET_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     'src/cleaner/policy.ts',
     ' && !hasBucket',
     '',
+    withBucket,
   ),
   'compaction skips what is in the bucket': mutant(
     'src/cleaner/packer.ts',
@@ -57,6 +59,7 @@ export const BUCKET_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     'src/log/tables/pack-table.ts',
     'this.#leaveToBucket(partition, offset, existing.endOf(partition.number, offset));',
     'this.#leaveToBucket(partition, offset, 0);',
+    withBucket,
   ),
   'the sweep deletes what a damaged list may name': mutant(SWEEP, 'stamp > unknownUpTo && ', '', {
     tests: ['test/unit/bucket/setbacks.test.ts'],

@@ -1,5 +1,5 @@
 // Faults in retention by topic and compaction, each with the schedule or the test that must find it.
-import type { Command, SourceMutant } from './table.ts';
+import { type Faults, mutantsOf, unit } from './faults.ts';
 
 const TABLE = 'src/log/tables/pack-table.ts';
 const READER = 'src/log/partitions/partition-reader.ts';
@@ -9,12 +9,10 @@ const POLICY = 'src/cleaner/policy.ts';
 const PASS = 'src/cleaner/pass.ts';
 const COMPACTOR = 'src/cleaner/compactor.ts';
 
-const table: Command = { tests: ['test/unit/log/tables/pack-table.test.ts'] };
-const log: Command = { tests: ['test/unit/log/partitions/packed-log.test.ts'] };
+const table = unit('log/tables/pack-table');
+const log = unit('log/partitions/packed-log');
 
-const FAULTS: Readonly<
-  Record<string, readonly [file: string, find: string, replace: string, by: string | Command]>
-> = {
+const FAULTS: Faults = {
   'a deletion is allowed though records are not packed': [TABLE, 'packedBelow < end || ', '', table],
   'a deletion is allowed though it holds a pack': [TABLE, 'logOffset < offset)', 'logOffset < 0)', table],
   'a pack replaces a newer one': [TABLE, 'packedAt >= asOf || ', '', table],
@@ -121,9 +119,4 @@ const FAULTS: Readonly<
   ],
 };
 
-export const PACK_MUTANTS: Readonly<Record<string, SourceMutant>> = Object.fromEntries(
-  Object.entries(FAULTS).map(([name, [file, find, replace, by]]) => [
-    name,
-    { file, find, replace, killedBy: typeof by === 'string' ? { schedule: by } : by },
-  ]),
-);
+export const PACK_MUTANTS = mutantsOf(FAULTS);

@@ -2,7 +2,9 @@
 // detect it. Faults that a named rule of the core prevents are in test/simulation/mutants.ts; this table has
 // the others.
 
+import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
+import { CLEANER_MUTANTS } from './cleaner.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { SERVICE_MUTANTS } from './service.ts';
@@ -364,8 +366,10 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...PROOF_MUTANTS,
   ...SERVICE_MUTANTS,
   ...BUCKET_MUTANTS,
+  ...BACKUP_MUTANTS,
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
+  ...CLEANER_MUTANTS,
 };
 
 /** The source with the mutant applied; null if it does not apply. */

@@ -1,4 +1,4 @@
-// Runs topics of every kind with a bucket that fails, under random faults. test/mutants/bucket.ts shows what these seeds find.
+// Runs topics of every kind with a bucket that fails, under random faults.
 import assert from 'node:assert/strict';
 import { testsInThread } from '../support/thread-tests.ts';
 import { simulate } from './simulation.ts';

@@ -17,6 +17,7 @@ import { ON_PURPOSE, SimulatedBucket } from './store.ts';
 
 const HISTORY_MS = 600;
 const LOOK_MS = 150;
+const RESTORED_EPOCH_STEP = 1000;
 /** What a logger may report when the bucket fails, or its own disk. */
 const EXPECTED = new RegExp(`${ON_PURPOSE}|is no longer the last backup|disk is full`);
 const WRONG_URL = /this log is saved in|has no backup of this log/;
@@ -37,6 +38,7 @@ interface Origin {
   readonly shelf: Shelf;
   readonly objects: ReadonlyMap<string, Buffer>;
   readonly backup: Place;
+  readonly epoch: number;
 }
 
 export class Saving extends Keeping {
@@ -213,6 +215,8 @@ export class Saving extends Keeping {
     };
     const what = isOff ? 'the log to leave the bucket' : 'a backup of everything';
     await until(cluster, what, () => cluster.machines.every(isDone), 60_000);
+    if (this.#origin && cluster.checker.register!.epoch < this.#origin.epoch + RESTORED_EPOCH_STEP)
+      throw new Violation("Kafka's clients may have seen a higher epoch than that of the restored log");
     await super.examine();
   }
 
@@ -233,6 +237,7 @@ export class Saving extends Keeping {
       shelf: new Shelf(cluster.checker, this.shelf),
       objects,
       backup: { url, key },
+      epoch: backup.epoch.epoch,
     });
   }
 }

@@ -229,7 +229,11 @@ test('a replica that has promised a higher epoch confirms no earlier leader', ()
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
   const { claim } = story.state('a').leading!;
   askPromise(story, 'b', 'c', { epoch: claim.epoch + 1, incarnation: 'later' });
-  story.event('b', { type: 'message', link: linkTo(story, 'b', 'a'), message: { type: 'confirm', claim, round: 1 } });
+  story.event('b', {
+    type: 'message',
+    link: linkTo(story, 'b', 'a'),
+    message: { type: 'confirm', claim, round: 1 },
+  });
   assert.ok(!story.sent.includes('b confirmed a'));
 });
 

@@ -1,0 +1,99 @@
+// The conditions of section 10 of docs/internals/proofs.md that bucket.ts lacks. A unit test must find each fault.
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these texts are source code
+import { type Faults, mutantsOf, unit } from './faults.ts';
+
+const BUCKET = 'src/bucket/bucket.ts';
+const SAVER = 'src/bucket/saver.ts';
+const SWEEP = 'src/bucket/sweep.ts';
+const KEYS = 'src/bucket/keys.ts';
+
+const rules = unit('bucket/rules');
+const jobs = unit('bucket/jobs');
+const setbacks = unit('bucket/setbacks');
+
+const SAVING: Faults = {
+  'a backup may have a hole': ['src/bucket/save.ts', ' || hole !== null', '', rules],
+  'a deposed leader names its backup': [SAVER, "role.kind === 'leader' && ", '', rules],
+  'a backup outlives its epoch': [SAVER, 'role.epoch === epoch && ', '', rules],
+  'a backup outlives its folder': [SAVER, ' && log.tables.atEnd.bucket?.at === at', '', rules],
+  'a backup frees what was appended after its cut': [
+    SAVER,
+    'savedBelow: cut.offset',
+    'savedBelow: log.cut("", 0).offset',
+    rules,
+  ],
+  'a step frees the log as a whole backup does': [
+    SAVER,
+    '{ progress: key }',
+    '{ progress: key, savedBelow: done.offset }',
+    setbacks,
+  ],
+  'a backup keeps the progress of its steps': [SAVER, 'at: _, progress: __, ', 'at: _, ', setbacks],
+  'two attempts have the same count': [SAVER, 'this.#attempts += 1;', '', rules],
+  'a stamp lacks its epoch': [KEYS, 'String(epoch)', 'String(0)', rules],
+  'two objects of a backup have the same key': [
+    'src/bucket/uploads.ts',
+    '-${this.#keys.length + 1}',
+    '-1',
+    setbacks,
+  ],
+  'the partitions of a topic share their objects': [
+    'src/log/partitions/cut.ts',
+    '-${partition.index}`',
+    '-0`',
+    rules,
+  ],
+  'a partition has the objects of the one that had its number': [
+    'src/log/partitions/cut.ts',
+    '`${partition.topicId}-',
+    '`${number}-',
+    rules,
+  ],
+};
+
+const SWEEPING: Faults = {
+  'the sweep goes by a backup that is not committed': [
+    BUCKET,
+    '= this.#parts.log.tables.committed.bucket ?? {}',
+    '= this.#parts.log.tables.atEnd.bucket ?? {}',
+    jobs,
+  ],
+  'the sweep goes by a time that may not have come': [BUCKET, 'time.certainMs()', 'time.now()', jobs],
+  'a copy of a log sweeps the folder of the original': [BUCKET, ' && this.#saver.owns(state)', '', jobs],
+  'the sweep deletes the backups of the history': [
+    SWEEP,
+    'timeMs <= nowMs - historyMs',
+    'timeMs <= nowMs',
+    rules,
+  ],
+  'the sweep deletes its horizon': [SWEEP, 'stamp < limit', 'stamp <= limit', rules],
+  'the sweep lists the pins before it has deleted the backups': [
+    SWEEP,
+    'let removed = await removeIn(',
+    'let removed = 0; void removeIn(',
+    rules,
+  ],
+};
+
+const RESTORING: Faults = {
+  'a restored log does not look for its backup after the pin': [
+    SAVER,
+    "if (!(await this.#exists(url, backup))) throw damaged(store, backup, 'is missing');",
+    '',
+    rules,
+  ],
+  'a restore replaces a log that has begun': [
+    'src/replica/predicates.ts',
+    's.config.seed && s.log.epochs.length === 0',
+    's.config.seed',
+    { mode: 'bucket', seeds: 4 },
+  ],
+  'a restored log continues with the next epoch': [
+    'src/replica/election.ts',
+    'forced || restored > 0',
+    'forced',
+    { mode: 'bucket', seeds: 4 },
+  ],
+};
+
+export const BACKUP_MUTANTS = mutantsOf({ ...SAVING, ...SWEEPING, ...RESTORING });
