@@ -1,7 +1,7 @@
 // Every change of a log is interrupted after each single disk operation, and unsynced data is lost in several ways. The
 // log must always open, in its old or its new state, and never end in quarantine.
 import assert from 'node:assert/strict';
-import type { Log, OpenedLog } from '../../src/log/index.ts';
+import { DEFAULT_PLACE, type Log, type OpenedLog } from '../../src/log/index.ts';
 import * as fixture from '../support/log-fixture.ts';
 import { MemoryDisk, type Survival } from '../support/memory-disk.ts';
 import { Random } from '../support/random.ts';
@@ -140,7 +140,12 @@ const scenarios: Record<string, Scenario> = {
         return;
       }
       assert.deepEqual([log.first, log.position], [1000, { epoch: 9, end: 1000 }]);
-      assert.deepEqual(log.producer(5n), { id: 5n, epoch: 0, lastSequence: 0, lastOffset: 999 });
+      assert.deepEqual(log.partition(DEFAULT_PLACE).producer(5n), {
+        id: 5n,
+        epoch: 0,
+        lastSequence: 0,
+        lastOffset: 999,
+      });
     },
   },
   'an epoch entry on a full disk, twice': {
