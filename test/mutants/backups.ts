@@ -5,10 +5,13 @@ import { type Faults, mutantsOf, unit } from './faults.ts';
 const BUCKET = 'src/bucket/bucket.ts';
 const SAVER = 'src/bucket/saver.ts';
 const SWEEP = 'src/bucket/sweep.ts';
+const RIVALS = 'src/bucket/rivals.ts';
 const KEYS = 'src/bucket/keys.ts';
 
 const rules = unit('bucket/rules');
 const jobs = unit('bucket/jobs');
+const lineage = unit('bucket/lineage');
+const repair = unit('bucket/repair');
 const setbacks = unit('bucket/setbacks');
 
 const SAVING: Faults = {
@@ -28,7 +31,7 @@ const SAVING: Faults = {
     '{ progress: key, savedBelow: done.offset }',
     setbacks,
   ],
-  'a backup keeps the progress of its steps': [SAVER, 'at: _, progress: __, ', 'at: _, ', setbacks],
+  'a backup keeps the progress of its steps': [SAVER, 'at: _, progress: __, ', 'at: _, ', rules],
   'two attempts have the same count': [SAVER, 'this.#attempts += 1;', '', rules],
   'a stamp lacks its epoch': [KEYS, 'String(epoch)', 'String(0)', rules],
   'two objects of a backup have the same key': [
@@ -75,6 +78,41 @@ const SWEEPING: Faults = {
   ],
 };
 
+const LAST_COPY: Faults = {
+  'a backup that continues another one is no rival': [RIVALS, 'backup.parent !== last() || ', '', lineage],
+  'a backup with other records is no rival': [RIVALS, ' || !contains(log, backup)', '', lineage],
+  'a backup with more records of an epoch is no rival': [
+    RIVALS,
+    ' && (epochs[at + 1]?.start ?? end) >= offset',
+    '',
+    lineage,
+  ],
+  "a leader's first backup hides that of a rival": [
+    BUCKET,
+    'if (isRivalled) return await this.#saver.takeFolder();',
+    '',
+    jobs,
+  ],
+  'the sweep deletes the objects of a rival': [
+    BUCKET,
+    '(await hasRival(this.#parts)) && this.#leads',
+    'false',
+    jobs,
+  ],
+  'a volume drops records that the bucket has lost': [
+    BUCKET,
+    'await this.#repair.confirm(',
+    'void (() => {})?.call(',
+    repair,
+  ],
+  'an earlier backup stands in for a compacted partition': [
+    'src/bucket/stand-in.ts',
+    'gapsBelow <= start ?',
+    'true ?',
+    repair,
+  ],
+};
+
 const RESTORING: Faults = {
   'a restored log does not look for its backup after the pin': [
     SAVER,
@@ -96,4 +134,4 @@ const RESTORING: Faults = {
   ],
 };
 
-export const BACKUP_MUTANTS = mutantsOf({ ...SAVING, ...SWEEPING, ...RESTORING });
+export const BACKUP_MUTANTS = mutantsOf({ ...SAVING, ...SWEEPING, ...LAST_COPY, ...RESTORING });

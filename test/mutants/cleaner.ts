@@ -7,6 +7,7 @@ const POLICY = 'src/cleaner/policy.ts';
 const EXPIRY = 'src/cleaner/expiry.ts';
 const SAVED = 'src/cleaner/saved-expiry.ts';
 const COMPACTOR = 'src/cleaner/compactor.ts';
+const PASS = 'src/cleaner/pass.ts';
 const CLEANER = 'src/cleaner/cleaner.ts';
 const KEYS = 'src/cleaner/key-map.ts';
 
@@ -121,19 +122,19 @@ const COMPACTING: Faults = {
     compaction,
   ],
   'a pass goes on beyond the keys that it could note': [
-    COMPACTOR,
+    PASS,
     '!keys.set(key, offset)) return offset;',
     '!keys.set(key, offset)) continue;',
     compaction,
   ],
   'a tombstone goes with an earlier one': [
-    COMPACTOR,
-    'offset < pass.purgeBelow',
-    'pass.purgeBelow > 0',
+    PASS,
+    'offset < this.#plan.purgeBelow',
+    'this.#plan.purgeBelow > 0',
     compaction,
   ],
   "a tombstone's time counts from before its pass": [
-    COMPACTOR,
+    PASS,
     'sinceMs: replicated.time.now()',
     'sinceMs: 0',
     compaction,

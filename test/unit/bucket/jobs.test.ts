@@ -1,6 +1,8 @@
 // When the leader saves and sweeps, and what it reports as damage.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { encodeBackup } from '../../../src/bucket/backup.ts';
+import { backupKey, newStamp } from '../../../src/bucket/keys.ts';
 import { sweep } from '../../../src/bucket/sweep.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { DEFAULT_PLACE } from '../../../src/log/index.ts';
@@ -61,6 +63,26 @@ test('a copy of a log saves into a folder of its own, and does not sweep that of
   assert.notEqual(log.tables.committed.bucket.folder, folder);
   assert.deepEqual([...memory.objects.keys()], before);
 });
+
+for (const job of ['backUpIfDue', 'sweep'])
+  test(`${job}: a log whose folder has a backup with records that it lacks takes another folder`, async () => {
+    const saved = await twiceSaved();
+    const { log, memory, head } = saved;
+    const { folder } = log.tables.committed.bucket;
+    const rival = {
+      ...head,
+      key: backupKey(folder, newStamp(9, 1, 'ffffff')),
+      parent: head.key,
+      offset: 1000,
+    };
+    await memory.stores(URL).put(rival.key, await encodeBackup(rival));
+    const before = [...memory.objects.keys()];
+    saved.append('due');
+    saved.clock.ms += HOUR_MS;
+    await saved[job]();
+    assert.notEqual(log.tables.committed.bucket.folder, folder);
+    assert.deepEqual([...memory.objects.keys()], before);
+  });
 
 test('the leader sweeps what the history does not need', async () => {
   const { sweep, backups, head } = await twiceSaved();

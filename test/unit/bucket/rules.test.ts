@@ -84,6 +84,14 @@ test('a backup covers its cut, not what was appended during its upload', async (
   assert.deepEqual([leader.log.tables.atEnd.bucket.savedBelow, await valuesIn(bucket, head)], [end, ['0']]);
 });
 
+test('the command of a backup drops the progress of its steps', async () => {
+  const leader = await leaderIn(new MemoryBucket());
+  leader.parts.settings.backupBytes = 1;
+  for (const value of ['0', '1']) leader.append(value);
+  await leader.save();
+  assert.equal(leader.log.tables.committed.bucket.progress, undefined);
+});
+
 test('a backup whose command is not committed has failed', async () => {
   const leader = await leaderIn(new MemoryBucket());
   leader.parts.command = () => Promise.reject(new Error('lost'));
