@@ -119,7 +119,9 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
     const namesLoggers = given.url || given.consul || given.kube || environment.DLOG_URL;
     const namesToken = given.token !== undefined || access.token;
     const targets = targetsOf(given, environment);
-    const { topic, partition } = options;
+    const { partition } = options;
+    // Searches take a list, and pass several topics or a pattern themselves.
+    const [topic, other] = [options.topic].flat();
     return {
       command,
       behaviour,
@@ -129,7 +131,7 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
       client: {
         ...targets,
         ...access,
-        ...(typeof topic === 'string' && { topic }),
+        ...(typeof topic === 'string' && other === undefined && TOPIC_NAME.test(topic) && { topic }),
         ...(typeof partition === 'number' && { partition }),
         ...(given.caFile === undefined
           ? caOf('DLOG_CA_FILE', environment.DLOG_CA_FILE)

@@ -13,6 +13,7 @@ import { addProduceCommand } from './commands/produce.ts';
 import { addRestoreCommands } from './commands/restore.ts';
 import { addSearchCommands } from './commands/search.ts';
 import { addServerCommands } from './commands/servers.ts';
+import { addStatsCommands } from './commands/stats.ts';
 import { addStatusCommands } from './commands/status.ts';
 import { addTailCommand } from './commands/tail.ts';
 import { addTopicCommands } from './commands/topics.ts';
@@ -30,6 +31,7 @@ const FAMILIES = [
   addProduceCommand,
   addTailCommand,
   addSearchCommands,
+  addStatsCommands,
   addKafkaCommands,
   addBucketCommands,
   addRestoreCommands,

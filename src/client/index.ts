@@ -10,7 +10,7 @@ export type {
   TopicChange,
   TopicInfo,
 } from '../contract/index.ts';
-export type { Level, SearchCounts, SearchValues } from '../contract/search.ts';
+export type { Level, SearchCounts, SearchFields, SearchStats, SearchValues } from '../contract/search.ts';
 export type { Outcome } from '../errors.ts';
 export type { ReadRecord, ReadResult } from './answers.ts';
 export type { RecordToSend, Sendable } from './batch-builder.ts';
@@ -24,12 +24,13 @@ export {
 } from './log-client.ts';
 export { Producer, type ProducerOptions, type Resumed } from './producer.ts';
 export type {
-  CountsOptions,
+  ContextOptions,
   FollowSearchOptions,
   FoundRecord,
+  SearchContext,
   SearchOptions,
   SearchPage,
-  ValuesOptions,
 } from './search.ts';
 export type { Acknowledgement } from './send-queue.ts';
 export type { ClientOptions, ConsulOptions, Dial, Retry } from './settings.ts';
+export type { CountsOptions, FieldsOptions, StatsOptions, ValuesOptions } from './statistics.ts';

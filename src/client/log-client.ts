@@ -10,25 +10,34 @@ import type {
   TopicInfo,
 } from '../contract/index.ts';
 import { BACKUP_WAIT_MS, type BackupMade } from '../contract/index.ts';
-import type { SearchCounts, SearchValues } from '../contract/search.ts';
+import type { SearchCounts, SearchFields, SearchStats, SearchValues } from '../contract/search.ts';
 import { badField, isObject, listOf, object, optional, text, whole } from '../lib/shapes.ts';
 import { objectOf, type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall } from './attempt.ts';
 import { Connection } from './connection.ts';
 import { headerOf } from './http.ts';
 import {
-  type CountsOptions,
-  countMatches,
+  type ContextOptions,
+  contextOf,
   type FollowSearchOptions,
   type FoundRecord,
   followMatches,
-  frequentValues,
+  type SearchContext,
   type SearchOptions,
   type SearchPage,
   searchPages,
-  type ValuesOptions,
 } from './search.ts';
 import { type ClientOptions, inPartition, pathOfTopic } from './settings.ts';
+import {
+  type CountsOptions,
+  countMatches,
+  type FieldsOptions,
+  fieldsOf,
+  frequentValues,
+  type StatsOptions,
+  statsOf,
+  type ValuesOptions,
+} from './statistics.ts';
 
 const MAX_READ_BYTES = 8 * 1024 * 1024;
 /** More than the loggers' limit of 8 MiB for all groups becomes as JSON. */
@@ -184,7 +193,25 @@ export class LogClient implements AsyncDisposable {
     return followMatches(this.connection, options);
   }
 
-  /** Counts the matches of a query over time, by level. */
+  /** Returns the lines before and after a record that come from its source. Throws ClientError offset-gone and others. */
+  searchContext(
+    record: Pick<FoundRecord, 'topic' | 'partition' | 'offset'>,
+    options: ContextOptions = {},
+  ): Promise<SearchContext> {
+    return contextOf(this.connection, record, options);
+  }
+
+  /** Groups the matches of a query by fields, counts them, and measures a number, duration or size. */
+  searchStats(options: StatsOptions = {}): Promise<SearchStats> {
+    return statsOf(this.connection, options);
+  }
+
+  /** Returns the fields of the matches of a query, with their most frequent values. */
+  searchFields(options: FieldsOptions = {}): Promise<SearchFields> {
+    return fieldsOf(this.connection, options);
+  }
+
+  /** Counts the matches of a query over time, by level or another field. */
   searchCounts(options: CountsOptions = {}): Promise<SearchCounts> {
     return countMatches(this.connection, options);
   }

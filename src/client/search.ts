@@ -2,28 +2,22 @@
 // missed or repeated.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type {
+  ContextEnd,
   Level,
-  SearchCounts,
   SearchEnd,
   SearchOrder,
   SearchProgress,
   SearchRow,
-  SearchValues,
+  SearchSort,
 } from '../contract/search.ts';
 import { linesIn } from '../lib/lines.ts';
 import { badField, flag, isObject, nullable, whole } from '../lib/shapes.ts';
-import {
-  AnswerError,
-  MAX_ROW_BYTES,
-  objectOf,
-  parsedJson,
-  type ReadRecord,
-  recordOf,
-  tooLong,
-} from './answers.ts';
+import { AnswerError, MAX_ROW_BYTES, parsedJson, type ReadRecord, recordOf, tooLong } from './answers.ts';
 import type { Call } from './attempt.ts';
 import type { Connection } from './connection.ts';
+import { ClientError } from './errors.ts';
 import type { HttpResponse } from './http.ts';
+import { pathOfTopic, ROOT } from './settings.ts';
 
 /** Milliseconds since 1970, a date, or a text such as `10m` or `2026-01-31T12:00:00Z`. */
 export type SearchTime = number | Date | string;
@@ -33,6 +27,8 @@ export interface MatchOptions {
   readonly query?: string | undefined;
   readonly since?: SearchTime | undefined;
   readonly until?: SearchTime | undefined;
+  /** Instead of the client's topic: names, prefixes such as `app-*`, or `*` for all that the token may read. */
+  readonly topics?: readonly string[] | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -41,26 +37,40 @@ export interface FollowSearchOptions extends MatchOptions {
   readonly cursor?: string | undefined;
   /** Adds `fields` to each record. */
   readonly fields?: boolean | undefined;
+  /** Adds `highlights` to each record, and to its fields. */
+  readonly highlight?: boolean | undefined;
 }
 
 export interface SearchOptions extends FollowSearchOptions {
   /** Of all pages together. 100 by default; may be Infinity. */
   readonly limit?: number | undefined;
   readonly order?: SearchOrder | undefined;
+  /** By when the records were stored, which is the default, or by the time of their events. */
+  readonly sort?: SearchSort | undefined;
   /** Called with numbers of offsets, several times a second during a long search. */
   readonly onProgress?:
     | ((progress: { readonly searched: number; readonly total: number }) => void)
     | undefined;
 }
 
+/** Start and end of each part of a text that the query matches. */
+type Highlights = NonNullable<SearchRow['highlights']>;
+
 export interface FoundRecord extends ReadRecord {
+  /** Only in a search with `topics`. */
+  readonly topic?: string;
   readonly partition: number;
   /** The time of the event. */
   readonly timeMs: number;
   readonly level: Level | null;
   readonly service: string | null;
   readonly message: string;
-  readonly fields?: readonly { readonly name: string; readonly value: string }[];
+  readonly highlights?: Highlights;
+  readonly fields?: readonly {
+    readonly name: string;
+    readonly value: string;
+    readonly highlights?: Highlights;
+  }[];
 }
 
 export interface SearchPage {
@@ -71,40 +81,66 @@ export interface SearchPage {
   readonly cursor: string | null;
   /** Lets `followSearch` begin with the records that are newer than this search. */
   readonly follow: string;
+  /** By time only: the logger ran out of time, so matches may be missing before and between these. */
+  readonly partial?: true;
+}
+
+export interface ContextOptions
+  extends Pick<FollowSearchOptions, 'query' | 'fields' | 'highlight' | 'signal'> {
+  /** Lines before and after the record; 10 by default. */
+  readonly before?: number | undefined;
+  readonly after?: number | undefined;
+  /** The fields that make a source, instead of the recognized ones. Empty for all lines of the partition. */
+  readonly same?: readonly string[] | undefined;
+}
+
+export interface SearchContext extends Omit<ContextEnd, 'error'> {
+  /** In stored order, with the record among them. */
+  readonly records: readonly FoundRecord[];
 }
 
 const DEFAULT_LIMIT = 100;
 const PAGE_RECORDS = 1000;
+const CONTEXT_RECORDS_MAX = 1001;
+/** Every logger would fail on the same record. */
+const TOO_COSTLY = 'query-too-costly';
 const PAGE_MS = 2000;
 /** A page lasts until it has advanced, and a logger may have to start its search thread or read from a bucket first. */
 const OVERRUN_MS = 10_000;
-/** The loggers' limit for counts and values. */
-const TALLY_MS = 30_000;
+/** The loggers' limit for one request. A page by time may take this long before it advances. */
+export const SEARCH_MS = 30_000;
 const FOLLOW_PAUSE_MS = 250;
 /** After this many pauses without a match, another logger is asked: this one may be cut off from the others. */
 const FOLLOW_PAUSES = 20;
 
 const isString = (value: unknown): boolean => typeof value === 'string';
-const PROGRESS = { searched: whole, total: whole };
+export const PROGRESS = { searched: whole, total: whole };
 const END = { ...PROGRESS, complete: flag, cursor: nullable(isString), follow: isString };
 const FOUND = { partition: whole, time: whole, message: isString };
-const TALLY = { ...PROGRESS, matches: whole, complete: flag };
+const CONTEXT_END = { source: Array.isArray, complete: flag };
 
-function pathOf(
-  { settings }: Connection,
+/** A list in `more` is sent with commas. */
+export function pathOf(
+  topicPath: string,
   route: string,
-  { query, since, until }: MatchOptions,
+  { query, since, until, topics }: MatchOptions,
   more: object,
 ): string {
   const timeOf = (time?: SearchTime) =>
     time === undefined || typeof time === 'string' ? time : new Date(time).toISOString();
-  const given = Object.entries({ q: query, since: timeOf(since), until: timeOf(until), ...more });
+  const given = Object.entries({
+    q: query,
+    since: timeOf(since),
+    until: timeOf(until),
+    topic: topics,
+    ...more,
+  });
   const parameters = new URLSearchParams(
     given.flatMap(([name, value]) =>
       value === undefined ? [] : [[name, String(value)] as [string, string]],
     ),
   );
-  return `${settings.topicPath}${route}?${parameters}`;
+  return `${topics === undefined ? topicPath : ROOT}${route}?${parameters}`;
 }
 
 function checked<Value>(value: unknown, shape: Parameters<typeof badField>[1]): Value {
@@ -113,9 +149,53 @@ function checked<Value>(value: unknown, shape: Parameters<typeof badField>[1]): 
   return value as Value;
 }
 
-interface Answer {
+interface Answer<End = SearchEnd> {
   readonly records: readonly FoundRecord[];
-  readonly end: SearchEnd;
+  readonly end: End;
+}
+
+function foundOf(text: string, line: unknown): FoundRecord {
+  const {
+    topic,
+    partition,
+    time,
+    level = null,
+    service = null,
+    message,
+    highlights,
+    fields,
+  } = checked<SearchRow>(line, FOUND);
+  return {
+    ...recordOf(text),
+    ...(topic !== undefined && { topic }),
+    partition,
+    timeMs: time,
+    level,
+    service,
+    message,
+    ...(highlights && { highlights }),
+    ...(fields && { fields }),
+  };
+}
+
+async function rowsAndEndOf<End>(
+  response: HttpResponse,
+  limit: number,
+  endShape: Parameters<typeof badField>[1],
+  onProgress: (progress: SearchProgress) => void = () => {},
+): Promise<Answer<End>> {
+  const records: FoundRecord[] = [];
+  let end: End | null = null;
+  for await (const { bytes } of linesIn(response.body, MAX_ROW_BYTES, tooLong)) {
+    const text = bytes.toString('utf8');
+    const line = parsedJson(text, 'a row is not JSON');
+    if (isObject(line) && 'end' in line) end = checked<End>(line.end, endShape);
+    else if (isObject(line) && 'progress' in line) onProgress(checked(line.progress, PROGRESS));
+    else records.push(foundOf(text, line));
+    if (records.length > limit) throw new AnswerError(`the answer has more than ${limit} rows`);
+  }
+  if (end === null) throw new AnswerError('the answer has no end');
+  return { records, end };
 }
 
 async function answerOf(
@@ -123,62 +203,41 @@ async function answerOf(
   limit: number,
   onProgress: (progress: SearchProgress) => void,
 ): Promise<Answer> {
-  const records: FoundRecord[] = [];
-  let end: SearchEnd | null = null;
-  for await (const { bytes } of linesIn(response.body, MAX_ROW_BYTES, tooLong)) {
-    const text = bytes.toString('utf8');
-    const line = parsedJson(text, 'a row is not JSON');
-    if (isObject(line) && 'end' in line) end = checked<SearchEnd>(line.end, END);
-    else if (isObject(line) && 'progress' in line) onProgress(checked(line.progress, PROGRESS));
-    else {
-      const {
-        partition,
-        time,
-        level = null,
-        service = null,
-        message,
-        fields,
-      } = checked<SearchRow>(line, FOUND);
-      records.push({
-        ...recordOf(text),
-        partition,
-        timeMs: time,
-        level,
-        service,
-        message,
-        ...(fields && { fields }),
-      });
-      if (records.length > limit) throw new AnswerError(`the answer has more than ${limit} rows`);
-    }
-  }
-  if (end === null || end.complete !== (end.cursor === null)) throw new AnswerError('the answer has no end');
+  const { records, end } = await rowsAndEndOf<SearchEnd>(response, limit, END, onProgress);
+  if (end.complete !== (end.cursor === null)) throw new AnswerError('the answer has no end');
   // As a failed attempt, it is reported and repeated after a pause.
-  if (end.reason === 'error' && records.length === 0)
+  if (end.reason === 'error' && records.length === 0 && end.error?.code !== TOO_COSTLY)
     throw new AnswerError(`the search failed: ${end.error?.detail}`);
   return { records, end };
 }
 
-function page(
+async function page(
   connection: Connection,
   options: SearchOptions & { readonly limit: number },
   timeoutMs: number,
   onProgress: (progress: SearchProgress) => void = () => {},
 ): Promise<{ readonly value: Answer; readonly url: string }> {
-  const { limit, order, cursor, fields, signal } = options;
+  const { limit, order, sort, cursor, fields, highlight, signal } = options;
   const call: Call<Answer> = {
     method: 'GET',
-    path: pathOf(connection, '/search', options, {
+    path: pathOf(connection.settings.topicPath, '/search', options, {
       limit,
       order,
+      sort,
       cursor,
       fields,
+      highlight,
       progress: true,
       timeout: timeoutMs,
     }),
-    timeoutMs: timeoutMs + OVERRUN_MS + connection.settings.requestTimeoutMs,
+    timeoutMs: (sort === 'time' ? SEARCH_MS : timeoutMs) + OVERRUN_MS + connection.settings.requestTimeoutMs,
     consume: (response) => answerOf(response, limit, onProgress),
   };
-  return connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
+  const answered = await connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
+  const { records, end } = answered.value;
+  if (records.length === 0 && end.error?.code === TOO_COSTLY)
+    throw new ClientError(TOO_COSTLY, end.error.detail, { outcome: 'refused' });
+  return answered;
 }
 
 export async function* searchPages(
@@ -199,11 +258,20 @@ export async function* searchPages(
     );
     const { records, end } = value;
     report(end);
-    before += end.searched;
+    // By time, each page counts what the earlier ones have searched.
+    if (options.sort !== 'time') before += end.searched;
     left -= records.length;
     // Going backward, later pages do not cover what was committed after the first. Going forward, both cursors are the same.
     if (end.follow !== end.cursor) firstFollow ??= end.follow;
-    yield { records, complete: end.complete, cursor: end.cursor, follow: firstFollow ?? end.follow };
+    yield {
+      records,
+      complete: end.complete,
+      cursor: end.cursor,
+      follow: firstFollow ?? end.follow,
+      ...(end.partial && { partial: true }),
+    };
+    // Its cursor has not moved.
+    if (end.partial && records.length === 0) return;
     cursor = end.cursor ?? undefined;
   } while (cursor !== undefined && left > 0);
 }
@@ -234,41 +302,26 @@ export async function* followMatches(
   }
 }
 
-async function tally<Result>(
+export async function contextOf(
   connection: Connection,
-  kind: 'counts' | 'values',
-  options: MatchOptions,
-  more: object,
-): Promise<Result> {
-  const shape = { ...TALLY, [kind === 'counts' ? 'buckets' : 'values']: Array.isArray };
-  const call: Call<Result> = {
+  { topic, partition, offset }: Pick<FoundRecord, 'topic' | 'partition' | 'offset'>,
+  { before, after, same, query, fields, highlight, signal }: ContextOptions,
+): Promise<SearchContext> {
+  const topicPath = topic === undefined ? connection.settings.topicPath : pathOfTopic(topic);
+  const call: Call<SearchContext> = {
     method: 'GET',
-    path: pathOf(connection, `/search/${kind}`, options, more),
-    timeoutMs: TALLY_MS + connection.settings.requestTimeoutMs,
-    consume: (response) => objectOf(response, shape as object, MAX_TALLY_BYTES),
+    path: pathOf(
+      topicPath,
+      '/search/context',
+      { query },
+      { partition, offset, before, after, same, fields, highlight },
+    ),
+    timeoutMs: SEARCH_MS + connection.settings.requestTimeoutMs,
+    async consume(response) {
+      const { records, end } = await rowsAndEndOf<ContextEnd>(response, CONTEXT_RECORDS_MAX, CONTEXT_END);
+      if (end.error !== undefined) throw new AnswerError(`the search failed: ${end.error.detail}`);
+      return { records, source: end.source, complete: end.complete };
+    },
   };
-  return (await connection.exchange(call, { signal: options.signal, leaderOnly: false, repeatable: true }))
-    .value;
+  return (await connection.exchange(call, { signal, leaderOnly: false, repeatable: true })).value;
 }
-
-/** Fits a thousand values of control characters. */
-const MAX_TALLY_BYTES = 2 * 1024 * 1024;
-
-export interface CountsOptions extends MatchOptions {
-  /** At most; 60 by default. */
-  readonly buckets?: number | undefined;
-}
-
-export interface ValuesOptions extends MatchOptions {
-  /** 10 by default. */
-  readonly limit?: number | undefined;
-}
-
-export const countMatches = (connection: Connection, options: CountsOptions): Promise<SearchCounts> =>
-  tally(connection, 'counts', options, { buckets: options.buckets });
-
-export const frequentValues = (
-  connection: Connection,
-  field: string,
-  options: ValuesOptions,
-): Promise<SearchValues> => tally(connection, 'values', options, { field, limit: options.limit });

@@ -1,14 +1,18 @@
 // dlog search: prints the records that match a query, page by page as the loggers find them, and perhaps follows the new ones.
 
 import { Option } from '@commander-js/extra-typings';
-import { ClientError, type FoundRecord, type SearchPage } from '../../client/index.ts';
+import type { FoundRecord, SearchPage } from '../../client/index.ts';
+import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import type { CommandContext, Given } from '../context.ts';
-import { examples, type OptionsOf, type Parent, runs, topicOption } from '../definition.ts';
-import { foundPrinterOf } from '../found-text.ts';
-import { all, format, moment, utf8 } from '../option-values.ts';
+import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
+import { foundPrinterOf, type LineRole } from '../found-text.ts';
+import { format } from '../option-values.ts';
 import { bar, ERASE_LINE } from '../progress.ts';
+import { checkTimes, listOf, matchesOf, pointingAtErrors, withMatchOptions } from './matching.ts';
+import { type Around, type Place, printInContext } from './search-context.ts';
+import { count } from './stats.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
 const DEFAULT_MATCHES = 100;
@@ -18,21 +22,15 @@ const BEFORE_FOLLOWING_MAX = 10_000;
 /** Most searches are over sooner, and a bar would only flicker. */
 const BAR_AFTER_MS = 200;
 
-type Print = (record: FoundRecord) => Promise<void>;
+type Print = (records: readonly FoundRecord[], role?: LineRole) => Promise<void>;
+
+const lines = wholeNumber(0, SEARCH_PARAMETERS.context.max);
 
 const searchCommand = (dlog: Parent) =>
-  dlog
-    .command('search')
+  withMatchOptions(dlog.command('search'))
     .summary('find records by their content')
     .description(
       "Prints the newest 100 records that match, newest first. The query has Lucene's syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /expressions/. On a terminal, prints time, level, service and message; otherwise rows of JSON.",
-    )
-    .argument('[query...]', 'what to find (default: everything)', all(utf8))
-    .option('--since <time>', 'only events since this age or date, as for dlog tail --since', moment)
-    .addOption(
-      new Option('--until <time>', 'only events before this age or date')
-        .argParser(moment)
-        .conflicts('follow'),
     )
     .option(
       '-n, --last <n>',
@@ -41,13 +39,47 @@ const searchCommand = (dlog: Parent) =>
     )
     .addOption(new Option('--all', 'print all that match').conflicts('last'))
     .addOption(new Option('--oldest-first', 'begin with the oldest match').conflicts('follow'))
-    .option('-f, --follow', 'print the last matches in their order, and then new ones as they are committed')
+    .addOption(
+      new Option(
+        '--sort <order>',
+        'by when records were stored, or by the time of their events (default: stored)',
+      ).choices(SEARCH_SORTS),
+    )
+    .addOption(
+      new Option(
+        '-f, --follow',
+        'print the last matches in their order, and then new ones as they are committed',
+      ).conflicts(['until', 'afterContext', 'beforeContext', 'around']),
+    )
+    .option(
+      '-A, --after-context <n>',
+      'also print this many lines of the same source after each match, and the oldest match first',
+      lines,
+    )
+    .option('-B, --before-context <n>', 'the same before each match', lines)
+    .option('-C, --around <n>', 'both', lines)
+    .option(
+      '--same <field>',
+      "what makes a source; repeatable, or '' for all lines (default: pod and container, file, or service and host)",
+      listOf(String),
+    )
+    .addOption(
+      new Option('-c, --count', 'print only how many match; on a terminal, also when').conflicts([
+        'last',
+        'follow',
+        'format',
+        'after',
+        'before',
+        'around',
+      ]),
+    )
     .option('--format <template>', 'print records like this, as for dlog tail --format', format)
-    .addOption(topicOption())
     .addHelpText(
       'after',
       examples(
         "dlog search 'level:error AND service:checkout' --since 10m",
+        "dlog search -C 3 -n 1 'NullPointerException'",
+        'dlog search --all-topics --sort time --oldest-first 4bf92f3577b34da6',
         "dlog search --follow 'res.statusCode:>=500'",
         'dlog search --all --oldest-first --format %v \'"upstream timed out"\' > lines.log',
       ),
@@ -56,61 +88,67 @@ const searchCommand = (dlog: Parent) =>
 type SearchOptions = OptionsOf<typeof searchCommand>;
 
 export function addSearchCommands(dlog: Parent): void {
-  runs(searchCommand(dlog), { act: search, roles: ['read'], check: checkTimes });
+  runs(searchCommand(dlog), { act: pointingAtErrors(search), roles: ['read'], check });
 }
 
-const checkTimes = ({
-  options: { since = 0, until = Number.POSITIVE_INFINITY },
-}: Given<SearchOptions>): string | null =>
-  until < since ? '--until is before --since: of two ages, --since takes the greater' : null;
+function aroundOf({
+  around,
+  beforeContext: before = around,
+  afterContext: after = around,
+  same,
+}: SearchOptions): Around | null {
+  if (before === undefined && after === undefined) return null;
+  return { before: before ?? 0, after: after ?? 0, same: same?.filter((field) => field !== '') };
+}
+
+const check = (given: Given<SearchOptions>): string | null =>
+  given.options.same !== undefined && aroundOf(given.options) === null
+    ? '--same needs -A, -B or -C'
+    : checkTimes(given);
 
 async function search(context: CommandContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
   const { format, follow } = invocation.options;
-  const query = invocation.operands.join(' ');
-  const textOf = foundPrinterOf({
+  if (invocation.options.count) return await count(context);
+  const textsOf = foundPrinterOf({
     json: invocation.json,
     template: format ?? null,
     isScreen: terminal.isScreen,
   });
-  const print: Print = async (record) => {
-    if (!terminal.out(textOf(record))) await terminal.drained();
+  const print: Print = async (records, role) => {
+    for (const text of textsOf(records, role)) if (!terminal.out(text)) await terminal.drained();
   };
-  try {
-    await (follow ? printAndFollow : printMatches)(query, print, context);
-  } catch (error) {
-    if (error instanceof ClientError && error.code === 'invalid-query' && !invocation.json)
-      pointAt(query, error.extra.position, context);
-    throw error;
-  }
+  await (follow ? printAndFollow : printMatches)(print, context);
 }
 
-async function printMatches(
-  query: string,
-  print: Print,
-  context: CommandContext<SearchOptions>,
-): Promise<void> {
+async function printMatches(print: Print, context: CommandContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
   const { all, last = DEFAULT_MATCHES, oldestFirst } = invocation.options;
   if (last === 0) return;
-  let count = 0;
+  const { query, topics } = matchesOf(context);
+  const around = aroundOf(invocation.options);
+  const places: Place[] = [];
+  let found = 0;
   let isComplete = false;
   const order = oldestFirst ? 'oldest' : 'newest';
-  for await (const { records, complete } of pagesOf(
-    query,
-    all ? Number.POSITIVE_INFINITY : last,
-    order,
-    context,
-  )) {
-    for (const record of records) await print(record);
-    count += records.length;
+  for await (const { records, complete } of pagesOf(all ? Number.POSITIVE_INFINITY : last, order, context)) {
+    if (around === null) await print(records);
+    else
+      places.push(
+        ...records.map(({ topic, partition, offset }) => ({ partition, offset, ...(topic && { topic }) })),
+      );
+    found += records.length;
     isComplete = complete;
   }
+  // The lines around a match read from top to bottom, so the matches do too.
+  if (around !== null) await printInContext(oldestFirst ? places : places.reverse(), around, print, context);
   if (invocation.json) return;
   if (!isComplete)
-    terminal.note(`dlog: stopped at the ${order} ${grouped(count)}; -n or --all looks for more`);
-  if (count > 0) return;
-  terminal.note(`dlog: nothing matches in ${invocation.client.topic ?? 'the default topic'}`);
+    terminal.note(`dlog: stopped at the ${order} ${grouped(found)}; -n or --all looks for more`);
+  if (found > 0) return;
+  terminal.note(
+    `dlog: nothing matches in ${topics === undefined ? (invocation.client.topic ?? 'the default topic') : `the topics ${topics.join(', ')}`}`,
+  );
   if (/^[^"]*(:\s|\.\w+:\d)/.test(query))
     terminal.note(
       'hint: a word before a colon names a field; to find text with a colon, put it in double quotes',
@@ -118,11 +156,7 @@ async function printMatches(
   await hintAtTopic(context);
 }
 
-async function printAndFollow(
-  query: string,
-  print: Print,
-  context: CommandContext<SearchOptions>,
-): Promise<void> {
+async function printAndFollow(print: Print, context: CommandContext<SearchOptions>): Promise<void> {
   const { client, invocation, terminal } = context;
   const { all, since, last } = invocation.options;
   const { signal } = terminal;
@@ -131,24 +165,24 @@ async function printAndFollow(
   if (!fromTheStart) {
     const count = Math.min(last ?? DEFAULT_BEFORE_FOLLOWING, BEFORE_FOLLOWING_MAX);
     const newest: FoundRecord[] = [];
-    for await (const { records, follow } of pagesOf(query, Math.max(1, count), 'newest', context)) {
+    for await (const { records, follow } of pagesOf(Math.max(1, count), 'newest', context)) {
       newest.push(...records);
       cursor = follow;
     }
-    for (const record of newest.slice(0, count).reverse()) await print(record);
+    await print(newest.slice(0, count).reverse());
   }
-  const wanted = { query, since: since ?? (fromTheStart ? 0 : undefined), cursor, signal };
-  for await (const record of client.followSearch(wanted)) await print(record);
+  const wanted = { ...matchesOf(context), since: since ?? (fromTheStart ? 0 : undefined), cursor, signal };
+  for await (const record of client.followSearch(wanted)) await print([record]);
 }
 
 /** Shows the progress meanwhile. Gives up if the search does not advance for --timeout, however long it takes in all. */
 async function* pagesOf(
-  query: string,
   limit: number,
   order: 'newest' | 'oldest',
-  { client, invocation, terminal }: CommandContext<SearchOptions>,
+  context: CommandContext<SearchOptions>,
 ): AsyncGenerator<SearchPage> {
-  const { since, until } = invocation.options;
+  const { client, invocation, terminal } = context;
+  const wanted = { ...matchesOf(context), limit, order, sort: invocation.options.sort };
   const stalled = new AbortController();
   const startMs = performance.now();
   let timer: NodeJS.Timeout | undefined;
@@ -173,19 +207,17 @@ async function* pagesOf(
   const signal = AbortSignal.any([terminal.signal, stalled.signal]);
   try {
     watch();
-    for await (const page of client.search({ query, since, until, limit, order, signal, onProgress })) {
+    for await (const page of client.search({ ...wanted, signal, onProgress })) {
       // A slow reader of the output is no stall.
       pause();
+      if (page.partial)
+        terminal.note(
+          'dlog: time ran out before all records were read, so matches may be missing; --since narrows the search',
+        );
       yield page;
       watch();
     }
   } finally {
     pause();
   }
-}
-
-function pointAt(query: string, position: unknown, { terminal }: CommandContext): void {
-  if (typeof position !== 'number') return;
-  terminal.note(`  ${query}`);
-  terminal.note(`  ${' '.repeat([...query.slice(0, position)].length)}^`);
 }

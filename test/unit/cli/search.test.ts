@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { parseArguments } from '../../../src/cli/arguments.ts';
 import { run } from '../../../src/cli/run.ts';
+import { LogClient } from '../../../src/client/index.ts';
 import { send, startApi, until } from '../../support/api.ts';
 import { KafkaLog } from '../../support/kafka-log.ts';
 
@@ -107,6 +108,93 @@ describe('dlog on a real log', () => {
     await until('the new match', () => ran.output.includes('5'));
     ran.ending.abort();
     assert.deepEqual([await ran.done, ran.output], [null, '2\n3\n5\n']);
+  });
+
+  describe('in an incident', () => {
+    const line = (n, name, msg, took) =>
+      JSON.stringify({ level: 30, time: NOON_MS + 1000 * n, name, msg, took });
+    const printed = async (command, ...args) => (await dlog([command, '--topic', 'inc-a', ...args])).output;
+    const onScreen = async (...args) =>
+      stripVTControlCharacters((await dlog([...args, '--topic', 'inc-a'], { isScreen: true })).output);
+    before(async () => {
+      for (const name of ['inc-a', 'inc-b']) await kafka.service.createTopic(name);
+      const web = ['a', 'hit', 'hit', 'b', 'c', 'hit', 'd', 'e', 'f', 'hit'].map((msg, n) =>
+        line(n, 'web', msg, `${n + 1}00ms`),
+      );
+      await append(
+        '/topics/inc-a/lines',
+        ...web.toSpliced(2, 0, line(1, 'db\u001b[2J', 'other', '2s')),
+        '\tat run',
+      );
+      await append('/topics/inc-b/lines', line(3, 'late', 'hit'));
+    });
+
+    it('-C prints each line of the source once, from top to bottom, with -- where lines are left out', async () => {
+      assert.equal(
+        await printed('search', 'hit', '-C', '1', '--format', '%o'),
+        '0\n1\n3\n4\n5\n6\n7\n--\n9\n10\n11\n',
+      );
+      assert.equal(await printed('search', 'other', '-B', '1', '--same', '', '--format', '%o'), '1\n2\n');
+      assert.match(
+        await onScreen('search', 'hit', '-n', '1', '-A', '1'),
+        /^> .* web {2}hit\n {2}2026.* {4}at run\n$/,
+      );
+      const rows = (await printed('search', 'hit', '-A', '1'))
+        .trim()
+        .split('\n')
+        .map((row) => JSON.parse(row));
+      assert.deepEqual(
+        rows.filter(({ context }) => context).map(({ offset }) => offset),
+        [4, 7, 11],
+      );
+    });
+
+    it('every --topic is searched, also by time', async () => {
+      for (const topics of [
+        ['--topic', 'inc-a', '--topic', 'inc-b'],
+        ['--topic', 'inc-*'],
+        ['--all-topics'],
+      ]) {
+        const { output } = await dlog(['search', 'hit', '--sort', 'time', ...topics]);
+        assert.deepEqual(output.match(/inc-./g), ['inc-a', 'inc-a', 'inc-b', 'inc-a', 'inc-a']);
+      }
+    });
+
+    it('--count prints a number for a pipe, and a histogram for a terminal', async () => {
+      assert.equal(await printed('search', 'hit', '--count'), '4\n');
+      assert.match(
+        await onScreen('search', 'hit', '-c'),
+        /^TIME +COUNT +INFO\n2026-01-31 12:00:01\S* +1 +1 +█+\n.*\ntotal +4\n$/s,
+      );
+    });
+
+    it('stats and fields print tables, without the control characters of a value', async () => {
+      assert.deepEqual(
+        (
+          await printed('stats', '--field', 'took', '--by', 'service', '--sort', 'p90', '--percentiles', '50')
+        ).split('\n'),
+        [
+          'service  COUNT  SUM   AVG    MIN    MAX  P50    P90',
+          'db·[2J   1      2s    2s     2s     2s   2s     2s',
+          'web      10     5.5s  550ms  100ms  1s   500ms  900ms',
+          '-        1      -     -      -      -    -      -',
+          '',
+        ],
+      );
+      assert.match(await onScreen('stats', 'service:web'), /\n10 +█ █/);
+      assert.match(await printed('stats', 'service:web', '--buckets', '2'), /12:00:00 +5\n.*12:00:05 +5\n$/);
+      assert.match(
+        await printed('fields'),
+        /\nservice +text +11 +2 +web \(10\), db·\[2J \(1\)\n.*\ntook +duration/s,
+      );
+    });
+
+    it('numbers that cover only a part fail the command', async (t) => {
+      const counts = { buckets: [], stepMs: 1, matches: 7, complete: false, searched: 10, total: 20 };
+      t.mock.method(LogClient.prototype, 'searchCounts', async () => counts);
+      const ran = start(['search', '--count']);
+      assert.match((await ran.done).message, /only the newest 10 of 20/);
+    });
   });
 
   it('tail -n with --since gives the last records, but none from before', async () => {

@@ -1,0 +1,310 @@
+// dlog stats, dlog fields and dlog search --count: numbers about the matches of a query, as tables. A terminal also gets bars.
+import { InvalidArgumentError } from 'commander';
+import type { SearchStats } from '../../client/index.ts';
+import { LEVELS, SEARCH_PARAMETERS, type SearchCounts, STATISTICS } from '../../contract/search.ts';
+import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
+import { grouped } from '../../lib/text.ts';
+import { type CommandContext, deadlineOf, type Given } from '../context.ts';
+import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
+import { CliError } from '../failures.ts';
+import { localTime } from '../found-text.ts';
+import { barOf, quantityText, sparkline } from '../numbers.ts';
+import { jsonLine, table } from '../output.ts';
+import {
+  checkTimes,
+  listOf,
+  type MatchOptions,
+  matchesOf,
+  pointingAtErrors,
+  withMatchOptions,
+} from './matching.ts';
+
+const HISTOGRAM_BUCKETS = 20;
+const SPARKLINE_BUCKETS = 32;
+const BAR_COLUMNS = 30;
+const VALUE_COLUMNS = 60;
+const FIELD_VALUE_COLUMNS = 24;
+const FIELD_SAMPLE = 10_000;
+/** The loggers' limit for groups times buckets. */
+const POINTS_MAX = 10_000;
+/** Of --timeout. The rest is for finding a logger and for its answer. */
+const COUNTING_SHARE = 0.8;
+
+type Sort = (typeof STATISTICS)[number] | `p${number}`;
+type Numbers = Omit<SearchStats['groups'][number], 'by' | 'buckets'>;
+
+function percent(text: string): number {
+  if (/^\d{1,3}(\.\d{1,4})?$/.test(text) && Number(text) <= 100) return Number(text);
+  throw new InvalidArgumentError('Expected percents such as 50,99.9.');
+}
+
+function sort(text: string): Sort {
+  if (/^p\d/.test(text)) return `p${percent(text.slice(1))}`;
+  const statistic = STATISTICS.find((one) => one === text);
+  if (statistic !== undefined) return statistic;
+  throw new InvalidArgumentError(`Expected ${STATISTICS.join(', ')} or a percentile such as p95.`);
+}
+
+const statsCommand = (dlog: Parent) =>
+  withMatchOptions(dlog.command('stats'))
+    .summary('count and measure the records that match a query')
+    .description(
+      'Counts the records that match a query, as for dlog search, in groups by their fields. With --field, also prints the sum, average, minimum, maximum and percentiles of a number, duration or size. On a terminal, a small histogram shows each group over time.',
+    )
+    .option('--by <field>', 'group by the values of this field; repeatable', listOf(notEmpty))
+    .option('--field <name>', 'the field to measure', notEmpty)
+    .option('--percentiles <list>', 'of that field (default: 50,95,99)', listOf(percent))
+    .option(
+      '--sort <statistic>',
+      'largest first by count, sum, avg, min, max, or a percentile such as p95 (default: count)',
+      sort,
+    )
+    .option(
+      '--limit <n>',
+      'print this many groups (default: 20)',
+      wholeNumber(1, SEARCH_PARAMETERS.groups.max),
+    )
+    .option(
+      '--buckets <n>',
+      'divide the time into at most this many buckets, and print a row for each',
+      wholeNumber(1, SEARCH_PARAMETERS.buckets.max),
+    )
+    .addHelpText(
+      'after',
+      examples(
+        "dlog stats 'level:error' --by service --since 1h",
+        "dlog stats 'service:checkout' --field duration --by route --sort p95",
+        'dlog stats --by status --buckets 12 --since 1h',
+      ),
+    );
+
+const fieldsCommand = (dlog: Parent) =>
+  withMatchOptions(dlog.command('fields'))
+    .summary('list the fields of records, with their most frequent values')
+    .description(
+      'Lists the fields of the newest 10,000 records that match a query, as for dlog search. For more values of one field, use dlog stats --by.',
+    )
+    .option('--all', 'look at all records that match')
+    .option(
+      '--limit <n>',
+      'print this many fields (default: 100)',
+      wholeNumber(1, SEARCH_PARAMETERS.fields.max),
+    )
+    .addHelpText('after', examples('dlog fields --all-topics --since 1h', "dlog fields 'level:error'"));
+
+type StatsOptions = OptionsOf<typeof statsCommand>;
+
+export function addStatsCommands(dlog: Parent): void {
+  runs(statsCommand(dlog), { act: pointingAtErrors(stats), roles: ['read'], check: checkStats });
+  runs(fieldsCommand(dlog), { act: pointingAtErrors(fields), roles: ['read'], check: checkTimes });
+}
+
+function checkStats(given: Given<StatsOptions>): string | null {
+  const {
+    field,
+    percentiles,
+    sort = 'count',
+    by = [],
+    limit = SEARCH_PARAMETERS.groups.default,
+    buckets = 1,
+  } = given.options;
+  if (field === undefined && (percentiles !== undefined || sort !== 'count'))
+    return '--percentiles, and a --sort other than count, need --field';
+  if (by.length > 5 || (percentiles?.length ?? 0) > 9)
+    return 'stats takes at most 5 fields in --by, and 9 percentiles';
+  if (by.length > 0 && limit * buckets > POINTS_MAX)
+    return `--limit times --buckets may be ${grouped(POINTS_MAX)} at most`;
+  return checkTimes(given);
+}
+
+const requestOf = (context: CommandContext<MatchOptions>) => ({
+  ...matchesOf(context),
+  timeoutMs: COUNTING_SHARE * context.invocation.timeoutMs,
+  signal: deadlineOf(context),
+});
+
+/** After the numbers were printed. A script must not take a part for the whole. */
+function requireComplete({
+  complete,
+  searched,
+  total,
+}: Pick<SearchCounts, 'complete' | 'searched' | 'total'>): void {
+  if (complete) return;
+  const message = `time ran out: the numbers cover only the newest ${grouped(searched)} of ${grouped(total)} records`;
+  throw new CliError('not-in-time', message, { hint: 'narrow the search with --since, --topic or a word' });
+}
+
+const cut = (text: string, columns: number): string =>
+  text.length > columns ? `${text.slice(0, columns - 1).toWellFormed()}…` : text;
+const bucketTime = (timeMs: number, stepMs: number): string =>
+  localTime(timeMs).slice(0, stepMs < 1000 ? undefined : -4);
+
+/** As grep -c for a pipe. A terminal gets the histogram above the number. */
+export async function count(context: CommandContext<MatchOptions>): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const counts = await client.searchCounts({ ...requestOf(context), buckets: HISTOGRAM_BUCKETS });
+  const { buckets, stepMs, matches } = counts;
+  if (invocation.json) terminal.out(jsonLine(counts));
+  else if (!terminal.isScreen || matches === 0) terminal.out(`${matches}\n`);
+  else {
+    const levels = LEVELS.filter((level) => buckets.some((bucket) => level in bucket.counts));
+    const sums = buckets.map((bucket) => Object.values(bucket.counts).reduce((sum, one) => sum + one, 0));
+    const rows = buckets.map((bucket, at) => [
+      bucketTime(bucket.time, stepMs),
+      ...[sums[at], ...levels.map((level) => bucket.counts[level])].map((one) => grouped(one ?? 0)),
+      barOf(sums[at] ?? 0, Math.max(...sums), BAR_COLUMNS),
+    ]);
+    terminal.out(
+      table([
+        ['TIME', 'COUNT', ...levels.map((level) => level.toUpperCase())],
+        ...rows,
+        ['total', grouped(matches)],
+      ]),
+    );
+  }
+  requireComplete(counts);
+}
+
+function statisticOf(numbers: Numbers, name: Sort): number | undefined {
+  const statistic = STATISTICS.find((one) => one === name);
+  return statistic === undefined ? numbers.percentiles?.[name.slice(1)] : numbers[statistic];
+}
+
+async function stats(context: CommandContext<StatsOptions>): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const {
+    by = [],
+    field,
+    sort = 'count',
+    limit = SEARCH_PARAMETERS.groups.default,
+    buckets,
+  } = invocation.options;
+  const percents = new Set([
+    ...(invocation.options.percentiles ?? [50, 95, 99]),
+    ...(sort[0] === 'p' ? [Number(sort.slice(1))] : []),
+  ]);
+  const percentiles = field === undefined ? undefined : [...percents].sort((a, b) => a - b);
+  const hasSparklines = terminal.isScreen && !invocation.json && limit * SPARKLINE_BUCKETS <= POINTS_MAX;
+  const timing = { buckets: buckets ?? (hasSparklines ? SPARKLINE_BUCKETS : undefined) };
+  const found = await client.searchStats({
+    ...requestOf(context),
+    by,
+    field,
+    percentiles,
+    sort,
+    limit,
+    ...timing,
+  });
+  if (invocation.json) terminal.out(jsonLine(found));
+  else {
+    const names: Sort[] =
+      percentiles === undefined
+        ? ['count']
+        : [...STATISTICS, ...percentiles.map((one) => `p${one}` as const)];
+    if (found.groups.length > 0)
+      terminal.out(table(statsRows(found, names, invocation.options, terminal.isScreen)));
+    for (const note of notesOf(found, field)) terminal.note(`dlog: ${note}`);
+  }
+  requireComplete(found);
+}
+
+/** A row for each group, or with --buckets for each of its buckets. The bars show what the groups are sorted by. */
+function statsRows(
+  found: SearchStats,
+  names: readonly Sort[],
+  options: StatsOptions,
+  isScreen: boolean,
+): string[][] {
+  const { groups, unit, stepMs = 0 } = found;
+  const { by = [], sort = 'count' } = options;
+  const heads = (...times: string[]): string[] => [
+    ...by,
+    ...times,
+    ...names.map((name) => name.toUpperCase()),
+  ];
+  const valuesOf = (group: SearchStats['groups'][number]): string[] =>
+    group.by.map((value) => (value === null ? '-' : cut(value || '""', VALUE_COLUMNS)));
+  const cellsOf = (numbers: Numbers): string[] =>
+    names.map((name) => {
+      const value = statisticOf(numbers, name);
+      return value === undefined ? '-' : quantityText(value, name === 'count' ? null : unit);
+    });
+  const heightOf = (numbers: Numbers): number | undefined =>
+    numbers.count > 0 ? statisticOf(numbers, sort) : undefined;
+  const all = groups.flatMap(({ buckets = [] }) => buckets);
+  const max = all.reduce((most, bucket) => Math.max(most, heightOf(bucket) ?? 0), 0);
+  if (options.buckets !== undefined) {
+    const barFor = (bucket: Numbers): string =>
+      isScreen ? barOf(Math.max(0, heightOf(bucket) ?? 0), max, BAR_COLUMNS) : '';
+    const rows = groups.flatMap((group) =>
+      (group.buckets ?? []).map((bucket) => [
+        ...valuesOf(group),
+        bucketTime(bucket.time, stepMs),
+        ...cellsOf(bucket),
+        barFor(bucket),
+      ]),
+    );
+    return [heads('TIME'), ...rows];
+  }
+  const trend =
+    all[0] === undefined
+      ? []
+      : [`${sort.toUpperCase()} PER ${quantityText(stepMs, 'ms')} FROM ${bucketTime(all[0].time, stepMs)}`];
+  return [
+    [...heads(), ...trend],
+    ...groups.map((group) => [
+      ...valuesOf(group),
+      ...cellsOf(group),
+      sparkline(group.buckets?.map(heightOf) ?? [], max),
+    ]),
+  ];
+}
+
+function notesOf(
+  { groups, groupCount, exact, percentileError }: SearchStats,
+  field: string | undefined,
+): string[] {
+  const unmeasured = groups.reduce(
+    (sum, { count, measured = count }) => sum + Math.max(0, count - measured),
+    0,
+  );
+  return [
+    groups.length === 0 && 'nothing matches',
+    groupCount > groups.length &&
+      `these are ${grouped(groups.length)} of ${grouped(groupCount)}${exact ? '' : ' or more'} groups; --limit prints more`,
+    unmeasured > 0 && `${grouped(unmeasured)} of these records have no ${field} that could be measured`,
+    !exact && 'there are too many different values, so counts may be too low',
+    percentileError > 0 &&
+      `percentiles are within ${quantityText(100 * percentileError, null)} % of the exact ones`,
+  ].filter((note) => note !== false);
+}
+
+async function fields(context: CommandContext<OptionsOf<typeof fieldsCommand>>): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const { all, limit } = invocation.options;
+  const found = await client.searchFields({
+    ...requestOf(context),
+    limit,
+    values: 3,
+    sample: all ? undefined : FIELD_SAMPLE,
+  });
+  const isSample = !all && !found.complete && found.matches === FIELD_SAMPLE;
+  if (invocation.json) terminal.out(jsonLine(found));
+  else if (found.matches === 0) terminal.note('dlog: nothing matches');
+  else {
+    const rows = found.fields.map(({ name, type, count, distinct, exact, values }) => [
+      cut(name, VALUE_COLUMNS),
+      type,
+      grouped(count),
+      grouped(distinct) + (exact ? '' : '+'),
+      values.map((one) => `${cut(one.value, FIELD_VALUE_COLUMNS)} (${grouped(one.count)})`).join(', '),
+    ]);
+    terminal.out(table([['FIELD', 'TYPE', 'RECORDS', 'VALUES', 'MOST FREQUENT'], ...rows]));
+    if (isSample)
+      terminal.note(
+        `dlog: these are the fields of the newest ${grouped(FIELD_SAMPLE)} matches; --all looks at all`,
+      );
+    if (!found.exact) terminal.note('dlog: there are too many different names, so rare fields are left out');
+  }
+  if (!isSample) requireComplete(found);
+}

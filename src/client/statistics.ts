@@ -1,0 +1,96 @@
+// Numbers about the matches of a query. Each is one request, which any logger answers.
+import type { SearchCounts, SearchFields, SearchStats, SearchValues } from '../contract/search.ts';
+import { flag, whole } from '../lib/shapes.ts';
+import { objectOf } from './answers.ts';
+import type { Call } from './attempt.ts';
+import type { Connection } from './connection.ts';
+import { type MatchOptions, PROGRESS, pathOf, SEARCH_MS } from './search.ts';
+
+interface TallyOptions extends MatchOptions {
+  /** After this, the answer covers only the newest records, and is not `complete`. 30 s by default and at most. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export interface CountsOptions extends TallyOptions {
+  /** At most; 60 by default. */
+  readonly buckets?: number | undefined;
+  /** Counts by the values of this field instead of by level. */
+  readonly by?: string | undefined;
+  /** Of those values; 10 by default. */
+  readonly limit?: number | undefined;
+}
+
+export interface ValuesOptions extends TallyOptions {
+  /** 10 by default. */
+  readonly limit?: number | undefined;
+}
+
+export interface StatsOptions extends TallyOptions {
+  /** The fields to group by. */
+  readonly by?: readonly string[] | undefined;
+  /** The field to measure. */
+  readonly field?: string | undefined;
+  /** 50, 95 and 99 by default. */
+  readonly percentiles?: readonly number[] | undefined;
+  /** The largest groups by this come first; `count` by default. */
+  readonly sort?: 'count' | 'sum' | 'avg' | 'min' | 'max' | `p${number}` | undefined;
+  /** Of groups; 20 by default. */
+  readonly limit?: number | undefined;
+  /** Also divides each group into at most so many buckets of time. */
+  readonly buckets?: number | undefined;
+}
+
+export interface FieldsOptions extends TallyOptions {
+  /** Of fields; 100 by default. */
+  readonly limit?: number | undefined;
+  /** Of each field; 5 by default. */
+  readonly values?: number | undefined;
+  /** Looks at only so many of the newest matches. */
+  readonly sample?: number | undefined;
+}
+
+/** The list that each answer must have. */
+const LISTS = { counts: 'buckets', values: 'values', stats: 'groups', fields: 'fields' } as const;
+/** Fits the loggers' limit of 10,000 values, if they are all control characters. */
+const MAX_TALLY_BYTES = 20 * 1024 * 1024;
+
+async function tally<Result>(
+  connection: Connection,
+  kind: keyof typeof LISTS,
+  options: TallyOptions,
+  more: object,
+): Promise<Result> {
+  const { topicPath, requestTimeoutMs } = connection.settings;
+  const shape = { ...PROGRESS, matches: whole, complete: flag, [LISTS[kind]]: Array.isArray };
+  const timeout =
+    options.timeoutMs === undefined ? undefined : Math.ceil(Math.min(options.timeoutMs, SEARCH_MS));
+  const call: Call<Result> = {
+    method: 'GET',
+    path: pathOf(topicPath, `/search/${kind}`, options, { ...more, timeout }),
+    timeoutMs: SEARCH_MS + requestTimeoutMs,
+    consume: (response) => objectOf(response, shape as object, MAX_TALLY_BYTES),
+  };
+  return (await connection.exchange(call, { signal: options.signal, leaderOnly: false, repeatable: true }))
+    .value;
+}
+
+export function countMatches(connection: Connection, options: CountsOptions): Promise<SearchCounts> {
+  const { buckets, by, limit } = options;
+  return tally(connection, 'counts', options, { buckets, by, limit: by === undefined ? undefined : limit });
+}
+
+export const frequentValues = (
+  connection: Connection,
+  field: string,
+  options: ValuesOptions,
+): Promise<SearchValues> => tally(connection, 'values', options, { field, limit: options.limit });
+
+export function statsOf(connection: Connection, options: StatsOptions): Promise<SearchStats> {
+  const { by, field, percentiles, sort, limit, buckets } = options;
+  return tally(connection, 'stats', options, { by, field, percentiles, sort, limit, buckets });
+}
+
+export function fieldsOf(connection: Connection, options: FieldsOptions): Promise<SearchFields> {
+  const { limit, values, sample } = options;
+  return tally(connection, 'fields', options, { limit, values, sample });
+}
