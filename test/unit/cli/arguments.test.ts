@@ -219,7 +219,7 @@ test('a usage error suggests similar words and the help', () => {
     }
     return null;
   };
-  assert.equal(hintOf('stauts'), 'Did you mean status? Or see dlog --help');
+  assert.equal(hintOf('stauts'), 'Did you mean one of stats, status? Or see dlog --help');
   assert.equal(hintOf('status --jsno'), 'Did you mean --json? Or see dlog status --help');
   assert.equal(hintOf('frobnicate'), 'see dlog --help');
   assert.equal(hintOf('tail --from x'), 'see dlog tail --help');
