@@ -35,6 +35,8 @@ export interface BucketParts {
   readonly wantedBelow?: () => number;
   /** True if a majority of the members has this logger's URL and endpoint. */
   readonly isSharedStore: () => boolean;
+  /** True if a majority of the members has a bucket. */
+  readonly isWanted: () => boolean;
   readonly defaultTopic: () => string;
   readonly clock: Pick<Clock, 'now' | 'after'>;
   /** At least 12 random hexadecimal digits. */

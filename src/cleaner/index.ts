@@ -9,4 +9,5 @@ export {
   type MemberSettings,
   type Retention,
   sharesStore,
+  takesBucket,
 } from './policy.ts';

@@ -2,7 +2,7 @@
 //   1. `agreedRetention`: the log's retention, from the settings of all members. No single logger can shorten it.
 //   2. `limitsOf`: how much of a topic stays readable. expiry.ts and saved-expiry.ts find the offsets, and raise the starts.
 //   3. `dueOf`: which segments the log's retention is done with. They cost a topic without limits its records, unless there is a bucket.
-//   4. `leavesBucket`: whether the records that only the bucket has are given up.
+//   4. `takesBucket`, `leavesBucket`: whether the log has a bucket. Leaving gives up the records that only the bucket has.
 // Compaction (compactor.ts) removes only what a later record with the same key replaces.
 
 import {
@@ -72,6 +72,11 @@ export function agreedRetention(
     historyMs: agreed(({ historyMs }) => historyMs),
   };
 }
+
+/** Records then leave every volume, so this takes a majority. An older logger cannot say, and would take its bucket alone. */
+export const takesBucket = (members: readonly MemberSettings[]): boolean =>
+  members.filter((member) => member === 'older' || (member !== 'unheard' && member.bucket === 'set'))
+    .length >= majorityOf(members.length);
 
 /** It takes every member, because nothing brings those records back. */
 export const leavesBucket = (members: readonly MemberSettings[]): boolean =>

@@ -10,6 +10,7 @@ import {
   type MemberSettings,
   type Retention,
   sharesStore,
+  takesBucket,
 } from '../cleaner/index.ts';
 import { LoggerError, messageOf } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -30,11 +31,19 @@ export interface StorageParts extends Pick<AppendsParts, 'formatObstacle' | 'lim
   readonly sizes?: CleanerSizes;
 }
 
+const VARIABLES: Readonly<Record<keyof Retention, string>> = {
+  maxBytes: 'DLOG_RETENTION_BYTES',
+  maxAgeMs: 'DLOG_RETENTION_MS',
+  bucketAgeMs: 'DLOG_BUCKET_RETENTION_MS',
+  historyMs: 'DLOG_BUCKET_HISTORY_MS',
+};
+
 export class Storage {
   readonly #parts: StorageParts;
   readonly runner: Runner;
   readonly appends: Appends;
   readonly cleaner: Cleaner;
+  #explained = '';
 
   constructor(parts: StorageParts, ending: AbortSignal) {
     const { log, replicated, clock, report, sizes = DEFAULT_SIZES } = parts;
@@ -60,7 +69,7 @@ export class Storage {
   /** What a bucket needs of the rest of the storage. */
   get bucketParts(): Pick<
     BucketParts,
-    'log' | 'replicated' | 'clock' | 'command' | 'historyMs' | 'isSharedStore'
+    'log' | 'replicated' | 'clock' | 'command' | 'historyMs' | 'isSharedStore' | 'isWanted'
   > {
     const { log, replicated, clock, own, members } = this.#parts;
     const command: BucketParts['command'] = (...commands) => this.appends.command(...commands);
@@ -70,6 +79,7 @@ export class Storage {
       clock,
       command,
       historyMs: () => this.retention().historyMs,
+      isWanted: () => takesBucket(members()),
       isSharedStore: () => sharesStore(own, members()),
     };
   }
@@ -90,7 +100,26 @@ export class Storage {
       { name: 'Reclaiming space', everyMs, work: () => cleaner.reclaim(retention()) },
       { name: 'Compaction', everyMs, work: () => cleaner.compact(retention()) },
       { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
+      { name: 'Comparing the retention', everyMs, work: async () => this.#explain() },
     ];
+  }
+
+  /** Warns once if this logger's settings are not those in force. */
+  #explain(): void {
+    const { log, own, members, report } = this.#parts;
+    const hasBucket = log.tables.committed.bucket !== null;
+    const isSettled =
+      members().length > 0 && !members().includes('unheard') && hasBucket === (own.bucket === 'set');
+    if (!isSettled) return;
+    const agreed = this.retention();
+    const names = (Object.keys(VARIABLES) as (keyof Retention)[]).slice(0, hasBucket ? undefined : 2);
+    const text = names
+      .filter((name) => agreed[name] !== own[name])
+      .map((name) => `${VARIABLES[name]} is ${own[name]} here, but ${agreed[name]} is in force`)
+      .join('; ');
+    if (text !== '' && text !== this.#explained)
+      report('warn', `${text}: a limit counts once a majority of the members has it`);
+    this.#explained = text;
   }
 
   /** Gives up the records that only the bucket has. Its objects stay. */

@@ -5,6 +5,7 @@
 import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
+import { KEEPING_MUTANTS } from './keeping.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { SERVICE_MUTANTS } from './service.ts';
@@ -367,6 +368,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...SERVICE_MUTANTS,
   ...BUCKET_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...KEEPING_MUTANTS,
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...CLEANER_MUTANTS,

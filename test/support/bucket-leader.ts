@@ -36,6 +36,7 @@ export async function leaderIn(
     settings: { url, cluster: 'c', backupMs: 1000, backupBytes: Infinity },
     historyMs: () => 1000,
     isSharedStore: () => true,
+    isWanted: () => true,
     stores,
     log,
     replicated: {

@@ -1,6 +1,7 @@
 // Real loggers with a real S3 server. The tests are one story, each continuing where the last one ended.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { s3Stores } from '../../../src/bucket/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -241,6 +242,27 @@ step(
 
 const ALL = RECORDS + 12 * BATCH;
 
+step('one logger that leads with short limits and without the bucket deletes nothing', async () => {
+  const leader = await saved(first);
+  const [odd] = first.others(leader);
+  await odd.kill();
+  odd.start(undefined, { DLOG_BUCKET_URL: 'off', DLOG_BUCKET_RETENTION_MS: '1', DLOG_RETENTION_MS: '1' });
+  await eventually('it leads', async () => {
+    const now = await first.inSync();
+    return now === odd || void (await call(now, 'POST', '/leader/transfer', { to: odd.id }));
+  });
+  assert.match(
+    (await warning(odd, 'bucket-unusable')).message,
+    /only when DLOG_BUCKET_URL is off on all members/,
+  );
+  // The leader's jobs run every second.
+  await sleep(2500);
+  await odd.kill();
+  odd.start();
+  await saved(first);
+  await readAll(odd, ALL);
+});
+
 step('dlog exports a topic without a logger, as the API shows it', async () => {
   const leader = await saved(first);
   const rows = await readAll(leader, ALL);
@@ -328,6 +350,29 @@ step('a log that leaves its bucket begins with what the volumes have', async () 
   const { status, lines } = await call(leader, 'GET', '/log?offset=0');
   assert.deepEqual([status, lines[0].first], [410, ALL + BATCH]);
 });
+
+step(
+  'after the bucket was emptied while all loggers were down, they upload their volumes again',
+  async () => {
+    await stop(latest);
+    const emptied = s3.newUrl();
+    const loggers = await start(
+      settings({ DLOG_BUCKET_URL: emptied, DLOG_RETENTION_BYTES: String(100 * MiB) }),
+    );
+    for (const batch of [0, 1]) await append(loggers, batch);
+    await saved(loggers);
+    await stop(loggers);
+    const store = s3Stores(new AbortController().signal)(`s3://${BUCKET}`);
+    for (const key of await s3.keys(emptied)) await store.remove(key);
+    for (const logger of loggers.all.slice(1)) logger.start();
+    await warning(await leaderOf(loggers), 'bucket-damaged');
+    await eventually('there is a backup', async () =>
+      (await s3.keys(emptied)).some((key) => key.includes('/backups/')),
+    );
+    await stop(loggers);
+    assert.equal((await dlog('bucket', 'export', emptied)).output.trim().split('\n').length, 2 * BATCH);
+  },
+);
 
 /** The first log's epochs are the lowest. */
 const byStamp = (a: string, b: string) => (a.split('/').at(-1) < b.split('/').at(-1) ? -1 : 1);

@@ -10,6 +10,7 @@ import {
   listBackups,
   newestBackups,
 } from '../../../src/bucket/index.ts';
+import { copyKeyOf } from '../../../src/bucket/keys.ts';
 import { hasRival } from '../../../src/bucket/rivals.ts';
 import { leaderIn, URL } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
@@ -99,14 +100,17 @@ test('a backup of 0.3.0 replaces the logs that stopped before the day of its fol
 test('a damaged backup gives way to the one before it, and never to an empty log', async () => {
   const bucket = new MemoryBucket();
   const { keys } = await logIn(bucket, [2000, 3000]);
-  bucket.objects.get(`${URL}/${keys[1]}`)[30] ^= 1;
+  const spoil = (key) => {
+    for (const copy of [key, copyKeyOf(key)]) bucket.objects.get(`${URL}/${copy}`)[30] ^= 1;
+  };
+  spoil(keys[1]);
   const { backup, damage } = await findHeir(bucket.stores, URL, 'c');
   await assert.rejects(findBackup(bucket.stores, URL), {
     message: new RegExp(`intact backup is .*${keys[0]}`),
   });
   assert.equal(backup.key, keys[0]);
   assert.ok(damage.message.includes(keys[1]));
-  bucket.objects.get(`${URL}/${keys[0]}`)[30] ^= 1;
+  spoil(keys[0]);
   await assert.rejects(heirIn(bucket), { code: 'bucket-damaged' });
 });
 

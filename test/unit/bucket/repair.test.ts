@@ -197,6 +197,17 @@ test('a logger whose bucket may be another one than that of the others does not 
   assert.deepEqual([saved.memory.objects.size, saved.floor()], [0, 0]);
 });
 
+test('a logger that alone has a bucket does not give it to the log', async () => {
+  const memory = new MemoryBucket();
+  const { log, parts } = await leaderIn(memory, { takesFolder: false });
+  const jobs = [];
+  new Bucket({ ...parts, isWanted: () => false }, AbortSignal.abort()).start({
+    start: (job) => jobs.push(job),
+  });
+  await assert.rejects(Promise.all(jobs.map(({ work }) => work())), /a majority of the members/);
+  assert.equal(log.tables.atEnd.bucket, null);
+});
+
 test('whatever the settings and sizes, a reader accepts what the saver has written', async () => {
   const sizes = fc.array(fc.constantFrom(1, 260_000, 1_100_000), { minLength: 1, maxLength: 6 });
   const settings = fc.record({

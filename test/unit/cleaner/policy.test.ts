@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { agreedRetention, leavesBucket, limitsOf } from '../../../src/cleaner/policy.ts';
+import {
+  agreedRetention,
+  leavesBucket,
+  limitsOf,
+  sharesStore,
+  takesBucket,
+} from '../../../src/cleaner/policy.ts';
 import { settingsOf } from '../../../src/log/index.ts';
 
 const USUAL = { maxBytes: 900, maxAgeMs: 800, bucketAgeMs: 700, historyMs: 600 };
@@ -31,6 +37,23 @@ describe('the retention in force', () => {
         expected,
       );
     });
+});
+
+test('taking a bucket needs a majority', () => {
+  assert.deepEqual(
+    [
+      [set, set, 'unheard'],
+      [set, 'older', usual],
+      [set, usual, 'unheard'],
+    ].map(takesBucket),
+    [true, true, false],
+  );
+});
+
+test('a store is shared if a majority has its URL and endpoint', () => {
+  const [one, other] = ['one', 'other'].map((store) => ({ ...set, store }));
+  assert.equal(sharesStore(one, [one, one, 'unheard']), true);
+  assert.equal(sharesStore(one, [one, other, 'older']), false);
 });
 
 test('leaving the bucket takes every member', () => {

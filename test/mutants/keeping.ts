@@ -1,0 +1,108 @@
+// Faults in what is kept, in the repair of the bucket, and in what the bucket costs.
+import type { Command, SourceMutant } from './table.ts';
+
+const POLICY = 'src/cleaner/policy.ts';
+const BUCKET = 'src/bucket/bucket.ts';
+const SAVER = 'src/bucket/saver.ts';
+const STAND_IN = 'src/bucket/stand-in.ts';
+const COMPACTOR = 'src/cleaner/compactor.ts';
+
+const policy: Command = { tests: ['test/unit/cleaner/policy.test.ts'] };
+const repair: Command = { tests: ['test/unit/bucket/repair.test.ts'] };
+const cost: Command = { tests: ['test/unit/bucket/cost.test.ts'] };
+
+const FAULTS: Readonly<Record<string, readonly [file: string, find: string, replace: string, by: Command]>> =
+  {
+    'the shortest retention of any member counts': [POLICY, '[majorityOf(wishes.length) - 1]', '[0]', policy],
+    'a member that is down agrees to anything': [
+      POLICY,
+      "member === 'older' && log.isTight",
+      "typeof member === 'string'",
+      policy,
+    ],
+    'one member leaves the bucket for all': [POLICY, 'members.every(', 'members.some(', policy],
+    'limits for the volume apply before the log has its bucket': [
+      POLICY,
+      ' && !log.hasBucket',
+      ' && false',
+      policy,
+    ],
+    'one member gives the log a bucket': [BUCKET, '!this.#parts.isWanted()', 'false', repair],
+    'segments go without a look at the bucket': [
+      'src/bucket/repair.ts',
+      'objects.confirm(bytes)',
+      'bytes',
+      repair,
+    ],
+    'segments go although their object is known to be damaged': [
+      'src/bucket/repair.ts',
+      'if (this.#known.has(key)) throw',
+      'if (false) throw',
+      repair,
+    ],
+    'segments go beside damage if space is short': [
+      'src/cleaner/reclaim.ts',
+      "error.code === 'bucket-unavailable'",
+      'true',
+      repair,
+    ],
+    'a deleted bucket counts as an outage': [BUCKET, 'isBucketGone(error)', 'false', repair],
+    'a backup keeps naming a lost object that the volume has': [
+      SAVER,
+      '    this.#isRedoing = true;\n',
+      '',
+      repair,
+    ],
+    'a backup is not read before it is written': [
+      'src/bucket/backup.ts',
+      'await decodeBackup(store, backup.key, bytes)',
+      'await Promise.resolve()',
+      repair,
+    ],
+    'the reader refuses the largest batch': [
+      'src/bucket/extents.ts',
+      'size <= BATCH_MAX_SIZE_BYTES',
+      'size <= 2 ** 26',
+      repair,
+    ],
+    'an earlier backup is continued beyond the volume': [
+      SAVER,
+      ' && earlier.offset >= cut.first',
+      '',
+      repair,
+    ],
+    'an earlier backup stands in for a compacted partition': [STAND_IN, 'gapsBelow <= start', 'true', repair],
+    'a logger with another store begins anew there': [SAVER, ' && !isSharedStore()', ' && false', repair],
+    'the sweep deletes a lost backup that was put back': [
+      'src/bucket/sweep.ts',
+      ' && !head.lost?.includes(key)',
+      '',
+      repair,
+    ],
+    'expiry downloads a block of which nothing is due': [
+      'src/bucket/reader.ts',
+      '?.firstMs ?? 0',
+      '?.depth ?? 0',
+      cost,
+    ],
+    'compaction does not wait for the uploads': [
+      COMPACTOR,
+      ' && log.bytesFrom(bucket.savedBelow) < unsavedMaxBytes',
+      '',
+      cost,
+    ],
+    'compaction takes the space of appends': [COMPACTOR, 'return !log.isTight && ', 'return ', cost],
+    'compaction writes what has not changed': [
+      'src/cleaner/packer.ts',
+      'order.thin && isSame',
+      'false',
+      cost,
+    ],
+  };
+
+export const KEEPING_MUTANTS: Readonly<Record<string, SourceMutant>> = Object.fromEntries(
+  Object.entries(FAULTS).map(([name, [file, find, replace, killedBy]]) => [
+    name,
+    { file, find, replace, killedBy },
+  ]),
+);
