@@ -7,7 +7,13 @@ import { build } from 'esbuild';
 const [outdir = 'dist'] = process.argv.slice(2);
 
 /** Files for browsers, which the API serves from their packages. */
-const ASSETS = ['uplot/dist/uPlot.esm.js', 'uplot/dist/uPlot.min.css', '@fastify/swagger-ui/static'];
+const ASSETS = [
+  'uplot/dist/uPlot.esm.js',
+  'uplot/dist/uPlot.min.css',
+  'eventsource-parser/package.json',
+  'eventsource-parser/dist',
+  '@fastify/swagger-ui/static',
+];
 
 // Chunks have a hash in their names, so old ones would stay.
 for (const part of ['chunks', 'page', 'node_modules', 'licenses'])

@@ -26,11 +26,11 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   // The tools use a logger from outside, so they stand below everything that it is made of.
   { verify: ['index.ts'] },
   { load: ['index.ts'] },
-  { client: ['index.ts', 'internal.ts'] },
+  { client: ['index.ts', 'internal.ts'], page: [] },
   { contract: ['*'], 'config.ts': [] },
   { batch: ['*'] },
   { lib: ['*'] },
-  { 'errors.ts': [], 'limits.ts': [], 'engine.ts': [], 'version.ts': [], page: [] },
+  { 'errors.ts': [], 'limits.ts': [], 'engine.ts': [], 'version.ts': [] },
 ];
 
 /** Inside src/log, a folder imports only later ones. Its top files come first, except for these two, which all may import. */

@@ -1,19 +1,26 @@
 // The status page: `/` and its files below /page/. They contain no data of this logger and need no token; the page reads its data from the
 // API. File names have no hash, so browsers check each time whether their copy is current.
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import files from '@fastify/static';
+import files, { type FastifyStaticOptions } from '@fastify/static';
 import type { FastifyInstance } from 'fastify';
 import type { Operation } from './openapi.ts';
 
 const PAGE = fileURLToPath(new URL('../page/', import.meta.url));
-/** The chart library, from its package. */
-const CHARTS = dirname(fileURLToPath(import.meta.resolve('uplot/dist/uPlot.esm.js')));
+/** The page's libraries come from their packages. The import map in index.html has their addresses. */
+const folderOf = (module: string): string => dirname(fileURLToPath(import.meta.resolve(module)));
+const CHARTS = folderOf('uplot/dist/uPlot.esm.js');
+const EVENT_PARSER = folderOf('eventsource-parser');
 
-/** Everything must come from this logger: no inline script or style, no other origin, no embedding in a frame. */
+/** Browsers take an import map only inline, so the policy names it by its hash. */
+const [, IMPORT_MAP = ''] = /"importmap">([^<]*)/.exec(readFileSync(`${PAGE}index.html`, 'utf8')) ?? [];
+
+/** Everything must come from this logger: no other inline script, no inline style, no other origin, no embedding in a frame. */
 const CONTENT_POLICY = [
   "default-src 'none'",
-  "script-src 'self'",
+  `script-src 'self' 'sha256-${createHash('sha256').update(IMPORT_MAP).digest('base64')}'`,
   "style-src 'self'",
   "connect-src 'self'",
   "img-src 'self'",
@@ -34,6 +41,13 @@ const HEADERS = {
   'permissions-policy': 'camera=(), microphone=(), geolocation=()',
 };
 
+const SERVING = {
+  dotfiles: 'ignore',
+  index: false,
+  cacheControl: false,
+  setHeaders: (reply) => void reply.header('cache-control', 'no-cache'),
+} satisfies Partial<FastifyStaticOptions>;
+
 export function pageRoutes(app: FastifyInstance): void {
   // In a separate context, since the page at /docs uses the same plugin for its files.
   app.register(async (page) => {
@@ -41,14 +55,18 @@ export function pageRoutes(app: FastifyInstance): void {
       reply.headers(HEADERS);
     });
     await page.register(files, {
+      ...SERVING,
       root: [PAGE, CHARTS],
       prefix: '/page/',
       // The page itself is served at `/` only.
       allowedPath: (path, _root, { routeOptions }) => FILES.test(path) || routeOptions.url === '/',
-      dotfiles: 'ignore',
-      index: false,
-      cacheControl: false,
-      setHeaders: (reply) => void reply.header('cache-control', 'no-cache'),
+    });
+    await page.register(files, {
+      ...SERVING,
+      root: EVENT_PARSER,
+      prefix: '/page/eventsource-parser/',
+      allowedPath: (path) => /^\/[a-z]+\.js$/.test(path),
+      decorateReply: false,
     });
     page.get('/', { config: { operation: HOME } }, async (_request, reply) => {
       await reply.sendFile('index.html', PAGE);

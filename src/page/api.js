@@ -1,27 +1,39 @@
 // Calls the API of the logger that served this page. Paths are relative, so the page also works below the path of a proxy. A token, if one
 // is needed, is kept in this tab only.
 
+/** @import { ROW } from '../contract/index.ts' */
+/** @typedef {import('../contract/schema.ts').ValueOf<typeof ROW>} Row */
+
 const TOKEN = 'distributed-logger-token';
 const TIMEOUT_MS = 4000;
 
+/** @typedef {{ code?: string, title?: string, detail?: string, position?: number }} Problem */
+/** @typedef {{ topic: string | null, partition: number, offset: number }} Place `topic` is null for the default one. */
+
 /** An error that the API answered. */
 export class Refused extends Error {
+  /** @param {number} status @param {Problem | null} problem */
   constructor(status, problem) {
     super(String(problem?.detail ?? problem?.title ?? `HTTP ${status ?? 'without a status'}`));
     this.status = status;
     this.code = problem?.code ?? null;
     /** With invalid-query: the index of the wrong character. */
-    this.position = Number.isSafeInteger(problem?.position) ? problem.position : null;
+    this.position = Number.isSafeInteger(problem?.position) ? Number(problem?.position) : null;
   }
 }
 
+/** @param {unknown} error */
+export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+
+/** @type {(reason: string) => void} */
 let onTokenWanted = () => {};
-/** `wanted` is called with a sentence when the API needs a token or rejects this one. */
+/** `wanted` is called with a sentence when the API needs a token or rejects this one. @param {(reason: string) => void} wanted */
 export function whenTokenWanted(wanted) {
   onTokenWanted = wanted;
 }
 
 export const token = () => sessionStorage.getItem(TOKEN);
+/** @param {string} value */
 export function useToken(value) {
   if (value === '') sessionStorage.removeItem(TOKEN);
   else sessionStorage.setItem(TOKEN, value);
@@ -31,9 +43,9 @@ let clockAheadMs = 0;
 /** The logger's clock, by which its times are shown. This browser's may be wrong. */
 export const loggerNow = () => Date.now() + clockAheadMs;
 
-/** `Date` has whole seconds, so smaller differences mean nothing. */
+/** `Date` has whole seconds, so smaller differences mean nothing. @param {string | null} date */
 function compareClocks(date) {
-  const aheadMs = Date.parse(date) + 500 - Date.now();
+  const aheadMs = Date.parse(date ?? '') + 500 - Date.now();
   if (Math.abs(aheadMs - clockAheadMs) > 1500) clockAheadMs = aheadMs;
 }
 
@@ -52,10 +64,12 @@ export async function call(path, options = {}) {
   throw new Refused(response.status, problem);
 }
 
+/** The caller names the type, from the contract. @param {string} path */
 export async function getJson(path) {
   return (await call(path, { signal: AbortSignal.timeout(TIMEOUT_MS) })).json();
 }
 
+/** @param {string | null} to @returns {Promise<{ epoch: number, to: string }>} */
 export async function transferTo(to) {
   const headers = { 'content-type': 'application/json' };
   const body = JSON.stringify({ to });
@@ -65,7 +79,7 @@ export async function transferTo(to) {
 
 /**
  * The committed record at `offset`, or the next one that compaction has left; null if there is none yet.
- * @param {{ topic: string | null, partition: number, offset: number }} place `topic` is null for the default one.
+ * @param {Place} place @returns {Promise<Row | null>}
  */
 export async function readRecord({ topic, partition, offset }) {
   const log = topic === null ? 'api/v1/log' : `api/v1/topics/${topic}/log`;

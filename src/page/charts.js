@@ -1,8 +1,36 @@
 // Five small charts of the last ten minutes, with one time axis and one crosshair. Their latest and highest values are also shown as
 // text, which screen readers read instead of the picture.
+import uPlot from 'uplot';
 import { loggerNow } from './api.js';
-import { byId, bytes, clock, count, element, milliseconds, rate, say } from './format.js';
-import uPlot from './uPlot.esm.js';
+import { byId, element, say } from './dom.js';
+import { bytes, clock, count, milliseconds, rate, zone } from './format.js';
+
+/** @import { StatsSample } from '../contract/index.ts' */
+
+/** @typedef {Pick<StatsSample, 'time' | 'epoch' | 'lag'> & Partial<StatsSample>} Sample One in a gap has no values. */
+/** @typedef {{ label: string, words?: string, value: (sample: Sample) => number | null | undefined }} Series */
+/** @typedef {(number | null)[]} Values */
+/**
+ * @typedef {object} Chart
+ * @property {string} name
+ * @property {(value: number) => string} format
+ * @property {(samples: readonly Sample[]) => Series[]} series
+ * @property {string} [empty] Shown instead of a missing value.
+ * @property {boolean} [isOfLeader] Followers have no values.
+ * @property {number[]} [incrs] The steps that the vertical axis may take.
+ * @property {number} [least] The vertical axis reaches at least this value.
+ */
+/**
+ * @typedef {object} Drawn
+ * @property {Chart} chart
+ * @property {HTMLElement} figure
+ * @property {HTMLElement} caption
+ * @property {HTMLElement} plot
+ * @property {uPlot | null} uplot
+ * @property {string} labels Those of the series that `uplot` was made for.
+ * @property {Series[]} series
+ * @property {Values[]} values
+ */
 
 const WINDOW_SECONDS = 600;
 /** Samples that are further apart have a gap between them: the logger was away. */
@@ -15,6 +43,7 @@ const WHOLE_STEPS = Array.from({ length: 13 }, (_, power) =>
 const WHOLE_MINUTES = [60, 120, 300, 600];
 const DASHES = [[], [5, 4], [2, 3], [8, 3, 2, 3]];
 
+/** @type {Chart[]} */
 const CHARTS = [
   {
     name: 'Records committed',
@@ -51,13 +80,15 @@ const CHARTS = [
   },
 ];
 
+/** @param {'append' | 'fsync'} name @returns {Series[]} */
 const quantiles = (name) => [
   { label: 'p50', words: 'median', value: (sample) => sample[name]?.p50Ms ?? null },
   { label: 'p99', words: '99th percentile', value: (sample) => sample[name]?.p99Ms ?? null },
 ];
 
-/** What the charts draw: the samples, with an empty one in each gap. */
+/** What the charts draw: the samples, with an empty one in each gap. @type {readonly Sample[]} */
 let shown = [];
+/** @type {Drawn[]} */
 const drawn = [];
 const dark = matchMedia('(prefers-color-scheme: dark)');
 
@@ -68,7 +99,7 @@ export function makeCharts() {
     plot.setAttribute('role', 'img');
     const figure = element('figure', {}, caption, plot);
     byId('charts').append(figure);
-    drawn.push({ chart, figure, caption, plot, uplot: null, labels: '' });
+    drawn.push({ chart, figure, caption, plot, uplot: null, labels: '', series: [], values: [] });
   }
   const redraw = () => {
     for (const one of drawn) one.labels = '';
@@ -78,27 +109,31 @@ export function makeCharts() {
   const resized = new ResizeObserver(() => {
     for (const { uplot, plot } of drawn)
       if (plot.clientWidth > 0) uplot?.setSize({ width: plot.clientWidth, height: HEIGHT_PX });
+    drawAll();
   });
   for (const { plot } of drawn) resized.observe(plot);
 }
 
+/** @param {readonly Sample[]} samples */
 export function showStats(samples) {
   shown = withGaps(samples);
   drawAll();
 }
 
-/** The empty samples have a time only, so every value of them is null. */
+/** The empty samples have a time only, so every value of them is null. @param {readonly Sample[]} samples @returns {Sample[]} */
 export const withGaps = (samples) =>
   samples.flatMap((sample, at) => {
-    const before = samples[at - 1]?.time ?? sample.time;
-    if (sample.time - before <= MAX_STEP_MS) return [sample];
-    return [{ time: before + 1, epoch: samples[at - 1].epoch, lag: {} }, sample];
+    const before = samples[at - 1] ?? sample;
+    if (sample.time - before.time <= MAX_STEP_MS) return [sample];
+    return [{ time: before.time + 1, epoch: before.epoch, lag: {} }, sample];
   });
 
 function drawAll() {
+  if (byId('cluster').hidden) return;
   for (const one of drawn) show(one, shown);
 }
 
+/** @param {Drawn} one @param {readonly Sample[]} samples */
 function show(one, samples) {
   const { chart, figure, plot } = one;
   const series = chart.series(samples);
@@ -119,15 +154,21 @@ function show(one, samples) {
   showValues(one);
 }
 
-/** The values under the crosshair, or the last ones. */
+/** The values under the crosshair, or the last ones. @param {Drawn} one */
 function showValues({ chart, caption, series, values, uplot }) {
   const at = uplot?.cursor.idx ?? null;
   const wanted = values.map((of) => of.at(at ?? -1) ?? null);
   caption.replaceChildren(...captionOf(chart, series, wanted, at !== null));
   const time = at === null ? undefined : shown[at]?.time;
-  say(byId('charts-hint'), time === undefined ? 'A dashed line marks a new epoch' : `At ${clock(time)}`);
+  say(
+    byId('charts-hint'),
+    time === undefined
+      ? `Times in ${zone(loggerNow())}. A dashed line marks a new epoch`
+      : `At ${clock(time)} ${zone(time)}`,
+  );
 }
 
+/** @param {Chart} chart @param {Series[]} series @param {Values} last @param {boolean} isPast */
 function captionOf({ name, format, empty }, series, last, isPast) {
   const value = element('span', { className: 'value' });
   if (last.every((one) => one === null)) value.append(isPast ? '–' : (empty ?? 'no data yet'));
@@ -135,22 +176,25 @@ function captionOf({ name, format, empty }, series, last, isPast) {
     for (const [at, { label }] of series.entries()) {
       const item = element('span', { className: 'item' });
       if (series.length > 1) item.append(element('i', { className: `c${at}` }), `${label} `);
-      item.append(last[at] === null ? '–' : format(last[at]));
+      const latest = last[at] ?? null;
+      item.append(latest === null ? '–' : format(latest));
       value.append(item);
     }
   return [element('b', {}, name), value];
 }
 
+/** @param {Chart} chart @param {Series[]} series @param {Values[]} values */
 function inWords({ name, format, empty }, series, values) {
   const parts = series.flatMap(({ label, words = label }, at) => {
-    const known = values[at].filter((value) => value !== null);
+    const known = values[at]?.filter((value) => value !== null) ?? [];
     if (known.length === 0) return [];
     const highest = known.reduce((one, other) => Math.max(one, other), 0);
-    return `${words}: last ${format(known.at(-1))}, highest ${format(highest)}`;
+    return `${words}: last ${format(known.at(-1) ?? 0)}, highest ${format(highest)}`;
   });
   return `Chart of ${name} over ten minutes. ${parts.join('; ') || (empty ?? 'no data yet')}.`;
 }
 
+/** @param {string} name */
 function colour(name) {
   const probe = element('span', { className: name, hidden: true });
   document.body.append(probe);
@@ -159,14 +203,15 @@ function colour(name) {
   return color;
 }
 
-/** Lines connect neighbours, so a value between two gaps needs a point. */
+/** Lines connect neighbours, so a value between two gaps needs a point. @param {uPlot} plot @param {number} series */
 const lonePoints = ({ data }, series) => {
-  const values = data[series];
+  const values = Array.from(data[series] ?? []);
   return values.flatMap((value, at) =>
     value !== null && (values[at - 1] ?? null) === null && (values[at + 1] ?? null) === null ? [at] : [],
   );
 };
 
+/** @param {Drawn} one @returns {uPlot.Options} */
 function optionsOf(one) {
   const { chart, series, plot } = one;
   const { format, incrs, least = 0 } = chart;
@@ -208,7 +253,7 @@ function optionsOf(one) {
         label,
         stroke: colour(`c${at}`),
         width: 1.5,
-        dash: DASHES[at],
+        dash: DASHES[at] ?? [],
         points: { show: false, filter: lonePoints },
       })),
     ],
@@ -219,19 +264,20 @@ function optionsOf(one) {
   };
 }
 
-/** Always the whole window, so that a minute has the same width in each picture. */
+/** Always the whole window, so that a minute has the same width in each picture. @returns {[number, number]} */
 function timesShown() {
   const now = loggerNow() / 1000;
   return [now - WINDOW_SECONDS, now];
 }
 
+/** @param {uPlot} plot @param {readonly Sample[]} samples @param {string} stroke */
 function markEpochs({ ctx, bbox, valToPos }, samples, stroke) {
   ctx.save();
   ctx.strokeStyle = stroke;
   ctx.lineWidth = devicePixelRatio;
   ctx.setLineDash([3 * devicePixelRatio, 3 * devicePixelRatio]);
   for (const [at, { epoch, time }] of samples.entries()) {
-    if (at === 0 || samples[at - 1].epoch === epoch) continue;
+    if (at === 0 || samples[at - 1]?.epoch === epoch) continue;
     const x = Math.round(valToPos(time / 1000, 'x', true));
     if (x < bbox.left) continue;
     ctx.beginPath();

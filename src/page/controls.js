@@ -1,58 +1,80 @@
-// The form above the matches: topic, query and time, and the way to a record by its offset.
-import { part } from './dom.js';
-import { element, fill, moment, say } from './format.js';
+// The form above the matches: topics, query and time, and the way to a record by its offset.
+import { remember } from './completion.js';
+import { byId, element, fill, onClick, onSubmit, say } from './dom.js';
+import { zone } from './format.js';
+import { currentView, go, viewButton } from './navigation.js';
 import { addressOf } from './record.js';
 import { between } from './view.js';
 
-/** @typedef {import('./view.js').View} View */
+/** @import { TopicInfo } from '../contract/index.ts' */
+/** @import { View } from './view.js' */
 
-const topics = part('log-topic', HTMLSelectElement);
-const query = part('log-query', HTMLInputElement);
-const range = part('log-range', HTMLSelectElement);
-const live = part('log-live', HTMLButtonElement);
-const [from, to] = [part('log-from', HTMLInputElement), part('log-to', HTMLInputElement)];
-const partition = part('log-partition', HTMLInputElement);
+const menu = byId('log-topics');
+const query = byId('log-query', HTMLInputElement);
+const range = byId('log-range', HTMLSelectElement);
+const [from, to] = [byId('log-from', HTMLInputElement), byId('log-to', HTMLInputElement)];
+const partition = byId('log-partition', HTMLInputElement);
+/** @type {readonly string[]} */
+let chosenNames = [];
 
-/** @param {string} id @param {() => void} work */
-const onSubmit = (id, work) =>
-  part(id, HTMLFormElement).addEventListener('submit', (event) => {
-    event.preventDefault();
-    work();
+export function makeControls() {
+  onSubmit('log-form', () => {
+    remember(query.value);
+    go({ q: query.value });
   });
-
-export const typedQuery = () => query.value;
-
-/** @param {(change: Partial<View>) => void} onChange */
-export function makeControls(onChange) {
-  const change = (/** @type {Partial<View>} */ more) => onChange({ q: query.value, ...more });
-  onSubmit('log-form', () => change({}));
-  topics.addEventListener('change', () => change({ topic: topics.value }));
   range.addEventListener('change', () => {
-    if (range.value === 'custom') part('log-times', HTMLElement).hidden = false;
-    else change({ since: range.value, until: '' });
+    if (range.value === 'custom') byId('log-times').hidden = false;
+    else go({ since: range.value, until: '', live: currentView().live || currentView().until !== '' });
   });
-  onSubmit('log-times', () => change(between(Date.parse(from.value), Date.parse(to.value))));
-  live.addEventListener('click', () =>
-    change(live.ariaPressed === 'true' ? { live: false } : { live: true, until: '' }),
+  onSubmit('log-times', () => go(between(Date.parse(from.value), Date.parse(to.value))));
+  onClick('log-live', () =>
+    go(currentView().live ? { live: false } : { live: true, until: '', order: 'newest' }),
   );
   onSubmit('log-offset-form', () => {
-    const offset = part('log-offset', HTMLInputElement).valueAsNumber;
-    location.hash = addressOf({ topic: topics.value, partition: partition.valueAsNumber || 0, offset });
+    const offset = byId('log-offset', HTMLInputElement).valueAsNumber;
+    const topic = chosenNames[0] ?? null;
+    location.hash = addressOf({ topic, partition: partition.valueAsNumber || 0, offset });
+  });
+  menu.addEventListener('beforetoggle', () => {
+    const { left, bottom } = byId('log-topic').getBoundingClientRect();
+    Object.assign(menu.style, { left: `${left}px`, top: `${bottom + 4}px` });
+  });
+  addEventListener('keydown', (event) => {
+    if (event.key !== '/' || document.activeElement?.matches('input, select, dialog *')) return;
+    event.preventDefault();
+    query.focus();
   });
 }
 
-/** @param {readonly import('./topics.js').Topic[]} all @param {string} chosen */
-export function offerTopics(all, chosen) {
-  const names = new Set([...all.map(({ name }) => name), chosen]);
-  fill(
-    topics,
-    [...names].map((name) => element('option', { value: name }, name)),
-  );
-  if (topics.value !== chosen) topics.value = chosen;
-  const partitions = all.find(({ name }) => name === chosen)?.partitions.length ?? 1;
-  part('log-partitions', HTMLElement).hidden = partitions === 1;
+/** @param {readonly TopicInfo[]} all @param {readonly TopicInfo[]} chosen @param {string} named As the address has them. */
+export function offerTopics(all, chosen, named) {
+  chosenNames = chosen.map(({ name }) => name);
+  const several = named.split(',').length;
+  const text = named === '*' ? 'All topics' : several > 2 ? `${several} topics` : named.replace(',', ', ');
+  say(byId('log-topic-names'), text);
+  fill(menu, [choiceOf('*', 'All topics'), ...all.map(({ name }) => choiceOf(name, name))]);
+  for (const box of menu.querySelectorAll('input'))
+    box.checked = box.value === '*' ? named === '*' : chosenNames.includes(box.value);
+  const partitions = chosen[0]?.partitions?.length ?? 1;
+  byId('log-offset-form').hidden = chosen.length !== 1;
+  byId('log-partitions').hidden = partitions === 1;
   partition.max = String(partitions - 1);
   if (partition.valueAsNumber >= partitions) partition.value = '0';
+}
+
+/** The name chooses this topic alone, and the box adds it to the others. @param {string} name @param {string} text */
+function choiceOf(name, text) {
+  const box = element('input', { type: 'checkbox', value: name, ariaLabel: text });
+  box.addEventListener('change', () => {
+    if (name === '*') return go({ topic: box.checked ? '*' : '' });
+    const others = chosenNames.filter((one) => one !== name);
+    go({ topic: (box.checked ? [...others, name] : others).join() });
+  });
+  const only = viewButton(name === '*' ? text : `Only ${text}`, text, 'name', () => {
+    menu.hidePopover();
+    return { topic: name };
+  });
+  return element('div', {}, box, only);
 }
 
 /** For a datetime-local input. @param {string} time */
@@ -64,18 +86,17 @@ function local(time) {
 }
 
 /** @param {View} view */
-export function showControls({ q, since, until, live: isLive }) {
+export function showControls({ q, since, until, live }) {
   query.value = q;
   query.ariaInvalid = null;
-  live.ariaPressed = String(isLive);
+  byId('log-live').ariaPressed = String(live);
   const isOffered = until === '' && [...range.options].some(({ value }) => value === since);
   range.value = isOffered ? since : 'custom';
-  part('log-times', HTMLElement).hidden = isOffered;
+  byId('log-times').hidden = isOffered;
   [from.value, to.value] = [local(since), local(until)];
-  range.title = isOffered
-    ? ''
-    : `${from.value ? moment(Date.parse(since)) : since} – ${to.value || until || 'now'}`;
-  part('log-mistake', HTMLElement).hidden = true;
+  range.title = isOffered ? '' : `${since} – ${until || 'now'}`;
+  say(byId('log-zone'), zone(Date.parse(from.value) || Date.now()));
+  byId('log-mistake').hidden = true;
 }
 
 /** Marks where a query is wrong. @param {string} q @param {number} position @param {string} reason */
@@ -83,11 +104,11 @@ export function showMistake(q, position, reason) {
   const [wrong = ' '] = q.slice(position);
   query.ariaInvalid = 'true';
   query.setSelectionRange(position, position);
-  part('log-mistake-query', HTMLElement).replaceChildren(
+  byId('log-mistake-query').replaceChildren(
     q.slice(0, position),
     element('mark', {}, wrong),
     q.slice(position + wrong.length),
   );
-  say(part('log-mistake-reason', HTMLElement), reason);
-  part('log-mistake', HTMLElement).hidden = false;
+  say(byId('log-mistake-reason'), reason);
+  byId('log-mistake').hidden = false;
 }

@@ -1,39 +1,65 @@
-// Typed helpers for the elements of the Logs view.
+// The DOM helpers of all parts of the page. Strings become text, never markup.
 
 /**
  * The element of index.html with this id.
- * @template {HTMLElement} T
- * @param {string} id @param {new () => T} kind @returns {T}
+ * @template {HTMLElement} [T=HTMLElement]
+ * @param {string} id @param {new () => T} [kind] @returns {T}
  */
-export function part(id, kind) {
+export function byId(id, kind) {
   const found = document.getElementById(id);
-  if (!(found instanceof kind)) throw new Error(`the page has no ${kind.name} #${id}`);
-  return found;
+  if (!(found instanceof (kind ?? HTMLElement))) throw new Error(`the page has no such element: #${id}`);
+  return /** @type {T} */ (found);
 }
 
-/** @typedef {import('./view.js').Filter} Filter */
-
-/** A button that narrows the query; see `whenFiltered`. @param {Filter} filter @param {string} text @param {string} className */
-export function filterButton({ name, value, isExcluded }, text, className) {
-  const label = `${isExcluded ? 'Hide' : 'Only'} ${name}: ${value}`;
-  const made = Object.assign(document.createElement('button'), { type: 'button', className, title: label });
-  made.append(inOrder(text));
-  made.ariaLabel = label;
-  Object.assign(made.dataset, { name, value, filter: isExcluded ? 'hide' : 'only' });
+/**
+ * @template {keyof HTMLElementTagNameMap} Name
+ * @param {Name} name @param {Partial<HTMLElementTagNameMap[Name]>} properties @param {(Node | string)[]} children
+ */
+export function element(name, properties = {}, ...children) {
+  const made = document.createElement(name);
+  Object.assign(made, properties).append(...children);
   return made;
 }
 
-/** @param {HTMLElement} area @param {(filter: Filter) => void} onFilter */
-export function whenFiltered(area, onFilter) {
-  area.addEventListener('click', ({ target }) => {
-    const { name = '', value = '', filter } = target instanceof HTMLElement ? target.dataset : {};
-    if (filter !== undefined) onFilter({ name, value, isExcluded: filter === 'hide' });
-  });
+/**
+ * Replaces the children of a node by `made`, but keeps equal ones, and equal cells of rows, so that selections and screen readers are not
+ * disturbed. If the focused element is replaced, its successor gets the focus.
+ * @param {Element} node @param {readonly Element[]} made
+ */
+export function fill(node, made) {
+  const focused = node.contains(document.activeElement) ? document.activeElement : null;
+  for (const [at, child] of made.entries()) {
+    const present = node.children[at];
+    if (present === undefined) node.append(child);
+    else if (present.isEqualNode(child)) continue;
+    else if (child.localName === 'tr') fill(present, [...child.children]);
+    else present.replaceWith(child);
+  }
+  while (node.children.length > made.length) node.lastElementChild?.remove();
+  if (focused === null || focused.isConnected) return;
+  const successor = [...node.querySelectorAll(focused.localName)].find(
+    (one) => nameOf(one) === nameOf(focused),
+  );
+  if (successor instanceof HTMLElement) successor.focus({ preventScroll: true });
 }
 
-/** Names the characters that would reverse the text after them. @param {string} text */
-export const inOrder = (text) =>
-  text.replace(/[\u202a-\u202e\u2066-\u2069]/g, (mark) => `\\u${mark.charCodeAt(0).toString(16)}`);
+/** @param {Element} node */
+const nameOf = (node) => node.id || node.ariaLabel || node.firstChild?.textContent;
+
+/** Sets a text only if it differs, so that selections and screen readers are not disturbed. @param {Element} node @param {string} text */
+export function say(node, text) {
+  if (node.textContent !== text) node.textContent = text;
+}
+
+/** @param {string} id @param {() => void} work */
+export const onClick = (id, work) => byId(id).addEventListener('click', () => work());
+
+/** @param {string} id @param {() => void} work */
+export const onSubmit = (id, work) =>
+  byId(id, HTMLFormElement).addEventListener('submit', (event) => {
+    event.preventDefault();
+    work();
+  });
 
 /** @param {number} ms @returns {Promise<void>} */
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,30 +1,36 @@
 // The consumer groups, with those that are furthest behind first.
-import { byId, count, element, fill, say } from './format.js';
+import { byId, element, fill, say } from './dom.js';
+import { count } from './format.js';
+
+/** @import { GroupInfo } from '../contract/index.ts' */
 
 export const GROUPS_MAX = 100;
 const TOPICS_MAX = 3;
 const PARTITIONS_MAX = 8;
 
+/** @param {{ lag: number }} one @param {{ lag: number }} other */
 const byLag = (one, other) => other.lag - one.lag;
 
+/** @param {readonly GroupInfo[]} groups */
 export function showGroups(groups, total = groups.length) {
   byId('groups-section').hidden = groups.length === 0;
   const withLag = groups.map((group) => ({
     ...group,
     lag: group.topics.reduce((sum, { lag }) => sum + lag, 0),
   }));
-  fill(byId('groups').tBodies[0], withLag.map(groupRow));
+  fill(byId('groups-rows'), withLag.map(groupRow));
   const isCut = total > groups.length;
   say(byId('groups-hint'), isCut ? `${groups.length} of ${count(total)}; dlog groups lists all` : '');
 }
 
-/** @param {{ topic: string, lag: number, partitions?: { partition: number, lag: number }[] }} progress */
+/** @param {GroupInfo['topics'][number]} progress */
 function lagIn({ topic, lag, partitions = [] }) {
   const each = partitions.toSorted(byLag).map((one) => `partition ${one.partition}: ${count(one.lag)}`);
   const shown = each.length > PARTITIONS_MAX ? [...each.slice(0, PARTITIONS_MAX), '…'] : each;
   return `${topic}: ${count(lag)}${each.length === 0 ? '' : ` (${shown.join(', ')})`}`;
 }
 
+/** @param {GroupInfo & { lag: number }} group */
 function groupRow({ id, state, members, topics, lag }) {
   const shown = topics.toSorted(byLag).slice(0, TOPICS_MAX);
   const more = topics.length > shown.length ? ` and ${topics.length - shown.length} more` : '';

@@ -1,26 +1,31 @@
-// The matches over time, stacked by level. Dragging, or the arrow keys and Enter, select a time to zoom into.
-import { filterButton, part } from './dom.js';
-import { count, element, fill, moment, say } from './format.js';
+// The chart above the matches: counts as stacked bars, or a statistic as lines. Dragging, or the arrow keys and Enter, select a time to
+// zoom into.
+import { byId, element, fill, onClick, say } from './dom.js';
+import { count, moment, span, tick, zone } from './format.js';
+import { inOrder } from './line.js';
+import { filterButton, go, isFilterable } from './navigation.js';
+import { roundUp } from './series.js';
+import { between } from './view.js';
 
-/** @typedef {import('./search.js').Counts} Counts */
+/** @import { Plot, Series } from './series.js' */
 
-/** From the bottom, where the few errors are easiest to see. */
-const LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'none'];
+const SVG = 'http://www.w3.org/2000/svg';
+const TICK_PX = 88;
+/** Round times between two labels. */
+const TICKS_MS = [
+  ...[10, 50, 100, 500],
+  ...[1, 2, 5, 10, 15, 30].flatMap((some) => [some * 1000, some * 60_000]),
+  ...[1, 3, 6, 12, 24, 48, 168, 336, 720].map((hours) => hours * 3_600_000),
+].sort((one, other) => one - other);
 
-const bars = part('histogram', HTMLElement);
-/** @type {Counts | null} */
+const bars = byId('histogram');
+/** @type {Plot | null} */
 let shown = null;
 /** Indexes of buckets: where the selection began, and where it is now. @type {{ from: number, to: number } | null} */
 let selected = null;
 let isDragging = false;
 
-/** @param {(fromMs: number, toMs: number) => void} onZoom */
-export function makeHistogram(onZoom) {
-  const zoom = () => {
-    const span = spanOf(selectedBuckets());
-    select(null);
-    if (span !== null) onZoom(...span);
-  };
+export function makeHistogram() {
   const under = (/** @type {PointerEvent} */ { clientX }) => {
     const { left, width } = bars.getBoundingClientRect();
     return Math.floor(((clientX - left) / width) * bars.childElementCount);
@@ -32,7 +37,7 @@ export function makeHistogram(onZoom) {
     isDragging = true;
   });
   bars.addEventListener('pointermove', (event) => select(under(event), isDragging));
-  bars.addEventListener('pointerup', () => isDragging && zoom());
+  bars.addEventListener('pointerup', () => isDragging && zoomIn());
   for (const type of ['pointerleave', 'pointercancel', 'blur'])
     bars.addEventListener(type, () => select(null));
   bars.addEventListener('keydown', (event) => {
@@ -40,25 +45,35 @@ export function makeHistogram(onZoom) {
     const at = selected?.to ?? last + 1;
     const next = { ArrowLeft: at - 1, ArrowRight: at + 1, Home: 0, End: last }[event.key];
     if (next !== undefined) select(next, event.shiftKey);
-    else if (event.key === 'Enter') zoom();
+    else if (event.key === 'Enter') zoomIn();
     else if (event.key === 'Escape') select(null);
     else return;
     event.preventDefault();
   });
+  onClick('log-zoom-out', () => {
+    const [fromMs, toMs] = timesOf(0, bars.childElementCount - 1) ?? [];
+    if (fromMs === undefined || toMs === undefined) go({ since: 'all', until: '' });
+    else go(between(2 * fromMs - toMs, 2 * toMs - fromMs));
+  });
+  new ResizeObserver(showTicks).observe(bars);
 }
 
-/** The time that the histogram covers. */
-export const shownSpan = () => spanOf(shown?.buckets ?? []);
-
-/** @param {Counts['buckets']} buckets @returns {[number, number] | null} */
-function spanOf(buckets) {
-  const [first, last] = [buckets[0], buckets.at(-1)];
-  return first && last && shown ? [first.time, last.time + shown.stepMs] : null;
+function zoomIn() {
+  const times = timesOf(...selection());
+  select(null);
+  if (times !== null) go(between(...times));
 }
 
-function selectedBuckets() {
-  if (selected === null || shown === null) return [];
-  return shown.buckets.slice(Math.min(selected.from, selected.to), Math.max(selected.from, selected.to) + 1);
+/** The first and the last selected bucket. @returns {[number, number]} */
+const selection = () =>
+  selected === null ? [-1, -1] : [Math.min(selected.from, selected.to), Math.max(selected.from, selected.to)];
+
+/** @param {number} first @param {number} last @returns {[number, number] | null} */
+function timesOf(first, last) {
+  const [fromMs, lastMs] = [shown?.times[first], shown?.times[last]];
+  return shown === null || fromMs === undefined || lastMs === undefined
+    ? null
+    : [fromMs, lastMs + shown.stepMs];
 }
 
 /** @param {number | null} index */
@@ -66,54 +81,97 @@ function select(index, isExtended = false) {
   const to = Math.max(0, Math.min(index ?? 0, bars.childElementCount - 1));
   selected = index === null ? null : { from: isExtended ? (selected?.from ?? to) : to, to };
   if (index === null) isDragging = false;
-  const buckets = selectedBuckets();
+  const [first, last] = selection();
   for (const [at, bar] of [...bars.children].entries())
-    bar.classList.toggle(
-      'selected',
-      buckets.some((bucket) => bucket === shown?.buckets[at]),
-    );
-  const span = spanOf(buckets);
-  const levels = totalsOf(buckets).map(([level, total]) => `${count(total)} ${wordFor(level)}`);
-  say(
-    part('histogram-reading', HTMLElement),
-    span === null ? '' : `${span.map(moment).join(' – ')}: ${levels.join(', ') || 'none'}`,
-  );
+    bar.classList.toggle('selected', at >= first && at <= last);
+  say(byId('histogram-reading'), shown === null ? '' : readingOf(shown, first, last));
 }
 
-const wordFor = (/** @type {string} */ level) => (level === 'none' ? 'no level' : level);
-
-/** @param {Counts['buckets']} buckets @returns {[string, number][]} */
-const totalsOf = (buckets) =>
-  LEVELS.flatMap((level) => {
-    const total = buckets.reduce((sum, { counts }) => sum + (counts[level] ?? 0), 0);
-    return total === 0 ? [] : [[level, total]];
+/** @param {Plot} plot @param {number} first @param {number} last */
+function readingOf({ series, isStacked, format }, first, last) {
+  const times = timesOf(first, last);
+  if (times === null) return '';
+  const when = `${times.map(moment).join(' – ')} ${zone(times[0])}`;
+  // Percentiles and averages of buckets cannot be added.
+  if (!isStacked && first !== last) return when;
+  const parts = series.flatMap(({ name, values }) => {
+    const known = values.slice(first, last + 1).filter((value) => value !== null);
+    const sum = known.reduce((one, other) => one + other, 0);
+    return known.length === 0 || (isStacked && sum === 0) ? [] : `${inOrder(name)} ${format(sum)}`;
   });
-
-/** Null empties it. @param {Counts | null} answer */
-export function showHistogram(answer) {
-  // The bars must not move under a selection.
-  if (selected !== null && answer !== null && shown !== null) return;
-  shown = answer;
-  const buckets = answer?.buckets ?? [];
-  const stacks = buckets.map((bucket) => totalsOf([bucket]));
-  const highest = Math.max(1, ...stacks.map((stack) => stack.reduce((sum, [, total]) => sum + total, 0)));
-  const piece = (/** @type {[string, number]} */ [level, total]) => {
-    const made = element('i', { className: `${level}-level` });
-    made.style.height = `${(100 * total) / highest}%`;
-    return made;
-  };
-  bars.replaceChildren(...stacks.map((stack) => element('div', {}, ...stack.map(piece))));
-  select(null);
-  const [from = '', to = ''] = shownSpan()?.map(moment) ?? [];
-  say(part('histogram-from', HTMLElement), from);
-  say(part('histogram-to', HTMLElement), to);
-  fill(
-    part('levels', HTMLElement),
-    answer === null ? [] : [totalOf(answer), ...totalsOf(buckets).map(keyOf)],
-  );
+  return `${when}: ${parts.join(', ') || 'none'}`;
 }
 
-/** @param {Counts} answer */
+/** Null empties it. @param {Plot | null} plot @param {boolean} [isRenewed] Whether it shows the same search as before. */
+export function showPlot(plot, isRenewed = false) {
+  // The bars must not move under a selection.
+  if (isRenewed && selected !== null) return;
+  shown = plot;
+  const { times = [], series = [], isStacked = true } = plot ?? {};
+  const heights = isStacked
+    ? times.map((_, at) => series.reduce((sum, { values }) => sum + (values[at] ?? 0), 0))
+    : series.flatMap(({ values }) => values.filter((value) => value !== null));
+  const low = -roundUp(-Math.min(0, ...heights), false);
+  const high = roundUp(Math.max(0, ...heights), isStacked) || (low < 0 ? 0 : 2);
+  const share = (/** @type {number} */ value) => (100 * (value - low)) / (high - low);
+  const stackAt = (/** @type {number} */ at) =>
+    series.flatMap(({ colour, values }) => {
+      if (!values[at]) return [];
+      const piece = element('i', { className: colour });
+      piece.style.height = `${share(values[at])}%`;
+      return piece;
+    });
+  bars.replaceChildren(...times.map((_, at) => element('div', {}, ...(isStacked ? stackAt(at) : []))));
+  document
+    .querySelector('#histogram-lines')
+    ?.replaceChildren(...(isStacked ? [] : series.map((one) => lineOf(one, share))));
+  const scale =
+    plot === null || series.length === 0
+      ? []
+      : [high, (high + low) / 2, low].map((value) => plot.shortFormat(value || 0));
+  fill(
+    byId('histogram-scale'),
+    scale.map((text) => element('span', {}, text)),
+  );
+  fill(byId('levels'), plot === null ? [] : [totalOf(plot), ...series.map((one) => keyOf(one, plot))]);
+  const step =
+    plot === null || times.length === 0
+      ? ''
+      : `${span(plot.stepMs)} a ${isStacked ? 'bar' : 'point'}, ${zone(times[0] ?? 0)}`;
+  say(byId('histogram-step'), step);
+  showTicks();
+  select(null);
+}
+
+/** A value between two gaps is a dot: a line of no length with round ends. @param {Series} series @param {(value: number) => number} share */
+function lineOf({ colour, values }, share) {
+  const steps = values.map((value, at) => {
+    if (value === null) return '';
+    const point = `${(100 * (at + 0.5)) / values.length} ${100 - share(value)}`;
+    return (values[at - 1] ?? null) === null ? `M${point}h0.1` : `L${point}`;
+  });
+  const path = document.createElementNS(SVG, 'path');
+  path.setAttribute('class', colour);
+  path.setAttribute('d', steps.join(''));
+  return path;
+}
+
+function showTicks() {
+  const { times = [], stepMs = 1 } = shown ?? {};
+  const bucketPx = bars.clientWidth / times.length;
+  const least = Math.ceil(TICK_PX / bucketPx);
+  const every = (TICKS_MS.find((ms) => ms % stepMs === 0 && ms >= least * stepMs) ?? least * stepMs) / stepMs;
+  const labels = times.flatMap((time, at) => {
+    const isNearEnd = (times.length - at) * bucketPx < TICK_PX * 0.8;
+    if ((time / stepMs) % every !== 0 || isNearEnd) return [];
+    const label = element('span', {}, tick(time, every * stepMs));
+    label.style.left = `${(100 * at) / times.length}%`;
+    return label;
+  });
+  fill(byId('histogram-ticks'), labels);
+}
+
+/** @param {Plot} plot */
 function totalOf({ matches, complete }) {
   const text = `${count(matches)} ${matches === 1 ? 'match' : 'matches'}`;
   return complete
@@ -121,11 +179,17 @@ function totalOf({ matches, complete }) {
     : element('b', { className: 'warn' }, `At least ${text}: only the newest records were counted`);
 }
 
-/** @param {[string, number]} entry */
-function keyOf([level, total]) {
-  const name =
-    level === 'none'
-      ? wordFor(level)
-      : filterButton({ name: 'level', value: level, isExcluded: false }, level, 'name');
-  return element('span', {}, element('i', { className: `${level}-level` }), name, ` ${count(total)}`);
+/** @param {Series} series @param {Plot} plot */
+function keyOf({ name, colour, filter, total }, { format }) {
+  const label =
+    filter !== null && isFilterable(filter.name, filter.value)
+      ? filterButton(filter, name, 'name')
+      : inOrder(name);
+  return element(
+    'span',
+    {},
+    element('i', { className: colour }),
+    label,
+    element('span', { className: 'quiet' }, format(total)),
+  );
 }

@@ -1,9 +1,13 @@
 // Who led when, and why that changed: a banner for a minute after each change, and the table of the last epochs.
+
 import { loggerNow } from './api.js';
-import { byId, count, element, fill, milliseconds, moment, say, shortMoment } from './format.js';
+import { byId, element, fill, say } from './dom.js';
+import { count, milliseconds, moment, shortMoment, zone } from './format.js';
+
+/** @import { LeadershipEpoch } from '../contract/index.ts' */
 
 const BANNER_MS = 60_000;
-/** Other codes explain themselves. */
+/** Other codes explain themselves. @type {Readonly<Record<string, string>>} */
 const REASONS = {
   start: 'after a start',
   shutdown: 'planned shutdown',
@@ -11,13 +15,19 @@ const REASONS = {
   unfit: 'unfit leader',
 };
 
+/** @param {LeadershipEpoch} epoch */
 const reasonOf = ({ reason }) => (reason ? (REASONS[reason] ?? reason.replaceAll('-', ' ')) : null);
+/** @param {unknown} value */
 const isNumber = (value) => typeof value === 'number';
 
-/** The latest change in a sentence; null if there was none in the last minute. Older loggers send neither a reason nor durations. */
+/**
+ * The latest change in a sentence; null if there was none in the last minute. Older loggers send neither a reason nor durations.
+ * @param {readonly LeadershipEpoch[]} epochs @param {number} nowMs
+ */
 export function changeText([latest, earlier], nowMs) {
-  const agoMs = nowMs - (latest?.time ?? Number.NEGATIVE_INFINITY);
-  if (earlier === undefined || agoMs > BANNER_MS || latest.leader === null) return null;
+  if (latest === undefined || earlier === undefined) return null;
+  const agoMs = nowMs - (latest.time ?? Number.NEGATIVE_INFINITY);
+  if (agoMs > BANNER_MS || latest.leader === null) return null;
   const seconds = Math.max(0, Math.floor(agoMs / 1000));
   const from = earlier.leader === null ? '' : `${earlier.leader} → `;
   const reason = reasonOf(latest);
@@ -27,10 +37,13 @@ export function changeText([latest, earlier], nowMs) {
     ...(isNumber(withoutWritesMs) ? [`writes back after ${milliseconds(withoutWritesMs)}`] : []),
   ].join(', ');
   const change = `Leader changed ${seconds} s ago: ${from}${latest.leader}${reason === null ? '' : ` (${reason})`}.`;
-  return pauses === '' ? change : `${change} ${pauses[0].toUpperCase()}${pauses.slice(1)}.`;
+  return pauses === '' ? change : `${change} ${pauses.charAt(0).toUpperCase()}${pauses.slice(1)}.`;
 }
 
-/** Returns whether the leader has just changed, so that more may become known about it soon. */
+/**
+ * Returns whether the leader has just changed, so that more may become known about it soon.
+ * @param {readonly LeadershipEpoch[]} epochs
+ */
 export function showChange(epochs) {
   const text = changeText(epochs, loggerNow());
   byId('change').hidden = text === null;
@@ -38,15 +51,20 @@ export function showChange(epochs) {
   return text !== null;
 }
 
-/** `present` is the epoch of the present leader; null if there is none. */
+/**
+ * `present` is the epoch of the present leader; null if there is none.
+ * @param {readonly LeadershipEpoch[]} epochs @param {number | null} present
+ */
 export function showHistory(epochs, present) {
   const rows = epochs.map((epoch) => epochRow(epoch, epoch.epoch === present));
   if (epochs.some(({ time, seen }) => time !== null && !seen)) rows.push(note());
-  fill(byId('history').tBodies[0], rows);
-  const { scrollHeight, clientHeight } = byId('history').parentElement;
-  say(byId('history-hint'), scrollHeight > clientHeight ? 'Scroll for older epochs' : '');
+  fill(byId('history-rows'), rows);
+  const { scrollHeight, clientHeight } = byId('history-scroll');
+  const hint = scrollHeight > clientHeight ? '; scroll for older epochs' : '';
+  say(byId('history-hint'), `Times in ${zone(loggerNow())}${hint}`);
 }
 
+/** @param {LeadershipEpoch} one @param {boolean} isPresent */
 function epochRow(one, isPresent) {
   const { epoch, leader, start, time, seen, withoutLeaderMs, withoutWritesMs } = one;
   const when = time === null ? 'unknown' : shortMoment(time);
@@ -64,6 +82,7 @@ function epochRow(one, isPresent) {
   );
 }
 
+/** @param {number | null} ms */
 const duration = (ms, width = '') =>
   element(
     'td',

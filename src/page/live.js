@@ -1,13 +1,15 @@
-// Adds new matches to the top of the list. It draws twice a second at most, and skips to the newest records if they arrive faster than
+// Adds new matches to the list. It draws twice a second at most, and skips to the newest records if they arrive faster than
 // anybody can read, so neither this tab nor the logger is busy with it.
+
 import { Refused } from './api.js';
 import { sleep } from './dom.js';
-import { addNewer, clearRows, isHeld } from './rows.js';
-import { findRows, followRows } from './search.js';
+import { addLive, isHeld, newestOf, showRows } from './rows.js';
+import { findRows, followRows, slim } from './search.js';
 
+/** @import { Row } from './search.js' */
 /** @typedef {'live' | 'skipping' | 'held' | 'away'} LiveState */
 
-export const LIVE_ROWS = 100;
+const LIVE_ROWS = 100;
 const DRAW_MS = 500;
 const RETRY_MS = 1000;
 /** Rows between two drawings from which on the stream is given up for a new search. */
@@ -19,7 +21,7 @@ const FLOOD_ROWS = 500;
  * @param {{ cursor: string, signal: AbortSignal, onState: (state: LiveState, problem: string) => void }} options
  */
 export async function tail(view, { cursor, signal, onState }) {
-  /** The oldest first. @type {import('./search.js').Row[]} */
+  /** Among equal times, in stored order. @type {Row[]} */
   let waiting = [];
   let arrived = 0;
   let hasSkipped = false;
@@ -33,8 +35,8 @@ export async function tail(view, { cursor, signal, onState }) {
     arrived = 0;
     const held = isHeld();
     if (!held && waiting.length > 0) {
-      if (hasSkipped) clearRows();
-      addNewer(waiting, view.topic, LIVE_ROWS);
+      if (hasSkipped) showRows([]);
+      addLive(waiting, LIVE_ROWS);
       waiting = [];
       hasSkipped = false;
     }
@@ -45,11 +47,13 @@ export async function tail(view, { cursor, signal, onState }) {
   while (!signal.aborted) {
     try {
       if (stream.signal.aborted) {
-        const { rows, end } = await findRows(view, {
+        /** @type {Row[]} */
+        const rows = [];
+        const end = await findRows(view, {
           limit: LIVE_ROWS,
           cursor: null,
           signal,
-          onProgress() {},
+          onRow: (row) => rows.push(slim(row)),
         });
         [waiting, position, hasSkipped] = [rows.toReversed(), end.follow, true];
         stream = new AbortController();
@@ -63,7 +67,7 @@ export async function tail(view, { cursor, signal, onState }) {
         onRow(row, next) {
           position = next;
           arrived += 1;
-          if (waiting.push(row) > LIVE_ROWS) waiting.shift();
+          if (waiting.push(row) > 2 * LIVE_ROWS) waiting = newestOf(waiting.reverse(), LIVE_ROWS).reverse();
         },
       });
     } catch (error) {

@@ -1,23 +1,30 @@
 // The Logs view: runs the search that the page's address describes, and gives its answers to the parts that show them.
-import { Refused } from './api.js';
-import { makeControls, offerTopics, showControls, showMistake, typedQuery } from './controls.js';
-import { part, sleep, whenFiltered } from './dom.js';
-import { showEmpty } from './empty.js';
-import { say } from './format.js';
-import { makeHistogram, showHistogram, shownSpan } from './histogram.js';
+import { messageOf, Refused } from './api.js';
+import { completeIn, learnFields, makeCompletion } from './completion.js';
+import { makeContext, showContext } from './context.js';
+import { makeControls, offerTopics, showControls, showMistake } from './controls.js';
+import { byId, onClick, say, sleep } from './dom.js';
+import { makeDownloads } from './download.js';
+import { makeHistogram, showPlot } from './histogram.js';
+import { isTime } from './line.js';
 import { tail } from './live.js';
-import { recordInAddress } from './record.js';
-import { addOlder, clearRows, makeRows, release, rowCount } from './rows.js';
-import { countMatches, findRows, frequentServices } from './search.js';
-import { showServices } from './services.js';
-import { between, searchOf, viewIn, withFilter } from './view.js';
+import { currentView, go, whenViewChanges } from './navigation.js';
+import { addFurther, drawRows, makeRows, release, rowCount, showEmpty, showRows } from './rows.js';
+import { findRows, slim, summaryOf } from './search.js';
+import { makeSidebar, showFields } from './sidebar.js';
+import { loadChart, loadTable, makeStatistics, showChoices, showTable } from './statistics.js';
 
-/** @typedef {import('./view.js').View} View */
+/** @import { TopicInfo } from '../contract/index.ts' */
+/** @import { SearchEnd } from '../contract/search.ts' */
+/** @import { Row } from './search.js' */
 
 const PAGE_ROWS = 100;
 const MAX_ROWS = 1000;
 const RETRY_MS = 2000;
 const SUMMARY_MS = 5000;
+const FIELDS = { limit: 200, values: 5, sample: 5000 };
+/** A change of only these properties of the view keeps the rows. */
+const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by'];
 const LIVE_TEXTS = {
   live: 'Live',
   skipping: 'Live, skipping records to keep up',
@@ -25,84 +32,92 @@ const LIVE_TEXTS = {
   away: 'Not connected; trying again',
 };
 
-const older = part('log-older', HTMLButtonElement);
-const resume = part('log-resume', HTMLButtonElement);
-/** @type {readonly import('./topics.js').Topic[]} */
+const further = byId('log-further', HTMLButtonElement);
+const resume = byId('log-resume');
+/** @type {readonly TopicInfo[]} */
 let topics = [];
-let view = viewIn(location.search);
-/** A link to a record shows its topic behind it. */
-view.topic ||= recordInAddress()?.topic ?? '';
-let shownAddress = location.search;
-let running = new AbortController();
-/** Where older matches continue. @type {string | null} */
+let searching = new AbortController();
+let summarizing = new AbortController();
+let firstRows = PAGE_ROWS;
+/** Where further matches continue. @type {string | null} */
 let cursor = null;
 
 /** With the name of the topic that an empty one stands for. */
-const named = () => ({ ...view, topic: view.topic || (topics[0]?.name ?? '') });
-const shownTopic = () => topics.find(({ name }) => name === named().topic);
+const named = () => ({ ...currentView(), topic: currentView().topic || (topics[0]?.name ?? '') });
+
+function chosenTopics() {
+  const wanted = named().topic.split(',');
+  return topics.filter(({ name }) =>
+    wanted.some((one) => (one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : name === one)),
+  );
+}
 
 export function makeLogs() {
-  const onClick = (/** @type {string} */ id, /** @type {() => void} */ work) =>
-    part(id, HTMLElement).addEventListener('click', work);
-  makeRows();
-  makeControls(go);
-  makeHistogram((fromMs, toMs) => go(between(fromMs, toMs)));
-  whenFiltered(part('logs', HTMLElement), (filter) => go({ q: withFilter(typedQuery(), filter) }));
+  for (const make of [
+    makeRows,
+    makeControls,
+    makeCompletion,
+    makeHistogram,
+    makeSidebar,
+    makeStatistics,
+    makeContext,
+  ])
+    make();
+  makeDownloads(named);
+  whenViewChanges((changed) => {
+    showContext();
+    if (changed.some((name) => !PRESENTATION.includes(name))) return void searchAgain();
+    drawRows();
+    summarize();
+  });
   onClick('log-all-time', () => go({ since: 'all', until: '' }));
   onClick('log-clear', () => go({ q: '' }));
   onClick('log-resume', release);
-  onClick('log-zoom-out', () => {
-    const span = shownSpan();
-    if (span === null) return go({ since: 'all', until: '' });
-    const [fromMs, toMs] = span;
-    go(between(2 * fromMs - toMs, 2 * toMs - fromMs));
+  onClick('log-further', () => {
+    if (!currentView().live) return void load(PAGE_ROWS, searching.signal);
+    // The live list has dropped its oldest rows, so its cursor no longer continues it.
+    firstRows = 2 * PAGE_ROWS;
+    go({ live: false });
   });
-  // The live list has dropped its oldest rows, so its cursor no longer continues it.
-  onClick('log-older', () =>
-    view.live ? go({ live: false }, 2 * PAGE_ROWS) : load(PAGE_ROWS, running.signal),
-  );
-  addEventListener('popstate', () => {
-    if (location.search === shownAddress) return;
-    view = viewIn(location.search);
-    searchAgain();
-  });
-  showControls(view);
+  showControls(currentView());
+  showChoices();
 }
 
-/** Called every few seconds. @param {readonly import('./topics.js').Topic[]} present */
+/** Called every few seconds. @param {readonly TopicInfo[]} present */
 export function logsSee(present) {
-  const formerId = shownTopic()?.id;
-  const isFirst = topics.length === 0;
+  const ids = () =>
+    chosenTopics()
+      .map(({ id }) => id)
+      .join();
+  const [formerIds, isFirst] = [ids(), topics.length === 0];
   topics = present;
-  offerTopics(topics, named().topic);
-  // The topic was created or deleted.
-  if (isFirst || shownTopic()?.id !== formerId) searchAgain();
-}
-
-/** @param {Partial<View>} change */
-function go(change, limit = PAGE_ROWS) {
-  view = { ...view, ...change };
-  if (searchOf(view) !== location.search) history.pushState(null, '', location.pathname + searchOf(view));
-  searchAgain(limit);
+  offerTopics(topics, chosenTopics(), named().topic);
+  // A topic was created or deleted.
+  if (isFirst || ids() !== formerIds) searchAgain();
 }
 
 /** Also called after a token was entered. */
-export async function searchAgain(limit = PAGE_ROWS) {
-  running.abort();
-  running = new AbortController();
-  const { signal } = running;
-  shownAddress = location.search;
-  showControls(view);
+export async function searchAgain() {
+  searching.abort();
+  summarizing.abort();
+  searching = new AbortController();
+  const { signal } = searching;
+  const limit = firstRows;
+  firstRows = PAGE_ROWS;
+  showControls(currentView());
+  showChoices();
   if (topics.length === 0) return;
-  offerTopics(topics, named().topic);
+  offerTopics(topics, chosenTopics(), named().topic);
+  completeIn(named());
   cursor = null;
-  older.hidden = true;
+  further.hidden = true;
   resume.hidden = true;
   showEmpty(null);
+  say(byId('download-note'), '');
   const end = await load(limit, signal);
   if (end === null) return;
-  summarize(signal);
-  if (!view.live) return;
+  summarize();
+  if (!currentView().live) return;
   await tail(named(), {
     cursor: end.follow,
     signal,
@@ -113,7 +128,7 @@ export async function searchAgain(limit = PAGE_ROWS) {
       );
       resume.hidden = now !== 'held';
       if (rowCount() > 0) showEmpty(null);
-      if (rowCount() >= PAGE_ROWS) older.hidden = false;
+      if (rowCount() >= PAGE_ROWS) further.hidden = false;
     },
   });
 }
@@ -121,19 +136,27 @@ export async function searchAgain(limit = PAGE_ROWS) {
 /** Shows the next matches. Null if that was refused or is no longer wanted. @param {number} limit @param {AbortSignal} signal */
 async function load(limit, signal) {
   const onProgress = (/** @type {number} */ share) => state(`Searching… ${Math.floor(100 * share)} %`);
-  older.disabled = true;
+  further.disabled = true;
   state('Searching…');
   while (!signal.aborted) {
     try {
-      const { rows, end } = await findRows(named(), { limit, cursor, signal, onProgress });
+      /** @type {Row[]} */
+      const rows = [];
+      const end = await findRows(named(), {
+        limit,
+        cursor,
+        signal,
+        onProgress,
+        onRow: (row) => rows.push(slim(row)),
+      });
       if (signal.aborted) break;
-      if (cursor === null) clearRows();
-      addOlder(rows, named().topic, MAX_ROWS);
+      if (cursor === null) showRows(rows);
+      else addFurther(rows, MAX_ROWS);
       showEnd(end);
       return end;
     } catch (error) {
       if (signal.aborted) break;
-      if (error instanceof Refused && error.status < 500 && error.status !== 429) return showRefusal(error);
+      if (isFinal(error)) return showRefusal(error);
       state(`${error instanceof Refused ? error.message : 'Not connected'}; trying again`, 'warn');
       await sleep(RETRY_MS);
     }
@@ -141,53 +164,84 @@ async function load(limit, signal) {
   return null;
 }
 
-/** @param {import('./search.js').End} end */
-function showEnd({ reason, cursor: next, searched, total, error }) {
+/** Whether the same request would be refused again. @param {unknown} error @returns {error is Refused & { isFinal: true }} */
+const isFinal = (error) => error instanceof Refused && error.status < 500 && error.status !== 429;
+
+/** @param {SearchEnd} end */
+function showEnd({ reason, cursor: next, searched, total, error, partial = false }) {
   cursor = next;
-  const isIncomplete = reason === 'timeout' || reason === 'error';
+  const isIncomplete = partial || reason === 'timeout' || reason === 'error';
   const why =
     error?.detail ??
     `time ran out after ${Math.floor((100 * searched) / Math.max(1, total))} % of the records`;
-  say(part('log-incomplete', HTMLElement), isIncomplete ? `This search is incomplete: ${why}.` : '');
-  say(older, isIncomplete ? 'Search further' : 'Older records');
-  older.hidden = next === null;
-  older.disabled = false;
-  showEmpty(rowCount() === 0 && !isIncomplete ? named() : null, shownTopic());
+  const gaps = partial ? ' Matches may be missing between these.' : '';
+  say(byId('log-incomplete'), isIncomplete ? `This search is incomplete: ${why}.${gaps}` : '');
+  say(
+    further,
+    isIncomplete ? 'Search further' : currentView().order === 'newest' ? 'Older records' : 'Newer records',
+  );
+  further.hidden = next === null;
+  further.disabled = false;
+  showEmpty(rowCount() === 0 && !isIncomplete ? chosenTopics() : null);
   state('');
 }
 
 /** @param {Refused} error */
 function showRefusal({ message, position }) {
-  clearRows();
-  showHistogram(null);
-  showServices(null);
-  say(part('log-incomplete', HTMLElement), '');
+  showRows([]);
+  clearSummaries();
+  showFields(null);
+  say(byId('log-incomplete'), '');
   state(position === null ? message : '', 'bad');
-  if (position !== null) showMistake(view.q, position, message);
+  if (position !== null) showMistake(currentView().q, position, message);
   return null;
 }
 
-/** The histogram and the services. While live they are renewed, the less often the longer they take. @param {AbortSignal} signal */
-async function summarize(signal) {
-  for (let isFirst = true, isDone = false; !isDone && !signal.aborted; ) {
+function clearSummaries(problem = '') {
+  showPlot(null);
+  showTable(null, currentView());
+  say(byId('chart-error'), problem);
+}
+
+/** The chart, the statistics and the fields. While live they are renewed, the less often the longer they take. */
+async function summarize() {
+  summarizing.abort();
+  summarizing = new AbortController();
+  const { signal } = summarizing;
+  const view = named();
+  showChoices();
+  for (let isRenewed = false; !signal.aborted; ) {
     const startMs = performance.now();
     try {
-      const counts = await countMatches(named(), signal);
-      if (isFirst) showHistogram(null);
-      showHistogram(counts);
-      showServices(await frequentServices(named(), signal));
-      [isFirst, isDone] = [false, !view.live];
-    } catch {
-      // Those of another search must not stay. The list tells what is wrong.
-      if (isFirst && !signal.aborted) for (const show of [showHistogram, showServices]) show(null);
+      await Promise.all([loadChart(view, isRenewed, signal), loadTable(view, signal), loadFields(signal)]);
+      say(byId('chart-error'), '');
+      if (!view.live) return;
+      isRenewed = true;
+    } catch (error) {
+      if (signal.aborted) return;
+      // Those of another search must not stay.
+      if (!isRenewed) clearSummaries(error instanceof Refused ? messageOf(error) : '');
+      if (isFinal(error)) return;
     }
     await sleep(Math.max(SUMMARY_MS, 10 * (performance.now() - startMs)) * (document.hidden ? 5 : 1));
   }
 }
 
+/** @param {AbortSignal} signal */
+async function loadFields(signal) {
+  const answer = await summaryOf('fields', named(), FIELDS, signal);
+  // The chart has the time, and `message` stands for `msg`.
+  const fields = answer.fields.filter(
+    ({ name, values }) => name !== 'msg' && !isTime(name, values[0]?.value ?? ''),
+  );
+  showFields({ ...answer, fields });
+  showChoices(fields);
+  learnFields(answer.fields);
+}
+
 /** @param {string} text */
 function state(text, kind = 'quiet') {
-  const node = part('log-state', HTMLElement);
-  node.className = `small ${kind}`;
+  const node = byId('log-state');
+  node.className = kind;
   say(node, text);
 }

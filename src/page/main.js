@@ -1,16 +1,22 @@
 // Polls this logger and updates the parts of the page. It never gives up: while the logger does not answer, the last known values stay,
 // marked as old.
+
 import { getJson, Refused } from './api.js';
 import { makeCharts, showStats } from './charts.js';
+import { showContext } from './context.js';
 import { makeToken, makeTransfer, transferSees } from './dialogs.js';
-import { byId, clock, element, fill } from './format.js';
+import { byId, element, fill, sleep } from './dom.js';
+import { clock } from './format.js';
 import { GROUPS_MAX, showGroups } from './groups.js';
 import { showChange, showHistory } from './leadership.js';
 import { logsSee, makeLogs, searchAgain } from './logs.js';
 import { showOld, showStatus } from './members.js';
 import { makeRecord, showRecord } from './record.js';
 import { showTopics } from './topics.js';
+import { makeViews } from './views.js';
 import { showWarnings } from './warnings.js';
+
+/** @import { GroupInfo, LeadershipEpoch, Stats, Status, TopicInfo } from '../contract/index.ts' */
 
 const STATUS_MS = 1000;
 const STATS_MS = 2000;
@@ -19,14 +25,18 @@ const GROUPS_MS = 2000;
 const HISTORY_MS = 15_000;
 const ANNOUNCED_MS = 5000;
 
+/** @type {Stats['samples']} */
 let samples = [];
+/** @type {Status | null} */
 let status = null;
 let announced = { text: '', untilMs: 0 };
 let historyEpoch = -1;
 let changedLately = false;
 let historyAtMs = Number.NEGATIVE_INFINITY;
+/** @type {number | null} */
 let lastAnswerMs = null;
 
+makeViews();
 makeCharts();
 makeLogs();
 makeRecord();
@@ -39,23 +49,27 @@ makeToken(() => {
   askTopics();
   searchAgain();
   showRecord();
+  showContext();
 });
 every(STATUS_MS, askStatus);
 every(STATS_MS, askStats);
 every(TOPICS_MS, askTopics);
 every(GROUPS_MS, askGroups);
 
-/** Runs `work` until the page is closed, each time `ms` after the previous run ended; rarely while the page is hidden. */
+/**
+ * Runs `work` until the page is closed, each time `ms` after the previous run ended; rarely while the page is hidden.
+ * @param {number} ms @param {() => Promise<void>} work
+ */
 async function every(ms, work) {
   for (;;) {
     await work();
-    await new Promise((resolve) => setTimeout(resolve, document.hidden ? ms * 5 : ms));
+    await sleep(document.hidden ? ms * 5 : ms);
   }
 }
 
 async function askStatus() {
   try {
-    status = await getJson('api/v1/status');
+    status = /** @type {Status} */ (await getJson('api/v1/status'));
   } catch (error) {
     notice(away(error), 'bad');
     markOld(true);
@@ -67,18 +81,19 @@ async function askStatus() {
   transferSees(status);
   tell(status);
   showWarnings(status);
-  await askHistory(status.epoch);
+  await askHistory(status);
 }
 
-/** The values shown are old, so none of them may look healthy. */
+/** The values shown are old, so none of them may look healthy. @param {boolean} isOld */
 function markOld(isOld) {
   document.body.classList.toggle('old', isOld);
   if (!isOld) return;
   byId('change').hidden = true;
-  byId('transfer-open').disabled = true;
+  byId('transfer-open', HTMLButtonElement).disabled = true;
   if (status !== null) showOld(status);
 }
 
+/** @param {unknown} error */
 function away(error) {
   if (error instanceof Refused && error.status === 401) return 'The API needs a token: press Token.';
   if (error instanceof Refused) return `This logger refuses to show its status: ${error.message}`;
@@ -86,7 +101,7 @@ function away(error) {
   return `This logger does not answer.${since} The page keeps trying.`;
 }
 
-/** One sentence about the most important problem. */
+/** One sentence about the most important problem. @param {Status} status */
 function tell({ leader, members, consul, label, id, role, epoch, obstacle, damage }) {
   const gone = members.filter(({ connected }) => !connected).map((member) => member.id);
   if (announced.untilMs > Date.now() && leader !== null) return notice(announced.text, 'leads');
@@ -116,6 +131,7 @@ function tell({ leader, members, consul, label, id, role, epoch, obstacle, damag
   notice(`${where} in epoch ${epoch}.`, 'good');
 }
 
+/** @param {string} text @param {'good' | 'leads' | 'warn' | 'bad'} kind */
 function notice(text, kind, more = '') {
   const node = byId('notice');
   node.className = `notice ${kind}`;
@@ -128,6 +144,7 @@ function notice(text, kind, more = '') {
 async function askStats() {
   const since = samples.at(-1)?.time ?? 0;
   try {
+    /** @type {Stats} */
     const stats = await getJson(`api/v1/stats?since=${since}`);
     samples = [...samples, ...stats.samples].slice(-stats.maxSamples);
   } catch {
@@ -138,6 +155,7 @@ async function askStats() {
 
 async function askTopics() {
   // The status shows that the logger does not answer.
+  /** @type {{ topics: TopicInfo[] } | null} */
   const answer = await getJson('api/v1/topics').catch(() => null);
   if (answer === null) return;
   logsSee(answer.topics);
@@ -146,15 +164,18 @@ async function askTopics() {
 
 async function askGroups() {
   // The status shows that the logger does not answer, or that there is no leader.
+  /** @type {{ groups: GroupInfo[], total?: number } | null} */
   const answer = await getJson(`api/v1/groups?limit=${GROUPS_MAX}&forward=true`).catch(() => null);
   if (answer !== null) showGroups(answer.groups, answer.total);
 }
 
-async function askHistory(epoch) {
+/** @param {Status} status */
+async function askHistory({ epoch, leader }) {
   if (epoch === historyEpoch && !changedLately && Date.now() - historyAtMs < HISTORY_MS) return;
   try {
+    /** @type {{ epochs: LeadershipEpoch[] }} */
     const { epochs } = await getJson('api/v1/history');
-    showHistory(epochs, status.leader === null ? null : epoch);
+    showHistory(epochs, leader === null ? null : epoch);
     changedLately = showChange(epochs);
     // The epoch's first record, which dates it, may follow a moment later.
     if (epochs[0]?.epoch === epoch && epochs[0].start !== null) historyEpoch = epoch;

@@ -1,32 +1,53 @@
 // The loggers of the cluster: the facts at the top and the table of members, with what the cluster can still lose.
-import { byId, count, element, fill, rate, records, say } from './format.js';
+import { byId, element, fill, say } from './dom.js';
+import { count, rate, records } from './format.js';
+
+/** @import { MemberStatus, Status } from '../contract/index.ts' */
+/** @typedef {[value: string, looks: { className: string, more?: string }]} Fact */
 
 const RATE_POLLS = 6;
-/** By member: the last ends of its log, from which its rate follows. */
+/** By member: the last ends of its log, from which its rate follows. @type {Map<string, { end: number, nowMs: number }[]>} */
 const ends = new Map();
 
-/** `status` is the answer of the status API. */
+/** @param {Status} status */
 export function showStatus(status) {
   const { id, cluster, version, role } = status;
   document.title = `${id}: ${role} · ${cluster}`;
   say(byId('self'), id);
-  say(byId('cluster'), `cluster ${cluster}`);
+  say(byId('now-title'), `Cluster ${cluster}`);
   const badge = byId('role');
   badge.hidden = false;
   badge.className = `badge ${role === 'leader' ? 'leads' : 'quiet'}`;
-  say(badge, role === 'leader' ? '★ leader' : 'follower');
+  say(badge, role === 'leader' ? 'leader' : 'follower');
   say(byId('footer'), `This is the view of ${id}, version ${version}; other loggers may be slightly ahead.`);
+  showLeader(status);
   byId('others').hidden = true;
   const rows = sorted(status.members).map((member) => memberRow(member, status));
   fill(byId('facts'), facts(status));
-  fill(byId('members').tBodies[0], rows);
+  fill(byId('members-rows'), rows);
 }
 
-/** Each logger lists them in its own order. Sorts logger-2 before logger-10. */
+/** In the header, so that every view shows who leads. @param {Status} status */
+function showLeader({ leader, epoch, members }) {
+  const link = byId('leader');
+  const connected = members.filter((member) => member.connected).length;
+  link.className = leader === null ? 'bad' : 'leads';
+  fill(link, [
+    element('b', {}, leader === null ? '⚠ No leader' : `★ ${leader.id} leads`),
+    element('span', { className: 'quiet' }, `epoch ${epoch}`),
+    element(
+      'span',
+      { className: connected < members.length ? 'warn' : 'quiet' },
+      `${connected} of ${members.length} connected`,
+    ),
+  ]);
+}
+
+/** Each logger lists them in its own order. Sorts logger-2 before logger-10. @param {Status['members']} members */
 const sorted = (members) =>
   members.toSorted((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 
-/** This logger does not answer: its role is unknown, and the other loggers' pages may know more. */
+/** This logger does not answer: its role is unknown, and the other loggers' pages may know more. @param {Status} status */
 export function showOld({ id, cluster, members }) {
   document.title = `${id}: away · ${cluster}`;
   const badge = byId('role');
@@ -40,14 +61,17 @@ export function showOld({ id, cluster, members }) {
   fill(others, [element('span', {}, 'Open the page of another logger:'), ...links]);
 }
 
-const pageOf = ({ id, api }) => element('a', { href: `${api}/` }, id);
+/** @param {MemberStatus} member */
+const pageOf = ({ id, api }) => element('a', { href: `${api}/#cluster` }, id);
 
+/** @param {string} name @param {string} value */
 function fact(name, value, { more = '', className = '' } = {}) {
   const dd = element('dd', { className }, value);
   if (more !== '') dd.append(element('span', { className: 'more' }, more));
   return element('div', {}, element('dt', {}, name), dd);
 }
 
+/** @param {Status} status */
 function facts({ leader, epoch, offsets, consul, label, members, toleratedLosses, damage }) {
   const connected = members.filter((member) => member.connected).length;
   const losses = quorum(connected, members.length, toleratedLosses);
@@ -62,8 +86,11 @@ function facts({ leader, epoch, offsets, consul, label, members, toleratedLosses
   ];
 }
 
-/** What the number of connected members means for writes, which need a majority. Only a leader knows which members count, so `tolerated` is
- * null without one, and older loggers do not send it. */
+/**
+ * What the number of connected members means for writes, which need a majority. Only a leader knows which members count, so `tolerated` is
+ * null without one, and older loggers do not send it.
+ * @param {number} connected @param {number} members @param {number | null} [tolerated]
+ */
 export function quorum(connected, members, tolerated) {
   const needed = Math.floor(members / 2) + 1;
   if (connected < needed) return { className: 'bad', more: `writes are stopped: they need ${needed}` };
@@ -73,7 +100,10 @@ export function quorum(connected, members, tolerated) {
   return { className, more: `writes survive ${spare === 1 ? 'one more loss' : `${spare} more losses`}` };
 }
 
-/** With a leader, records wait only for a moment. The members' log positions count more than these offsets. */
+/**
+ * With a leader, records wait only for a moment. The members' log positions count more than these offsets.
+ * @param {Status['offsets']} offsets @param {Status['leader']} leader
+ */
 function commitText({ first, commit, end }, leader) {
   const isWaiting = leader === null && end > commit;
   return [
@@ -83,18 +113,21 @@ function commitText({ first, commit, end }, leader) {
   ].join(', ');
 }
 
+/** @param {Status['consul']} consul @returns {Fact} */
 function consulFact({ reachable, address, error }) {
   if (!reachable) return ['⚠ away', { className: 'word bad', more: error ?? 'writes continue' }];
   if (error !== null) return ['⚠ reachable', { className: 'word bad', more: error }];
   return ['✓ reachable', { className: 'word good', more: address ?? '' }];
 }
 
+/** @param {Status['label']} label @returns {Fact} */
 function labelFact({ enabled, wanted, observed, inSync, error }) {
   if (!enabled) return ['off', { className: 'word quiet', more: 'not on Kubernetes' }];
   if (inSync) return [`✓ ${observed ?? wanted}`, { className: 'word good' }];
   return [`⚠ ${observed ?? 'missing'}`, { className: 'word bad', more: error ?? `should be ${wanted}` }];
 }
 
+/** @param {MemberStatus} member @param {Status} status */
 function memberRow(member, status) {
   const { id, api, role, connected, end, lag, peer } = member;
   const isSelf = id === status.id;
@@ -116,12 +149,15 @@ function memberRow(member, status) {
     leads,
     link,
     element('td', { className: 'number wide' }, count(end)),
-    element('td', { className: `number ${lag > 10_000 ? 'warn' : ''}` }, count(lag)),
+    element('td', { className: `number ${(lag ?? 0) > 10_000 ? 'warn' : ''}` }, count(lag)),
     element('td', { className: 'number wide' }, perSecond === null ? '–' : rate(perSecond)),
   );
 }
 
-/** Records a second that a member stored over the last polls; null if unknown. */
+/**
+ * Records a second that a member stored over the last polls; null if unknown.
+ * @param {string} id @param {number | null} end @param {number} nowMs
+ */
 export function growth(id, end, nowMs) {
   if (end === null) {
     ends.delete(id);
@@ -130,5 +166,7 @@ export function growth(id, end, nowMs) {
   const kept = [...(ends.get(id) ?? []), { end, nowMs }].slice(-RATE_POLLS);
   ends.set(id, kept);
   const [first] = kept;
-  return kept.length < 2 ? null : Math.max(0, ((end - first.end) * 1000) / (nowMs - first.nowMs));
+  return first === undefined || kept.length < 2
+    ? null
+    : Math.max(0, ((end - first.end) * 1000) / (nowMs - first.nowMs));
 }

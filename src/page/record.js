@@ -1,37 +1,45 @@
 // One record in a dialog. The page's address names it (#offset=123 or #topic=orders&partition=2&offset=123), so that it can be sent to others
 // and the browser's back button works.
-import { readRecord } from './api.js';
-import { byId, clockMs, count, element, fill, moment, say } from './format.js';
 
+import { messageOf, readRecord } from './api.js';
+import { byId, element, fill, say } from './dom.js';
+import { count, exactMoment } from './format.js';
+
+/** @import { Place, Row } from './api.js' */
+
+/** @type {Row | null} */
 let shown = null;
 
 export function makeRecord() {
-  const dialog = byId('record');
+  const dialog = byId('record', HTMLDialogElement);
   addEventListener('hashchange', showRecord);
   byId('record-close').addEventListener('click', () => dialog.close());
   dialog.addEventListener('close', () => {
     if (recordInAddress() !== null) history.replaceState(null, '', location.pathname + location.search);
   });
   byId('record-copy').addEventListener('click', () =>
-    copy(shown.value ?? shown.base64 ?? '', 'Value copied.'),
+    copy(shown?.value ?? shown?.base64 ?? '', 'Value copied.'),
   );
   byId('record-link').addEventListener('click', () => copy(location.href, 'Link copied.'));
   showRecord();
 }
 
-/** @param {{ topic: string | null, partition: number, offset: number }} place `topic` is null for the default one. */
+/** @param {Place} place */
 export const addressOf = ({ topic, partition, offset }) =>
   `#${topic === null ? '' : `topic=${topic}&`}${partition === 0 ? '' : `partition=${partition}&`}offset=${offset}`;
 
-export function recordInAddress() {
+/** The record that an address names, also for its context. @param {string} hash @returns {Place | null} */
+export function placeIn(hash) {
   const [, topic = null, partition = '0', digits] =
-    /^#(?:topic=([\w.-]{1,249})&)?(?:partition=(\d{1,9})&)?offset=(\d{1,15})$/.exec(location.hash) ?? [];
+    /^#(?:topic=([\w.-]{1,249})&)?(?:partition=(\d{1,9})&)?offset=(\d{1,15})(?:&context)?$/.exec(hash) ?? [];
   return digits === undefined ? null : { topic, partition: Number(partition), offset: Number(digits) };
 }
 
+const recordInAddress = () => (location.hash.endsWith('&context') ? null : placeIn(location.hash));
+
 /** Shows the record that the page's address names. Also called after a token was entered. */
 export async function showRecord() {
-  const dialog = byId('record');
+  const dialog = byId('record', HTMLDialogElement);
   const wanted = recordInAddress();
   if (wanted === null) return dialog.close();
   const { topic, partition, offset } = wanted;
@@ -41,8 +49,9 @@ export async function showRecord() {
     `Record ${offset}${topic === null ? '' : ` of ${topic}`}${partition === 0 ? '' : `, partition ${partition}`}`,
   );
   say(byId('record-note'), '');
-  byId('record-earlier').href = addressOf({ ...wanted, offset: Math.max(0, offset - 1) });
-  byId('record-later').href = addressOf({ ...wanted, offset: offset + 1 });
+  byId('record-context', HTMLAnchorElement).href = `${addressOf(wanted)}&context`;
+  byId('record-earlier', HTMLAnchorElement).href = addressOf({ ...wanted, offset: Math.max(0, offset - 1) });
+  byId('record-later', HTMLAnchorElement).href = addressOf({ ...wanted, offset: offset + 1 });
   if (!dialog.open) dialog.showModal();
   let row = null;
   let problem = '';
@@ -50,37 +59,39 @@ export async function showRecord() {
     row = await readRecord(wanted);
     if (row === null) problem = 'This record does not exist yet.';
   } catch (error) {
-    problem = error.message;
+    problem = messageOf(error);
   }
   // Another one may have been chosen meanwhile.
   if (location.hash !== hash) return;
   if (row !== null && row.offset !== offset) {
     problem = `Compaction has removed this record. The next one is ${row.offset}.`;
-    byId('record-later').setAttribute('href', addressOf({ ...wanted, offset: row.offset }));
+    byId('record-later', HTMLAnchorElement).href = addressOf({ ...wanted, offset: row.offset });
     row = null;
   }
   shown = row;
   say(byId('record-error'), problem);
-  byId('record-copy').disabled = row === null;
+  byId('record-copy', HTMLButtonElement).disabled = row === null;
   fill(byId('record-facts'), row === null ? [] : facts(row));
   say(byId('record-value'), row === null ? '' : (laidOut(row.value) ?? row.value ?? row.base64 ?? ''));
 }
 
+/** @param {Row} row */
 function facts({ timestamp, createTime = -1, epoch, key, keyBase64, value, base64, headers = [] }) {
   const named = headers.map((header) => `${header.key}: ${header.value ?? header.base64 ?? 'no value'}`);
   return [
-    ['Time', `${moment(timestamp)}${clockMs(timestamp).slice(-4)} · ${new Date(timestamp).toISOString()}`],
-    ...(createTime < 0 ? [] : [['Created', `${moment(createTime)}${clockMs(createTime).slice(-4)}`]]),
+    ['Time', `${exactMoment(timestamp)} · ${new Date(timestamp).toISOString()}`],
+    ...(createTime < 0 ? [] : [['Created', exactMoment(createTime)]]),
     ['Epoch', String(epoch)],
     ['Key', key ?? (keyBase64 === undefined ? 'none' : `${keyBase64} (base64)`)],
     ['Headers', named.join('\n') || 'none'],
     ['Value', kindOf(value, base64)],
-  ].map(([name, text]) => element('div', {}, element('dt', {}, name), element('dd', {}, text)));
+  ].map(([name = '', text = '']) => element('div', {}, element('dt', {}, name), element('dd', {}, text)));
 }
 
+/** @param {Row['value']} value @param {Row['base64']} base64 */
 function kindOf(value, base64) {
   if (base64 !== undefined) return `${count(atob(base64).length)} bytes, binary: shown as base64`;
-  if (value === null) return 'none';
+  if (typeof value !== 'string') return 'none';
   const size = new TextEncoder().encode(value).length;
   return `${count(size)} ${size === 1 ? 'byte' : 'bytes'}${laidOut(value) === null ? '' : ', JSON'}`;
 }
@@ -88,15 +99,17 @@ function kindOf(value, base64) {
 /**
  * Indents a JSON object or array; null if the text is neither. Works on the text, since parsing and printing would change long numbers
  * and the order of keys.
+ * @param {Row['value']} text
  */
 export function laidOut(text) {
+  if (typeof text !== 'string') return null;
   try {
     const parsed = JSON.parse(text);
     if (parsed === null || typeof parsed !== 'object') return null;
   } catch {
     return null;
   }
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g);
+  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
   let depth = 0;
   const line = () => `\n${'  '.repeat(depth)}`;
   return tokens
@@ -113,10 +126,14 @@ export function laidOut(text) {
     .join('');
 }
 
-/** `navigator.clipboard` exists only over HTTPS and on localhost, but a port-forward or a node's address may be neither. */
+/**
+ * `navigator.clipboard` exists only over HTTPS and on localhost, but a port-forward or a node's address may be neither.
+ * @param {string} text @param {string} done
+ */
 function copy(text, done) {
+  /** @param {ClipboardEvent} event */
   const put = (event) => {
-    event.clipboardData.setData('text/plain', text);
+    event.clipboardData?.setData('text/plain', text);
     event.preventDefault();
   };
   document.addEventListener('copy', put, { once: true });

@@ -1,91 +1,125 @@
-// The list of matches, the newest first. A row opens to its fields.
-import { inOrder, part } from './dom.js';
-import { detailsOf } from './fields.js';
-import { clockMs, element, moment } from './format.js';
+// The table of matches, in the order of their events.
+import { token } from './api.js';
+import { byId, element, fill, say } from './dom.js';
+import { zone } from './format.js';
+import { withTracesUpright } from './line.js';
+import { currentView, viewButton } from './navigation.js';
+import { closeRow, headsOf, layoutOf, rowOf, walkRows } from './row.js';
 
-/** @typedef {import('./search.js').Row} Row */
+/** @import { TopicInfo } from '../contract/index.ts' */
+/** @import { Row } from './search.js' */
 
-const SUMMARY_CHARACTERS = 400;
-/** These have columns of their own, or say little. */
-const NOT_IN_SUMMARY = /^(?:level|levelname|severity\w*|msg|message|time|timestamp|@timestamp|ts|pid|v)$/;
-
-const list = part('log', HTMLElement);
-const scroll = part('log-scroll', HTMLElement);
+const table = byId('log', HTMLTableElement);
+const head = byId('log-head');
+const scroll = byId('log-scroll');
+/** @type {readonly Row[]} */
+let rows = [];
+/** Rows keep their elements while the layout stays, and with them their state. @type {WeakMap<Row, HTMLElement>} */
+let drawn = new WeakMap();
+let drawnLayout = '';
 let isPressed = false;
 
 export function makeRows() {
-  scroll.addEventListener('keydown', (event) => {
-    if (event.key === 'Escape') return release();
-    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step === undefined) return;
-    event.preventDefault();
-    const heads = [...list.querySelectorAll('summary')];
-    const at = heads.findIndex((head) => head.parentElement?.contains(document.activeElement));
-    heads[Math.max(0, at + step)]?.focus();
-  });
-  list.addEventListener('pointerdown', () => {
-    isPressed = true;
-  });
-  for (const type of ['pointerup', 'pointercancel'])
-    addEventListener(type, () => {
-      isPressed = false;
+  walkRows(scroll);
+  scroll.addEventListener('keydown', ({ key }) => key === 'Escape' && release());
+  for (const type of ['pointerdown', 'pointerup', 'pointercancel'])
+    addEventListener(type, ({ target }) => {
+      isPressed = type === 'pointerdown' && target instanceof Node && table.contains(target);
     });
 }
 
+/** On a narrow screen the whole view scrolls, and not the table. */
+const isScrolled = () => scroll.scrollTop > 0 || byId('main').scrollTop > 0;
+const hasSelection = () =>
+  getSelection()?.isCollapsed === false && table.contains(getSelection()?.anchorNode ?? null);
+
 /** Rows must not move away under somebody who reads them. */
 export const isHeld = () =>
-  isPressed || scroll.scrollTop > 0 || list.querySelector('[open], :focus-visible') !== null;
+  isPressed || hasSelection() || isScrolled() || table.querySelector('.opened, .row :focus-visible') !== null;
 
 export function release() {
-  for (const row of list.querySelectorAll('details')) row.open = false;
-  if (list.contains(document.activeElement)) scroll.focus();
+  if (table.contains(document.activeElement)) scroll.focus();
+  if (hasSelection()) getSelection()?.removeAllRanges();
+  for (const row of table.tBodies) closeRow(row);
   scroll.scrollTop = 0;
+  byId('main').scrollTop = 0;
 }
 
-export const rowCount = () => list.childElementCount;
+export const rowCount = () => rows.length;
 
-export function clearRows() {
-  if (list.contains(document.activeElement)) scroll.focus();
-  list.replaceChildren();
+/** @param {readonly Row[]} found */
+export function showRows(found) {
+  rows = found;
   scroll.scrollTop = 0;
+  drawRows();
 }
 
-/** Beyond `max` rows, the newest go. @param {Row[]} rows @param {string} topic @param {number} max */
-export function addOlder(rows, topic, max) {
-  list.append(...rows.map((row) => rowOf(row, topic)));
-  while (rowCount() > max) list.firstElementChild?.remove();
+/** Beyond `max` rows, the first go. @param {readonly Row[]} found @param {number} max */
+export function addFurther(found, max) {
+  rows = [...rows, ...found].slice(-max);
+  drawRows();
 }
 
-/** Beyond `max` rows, the oldest go. @param {Row[]} rows The oldest first. @param {string} topic @param {number} max */
-export function addNewer(rows, topic, max) {
-  list.prepend(...rows.toReversed().map((row) => rowOf(row, topic)));
-  while (rowCount() > max) list.lastElementChild?.remove();
+/** A late line goes where its time belongs. Beyond `max` rows, the oldest go. @param {readonly Row[]} found As stored. @param {number} max */
+export function addLive(found, max) {
+  rows = newestOf([...found.toReversed(), ...rows], max);
+  drawRows();
 }
 
-const cut = (/** @type {string} */ text) => inOrder(text.slice(0, SUMMARY_CHARACTERS));
+/** Equal times keep their order. @param {readonly Row[]} all @param {number} max */
+export const newestOf = (all, max) => all.toSorted((one, other) => other.time - one.time).slice(0, max);
 
-/** @param {Row} row @param {string} topic */
-function rowOf(row, topic) {
-  const { level, service = '', message, time, fields = [] } = row;
-  const others = fields
-    .filter(({ name, value }) => !NOT_IN_SUMMARY.test(name) && value !== service && value !== message)
-    .map(({ name, value }) => `${name}=${value.slice(0, SUMMARY_CHARACTERS)}`);
-  const text = element(
-    'span',
-    { className: 'text' },
-    element('bdi', { className: 'message' }, cut(message)),
-    element('bdi', { className: 'quiet' }, `  ${cut(others.join(' '))}`),
+export function drawRows() {
+  const layout = layoutOf(rows);
+  if (JSON.stringify(layout) !== drawnLayout) [drawn, drawnLayout] = [new WeakMap(), JSON.stringify(layout)];
+  const isNewest = currentView().order === 'newest';
+  const made = withTracesUpright(rows).map((row) => {
+    const one = drawn.get(row) ?? rowOf(row, layout);
+    drawn.set(row, one);
+    return one;
+  });
+  const hadFocus = table.contains(document.activeElement);
+  const kept = new Set(made);
+  for (const body of [...table.tBodies]) if (!kept.has(body)) body.remove();
+  for (const [at, body] of made.entries())
+    if (table.tBodies[at] !== body) table.insertBefore(body, table.tBodies[at] ?? null);
+  fill(head, [timeHead(isNewest), ...headsOf(layout)]);
+  if (hadFocus && !table.contains(document.activeElement)) scroll.focus();
+  table.hidden = rows.length === 0;
+}
+
+/** @param {boolean} isNewest */
+function timeHead(isNewest) {
+  const name = `Time (${zone(rows[0]?.time ?? Date.now())})`;
+  const order = isNewest ? 'oldest' : 'newest';
+  const button = viewButton(
+    `${name}: show the ${order} first`,
+    `${name} ${isNewest ? '↓' : '↑'}`,
+    'name',
+    () => ({ order }),
   );
-  const summary = element(
-    'summary',
-    {},
-    element('span', { className: `level ${level ?? 'none'}-level` }, level ?? '–'),
-    text,
-    element('bdi', { className: 'service' }, cut(service)),
-    element('time', {}, moment(time) + clockMs(time).slice(-4)),
+  button.id = 'log-order';
+  return element(
+    'th',
+    { scope: 'col', className: 'time', ariaSort: isNewest ? 'descending' : 'ascending' },
+    button,
   );
-  const made = element('details', {}, summary);
-  made.dataset.offset = String(row.offset);
-  made.addEventListener('toggle', () => made.append(detailsOf(row, topic)), { once: true });
-  return made;
+}
+
+/** What the table says when it has no rows, and what to do next. @param {readonly TopicInfo[] | null} topics Null hides it. */
+export function showEmpty(topics) {
+  const { q, since, until } = currentView();
+  const isNew = topics?.every(({ partitions = [] }) =>
+    partitions.every(({ first, commit }) => first === commit),
+  );
+  byId('log-empty').hidden = isNew !== true;
+  byId('log-no-match').hidden = isNew !== false;
+  byId('log-all-time').hidden = since === 'all' && until === '';
+  byId('log-clear').hidden = q === '';
+  const url = new URL(`api/v1/topics/${encodeURIComponent(topics?.[0]?.name ?? '')}/lines`, location.href);
+  const header = token() === null ? '' : ' -H "Authorization: Bearer $TOKEN"';
+  say(
+    byId('log-example'),
+    `echo 'level=info service=demo msg=hello' | curl${header} --data-binary @- ${url}`,
+  );
 }

@@ -1,86 +1,101 @@
 // The search routes of the API (docs/reference/search.md).
+import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
 
-/** @typedef {import('./view.js').View} View */
-/** @typedef {{ name: string, value: string }} Field */
+/** @import { ContextEnd, SearchCounts, SearchEnd, SearchFields, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
+/** @import { Place } from './api.js' */
+/** @import { View } from './view.js' */
+/** @typedef {Record<string, string | number | boolean | readonly string[] | null>} Parameters Null omits one. */
 /**
- * @typedef {object} Row
- * @property {number} offset
- * @property {number} partition
- * @property {number} time
- * @property {string} message
- * @property {string} [level]
- * @property {string} [service]
- * @property {Field[]} [fields]
+ * A match without its value, which can have megabytes. In a line of plain text, the fields only repeat parts of that text.
+ * @typedef {Pick<SearchRow, 'partition' | 'offset' | 'time' | 'message'> & { topic: string, isPlain: boolean }
+ *   & { [Name in 'level' | 'service' | 'highlights' | 'fields']: SearchRow[Name] }} Row
  */
-/** @typedef {{ reason: string, cursor: string | null, follow: string, searched: number, total: number, error?: { detail: string } }} End */
-/** @typedef {{ time: number, counts: Record<string, number> }} Bucket */
-/** @typedef {{ stepMs: number, buckets: Bucket[], matches: number, complete: boolean }} Counts */
-/** @typedef {{ values: { value: string, count: number }[], exact: boolean, complete: boolean }} Values */
 
 /** The user then sees what was found, and decides whether to go on. */
-const SEARCH_TIMEOUT = '10s';
+const TIMEOUT = '10s';
 export const FIELDS_MAX = 200;
+const SHOWN = { fields: true, highlight: true };
 
-/** @param {View} view @param {string} route @param {Record<string, string>} more */
-function pathOf({ topic, q, since, until }, route, more) {
-  const given = new URLSearchParams({ q, ...more });
-  // A cursor has the times of its first request.
-  if (!given.has('cursor') && since !== 'all') given.set('since', since);
-  if (!given.has('cursor') && until !== '') given.set('until', until);
-  return `api/v1/topics/${encodeURIComponent(topic)}/${route}?${given}`;
+/** @param {string} route @param {Parameters} parameters @param {RequestInit} options */
+function get(route, parameters, options) {
+  const given = new URLSearchParams();
+  for (const [name, values] of Object.entries(parameters))
+    for (const value of [values ?? []].flat()) given.append(name, String(value));
+  return call(`api/v1/${route}?${given}`, options);
 }
 
-/** @param {Response} response @param {(line: string) => void} onLine */
-async function eachLine({ body }, onLine) {
+/** @param {View} view @returns {Parameters} */
+const scopeOf = ({ topic, q, since, until }) => ({
+  topic,
+  q,
+  since: since === 'all' ? null : since,
+  until: until || null,
+});
+
+/** @param {Response} response @param {(text: string) => void} onText */
+async function eachPiece({ body }, onText) {
   if (body === null) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   try {
-    for (let rest = '', read = await reader.read(); !read.done; read = await reader.read()) {
-      const lines = read.value.split('\n');
-      lines[0] = rest + lines[0];
-      rest = lines.pop() ?? '';
-      for (const line of lines) onLine(line);
-    }
+    for (let read = await reader.read(); !read.done; read = await reader.read()) onText(read.value);
   } finally {
     reader.cancel().catch(() => {});
   }
 }
 
-/** Without the value, which can have megabytes. One field more than is shown tells that there are more. @param {Row} row @returns {Row} */
-const slim = ({ offset, partition, time, message, level, service, fields }) => ({
-  offset,
+/**
+ * Reads an NDJSON answer, and returns what its last line says.
+ * @template End
+ * @param {Response} response @param {(row: SearchRow) => void} onRow @param {(share: number) => void} [onProgress] @returns {Promise<End>}
+ */
+async function eachRow(response, onRow, onProgress) {
+  let rest = '';
+  /** @type {End | undefined} */
+  let end;
+  await eachPiece(response, (piece) => {
+    const lines = piece.split('\n');
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? '';
+    for (const line of lines.map((text) => JSON.parse(text)))
+      if (line.end) end = line.end;
+      else if (line.progress) onProgress?.(line.progress.searched / Math.max(1, line.progress.total));
+      else onRow(line);
+  });
+  if (end === undefined) throw new Error('the answer was cut off');
+  return end;
+}
+
+/** One field more than is shown tells that there are more. @param {SearchRow} row @returns {Row} */
+export const slim = ({
+  topic = '',
   partition,
+  offset,
   time,
   message,
-  ...(level === undefined ? {} : { level }),
-  ...(service === undefined ? {} : { service }),
-  ...(fields === undefined ? {} : { fields: fields.slice(0, FIELDS_MAX + 1) }),
+  level,
+  service,
+  highlights,
+  fields,
+  value,
+}) => ({
+  ...{ topic, partition, offset, time, message, level, service, highlights },
+  fields: fields?.slice(0, FIELDS_MAX + 1),
+  isPlain: !/^\s*\{|\b(?:msg|message)=/.test(value ?? ''),
 });
 
 /**
- * The newest matches, or those after `cursor`.
+ * The first matches in the view's order, or those after `cursor`.
  * @param {View} view
- * @param {{ limit: number, cursor: string | null, signal: AbortSignal, onProgress: (share: number) => void }} options
- * @returns {Promise<{ rows: Row[], end: End }>}
+ * @param {{ limit: number, cursor: string | null, signal: AbortSignal, onRow: (row: SearchRow) => void, onProgress?: (share: number) => void }} options
+ * @returns {Promise<SearchEnd>}
  */
-export async function findRows(view, { limit, cursor, signal, onProgress }) {
-  const more = { limit: String(limit), fields: 'true', progress: 'true', timeout: SEARCH_TIMEOUT };
-  const response = await call(pathOf(view, 'search', cursor === null ? more : { ...more, cursor }), {
-    signal,
-  });
-  /** @type {Row[]} */
-  const rows = [];
-  /** @type {End | undefined} */
-  let end;
-  await eachLine(response, (text) => {
-    const line = JSON.parse(text);
-    if (line.end) end = line.end;
-    else if (line.progress) onProgress(line.progress.searched / Math.max(1, line.progress.total));
-    else rows.push(slim(line));
-  });
-  if (end === undefined) throw new Error('the answer was cut off');
-  return { rows, end };
+export async function findRows(view, { limit, cursor, signal, onRow, onProgress }) {
+  const { topic, q, order } = view;
+  // A cursor has the times and the order of its first request.
+  const start = cursor === null ? { ...scopeOf(view), sort: 'time', order } : { topic, q, cursor };
+  const parameters = { ...start, ...SHOWN, limit, progress: true, timeout: TIMEOUT };
+  return eachRow(await get('search', parameters, { signal }), onRow, onProgress);
 }
 
 /**
@@ -88,27 +103,43 @@ export async function findRows(view, { limit, cursor, signal, onProgress }) {
  * @param {View} view
  * @param {{ cursor: string, signal: AbortSignal, onOpen: () => void, onRow: (row: Row, cursor: string) => void }} options
  */
-export async function followRows(view, { cursor, signal, onOpen, onRow }) {
+export async function followRows({ topic, q }, { cursor, signal, onOpen, onRow }) {
   const headers = { accept: 'text/event-stream' };
-  const response = await call(pathOf(view, 'search', { cursor, fields: 'true' }), { headers, signal });
+  const response = await get('search', { topic, q, cursor, ...SHOWN }, { headers, signal });
   onOpen();
-  /** @type {Map<string, string>} */
-  const event = new Map();
-  await eachLine(response, (line) => {
-    const colon = line.indexOf(':');
-    if (line !== '') return void event.set(line.slice(0, colon), line.slice(colon + 1).trimStart());
-    const data = event.get('data');
-    if (data && event.get('event') === 'problem')
-      throw new Refused(JSON.parse(data).status, JSON.parse(data));
-    if (data) onRow(slim(JSON.parse(data)), event.get('id') ?? cursor);
-    event.clear();
+  const parser = createParser({
+    onEvent({ event, id = cursor, data }) {
+      if (data === '') return;
+      const parsed = JSON.parse(data);
+      if (event === 'problem') throw new Refused(parsed.status, parsed);
+      onRow(slim(parsed), id);
+    },
   });
+  await eachPiece(response, (piece) => parser.feed(piece));
 }
 
-/** @param {View} view @param {AbortSignal} signal @returns {Promise<Counts>} */
-export const countMatches = async (view, signal) =>
-  (await call(pathOf(view, 'search/counts', { buckets: '90' }), { signal })).json();
+/**
+ * The lines around a record, from top to bottom. `q` only highlights.
+ * @param {Place} place
+ * @param {{ before: number, after: number, q: string, isAnySource?: boolean, signal?: AbortSignal }} options
+ * @returns {Promise<{ rows: Row[], end: ContextEnd }>}
+ */
+export async function findContext({ topic, partition, offset }, { before, after, q, isAnySource, signal }) {
+  const same = isAnySource ? '' : null;
+  const parameters = { topic, partition, offset, before, after, q, same, ...SHOWN, timeout: TIMEOUT };
+  /** @type {Row[]} */
+  const rows = [];
+  const response = await get('search/context', parameters, { signal: signal ?? null });
+  return { rows, end: await eachRow(response, (row) => rows.push(slim(row))) };
+}
 
-/** @param {View} view @param {AbortSignal} signal @returns {Promise<Values>} */
-export const frequentServices = async (view, signal) =>
-  (await call(pathOf(view, 'search/values', { field: 'service', limit: '10' }), { signal })).json();
+/**
+ * @typedef {{ counts: SearchCounts, stats: SearchStats, fields: SearchFields, values: SearchValues }} Summaries
+ */
+
+/**
+ * @template {keyof Summaries} Route
+ * @param {Route} route @param {View} view @param {Parameters} more @param {AbortSignal} signal @returns {Promise<Summaries[Route]>}
+ */
+export const summaryOf = async (route, view, more, signal) =>
+  (await get(`search/${route}`, { ...scopeOf(view), ...more }, { signal })).json();

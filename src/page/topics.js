@@ -1,18 +1,17 @@
 // The topics, with their partitions and settings.
-import { part } from './dom.js';
-import { count, element, fill } from './format.js';
+import { byId, element, fill } from './dom.js';
+import { count } from './format.js';
 import { searchOf, viewIn } from './view.js';
 
-/** @typedef {{ partition: number, first: number, commit: number }} Partition */
-/** @typedef {{ name: string, id: string, partitions: Partition[], settings?: Record<string, string>, timestampType?: string }} Topic */
+/** @import { TopicInfo } from '../contract/index.ts' */
 
-/** @param {readonly Topic[]} topics */
+/** @param {readonly TopicInfo[]} topics */
 export function showTopics(topics) {
-  fill(part('topics-rows', HTMLElement), topics.map(topicRow));
+  fill(byId('topics-rows'), topics.map(topicRow));
 }
 
-/** @param {Topic} topic */
-function topicRow({ name, partitions, settings = {}, timestampType }) {
+/** @param {TopicInfo} topic */
+function topicRow({ name, partitions = [], settings = {}, timestampType }) {
   const kept = partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
   const offsets = partitions.map(({ partition, first, commit }) => {
     const range = first === commit ? `empty at ${count(commit)}` : `${count(first)}–${count(commit - 1)}`;

@@ -2,30 +2,58 @@
 
 /**
  * @typedef {object} View
- * @property {string} topic Empty for the first one.
+ * @property {string} topic Names with commas between them, `*` for all, or empty for the default one.
  * @property {string} q
  * @property {string} since As the API takes it, or `all`.
  * @property {string} until Empty for now.
+ * @property {string} order `newest` or `oldest`, by the event's time.
+ * @property {string} show `lines` or `statistics`.
+ * @property {string} stat What the chart shows: `count`, or a statistic of `field` such as `p95`.
+ * @property {string} field
+ * @property {string[]} by The fields by which statistics are grouped. The chart uses the first.
+ * @property {string[]} columns
  * @property {boolean} live
  */
 
-const DEFAULTS = { topic: '', q: '', since: '1h', until: '' };
+const DEFAULTS = {
+  topic: '',
+  q: '',
+  since: '1h',
+  until: '',
+  order: 'newest',
+  show: 'lines',
+  stat: 'count',
+  field: '',
+};
+const NAMES = /** @type {(keyof typeof DEFAULTS)[]} */ (Object.keys(DEFAULTS));
+const GROUPINGS_MAX = 2;
+const COLUMNS_MAX = 20;
+
+/** New lines have no place in a range that has an end, or in a list that begins with the oldest. @param {Omit<View, 'live'>} view */
+const canBeLive = ({ until, order }) => until === '' && order === 'newest';
 
 /** @param {string} search @returns {View} */
 export function viewIn(search) {
   const given = new URLSearchParams(search);
-  const read = (/** @type {keyof typeof DEFAULTS} */ name) => given.get(name) || DEFAULTS[name];
-  const until = read('until');
-  const live = until === '' && given.get('live') !== 'off';
-  return { topic: read('topic'), q: read('q'), since: read('since'), until, live };
+  const list = (/** @type {string} */ name) => [...new Set(given.getAll(name))].filter(Boolean);
+  const view = {
+    ...DEFAULTS,
+    by: list('by').slice(0, GROUPINGS_MAX),
+    columns: list('column').slice(0, COLUMNS_MAX),
+  };
+  for (const name of NAMES) view[name] = given.get(name) || DEFAULTS[name];
+  view.topic = list('topic').join();
+  if (view.field === '') view.stat = 'count';
+  return { ...view, live: canBeLive(view) && given.get('live') !== 'off' };
 }
 
 /** The query part of the address, without defaults. @param {View} view */
 export function searchOf(view) {
   const given = new URLSearchParams();
-  for (const name of /** @type {const} */ (['topic', 'q', 'since', 'until']))
-    if (view[name] !== DEFAULTS[name]) given.set(name, view[name]);
-  if (!view.live && view.until === '') given.set('live', 'off');
+  for (const name of NAMES) if (view[name] !== DEFAULTS[name]) given.set(name, view[name]);
+  for (const name of view.by) given.append('by', name);
+  for (const name of view.columns) given.append('column', name);
+  if (!view.live && canBeLive(view)) given.set('live', 'off');
   return given.size === 0 ? '' : `?${given}`;
 }
 
@@ -38,13 +66,26 @@ export const between = (fromMs, toMs) => ({
 
 /** @typedef {{ name: string, value: string, isExcluded: boolean }} Filter */
 
+/** A field's name as a query spells it. @param {string} name */
+export const escaped = (name) => name.replace(/[^\p{L}\p{N}_.@]|^\d/gu, '\\$&');
+/** @param {string} text */
+export const quoted = (text) => `"${text.replace(/["\\]/g, '\\$&')}"`;
+
+/** Whether the query may have an OR outside of parentheses. @param {string} query */
+function hasAlternatives(query) {
+  let outer = query.replace(/\\.|"(?:[^"\\]|\\.)*"/gs, '_');
+  // Other quotes and expressions can hide parentheses and quotes.
+  if (/['“/]/.test(outer)) outer = query;
+  else while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, ' ');
+  return /\bor\b|\|\|/i.test(outer);
+}
+
 /** Narrows a query to the records that have a field's value, or to the others. @param {string} query @param {Filter} filter */
 export function withFilter(query, { name, value, isExcluded }) {
-  const term = `${name.replace(/[^\p{L}\p{N}_.]/gu, '\\$&')}:="${value.replace(/["\\]/g, '\\$&')}"`;
-  const wanted = isExcluded ? `NOT ${term}` : term;
+  const wanted = `${isExcluded ? 'NOT ' : ''}${escaped(name)}:=${quoted(value)}`;
   const present = query.trim();
   if (present === '') return wanted;
   // AND binds closer than OR.
-  if (/\bOR\b|\|\|/.test(present)) return `(${present}) AND ${wanted}`;
+  if (hasAlternatives(present)) return `(${present}) AND ${wanted}`;
   return present.split(' AND ').includes(wanted) ? present : `${present} AND ${wanted}`;
 }

@@ -1,12 +1,12 @@
 // The warnings of all loggers, each with the runbook that says what to do.
-import { byId, element, fill } from './format.js';
+import { byId, element, fill } from './dom.js';
 
-/** @typedef {{ code: string, logger: string, message: string, runbook: string }} Warning */
+/** @import { Status, Warning } from '../contract/index.ts' */
 
 /** Appends fail in these states. In the others they soon may. */
 const URGENT = ['disk-full', 'log-damaged'];
 
-/** @param {{ id: string, warnings?: readonly Warning[] }} status */
+/** @param {Status} status */
 export function showWarnings({ id, warnings = [] }) {
   // The notice above tells these, and sooner.
   const isTold = (/** @type {Warning} */ { code, logger }) =>

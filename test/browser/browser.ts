@@ -6,6 +6,15 @@ import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 
 const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
+/** Chromium then contacts only the pages that a test opens. */
+const NO_TRAFFIC = [
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+];
 /** Chromium logs these errors when a logger is unavailable, which the tests cause on purpose. */
 const EXPECTED = /Failed to load resource|net::ERR_/;
 
@@ -18,8 +27,7 @@ export async function startBrowser(owner: Owner): Promise<Browser> {
   const executablePath = process.env.CHROMIUM ?? PLACES.find((path) => existsSync(path));
   if (executablePath === undefined)
     throw new Error('no Chromium: install Debian’s package chromium, or name one by CHROMIUM');
-  // Chromium's sandbox does not work as root, which CI uses. The pages are our own.
-  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+  const browser = await chromium.launch({ executablePath, args: NO_TRAFFIC });
   owner.after(() => browser.close());
   return browser;
 }
@@ -35,7 +43,7 @@ export async function openPage(
   browser: Browser,
   api: string,
   options: BrowserContextOptions = {},
-  shown = '#members tbody tr',
+  shown = '#role',
 ): Promise<Watched> {
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, ...options });
   const page = await context.newPage();
@@ -73,3 +81,9 @@ export async function assertAccessible(page: Page): Promise<void> {
     [],
   );
 }
+
+/** The ids of the areas that scroll sideways. */
+export const overflowing = (page: Page): Promise<string[]> =>
+  page
+    .locator('html, main, .scroll')
+    .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.id));

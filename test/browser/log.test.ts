@@ -67,7 +67,7 @@ describe('the log on the status page', () => {
       await page.context().close();
       assert.deepEqual(errors, []);
     });
-    await page.locator('#log details, .nothing:not([hidden])').first().waitFor();
+    await page.locator('#log .row, .nothing:not([hidden])').first().waitFor({ state: 'attached' });
     return page;
   }
 
@@ -76,7 +76,7 @@ describe('the log on the status page', () => {
     assert.equal((await fetch(url, { method: 'POST', body: lines.join('\n') })).status, 200);
   }
 
-  const rowsOf = (page: Page) => page.locator('#log details');
+  const rowsOf = (page: Page) => page.locator('#log .row');
   const offsets = (page: Page): Promise<number[]> =>
     rowsOf(page).evaluateAll((rows) => rows.map((row) => Number(row.getAttribute('data-offset'))));
   const down = (from: number, length: number) => Array.from({ length }, (_, at) => from - at);
@@ -84,7 +84,7 @@ describe('the log on the status page', () => {
     eventually(`it shows ${wanted}`, async () => (await offsets(page)).join() === wanted.join() || null);
   const press = (page: Page, name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).click();
-  const queryOf = (page: Page) => page.getByLabel('Query');
+  const queryOf = (page: Page) => page.getByRole('combobox', { name: 'Query' });
   async function search(page: Page, query: string): Promise<void> {
     await queryOf(page).fill(query);
     await page.keyboard.press('Enter');
@@ -228,15 +228,18 @@ describe('the log on the status page', () => {
   it('shows a new topic with partitions: how to send to it, its records, settings and lag', async (t) => {
     await producer.client.createTopic('orders', { partitions: 2, settings: { 'retention.ms': '86400000' } });
     const page = await open(t);
-    await page.getByRole('combobox', { name: 'Topic' }).selectOption('orders');
+    await page.getByRole('button', { name: 'Topics:' }).click();
+    await press(page, 'Only orders');
     await page.getByText(`--data-binary @- ${api}/api/v1/topics/orders/lines`).waitFor();
     await sendLines('orders', ['first', 'second'], 1);
     await shows(page, [1, 0]);
     assert.equal(await page.locator('#log-empty').isVisible(), false);
+    await page.getByRole('link', { name: 'Topics' }).click();
     const row = page.locator('#topics tr', { hasText: '0: empty at 0 · 1: 0–1' });
     await row.getByText('retention.ms=86400000').waitFor();
     await producer.client.setGroupOffset('mail', 'orders', 1, { partition: 1 });
     await page.getByText('orders: 1 (partition 1: 1)').waitFor();
+    await page.getByRole('link', { name: 'Logs' }).click();
     await page.getByRole('spinbutton', { name: 'Partition' }).fill('1');
     await page.getByRole('spinbutton', { name: 'Offset' }).fill('1');
     await press(page, 'Open');
@@ -251,7 +254,7 @@ describe('the log on the status page', () => {
   });
 
   it('shows the lag of consumer groups, the largest first', async (t) => {
-    const page = await open(t);
+    const page = await open(t, '/#topics');
     const { client } = producer;
     await client.createTopic('payments');
     await using payments = new Producer({ target: api, topic: 'payments' });
@@ -283,7 +286,7 @@ describe('the log on the status page', () => {
   });
 
   it('shows the values of all charts under a common crosshair', async (t) => {
-    const page = await open(t);
+    const page = await open(t, '/#cluster');
     const hint = page.locator('#charts-hint');
     await page.locator('.uplot').first().waitFor();
     // The last seconds are at the right edge.
@@ -292,12 +295,21 @@ describe('the log on the status page', () => {
     await over.hover({ position: { x: width - 2, y: height / 2 } });
     await eventually(
       'it shows the time',
-      async () => /^At \d\d:\d\d:\d\d$/.test((await hint.textContent()) ?? '') || null,
+      async () => /^At \d\d:\d\d:\d\d UTC/.test((await hint.textContent()) ?? '') || null,
     );
     const lines = await page.locator('.u-cursor-x:not(.u-off)').count();
     assert.ok(lines > 1, 'the other charts show the same moment');
     await page.mouse.move(0, 0);
     await page.getByText('A dashed line marks a new epoch').waitFor();
+  });
+
+  it('opens the view that an address names, also by the anchors of earlier releases', async (t) => {
+    const page = await open(t, '/#cluster-state');
+    await page.getByRole('heading', { name: 'Members' }).waitFor();
+    await page.goto(`${api}/#topics-section`);
+    await page.getByRole('link', { name: 'app', exact: true }).click();
+    await page.getByText('No record matches').waitFor();
+    assert.equal(await page.locator('#views [aria-current]').textContent(), 'Logs');
   });
 
   it('works behind a proxy that adds a path', async (t) => {

@@ -1,9 +1,12 @@
-// npm run screenshots [-- DIRECTORY]: takes the screenshots for the documentation (docs/how-to/images) from
-// real loggers. With a directory, it writes them there, with more states and sizes for a review.
+// npm run screenshots: takes the pictures of the documentation (docs/how-to/images) from loggers that it starts.
+//   -- --url URL   takes one picture of a running cluster instead, and changes nothing there: cluster.png if the URL ends with #cluster,
+//                  otherwise status-page.png. DLOG_TOKEN is its token, if it needs one.
+//   -- DIRECTORY   writes there. Without --url, it adds more formats, states and sizes for a review.
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import type { Browser } from 'playwright-core';
 import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
@@ -11,50 +14,50 @@ import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { SteadyProducer } from '../support/steady-producer.ts';
 import { openPage, startBrowser } from './browser.ts';
+import { accessLines, javaLines, pinoLines } from './samples.ts';
 
-const SETTLE_MS = 3500;
-const [given] = process.argv.slice(2);
-/** For the charts, which only the pictures for a review show. */
-const WARM_MS = given === undefined ? 0 : 30_000;
+const SETTLE_MS = 1500;
+/** For the charts of the Cluster view. */
+const WARM_MS = 40_000;
+const { values, positionals } = parseArgs({ options: { url: { type: 'string' } }, allowPositionals: true });
+const [given] = positionals;
 const directory = given ?? fileURLToPath(new URL('../../docs/how-to/images/', import.meta.url));
 
 const ends: (() => Promise<void>)[] = [];
 const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
 
-interface Shot {
-  readonly name: string;
-  readonly api: string;
-  readonly width: number;
-  readonly height: number;
-  readonly dark?: boolean;
+interface Looks {
+  readonly width?: number;
+  readonly colorScheme?: 'light' | 'dark';
 }
 
-async function take(browser: Browser, { name, api, width, height, dark = false }: Shot): Promise<void> {
-  const { page } = await openPage(browser, api, {
-    viewport: { width, height },
-    colorScheme: dark ? 'dark' : 'light',
-  });
-  await page.locator('#services li').first().waitFor();
+async function take(
+  browser: Browser,
+  name: string,
+  url: string,
+  { width = 1280, colorScheme = 'light' }: Looks = {},
+): Promise<void> {
+  const { page } = await openPage(
+    browser,
+    url,
+    { viewport: { width, height: 780 }, colorScheme },
+    '#role, #token[open]',
+  );
+  if (await page.locator('#token').isVisible()) {
+    await page.locator('#token-value').fill(process.env.DLOG_TOKEN ?? '');
+    await page.keyboard.press('Enter');
+  }
+  await page.locator('#levels b:visible, .uplot:visible, #topics-rows tr:visible').first().waitFor();
   await sleep(SETTLE_MS);
-  await page.screenshot({ path: join(directory, `${name}.png`), fullPage: given !== undefined });
+  const path = join(directory, `${name}.png`);
+  await page.screenshot({ path });
+  console.log(path);
   await page.context().close();
 }
 
-/** The last hour of a shop, in pino's format, with an outage of its payments. */
-function shopLines(): string[] {
-  const [lines, hourMs, nowMs] = [3000, 3_600_000, Date.now()];
-  return Array.from({ length: lines }, (_, at) => {
-    const time = Math.round(
-      nowMs - hourMs * (1 - at / lines) + 90_000 * Math.sin((at * 8 * Math.PI) / lines),
-    );
-    const isOutage = at > 1900 && at < 2200;
-    const order = 48_000 + at;
-    if (at % (isOutage ? 3 : 499) === 0)
-      return { level: 50, time, name: 'checkout', msg: 'payment failed', order, cause: 'timed out' };
-    if (at % 23 === 0) return { level: 40, time, name: 'billing', msg: 'retrying the invoice', order };
-    const name = ['gateway', 'cart', 'gateway', 'catalog', 'checkout'][at % 5];
-    return { level: 30, time, name, msg: 'request completed', url: `/orders/${order}`, ms: (at * 37) % 180 };
-  }).map((line) => JSON.stringify(line));
+async function send(api: string, topic: string, lines: readonly string[]): Promise<void> {
+  await fetch(`${api}/api/v1/topics/${topic}`, { method: 'PUT' });
+  await fetch(`${api}/api/v1/topics/${topic}/lines`, { method: 'POST', body: lines.join('\n') });
 }
 
 /** Until `first` leads again. Only a leader has all charts, so others would begin with empty ones. */
@@ -71,30 +74,44 @@ async function changeLeaders(loggers: Loggers, first: LoggerProcess): Promise<vo
   }
 }
 
-try {
-  await mkdir(directory, { recursive: true });
+async function takeOwn(browser: Browser): Promise<void> {
   const consul = await testConsul(owner);
   const loggers = await Loggers.start(owner, { consulUrls: consul.urls });
-  if (given !== undefined) SteadyProducer.start(owner, loggers.apis);
-  const browser = await startBrowser(owner);
+  SteadyProducer.start(owner, loggers.apis);
   const leader = await loggers.inSync();
+  const { api } = leader;
+  await send(api, 'shop', pinoLines());
+  await send(api, 'orders', javaLines());
+  await send(api, 'nginx', accessLines());
+  await take(browser, 'status-page', `${api}/?topic=shop&q=checkout+OR+invoice&column=duration`);
   await sleep(WARM_MS);
   await changeLeaders(loggers, leader);
-  await fetch(`${leader.api}/api/v1/lines`, { method: 'POST', body: shopLines().join('\n') });
-  const wide = { api: leader.api, width: 1280, height: 860 };
-  await take(browser, { ...wide, name: 'status-page' });
-  if (given !== undefined) {
-    await take(browser, { ...wide, name: 'dark', dark: true });
-    await take(browser, { ...wide, name: 'widest', width: 1600 });
-    await take(browser, { ...wide, name: 'narrow', width: 390, height: 780 });
-    await take(browser, { ...wide, name: 'narrow-dark', width: 390, height: 780, dark: true });
-    const [away, follower] = loggers.others(leader);
-    await take(browser, { ...wide, name: 'follower', api: follower!.api });
-    await away!.kill();
-    await take(browser, { ...wide, name: 'logger-away' });
-    await leader.kill();
-    await take(browser, { ...wide, name: 'no-leader', api: follower!.api });
-  }
+  await take(browser, 'cluster', `${api}/#cluster`);
+  if (given === undefined) return;
+  const views = {
+    json: '?topic=shop',
+    java: '?topic=orders',
+    access: '?topic=nginx&q=checkout',
+    statistics: '?topic=shop&show=statistics&stat=p95&field=duration&by=service',
+    context: '?topic=orders#topic=orders&offset=154&context',
+    topics: '#topics',
+  };
+  for (const [name, address] of Object.entries(views))
+    for (const colorScheme of ['light', 'dark'] as const)
+      for (const width of [1280, 390])
+        await take(browser, `${name}-${colorScheme}-${width}`, `${api}/${address}`, { width, colorScheme });
+  const [away, follower] = loggers.others(leader);
+  await away!.kill();
+  await take(browser, 'logger-away', `${follower!.api}/#cluster`, { width: 390 });
+  await leader.kill();
+  await take(browser, 'no-leader', `${follower!.api}/?topic=shop`);
+}
+
+try {
+  await mkdir(directory, { recursive: true });
+  const browser = await startBrowser(owner);
+  if (values.url === undefined) await takeOwn(browser);
+  else await take(browser, values.url.endsWith('#cluster') ? 'cluster' : 'status-page', values.url);
 } finally {
   for (const end of ends.reverse()) await end();
 }

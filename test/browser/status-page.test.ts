@@ -15,7 +15,7 @@ import { damageFirstSegment } from '../support/damaged-log.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { SteadyProducer } from '../support/steady-producer.ts';
-import { assertAccessible, openPage, startBrowser } from './browser.ts';
+import { assertAccessible, openPage, overflowing, startBrowser } from './browser.ts';
 
 const CALM = 30;
 const READER = 'reader'.padEnd(32, 'x');
@@ -43,8 +43,9 @@ describe('the status page', () => {
     t.after(() => page.context().close());
     const fact = (name: string) => page.locator('#facts div', { hasText: name }).locator('dd');
     const lastOffset = async (): Promise<number> =>
-      Number(await page.locator('#log details').first().getAttribute('data-offset'));
-    await page.locator('#log details').first().waitFor();
+      Number(await page.locator('#log .row').first().getAttribute('data-offset'));
+    await page.locator('#log .row').first().waitFor();
+    await page.getByRole('link', { name: `${old.id} leads` }).waitFor();
     assert.match((await fact('Leader').textContent()) ?? '', new RegExp(`^${old.id}$`));
     assert.match((await page.locator('#notice').textContent()) ?? '', new RegExp(`follows ${old.id}`));
 
@@ -53,6 +54,7 @@ describe('the status page', () => {
     await eventually('the page shows the new leader', async () =>
       (await fact('Leader').textContent()) === leader.id ? true : null,
     );
+    await page.getByRole('link', { name: `${leader.id} leads` }).waitFor();
     const row = page.locator('#members tbody tr', { hasText: leader.id });
     await eventually('its row says so', async () => /★ leader/.test((await row.textContent()) ?? ''));
     await eventually('the history begins with it', async () =>
@@ -63,11 +65,13 @@ describe('the status page', () => {
     const wanted = acks.at(-1)!.offset + CALM;
     await eventually('the log goes on', async () => (await lastOffset()) >= wanted);
     const offsets = await page
-      .locator('#log details')
+      .locator('#log .row')
       .evaluateAll((rows) => rows.map((row) => Number(row.getAttribute('data-offset'))));
     assert.ok(offsets.length <= 100, 'the page keeps a bounded number of rows');
     for (const [at, offset] of offsets.entries())
       assert.equal(offset, offsets[0]! - at, 'without holes or repeats over the failover');
+    await page.getByRole('link', { name: `${leader.id} leads` }).click();
+    await row.waitFor();
     assert.deepEqual(errors, []);
   });
 
@@ -92,7 +96,7 @@ describe('the status page', () => {
     const others = loggers.others(logger!);
     assert.deepEqual(
       await links.evaluateAll((all) => all.map((link) => link.getAttribute('href'))),
-      others.map(({ api }) => `${api}/`),
+      others.map(({ api }) => `${api}/#cluster`),
       'links to the pages of the others',
     );
     const old = await colours();
@@ -128,7 +132,7 @@ describe('the status page', () => {
     await using orders = new Producer({ target: loggers.apis, topic: 'orders' });
     await orders.send(['first', 'second', 'third']);
     await producer.client.setGroupOffset('billing', 'orders', 1);
-    const { page, errors } = await openPage(browser, follower!.api);
+    const { page, errors } = await openPage(browser, `${follower!.api}/#topics`);
     t.after(() => page.context().close());
     await page.locator('#groups').getByText('orders: 2').waitFor();
     const status = async (query: string) =>
@@ -151,7 +155,7 @@ describe('the status page', () => {
     damaged.start();
     await loggers.inSync();
     assert.equal((await fetch(`${damaged.api}/api/v1/log?offset=0&limit=1`)).status, 500);
-    const { page, errors } = await openPage(browser, damaged.api);
+    const { page, errors } = await openPage(browser, `${damaged.api}/#cluster`);
     t.after(() => page.context().close());
     await page.getByText(`The log of ${damaged.id} is damaged`).waitFor();
     assert.match((await page.locator('#notice').getAttribute('class')) ?? '', /bad/);
@@ -193,10 +197,11 @@ describe('the status page', () => {
   it('reports that there is no leader', async (t) => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
     const [last, ...rest] = loggers.all;
-    const { page } = await openPage(browser, last!.api);
+    const { page } = await openPage(browser, `${last!.api}/#cluster`);
     t.after(() => page.context().close());
     await Promise.all(rest.map((logger) => logger.kill()));
     await page.getByText('There is no leader: nothing can be appended').waitFor();
+    await page.getByRole('link', { name: 'No leader' }).waitFor();
     assert.equal(await page.getByRole('button', { name: 'Transfer leadership' }).isDisabled(), true);
   });
 
@@ -216,6 +221,9 @@ describe('the status page', () => {
     };
     await page.keyboard.press('Tab');
     assert.equal(await page.evaluate('document.activeElement.className'), 'skip');
+    await tabTo('leader');
+    await page.keyboard.press('Enter');
+    await page.locator('#members').waitFor();
     await tabTo('transfer-open');
     const outline = await page.evaluate('getComputedStyle(document.activeElement).outlineStyle');
     assert.equal(outline, 'solid', 'the focus is visible');
@@ -237,7 +245,7 @@ describe('the status page', () => {
     assert.equal(next.id, target!.id);
     await page.getByText(`To transfer leadership, open the page of ${target!.id}.`).waitFor();
     const link = page.getByRole('link', { name: 'Open the leader’s page' });
-    assert.equal(await link.getAttribute('href'), `${target!.api}/`);
+    assert.equal(await link.getAttribute('href'), `${target!.api}/#cluster`);
     assert.deepEqual(errors, []);
   });
 
@@ -278,9 +286,9 @@ describe('the status page', () => {
     await enter(READER);
     await page.locator('#notice.good').waitFor();
     await early.fulfill({ status: 401, json: {} });
-    await page.locator('#log details', { hasText: 'before the token' }).waitFor();
+    await page.locator('#log .row', { hasText: 'before the token' }).waitFor();
     await producer.send('after the token');
-    await page.locator('#log details', { hasText: 'after the token' }).waitFor();
+    await page.locator('#log .row', { hasText: 'after the token' }).waitFor();
     assert.ok(reads.length > 0 && reads.every((sent) => sent === `Bearer ${READER}`), reads.join());
     assert.equal(await page.evaluate('Object.values(sessionStorage).join()'), READER);
     assert.equal(await page.evaluate('localStorage.length + document.cookie.length'), 0);
@@ -297,7 +305,7 @@ describe('the status page', () => {
 
   it('cuts off no column, however long the names are', async (t) => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
-    const { page, errors } = await openPage(browser, (await loggers.inSync()).api);
+    const { page, errors } = await openPage(browser, `${(await loggers.inSync()).api}/#cluster`);
     t.after(() => page.context().close());
     await page.route(/\/api\/v1\/(status|history)$/, async (route) => {
       const response = await route.fetch();
@@ -311,10 +319,7 @@ describe('the status page', () => {
     await page.locator('#history', { hasText: 'distributed-logger-' }).waitFor();
     for (const width of [360, 390, 1160, 1280, 1600]) {
       await page.setViewportSize({ width, height: 900 });
-      const cut = await page.evaluate(
-        '[...document.querySelectorAll(".scroll")].filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.textContent)',
-      );
-      assert.deepEqual(cut, [], `at ${width} px`);
+      assert.deepEqual(await overflowing(page), [], `at ${width} px`);
     }
     // A request that is on its way when the loggers end would reject in the handler.
     await page.unrouteAll({ behavior: 'wait' });
@@ -330,11 +335,13 @@ describe('the status page', () => {
       for (const width of [360, 1600]) {
         const viewport = { width, height: 900 };
         const { page, errors } = await openPage(browser, leader.api, { colorScheme, viewport });
-        await page.locator('#log details').first().waitFor();
-        await page.locator('.uplot').first().waitFor();
-        await assertAccessible(page);
-        const overflow = await page.evaluate('document.documentElement.scrollWidth - innerWidth');
-        assert.ok(Number(overflow) <= 0, `at ${width} px nothing sticks out`);
+        const views = { Logs: '#fields summary', Topics: '#topics-rows tr', Cluster: '.uplot' };
+        for (const [name, content] of Object.entries(views)) {
+          await page.getByRole('link', { name, exact: true }).click();
+          await page.locator(content).first().waitFor({ state: 'attached' });
+          await assertAccessible(page);
+          assert.deepEqual(await overflowing(page), [], `${name} at ${width} px`);
+        }
         await page.getByRole('button', { name: 'Transfer leadership' }).click();
         await assertAccessible(page);
         assert.deepEqual(errors, []);

@@ -26,6 +26,7 @@ const ASSETS = [
   '/page/main.js',
   '/page/uPlot.esm.js',
   '/page/uPlot.min.css',
+  '/page/eventsource-parser/parse.js',
   '/docs/static/swagger-ui-bundle.js',
 ];
 const APPLICATION = `import { type Acknowledgement, Producer } from 'distributed-logger';

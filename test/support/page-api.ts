@@ -10,7 +10,6 @@ export type ReadRecord = (place: {
 /** Returns a reader for the logger at `url`. Call `restore` to remove the browser globals. */
 export async function pageApi(url: string): Promise<{ readRecord: ReadRecord; restore: () => void }> {
   const restore = inBrowserOf(url);
-  // @ts-expect-error: a page's script has no types
   const { readRecord } = (await import('../../src/page/api.js')) as { readRecord: ReadRecord };
   return { readRecord, restore };
 }

@@ -1,10 +1,13 @@
 // The files of the status page: which are served, with which header fields, and which are not.
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { assertProblem, RawClient, send, startApi } from '../../support/api.ts';
 
 const PAGE = new URL('../../../src/page/', import.meta.url);
+const importMapIn = (html: string): string =>
+  html.split('<script type="importmap">')[1]!.split('</script>')[0]!;
 
 test('the page and all its files are served by the logger', async (t) => {
   const { url } = await startApi(t);
@@ -13,9 +16,11 @@ test('the page and all its files are served by the logger', async (t) => {
   assert.match(page.headers['content-type'] ?? '', /^text\/html/);
   const loaded = [...page.text.matchAll(/(?:href|src)="([^"]+\.(?:css|js|svg))"/g)].map(([, link]) => link);
   assert.ok(loaded.length >= 3);
+  const { imports } = JSON.parse(importMapIn(page.text));
   const seen = new Set<string>();
   for (const link of loaded) await follow(`/${link}`);
-  assert.ok(seen.has('/page/uPlot.esm.js'), 'the chart library comes with it');
+  for (const library of ['uPlot.esm.js', 'eventsource-parser/parse.js'])
+    assert.ok(seen.has(`/page/${library}`), library);
   const own = readdirSync(PAGE).filter((name) => name !== 'index.html');
   for (const name of own) assert.ok(seen.has(`/page/${name}`), `${name} is used`);
 
@@ -28,24 +33,28 @@ test('the page and all its files are served by the logger', async (t) => {
       path.split('.').at(-1) ?? ''
     ];
     assert.equal(answer.headers['content-type']?.split(';')[0], type, path);
-    for (const [, name] of answer.text.matchAll(/^import .*?from '\.\/([^']+)'/gm))
-      await follow(`/page/${name}`);
+    for (const [, name = ''] of answer.text.matchAll(/^(?:import|export \{) ?[^;]*? from '([^']+)'/gm))
+      await follow(new URL(imports[name] ?? name, name in imports ? url : url + path).pathname);
   }
 });
 
-test('the policy forbids inline scripts, inline styles and other origins', async (t) => {
+test('the policy forbids inline scripts but the import map, inline styles and other origins', async (t) => {
   const { url } = await startApi(t);
+  const page = readFileSync(new URL('index.html', PAGE), 'utf8');
+  const hash = createHash('sha256').update(importMapIn(page)).digest('base64');
   for (const path of ['/', '/page/main.js', '/page/none.js']) {
     const { headers } = await send(url + path);
     const policy = String(headers['content-security-policy']);
     assert.match(policy, /default-src 'none'/);
-    assert.match(policy, /script-src 'self'(;|$)/);
+    assert.ok(policy.includes(`script-src 'self' 'sha256-${hash}';`), policy);
     assert.doesNotMatch(policy, /unsafe|https?:|\*/);
     assert.equal(headers['x-content-type-options'], 'nosniff');
     assert.equal(headers['referrer-policy'], 'no-referrer');
   }
-  const page = readFileSync(new URL('index.html', PAGE), 'utf8');
-  assert.doesNotMatch(page, /<script(?![^>]*\ssrc=)|<style|\sstyle=|\son[a-z]+=|https?:\/\//);
+  assert.doesNotMatch(
+    page,
+    /<script(?![^>]*\ssrc=| type="importmap")|<style|\sstyle=|\son[a-z]+=|https?:\/\//,
+  );
 });
 
 test('browsers cache files and revalidate them without a body', async (t) => {
@@ -75,6 +84,7 @@ test('no other file is served, whatever the path', async (t) => {
     '/page/uPlot.cjs.js',
     '/page/package.json',
     '/page/.env',
+    '/page/eventsource-parser/index.d.ts',
   ];
   for (const path of paths) assertProblem(await send(url + path), 'not-found');
   const climbing = ['/page/%2e%2e/main.js', '/page/..%2fversion.ts', '/page/..%5cversion.ts'];

@@ -1,21 +1,9 @@
 // Texts of the status page that depend on what the API returned.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-// @ts-expect-error: a page's script has no types
-import { changeText as untypedChange } from '../../../src/page/leadership.js';
-// @ts-expect-error: a page's script has no types
-import { growth as untypedGrowth, quorum as untypedQuorum } from '../../../src/page/members.js';
-// @ts-expect-error: a page's script has no types
-import { laidOut as untypedLaidOut } from '../../../src/page/record.js';
-
-const changeText = untypedChange as (epochs: readonly object[], nowMs: number) => string | null;
-const growth = untypedGrowth as (id: string, end: number | null, nowMs: number) => number | null;
-const quorum = untypedQuorum as (
-  connected: number,
-  members: number,
-  tolerated?: number | null,
-) => { more: string };
-const laidOut = untypedLaidOut as (text: string | null) => string | null;
+import { changeText } from '../../../src/page/leadership.js';
+import { growth, quorum } from '../../../src/page/members.js';
+import { laidOut } from '../../../src/page/record.js';
 
 describe('the banner after a change of the leader', () => {
   const earlier = { epoch: 4, leader: 'logger-0', time: 0 };

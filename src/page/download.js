@@ -1,0 +1,115 @@
+// Saves the matches, or the table of statistics, as NDJSON or CSV.
+import { messageOf } from './api.js';
+import { CSV_START, csvLine } from './csv.js';
+import { byId, element, onClick, say } from './dom.js';
+import { count } from './format.js';
+import { fieldsNamed } from './line.js';
+import { findRows } from './search.js';
+import { statisticsTable } from './statistics.js';
+
+/** @import { SearchRow } from '../contract/search.ts' */
+/** @import { View } from './view.js' */
+/** @typedef {'ndjson' | 'csv'} Format */
+
+/** The file is built in this tab's memory. */
+const LINES_MAX = 10_000;
+const CHARACTERS_MAX = 50_000_000;
+const TIMEOUT_MS = 120_000;
+const TYPES = { ndjson: 'application/x-ndjson', csv: 'text/csv' };
+
+let isRunning = false;
+
+/** @param {() => View} shownView */
+export function makeDownloads(shownView) {
+  for (const format of /** @type {const} */ (['ndjson', 'csv']))
+    onClick(`download-${format}`, async () => {
+      if (isRunning) return;
+      isRunning = true;
+      const view = shownView();
+      say(byId('download-note'), 'Downloading…');
+      const saving = view.show === 'statistics' ? saveStatistics(format) : saveLines(view, format);
+      say(byId('download-note'), await saving.catch((error) => `The download failed: ${messageOf(error)}`));
+      isRunning = false;
+    });
+}
+
+/** @param {Format} format */
+async function saveStatistics(format) {
+  const [names = [], ...rows] = statisticsTable();
+  const asJson = (/** @type {typeof names} */ row) =>
+    `${JSON.stringify(Object.fromEntries(names.map((name, at) => [name, row[at]])))}\n`;
+  save(
+    'statistics',
+    format,
+    format === 'csv' ? [CSV_START, ...[names, ...rows].map(csvLine)] : rows.map(asJson),
+  );
+  return `Saved ${count(rows.length)} ${rows.length === 1 ? 'group' : 'groups'}.`;
+}
+
+/** @param {View} view @param {Format} format */
+async function saveLines(view, format) {
+  /** @type {string[]} */
+  const lines = [];
+  let characters = 0;
+  const onRow = (/** @type {SearchRow} */ row) => {
+    if (characters >= CHARACTERS_MAX) return;
+    const { fields: _fields, highlights: _highlights, ...plain } = row;
+    const line = format === 'csv' ? csvLine(cellsOf(row, view.columns)) : `${JSON.stringify(plain)}\n`;
+    lines.push(line);
+    characters += line.length;
+  };
+  const end = await findRows(view, {
+    limit: LINES_MAX,
+    cursor: null,
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+    onRow,
+  });
+  if (end.error !== undefined) throw new Error(end.error.detail);
+  const names = [
+    'time',
+    'level',
+    'service',
+    ...view.columns,
+    'message',
+    'topic',
+    'partition',
+    'offset',
+    'line',
+  ];
+  save('logs', format, format === 'csv' ? [CSV_START, csvLine(names), ...lines] : lines);
+  const saved = `Saved ${count(lines.length)} ${lines.length === 1 ? 'line' : 'lines'}`;
+  return end.complete && !end.partial && characters < CHARACTERS_MAX
+    ? `${saved}.`
+    : `${saved}, but there may be more: use dlog search.`;
+}
+
+/** @param {SearchRow} row @param {readonly string[]} columns */
+function cellsOf(
+  { time, level, service, message, topic, partition, offset, value, base64, fields },
+  columns,
+) {
+  const values = columns.map((name) =>
+    fieldsNamed({ fields }, name)
+      .map((field) => field.value)
+      .join(', '),
+  );
+  return [
+    new Date(time).toISOString(),
+    level,
+    service,
+    ...values,
+    message,
+    topic,
+    partition,
+    offset,
+    value ?? base64,
+  ];
+}
+
+/** @param {string} name @param {Format} format @param {string[]} lines */
+function save(name, format, lines) {
+  const href = URL.createObjectURL(new Blob(lines, { type: TYPES[format] }));
+  const now = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
+  element('a', { href, download: `${name}-${now}.${format}` }).click();
+  setTimeout(() => URL.revokeObjectURL(href), TIMEOUT_MS);
+}

@@ -1,0 +1,136 @@
+// What a row shows of a record: its message without the time and level that have columns, and its other fields.
+
+/** @import { Row } from './search.js' */
+/** @typedef {{ text: string, highlights: readonly (readonly number[])[] }} Marked A text, and the ranges that the query matches. */
+
+const MONTH = '(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)';
+const DATES = [
+  String.raw`\d{2,4}[-/.](?:\d\d|${MONTH})[-/.]\d{2,4}`,
+  String.raw`(?:[A-Z][a-z]{2},? )?${MONTH} +\d\d?(?:,? \d{4})?`,
+  String.raw`\d\d ${MONTH} \d{4}`,
+  // klog's begins with the level.
+  String.raw`[IWEF]\d{4}`,
+  String.raw`\d\d-\d\d`,
+];
+const CLOCK = String.raw`\d\d?:(?<minute>\d\d):(?<second>\d\d)(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d| UTC| GMT)?`;
+const STAMP = `(?:(?:${DATES.join('|')})[T :])?${CLOCK}`;
+/** After a word, a time is a part of the sentence. Apache's error log has the year last. */
+const TIME = new RegExp(String.raw`(?:(?<=\[)|(?<![a-z] |[\w:.]))${STAMP}(?: \d{4}(?=\]))?`);
+const TIME_WITHIN_CHARACTERS = 120;
+/** A level is at the start, or after numbers and names in brackets, such as those of a process and a thread. @param {string} words */
+const levelPattern = (words) =>
+  new RegExp(
+    String.raw`^((?:(?:\[[^\]]{0,80}\]|[-|]|\d+) +){0,4}?)(?:\[ *(?:${words}|${words.toLowerCase()}) *\]|${words}):? +(?:[-|] )?`,
+  );
+const LEVELS = {
+  trace: levelPattern('TRACE|TRC|FINEST|FINER'),
+  debug: levelPattern('DEBUG|DBG|FINE'),
+  info: levelPattern('INFO|INF'),
+  warn: levelPattern('WARN|WRN|WARNING'),
+  error: levelPattern('ERROR|ERR|SEVERE'),
+  fatal: levelPattern('FATAL|FTL|CRIT|CRITICAL'),
+};
+const TIME_NAMES =
+  /^(?:_?time|@?timestamp|ts|asctime|datetime|timeMillis|@t|t\.\$date|__REALTIME_TIMESTAMP|observedTime)$/i;
+const LEVEL_NAMES = /^(?:@?level|level_?name|log[._]?level|lvl|severity\w*|@l)$/i;
+/** These say little. */
+const NOT_IN_ROW = ['pid', 'v'];
+const TRACE_LINE = /^\s+\S|^(?:Caused by:|Traceback |goroutine \d)|^[\w.$]*(?:Exception|Error)(?::|$)/;
+
+/** Not `time=35ms`. @param {string} name @param {string} value */
+export const isTime = (name, value) => TIME_NAMES.test(name) && /\d{9}|\d\d:\d\d/.test(value);
+
+/** Not `severity=low` in an error. @param {string} name @param {string} value @param {Row['level']} level */
+const isLevel = (name, value, level) =>
+  level !== undefined &&
+  LEVEL_NAMES.test(name) &&
+  (name === 'level' || /^\d/.test(value) || value[0]?.toLowerCase() === level[0]);
+
+/** Names the characters that would reverse the text after them. @param {string} text */
+export const inOrder = (text) =>
+  text.replace(/[\u202a-\u202e\u2066-\u2069]/g, (mark) => `\\u${mark.charCodeAt(0).toString(16)}`);
+
+/** @param {Marked} marked @param {number} from @param {number} to @returns {Marked} */
+function without({ text, highlights }, from, to) {
+  const moved = (/** @type {number} */ at) => (at <= from ? at : Math.max(from, at - (to - from)));
+  return {
+    text: text.slice(0, from) + text.slice(to),
+    highlights: highlights.map((range) => range.map(moved)),
+  };
+}
+
+/** A time that is not the row's stays. Zones differ by quarters of an hour. @param {Marked} marked @param {number} timeMs */
+function withoutTime(marked, timeMs) {
+  const { text } = marked;
+  const found = TIME.exec(text.slice(0, TIME_WITHIN_CHARACTERS));
+  if (found?.groups === undefined) return marked;
+  const seconds = 60 * Number(found.groups.minute) + Number(found.groups.second);
+  if ((Math.floor(timeMs / 1000) - seconds) % 900 !== 0) return marked;
+  const end = found.index + found[0].length;
+  const brackets = text[found.index - 1] === '[' && text[end] === ']' ? 1 : 0;
+  const gap = /^[:,]?\s*(?:[-|] )?/.exec(text.slice(end + brackets))?.[0] ?? '';
+  return without(marked, found.index - brackets, end + brackets + gap.length);
+}
+
+/** @param {Marked} marked @param {Row['level']} level */
+function withoutLevel(marked, level) {
+  const [found, before = ''] = (level && LEVELS[level]?.exec(marked.text)) ?? [];
+  return found === undefined ? marked : without(marked, before.length, found.length);
+}
+
+/** @param {Row} row @returns {Marked} */
+export function shortMessage({ message, highlights = [], time, level, isPlain, fields = [] }) {
+  // JSON without a message has itself as one, and its fields say the same.
+  if (
+    !isPlain &&
+    message.startsWith('{') &&
+    fields.length > 0 &&
+    !fields.some(({ value }) => value === message)
+  )
+    return { text: '', highlights: [] };
+  const whole = { text: message, highlights };
+  const short = withoutLevel(withoutTime(whole, time), level);
+  return short.text === '' ? whole : short;
+}
+
+/** The fields that are nowhere else in the row, those with a match first. @param {Row} row @param {readonly string[]} columns */
+export function otherFields({ fields = [], message, level, service, isPlain }, columns) {
+  const isShown = (/** @type {string} */ value) =>
+    value === service || (isPlain ? message.includes(value) : value === message);
+  return fields
+    .filter(({ name }) => !NOT_IN_ROW.includes(name) && !columns.includes(name))
+    .filter(({ name, value }) => !isShown(value) && !isTime(name, value) && !isLevel(name, value, level))
+    .toSorted((one, other) => Number('highlights' in other) - Number('highlights' in one));
+}
+
+/** The values of a field. As in a query, OTLP's attributes need no prefix. @param {Pick<Row, 'fields'>} row @param {string} wanted */
+export const fieldsNamed = ({ fields = [] }, wanted) =>
+  fields.filter(({ name }) => name === wanted || name.replace(/^(?:resource\.)?attributes\./, '') === wanted);
+
+/** The lines at the start of `rows` that are a stack trace. @param {readonly Row[]} rows From top to bottom. */
+export function traceAtStart(rows) {
+  const end = rows.findIndex(({ message }) => !TRACE_LINE.test(message));
+  const trace = rows.slice(0, end < 0 ? undefined : end);
+  return trace.some(({ message }) => /^\s/.test(message)) ? trace : [];
+}
+
+/** Moves the lines of each stack trace below the line that was stored before them, from top to bottom. @param {readonly Row[]} rows */
+export function withTracesUpright(rows) {
+  const placeOf = (/** @type {Row} */ { topic, partition, offset }, step = 0) =>
+    `${topic} ${partition} ${offset + step}`;
+  const byPlace = new Map(rows.map((row) => [placeOf(row), row]));
+  const traceAfter = (/** @type {Row} */ first) => {
+    if (TRACE_LINE.test(first.message) && byPlace.has(placeOf(first, -1))) return [];
+    const lines = [];
+    for (
+      let next = byPlace.get(placeOf(first, 1));
+      next && TRACE_LINE.test(next.message);
+      next = byPlace.get(placeOf(next, 1))
+    )
+      lines.push(next);
+    return traceAtStart(lines);
+  };
+  const traces = rows.map(traceAfter);
+  const moved = new Set(traces.flat());
+  return rows.flatMap((row, at) => (moved.has(row) ? [] : [row, ...(traces[at] ?? [])]));
+}

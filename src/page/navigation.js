@@ -1,0 +1,69 @@
+// The present state of the Logs view, and the one way to change it: through the page's address.
+import { byId, element } from './dom.js';
+import { inOrder } from './line.js';
+import { placeIn } from './record.js';
+import { searchOf, viewIn, withFilter } from './view.js';
+
+/** @import { Filter, View } from './view.js' */
+
+/** A query has 4,096 characters at most, and its box one line. */
+const FILTERABLE = /^[^\n\r]{1,500}$/;
+
+const query = byId('log-query', HTMLInputElement);
+let view = viewIn(location.search);
+// A link to a record shows its topic behind it.
+view.topic ||= placeIn(location.hash)?.topic ?? '';
+let shownAddress = location.search;
+/** @type {(changed: string[]) => void} */
+let onChange = () => {};
+
+export const currentView = () => view;
+
+/** @param {(changed: string[]) => void} listener Gets the names of the properties of the view that were set. */
+export function whenViewChanges(listener) {
+  onChange = listener;
+  addEventListener('popstate', () => {
+    if (location.search === shownAddress) return;
+    shownAddress = location.search;
+    view = viewIn(location.search);
+    listener(Object.keys(view));
+  });
+}
+
+/** A query that was typed but not yet sent is part of every change. @param {Partial<View>} change */
+export function go(change) {
+  const all = query.value === view.q ? change : { q: query.value, ...change };
+  const address = searchOf({ ...view, ...all });
+  view = viewIn(address);
+  if (address !== location.search) history.pushState(null, '', location.pathname + address);
+  shownAddress = location.search;
+  onChange(Object.keys(all));
+}
+
+/** @param {string} label @param {string} text @param {string} className @param {() => Partial<View>} change */
+export function viewButton(label, text, className, change) {
+  const onclick = () => go(change());
+  return element('button', { type: 'button', className, title: label, ariaLabel: label, onclick }, text);
+}
+
+/** @param {string} name @param {string} value */
+export const isFilterable = (name, value) => name !== '' && FILTERABLE.test(name + value);
+
+/** A button that narrows the query. @param {Filter} filter @param {string} text @param {string} className */
+export function filterButton(filter, text, className) {
+  const label = inOrder(`${filter.isExcluded ? 'Hide' : 'Only'} ${filter.name}: ${filter.value}`);
+  return viewButton(label, inOrder(text), className, () => ({ q: withFilter(query.value, filter) }));
+}
+
+/** The buttons + and −. @param {string} name @param {string} value */
+export const filterSigns = (name, value) =>
+  isFilterable(name, value)
+    ? [false, true].map((isExcluded) =>
+        filterButton({ name, value, isExcluded }, isExcluded ? '−' : '+', 'sign'),
+      )
+    : [];
+
+/** Adds or removes the column of a field. @param {string} name @returns {Partial<View>} */
+export const toggledColumn = (name) => ({
+  columns: view.columns.includes(name) ? view.columns.filter((one) => one !== name) : [...view.columns, name],
+});

@@ -1,0 +1,87 @@
+// Turns counts and statistics over time into what the chart draws.
+import { compact, count, measure } from './format.js';
+
+/** @import { SearchCounts, SearchStats } from '../contract/search.ts' */
+/** @import { Filter } from './view.js' */
+/**
+ * @typedef {object} Series
+ * @property {string} name
+ * @property {string} colour A class.
+ * @property {Filter | null} filter What a click on its name adds to the query.
+ * @property {(number | null)[]} values One for each bucket.
+ * @property {number} total The value for the whole time.
+ */
+/**
+ * @typedef {object} Plot
+ * @property {number} stepMs
+ * @property {number[]} times The start of each bucket.
+ * @property {Series[]} series
+ * @property {boolean} isStacked Bars if so, otherwise lines.
+ * @property {(value: number) => string} format
+ * @property {(value: number) => string} shortFormat For the scale.
+ * @property {number} matches
+ * @property {boolean} complete
+ */
+
+/** From the bottom, where the few errors are easiest to see. */
+const LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'none'];
+/** As many as have a colour. */
+export const SERIES_MAX = 6;
+export const PERCENTILES = ['50', '95', '99'];
+
+/** @param {string} field @param {string | null} value @param {number} at */
+const named = (field, value, at) => ({
+  name: value === null ? `no ${field}` : value || '(empty)',
+  colour: value === null ? 'none-level' : field === 'level' ? `${value}-level` : `series-${at}`,
+  filter: value === null ? null : { name: field, value, isExcluded: false },
+});
+
+/** @param {SearchCounts} answer @param {string} by @returns {Plot} */
+export function plotOfCounts({ stepMs, buckets, series: values, matches, complete }, by) {
+  const counted = (
+    /** @type {(bucket: SearchCounts['buckets'][number]) => number | undefined} */ countIn,
+  ) => {
+    const all = buckets.map((bucket) => countIn(bucket) ?? 0);
+    return { values: all, total: all.reduce((sum, one) => sum + one, 0) };
+  };
+  const series = [
+    ...(values ?? LEVELS).map((value, at) => ({
+      ...named(by, values === undefined && value === 'none' ? null : value, at),
+      // The keys are users' text, such as `constructor`.
+      ...counted(({ counts }) => (Object.hasOwn(counts, value) ? counts[value] : 0)),
+    })),
+    { name: 'others', colour: 'series-others', filter: null, ...counted(({ other }) => other) },
+    { ...named(by, null, 0), ...counted(({ missing }) => missing) },
+  ].filter(({ total }) => total > 0);
+  const times = buckets.map(({ time }) => time);
+  return { stepMs, times, series, isStacked: true, format: count, shortFormat: compact, matches, complete };
+}
+
+/** @param {Omit<SearchStats['groups'][number], 'by'>} measures @param {string} stat Such as `avg` or `p95`. */
+export function statisticIn({ count: records, sum, avg, min, max, percentiles }, stat) {
+  return { count: records, sum, avg, min, max }[stat] ?? percentiles?.[stat.slice(1)] ?? null;
+}
+
+/** @param {SearchStats} answer @param {{ stat: string, field: string, by: string | undefined }} wanted @returns {Plot} */
+export function plotOfStatistics({ stepMs = 1, unit, groups, matches, complete }, { stat, field, by }) {
+  const series = groups.flatMap((group, at) => {
+    const total = statisticIn(group, stat);
+    const values = group.buckets?.map((bucket) => statisticIn(bucket, stat)) ?? [];
+    const looks =
+      by === undefined
+        ? { name: `${stat} of ${field}`, colour: 'series-0', filter: null }
+        : named(by, group.by[0] ?? null, at);
+    return total === null ? [] : [{ ...looks, values, total }];
+  });
+  const times = groups[0]?.buckets?.map(({ time }) => time) ?? [];
+  const format = (/** @type {number} */ value) => measure(value, unit);
+  return { stepMs, times, series, isStacked: false, format, shortFormat: format, matches, complete };
+}
+
+/** The least round number from `value` on whose half is round too, and whole if `isWhole`. @param {number} value @param {boolean} isWhole */
+export function roundUp(value, isWhole) {
+  if (value <= 0) return 0;
+  const power = 10 ** Math.floor(Math.log10(value));
+  const tops = [1, 1.2, 1.6, 2, 3, 4, 5, 6, 8, 10].map((factor) => Number((factor * power).toPrecision(2)));
+  return tops.find((top) => top >= value && (!isWhole || top % 2 === 0)) ?? value;
+}

@@ -1,0 +1,184 @@
+// What is measured and how it is grouped: the choices above the chart, the chart's request, and the table of statistics.
+import { byId, element, fill, onClick, say } from './dom.js';
+import { count, measure } from './format.js';
+import { showPlot } from './histogram.js';
+import { inOrder } from './line.js';
+import { currentView, filterButton, go, isFilterable } from './navigation.js';
+import { summaryOf } from './search.js';
+import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX, statisticIn } from './series.js';
+
+/** @import { SearchFields, SearchStats } from '../contract/search.ts' */
+/** @import { View } from './view.js' */
+
+const BUCKETS = 90;
+const GROUPS_MAX = 100;
+const MEASURES = ['sum', 'avg', 'min', ...PERCENTILES.map((percent) => `p${percent}`), 'max'];
+
+const [stat, field] = [byId('chart-stat', HTMLSelectElement), byId('chart-field', HTMLSelectElement)];
+const groupings = [byId('chart-by', HTMLSelectElement), byId('chart-then', HTMLSelectElement)];
+/** @type {SearchFields['fields']} */
+let fields = [];
+/** The table as plain values, with the names of its columns first. @type {(string | number | null)[][]} */
+let cells = [];
+
+const measurable = () => fields.filter(({ type }) => type !== 'text');
+export const statisticsTable = () => cells;
+
+export function makeStatistics() {
+  stat.addEventListener('change', () => {
+    const likely = measurable().find(({ type }) => type === 'duration') ?? measurable()[0];
+    go({
+      stat: stat.value,
+      field: stat.value === 'count' ? '' : currentView().field || (likely?.name ?? ''),
+    });
+  });
+  field.addEventListener('change', () => go({ field: field.value }));
+  for (const select of groupings)
+    select.addEventListener('change', () => go({ by: groupings.map(({ value }) => value).filter(Boolean) }));
+  for (const show of ['lines', 'statistics']) onClick(`show-${show}`, () => go({ show }));
+}
+
+/** @param {SearchFields['fields']} [found] The fields of the matches, if they have changed. */
+export function showChoices(found = fields) {
+  fields = found;
+  const view = currentView();
+  const isTable = view.show === 'statistics';
+  for (const option of stat.options)
+    option.disabled = option.value !== 'count' && view.field === '' && measurable().length === 0;
+  stat.value = view.stat;
+  offer(field, measurable(), view.field, null);
+  byId('chart-of').hidden = view.stat === 'count';
+  const nothing = view.stat === 'count' ? 'level' : 'nothing';
+  for (const [at, select] of groupings.entries())
+    offer(
+      select,
+      fields.filter(({ name }) => at > 0 || name !== nothing),
+      view.by[at] ?? '',
+      at === 0 ? nothing : 'nothing',
+    );
+  byId('chart-and').hidden = view.by.length < 2 && (!isTable || view.by.length === 0);
+  byId('show-lines').ariaPressed = String(!isTable);
+  byId('show-statistics').ariaPressed = String(isTable);
+  byId('log-scroll').hidden = isTable;
+  byId('statistics-scroll').hidden = !isTable;
+}
+
+/** @param {HTMLSelectElement} select @param {SearchFields['fields']} all @param {string} chosen @param {string | null} nothing */
+function offer(select, all, chosen, nothing) {
+  const names = new Set(
+    [...all.map(({ name }) => name), chosen].filter((name) => name !== '' && name !== nothing),
+  );
+  fill(select, [
+    ...(nothing === null ? [] : [element('option', { value: '' }, nothing)]),
+    ...[...names].sort().map((name) => element('option', { value: name }, inOrder(name))),
+  ]);
+  const value = names.has(chosen) ? chosen : '';
+  if (select.value !== value) select.value = value;
+}
+
+/** @param {View} view @param {boolean} isRenewed @param {AbortSignal} signal */
+export async function loadChart(view, isRenewed, signal) {
+  const [by] = view.by;
+  const grouped = { by: by ?? null, limit: SERIES_MAX, buckets: BUCKETS };
+  if (view.stat !== 'count') {
+    const more = { ...grouped, field: view.field, percentiles: PERCENTILES.join(), sort: view.stat };
+    return showPlot(
+      plotOfStatistics(await summaryOf('stats', view, more, signal), { ...view, by }),
+      isRenewed,
+    );
+  }
+  // The index alone has the counts by level.
+  const more = by === undefined || by === 'level' ? { buckets: BUCKETS } : grouped;
+  showPlot(plotOfCounts(await summaryOf('counts', view, more, signal), by ?? 'level'), isRenewed);
+}
+
+/** @param {View} view @param {AbortSignal} signal */
+export async function loadTable(view, signal) {
+  if (view.show !== 'statistics') return;
+  const isCount = view.stat === 'count';
+  const by = view.by.length === 0 && isCount ? ['level'] : view.by;
+  const measured = isCount ? {} : { field: view.field, percentiles: PERCENTILES.join() };
+  const answer = await summaryOf(
+    'stats',
+    view,
+    { ...measured, by, sort: view.stat, limit: GROUPS_MAX },
+    signal,
+  );
+  showTable(answer, { ...view, by });
+}
+
+/** Null empties it. @param {SearchStats | null} answer @param {View} view */
+export function showTable(answer, { by, stat: sortedBy, field: measured }) {
+  const { groups = [], unit = null, matches = 0 } = answer ?? {};
+  const stats = ['count', ...(sortedBy === 'count' ? [] : MEASURES)];
+  const heads = stats.map((name) => (name === 'count' || unit === null ? name : `${name}_${unit}`));
+  cells = [
+    [...by, ...heads],
+    ...groups.map((group) => [...group.by, ...stats.map((name) => statisticIn(group, name))]),
+  ];
+  fill(byId('statistics-head'), [
+    ...by.map((name) => element('th', { scope: 'col' }, inOrder(name))),
+    ...stats.map((name) =>
+      element(
+        'th',
+        { scope: 'col', className: 'number', ariaSort: name === sortedBy ? 'descending' : null },
+        name,
+      ),
+    ),
+    element(
+      'th',
+      { scope: 'col', className: 'share' },
+      sortedBy === 'count' ? 'share' : `${sortedBy} of ${inOrder(measured)}`,
+    ),
+  ]);
+  const highest = Math.max(0, ...groups.map((group) => statisticIn(group, sortedBy) ?? 0));
+  const rowOf = (/** @type {SearchStats['groups'][number]} */ group) => {
+    const bar = element('i');
+    bar.style.width = `${Math.round((80 * (statisticIn(group, sortedBy) ?? 0)) / (highest || 1))}%`;
+    const numberOf = (/** @type {string} */ name) => {
+      const value = statisticIn(group, name);
+      return element(
+        'td',
+        { className: 'number' },
+        value === null || name === 'count' ? count(value) : measure(value, unit),
+      );
+    };
+    const share = sortedBy === 'count' ? `${((100 * group.count) / matches).toFixed(1)} %` : '';
+    return element(
+      'tr',
+      {},
+      ...by.map((name, at) => groupCell(name, group.by[at] ?? null)),
+      ...stats.map(numberOf),
+      element('td', { className: 'share' }, bar, share),
+    );
+  };
+  fill(byId('statistics-rows'), groups.map(rowOf));
+  byId('statistics').hidden = groups.length === 0;
+  say(byId('statistics-note'), answer === null ? '' : noteOn(answer));
+}
+
+/** @param {string} name @param {string | null} value */
+function groupCell(name, value) {
+  if (value === null) return element('th', { scope: 'row', className: 'quiet' }, inOrder(`no ${name}`));
+  const text = value || '(empty)';
+  return element(
+    'th',
+    { scope: 'row' },
+    isFilterable(name, value)
+      ? filterButton({ name, value, isExcluded: false }, text, 'name')
+      : inOrder(text),
+  );
+}
+
+/** @param {SearchStats} answer */
+function noteOn({ groups, groupCount, exact, percentileError, complete, matches }) {
+  return [
+    matches === 0 && 'No record matches.',
+    groupCount > groups.length && `These are the first ${groups.length} of ${count(groupCount)} groups.`,
+    !exact && 'There were too many groups, so counts may be too low.',
+    !complete && 'Time ran out, so only the newest records were counted.',
+    percentileError > 0 && `Percentiles are exact to ${(100 * percentileError).toPrecision(1)} %.`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
