@@ -39,6 +39,11 @@ describe('the notes of the chart', () => {
     assert.match(await notes(...set('bucket.url=off,bucket.restoreFrom=s3://logs/a')), /Nothing is deleted/);
   });
 
+  it('warn of a memory limit that leaves no room for load', async () => {
+    const memory = set('logger.resources.requests.memory=128Mi,logger.resources.limits.memory=128Mi');
+    assert.match(await notes(...memory), /^WARNING: logger\.resources\.limits\.memory is 128Mi/m);
+  });
+
   it('warn if Prometheus has no token for Consul', async () => {
     const acl = set('monitoring.enabled=true,consul.acl.managementSecret.name=a,consul.tokenSecret.name=b');
     assert.match(await notes(...acl), /Set monitoring\.consulTokenSecret\.name/);

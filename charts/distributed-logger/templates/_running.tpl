@@ -76,7 +76,7 @@ place, so a StatefulSet that exists keeps it.
 {{- end -}}
 {{- $leastMi := get $leastMemoryMi (printf "%s.%s" $role $path) | default 0 -}}
 {{- if and $bytes (lt $bytes (mulf $leastMi 1048576)) -}}
-{{- fail (printf "%s.%s is %v. With less than %dMi the program is killed as it starts" $role $path $size $leastMi) -}}
+{{- fail (printf "%s.%s is %v. With less than %dMi the program cannot run" $role $path $size $leastMi) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
