@@ -80,8 +80,6 @@ export class Packer {
     const asOf = replicated.commit;
     const { start, packs, packedBelow, configuredAt } = log.partition(place).committed;
     if (configuredAt >= settingsAsOf) throw new SupersededError();
-    // Compaction frees nothing by itself, so it must not take the space with which segments are freed.
-    if (order.thin && !log.hasRoomToCompact) throw new LoggerError('disk-full');
     if (start >= order.until) return start;
     const replaced = packs.filter(({ to }) => to > order.from);
     const draft = await this.#draft(
@@ -95,6 +93,8 @@ export class Packer {
     const isSame =
       !draft.isThinned && to <= packedBelow && replaced.filter((pack) => pack.from < to).length <= 1;
     if (order.thin && isSame) return to;
+    // Compaction frees nothing by itself, so it must not take the space with which segments are freed.
+    if (order.thin && sizeBytes >= log.roomToCompactBytes) throw new LoggerError('disk-full');
     const last = batches.at(-1);
     const maxTimestampMs = last ? readHeader(last, 0).maxTimestampMs : 0;
     const command = { ...place, asOf, from, to, sizeBytes, maxTimestampMs };

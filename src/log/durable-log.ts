@@ -98,7 +98,11 @@ export class DurableLog implements SharedLog {
   }
 
   get hasRoomToCompact(): boolean {
-    return !this.#parts.diskSpace.isDownToOneSegment;
+    return this.roomToCompactBytes > 0;
+  }
+
+  get roomToCompactBytes(): number {
+    return this.#parts.diskSpace.roomToCompactBytes;
   }
 
   get heldBackBytes(): number {

@@ -337,6 +337,8 @@ export interface SharedLog extends Log {
   readonly roomForPacksBytes: number;
   /** False if the rest of the volume is needed to move what is wanted of the oldest segment. */
   readonly hasRoomToCompact: boolean;
+  /** The largest pack that compaction may write now. */
+  readonly roomToCompactBytes: number;
   /** Free space that records could use if they did not have to leave it for packs. */
   readonly heldBackBytes: number;
 }

@@ -45,6 +45,12 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     ],
     'the headroom keeps a log without packs below its retention': [CONTENT, ' || fitsOnlyWithout', '', full],
     'commits and tombstones use up the headroom': [SPACE, "if (use !== 'upkeep') return", 'return', full],
+    'a pack of compaction takes the room that reclaiming needs': [
+      'src/cleaner/packer.ts',
+      'sizeBytes >= log.roomToCompactBytes',
+      '!log.hasRoomToCompact',
+      full,
+    ],
     'the overdraft has no end': [SPACE, ' - this.#overdraftBytes', '', full],
     'the overdraft is granted only once': [SPACE, 'this.#allowanceBytes > 0)', 'false)', full],
     'settings take the space of deletions': [SPACE, 'release: 0.375', 'release: 0.4', full],

@@ -38,6 +38,8 @@ const RESERVE_SHARE = {
 const ALLOWANCE_SHARE = 1 / 8;
 /** What `upkeep` gets beyond that, as a share of the reserve: packs borrow the headroom while they are copied, and some logs have none. */
 const OVERDRAFT_SHARE = 1 / 16;
+/** What compaction leaves of the headroom: one segment for the copies, and a quarter of one for the lists of the packs that they make. */
+const RECLAIM_SHARE = 5 / 8;
 
 interface DiskSpaceParts {
   readonly disk: Disk;
@@ -94,9 +96,10 @@ export class DiskSpace {
     return this.#budget('packs');
   }
 
-  /** True if only the space for the copies of one segment is left. */
-  get isDownToOneSegment(): boolean {
-    return this.#usableBytes < this.headroomBytes / 2;
+  /** The largest pack that compaction may write. A pack may be larger than a small headroom, so the last one can use the reserve. */
+  get roomToCompactBytes(): number {
+    const leftBytes = RECLAIM_SHARE * this.headroomBytes;
+    return this.#usableBytes < leftBytes ? 0 : this.roomForPacksBytes - leftBytes;
   }
 
   /** As much of the headroom as is free. */

@@ -220,6 +220,16 @@ test('a full compacted topic takes tombstones, also compressed, and their keys g
   await write('state');
 });
 
+test('compaction on a full volume leaves the room to move the topics before it', async (t) => {
+  const { log, service, fill, clean, write } = await leader(t);
+  await service.createTopic('state', COMPACT);
+  const count = await fill((at) => (at < 150 ? 'test' : 'state'));
+  const { sizeBytes } = log;
+  for (let at = count - 30; at < count; at += 1) await write('state', `k${at}`, null);
+  await clean();
+  assert.ok(log.sizeBytes < sizeBytes - 20 * VALUE.length, `${log.sizeBytes} bytes are left`);
+});
+
 test('a compacted topic that keeps more than its share takes tombstones, but not without end', async (t) => {
   const { service, write, clean, untilRefused } = await leader(t, { retentionBytes: 4 * SEGMENT_BYTES });
   await service.topics.create('state', COMPACT);
