@@ -183,7 +183,7 @@ test('a log without packs reaches a retention that leaves no room for them', asy
 test('a volume without room for the copies keeps its last space for groups', async (t) => {
   const { log, service, fill, clean, write, leaveRoom } = await leader(t);
   for (const name of ['debug', 'audit']) await service.topics.create(name);
-  for (let at = 0; at < 40; at += 1) await write(at % 2 ? 'test' : 'audit', 'k', Buffer.alloc(KiB / 3));
+  for (let at = 0; at < 40; at += 1) await write(at % 2 ? 'test' : 'audit', 'k', Buffer.alloc(200));
   await fill(() => 'debug');
   await leaveRoom(0);
   await service.topics.delete('debug');
