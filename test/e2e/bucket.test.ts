@@ -1,4 +1,4 @@
-// A release loses all its volumes under load, and comes back from its bucket by one value.
+// A release loses all its volumes twice under load, and comes back from its bucket with unchanged values.
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
 import { eventually } from '../support/cluster.ts';
@@ -8,18 +8,18 @@ import { ACCESS_KEY, S3Server, SECRET_KEY } from '../support/s3-server.ts';
 
 /** An address of this machine that pods can reach. The lab has one. */
 const HOST = process.env.S3_HOST ?? (process.env.LAB ? '10.200.0.1' : '');
-const BACKUP_MS = 2000;
-const RECORDS = 1000;
+/** Too long for the test, so that only an order or a stop makes a backup. */
+const BACKUP_MS = 3_600_000;
+const RECORDS = 500;
 
 describe('a cluster with a bucket', { skip: HOST === '' && 'S3_HOST is not set' }, () => {
   let s3: S3Server;
   let stack: Stack;
   let url: string;
   let seen: Row[];
-  let savedUntilMs: number;
   const step = storySteps(() => stack.namespace.diagnose());
-  const valuesWith = (more: object) => ({
-    bucket: { url, endpoint: s3.endpoint, secretName: 'bucket', backupMs: BACKUP_MS, ...more },
+  const values = () => ({
+    bucket: { url, endpoint: s3.endpoint, secretName: 'bucket', backupMs: BACKUP_MS, autoRestore: true },
     logger: { ...defaults.logger, extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }] },
     producer: { ...defaults.producer, rate: 200 },
     consul: { ...defaults.consul, replicas: 1 },
@@ -30,50 +30,62 @@ describe('a cluster with a bucket', { skip: HOST === '' && 'S3_HOST is not set' 
     url = s3.newUrl();
     const stringData = { AWS_ACCESS_KEY_ID: ACCESS_KEY, AWS_SECRET_ACCESS_KEY: SECRET_KEY };
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bucket' }, stringData };
-    stack = await Stack.install(valuesWith({}), { prepare: (namespace) => namespace.apply(secret) });
+    stack = await Stack.install(values(), { prepare: (namespace) => namespace.apply(secret) });
   });
   after(async () => {
     await stack?.[Symbol.asyncDispose]();
     await s3?.close();
   });
 
-  step('the release and all its volumes are deleted while the producer writes', async () => {
+  const reinstall = async () => {
+    await stack.namespace.kubectl(['delete', 'pods', '--all']);
+    await stack.namespace.kubectl(['delete', 'persistentvolumeclaims', '--all']);
+    const input = JSON.stringify({ ...defaults, ...values() });
+    await stack.namespace.helm(['install', RELEASE, CHART, '--values', '-', '--wait', '--timeout', '5m'], {
+      input,
+    });
+  };
+
+  const writtenSince = async (count: number) => {
     const { name } = await stack.agreedLeader();
     await eventually('records are written', RECOVERY_MS, async () =>
-      (await stack.status(name)).offsets.commit > RECORDS ? true : undefined,
+      (await stack.status(name)).offsets.commit > count + RECORDS ? true : undefined,
     );
-    const askedMs = Date.now();
-    const { bucket } = await stack.status(name);
-    assert.equal(bucket?.problem, null);
-    savedUntilMs = askedMs - (bucket.backupAgeMs as number);
-    seen = await stack.log(name);
-    await stack.namespace.helm(['uninstall', RELEASE]);
+    return { name, rows: await stack.log(name) };
+  };
+
+  const assertBack = async () => {
+    const { epoch } = await stack.agreedLeader();
+    for (const { name } of await stack.loggers()) {
+      const rows = await eventually(`${name} has new records`, RECOVERY_MS, async () => {
+        const all = await stack.log(name);
+        return (all.at(-1)?.epoch ?? 0) >= epoch ? all : undefined;
+      });
+      assert.deepEqual(rows.slice(0, seen.length), seen);
+      const { warnings = [] } = await stack.status(name);
+      assert.deepEqual(
+        warnings.filter(({ runbook }) => /bucket|restore/.test(runbook)),
+        [],
+      );
+      console.log(`${name} has all ${seen.length} records, and continues in epoch ${epoch}`);
+    }
+  };
+
+  step('after dlog backup everything is lost, and the same values bring it back', async () => {
+    const { name, rows } = await writtenSince(0);
+    seen = rows;
+    await stack.namespace.kubectl(['exec', name, '--', 'dlog', 'backup']);
+    await stack.namespace.kubectl(['delete', 'statefulsets', '--all', '--cascade=orphan']);
     await stack.namespace.kubectl(['delete', 'pods', '--all', '--grace-period=1']);
-    await stack.namespace.kubectl(['delete', 'persistentvolumeclaims', '--all']);
+    await stack.namespace.helm(['uninstall', RELEASE]);
+    await reinstall();
+    await assertBack();
   });
 
-  step(
-    'an installation with the restore value has every record up to the age of the backup, and goes on',
-    async () => {
-      const input = JSON.stringify({ ...defaults, ...valuesWith({ restoreFrom: url }) });
-      await stack.namespace.helm(['install', RELEASE, CHART, '--values', '-', '--wait', '--timeout', '3m'], {
-        input,
-      });
-      const { epoch } = await stack.agreedLeader();
-      const saved = seen.filter(({ timestamp }) => timestamp < savedUntilMs);
-      assert.ok(saved.length > 0);
-      for (const { name } of await stack.loggers()) {
-        const rows = await eventually(`${name} has new records`, RECOVERY_MS, async () => {
-          const all = await stack.log(name);
-          return (all.at(-1)?.epoch ?? 0) >= epoch ? all : undefined;
-        });
-        const restored = rows.filter((row) => row.epoch < 1000).slice(0, seen.length);
-        assert.ok(restored.length >= saved.length, `${restored.length} of ${saved.length} records are back`);
-        assert.deepEqual(restored, seen.slice(0, restored.length));
-        console.log(
-          `${name}: ${restored.length} of the ${seen.length} records that were seen; ${saved.length} were due`,
-        );
-      }
-    },
-  );
+  step('the restored cluster is uninstalled under load, and comes back from its last backup', async () => {
+    seen = (await writtenSince(seen.length)).rows;
+    await stack.namespace.helm(['uninstall', RELEASE]);
+    await reinstall();
+    await assertBack();
+  });
 });
