@@ -8,6 +8,7 @@ import { CLEANER_MUTANTS } from './cleaner.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
+import { RESTORE_MUTANTS } from './restore.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SPACE_MUTANTS } from './space.ts';
 
@@ -369,6 +370,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...BUCKET_MUTANTS,
   ...BACKUP_MUTANTS,
   ...KEEPING_MUTANTS,
+  ...RESTORE_MUTANTS,
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...CLEANER_MUTANTS,

@@ -15,17 +15,21 @@ let count = 0;
 
 export async function leaderIn(
   { stores }: MemoryBucket,
-  { url = URL, restoreFrom = '', disk = new MemoryDisk(), sizes = {}, takesFolder = true } = {},
+  { url = URL, restoreFrom = '', disk = new MemoryDisk(), sizes = {}, takesFolder = true, nowMs = 1000 } = {},
 ) {
   const options = { disk, ...sizes, directory: 'data', randomUuid: () => `uid-${count++}` };
   const { log } = await openLog({ ...options, onFatal: assert.fail, waitForRoom: () => turn() });
   if (restoreFrom) {
-    const { first, epochEntry, snapshot } = await seedOf(stores, await findBackup(stores, restoreFrom));
+    const { first, epochEntry, snapshot } = await seedOf(
+      stores,
+      await findBackup(stores, restoreFrom),
+      nowMs,
+    );
     await log.reset(first, [epochEntry], snapshot);
   }
   const epoch = log.position.epoch + 1;
   await log.addEpoch({ epoch, start: log.end });
-  const clock = { ms: 1000 };
+  const clock = { ms: nowMs };
   const append = (batch: Buffer) => {
     stampBatch(batch, log.end, epoch);
     log.append([batch], 'proposed');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeBackup } from '../../../src/bucket/backup.ts';
 import {
+  Bucket,
   dependentsOf,
   findBackup,
   findHeir,
@@ -12,7 +13,10 @@ import {
 } from '../../../src/bucket/index.ts';
 import { copyKeyOf } from '../../../src/bucket/keys.ts';
 import { hasRival } from '../../../src/bucket/rivals.ts';
+import { realClock } from '../../../src/lib/clock.ts';
+import { Runner } from '../../../src/lib/runner.ts';
 import { leaderIn, URL } from '../../support/bucket-leader.ts';
+import { eventually } from '../../support/eventually.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
@@ -175,4 +179,40 @@ test('a newer backup in the folder is a rival unless the log has its records and
   );
   bucket.objects.set(`${URL}/${key}`, Buffer.from('damaged'));
   assert.equal(await hasRival(parts), true);
+});
+
+test('a leader that finds newer records in its folder saves into a new one', async (t) => {
+  const memory = new MemoryBucket();
+  const { parts, log, append, save, folder } = await logIn(memory, [2000]);
+  const last = await save();
+  const key = `${folder}/backups/000000000001-0000000099-abcdef.json.gz`;
+  memory.objects.set(
+    `${URL}/${key}`,
+    await encodeBackup({ ...last, key, parent: last.key, offset: log.end + 9 }),
+  );
+  append('after the rebuild');
+  const { end } = log;
+  const bucket = new Bucket({ ...parts, historyMs: () => DAY_MS, wantedBelow: () => end }, t.signal);
+  bucket.start(new Runner(realClock, t.signal, () => {}));
+  await eventually('a backup', () => log.tables.committed.bucket.savedBelow >= end);
+  assert.notEqual(folderOf(log.tables.committed.bucket.backup), folder);
+});
+
+test('the groups of a restored log expire seven days after the restore', async () => {
+  const bucket = new MemoryBucket();
+  const commit = (group: string) => ({
+    commitOffsets: { group, offsets: [{ topic: 'default', offset: 0, leaderEpoch: 1, metadata: '' }] },
+  });
+  const original = await leaderIn(bucket);
+  await original.command(commit('billing'));
+  await original.save();
+  const { log, clock, command } = await leaderIn(bucket, { restoreFrom: URL, nowMs: 40 * DAY_MS });
+  for (const [day, isKept] of [
+    [46, true],
+    [47, false],
+  ] as const) {
+    clock.ms = day * DAY_MS;
+    await command(commit('other'));
+    assert.equal(log.tables.atEnd.groups.has('billing'), isKept);
+  }
 });

@@ -59,6 +59,8 @@ export class Story {
   onNote: (text: string) => void = () => {};
   /** Changes messages in transit. */
   tamper: (message: Message) => Message = (message) => message;
+  /** By id: see `Config.seed`. */
+  seeds: Record<string, () => string | null> = {};
   now = 1000;
   readonly disks = new Map<string, Disk>();
   readonly #actors = new Map<string, Actor>();
@@ -148,6 +150,7 @@ export class Story {
         timings: DEFAULT_TIMINGS,
         rules: ALL_RULES,
         newIncarnation,
+        seed: this.seeds[id],
       };
       const initial = { log: this.#view(actor), commit: disk.commit, durable: disk.state };
       actor.replica = new Replica(config, initial, this.now);

@@ -1,0 +1,72 @@
+// Faults in choosing a backup, in keeping another log's records, and in backups on demand.
+import type { Command, SourceMutant } from './table.ts';
+
+const lineage: Command = { tests: ['test/unit/bucket/lineage.test.ts'] };
+const firstStart: Command = { tests: ['test/unit/replica/restore.test.ts'] };
+const onDemand: Command = { tests: ['test/unit/logger/backups.test.ts'] };
+
+const LINEAGE = 'src/bucket/lineage.ts';
+const RIVALS = 'src/bucket/rivals.ts';
+const DEPENDENTS = 'src/bucket/dependents.ts';
+const BACKUPS = 'src/logger/backups.ts';
+
+const mutant = (file: string, find: string, replace: string, killedBy = lineage): SourceMutant => ({
+  file,
+  find,
+  replace,
+  killedBy,
+});
+
+export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
+  'a log of another name is restored': mutant(LINEAGE, 'backup.cluster === cluster', 'true'),
+  'a log that began empty replaces an older one': mutant(LINEAGE, 'one.origin !== null && ', ''),
+  'a trial replaces an original that has saved since': mutant(
+    LINEAGE,
+    '(one.beganMs ?? dayOf(folderOf(one.key)))',
+    'one.timeMs',
+  ),
+  'later backups forget when their log began': mutant(
+    'src/bucket/saver.ts',
+    'origin, beganMs, sources, milestones',
+    'origin, sources, milestones',
+  ),
+  'damaged backups count as none': mutant('src/bucket/find.ts', '  if (damage) throw damage;\n', ''),
+  'a leader saves over a rival': mutant(
+    'src/bucket/bucket.ts',
+    'if (isRivalled) return',
+    'if (false) return',
+  ),
+  'a backup with another parent is no rival': mutant(RIVALS, ' || backup.parent !== last()', ''),
+  'a backup of an unknown epoch is no rival': mutant(
+    RIVALS,
+    'at >= 0 && (epochs[at + 1]?.start ?? end) >= offset',
+    'end >= offset',
+  ),
+  'new records count as those of a rival': mutant(RIVALS, '(epochs[at + 1]?.start ?? end)', 'end'),
+  'a folder that earlier backups name is not needed': mutant(
+    DEPENDENTS,
+    'log, oldest)',
+    'log, log.backup.key)',
+  ),
+  'a folder that a pin names is not needed': mutant(DEPENDENTS, '[folder, ...sources]', '[folder]'),
+  'a late restore lets groups expire': mutant('src/groups/table.ts', 'idleSinceMs < timeMs', 'false'),
+  'a logger that finds no backup begins beside one that does': mutant(
+    'src/replica/electorate.ts',
+    '(s.config.seed?.() ?? null) === null',
+    '!s.config.seed',
+    firstStart,
+  ),
+  'a rebuild gives up the end of an epoch': mutant(BACKUPS, 'held.end >= offset', 'true', onDemand),
+  'a backup on demand may lack the last records': mutant(
+    BACKUPS,
+    'bucket.savedBelow >= below',
+    'true',
+    onDemand,
+  ),
+  'a stopping leader lets its followers go early': mutant(
+    BACKUPS,
+    'this.#isStopping ? end',
+    'false ? end',
+    onDemand,
+  ),
+};

@@ -1,0 +1,18 @@
+// A first start, by what the loggers have found in the bucket. test/integration/bucket covers the start with a backup.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Story } from './story.ts';
+
+const ALL = ['a', 'b', 'c'];
+
+test('a log begins empty only once no connected logger expects a backup', () => {
+  const story = new Story(ALL);
+  let found: string | null = 'the bucket has not answered yet';
+  story.seeds = { a: () => null, b: () => null, c: () => found };
+  story.start(...ALL);
+  story.pass(5000);
+  assert.equal(story.register.value, null);
+  found = null;
+  story.pass(5000);
+  assert.ok(ALL.some((id) => story.state(id).leading?.phase === 'serving'));
+});
