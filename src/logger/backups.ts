@@ -74,12 +74,15 @@ export class Backups {
     let answeredMs = performance.now();
     while (!isAllSaved() && performance.now() < Math.min(deadlineMs, answeredMs + LEADERLESS_MS)) {
       const mayStop = await Promise.race([this.#askLeader(end), sleep(LEADERLESS_MS, null, { ref: false })]);
-      if (mayStop === true) break;
+      if (mayStop === true) return;
       if (mayStop === false) answeredMs = performance.now();
       await sleep(POLL_MS);
     }
-    if (!isAllSaved() && this.#cluster.replicated.role.kind === 'leader')
-      out.warn({ event: 'bucket' }, 'The last records are not in the bucket. They stay on the volumes');
+    if (!isAllSaved())
+      out.warn(
+        { event: 'bucket' },
+        'No last backup was confirmed. Records that are not in the bucket stay on the volumes',
+      );
   }
 
   /** Rejects with `rebuild-impossible` if the bucket has records that no connected logger has. */
