@@ -26,7 +26,9 @@ const OF_SHIPPERS = [
 /** Only beside Vector's `source_type` is `file` the log's file and not one of the program. */
 const OF_VECTOR = ['host', 'file'];
 const OF_HOSTS = ['hostname', 'host.name'];
-const OF_PROGRAMS = ['service', 'service.instance.id', ...OF_HOSTS, 'pod', 'container'];
+const OF_PROGRAMS = ['service', 'service.instance.id', ...OF_HOSTS];
+/** Of kubectl logs and docker compose logs. Later in a line, these names are what the program speaks about. */
+const OF_PREFIXES = ['pod', 'container'];
 /** Longer values are compared, but not looked up in the index. */
 const LOOKED_UP_CHARS_MAX = 128;
 
@@ -40,11 +42,16 @@ function fieldReaderOf(names: readonly string[]): (entry: Entry) => Source {
     );
 }
 
-const [ofShippers, ofVector, ofHosts, ofPrograms] = [OF_SHIPPERS, OF_VECTOR, OF_HOSTS, OF_PROGRAMS].map(
-  fieldReaderOf,
-) as [SourceReader, SourceReader, SourceReader, SourceReader];
+const ofShippers = fieldReaderOf(OF_SHIPPERS);
+const ofVector = fieldReaderOf(OF_VECTOR);
+const ofHosts = fieldReaderOf(OF_HOSTS);
+const ofPrograms = fieldReaderOf(OF_PROGRAMS);
 
 export type SourceReader = (entry: Entry) => Source;
+
+/** Whether only pairs in the message have this value, as in `calling service=payments`. */
+const isInSentence = ({ names, values, message }: Entry, value: string): boolean =>
+  values.includes(message) && values.every((one, at) => one !== value || message.includes(`${names[at]}=`));
 
 /** A shipper's fields win, because they are also on the lines that a program writes as plain text. */
 function recognized(entry: Entry): Source {
@@ -53,10 +60,14 @@ function recognized(entry: Entry): Source {
   // Each host has a file of that name.
   if (shipped.length > 0) return [...ofHosts(entry), ...shipped];
   if (entry.names.includes('source_type') && entry.names.includes('file')) return ofVector(entry);
-  // In `calling service=payments`, the pair is a part of the sentence.
-  const { message, values } = entry;
-  const isSaid = (value: string): boolean => message.includes(`=${value}`) && values.includes(message);
-  return ofPrograms(entry).filter(({ value }) => !isSaid(value));
+  const [first = ''] = entry.names;
+  if (OF_PREFIXES.includes(first) && !isInSentence(entry, entry.values[0] as string)) {
+    const { names, values } = entry;
+    return names
+      .slice(0, first === 'pod' && names[1] === 'container' ? 2 : 1)
+      .map((name, at) => ({ name, value: values[at] as string }));
+  }
+  return ofPrograms(entry).filter(({ value }) => !isInSentence(entry, value));
 }
 
 /** By these fields, or else by the usual ones. */

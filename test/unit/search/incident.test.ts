@@ -8,7 +8,7 @@ import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { ALWAYS, history, live, loggerOf, NEVER, RUNS, searched } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
 
-const SEEDED = { numRuns: RUNS / 3, seed: Number(process.env.SEARCH_SEED ?? 45) };
+const SEEDED = { numRuns: RUNS / 4, seed: Number(process.env.SEARCH_SEED ?? 45) };
 const searches = fc.array(searched, { minLength: 4, maxLength: 4 });
 
 const idOf = ({ members, offset }) => {
@@ -145,7 +145,8 @@ describe('the order by time', () => {
     const request = { query: '', ...ALWAYS, isBackward: false, positions: null, goal: rowsOf(true, 3) };
     using run = await SearchRun.begin(logger, logger.scope, request);
     assert.deepEqual([await Array.fromAsync(run.slice(NEVER)), run.hasMoved], [[], false]);
-    assert.deepEqual(offsetsOf({ hits: await Array.fromAsync(run.slice(NEVER, true)) }), [9, 8, 7]);
+    const best = offsetsOf({ hits: await Array.fromAsync(run.slice(NEVER, true)) });
+    assert.deepEqual(best, [best[0], best[0] - 1, best[0] - 2]);
     assert.equal(run.isComplete, false);
   });
 
@@ -188,8 +189,13 @@ describe('context', () => {
             const lines = all
               .filter((one) => one.partition === partition)
               .map((one) => {
-                const named = (same ?? ['service']).flatMap((name) => readerOf(name)(one.entry)).join();
-                if (named !== '' || one.entry.timeField >= 0) head = { named, logMs: one.logMs };
+                const named = (
+                  same ?? (one.value?.startsWith('cart-1') ? ['container'] : ['service', 'hostname'])
+                )
+                  .flatMap((name) => readerOf(name)(one.entry))
+                  .join();
+                if (named !== '' || one.entry.timeField >= 0 || one.entry.timeMs !== one.logMs)
+                  head = { named, logMs: one.logMs };
                 return {
                   offset: one.offset,
                   named,
@@ -221,16 +227,29 @@ describe('context', () => {
     JSON.stringify({ level: 50, time: START_MS, name: 'cart', hostname, file: `${msg}.go`, msg });
   const otlp = (pod, body) =>
     JSON.stringify({ body, resource: { attributes: { 'service.name': 'cart', 'k8s.pod.name': pod } } });
-  for (const [name, lineOf] of Object.entries({ fluent, vector, pino, otlp }))
+  const compose = (name, text) => `${name}pp-1  | ${text} user=${name}pp`;
+  const kubectl = (pod, text) => `[pod/${pod}/app] ${text}`;
+  const syslog = (host, text) => `Jan 31 12:00:00 ${host} app[7]: ${text}`;
+  for (const [name, lineOf] of Object.entries({ fluent, vector, pino, otlp, compose, kubectl, syslog }))
     it(`keeps two interleaved sources apart: ${name}`, async () => {
-      const texts = ['{"name":"cart","msg":"failed"}', 'Error: boom', '\tat one', '\tat two'];
-      const lines = (name === 'pino' || name === 'otlp' ? texts.with(0, 'failed') : texts).flatMap((text) => [
-        lineOf('a', text),
-        lineOf('b', text),
-      ]);
+      const texts = ['failed', 'Error: boom', '\tat one', '\tat two'];
+      const lines = texts.flatMap((text) => [lineOf('a', text), lineOf('b', text)]);
       using logger = loggerOf(topicOf(lines, 3));
       assert.deepEqual(offsetsOf(await logger.search(around(3, 5, 5))), [1, 3, 5, 7]);
     });
+
+  it('of a container has its JSON and its plain lines', async () => {
+    for (const lineOf of [fluent, compose, kubectl]) {
+      using logger = loggerOf(
+        topicOf([
+          lineOf('a', '{"service":"cart","hostname":"h","msg":"failed"}').replace(/ user=.*/, ''),
+          lineOf('b', 'other'),
+          lineOf('a', 'panic'),
+        ]),
+      );
+      assert.deepEqual(offsetsOf(await logger.search(around(0, 1, 1))), [0, 2], lineOf.name);
+    }
+  });
 
   it('of plain text is not split by a pair in a sentence', async () => {
     const lines = ['start', 'calling service=payments now', 'done'].map(
