@@ -242,9 +242,9 @@ const name = asked.words.join(' ');
 if (asked.flags.peer && !WORKS_OF_PEERS.includes(name))
   usage(`--peer goes with ${WORKS_OF_PEERS.join(', ')}`);
 if (asked.flags.release && name === 'failover') usage('--release does not go with failover');
+if (asked.write && name !== 'figures') usage('--write goes with figures');
 if (Object.hasOwn(SERIES, name)) await several(SERIES[name] as Series);
 else if (name !== '' && !Object.hasOwn(WORKS, name)) usage(`unknown work: ${name}`);
-else if (asked.write) usage('--write goes with figures and scale');
 else if (name !== '') await once(name as keyof Results);
 else {
   log('Three loggers on this machine, for about a minute. `npm run bench -- --help` lists all benchmarks.');

@@ -29,7 +29,8 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
                                           with NATS (nats-latency, nats-throughput), or without groups (groups)
 
   figures     [--only SECTION,…] [--write]   the tables of docs/reference/performance.md, one after another
-  scale       [--only SECTION,…] [--write]   its tables of cost at ten times the records, topics, partitions, groups and readers
+  details     [--only SECTION,…]             its other figures, and comparisons with the releases
+  scale       [--only SECTION,…]             the cost at ten times the records, topics, partitions, groups and readers
 
 Without a work, it measures throughput, latency and failover in about a minute.
 The first seconds of each work are not counted: 3, or --warmup.
@@ -38,7 +39,7 @@ The first seconds of each work are not counted: 3, or --warmup.
 --release f669eaa|f2165e4|052873f1 measures that release's loggers, except in failover, and in throughput also its client.
 BASELINE=…/checkout makes compare use another built checkout in place of the releases.
 BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build, except in failover.
-figures, scale and compare pass other flags on to their works: --seconds 1 gives a quick trial.
+figures, details, scale and compare pass other flags on to their works: --seconds 1 gives a quick trial.
 `;
 const EXIT_USAGE = 64;
 

@@ -82,10 +82,7 @@ function tableRow({ fault, runs, failed }: Row): string {
   return `| ${cells.join(' | ')} |`;
 }
 
-const HEAD = [
-  '| fault | runs | gap (median, longest) | label and route | plain client (median, longest) |',
-  '| --- | --- | --- | --- | --- |',
-];
+const HEAD = ['| fault | runs | gap | label and route | plain client |', '| --- | --- | --- | --- | --- |'];
 
 const table = (rows: readonly Row[]): string => [...HEAD, ...rows.map(tableRow)].join('\n');
 
@@ -103,7 +100,7 @@ export function clientsPart(page: string): string {
   return at === -1 ? '' : page.slice(at);
 }
 
-/** `faults` and `pairs` determine the order. Faults without a result are only named. */
+/** `faults` and `pairs` determine the order. Faults without a result are left out. */
 export function renderPage(
   { machine, command, results }: Measurement,
   faults: readonly Fault[],
@@ -111,7 +108,6 @@ export function renderPage(
 ): string {
   const single = rowsOf(faults, results);
   const paired = rowsOf(pairs, results);
-  const missing = [...faults, ...pairs].filter(({ name }) => !results.some(({ fault }) => fault === name));
   return `# Faults
 
 What producers notice of faults on a real cluster.
@@ -129,6 +125,8 @@ client. After each fault, [\`dlog verify\`](verify.md) checks the recorded calls
 - *Plain client*: the gap of a client that follows redirects but never retries, and waits 10 s for an answer.
   *Unknown*: its appends whose connection broke before the answer.
 
+A row with several runs shows their median and the longest. \`npm run test:faults\` without \`--short\` has more faults.
+
 A takeover needs Consul. If Consul's own leader is lost together with the loggers' leader, writes pause until Consul has
 elected another one.
 
@@ -139,5 +137,5 @@ ${table(single)}
 ## In pairs
 
 ${paired.length === 0 ? 'Not measured.' : table(paired)}
-${missing.length === 0 ? '' : `\n## Further faults\n\nThe suite also has these faults. \`npm run test:faults -- --only TEXT\` measures one.\n\n${missing.map(({ name }) => `- ${name}`).join('\n')}\n`}`;
+`;
 }

@@ -2,7 +2,6 @@
 // one without idempotence repeats. With --write, the table goes to docs/reference/performance.md.
 // BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build.
 import { readFile, writeFile } from 'node:fs/promises';
-import { cpus, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { median } from '../bench/numbers.ts';
@@ -129,8 +128,7 @@ function tableFrom(all: readonly Row[], values: readonly string[]): string {
     ...SIGNALS.map((signal) => `${median(gaps[signal])} / ${Math.max(...gaps[signal])} ms`),
     CLIENTS.includes(client) ? SIGNALS.map((signal) => repeatsOf(client, signal, values)).join(' / ') : '',
   ]);
-  const load = `Load average at the end: ${loadavg()[0]?.toFixed(1)} on ${cpus().length} cores.`;
-  return `${tableOf(head, rows)}\n\n\`npm run bench:kafka -- --runs ${asked.runs}\`. ${load}`;
+  return `${tableOf(head, rows)}\n\n\`npm run bench:kafka -- --runs ${asked.runs}\`.`;
 }
 
 const ends: (() => Promise<void>)[] = [];

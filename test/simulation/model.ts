@@ -4,7 +4,7 @@ import type { ProducerStamp } from '../../src/batch/index.ts';
 import { type Command, DEFAULT_TOPIC, INTERNAL_TOPIC } from '../../src/log/index.ts';
 import type { Batch } from './checker.ts';
 
-/** The limits that docs/reference/guarantees.md promises. They are repeated here, so that a wrong constant is noticed. */
+/** The limits that docs/reference/limits.md promises. They are repeated here, so that a wrong constant is noticed. */
 export const EXPIRY_MS = 7 * 24 * 3_600_000;
 const BATCHES_PER_PRODUCER = 5;
 

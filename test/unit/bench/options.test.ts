@@ -19,7 +19,7 @@ for (const [args, problem] of [
   [['rate', '--size'], '--size takes a value'],
   [['rate', '--json=no'], '--json takes no value'],
   [['rate', '--size', '1k'], '--size takes a whole number from 32 to 1048576'],
-  [['rate', '--write'], '--write goes with figures and scale'],
+  [['rate', '--write'], '--write goes with figures'],
   [['rate', '--peer', 'nats'], '--peer goes with failover, throughput, latency'],
   [['latency', '--peer', 'kafka'], '--peer takes nats'],
 ] as const)

@@ -58,19 +58,22 @@ test('a plain client has separate goals', () => {
   assert.deepEqual(missed({ longestMs: 299 }), ['a']);
 });
 
-test('an invalid history comes first, and faults that did not run are listed', () => {
+test('an invalid history comes first, and faults that did not run are left out', () => {
   const text = page(
     [result('a', 10, { failed: { aborted: 2 }, verdict: 'invalid', counts: { lost: 1 } })],
     [fault('a', 300), fault('b')],
   );
   assert.match(text, /\| 10 ms; 2 failed \|/);
   assert.match(text, /The history was not valid in: a\./);
-  assert.match(text, /## Further faults\n\n.*\n\n- b\n/);
+  assert.doesNotMatch(text, /^\| b \|/m);
 });
 
-test('the page names every fault of the suite', () => {
+test('every row of the page is a fault of the suite', () => {
   const path = new URL('../../../docs/reference/faults.md', import.meta.url);
   assert.ok(existsSync(path), 'npm run test:faults -- --write makes it');
   const text = readFileSync(path, 'utf8');
-  for (const { name } of [...FAULTS, ...PAIRS]) assert.ok(text.includes(name), name);
+  const names = [...FAULTS, ...PAIRS].map(({ name }) => name);
+  const rows = [...text.split('## New connections')[0].matchAll(/^\| (.*?) \| \d+ \|/gm)];
+  assert.ok(rows.length > 10);
+  for (const [, name] of rows) assert.ok(names.includes(name), name);
 });

@@ -1,8 +1,9 @@
-// The limits that docs/reference/guarantees.md names, against the code.
+// The limits that docs/reference/limits.md and guarantees.md name, against the code.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { BOUNDS } from '../../../src/api/bounds.ts';
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/batch/batch.ts';
 import { GROUP_RENEWAL_MS } from '../../../src/groups/coordinator.ts';
 import { GROUP_MAX_BYTES, GROUP_MEMBERS_MAX, GROUPS_MAX_BYTES } from '../../../src/groups/room.ts';
@@ -27,9 +28,15 @@ import { EPOCHS_MAX } from '../../../src/peers/limits.ts';
 import { DEFAULT_TIMINGS } from '../../../src/replica/index.ts';
 import { LEADER_WAIT_MS } from '../../../src/service/waiters.ts';
 
-const page = readFileSync(new URL('../../../docs/reference/guarantees.md', import.meta.url), 'utf8');
+const page = ['limits', 'guarantees']
+  .map((name) => readFileSync(new URL(`../../../docs/reference/${name}.md`, import.meta.url), 'utf8'))
+  .join('');
+const UNITS = { KiB: 2 ** 10, MiB: 2 ** 20, s: 1000, h: 3_600_000, days: 86_400_000 };
 const rows = new Map(
-  [...page.matchAll(/^\| `(\w+)` \| (\d+) \|/gm)].map(([, name, value]) => [name, Number(value)]),
+  [...page.matchAll(/^\| `(\w+)` \| ([\d,.]+)(?: (\w+))? \|/gm)].map(([, name, value, unit]) => [
+    name,
+    [Number(value.replaceAll(',', '')), UNITS[unit] ?? 1],
+  ]),
 );
 
 const LIMITS = {
@@ -57,7 +64,8 @@ const LIMITS = {
 };
 
 test('every limit on the page has the value of the code, and no other name is on it', () => {
-  const known: Readonly<Record<string, number>> = { ...LIMITS, ...DEFAULT_TIMINGS };
+  const known: Readonly<Record<string, number>> = { ...LIMITS, ...DEFAULT_TIMINGS, ...BOUNDS };
   for (const name of Object.keys(LIMITS)) assert.ok(rows.has(name), `${name} is on the page`);
-  for (const [name = '', value] of rows) assert.equal(value, known[name], name);
+  for (const [name, [value, unit]] of rows)
+    assert.equal(value, Number((known[name] / unit).toFixed(1)), name);
 });
