@@ -117,7 +117,7 @@ describe('dlog on a real log', () => {
     const onScreen = async (...args) =>
       stripVTControlCharacters((await dlog([...args, '--topic', 'inc-a'], { isScreen: true })).output);
     before(async () => {
-      for (const name of ['inc-a', 'inc-b']) await kafka.service.createTopic(name);
+      for (const name of ['inc-a', 'inc-b']) await kafka.service.topics.create(name);
       const web = ['a', 'hit', 'hit', 'b', 'c', 'hit', 'd', 'e', 'f', 'hit'].map((msg, n) =>
         line(n, 'web', msg, `${n + 1}00ms`),
       );

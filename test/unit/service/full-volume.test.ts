@@ -222,7 +222,7 @@ test('a full compacted topic takes tombstones, also compressed, and their keys g
 
 test('compaction on a full volume leaves the room to move the topics before it', async (t) => {
   const { log, service, fill, clean, write } = await leader(t);
-  await service.createTopic('state', COMPACT);
+  await service.topics.create('state', COMPACT);
   const count = await fill((at) => (at < 150 ? 'test' : 'state'));
   const { sizeBytes } = log;
   for (let at = count - 30; at < count; at += 1) await write('state', `k${at}`, null);

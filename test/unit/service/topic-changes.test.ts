@@ -171,14 +171,14 @@ test('a pattern and a zone for searches are checked, and need no more than any s
     [{ 'search.timezone': 'Europe/Nowhere' }, /Europe\/Berlin/],
     [{ 'search.timezone': 'IST' }, /Europe\/Berlin/],
   ]) {
-    await assert.rejects(service.createTopic('jobs', { settings }), { code: 'invalid-setting', message });
-    await assert.rejects(service.configureTopic(TOPIC.name, settings, {}), {
+    await assert.rejects(service.topics.create('jobs', { settings }), { code: 'invalid-setting', message });
+    await assert.rejects(service.topics.configure(TOPIC.name, settings, {}), {
       code: 'invalid-setting',
       message,
     });
   }
   const settings = { 'search.pattern': `(?<level>\\w)${'x'.repeat(300)}`, 'search.timezone': 'Asia/Kolkata' };
-  assert.deepEqual((await service.createTopic('jobs', { settings })).settings.given, settings);
+  assert.deepEqual((await service.topics.create('jobs', { settings })).settings.given, settings);
   assert.equal(log.format, FORMAT.partitions);
 });
 
