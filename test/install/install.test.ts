@@ -60,6 +60,8 @@ it('a clone runs the main job after npm ci --omit=dev', async (t) => {
   const machine = await Machine.make(join(root, 'clone'), 22, join(root, 'cache'));
   await machine.run('git', 'clone', '--quiet', repository, '.');
   await machine.run('npm', 'ci', '--omit=dev', '--prefer-offline', '--no-audit');
+  // This downloads Node 24, which takes longer than a start may.
+  assert.match(await machine.run('node', 'bin/dlog.js', '--version'), /^dlog \d/);
   const words = ['node', 'bin/dlog.js', 'start'];
   const stack = new StackProcess(t, ['--rate', '20'], machine.environment, { words, cwd: machine.project });
   const [{ api }] = (await stack.event('ready')).loggers;
