@@ -237,6 +237,7 @@ test('every backup of the history stays complete, and none outlives it by much m
     assert.ok(head.milestones.length <= 4, `${head.milestones.length} milestones`);
     const horizon = horizonOf(head, leader.clock.ms, historyMs);
     if (horizon) await sweep(bucket.stores, URL, head, horizon.key);
+    assert.equal(bucket.keys(horizon?.key ?? head.key).length, 1);
     const oldest = Math.max(0, round - 10);
     assert.deepEqual(await valuesIn(bucket, all[oldest]), [String(oldest)]);
     assert.ok(bucket.keys('/backups/').length <= 16, `round ${round}`);
