@@ -124,13 +124,13 @@ const RESTORING: Faults = {
     'src/replica/predicates.ts',
     's.config.seed && s.log.epochs.length === 0',
     's.config.seed',
-    { mode: 'bucket', seeds: 4 },
+    { mode: 'bucket', seeds: 3 },
   ],
   'a restored log continues with the next epoch': [
     'src/replica/election.ts',
     'forced || restored > 0',
     'forced',
-    { mode: 'bucket', seeds: 4 },
+    { mode: 'bucket', seeds: 3 },
   ],
 };
 

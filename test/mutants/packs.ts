@@ -11,6 +11,8 @@ const COMPACTOR = 'src/cleaner/compactor.ts';
 
 const table = unit('log/tables/pack-table');
 const log = unit('log/partitions/packed-log');
+const retention = unit('cleaner/retention');
+const compaction = unit('cleaner/compaction');
 
 const FAULTS: Faults = {
   'a deletion is allowed though records are not packed': [TABLE, 'packedBelow < end || ', '', table],
@@ -21,7 +23,7 @@ const FAULTS: Faults = {
     TABLE,
     'this.of(command).configuredAt < (command.asOf ?? Infinity)',
     'true',
-    'settingOnItsWay',
+    table,
   ],
   'a command reaches the next partition with its number': [
     TABLE,
@@ -33,7 +35,7 @@ const FAULTS: Faults = {
     TABLE,
     'this.#isUsed ||= hasOwnRetention(settings);',
     '',
-    'quietTopic',
+    log,
   ],
   'a leader fills the volumes of its followers': [
     'src/log/disk/disk-space.ts',
@@ -52,13 +54,13 @@ const FAULTS: Faults = {
     TABLE,
     'if (completeAt > first) this.#completeAt = completeAt;',
     '',
-    'resetDuringPacking',
+    log,
   ],
   'records that are still to come are called gone': [
     READER,
     '=== first) throw notHere();',
     '=== first) throw error;',
-    'resetDuringPacking',
+    log,
   ],
   "a follower that lags deletes by the leader's first offset": [
     'src/logger/driver/streams.ts',
@@ -83,15 +85,15 @@ const FAULTS: Faults = {
     'src/cleaner/cleaner.ts',
     'exceededAtBytes === null)',
     'true)',
-    'keptBeyondRetention',
+    retention,
   ],
   "a compacted topic inherits the age of the log's retention": [
     POLICY,
     'topic.compacts ? 0 : ',
     '',
-    'compactedKey',
+    retention,
   ],
-  'a topic that is only compacted expires': [POLICY, '!topic.deletes', 'false', 'tombstones'],
+  'a topic that is only compacted expires': [POLICY, '!topic.deletes', 'false', retention],
   'the space of other topics costs a topic without settings its packs': [
     EXPIRY,
     'below === 0 ? 0 : ',
@@ -102,14 +104,14 @@ const FAULTS: Faults = {
     PASS,
     'keys.get(key) <= offset',
     'keys.get(key) < offset',
-    'compactedKey',
+    compaction,
   ],
-  'compaction removes the last record': [PASS, 'offset >= below - 1', 'offset >= below', 'tombstones'],
+  'compaction removes the last record': [PASS, 'offset >= below - 1', 'offset >= below', compaction],
   'a tombstone goes at once': [
     COMPACTOR,
     'tombstones.sinceMs + settings.deleteRetentionMs',
     'tombstones.sinceMs',
-    'tombstones',
+    compaction,
   ],
   'a deleted partition is moved for ever': [
     'src/cleaner/reclaim.ts',

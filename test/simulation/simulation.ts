@@ -52,7 +52,6 @@ const CONVERGENCE_MS = 60_000;
 const SERVICE_SIZES = [3, 3, 3, 3, 5, 3, 3, 3, 2, 1];
 const USERS = 2;
 const FAULTS_END_MS = 2000;
-const RESTORE_CHANCE = 0.5;
 
 export class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure';
@@ -102,7 +101,7 @@ export async function simulate(options: RunOptions): Promise<RunResult> {
   };
   try {
     if (options.schedule) await SCHEDULES[options.schedule](cluster);
-    else if (options.bucket) await saveAndRestore(cluster, steps, replace);
+    else if (options.bucket) await saveAndRestore(cluster, steps, seed % 2 === 1 ? replace : null);
     else if (options.packs) await keep(new Keeping(cluster), steps);
     else if (options.service) await serve(cluster, steps);
     else await trouble(cluster, shape.paceMs, steps);
@@ -164,11 +163,15 @@ async function keep(keeping: Keeping, steps: number): Promise<void> {
   await keeping.examine();
 }
 
-/** In some runs, a second cluster begins with what the bucket held when the faults ended. */
-async function saveAndRestore(cluster: Cluster, steps: number, replace: () => Cluster): Promise<void> {
+/** With `replace`, a second cluster begins with what the bucket held when the faults ended. */
+async function saveAndRestore(
+  cluster: Cluster,
+  steps: number,
+  replace: (() => Cluster) | null,
+): Promise<void> {
   const original = new Saving(cluster);
   await keep(original, steps);
-  const restored = cluster.world.random.chance(RESTORE_CHANCE) && (await original.restoreInto(replace));
+  const restored = replace && (await original.restoreInto(replace));
   if (restored) await keep(restored, steps / 2);
 }
 
