@@ -35,7 +35,7 @@ const FAULTS: Faults = {
     TABLE,
     'this.#isUsed ||= hasOwnRetention(settings);',
     '',
-    log,
+    retention,
   ],
   'a leader fills the volumes of its followers': [
     'src/log/disk/disk-space.ts',

@@ -85,9 +85,14 @@ test('a backup covers its cut, not what was appended during its upload', async (
 });
 
 test('the command of a backup drops the progress of its steps', async () => {
-  const leader = await leaderIn(new MemoryBucket());
+  const bucket = hookedBucket();
+  const leader = await leaderIn(bucket);
   leader.parts.settings.backupBytes = 1;
   for (const value of ['0', '1']) leader.append(value);
+  bucket.before = async (request, key) => assert.ok(!isBackupPut(request, key), 'away');
+  await assert.rejects(leader.save(), /away/);
+  assert.ok(leader.log.tables.committed.bucket.progress);
+  bucket.before = async () => {};
   await leader.save();
   assert.equal(leader.log.tables.committed.bucket.progress, undefined);
 });
