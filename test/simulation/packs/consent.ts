@@ -13,7 +13,7 @@ export class Consent {
     this.#variables.set(id, [...(this.#variables.get(id) ?? []), variables]);
   }
 
-  /** A leader decides as one of these members. */
+  /** A logger decides by these members. It may finish that work after it has been deposed. */
   decides(ids: readonly string[]): void {
     const members = ids.map((id) => this.#variables.get(id) ?? []);
     const limits = {

@@ -58,7 +58,7 @@ export class Keeping {
         for (const member of driver!.members)
           if (member.connected || member.id === id)
             profiles.heard(member.id, { maxFormat: 0, keeps: variables.get(member.id)! });
-        if (machine.isLeader) this.shelf.consent.decides(ids());
+        if (ids().length > 0) this.shelf.consent.decides(ids());
         return profiles.keepSettings;
       },
       report: (level, text) => {
