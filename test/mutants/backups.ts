@@ -124,7 +124,7 @@ const RESTORING: Faults = {
     'src/replica/predicates.ts',
     's.config.seed && s.log.epochs.length === 0',
     's.config.seed',
-    { mode: 'bucket', seeds: 3 },
+    unit('replica/safety'),
   ],
   'a restored log continues with the next epoch': [
     'src/replica/election.ts',

@@ -18,8 +18,8 @@ import { ON_PURPOSE, SimulatedBucket } from './store.ts';
 const HISTORY_MS = 600;
 const LOOK_MS = 150;
 const RESTORED_EPOCH_STEP = 1000;
-/** What a logger may report when the bucket fails, or its own disk. */
-const EXPECTED = new RegExp(`${ON_PURPOSE}|is no longer the last backup|disk is full`);
+/** What a logger may report when the bucket fails, or its own disk, and while it is added. */
+const EXPECTED = new RegExp(`${ON_PURPOSE}|is no longer the last backup|disk is full|once a majority`);
 const WRONG_URL = /this log is saved in|has no backup of this log/;
 
 type Setup = Pick<KeepSettings, 'bucket' | 'bucketAgeMs' | 'historyMs'> & { readonly url: string };

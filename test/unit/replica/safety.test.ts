@@ -265,3 +265,12 @@ test('rule 6: the promise of a voter that knows newer members does not count', (
   story.pass(100);
   assert.equal(story.state('b').leading?.phase, 'promising');
 });
+
+test('a log that has begun does not begin again with the backup that is still set', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  const seed = () => ({ first: 5, epochEntry: { epoch: 1, start: 0 }, snapshot: Buffer.alloc(0) });
+  Object.assign(story.state('b').config, { seed });
+  story.event('a', { type: 'transfer', to: 'b' });
+  story.pass(100);
+  assert.deepEqual([leaderOf(story, 'b'), story.state('b').log.end], ['b', 1]);
+});
