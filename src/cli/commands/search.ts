@@ -149,10 +149,6 @@ async function printMatches(print: Print, context: CommandContext<SearchOptions>
   terminal.note(
     `dlog: nothing matches in ${topics === undefined ? (invocation.client.topic ?? 'the default topic') : `the topics ${topics.join(', ')}`}`,
   );
-  if (/^[^"]*(:\s|\.\w+:\d)/.test(query))
-    terminal.note(
-      'hint: a word before a colon names a field; to find text with a colon, put it in double quotes',
-    );
   await hintAtTopic(context);
 }
 

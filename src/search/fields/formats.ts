@@ -4,8 +4,9 @@
 //   level, or syslog's priority                 the level
 //   any other                                   a field
 //
-// A format needs a row only for its fields, or if text.ts does not find its level and time. The first row that matches wins. Repetitions
-// are bounded, since V8 backtracks. All groups have names, and none ends within a word: scan/records.ts relies on that.
+// A format needs a row only for its fields, or if text.ts does not find its level and time. Of two rows that match, one that
+// begins with TIME wins, or else the first. V8 backtracks, so a repetition has a bound, or ends at a character that it cannot take.
+// All groups have names, and none ends within a word: scan/records.ts relies on that.
 import { LOUD_LEVELS } from './levels.ts';
 import { CLOCK, type Groups } from './times.ts';
 
@@ -26,7 +27,7 @@ export interface Prefix extends Format {
 const at = (...parts: string[]): RegExp => new RegExp(`^${parts.join('')}`);
 
 const RFC_3339 = raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:?\d\d)`;
-const TIME = raw`(?<time>(?:[\d/-]{6,10}(?:T| {1,2}))?\d\d?:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z| ?[+-][\d:]{2,5}| (?!INFO|WARN|LOG)[A-Z]{3,4})?)`;
+const TIME = raw`(?<time>(?:\d\d\d\d(?:[/-]\d\d[/-])?\d\d(?:T|  ?))?\d\d?:\d\d:\d\d(?:[.,]\d+)?(?!\d)(?:Z| ?[+-][\d:]{2,5}| (?!INFO|WARN|LOG)[A-Z]{3,4})?)`;
 const LEVEL = `(?<level>${LOUD_LEVELS})`;
 const NO_LEVEL = raw`(?!\[?(?i:${LOUD_LEVELS}|ERR|WRN|INF|DBG)\]?:? )`;
 const PID = raw`(?<pid>\d{1,10})`;
@@ -79,7 +80,7 @@ const PREFIXES: readonly Prefix[] = Object.values({
 
 const FORMATS: readonly Format[] = Object.values({
   'access logs of Apache, nginx, ingress-nginx and Traefik': at(
-    raw`(?:(?<vhost>\S{1,255}) )?(?<client>\S{1,255}) \S{1,255} (?<user>\S{1,255}) \[(?<time>[^\]]{19,35})\] ${REQUEST} `,
+    raw`(?:(?<vhost>\S+) )?(?<client>\S+) \S+ (?<user>\S+) \[(?<time>[^\]]{19,35})\] ${REQUEST} `,
     raw`(?<status>\d{3}) (?<bytes>\d{1,20}|-)(?!\S)(?: ${quoted('referer')} ${quoted('user_agent')}`,
     raw`(?: ${quoted('forwarded_for')}| \d{1,20} (?<request_time>\d{1,9}\.\d{3}) \[(?<upstream>[^\]]{0,255})\])?)?`,
   ),
@@ -119,7 +120,7 @@ const FORMATS: readonly Format[] = Object.values({
   Telegraf: at(`${TIME} (?<level>[DIWE])! `),
   logcat: at(raw`(?<time>\d\d-\d\d [\d:.]{12}) {1,6}(?:${PID} {1,6}\d{1,10} )?(?<level>[VDIWEF])[ /]`),
   Squid: at(raw`(?<time>1\d{9}\.\d{3,9}) `),
-  'seconds since 1970 before their date': at(raw`(?:\S{1,32} )?(?<time>1\d{9}) \d{4}[.-]\d\d[.-]\d\d `),
+  'seconds since 1970 before their date': at(raw`(?:\S+ )?(?<time>1\d{9}) \d{4}[.-]\d\d[.-]\d\d `),
   "a file's name before the line": at(
     raw`(?<file>[\w/.-]{1,255}\.log[^\s:]{0,32}(?::\d\d){0,2})[ :](?=\d{4}-)${TIME}`,
   ),
@@ -131,10 +132,18 @@ export interface Match<Row> {
   readonly end: number;
 }
 
-function matcherOf<Row extends Format>(rows: readonly Row[]): (line: string) => Match<Row> | null {
-  // One expression finds the row: its empty group is the only one that matches.
-  const sources = rows.map(({ pattern }) => `${pattern.source.slice(1).replace(/\(\?<\w+>/g, '(?:')}()`);
-  const anyRow = new RegExp(`^(?:${sources.join('|')})`);
+const unnamed = (pattern: RegExp): string => pattern.source.slice('^'.length).replace(/\(\?<\w+>/g, '(?:');
+
+/** One expression finds the row, whose empty group is the only one that matches. It reads a leading time once for all rows. */
+function matcherOf<Row extends Format>(given: readonly Row[]): (line: string) => Match<Row> | null {
+  const time = unnamed(at(TIME));
+  const timed = given.filter(({ pattern }) => unnamed(pattern).startsWith(time));
+  const others = given.filter((row) => !timed.includes(row));
+  const rows = [...timed, ...others];
+  const anyOf = (some: readonly Row[], from: number): string =>
+    some.map(({ pattern }) => `${unnamed(pattern).slice(from)}()`).join('|');
+  const afterTime = timed.length > 0 ? `${time}(?:${anyOf(timed, time.length)})|` : '';
+  const anyRow = new RegExp(`^(?:${afterTime}${anyOf(others, 0)})`);
   return (line) => {
     const place = anyRow.exec(line)?.indexOf('', 1);
     if (place === undefined) return null;

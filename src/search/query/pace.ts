@@ -11,8 +11,8 @@ import type { Entry } from '../fields/entry.ts';
 /** Characters times instructions. Setting a limit starts a thread, so less work runs without one. */
 const UNLIMITED_STEPS_MAX = 1_000_000;
 const SHORT_MS = 50;
-/** Processor time, so that a busy machine fails no search. */
 const LONG_MS = 1000;
+const SHARE_MIN = 0.5;
 /** Well below the time after which the thread is taken to hang. */
 const WAITED_MS_MAX = 4000;
 
@@ -41,11 +41,12 @@ function processorMs(): number {
 
 function withinLongLimit(work: () => boolean): boolean {
   const startMs = processorMs();
-  for (const timeoutMs of [LONG_MS, WAITED_MS_MAX]) {
-    const result = within(timeoutMs, work);
-    if (result !== null) return result;
-    if (processorMs() - startMs >= LONG_MS / 2) break;
-  }
+  let result = within(LONG_MS, work);
+  // On a busy machine, the thread gets only a share of that time.
+  const share = (processorMs() - startMs) / LONG_MS;
+  if (result === null && share < SHARE_MIN)
+    result = within(Math.ceil(Math.min(WAITED_MS_MAX, (SHARE_MIN * LONG_MS) / share)), work);
+  if (result !== null) return result;
   throw new LoggerError(
     'query-too-costly',
     'the query takes too long on one large record: simplify its expressions, or add a word or a time that excludes the record',
