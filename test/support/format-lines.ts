@@ -108,6 +108,7 @@ export const FORMAT_LINES: Record<string, [line: string, expected?: object]> = {
   Squid: [`${SECONDS}.000 12 10.0.0.5 TCP_MISS/200`, { level: null }],
   'seconds before their date': [`- ${SECONDS} 2026.01.31 R02 RAS KERNEL ERROR no stock`],
   "grep's output": ['logs/shop.log:2026-01-31 12:00:00 ERROR no stock', { file: 'logs/shop.log' }],
+  "Go's time as a string": [json({ time: '2026-01-31 13:00:00.0001 +0100 CET m=+0.1', level: 'error' })],
   VictoriaLogs: [json({ _time: NOON, _msg: 'no stock', level: 'error' }), SAID],
   'a map as the body of OTLP': [
     json({ body: JSON.parse(INNER), observedTime: '2026-02-01T00:00:00Z' }),

@@ -125,7 +125,7 @@ async function printMatches(print: Print, context: CommandContext<SearchOptions>
   const { invocation, terminal } = context;
   const { all, last = DEFAULT_MATCHES, oldestFirst } = invocation.options;
   if (last === 0) return;
-  const { query, topics } = matchesOf(context);
+  const { topics } = matchesOf(context);
   const around = aroundOf(invocation.options);
   const places: Place[] = [];
   let found = 0;

@@ -248,8 +248,16 @@ export function readerOf(field: string): (entry: Entry) => readonly string[] {
   if (field === 'service') return ({ service }) => (service === null ? [] : [service]);
   if (field === 'message') return messageOf;
   const wanted = namesFor(field);
-  const read = ({ names, values }: Entry): string[] =>
-    values.filter((_, at) => wanted.includes(names[at] as string));
+  const read = ({ names, values }: Entry): string[] => {
+    const found: string[] = [];
+    for (let at = 0; at < names.length; at += 1) {
+      const name = names[at] as string;
+      // All but the first of the wanted names are longer.
+      if (name.length > field.length ? wanted.includes(name) : name === field)
+        found.push(values[at] as string);
+    }
+    return found;
+  };
   if (field !== 'log' && field !== 'msg') return read;
   // People know these names from the raw line, but `unwrap` removes them.
   return (entry) => (entry.names.includes(field) ? read(entry) : [...read(entry), ...messageOf(entry)]);

@@ -65,6 +65,6 @@ export function headOf(
   const timeMs = timeOfGroups(groups, around) ?? headOfText(line, around).timeMs;
   if (groups.level || groups.priority) return { level: levelOfGroups(groups), isGuessed: false, timeMs };
   // In an access log, all that follows the request is the client's data.
-  const found = groups.status ? null : (levelInText(line) ?? levelInText(line.slice(end)));
+  const found = levelInText(line) ?? (groups.status ? null : levelInText(line.slice(end)));
   return { level: found?.level ?? null, isGuessed: false, timeMs };
 }

@@ -93,7 +93,7 @@ function dayMs(year: number, month: string, day: string): number {
   const index = MONTHS.indexOf(month.slice(0, 3).toLowerCase());
   const monthIndex = index >= 0 ? index : Number(month) - 1;
   const ms = Date.UTC(year, monthIndex, Number(day));
-  return new Date(ms).getUTCMonth() === monthIndex && Number(day) <= 31 ? ms : Number.NaN;
+  return new Date(ms).getUTCMonth() === monthIndex && Number(day) <= 31 && year <= 9999 ? ms : Number.NaN;
 }
 
 /** The time that these groups describe. Without a year or date, it is the latest that is not in the future. */
@@ -191,6 +191,8 @@ const TIME_CHARS_MIN = 10;
 const TIME_CHARS_MAX = 64;
 const DATE_CHARS = '2026-01-31'.length;
 const EPOCH_MS_DIGITS = 13;
+/** Go and Java name the zone again after its offset, and Go adds its monotonic clock. */
+const AFTER_VALUE = /^(?: [A-Z]{3,5}|\[[\w/+-]+\])?(?: m=\S+)?$/;
 
 /** The time that a field's value stands for. It needs a date, since `00:00:01.5` may be a duration. */
 export function timeOf(text: string, around: Surroundings): number | null {
@@ -199,13 +201,13 @@ export function timeOf(text: string, around: Surroundings): number | null {
     text.length === EPOCH_MS_DIGITS && text[0] !== '0' ? digitsAt(text, 0, EPOCH_MS_DIGITS) : -1;
   if (wholeMs > 0) return wholeMs;
   const usual = usualTimeAt(text, 0, around);
-  if (usual !== null) return usual.ms;
+  if (usual?.end === text.length) return usual.ms;
   const counted = epochMs(text);
   if (counted !== null || text.length === DATE_CHARS) return counted;
   const ms = dateMs(text, 'utc');
   if (ms === null) {
     const found = timeAt(text, 0, around);
-    return found?.hasDate ? found.ms : null;
+    return found?.hasDate && AFTER_VALUE.test(text.slice(found.end)) ? found.ms : null;
   }
   if (!(ms >= 0)) return null;
   return /[Zz]$|UTC$|:.*[+-]/.test(text) ? ms : Math.max(0, localMs(ms, around));

@@ -97,8 +97,8 @@ describe('dlog on a real log', () => {
     assert.doesNotMatch((await dlog(['search', 'other'], { isScreen: true })).notes.join(), /hint/);
   });
 
-  it('a pasted error message that finds nothing gets a hint about its colon', async () => {
-    assert.match((await dlog(['search', 'TypeError: Cannot read'])).notes.at(-1), /put it in double quotes/);
+  it('a pasted message that is no query is searched, and not refused', async () => {
+    assert.match((await dlog(['search', 'init() failed:'])).notes.at(-1), /nothing matches/);
   });
 
   it('--follow prints the last matches in their order, and then new ones', async () => {

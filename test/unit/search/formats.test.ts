@@ -113,6 +113,7 @@ describe("the application's own level and time win", () => {
       'expired 2020-01-01 00:00:00 ERROR',
       '12:00:00 is lunch',
       json({ time: '00:00:01.500' }),
+      json({ date: '2020-01-01T00:00:00Z or later' }),
     ])
       assert.equal(read(line).timeMs, STORED_MS, line);
   });
