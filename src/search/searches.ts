@@ -47,7 +47,8 @@ interface Thread {
 }
 
 function readingSettingsOf({ settings }: PartitionLog): PartitionState['reading'] {
-  const { 'search.pattern': pattern = null, 'search.timezone': zone = null } = settings.given;
+  const pattern = settings.given['search.pattern'] || null;
+  const zone = settings.given['search.timezone'] || null;
   return pattern === null && zone === null ? null : { pattern, zone };
 }
 

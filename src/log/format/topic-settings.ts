@@ -108,12 +108,13 @@ const PATTERN: Values = {
   type: 'string',
   expected: 'an RE2 expression with named groups, of up to 1,000 characters',
   lengthMax: 1000,
-  parse: (text) => text || null,
+  parse: (text) => text,
 };
 const TIME_ZONE: Values = {
   type: 'string',
   expected: 'UTC, a name such as Europe/Berlin, or an offset such as +05:30',
   parse(text) {
+    if (text === '') return text;
     try {
       new Intl.DateTimeFormat('en', { timeZone: text }).format(0);
       return /^UTC$|\/|^[+-]/.test(text) ? text : null;
