@@ -79,14 +79,13 @@ test('a trial with the same name never replaces an original that has saved since
 test('a log that began empty by mistake counts once it has records, until somebody has chosen', async () => {
   const bucket = new MemoryBucket();
   const real = await logIn(bucket, [2000]);
-  const mistaken = await leaderIn(bucket);
-  mistaken.clock.ms = 3000;
+  const mistaken = await leaderIn(bucket, { nowMs: DAY_MS });
   await mistaken.save();
   assert.equal(await heirIn(bucket), real.keys[0]);
   mistaken.append('new');
   await mistaken.save();
   await assert.rejects(heirIn(bucket), /holds several logs/);
-  const chosen = await logIn(bucket, [4000], { from: real.folder });
+  const chosen = await logIn(bucket, [DAY_MS + 1000], { from: real.folder });
   assert.equal(await heirIn(bucket), chosen.keys[0]);
 });
 
