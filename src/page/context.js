@@ -2,7 +2,7 @@
 import { messageOf } from './api.js';
 import { byId, element, fill, onClick, say } from './dom.js';
 import { zone } from './format.js';
-import { inOrder } from './line.js';
+import { continues, inOrder } from './line.js';
 import { currentView } from './navigation.js';
 import { placeIn } from './record.js';
 import { headsOf, layoutOf, rowOf, walkRows } from './row.js';
@@ -91,6 +91,8 @@ function draw(rows, offset) {
   const layout = { ...layoutOf(rows), hasTopic: false };
   const at = rows.findIndex((row) => row.offset === offset);
   const made = rows.map((row) => rowOf(row, layout));
+  for (const [index, row] of rows.entries())
+    made[index]?.classList.toggle('continues', continues(row, rows[index - 1]));
   made[at]?.classList.add('hit');
   made[at]?.setAttribute('aria-current', 'true');
   for (const body of [...table.tBodies]) body.remove();

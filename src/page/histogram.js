@@ -14,7 +14,7 @@ const TICK_PX = 88;
 /** Round times between two labels. */
 const TICKS_MS = [
   ...[10, 50, 100, 500],
-  ...[1, 2, 5, 10, 15, 30].flatMap((some) => [some * 1000, some * 60_000]),
+  ...[1, 2, 5, 10, 15, 20, 30].flatMap((some) => [some * 1000, some * 60_000]),
   ...[1, 3, 6, 12, 24, 48, 168, 336, 720].map((hours) => hours * 3_600_000),
 ].sort((one, other) => one - other);
 

@@ -107,6 +107,15 @@ export function otherFields({ fields = [], message, level, service, isPlain }, c
 export const fieldsNamed = ({ fields = [] }, wanted) =>
   fields.filter(({ name }) => name === wanted || name.replace(/^(?:resource\.)?attributes\./, '') === wanted);
 
+/** A line of a stack trace has the time at which it was stored, which would mislead below its error. @param {Row} row @param {Row} [above] */
+export const continues = ({ topic, partition, offset, message, isPlain }, above) =>
+  above?.offset === offset - 1 &&
+  above.topic === topic &&
+  above.partition === partition &&
+  isPlain &&
+  TRACE_LINE.test(message) &&
+  !TIME.test(message.slice(0, TIME_WITHIN_CHARACTERS));
+
 /** The lines at the start of `rows` that are a stack trace. @param {readonly Row[]} rows From top to bottom. */
 export function traceAtStart(rows) {
   const end = rows.findIndex(({ message }) => !TRACE_LINE.test(message));

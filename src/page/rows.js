@@ -2,7 +2,7 @@
 import { token } from './api.js';
 import { byId, element, fill, say } from './dom.js';
 import { zone } from './format.js';
-import { withTracesUpright } from './line.js';
+import { continues, withTracesUpright } from './line.js';
 import { currentView, viewButton } from './navigation.js';
 import { closeRow, headsOf, layoutOf, rowOf, walkRows } from './row.js';
 
@@ -73,9 +73,10 @@ export function drawRows() {
   const layout = layoutOf(rows);
   if (JSON.stringify(layout) !== drawnLayout) [drawn, drawnLayout] = [new WeakMap(), JSON.stringify(layout)];
   const isNewest = currentView().order === 'newest';
-  const made = withTracesUpright(rows).map((row) => {
+  const made = withTracesUpright(rows).map((row, at, all) => {
     const one = drawn.get(row) ?? rowOf(row, layout);
     drawn.set(row, one);
+    one.classList.toggle('continues', continues(row, all[at - 1]));
     return one;
   });
   const hadFocus = table.contains(document.activeElement);

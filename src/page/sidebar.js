@@ -14,7 +14,7 @@ const CODES_MAX = 12;
 
 const list = byId('fields-list');
 const wanted = byId('fields-filter', HTMLInputElement);
-const opened = new Set(['service']);
+const opened = new Set(['service', 'status']);
 /** @type {SearchFields | null} */
 let shown = null;
 

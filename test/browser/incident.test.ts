@@ -18,6 +18,11 @@ const TRACE = [
   '\tat a.Pool.take(Pool.java:42)',
   '\tat a.Shop.pay(Shop.java:17)',
 ];
+const PASTED = [
+  'dial tcp db:5432: connect: connection refused',
+  'TypeError: Cannot read (properties "of undefined',
+  'worker ended with code -1',
+];
 const TOPICS = {
   shop: [
     json(1, 'cart', 'added', { duration: '10ms', trace: 't1' }),
@@ -33,6 +38,7 @@ const TOPICS = {
     ...TRACE,
     `2026-01-31 12:00:02.003 INFO  ${LONG}`,
   ],
+  pasted: PASTED.flatMap((msg) => [json(0, 'a', msg), json(1, 'b', msg)]),
   busy: Array.from({ length: 200 }, (_, at) => json(at, at % 2 === 0 ? 'even' : 'odd', `line ${at}`)),
   late: [json(5, 'a', 'fresh'), json(1, 'a', 'old')],
 };
@@ -154,6 +160,16 @@ describe('the Logs view in an incident', () => {
         .locator('#log .text > div')
         .evaluate((text) => text.scrollHeight > text.clientHeight);
       assert.equal(isCut, false, `at ${width} px`);
+    }
+  });
+
+  it('finds a pasted message, and filters its matches', async (t) => {
+    const page = await open(t, 'topic=pasted');
+    for (const message of PASTED) {
+      await search(page, message);
+      await shows(page, message, message);
+      await press(page, 'Only service: a');
+      await shows(page, message);
     }
   });
 

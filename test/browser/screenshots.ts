@@ -1,4 +1,4 @@
-// npm run screenshots: takes the pictures of the documentation (docs/how-to/images) from loggers that it starts.
+// npm run screenshots: takes the picture of the Logs view for the documentation (docs/how-to/images) from loggers that it starts.
 //   -- --url URL   takes one picture of a running cluster instead, and changes nothing there: cluster.png if the URL ends with #cluster,
 //                  otherwise status-page.png. DLOG_TOKEN is its token, if it needs one.
 //   -- DIRECTORY   writes there. Without --url, it adds more formats, states and sizes for a review.
@@ -83,11 +83,15 @@ async function takeOwn(browser: Browser): Promise<void> {
   await send(api, 'shop', pinoLines());
   await send(api, 'orders', javaLines());
   await send(api, 'nginx', accessLines());
-  await take(browser, 'status-page', `${api}/?topic=shop&q=checkout+OR+invoice&column=duration`);
+  await take(
+    browser,
+    'status-page',
+    `${api}/?topic=shop&q=failed+OR+invoice+OR+route:/orders&column=duration`,
+  );
+  if (given === undefined) return;
   await sleep(WARM_MS);
   await changeLeaders(loggers, leader);
   await take(browser, 'cluster', `${api}/#cluster`);
-  if (given === undefined) return;
   const views = {
     json: '?topic=shop',
     java: '?topic=orders',

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { csvLine } from '../../../src/page/csv.js';
 import {
+  continues,
   inOrder,
   otherFields,
   shortMessage,
@@ -103,6 +104,14 @@ describe('a stack trace of many records', () => {
   it('takes no line of another partition for its error', () => {
     const mixed = rows.slice(1, 4).map((one, at) => ({ ...one, partition: Math.sign(at) }));
     assert.deepEqual(offsets(withTracesUpright(mixed.toReversed())), [2, 3, 1]);
+  });
+
+  it('hides the time of a line only directly below the line before it', () => {
+    const [, error, first, second] = rows.map((one) => ({ ...one, isPlain: true }));
+    assert.deepEqual(
+      [continues(first, error), continues(second, error), continues(error, rows[0])],
+      [true, false, false],
+    );
   });
 
   it('ends at the next ordinary line, and has an indented one', () => {
