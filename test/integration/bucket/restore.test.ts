@@ -88,7 +88,6 @@ before(async () => {
   s3 = await S3Server.start();
   url = s3.newUrl();
   Object.assign(process.env, s3.environment);
-  loggers = await Loggers.make(owner, { consulUrls: consul().urls, environment: settings() });
 });
 after(async () => {
   for (const end of ends) await end();
@@ -96,6 +95,7 @@ after(async () => {
 });
 
 step('a cluster without a backup begins empty, and dlog backup saves it at once', async () => {
+  loggers = await Loggers.make(owner, { consulUrls: consul().urls, environment: settings() });
   const leader = await startAll();
   await append(leader, 'first');
   const made = await dlog('backup', '--url', loggers.others(leader)[0].api);
