@@ -10,7 +10,6 @@ export {
   crcOf,
   endOffsetOf,
   HEADER_SIZE_BYTES,
-  hasCreateTime,
   isCompressed,
   PRODUCER_EPOCH_MAX,
   PRODUCER_ID_MAX,
