@@ -206,8 +206,10 @@ export class Bucket implements OldRecords {
     const ageMs = this.backupAgeMs ?? 0;
     if (!this.#leads) return;
     const state = log.tables.atEnd.bucket;
-    if (state === null && !this.#parts.isWanted())
-      throw unavailable('the log takes a bucket once a majority of the members has DLOG_BUCKET_URL');
+    if (!state?.backup && !this.#parts.isWanted())
+      throw unavailable(
+        'the log takes a bucket once a majority of the members has DLOG_BUCKET_URL, with the same value and endpoint',
+      );
     if (state === null || !this.#saver.owns(state)) return await this.#saver.takeFolder();
     // Retention without a bucket deletes records and says nothing. The cleaner is about to record that.
     if (state.backup === null && log.partitions().some(({ start, firstHeld }) => firstHeld > start)) return;

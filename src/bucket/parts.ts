@@ -35,7 +35,7 @@ export interface BucketParts {
   readonly wantedBelow?: () => number;
   /** True if a majority of the members has this logger's URL and endpoint. */
   readonly isSharedStore: () => boolean;
-  /** True if a majority of the members has a bucket. */
+  /** True if the members agree that the log may begin with this bucket. */
   readonly isWanted: () => boolean;
   readonly defaultTopic: () => string;
   readonly clock: Pick<Clock, 'now' | 'after'>;

@@ -205,7 +205,8 @@ export class Saver {
     // A deposed leader's last backup may just have been swept.
     await replicated.confirmLeadership();
     this.#onDamage(damage);
-    const lineage = earlier ? this.#lineageAfter(earlier, cut.timeMs) : { ...NO_LINEAGE, parent: key };
+    // With another parent, a successor would take this backup for a rival's if it is not committed.
+    const lineage = { ...(earlier ? this.#lineageAfter(earlier, cut.timeMs) : NO_LINEAGE), parent: key };
     // The volume has all that came after it.
     if (earlier !== null && earlier.offset >= cut.first) return { parent: earlier, lineage };
     const saved = standInExtents(cut, earlier, { key, timeMs: state.timeMs });

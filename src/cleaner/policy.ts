@@ -73,10 +73,21 @@ export function agreedRetention(
   };
 }
 
-/** Records then leave every volume, so this takes a majority. An older logger cannot say, and would take its bucket alone. */
-export const takesBucket = (members: readonly MemberSettings[]): boolean =>
-  members.filter((member) => member === 'older' || (member !== 'unheard' && member.bucket === 'set'))
-    .length >= majorityOf(members.length);
+/**
+ * Records then leave every volume, so a majority must have a bucket, and no majority may have another one. An older logger cannot
+ * say, and would take its bucket alone. Members may each have their own endpoint for one store.
+ */
+export function takesBucket(own: KeepSettings, members: readonly MemberSettings[]): boolean {
+  const isMajority = (has: (member: MemberSettings) => boolean): boolean =>
+    members.filter(has).length >= majorityOf(members.length);
+  const storeOf = (member: MemberSettings): string | undefined =>
+    typeof member === 'string' ? undefined : member.store;
+  const others = members.map(storeOf).filter((store) => store !== undefined && store !== own.store);
+  return (
+    isMajority((member) => member === 'older' || (member !== 'unheard' && member.bucket === 'set')) &&
+    !others.some((store) => isMajority((member) => member === 'unheard' || storeOf(member) === store))
+  );
+}
 
 /** It takes every member, because nothing brings those records back. */
 export const leavesBucket = (members: readonly MemberSettings[]): boolean =>
@@ -127,7 +138,9 @@ export function dueOf(
     dueSegments(segments, { maxBytes, maxAgeMs, nowMs, commit }, isFull).at(-1)?.end ?? 0;
   // A full log cannot grow into the space that is left for packs, so it might never reach its size without that.
   const maxBytes =
-    isFull && retention.maxBytes > 0 ? Math.max(1, retention.maxBytes - heldBackBytes) : retention.maxBytes;
+    isFull && retention.maxBytes > 0
+      ? Math.max(retention.maxBytes / 2, retention.maxBytes - heldBackBytes)
+      : retention.maxBytes;
   return { bySizeBelow: endOfDue(maxBytes, 0), byAgeBelow: endOfDue(0, retention.maxAgeMs) };
 }
 

@@ -149,6 +149,11 @@ export class DurableLog implements SharedLog {
     this.#parts.diskSpace.followersCapacityBytes = capacityBytes;
   }
 
+  /** Segments and headroom that are too large for the retention in force would make it delete far more than it says. */
+  fitSegmentsTo(retentionBytes: number): void {
+    this.#parts.content.fitSegmentsTo(retentionBytes);
+  }
+
   /** The format level of the data directory (format/levels.ts). */
   get format(): number {
     return this.#parts.format.level;

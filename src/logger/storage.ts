@@ -79,7 +79,7 @@ export class Storage {
       clock,
       command,
       historyMs: () => this.retention().historyMs,
-      isWanted: () => takesBucket(members()),
+      isWanted: () => takesBucket(own, members()),
       isSharedStore: () => sharesStore(own, members()),
     };
   }
@@ -91,10 +91,9 @@ export class Storage {
 
   /** What is written between two rounds must fit into the space that retention leaves free. */
   jobs(everyMs = 1000): Job[] {
-    const { replicated } = this.#parts;
     const { cleaner, retention } = this;
     return [
-      { name: 'Removing old segments', everyMs, work: () => replicated.retain(retention()) },
+      { name: 'Removing old segments', everyMs, work: () => this.#retain() },
       { name: 'Expiry', everyMs, work: () => cleaner.expire(retention()) },
       { name: 'Expiry in the bucket', everyMs, work: () => cleaner.expireSaved(retention()) },
       { name: 'Reclaiming space', everyMs, work: () => cleaner.reclaim(retention()) },
@@ -102,6 +101,12 @@ export class Storage {
       { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
       { name: 'Comparing the retention', everyMs, work: async () => this.#explain() },
     ];
+  }
+
+  #retain(): Promise<void> {
+    const retention = this.retention();
+    this.#parts.log.fitSegmentsTo(retention.maxBytes);
+    return this.#parts.replicated.retain(retention);
   }
 
   /** Warns once if this logger's settings are not those in force. */

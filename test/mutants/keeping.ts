@@ -28,6 +28,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       policy,
     ],
     'one member gives the log a bucket': [BUCKET, '!this.#parts.isWanted()', 'false', repair],
+    'one member chooses the store': [POLICY, '!others.some(', '![].some(', policy],
     'segments go without a look at the bucket': [
       'src/bucket/repair.ts',
       'objects.confirm(bytes)',

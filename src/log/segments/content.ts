@@ -3,6 +3,7 @@
 
 import { batchesOf, continuationProblem } from '../../batch/batch.ts';
 import type { BatchHeader } from '../../batch/index.ts';
+import { segmentSizeOf } from '../../limits.ts';
 import { RefusedError } from '../failures.ts';
 import { beginsSegment } from '../format/commands.ts';
 import type { Snapshot } from '../tables/snapshot.ts';
@@ -24,7 +25,8 @@ interface Batch {
 export class Content {
   readonly segments: Segments;
   readonly recentBatches: RecentBatches;
-  readonly #segmentSizeBytes: number;
+  readonly #ownSegmentSizeBytes: number;
+  #segmentSizeBytes: number;
   readonly #retentionBytes: number;
   end: LogOffset;
   lastTimestampMs: number;
@@ -44,6 +46,7 @@ export class Content {
   }) {
     this.segments = parts.segments;
     this.recentBatches = parts.recentBatches;
+    this.#ownSegmentSizeBytes = parts.segmentSizeBytes;
     this.#segmentSizeBytes = parts.segmentSizeBytes;
     this.#retentionBytes = parts.retentionBytes;
     this.end = parts.end;
@@ -58,6 +61,10 @@ export class Content {
 
   get epoch(): number {
     return lastEpoch(this.epochs);
+  }
+
+  fitSegmentsTo(retentionBytes: number): void {
+    this.#segmentSizeBytes = segmentSizeOf({ segmentSizeBytes: this.#ownSegmentSizeBytes, retentionBytes });
   }
 
   /**

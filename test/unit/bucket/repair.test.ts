@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { readBackup } from '../../../src/bucket/backup.ts';
 import { Bucket, findBackup, seedOf } from '../../../src/bucket/index.ts';
-import { copyKeyOf } from '../../../src/bucket/keys.ts';
+import { copyKeyOf, folderOf } from '../../../src/bucket/keys.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
 import { sweep } from '../../../src/bucket/sweep.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
@@ -145,8 +145,23 @@ test('if both copies are damaged, the next backup continues an earlier one', asy
   await round();
   await round();
   const head = await saved.newest();
-  assert.deepEqual([head.parent, head.lost], [before.key, undefined]);
+  assert.equal(head.lost, undefined);
+  assert.deepEqual(head.partitions[0].extents.slice(0, 3), before.partitions[0].extents);
   assert.deepEqual(await valuesIn(saved.memory, head), numbers(4));
+});
+
+test('a repair that is not committed is no rival to the next leader', async () => {
+  const saved = await savedLog();
+  const { key } = saved.backups.at(-1);
+  saved.spoil(key, copyKeyOf(key));
+  const deposed = saved.start({ command: () => Promise.reject(new LoggerError('not-leader')) });
+  for (const round of [deposed.round, deposed.round]) await round();
+  assert.ok((await saved.newest()).key > key);
+  const { round } = saved.start();
+  await round();
+  await round();
+  const { backup } = saved.leader.log.tables.committed.bucket;
+  assert.ok(backup > key && folderOf(backup) === folderOf(key), backup);
 });
 
 test('records that only a lost backup names are back once it is, also after a sweep', async () => {

@@ -78,3 +78,12 @@ test('expiry does not use up the last space, which the commands need that free s
   assert.equal(log.partition(DEFAULT_PLACE).first, log.layout.segments.at(-1)!.base);
   await deleteBelow(count);
 });
+
+test('a logger without the retention that is in force gets segments and headroom that fit it', async () => {
+  const MiB = 2 ** 20;
+  const { log, write, deleteBelow } = await cleanedLog({ segmentSizeBytes: 128 * MiB });
+  log.fitSegmentsTo(4 * MiB);
+  await write(5, 900_000);
+  await deleteBelow(1);
+  assert.deepEqual([log.segmentCount, log.headroomBytes], [5, 2 * MiB]);
+});

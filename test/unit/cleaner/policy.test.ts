@@ -39,15 +39,14 @@ describe('the retention in force', () => {
     });
 });
 
-test('taking a bucket needs a majority', () => {
+test('taking a bucket needs a majority that has one, and none that has another', () => {
+  const [a, b, c] = ['a', 'b', 'c'].map((store) => ({ ...set, store }));
+  const takes = (...others) => takesBucket(a, [a, ...others]);
   assert.deepEqual(
-    [
-      [set, set, 'unheard'],
-      [set, 'older', usual],
-      [set, usual, 'unheard'],
-    ].map(takesBucket),
-    [true, true, false],
+    [takes(a, 'unheard'), takes('older', usual), takes(a, b), takes(b, c)],
+    [true, true, true, true],
   );
+  assert.deepEqual([takes(usual, 'unheard'), takes(b, b), takes(b, 'unheard')], [false, false, false]);
 });
 
 test('a store is shared if a majority has its URL and endpoint', () => {
