@@ -89,9 +89,12 @@ export const ERRORS = {
 export type ErrorCode = keyof typeof ERRORS;
 
 /** Codes of what lies with the loggers: too much at a time, or something that they cannot do now. 501 lies with the client. */
-export const LOGGER_ERRORS = (Object.keys(ERRORS) as ErrorCode[]).filter(
-  (code) => ERRORS[code].status === 429 || (ERRORS[code].status >= 500 && ERRORS[code].status !== 501),
-);
+export const LOGGER_ERRORS = (Object.keys(ERRORS) as ErrorCode[])
+  .filter(
+    (code) => ERRORS[code].status === 429 || (ERRORS[code].status >= 500 && ERRORS[code].status !== 501),
+  )
+  // They label the metrics of appends, which never wait for a backup.
+  .filter((code) => code !== 'backup-unfinished');
 
 /** An error with a stable code. `detail` is for people; `extra` is added to the problem document as it is. */
 export class LoggerError extends Error {
