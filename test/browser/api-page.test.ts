@@ -21,7 +21,7 @@ async function appendFrom(browser: Browser, docs: string): Promise<string> {
 test('/docs of a follower names the page from which an append works', async (t) => {
   const leader = await startApi(t);
   const follower = await startApi(t);
-  follower.service.follow({ id: 'logger-1', api: leader.url });
+  follower.logger.follow({ id: 'logger-1', api: leader.url });
   const browser = await startBrowser(t);
   const refused = await appendFrom(browser, `${follower.url}/docs`);
   const [, docs] = /logger-1 leads: repeat the call from its page, (http[^"]*)"/.exec(refused) ?? [];

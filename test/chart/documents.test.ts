@@ -43,11 +43,11 @@ test("Fluent Bit's route takes a wrapped line, and a search sees through the wra
     [input.skip_long_lines, output.format, output.retry_limit],
     [true, 'json_lines', 'no_limits'],
   );
-  const { url, service } = await startApi(t);
+  const { url, logger } = await startApi(t);
   const headers = { 'content-type': 'application/x-ndjson' };
   const answer = await fetch(`${url}${output.uri}`, { method: 'POST', headers, body: `${SENT}\n` });
   assert.equal(answer.status, 200, await answer.text());
-  assert.deepEqual(service.values, [SENT]);
+  assert.deepEqual(await logger.values(), [SENT]);
   const entry = entryOf(SENT, 0);
   assert.deepEqual([entry.level, entry.service, entry.message], ['error', 'web', 'declined']);
 });

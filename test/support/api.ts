@@ -1,10 +1,11 @@
-// Serves the HTTP API of an in-memory logger on a real port, with clients for it: one over node:http, one
+// Serves the HTTP API of a test logger on a real port, with clients for it: one over node:http, one
 // that sends raw bytes.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
+import type { TestContext } from 'node:test';
 import { pino } from 'pino';
 import type { ServerTls } from '../../src/api/app.ts';
 import type { Bounds } from '../../src/api/bounds.ts';
@@ -12,10 +13,12 @@ import { type Api, type ApiLimits, type AppendCode, createApi } from '../../src/
 import type { Access } from '../../src/api/request/access.ts';
 import type { LeadershipEpoch, StatsSample } from '../../src/contract/index.ts';
 import { ERRORS, type ErrorCode, type Problem } from '../../src/errors.ts';
+import { realClock } from '../../src/lib/clock.ts';
 import type { AdmissionLimits } from '../../src/service/admission.ts';
+import type { Service } from '../../src/service/service.ts';
 import { eventually } from './eventually.ts';
-import { MemoryService } from './memory-service.ts';
 import { searchesOn } from './search.ts';
+import { loneLogger, type TestLogger } from './test-logger.ts';
 import { until } from './until.ts';
 
 export { until };
@@ -53,7 +56,8 @@ export const SAMPLE: StatsSample = {
 
 export interface RunningApi {
   readonly api: Api;
-  readonly service: MemoryService;
+  readonly logger: TestLogger;
+  readonly service: Service;
   readonly url: string;
   readonly port: number;
   readonly requests: { route: string; method: string; status: number; seconds: number }[];
@@ -82,11 +86,12 @@ export async function startApi(
     leaderTrust?: () => string;
     port?: number;
     hosts?: readonly string[];
-    /** Replaces the one in memory. */
-    service?: MemoryService;
+    /** Replaces a new, lone one. */
+    logger?: TestLogger;
   } = {},
 ): Promise<RunningApi> {
-  const service = options.service ?? new MemoryService(options.pending);
+  const logger = options.logger ?? (await loneLogger(t, options.pending));
+  const { service } = logger;
   const requests: RunningApi['requests'] = [];
   const appends: RunningApi['appends'] = [];
   const errors: string[] = [];
@@ -133,6 +138,7 @@ export async function startApi(
   const port = Number(new URL(api.url).port);
   return {
     api,
+    logger,
     service,
     url: api.url,
     port,
@@ -144,6 +150,12 @@ export async function startApi(
     errors,
     warnings,
   };
+}
+
+/** The timers of its service never fire, so the members of groups stay as they are on a slow machine. */
+export function startWithoutTimers(t: TestContext): Promise<RunningApi> {
+  t.mock.method(realClock, 'after', () => () => {});
+  return startApi(t);
 }
 
 export interface Answer {

@@ -112,7 +112,7 @@ describe('the API over TLS', () => {
     stalled.write('GET /api/v1/log HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n\r\n');
     await until('it is a reader', () => api.readers() === 1);
     // 20 MB: far more than the kernel's buffers hold.
-    api.service.fill(...Array(2000).fill('x'.repeat(10_000)));
+    api.logger.fill(...Array(2000).fill('x'.repeat(10_000)));
     await until('the reader is closed', () => api.readers() === 0);
   });
 
@@ -131,17 +131,17 @@ describe('the API over TLS', () => {
 
   it('waits for answers in progress when it closes, but not for handshakes', async (t) => {
     const api = await startApi(t, { tls: () => first });
-    api.service.commitsAtOnce = false;
+    api.logger.commits = false;
     const silent = connectPlain(api.port, '127.0.0.1').on('error', () => {});
     const idle = await dial(t, api);
     const busy = await dial(t, api);
     busy.write(
       'POST /api/v1/log HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 1\r\n\r\nx',
     );
-    await until('it is appended', () => api.service.values.length === 1 && api.api.connections === 3);
+    await until('it is appended', () => api.logger.partition.offsets.end === 1 && api.api.connections === 3);
     const closed = api.api.close(60_000);
     await until('what is idle is closed', () => silent.closed && idle.closed);
-    api.service.commitTo();
+    api.logger.commitTo();
     await closed;
     assert.match(busy.text, /^HTTP\/1\.1 200 /);
   });

@@ -142,11 +142,8 @@ const STAMP = { ...JSON_TYPE, 'producer-id': '7', 'producer-epoch': '0', 'produc
 
 test('answers of a running API match the document', async (t) => {
   const api = await startApi(t);
-  api.service.samples = [
-    SAMPLE,
-    { ...SAMPLE, role: 'follower', bytesPerSecond: null, append: null, lag: {} },
-  ];
-  api.service.epochs = [
+  api.logger.samples = [SAMPLE, { ...SAMPLE, role: 'follower', bytesPerSecond: null, append: null, lag: {} }];
+  api.logger.epochs = [
     {
       epoch: 2,
       leader: 'logger-0',
@@ -166,12 +163,12 @@ test('answers of a running API match the document', async (t) => {
   assertDocumented('GET', LOG, await send(`${api.url}${LOG}?offset=9`));
   assertDocumented('GET', LOG, await send(`${api.url}${LOG}?offset=x`));
   await others(api);
-  api.service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  api.logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   assertDocumented('POST', LOG, await post(api, 'a'));
   await others(api);
-  api.service.follow(null);
-  api.service.liveness = { ok: false, reason: 'stuck' };
-  api.service.readiness = { ok: false, reason: 'catching up' };
+  api.logger.follow(null);
+  t.mock.method(api.service.cluster, 'live', () => ({ ok: false, reason: 'stuck' }));
+  api.logger.catchUp = 'far-behind';
   assertDocumented('POST', LOG, await post(api, 'a'));
   await others(api);
 });
@@ -217,7 +214,7 @@ async function others({ url }: RunningApi): Promise<void> {
 }
 
 test('every code with which an append can be refused is documented', async (t) => {
-  const { service, ...api } = await startApi(t, { expectsErrors: true });
+  const { logger, ...api } = await startApi(t, { expectsErrors: true });
   const codes = [
     'overloaded',
     'too-many-requests',
@@ -228,7 +225,7 @@ test('every code with which an append can be refused is documented', async (t) =
     'internal',
   ] as const; // prettier-ignore
   for (const code of codes) {
-    service.refusal = new LoggerError(code);
+    logger.refusal = new LoggerError(code);
     assertDocumented('POST', LOG, await post(api, 'a'));
   }
 });

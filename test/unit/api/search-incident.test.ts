@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Tokens } from '../../../src/security/index.ts';
 import { assertProblem, open, rowsOf, send, startApi, until } from '../../support/api.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 const NOON_MS = Date.UTC(2023, 0, 31, 12);
 const lineOf = (second, service, msg, more = {}) =>
@@ -16,13 +16,13 @@ const GRANTS = [
 
 const ends = [];
 let tokens = new Tokens(GRANTS);
-let service: KafkaLog['service'];
+let logger: TestLogger;
 let root: string;
 const as = (token) => ({ authorization: `Bearer ${token}` });
 const get = (path, token = 'all') => send(`${root}/${path}`, { headers: as(token) });
 const json = async (path, token?) => JSON.parse((await get(path, token)).text);
 async function write(topic, ...lines) {
-  await service.topics.create(topic);
+  await logger.service.topics.create(topic);
   assert.equal(
     (await send(`${root}/topics/${topic}/lines`, { body: lines.join('\n'), headers: as('writer') })).status,
     200,
@@ -35,11 +35,11 @@ async function search(path, token?) {
 }
 const start = async (bounds) => {
   const access = { tokens: () => tokens, metricsNeedToken: false };
-  return `${(await startApi({ after: (end) => ends.push(end) }, { service, access, bounds })).url}/api/v1`;
+  return `${(await startApi({ after: (end) => ends.push(end) }, { logger, access, bounds })).url}/api/v1`;
 };
 
 before(async () => {
-  ({ service } = Object.assign(await KafkaLog.open(30_000), { nowMs: NOON_MS + 60_000 }));
+  logger = Object.assign(await TestLogger.open(), { nowMs: NOON_MS + 60_000 });
   root = await start({ searchPauseMs: 5 });
   await write(
     'shop-web',

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type RunningApi, startApi } from '../../support/api.ts';
+import { appendTo } from '../../support/service.ts';
 import { until } from '../../support/until.ts';
 
 const NOON_MS = Date.UTC(2023, 0, 31, 12);
@@ -16,7 +17,8 @@ const lineOf = (n) =>
 let running: RunningApi;
 let stop: () => Promise<void>;
 const append = (...values) =>
-  running.service.topics.default.partition(0).append(
+  appendTo(
+    running.service.topics.default.partition(0),
     values.map((value) => ({ value: Buffer.from(value) })),
     null,
   );

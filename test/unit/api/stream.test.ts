@@ -75,7 +75,7 @@ test('batches are stored and answered in order, and a refusal does not end the s
       { offset: 2, count: 1, epoch: 1 },
     ],
   );
-  assert.deepEqual(api.service.values, ['a', 'b', 'c']);
+  assert.deepEqual(await api.logger.values(), ['a', 'b', 'c']);
   assert.equal(api.appends.filter(({ code }) => code === 'ok').length, 2);
   assert.deepEqual(api.service.admission.pending, { requests: 0, bytes: 0 });
   ws.close();
@@ -88,7 +88,7 @@ test('many batches without waiting keep their order', async (t) => {
   const values = Array.from({ length: 200 }, (_, at) => String(at).padEnd(at * 20));
   for (const value of values) ws.send(batchOf([value]));
   await until('all are answered', () => answers.length === values.length);
-  assert.deepEqual(api.service.values, values);
+  assert.deepEqual(await api.logger.values(), values);
   assert.deepEqual(
     answers.map(({ offset }) => offset),
     [...values.keys()],
@@ -117,7 +117,7 @@ test('the handshake needs the role produce, and a revoked token appends no more'
   assert.equal((await ask(batchOf(['a'])))?.offset, 0);
   tokens = new Tokens([{ role: 'produce', token: `not-${TOKEN}` }]);
   assert.equal((await ask(batchOf(['b'])))?.body?.code, 'unauthorized');
-  assert.deepEqual(api.service.values, ['a']);
+  assert.deepEqual(await api.logger.values(), ['a']);
 });
 
 test('other sites, other host names and malformed handshakes are refused over HTTP', async (t) => {
@@ -138,7 +138,7 @@ test('a request that asks for another protocol is answered as if it had not', as
     upgrade: 'h2c',
   });
   assert.equal(answer.status, 200);
-  assert.deepEqual(api.service.values, ['a']);
+  assert.deepEqual(await api.logger.values(), ['a']);
 });
 
 test('a handshake behind an unanswered request does not take its answer', async (t) => {
@@ -155,7 +155,7 @@ test('a handshake behind an unanswered request does not take its answer', async 
 test('a logger that no longer leads redirects batches and handshakes, and closes the stream', async (t) => {
   const api = await startApi(t, { bounds: { timeoutCheckMs: 60_000 } });
   const { ask, closed } = await stream(t, api);
-  api.service.follow(OTHER);
+  api.logger.follow(OTHER);
   const answer = await ask(batchOf(['a']));
   assert.deepEqual([answer?.status, answer?.headers?.location], [307, `${OTHER.api}/api/v1/log`]);
   assert.equal(await closed, CLOSE.goingAway);
@@ -164,12 +164,12 @@ test('a logger that no longer leads redirects batches and handshakes, and closes
 
 test('a stopping logger answers the batches under way before it closes the stream', async (t) => {
   const api = await startApi(t);
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   const { ws, answers, closed } = await stream(t, api);
   ws.send(batchOf(['a']));
-  await until('it is admitted', () => api.service.offsets.end === 1);
+  await until('it is admitted', () => api.logger.partition.offsets.end === 1);
   const closing = api.api.close(60_000);
-  api.service.commitTo();
+  api.logger.commitTo();
   assert.equal(await closed, CLOSE.goingAway);
   assert.deepEqual(answers, [{ offset: 0, count: 1, epoch: 1 }]);
   await closing;
@@ -184,11 +184,14 @@ test('a stopping logger closes an idle stream at once', async (t) => {
 
 test('batches count towards the limit of pending appends', async (t) => {
   const api = await startApi(t, { pending: { maxPendingRequests: 1 } });
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   const { ws, answers } = await stream(t, api);
   for (const value of ['a', 'b']) ws.send(batchOf([value]));
-  await until('the second is refused', () => api.appends.length === 1 && api.service.offsets.end === 1);
-  api.service.commitTo();
+  await until(
+    'the second is refused',
+    () => api.appends.length === 1 && api.logger.partition.offsets.end === 1,
+  );
+  api.logger.commitTo();
   await until('both are answered', () => answers.length === 2);
   assert.deepEqual(
     answers.map(({ status }) => status),
@@ -256,5 +259,5 @@ test('any bytes after the handshake store nothing and leave nothing pending', as
     await until('all is released', () => api.api.connections + api.service.admission.pending.requests === 0);
   });
   await fc.assert(leavesNothing, { seed: 1, numRuns: 60 });
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
 });

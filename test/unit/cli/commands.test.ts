@@ -17,10 +17,12 @@ import { run } from '../../../src/cli/run.ts';
 import { LogClient, type TopicInfo } from '../../../src/client/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { ROLES, Tokens } from '../../../src/security/index.ts';
-import { type RunningApi, startApi, until } from '../../support/api.ts';
+import { type RunningApi, startApi, startWithoutTimers, until } from '../../support/api.ts';
 import { Authority } from '../../support/authority.ts';
-import { joining } from '../../support/groups.ts';
-import { MemoryService } from '../../support/memory-service.ts';
+import { joining, refusalOf } from '../../support/groups.ts';
+import { settle } from '../../support/log-fixture.ts';
+import { appendTo } from '../../support/service.ts';
+import { loneLogger } from '../../support/test-logger.ts';
 import { answer, problem, ScriptedLogger, silence } from '../client/scripted-logger.ts';
 
 const TOKEN = 'a-token-with-every-role-there-is';
@@ -127,24 +129,26 @@ async function failing({ url }: { readonly url: string }, args: readonly string[
 /** A leader that immediately makes the wanted changes of the members, one at a time. */
 async function obedient(t: TestContext): Promise<RunningApi> {
   const api = await startApi(t);
-  const { service } = api;
-  const [own] = service.cluster.membership().members;
-  Object.defineProperty(service, 'membership', {
-    value: () => ({
-      wanted: service.wanted,
-      members: (service.wanted ?? [own!.id]).map((id) => ({
-        ...own!,
-        id,
-        role: id === own!.id ? own!.role : 'follower',
-      })),
-    }),
+  const { cluster } = api.service;
+  const membership = cluster.membership.bind(cluster);
+  t.mock.method(cluster, 'membership', () => {
+    const {
+      wanted,
+      members: [own],
+    } = membership();
+    const members = (wanted ?? [own!.id]).map((id) => ({
+      ...own!,
+      id,
+      role: id === own!.id ? own!.role : 'follower',
+    }));
+    return { wanted, members };
   });
   return api;
 }
 
 test('status prints a summary, or everything as JSON', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b');
+  api.logger.fill('a', 'b');
   const { output } = await dlog(api, ['status']);
   assert.match(output, /^logger {3}logger-0$/m);
   assert.match(output, /^records {2}0 to 2 committed, end 2, in the default topic$/m);
@@ -158,10 +162,10 @@ test('status --watch prints a line for each change of the cluster', async (t) =>
   const lines = (): string[] => ran.output.split('\n').map((line) => line.replace(/^\S+ /, ''));
   const ran = start(api.url, ['status', '--watch']);
   await until('the first status is printed', () => lines().length === 2);
-  api.service.fill('a'); // does not count as a change
-  api.service.follow(null);
+  api.logger.fill('a'); // does not count as a change
+  api.logger.follow(null);
   await until('the loss of the leader is printed', () => lines().length === 3);
-  api.service.lead();
+  await api.logger.leadAgain();
   await until('the next leader is printed', () => lines().length === 4);
   ran.ending.abort();
   assert.equal(await ran.done, null);
@@ -196,7 +200,7 @@ test('history prints who led, for how long, and why it changed', async (t) => {
   const time = Date.now() - 3_700_000;
   const epoch = { epoch: 3, leader: 'logger-1', start: 9, time, seen: true } as const;
   const first = { ...epoch, epoch: 2, time: time - 90_000, reason: 'start' } as const;
-  api.service.epochs = [
+  api.logger.epochs = [
     { ...epoch, reason: 'connection-lost', withoutLeaderMs: 47, withoutWritesMs: 61 },
     { ...first, withoutLeaderMs: null, withoutWritesMs: null },
   ];
@@ -207,14 +211,14 @@ test('history prints who led, for how long, and why it changed', async (t) => {
     ['2', 'logger-1', since(time - 90_000), '1m 30s', 'start', '-', '-'],
   ]);
   const { output } = await dlog(api, ['history', '--json']);
-  assert.deepEqual(JSON.parse(output), { epochs: api.service.epochs });
+  assert.deepEqual(JSON.parse(output), { epochs: api.logger.epochs });
 });
 
 test('health fails with the problems; version shows those of dlog and of the loggers', async (t) => {
   const api = await startApi(t);
   assert.match((await dlog(api, ['health'])).output, /^healthy: logger-0 leads in epoch 1; /);
   assert.match((await dlog(api, ['version'])).output, /^dlog \d+\.\d+\.\d+\nlogger-0 \d.*\n$/);
-  api.service.follow(null);
+  api.logger.follow(null);
   const ran = start(api.url, ['health', '--json']);
   const { code, exitCode, message } = ran.failure(await ran.done);
   assert.deepEqual([code, exitCode, message], ['not-healthy', 1, 'there is no leader']);
@@ -223,13 +227,13 @@ test('health fails with the problems; version shows those of dlog and of the log
 
 test('health --wait ends when the cluster is healthy, or after the timeout', async (t) => {
   const api = await startApi(t);
-  api.service.follow(null);
+  api.logger.follow(null);
   const late = await failing(api, ['health', '--wait', '--timeout', ANSWERED_WITHIN]);
   assert.equal(late.message, 'there is no leader');
   const before = api.requests.length;
   const waiting = start(api.url, ['health', '--wait']);
   await until('it has asked', () => api.requests.length > before);
-  api.service.lead();
+  await api.logger.leadAgain();
   assert.equal(await waiting.done, null);
   assert.match(waiting.output, /^healthy: /);
 });
@@ -241,7 +245,7 @@ test('produce sends each text, or each line of stdin, once and in order', async 
   ]);
   await dlog(api, ['produce'], 'three\nfour\r\n\nlast');
   const { output } = await dlog(api, ['produce', '-', '--json'], 'more\n');
-  assert.deepEqual(api.service.values, ['one', 'two', 'three', 'four', '', 'last', 'more']);
+  assert.deepEqual(await api.logger.values(), ['one', 'two', 'three', 'four', '', 'last', 'more']);
   assert.deepEqual(JSON.parse(output), { offset: 6, count: 1, epoch: 1 });
 });
 
@@ -276,7 +280,7 @@ test('produce rejects an oversized line before reading all of it, and stores the
   const { code, exitCode, message, outcome } = ran.failure(await ran.done);
   assert.deepEqual([code, exitCode, outcome], ['record-too-large', 1, 'refused']);
   assert.match(message, /^line 2 of stdin has more than 67108864 bytes/);
-  assert.deepEqual(api.service.values, ['first']);
+  assert.deepEqual(await api.logger.values(), ['first']);
 });
 
 test('produce sends the lines of a file, and shows progress on a terminal', async (t) => {
@@ -288,16 +292,16 @@ test('produce sends the lines of a file, and shows progress on a terminal', asyn
   const drawn: string[] = [];
   const shown = { columns: 80, write: (text: string) => void drawn.push(text) };
   assert.equal(await start(api.url, ['produce', '--file', file], '', shown).done, null);
-  assert.deepEqual(api.service.values, ['one', 'two']);
+  assert.deepEqual(await api.logger.values(), ['one', 'two']);
   assert.equal(drawn.at(-1), '\r\u001b[2K', 'the line is taken away');
   const missing = await start(api.url, ['produce', '--file', join(dir, 'none')]).done;
   assert.match(String(missing), /ENOENT.*none/);
-  assert.deepEqual(api.service.values, ['one', 'two']);
+  assert.deepEqual(await api.logger.values(), ['one', 'two']);
 });
 
 test('tail writes unchanged bytes to a pipe, and lines without control characters to a terminal', async (t) => {
   const api = await startApi(t);
-  api.service.fill('\u001b]0;title\u0007\u001b[2Ja\nb\u009b', 'x\u2028y\u202e', Buffer.from([0xe9, 0x1b]));
+  api.logger.fill('\u001b]0;title\u0007\u001b[2Ja\nb\u009b', 'x\u2028y\u202e', Buffer.from([0xe9, 0x1b]));
   const piped = await dlog(api, ['tail']);
   assert.equal(piped.output, '\u001b]0;title\u0007\u001b[2Ja\nb\u009b\nx\u2028y\u202e\n\xe9\x1b\n');
   const shown = start(api.url, ['tail'], '', null, null, { isScreen: true });
@@ -330,21 +334,21 @@ test('tail prints records without a value, and headers in JSON', async (t) => {
 
 test('tail waits for a logger that has not caught up, instead of printing nothing', async (t) => {
   const api = await startApi(t);
-  api.service.commitIsCurrent = false;
+  api.logger.commitIsCurrent = false;
   const tailing = dlog(api, ['tail']);
   await until('it has asked', () => api.requests.length > 0);
-  api.service.fill('a', 'b');
-  api.service.commitIsCurrent = true;
+  api.logger.fill('a', 'b');
+  api.logger.commitIsCurrent = true;
   assert.equal((await tailing).output, 'a\nb\n');
 });
 
 test('tail counts the records of a compacted topic, not its offsets', async (t) => {
   const api = await startApi(t);
-  const { service } = api;
-  service.fill(...'abcdefgh');
-  const all = await service.read(0, { maxRecords: 100, maxBytes: 10_000 });
-  service.gapsBelow = all.commit;
-  service.read = async (from, { maxRecords }) => {
+  const { logger } = api;
+  logger.fill(...'abcdefgh');
+  const all = await logger.partition.read(0, { maxRecords: 100, maxBytes: 10_000 });
+  t.mock.getter(logger.partition, 'gapsBelow', () => all.commit);
+  logger.partition.read = async (from, { maxRecords }) => {
     const left = [0, 1, 3, 7].filter((offset) => offset >= from).slice(0, maxRecords);
     return { ...all, batches: left.map((offset) => all.batches[offset]!), next: (left.at(-1) ?? 7) + 1 };
   };
@@ -355,14 +359,14 @@ test('tail counts the records of a compacted topic, not its offsets', async (t) 
 
 test('tail --since starts at a time', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  api.logger.fill('a', 'b', 'c');
   assert.equal((await dlog(api, ['tail', '--since', '2023-11-14T22:13:20.001Z'])).output, 'b\nc\n');
   assert.equal((await dlog(api, ['tail', '--since', '1d'])).output, '');
 });
 
 test('tail ends at an offset, before a time, or after a number of records', async (t) => {
   const api = await startApi(t);
-  api.service.fill(...Array.from({ length: 30 }, (_, index) => `m${index}`));
+  api.logger.fill(...Array.from({ length: 30 }, (_, index) => `m${index}`));
   const printed = async (...args: string[]) => (await dlog(api, ['tail', ...args])).output.trim().split('\n');
   assert.deepEqual(await printed('-n', '2'), ['m28', 'm29']);
   assert.deepEqual(await printed('-n2', '--to', '5'), ['m4', 'm5']);
@@ -374,7 +378,7 @@ test('tail ends at an offset, before a time, or after a number of records', asyn
   assert.deepEqual(await printed('--from', '7', '--to', '8', '--follow'), ['m7', 'm8']);
   const next = start(api.url, ['tail', '-n', '0', '--count', '1', '--follow']);
   await until('it waits', () => api.readers() > 0);
-  api.service.fill('next', 'later');
+  api.logger.fill('next', 'later');
   assert.equal(await next.done, null);
   assert.equal(next.output, 'next\n');
 });
@@ -383,7 +387,7 @@ test('tail --grep and --key print the last records that match', async (t) => {
   const api = await startApi(t);
   const rows = Array.from({ length: 40 }, (_, at) => JSON.stringify({ key: `k${at % 10}`, value: `v${at}` }));
   await dlog(api, ['produce', '--json-input'], rows.join('\n'));
-  api.service.fill(Buffer.from('caf\xe9 grepped', 'latin1'));
+  api.logger.fill(Buffer.from('caf\xe9 grepped', 'latin1'));
   const printed = async (...args: string[]) => (await dlog(api, ['tail', ...args])).output.trim().split('\n');
   assert.deepEqual(await printed('--key', 'k7', '-n', '3'), ['v17', 'v27', 'v37']);
   assert.deepEqual(await printed('--key', 'k7', '--to', '19'), ['v7', 'v17']);
@@ -395,7 +399,7 @@ test('tail --grep and --key print the last records that match', async (t) => {
 
 test('tail --grep searches the whole log, with any pattern', async (t) => {
   const api = await startApi(t);
-  api.service.fill('first', ...Array.from({ length: 10_500 }, (_, at) => `m${at}`), 'a'.repeat(50));
+  api.logger.fill('first', ...Array.from({ length: 10_500 }, (_, at) => `m${at}`), 'a'.repeat(50));
   const found = await dlog(api, ['tail', '--grep', '^(first|m7|(a+)+b)$', '--format', '%o']);
   assert.equal(found.output, '0\n8\n');
 });
@@ -405,29 +409,29 @@ test('produce exits with 1 for a rejected record, and with 75 for an unknown out
   const { exitCode, message } = await failing(api, ['produce', 'x', 'x'.repeat(20)]);
   assert.equal(exitCode, 1);
   assert.match(message, /^text 2: /);
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   assert.equal((await failing(api, ['produce', 'x', '--timeout', '100ms'])).exitCode, 75);
 });
 
 test('tail prints the last ten records, starts at an offset, or follows', async (t) => {
   const api = await startApi(t);
-  api.service.fill(...Array.from({ length: 12 }, (_, index) => `m${index}`));
+  api.logger.fill(...Array.from({ length: 12 }, (_, index) => `m${index}`));
   assert.equal((await dlog(api, ['tail'])).output.split('\n')[0], 'm2');
   assert.equal((await dlog(api, ['tail', '--from', '10'])).output, 'm10\nm11\n');
   assert.equal((await dlog(api, ['tail', '--from', 'latest'])).output, '');
   assert.equal((await dlog(api, ['tail', '--from', 'earliest'])).output.split('\n').length, 13);
-  api.service.fill(Buffer.from([0xff]));
+  api.logger.fill(Buffer.from([0xff]));
   const row = JSON.parse((await dlog(api, ['tail', '--from', '12', '--json'])).output);
   assert.deepEqual(row, { offset: 12, timestamp: 1_700_000_000_012, epoch: 1, base64: '/w==' });
   const beyond = await failing(api, ['tail', '--from', '14']);
   assert.deepEqual([beyond.code, beyond.exitCode], ['offset-out-of-range', 1]);
   assert.equal((await dlog(api, ['tail', '--from', '13'])).output, '');
   const following = start(api.url, ['tail', '--from', '12', '--follow']);
-  api.service.fill('new');
+  api.logger.fill('new');
   await until('the new record is printed', () => following.output === '\xff\nnew\n');
   following.ending.abort();
   assert.equal(await following.done, null);
-  api.service.retainFrom(5);
+  await api.logger.partition.deleteBelow(5);
   assert.equal((await failing(api, ['tail', '--from', '1'])).exitCode, 1);
 });
 
@@ -435,7 +439,7 @@ test('members are listed, added and removed; a change builds on the pending one'
   const api = await obedient(t);
   assert.match((await dlog(api, ['members'])).output, /^logger-0 /m);
   await dlog(api, ['members', 'add', 'logger-1', 'logger-2', 'logger-0']);
-  assert.deepEqual(api.service.wanted, ['logger-0', 'logger-1', 'logger-2']);
+  assert.deepEqual(api.service.cluster.membership().wanted, ['logger-0', 'logger-1', 'logger-2']);
   const { output } = await dlog(api, ['members', 'remove', 'logger-1', '--json']);
   assert.deepEqual(JSON.parse(output).wanted, ['logger-0', 'logger-2']);
 });
@@ -445,7 +449,14 @@ test('an unfinished change of members says what is missing; a forbidden one is r
   const late = await failing(api, ['members', 'add', 'logger-1', '--timeout', '1500ms']);
   assert.equal(late.exitCode, 69);
   assert.match(late.message, /Not members yet: logger-1/);
-  api.service.refusal = new LoggerError('members-managed');
+  t.mock.method(
+    api.service.cluster,
+    'setWantedMembers',
+    () => {
+      throw new LoggerError('members-managed');
+    },
+    { times: 1 },
+  );
   const managed = await failing(api, ['members', 'remove', 'logger-1']);
   assert.deepEqual([managed.code, managed.exitCode, managed.outcome], ['members-managed', 1, 'none']);
   assert.equal(managed.message, 'The replicas of the StatefulSet are the members');
@@ -475,7 +486,7 @@ test('topics are created, listed, written, read, measured and deleted', async (t
   assert.equal(await measured.done, null);
   assert.match(measured.questions.join(), / to the topic orders of the cluster test, /);
   assert.match(measured.output, /^read back +all \d+ are at their acknowledged offsets$/m);
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
   const declined = start(api.url, ['topics', 'delete', 'orders'], '', null, false);
   assert.equal(((await declined.done) as CliError).code, 'not-confirmed');
   assert.deepEqual(declined.questions, ['Delete orders with all records?']);
@@ -485,18 +496,18 @@ test('topics are created, listed, written, read, measured and deleted', async (t
 
 test('a topic is trimmed only after a confirmation, and not beyond its end', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  api.logger.fill('a', 'b', 'c');
   const trim = (below: number) => ['topics', 'trim', 'test', '--below', String(below)];
   const declined = start(api.url, trim(2), '', null, false);
   assert.equal(((await declined.done) as CliError).code, 'not-confirmed');
   assert.equal((await failing(api, trim(4))).code, 'offset-out-of-range');
   assert.equal((await dlog(api, trim(2))).output, 'test, partition 0, begins at offset 2\n');
-  assert.deepEqual(api.service.values, ['c']);
+  assert.deepEqual(await api.logger.values(), ['c']);
 });
 
 test('groups are listed, described, and reset in all their topics or one', async (t) => {
-  const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  const api = await startWithoutTimers(t);
+  api.logger.fill('a', 'b', 'c');
   const missing = await failing(api, ['groups', 'reset', 'billing', '--to', 'latest']);
   assert.deepEqual([missing.code, missing.exitCode], ['no-such-group', 1]);
   const reset = (...to: string[]) => dlog(api, ['groups', 'reset', 'billing', '--to', ...to]);
@@ -514,9 +525,8 @@ test('groups are listed, described, and reset in all their topics or one', async
     ['2023-11-14T22:13:20.002Z', 2],
   ] as const)
     assert.equal((await reset(to)).output, described(offset, 3 - offset), to);
-  const { coordinated } = api.service;
-  void coordinated.coordinator.join('billing', { ...joining(), instanceId: 'static' });
-  await coordinated.pass(0);
+  void refusalOf(api.service.groups.coordinator().join('billing', { ...joining(), instanceId: 'static' }));
+  await settle();
   assert.match(
     (await dlog(api, ['groups', 'describe', 'billing'])).output,
     /\n\nMEMBER +CLIENT +HOST\n\S+ +client +127/,
@@ -527,13 +537,15 @@ test('groups are listed, described, and reset in all their topics or one', async
 
 test('a group is reset and described in all partitions, or in none', async (t) => {
   const api = await startApi(t);
-  const second = Object.assign(new MemoryService(), { index: 1 });
-  api.service.partitions.push(second);
-  api.service.fill('a', 'b', 'c');
-  second.fill('d');
-  const reset = ['groups', 'reset', 'billing', '--topic', 'test', '--to'];
+  await api.service.topics.create('split', { partitions: 2 });
+  for (const [index, values] of ['abc', 'd'].entries())
+    await appendTo(
+      api.service.topics.named('split').partition(index),
+      Array.from(values, (value) => ({ value: Buffer.from(value) })),
+    );
+  const reset = ['groups', 'reset', 'billing', '--topic', 'split', '--to'];
   const atEnd =
-    'billing: Empty\n\nTOPIC  PARTITION  OFFSET  END  LAG\ntest   0          3       3    0\ntest   1          1       1    0\n';
+    'billing: Empty\n\nTOPIC  PARTITION  OFFSET  END  LAG\nsplit  0          3       3    0\nsplit  1          1       1    0\n';
   assert.equal((await dlog(api, [...reset, 'latest'])).output, atEnd);
   assert.equal((await failing(api, [...reset, '2'])).code, 'offset-out-of-range');
   assert.equal((await dlog(api, ['groups', 'describe', 'billing'])).output, atEnd);
@@ -542,7 +554,7 @@ test('a group is reset and described in all partitions, or in none', async (t) =
 test('a group whose members have left without a commit has no lag, and can be deleted', async (t) => {
   const api = await startApi(t);
   const membership = { kind: 'consumer', epoch: 1, members: [] } as const;
-  api.service.coordinated.table.apply({ setMembers: { group: 'billing', membership } }, 0);
+  await api.logger.command({ setMembers: { group: 'billing', membership } });
   assert.match((await dlog(api, ['groups'])).output, /^billing +Empty +0 +-$/m);
   assert.equal((await dlog(api, ['groups', 'delete', 'billing'])).output, 'deleted billing\n');
   assert.equal((await failing(api, ['groups', 'delete', 'billing'])).code, 'no-such-group');
@@ -552,7 +564,7 @@ test('a group that an older logger cannot delete is not reported as deleted', as
   const api = await startApi(t);
   t.mock.method(api.service.groups, 'deleteGroup', () => Promise.reject(new LoggerError('not-found')));
   const membership = { kind: 'consumer', epoch: 1, members: [] } as const;
-  api.service.coordinated.table.apply({ setMembers: { group: 'billing', membership } }, 0);
+  await api.logger.command({ setMembers: { group: 'billing', membership } });
   assert.equal((await failing(api, ['groups', 'delete', 'billing'])).message, 'billing is still there');
   await dlog(api, ['groups', 'reset', 'billing', '--topic', 'test', '--to', '0']);
   assert.equal((await dlog(api, ['groups', 'delete', 'billing'])).output, 'deleted billing\n');
@@ -562,22 +574,22 @@ const FORGED = 'a\nfake\u001b[2J\u009b\u202e\u2028z';
 const FORGED_SHOWN = 'a·fake·[2J···z';
 
 test('the id of a group or a client cannot forge a row or drive the terminal', async (t) => {
-  const api = await startApi(t);
-  const { coordinated } = api.service;
-  void coordinated.coordinator.join(FORGED, joining({ clientId: FORGED }));
-  await coordinated.pass(0);
+  const api = await startWithoutTimers(t);
+  void refusalOf(api.service.groups.coordinator().join(FORGED, joining({ clientId: FORGED })));
+  await settle();
   const [, ...rows] = (await dlog(api, ['groups'])).output.trimEnd().split('\n');
   assert.deepEqual(
     rows.map((row) => row.split(/ +/)[0]),
     [FORGED_SHOWN],
   );
   const { output } = await dlog(api, ['groups', 'describe', FORGED]);
+  const [{ members }] = JSON.parse((await dlog(api, ['groups', '--json'])).output).groups;
   assert.deepEqual(
     output
       .trimEnd()
       .split('\n')
       .map((row) => row.split(/ +/)[0]),
-    [`${FORGED_SHOWN}:`, '', 'MEMBER', `${FORGED_SHOWN}-1`],
+    [`${FORGED_SHOWN}:`, '', 'MEMBER', FORGED_SHOWN + members[0].id.slice(FORGED.length)],
   );
 });
 
@@ -596,7 +608,7 @@ test('an id cannot add a line to an error', async (t) => {
 
 test('a reset that does not fit one topic changes none, and a deleted group is gone', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  api.logger.fill('a', 'b', 'c');
   await dlog(api, ['topics', 'create', 'unused']);
   const reset = ['groups', 'reset', 'billing', '--to'];
   for (const topic of ['test', 'unused']) await dlog(api, [...reset, '0', '--topic', topic]);
@@ -609,14 +621,13 @@ test('a reset that does not fit one topic changes none, and a deleted group is g
 
 test('transfer waits for the new leader until the timeout', async (t) => {
   const api = await obedient(t);
-  api.service.wanted = ['logger-0', 'logger-1'];
+  api.service.cluster.setWantedMembers(['logger-0', 'logger-1']);
   const moved = start(api.url, ['transfer', 'logger-1', '--json']);
-  await until('it was asked for', () => api.service.transfers.length === 1);
-  api.service.cluster.epoch = 2;
-  api.service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  await until('it was asked for', () => api.logger.transfers.length === 1);
+  api.logger.follow({ id: 'logger-1', api: 'http://leader.test' }, 2);
   assert.equal(await moved.done, null);
   assert.deepEqual(JSON.parse(moved.output), { epoch: 2, leader: 'logger-1' });
-  api.service.lead();
+  await api.logger.leadAgain();
   assert.equal((await failing(api, ['transfer', '--timeout', ANSWERED_WITHIN])).exitCode, 69);
 });
 
@@ -626,15 +637,17 @@ test('transfer to the leader is done already, and one to an unknown logger names
   const { code, exitCode, message } = await failing(api, ['transfer', 'loger-0']);
   assert.deepEqual([code, exitCode], ['no-such-member', 1]);
   assert.equal(message, 'loger-0 is not a member: the members are logger-0');
-  assert.deepEqual(api.service.transfers, []);
+  assert.deepEqual(api.logger.transfers, []);
 });
 
 test('after the leader accepted a command, a later rejection means an unknown outcome', async (t) => {
   const tokens = new Tokens(ROLES.map((role) => ({ role, token: TOKEN })));
   const nobody = new Tokens([]);
-  const taken = (): boolean => api.service.transfers.length > 0 || api.service.wanted !== null;
+  const logger = await loneLogger(t);
+  const taken = (): boolean =>
+    logger.transfers.length > 0 || logger.service.cluster.membership().wanted !== null;
   const access = { tokens: () => (taken() ? nobody : tokens), metricsNeedToken: false };
-  const api = await startApi(t, { access });
+  const api = await startApi(t, { logger, access });
   for (const [args, message] of [
     [['transfer'], /^logger-1 was asked to lead in epoch 2, but the outcome is unknown: /],
     [
@@ -645,7 +658,7 @@ test('after the leader accepted a command, a later rejection means an unknown ou
     const failure = await failing(api, [...args, '--token', TOKEN]);
     assert.deepEqual([failure.code, failure.outcome, failure.exitCode], ['unauthorized', 'unknown', 75]);
     assert.match(failure.message, message);
-    api.service.transfers = [];
+    api.logger.transfers = [];
   }
 });
 
@@ -727,9 +740,9 @@ test('a silent logger makes the outcome of a write unknown, and a read unavailab
 
 test('an interrupted produce ends soon, even with unacknowledged records', async (t) => {
   const api = await startApi(t);
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   const ran = start(api.url, ['produce'], 'one\ntwo\n');
-  await until('something was sent', () => api.requests.length > 0 || api.service.values.length > 0);
+  await until('something was sent', () => api.requests.length > 0 || api.logger.partition.offsets.end > 0);
   ran.ending.abort(new CliError('interrupted', 'interrupted'));
   const error = await ran.done;
   assert.ok(error instanceof Error);
@@ -742,9 +755,9 @@ test('produce stops waiting for input when a record is rejected or overdue', asy
   const refused = start(api.url, ['produce'], null);
   refused.input.write(`one\n${'x'.repeat(20)}\n`);
   const { code, exitCode, message } = refused.failure(await refused.done);
-  assert.deepEqual([code, exitCode, api.service.values], ['record-too-large', 1, ['one']]);
+  assert.deepEqual([code, exitCode, await api.logger.values()], ['record-too-large', 1, ['one']]);
   assert.match(message, /^line 2 of stdin: /);
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   const late = start(api.url, ['produce', '--timeout', '100ms'], null);
   late.input.write('two\n');
   assert.equal(late.failure(await late.done).exitCode, 75);
@@ -769,7 +782,7 @@ test('produce draws nothing while the user types', async (t) => {
   const shown = { columns: 80, write: (text: string) => void drawn.push(text) };
   const typed = start(api.url, ['produce'], null, shown, null, { isKeyboard: true });
   typed.input.write('one\n');
-  await until('the line is stored', () => api.service.values.length === 1);
+  await until('the line is stored', () => api.logger.partition.offsets.end === 1);
   await sleep(250); // progress is drawn every 100 ms
   typed.input.end();
   assert.equal(await typed.done, null);
@@ -782,14 +795,14 @@ test('produce draws nothing while the user types', async (t) => {
 
 test('bench writes, measures and checks its records', async (t) => {
   const api = await startApi(t);
-  api.service.fill('before');
+  api.logger.fill('before');
   const args = ['bench', '--seconds', '1', '--producers', '2', '--rate', '50', '--size', '40'];
   const { output } = await dlog(api, [...args, '--yes', '--json']);
   const result = JSON.parse(output) as BenchResult;
   const { records } = result; // fewer than 100 if the machine is too slow for the rate
   assert.ok(records > 0 && records <= 100);
-  assert.equal(api.service.values.length, records + 1);
-  assert.ok(api.service.values.slice(1).every((value) => value.length === 40));
+  assert.equal(api.logger.partition.offsets.end, records + 1);
+  assert.ok((await api.logger.values()).slice(1).every((value) => value.length === 40));
   assert.deepEqual(result.check, { records, lost: 0, repeated: 0, misplaced: 0 });
   assert.deepEqual(result.offsets, { first: 1, last: records });
   const { p50, p99, max } = result.latencyMs;
@@ -816,10 +829,10 @@ test('bench asks for confirmation, and writes nothing if it cannot ask', async (
   const no = start(api.url, ['bench', '--seconds', '1'], '', null, false);
   assert.match(String(await no.done), /nothing was written/);
   assert.match(no.questions.join(), /They cannot be removed.\nContinue\?$/);
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
   const yes = start(api.url, ['bench', '--seconds', '1', '--rate', '5'], '', null, true);
   assert.equal(await yes.done, null);
-  assert.notEqual(api.service.values.length, 0);
+  assert.notEqual(api.logger.partition.offsets.end, 0);
 });
 
 test('TLS on one side only, or an untrusted certificate, fails at once with a hint', async (t) => {

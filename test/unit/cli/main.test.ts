@@ -24,8 +24,8 @@ async function runWith(output: string, args: readonly string[], url: string) {
 test('a full disk: one message, exit code 1 for a read and 75 for a write', {
   skip: !existsSync(FULL),
 }, async (t) => {
-  const { url, service } = await startApi(t);
-  service.fill('a', 'b');
+  const { url, logger } = await startApi(t);
+  logger.fill('a', 'b');
   for (const args of [['status'], ['tail'], ['tail', '--follow', '--from', 'earliest'], ['members']]) {
     const { code, errors } = await runWith(FULL, args, url);
     assert.equal(code, 1, args.join(' '));
@@ -38,8 +38,8 @@ test('a full disk: one message, exit code 1 for a read and 75 for a write', {
 });
 
 test('a closed output pipe: exit code 0 for a read and 75 for a write', async (t) => {
-  const { url, service } = await startApi(t);
-  service.fill(...Array.from({ length: 3000 }, (_, at) => `${at} ${'x'.repeat(100)}`));
+  const { url, logger } = await startApi(t);
+  logger.fill(...Array.from({ length: 3000 }, (_, at) => `${at} ${'x'.repeat(100)}`));
   const ends = async (args: readonly string[], input: string) => {
     const child = spawn(process.execPath, [MAIN, ...args, '--url', url], { stdio: 'pipe' });
     child.stdin.on('error', () => {}); // it may end before it has read everything

@@ -7,7 +7,7 @@ import { parseArguments } from '../../../src/cli/arguments.ts';
 import { run } from '../../../src/cli/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
 import { send, startApi, until } from '../../support/api.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 const NOON_MS = new Date(2026, 0, 31, 12).getTime();
 const event = (n, level, name, msg = `event ${n}`) =>
@@ -15,7 +15,7 @@ const event = (n, level, name, msg = `event ${n}`) =>
 
 describe('dlog on a real log', () => {
   const ends = [];
-  let kafka: KafkaLog;
+  let kafka: TestLogger;
   let url: string;
   const append = async (path, ...lines) =>
     assert.equal(
@@ -24,9 +24,9 @@ describe('dlog on a real log', () => {
     );
 
   before(async () => {
-    kafka = await KafkaLog.open(30_000);
+    kafka = await TestLogger.open();
     kafka.nowMs = NOON_MS - 1;
-    ({ url } = await startApi({ after: (end) => ends.push(end) }, { service: kafka.service }));
+    ({ url } = await startApi({ after: (end) => ends.push(end) }, { logger: kafka }));
     await append('/lines', event(0, 50, 'checkout'), event(1, 30, 'checkout'), event(2, 50, 'checkout-v2'));
     await append('/lines', event(3, 50, 'checkout', 'a\u001b[2J\nb'));
     await kafka.service.topics.create('orders', { partitions: 2 });

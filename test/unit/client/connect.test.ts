@@ -191,7 +191,7 @@ describe('the dial option', () => {
     t.after(() => producer.close());
     await producer.send('x'.repeat(10_000));
     await Promise.all(Array.from({ length: 20 }, (_, number) => producer.send(String(number))));
-    assert.equal(api.service.values.length, 21);
+    assert.equal(api.logger.partition.offsets.end, 21);
     assert.equal((await producer.client.read()).records.length, 21);
     // Leader discovery may also dial the address that the logger reports for itself.
     assert.equal(dialled[0], 'logger.inside:80');

@@ -198,7 +198,7 @@ describe('asking a logger whether it runs', () => {
   it('works over TLS with any certificate', async (t) => {
     const tls = await (await Authority.make('any')).certificate('logger');
     const { url, service } = await startApi(t, { tls: () => tls });
-    const { id, cluster } = service.status();
+    const { id, cluster } = service.cluster.status();
     assert.equal(await answersAs({ ...other, id, cluster, api: url }), true);
     assert.equal(await answersAs({ ...other, id, cluster: 'another', api: url }), false);
   });

@@ -9,8 +9,8 @@ import type { SharedLog } from '../../../src/log/index.ts';
 import { Printer } from '../../../src/logger/printer.ts';
 import type { Role } from '../../../src/service/replicated-log.ts';
 import { batchOf, batchWithHeaders } from '../../support/kafka-batches.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
 import { appendTo } from '../../support/service.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 import { until } from '../../support/until.ts';
 
 interface Line {
@@ -255,7 +255,7 @@ test('a leader that leads again prints everything it had committed before', asyn
 });
 
 test('with several topics, lines and summaries have the offsets of their topic', async () => {
-  const logger = await KafkaLog.open(1000);
+  const logger = await TestLogger.open({ appendTimeoutMs: 1000 });
   const { service, log, replicated } = logger;
   const append = (topic: string, count: number) =>
     appendTo(service.topics.named(topic).partition(0), Array(count).fill({ value: Buffer.from('x') }), null);

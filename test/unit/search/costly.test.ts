@@ -7,6 +7,7 @@ import { entryOf } from '../../../src/search/fields/entry.ts';
 import { paced } from '../../../src/search/query/pace.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
 import { startApi } from '../../support/api.ts';
+import { appendTo } from '../../support/service.ts';
 
 const noise = (bytes) => createHash('shake256', { outputLength: bytes / 2 }).digest('hex');
 
@@ -41,7 +42,8 @@ it('a match that needs more than the short limit succeeds in the slow lane', asy
 it('a query that takes too long on a record fails alone', async (t) => {
   const { url, service } = await startApi(t);
   const values = ['small one', noise(900_000), 'small two'];
-  await service.topics.default.partition(0).append(
+  await appendTo(
+    service.topics.default.partition(0),
     values.map((value) => ({ value: Buffer.from(value) })),
     null,
   );

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { stateOf } from '../../../src/search/index.ts';
-import { MemoryService } from '../../support/memory-service.ts';
 import { searchesOn } from '../../support/search.ts';
 import { appendTo } from '../../support/service.ts';
+import { loneLogger } from '../../support/test-logger.ts';
 
 it('a thread that ends fails its searches, and the next search starts another', async (t) => {
-  const service = new MemoryService();
+  const { service } = await loneLogger(t);
   const { searches, remove } = searchesOn(service);
   t.after(remove);
   const topic = service.topics.default;
@@ -30,7 +30,7 @@ it('a thread that ends fails its searches, and the next search starts another', 
 });
 
 it('a thread that does not answer is ended', async (t) => {
-  const service = new MemoryService();
+  const { service } = await loneLogger(t);
   const { searches, remove } = searchesOn(service, { timing: { tickMs: 20, hungTicks: 5 } });
   t.after(remove);
   const topic = service.topics.default;

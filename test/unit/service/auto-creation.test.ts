@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AUTO_CREATIONS_MAX, AutoCreation, WARNINGS_PER_PERIOD } from '../../../src/service/auto-creation.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 async function creating(autoCreateTopics: boolean) {
-  const kafka = await KafkaLog.open(1000);
+  const kafka = await TestLogger.open({ appendTimeoutMs: 1000 });
   const warnings: string[] = [];
   const timers: (() => void)[] = [];
   const clock = {

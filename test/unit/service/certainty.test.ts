@@ -1,12 +1,12 @@
 // What the service answers while it may be behind the committed records.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { KafkaLog } from '../../support/kafka-log.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 /** A follower that holds two records and knows that the first is committed. */
-async function follower(catchUp: KafkaLog['catchUp']): Promise<KafkaLog> {
-  const logger = await KafkaLog.open(1000);
-  logger.stopLeading();
+async function follower(catchUp: TestLogger['catchUp']): Promise<TestLogger> {
+  const logger = await TestLogger.open({ appendTimeoutMs: 1000 });
+  logger.follow(null);
   logger.replicate('a');
   logger.replicate('b');
   logger.commitTo(1);
@@ -15,7 +15,7 @@ async function follower(catchUp: KafkaLog['catchUp']): Promise<KafkaLog> {
 }
 
 describe('an offset beyond the commit', { concurrency: true }, () => {
-  const reach = ({ service }: KafkaLog, offset: number) =>
+  const reach = ({ service }: TestLogger, offset: number) =>
     service.topics.default.partition(0).requireReached(offset);
 
   test('is served by a follower that hears of its commit a moment later', async () => {
@@ -39,7 +39,7 @@ describe('an offset beyond the commit', { concurrency: true }, () => {
     });
 
   test('is refused for good only by a leader that a majority confirms', async () => {
-    const logger = await KafkaLog.open(1000);
+    const logger = await TestLogger.open({ appendTimeoutMs: 1000 });
     await assert.rejects(reach(logger, 1), { code: 'offset-out-of-range' });
     logger.isReplaced = true;
     await assert.rejects(reach(logger, 1), { code: 'not-ready' });
@@ -77,10 +77,10 @@ test('a logger that is far behind finds old records by time, but not the end', a
 });
 
 test('a follower does not deny a topic whose creation it holds', async () => {
-  const logger = await KafkaLog.open(1000);
+  const logger = await TestLogger.open({ appendTimeoutMs: 1000 });
   logger.commits = false;
   const creating = assert.rejects(logger.service.topics.create('orders'));
-  logger.stopLeading();
+  logger.follow(null);
   await creating;
   assert.equal(logger.service.topics.mayMiss({ name: 'orders' }), true);
   assert.equal(logger.service.topics.mayMiss({ name: 'payments' }), false);
@@ -94,7 +94,7 @@ test('a group commit beyond the commit of a new leader is to be repeated', async
 });
 
 test('a replaced leader does not deny the topic of a deletion', async () => {
-  const logger = await KafkaLog.open(1000);
+  const logger = await TestLogger.open({ appendTimeoutMs: 1000 });
   logger.isReplaced = true;
   await assert.rejects(logger.service.topics.delete('orders'), { code: 'outcome-unknown' });
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keepTopics, parseDeclaredTopics } from '../../../src/service/index.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 async function declaring() {
-  const { service, log } = await KafkaLog.open(1000);
+  const { service, log } = await TestLogger.open({ appendTimeoutMs: 1000 });
   const notes: string[] = [];
   let json = '';
   const keep = async () => {

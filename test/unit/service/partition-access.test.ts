@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KafkaLog } from '../../support/kafka-log.ts';
 import { appendTo } from '../../support/service.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 const LIMITS = { maxRecords: 1, maxBytes: 1e6 };
 
 async function withRecords(origin: 'http' | 'kafka') {
-  const { service } = await KafkaLog.open(1000);
+  const { service } = await TestLogger.open({ appendTimeoutMs: 1000 });
   await service.topics.create('state', { origin });
   const partition = service.topics.named('state').partition(0);
   await appendTo(partition, [{ value: Buffer.from('a'), createTimeMs: 5 }], null);

@@ -4,15 +4,15 @@ import { encodeBatch, NO_TIME, recordsOf } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { TimeSearch } from '../../../src/service/time-search.ts';
 import { gzipped } from '../../support/kafka-batches.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
 import { Random } from '../../support/random.ts';
 import { appendTo } from '../../support/service.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 const timed = (...times: number[]) =>
   times.map((createTimeMs) => ({ value: Buffer.from('x'), createTimeMs }));
 
 async function topicFrom(origin: 'kafka' | 'http') {
-  const kafka = await KafkaLog.open(1000);
+  const kafka = await TestLogger.open({ appendTimeoutMs: 1000 });
   await kafka.service.topics.create('events', { origin });
   const log = kafka.service.topics.named('events').partition(0);
   const times = async () => {

@@ -4,13 +4,13 @@ import { recordsOf } from '../../../src/batch/index.ts';
 import { FORMAT, PARTITIONS_MAX } from '../../../src/log/index.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
 import { TOPIC } from '../../support/kafka-server.ts';
 import { appendTo } from '../../support/service.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 const text = (...values: string[]) => values.map((value) => ({ value: Buffer.from(value) }));
 const STAMP = { id: 7n, epoch: 0, sequence: 0 };
-const open = () => KafkaLog.open(1000);
+const open = () => TestLogger.open({ appendTimeoutMs: 1000 });
 
 async function valuesOf(partition: PartitionLog): Promise<string[]> {
   const { batches } = await partition.read(0, { maxRecords: 100, maxBytes: 10_000 });

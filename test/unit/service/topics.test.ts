@@ -5,8 +5,8 @@ import { FORMAT } from '../../../src/log/index.ts';
 import { keepTopics } from '../../../src/service/declared-topics.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { infoOf } from '../../../src/service/index.ts';
-import { KafkaLog } from '../../support/kafka-log.ts';
 import { appendTo } from '../../support/service.ts';
+import { TestLogger } from '../../support/test-logger.ts';
 
 const LIMITS = { maxRecords: 100, maxBytes: 1e6 };
 const text = (value: string) => [{ value: Buffer.from(value) }];
@@ -18,7 +18,7 @@ async function valuesOf(topic: PartitionLog, from = 0) {
 }
 
 test('each topic has offsets and producers of its own', async () => {
-  const { service } = await KafkaLog.open(1000);
+  const { service } = await TestLogger.open({ appendTimeoutMs: 1000 });
   await appendTo(service.topics.default.partition(0), text('first'), null);
   const created = await service.topics.create('orders');
   assert.deepEqual([created.name, created.isNew, created.partitions], ['orders', true, 1]);
@@ -48,7 +48,7 @@ test('each topic has offsets and producers of its own', async () => {
 });
 
 test('a topic is created once, however many ask for it', async () => {
-  const { service } = await KafkaLog.open(1000);
+  const { service } = await TestLogger.open({ appendTimeoutMs: 1000 });
   const names = ['a', 'b', 'a', 'logs', 'b', 'c'];
   const created = await Promise.all(names.map((name) => service.topics.create(name)));
   assert.equal(created.filter(({ isNew }) => isNew).length, 3);
@@ -61,7 +61,7 @@ test('a topic is created once, however many ask for it', async () => {
 });
 
 test('a deleted topic is gone for those who still have it, and a new one with its name is empty', async () => {
-  const { service } = await KafkaLog.open(1000);
+  const { service } = await TestLogger.open({ appendTimeoutMs: 1000 });
   await service.topics.create('orders');
   const former = service.topics.named('orders').partition(0);
   await appendTo(former, text('old'), null);
@@ -78,7 +78,7 @@ test('a deleted topic is gone for those who still have it, and a new one with it
 });
 
 test('a commit wakes only the readers of its topic', async () => {
-  const { service } = await KafkaLog.open(1000);
+  const { service } = await TestLogger.open({ appendTimeoutMs: 1000 });
   await service.topics.create('orders');
   const leaving = new AbortController();
   const idle = service.topics.default.partition(0).waitForCommit(0, leaving.signal);
@@ -90,7 +90,7 @@ test('a commit wakes only the readers of its topic', async () => {
 });
 
 test('the leader creates the configured topics, and says why it cannot', async () => {
-  const kafka = await KafkaLog.open(1000);
+  const kafka = await TestLogger.open({ appendTimeoutMs: 1000 });
   const notes: string[] = [];
   const keep = () =>
     keepTopics(
@@ -109,7 +109,7 @@ test('the leader creates the configured topics, and says why it cannot', async (
 });
 
 test('a topic is found by its name and by its id, the default topic too', async () => {
-  const { service } = await KafkaLog.open(1000);
+  const { service } = await TestLogger.open({ appendTimeoutMs: 1000 });
   await service.topics.create('orders');
   const found = service.topics.all
     .map(infoOf)
@@ -124,10 +124,10 @@ test('a topic is found by its name and by its id, the default topic too', async 
   assert.equal(service.topics.find({ id: 'orders' }), undefined);
 });
 
-const namesIn = ({ service }: KafkaLog) => service.topics.all.map(infoOf).map(({ name }) => name);
+const namesIn = ({ service }: TestLogger) => service.topics.all.map(infoOf).map(({ name }) => name);
 
 test('a topic is not shown before its creation is committed', async () => {
-  const kafka = await KafkaLog.open(1000);
+  const kafka = await TestLogger.open({ appendTimeoutMs: 1000 });
   kafka.commits = false;
   const creating = kafka.service.topics.create('orders');
   assert.equal(kafka.log.tables.atEnd.named('orders')?.name, 'orders');
@@ -139,11 +139,11 @@ test('a topic is not shown before its creation is committed', async () => {
 });
 
 test('a creation that was truncated is not confirmed by the commit of other records', async () => {
-  const kafka = await KafkaLog.open(1000);
+  const kafka = await TestLogger.open({ appendTimeoutMs: 1000 });
   kafka.commits = false;
   const first = assert.rejects(kafka.service.topics.create('orders'), { code: 'outcome-unknown' });
   const second = assert.rejects(kafka.service.topics.create('orders'), { code: 'not-leader' });
-  kafka.stopLeading();
+  kafka.follow(null);
   await kafka.log.truncate(0);
   kafka.replicate('other');
   kafka.commitTo();
@@ -151,7 +151,7 @@ test('a creation that was truncated is not confirmed by the commit of other reco
 });
 
 test('a topic is not denied before its deletion is committed', async () => {
-  const kafka = await KafkaLog.open(1000);
+  const kafka = await TestLogger.open({ appendTimeoutMs: 1000 });
   await kafka.service.topics.create('orders');
   const orders = kafka.service.topics.named('orders').partition(0);
   await appendTo(orders, text('a'), null);
@@ -160,14 +160,14 @@ test('a topic is not denied before its deletion is committed', async () => {
   const appending = assert.rejects(appendTo(orders, text('b'), null), { code: 'outcome-unknown' });
   assert.deepEqual(namesIn(kafka), ['logs', 'orders']);
   await assert.rejects(orders.read(0, LIMITS), { code: 'not-ready' });
-  kafka.stopLeading();
+  kafka.follow(null);
   await Promise.all([deleting, appending]);
   await kafka.log.truncate(kafka.commit);
   assert.deepEqual(await valuesOf(orders), [1, '0 a']);
 });
 
 test('an append behind a deletion is refused once the deletion is committed', async () => {
-  const { service } = await KafkaLog.open(1000);
+  const { service } = await TestLogger.open({ appendTimeoutMs: 1000 });
   await service.topics.create('orders');
   const deleting = service.topics.delete('orders');
   await assert.rejects(appendTo(service.topics.named('orders').partition(0), text('late'), null), {
@@ -177,7 +177,7 @@ test('an append behind a deletion is refused once the deletion is committed', as
 });
 
 test('only the first rename of the default topic announces its format level', async () => {
-  const { service, log } = await KafkaLog.open(1000);
+  const { service, log } = await TestLogger.open({ appendTimeoutMs: 1000 });
   await service.topics.create('orders');
   assert.deepEqual([log.end, log.tables.atEnd.format], [1, FORMAT.topics]);
   await service.topics.renameDefault('audit');

@@ -1,11 +1,12 @@
 // The check of running logs, against loggers in memory with the contents that a test needs.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { batchesOf, countRecords, thinned } from '../../../src/batch/index.ts';
+import { batchesOf, countRecords, stampBatch, thinned } from '../../../src/batch/index.ts';
 import type { Status } from '../../../src/contract/index.ts';
 import { type Report, reportText, verifyLive } from '../../../src/verify/index.ts';
 import { type RunningApi, startApi } from '../../support/api.ts';
 import { startGuardedApi } from '../../support/guarded-api.ts';
+import { appendTo } from '../../support/service.ts';
 
 const check = (...apis: readonly RunningApi[]): Promise<Report> =>
   verifyLive({ loggers: apis.map(({ url }) => url), timeoutMs: 5000, signal: new AbortController().signal });
@@ -17,9 +18,9 @@ async function two(t: TestContext): Promise<[RunningApi, RunningApi]> {
 test('logs that agree are valid up to the lowest end, even if one begins higher', async (t) => {
   const [a, b] = await two(t);
   const values = Array.from({ length: 2500 }, (_, index) => `m${index}`);
-  a.service.fill(...values);
-  b.service.fill(...values, 'more');
-  b.service.retainFrom(10);
+  a.logger.fill(...values);
+  b.logger.fill(...values, 'more');
+  await b.logger.partition.deleteBelow(10);
   const report = await check(a, b);
   const { verdict, anomalies, summary } = report;
   assert.deepEqual([verdict, anomalies, summary.offsets], ['valid', [], 2490]);
@@ -29,11 +30,11 @@ test('logs that agree are valid up to the lowest end, even if one begins higher'
 
 test('another value or another epoch at one logger is found', async (t) => {
   const [a, b] = await two(t);
-  a.service.fill('one', 'two');
-  b.service.fill('one', 'other');
-  a.service.fill('three');
-  b.service.cluster.epoch = 2;
-  b.service.fill('three');
+  a.logger.fill('one', 'two');
+  b.logger.fill('one', 'other');
+  a.logger.fill('three');
+  await b.logger.leadAgain();
+  b.logger.fill('three');
   const { verdict, anomalies } = await check(a, b);
   assert.equal(verdict, 'invalid');
   assert.deepEqual(
@@ -48,13 +49,15 @@ test('another value or another epoch at one logger is found', async (t) => {
 
 test('a topic is compared by itself', async (t) => {
   const apis = await two(t);
-  for (const { service } of apis) {
-    await service.topics.create('orders');
-    service.topics.named('orders').fill('one');
+  const order = ({ service }: RunningApi, value: string) =>
+    appendTo(service.topics.named('orders').partition(0), [{ value: Buffer.from(value) }]);
+  for (const api of apis) {
+    await api.service.topics.create('orders');
+    await order(api, 'one');
   }
-  apis[0].service.fill('only here');
-  apis[0].service.topics.named('orders').fill('two');
-  apis[1].service.topics.named('orders').fill('other');
+  apis[0].logger.fill('only here');
+  await order(apis[0], 'two');
+  await order(apis[1], 'other');
   const { anomalies, summary } = await verifyLive({
     loggers: apis.map(({ url }) => url),
     topic: 'orders',
@@ -71,10 +74,11 @@ test('a topic is compared by itself', async (t) => {
 
 test('a falling epoch is found', async (t) => {
   const api = await startApi(t);
-  api.service.cluster.epoch = 3;
-  api.service.fill('one');
-  api.service.cluster.epoch = 2;
-  api.service.fill('two');
+  api.logger.fill('one', 'two');
+  // No log stores this.
+  const batches = (await api.logger.batches()).map((batch) => Buffer.from(batch));
+  for (const [offset, batch] of batches.entries()) stampBatch(batch, offset, 3 - offset);
+  t.mock.method(api.logger.partition, 'readBatches', async (offset: number) => batches.slice(offset));
   const { counts } = await check(api);
   assert.deepEqual(counts, { 'epoch-falls': 1 });
 });
@@ -89,8 +93,8 @@ test('if a logger does not answer, there is no verdict', async () => {
 });
 
 test('loggers with TLS and a token can be read', async (t) => {
-  const { url, service, access } = await startGuardedApi(t);
-  service.fill('one', 'two');
+  const { url, logger, access } = await startGuardedApi(t);
+  logger.fill('one', 'two');
   const wish = { loggers: [url], timeoutMs: 5000, signal: new AbortController().signal };
   const { verdict, summary } = await verifyLive({ ...wish, ...access });
   assert.deepEqual([verdict, summary.offsets], ['valid', 2]);
@@ -98,33 +102,33 @@ test('loggers with TLS and a token can be read', async (t) => {
 });
 
 /** `api` reports another member at `url`. */
-function tellsOf({ service }: RunningApi, url: string | null): void {
+function tellsOf({ logger, service }: RunningApi, url: string | null): void {
   const status = service.cluster.status();
   const [own] = status.members;
   const members = [own!, { ...own!, id: 'logger-1', api: url }];
-  const told = (): Status => ({ ...status, offsets: service.offsets, members });
-  Object.defineProperty(service, 'status', { value: told, configurable: true });
+  const told = (): Status => ({ ...status, offsets: logger.partition.offsets, members });
+  service.cluster.status = told;
 }
 
 test('with one URL, the other members are compared too', async (t) => {
   const [a, b] = await two(t);
   tellsOf(a, b.url);
-  a.service.fill('one', 'two');
-  b.service.fill('one', 'two');
+  a.logger.fill('one', 'two');
+  b.logger.fill('one', 'two');
   const right = await check(a);
   assert.deepEqual([right.verdict, right.notes], ['valid', []]);
   assert.deepEqual(
     right.summary.finals.map(({ logger }) => logger),
     [a.url, b.url],
   );
-  a.service.fill('three');
-  b.service.fill('another');
+  a.logger.fill('three');
+  b.logger.fill('another');
   assert.deepEqual((await check(a)).counts, { 'two-values': 1 });
 });
 
 test('with one URL and an unreachable member, the verdict is unknown and names the member', async (t) => {
   const [a] = await two(t);
-  a.service.fill('one');
+  a.logger.fill('one');
   tellsOf(a, null);
   const nowhere = await check(a);
   assert.deepEqual([nowhere.verdict, nowhere.summary.offsets], ['unknown', 1]);
@@ -141,9 +145,9 @@ test('with one URL and an unreachable member, the verdict is unknown and names t
 
 test('logs without a common record are reported as not compared', async (t) => {
   const [a, b] = await two(t);
-  a.service.fill('one', 'two', 'three');
-  a.service.retainFrom(2);
-  b.service.fill('one');
+  a.logger.fill('one', 'two', 'three');
+  await a.logger.partition.deleteBelow(2);
+  b.logger.fill('one');
   const { verdict, notes } = await check(a, b);
   assert.deepEqual([verdict, notes.length], ['unknown', 1]);
 });
@@ -152,15 +156,15 @@ test('logs without a common record are reported as not compared', async (t) => {
 async function compacted(t: TestContext, keys: string, removed: readonly number[]): Promise<Report> {
   const [a, b] = await two(t);
   const records = Array.from(keys, (key) => ({ key: Buffer.from(key), value: Buffer.from('v') }));
-  for (const { service } of [a, b]) await service.append(records, null);
-  const { batches, commit } = await b.service.read(0, { maxRecords: 100, maxBytes: 10_000 });
+  for (const { logger } of [a, b]) await appendTo(logger.partition, records, null);
+  const { batches, commit } = await b.logger.partition.read(0, { maxRecords: 100, maxBytes: 10_000 });
   const left: Buffer[] = [];
   for (const { bytes } of batchesOf(Buffer.concat(batches))) {
     const batch = await thinned(bytes, ({ offset }) => !removed.includes(offset));
     if (batch !== null) left.push(batch);
   }
-  b.service.gapsBelow = commit;
-  b.service.read = async (offset, { maxRecords }) => ({
+  t.mock.getter(b.logger.partition, 'gapsBelow', () => commit);
+  b.logger.partition.read = async (offset, { maxRecords }) => ({
     batches: left,
     commit,
     next: countRecords(left, offset, maxRecords).next,

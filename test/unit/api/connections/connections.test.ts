@@ -86,7 +86,7 @@ test('requests that Node would accept in part are refused', async (t) => {
       assertProblem(client.answers[0]!, code);
       client.socket.destroy();
     });
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
 });
 
 test('invalid HTTP gets an answer with a code, and the connection is closed', async (t) => {
@@ -101,7 +101,7 @@ test('invalid HTTP gets an answer with a code, and the connection is closed', as
       assert.equal(client.answers.length, 1, client.text);
       assertProblem(client.answers[0]!, code);
     });
-  assert.equal(api.service.values.length, 0);
+  assert.equal(api.logger.partition.offsets.end, 0);
 });
 
 test('header fields beyond Node’s usual number still count', async (t) => {
@@ -136,7 +136,7 @@ test('a slow body gets 408, and nothing of it is stored', async (t) => {
   await until('it is answered', () => client.answers.length === 1);
   assertProblem(client.answers[0]!, 'request-timeout');
   await client.closed();
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
   await until('its append is counted', () => api.appends.length === 1);
 });
 
@@ -154,7 +154,7 @@ test('a request that is completed after its 408, while the logger was suspended,
     await client.closed();
     assert.equal(client.answers.length, 1, client.text);
     assertProblem(client.answers[0]!, 'request-timeout');
-    assert.deepEqual(api.service.values, []);
+    assert.deepEqual(await api.logger.values(), []);
   }
 });
 
@@ -186,7 +186,7 @@ test('an incomplete request whose client disconnects stores nothing and releases
   client.write(POST('x'.repeat(LIMITS.recordBytes)));
   await until('there is room for a whole one', () => client.answers.length === 1);
   assert.equal(client.answers[0]?.status, 200);
-  assert.equal(api.service.values.length, 1);
+  assert.equal(api.logger.partition.offsets.end, 1);
   client.socket.destroy();
 });
 
@@ -196,7 +196,7 @@ test('a request cut off by the end of the client’s side is refused', async (t)
   client.socket.end(POST('hello').slice(0, -1));
   await client.closed();
   assertProblem(client.answers[0]!, 'invalid-request');
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
 });
 
 test('pipelined appends are stored and answered in order', async (t) => {
@@ -205,7 +205,7 @@ test('pipelined appends are stored and answered in order', async (t) => {
   const bodies = Array.from({ length: 200 }, (_, index) => `Message: ${index}`);
   client.write(bodies.map((body) => POST(body)).join(''));
   await until('all are answered', () => client.answers.length === bodies.length);
-  assert.deepEqual(api.service.values, bodies);
+  assert.deepEqual(await api.logger.values(), bodies);
   assert.deepEqual(
     client.answers.map(({ text }) => JSON.parse(text).offset),
     bodies.map((_, index) => index),
@@ -215,12 +215,12 @@ test('pipelined appends are stored and answered in order', async (t) => {
 
 test('invalid bytes after an append in progress do not replace its answer', async (t) => {
   const api = await startApi(t);
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   const client = new RawClient(api.port);
   client.write(`${POST('a')}${POST('b')}garbage\r\n\r\n`);
-  await until('both are appended', () => api.service.values.length === 2);
+  await until('both are appended', () => api.logger.partition.offsets.end === 2);
   assert.equal(client.text, '');
-  api.service.commitTo();
+  api.logger.commitTo();
   await client.closed();
   assert.deepEqual(
     client.answers.map(({ status, text }) => [status, JSON.parse(text).offset]),
@@ -243,14 +243,14 @@ test('a client that sends Expect: 100-continue sends its body only if it is want
   await until('it is answered', () => wanted.text.includes('"offset":0'));
   wanted.socket.destroy();
 
-  api.service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  api.logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   const unwanted = new RawClient(api.port);
   unwanted.write(asking);
   const text = await unwanted.closed();
   assert.match(text, /^HTTP\/1.1 307 /);
   assert.match(text, /location: http:\/\/leader.test\/api\/v1\/log\r\n/);
   assert.match(text, /connection: close\r\n/);
-  assert.deepEqual(api.service.values, ['hello']);
+  assert.deepEqual(await api.logger.values(), ['hello']);
 });
 
 test('an unknown expectation gets an answer', async (t) => {
@@ -311,7 +311,7 @@ test('a chunked body is refused as soon as it exceeds the limit', async (t) => {
 
 test('an absolute URL, as proxies send it, is routed and redirected by its path', async (t) => {
   const api = await startApi(t);
-  api.service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  api.logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   const client = new RawClient(api.port);
   client.write(head('POST http://any.test/api/v1/log HTTP/1.1\nHost: any.test\nContent-Length: 0'));
   await client.closed();
@@ -333,7 +333,7 @@ test('if idle connections use up the limit, only probes are answered', async (t)
   const refused = await post(api, 'x');
   assertProblem(refused, 'overloaded');
   assert.equal(refused.headers['retry-after'], '1');
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
   for (const { socket } of idle) socket.destroy();
   await until('they are gone', () => api.api.connections === 0);
   assert.equal((await post(api, 'x')).status, 200);
@@ -350,18 +350,18 @@ test('a request to upgrade the protocol is answered over HTTP', async (t) => {
 
 test('a client that closes its sending side gets its answer, but does not wait in a long poll', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a');
+  api.logger.fill('a');
   const asked = async (bytes: string): Promise<string> => {
     const client = new RawClient(api.port);
     client.socket.end(bytes);
     return client.closed();
   };
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   const answer = asked(POST('b'));
-  await until('it is appended', () => api.service.values.length === 2);
+  await until('it is appended', () => api.logger.partition.offsets.end === 2);
   // The client closes its side before the commit.
   await sleep(20);
-  api.service.commitTo();
+  api.logger.commitTo();
   assert.match(await answer, /^HTTP\/1.1 200 .*{"offset":1,/s);
   const get = (path: string, more = ''): string => head(`GET ${path} HTTP/1.1\nHost: x${more}`);
   assert.match(await asked(get('/livez') + get('/api/v1/log?limit=1')), /"ok":true.*"value":"a"/s);
@@ -379,7 +379,7 @@ test('a single address cannot use up all connections', async (t) => {
   assertProblem(await post(api, 'x'), 'overloaded');
   const other = connect({ port: api.port, host: '127.0.0.1', localAddress: '127.0.0.2' });
   other.write(POST('from elsewhere'));
-  await until('another address is served', () => api.service.values.length === 1);
+  await until('another address is served', () => api.logger.partition.offsets.end === 1);
   other.destroy();
   idle[0]?.socket.destroy();
   await until('a place is free', () => api.api.connections === 2);
@@ -446,13 +446,13 @@ test('an idle connection is closed after the keep-alive timeout', async (t) => {
 
 test('an append that waits longer than the stall timeout is answered', async (t) => {
   const api = await startApi(t, { bounds: { stallTimeoutMs: 100 } });
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   const waiting = new RawClient(api.port);
   waiting.write(POST('a'));
   const silent = new RawClient(api.port);
   await silent.closed();
   assert.equal(waiting.socket.closed, false);
-  api.service.commitTo();
+  api.logger.commitTo();
   await until('it is answered', () => waiting.answers.length === 1);
   assert.equal(waiting.answers[0]?.status, 200);
   waiting.socket.destroy();

@@ -54,7 +54,7 @@ for (const code of ['too-many-requests', 'overloaded'] as const)
     client.write(request('d'));
     await until('the next is stored', () => client.answers.length === 4);
     assert.equal(client.answers[3]?.status, 200);
-    assert.deepEqual(api.service.values, ['d']);
+    assert.deepEqual(await api.logger.values(), ['d']);
     client.socket.destroy();
   });
 
@@ -86,7 +86,7 @@ test('a client that disconnects during the delay is counted, and others are answ
 
 test('a follower redirects even at the limit', async (t) => {
   const api = await startFull(t);
-  api.service.follow({ id: 'logger-1', api: 'http://logger-1:8080' });
+  api.logger.follow({ id: 'logger-1', api: 'http://logger-1:8080' });
   const answer = await post(api, 'a');
   assert.equal(answer.status, 307);
 });

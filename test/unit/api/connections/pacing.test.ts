@@ -60,7 +60,7 @@ test('more pipelined appends than may be in progress are all stored, in order', 
   const api = await startApi(t);
   const values = Array.from({ length: 5000 }, (_, index) => String(index));
   await statusesOf(api, ...values.map((value) => post(`Content-Length: ${value.length}`, value)));
-  assert.deepEqual(api.service.values, values);
+  assert.deepEqual(await api.logger.values(), values);
 });
 
 test('a small batch does not overtake a large one that is still checked', async (t) => {
@@ -83,7 +83,7 @@ test('a body in chunks of one byte is stored whole, with pauses', async (t) => {
   const value = '0123456789'.repeat(1600);
   const chunks = `${value.replace(/./g, '1\r\n$&\r\n')}0\r\n\r\n`;
   assert.deepEqual(await statusesOf(api, post('Transfer-Encoding: chunked', chunks)), ['200']);
-  assert.deepEqual(api.service.values, [value]);
+  assert.deepEqual(await api.logger.values(), [value]);
   assert.ok(turn.mock.callCount() >= 2);
 });
 

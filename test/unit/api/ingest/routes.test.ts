@@ -61,7 +61,7 @@ test("a Collector's default batch is stored through a follower, although it exce
     pending: { maxPendingBytes: 2 ** 21 },
   };
   const [leader, follower] = [await startApi(t, sizes), await startApi(t, sizes)];
-  follower.service.follow({ id: 'logger-1', api: leader.url });
+  follower.logger.follow({ id: 'logger-1', api: leader.url });
   const batchOf = (bytes) =>
     protobufRequest(...Array(8192).fill(field(2, field(5, field(1, 'x'.repeat(bytes))))));
   const gzipped = { ...PROTOBUF, 'content-encoding': 'gzip' };
@@ -83,23 +83,25 @@ test('a cut line is marked with its size, and counted in the answer', async (t) 
 test('batches are compressed unless a member is too old', async (t) => {
   const api = await startApi(t);
   await lines(api, 'a line\n'.repeat(200));
-  api.service.cluster.storesCompressed = false;
+  api.logger.formatObstacle = 'a member is too old';
   await lines(api, 'a line\n'.repeat(200));
-  assert.deepEqual(api.service.offered.map(isCompressed), [true, false]);
+  assert.deepEqual((await api.logger.batches()).map(isCompressed), [true, false]);
   assert.deepEqual(await values(api), Array(400).fill('a line'));
 });
 
 test("lines fit a topic's max.message.bytes even without compression", async (t) => {
   const api = await startApi(t);
-  Object.assign(api.service, { storesCompressed: false, settings: { maxMessageBytes: 1000 } });
+  await api.service.topics.configure('test', { 'max.message.bytes': '1000' });
+  api.logger.formatObstacle = 'a member is too old';
   const answer = await lines(api, `${'a line\n'.repeat(500)}${'x'.repeat(1000)}`);
   assert.deepEqual(JSON.parse(answer.text), { offset: 0, count: 501, epoch: 1, truncated: 1 });
-  assert.ok(api.service.offered.every(({ length }) => length <= 1000));
+  assert.ok((await api.logger.batches()).every(({ length }) => length <= 1000));
 });
 
 test('the partition is chosen by a parameter, and for OTLP by a header field', async (t) => {
   const api = await startApi(t);
-  const partition = t.mock.method(api.service, 'partition', () => api.service);
+  const only = api.logger.partition;
+  const partition = t.mock.method(api.service.topics.default, 'partition', () => only);
   await send(`${api.url}/api/v1/lines?partition=2`, { body: 'a' });
   await logs(api, jsonRequest({}), { ...JSON_BODY, 'dlog-partition': '3' });
   assert.deepEqual(
@@ -110,7 +112,7 @@ test('the partition is chosen by a parameter, and for OTLP by a header field', a
 
 test('a request of which only a part was stored has an unknown outcome', async (t) => {
   const api = await startApi(t, LARGE);
-  const append = t.mock.method(api.service, 'appendBatch');
+  const append = t.mock.method(api.logger.partition, 'appendBatch');
   append.mock.mockImplementationOnce(() => Promise.reject(new LoggerError('disk-full')), 1);
   assertProblem(await lines(api, `${'x'.repeat(9999)}\n`.repeat(150)), 'outcome-unknown');
 });
@@ -122,7 +124,7 @@ test('a producer cannot send more batches at once than the log remembers', async
     'body-too-large',
   );
   assert.equal(problem.limitRecords, 5 * RECORDS_PER_APPEND_MAX);
-  assert.equal(api.service.offsets.end, 0);
+  assert.equal(api.logger.partition.offsets.end, 0);
 });
 
 test('/log names the cause and the lines route', async (t) => {
@@ -168,7 +170,7 @@ test("OTLP's errors are a Status, and a full disk has a status that clients repe
   assert.equal(malformed.status, 400);
   assert.match(JSON.parse(malformed.text).message, /^invalid-request: /);
   assert.equal((await logs(api, 'a', { 'content-type': 'text/plain' })).status, 415);
-  t.mock.method(api.service, 'appendBatch', () => Promise.reject(new LoggerError('disk-full')));
+  t.mock.method(api.logger.partition, 'appendBatch', () => Promise.reject(new LoggerError('disk-full')));
   const full = await logs(api, protobufRequest(field(2)), PROTOBUF);
   assert.deepEqual([full.status, full.headers['retry-after']], [503, '1']);
   assert.equal(full.text, field(2, 'disk-full: The disk is full').toString());
@@ -188,12 +190,12 @@ test('OTLP needs the role produce, and a follower passes the token on', async (t
       (await logs(follower, jsonRequest({}), { ...JSON_BODY, authorization: `Bearer ${token}` })).status,
     );
   assert.deepEqual(statuses, [401, 403, 200]);
-  assert.equal(leader.service.offsets.end, 1);
+  assert.equal(leader.logger.partition.offsets.end, 1);
 });
 
 async function followerOf(t: TestContext, url: string | null, options: Parameters<typeof startApi>[1] = {}) {
   const follower = await startApi(t, { bounds: { leaderWaitMs: 200, leaderCheckMs: 20 }, ...options });
-  follower.service.follow(url === null ? null : { id: 'logger-1', api: url });
+  follower.logger.follow(url === null ? null : { id: 'logger-1', api: url });
   return follower;
 }
 
@@ -229,14 +231,14 @@ test("a follower checks the leader's certificate", async (t) => {
     );
   const problem = assertProblem(await lines(await followerOf(t, leader.url), 'a'), 'no-leader');
   assert.match(problem.detail, /DLOG_API_TLS_CA_FILE/);
-  assert.equal(leader.service.offsets.end, 2);
+  assert.equal(leader.logger.partition.offsets.end, 2);
 });
 
 test('a request is not passed on twice', async (t) => {
   const leader = await startApi(t);
   const first = await followerOf(t, (await followerOf(t, leader.url)).url);
   assertProblem(await lines(first, 'a'), 'no-leader');
-  assert.equal(leader.service.offsets.end, 0);
+  assert.equal(leader.logger.partition.offsets.end, 0);
 });
 
 test('a request waits for a leader, and its body counts as pending meanwhile', async (t) => {
@@ -248,20 +250,20 @@ test('a request waits for a leader, and its body counts as pending meanwhile', a
   const waiting = lines(follower, '12345678');
   await until('the body is pending', () => follower.service.admission.refusal(3) !== null);
   assertProblem(await lines(follower, 'abc'), 'overloaded');
-  follower.service.lead();
+  await follower.logger.leadAgain();
   assert.equal((await waiting).status, 200);
 });
 
 test('a request with an unknown outcome is repeated only with producer header fields', async (t) => {
   const url = await faultyLeader(t, (incoming) =>
-    incoming.resume().on('end', () => {
-      follower.service.lead();
+    incoming.resume().on('end', async () => {
+      await follower.logger.leadAgain();
       incoming.socket.destroy();
     }),
   );
   const follower = await followerOf(t, url, PATIENT);
   assertProblem(await lines(follower, 'a'), 'outcome-unknown');
-  follower.service.follow({ id: 'logger-1', api: url });
+  follower.logger.follow({ id: 'logger-1', api: url });
   assert.equal((await lines(follower, 'b', PRODUCER)).status, 200);
   assert.deepEqual(await values(follower), ['b']);
 });
@@ -269,7 +271,7 @@ test('a request with an unknown outcome is repeated only with producer header fi
 test('a frozen leader is given up once another one leads', async (t) => {
   const follower: RunningApi = await followerOf(
     t,
-    await faultyLeader(t, (incoming) => incoming.resume().on('end', () => follower.service.lead())),
+    await faultyLeader(t, (incoming) => incoming.resume().on('end', () => follower.logger.leadAgain())),
     PATIENT,
   );
   assertProblem(await lines(follower, 'a'), 'outcome-unknown');

@@ -81,14 +81,15 @@ test('after an append, small pages, long pages and event streams pause, and lose
     catchUpLagBytes: 0,
     catchUpBytesPerMs: 0.001,
     catchUpQuietMs: 600_000,
-    readChunkBytes: 40,
-    liveChunkBytes: 40,
+    // Four batches of one record.
+    readChunkBytes: 320,
+    liveChunkBytes: 320,
   };
-  const { service, url } = await startApi(t, { bounds });
+  const { logger, url } = await startApi(t, { bounds });
   const log = `${url}/api/v1/log`;
   const values = Array.from({ length: 20 }, (_, index) => String(index).padStart(10, '0'));
-  service.fill(...values);
-  const waits = t.mock.method(service, 'waitForCommit');
+  logger.fill(...values);
+  const waits = t.mock.method(logger.partition, 'waitForCommit');
   const pauses = () => waits.mock.calls.filter(({ arguments: [offset] }) => offset > values.length).length;
   assert.equal(rowsOf(await send(log)).length, values.length);
   await post({ url }, 'live');
@@ -98,7 +99,7 @@ test('after an append, small pages, long pages and event streams pause, and lose
   const pages = Promise.all([send(`${log}?limit=2`), send(`${log}?limit=20`)]);
   await open(log, { headers: { accept: 'text/event-stream' } });
   await until('all readers pause', () => pauses() === 3);
-  const growing = setInterval(() => service.fill('more'), 1);
+  const growing = setInterval(() => logger.fill('more'), 1);
   t.after(() => clearInterval(growing));
   assert.deepEqual(
     (await pages).map((page) => rowsOf(page).map(({ value }) => value)),

@@ -1,24 +1,24 @@
 // The memory of readers, by the sizes of their chunks and the number of reads from the log.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BOUNDS } from '../../../../src/api/bounds.ts';
 import { Chunks } from '../../../../src/api/reading/chunks.ts';
 import type { Position } from '../../../../src/api/reading/rows.ts';
-import { MemoryService } from '../../../support/memory-service.ts';
+import { loneLogger } from '../../../support/test-logger.ts';
 
 const KiB = 1024;
 const at = (offset: number): Position => ({ offset, inRow: null });
 
 /** Each record has 1 MiB, and its row 6 MiB. */
-function topicOf(records: number): MemoryService {
-  const topic = new MemoryService();
-  topic.fill(...Array(records).fill('\0'.repeat(1024 * KiB)));
-  return topic;
+async function topicOf(t: TestContext, records: number) {
+  const logger = await loneLogger(t);
+  logger.fill(...Array(records).fill('\0'.repeat(1024 * KiB)));
+  return logger.partition;
 }
 
 test('a batch is read once for all chunks of its rows', async (t) => {
-  const [topic, chunks] = [topicOf(1), new Chunks(BOUNDS)];
+  const [topic, chunks] = [await topicOf(t, 1), new Chunks(BOUNDS)];
   const read = t.mock.method(topic, 'read');
   let count = 0;
   for (let next = at(0); next.offset === 0; count += 1) ({ next } = await chunks.lines(topic, next, 1));
@@ -26,7 +26,7 @@ test('a batch is read once for all chunks of its rows', async (t) => {
 });
 
 test('batches beyond the limit are dropped, and read again for their next chunk', async (t) => {
-  const [topic, chunks] = [topicOf(2), new Chunks({ ...BOUNDS, begunBatchesBytes: 1500 * KiB })];
+  const [topic, chunks] = [await topicOf(t, 2), new Chunks({ ...BOUNDS, begunBatchesBytes: 1500 * KiB })];
   const read = t.mock.method(topic, 'read');
   const { next } = await chunks.lines(topic, at(0), 1);
   await chunks.lines(topic, at(1), 2);
@@ -34,8 +34,8 @@ test('batches beyond the limit are dropped, and read again for their next chunk'
   assert.equal(read.mock.callCount(), 3);
 });
 
-test('chunks are small while too many bytes are unsent', async () => {
-  const [topic, chunks] = [topicOf(1), new Chunks({ ...BOUNDS, unsentChunksBytes: 500 * KiB })];
+test('chunks are small while too many bytes are unsent', async (t) => {
+  const [topic, chunks] = [await topicOf(t, 1), new Chunks({ ...BOUNDS, unsentChunksBytes: 500 * KiB })];
   const sizeKiB = async () => Math.round((await chunks.lines(topic, at(0), 1)).bytes.length / KiB);
   const release = chunks.hold(await chunks.lines(topic, at(0), 1));
   assert.equal(await sizeKiB(), 32);
@@ -44,7 +44,7 @@ test('chunks are small while too many bytes are unsent', async () => {
 });
 
 test('only a few readers read from the log at a time', async (t) => {
-  const [topic, chunks] = [topicOf(1), new Chunks(BOUNDS)];
+  const [topic, chunks] = [await topicOf(t, 1), new Chunks(BOUNDS)];
   const read = t.mock.method(topic, 'read', () => new Promise(() => {}));
   for (let reader = 0; reader < 100; reader += 1) void chunks.lines(topic, at(0), 1);
   for (let turn = 0; turn < 100; turn += 1) await nextTurn();
@@ -52,7 +52,7 @@ test('only a few readers read from the log at a time', async (t) => {
 });
 
 test('readers that wait for a bucket hold up no reader of the volume', async (t) => {
-  const [topic, chunks] = [topicOf(2), new Chunks(BOUNDS)];
+  const [topic, chunks] = [await topicOf(t, 2), new Chunks(BOUNDS)];
   Object.defineProperty(topic, 'localFirst', { value: 1 });
   const read = t.mock.method(topic, 'read', () => new Promise(() => {}));
   for (let reader = 0; reader < 10; reader += 1) {

@@ -37,9 +37,15 @@ const ALLOWED: Readonly<Record<string, readonly [AccessRole, ...AccessRole[]]>> 
   'GET /api/v1/search': ['read'],
   'GET /api/v1/search/counts': ['read'],
   'GET /api/v1/search/values': ['read'],
+  'GET /api/v1/search/context': ['read'],
+  'GET /api/v1/search/fields': ['read'],
+  'GET /api/v1/search/stats': ['read'],
   'GET /api/v1/topics/{topic}/search': ['read'],
   'GET /api/v1/topics/{topic}/search/counts': ['read'],
   'GET /api/v1/topics/{topic}/search/values': ['read'],
+  'GET /api/v1/topics/{topic}/search/context': ['read'],
+  'GET /api/v1/topics/{topic}/search/fields': ['read'],
+  'GET /api/v1/topics/{topic}/search/stats': ['read'],
   'DELETE /api/v1/records': ['operate'],
   'DELETE /api/v1/topics/{topic}/records': ['operate'],
   'GET /api/v1/groups': ['read', 'operate'],
@@ -61,7 +67,7 @@ test('the list of calls is complete', async (t) => {
 
 for (const [call, allowed] of Object.entries(ALLOWED))
   test(`${call} needs the role ${allowed.join(' or ')}`, async (t) => {
-    const { url, service } = await startApi(t, { access });
+    const { url, logger } = await startApi(t, { access });
     const [method, path] = call.replace('{id}', '7').replace('{topic}', 'test').split(' ') as [
       string,
       string,
@@ -89,7 +95,7 @@ for (const [call, allowed] of Object.entries(ALLOWED))
         assert.match(String(answer.headers['www-authenticate']), new RegExp(`scope="${needed}"`));
       }
     }
-    assert.equal(service.transfers.length, call.includes('transfer') ? 1 : 0);
+    assert.equal(logger.transfers.length, call.includes('transfer') ? 1 : 0);
   });
 
 test('probes and pages need no token, and metrics only if configured', async (t) => {
@@ -104,9 +110,9 @@ test('probes and pages need no token, and metrics only if configured', async (t)
 });
 
 test('a follower redirects only permitted requests, and HEAD needs the same role as GET', async (t) => {
-  const { service, ...api } = await startApi(t, { access });
+  const { logger, ...api } = await startApi(t, { access });
   assert.equal((await send(`${api.url}/api/v1/log`, { method: 'HEAD' })).status, 401);
-  service.follow({ id: 'logger-1', api: 'https://elsewhere:8080' });
+  logger.follow({ id: 'logger-1', api: 'https://elsewhere:8080' });
   assertProblem(await post(api, 'a', { 'content-type': 'text/plain' }), 'unauthorized');
   const sent = await post(api, 'a', { 'content-type': 'text/plain', ...bearer(tokenOf('produce')) });
   assert.equal(sent.status, 307);
@@ -129,7 +135,7 @@ const STRANGERS: readonly Record<string, string>[] = [
 ];
 
 test('pages of other sites cannot change anything, by any call', async (t) => {
-  const { url, service } = await startApi(t);
+  const { url, logger } = await startApi(t);
   assert.ok(CHANGES.length >= 4, 'which calls are there?');
   // What a page can send without a preflight request: a text or a form.
   for (const [method, path] of CHANGES)
@@ -139,9 +145,9 @@ test('pages of other sites cannot change anything, by any call', async (t) => {
           await send(url + path, { method, headers: { ...headers, 'content-type': type }, body: 'x' }),
           'cross-site',
         );
-  assert.deepEqual(service.values, []);
-  assert.deepEqual(service.transfers, []);
-  assert.deepEqual(service.rebuilds, []);
+  assert.deepEqual(await logger.values(), []);
+  assert.deepEqual(logger.transfers, []);
+  assert.deepEqual(logger.rebuilds, []);
 });
 
 test('the logger’s own page, a proxy in front of it and programs may change things', async (t) => {
@@ -156,7 +162,7 @@ test('the logger’s own page, a proxy in front of it and programs may change th
     { origin: 'https://logs.example.com', 'sec-fetch-site': 'same-origin' },
   ];
   for (const headers of own) assert.equal((await post(api, 'x', { ...text, ...headers })).status, 200);
-  assert.equal(api.service.values.length, own.length);
+  assert.equal(api.logger.partition.offsets.end, own.length);
 });
 
 test('pages of other sites may send reads; browsers hide the answers from them', async (t) => {
@@ -189,7 +195,7 @@ test('a listener on a loopback address rejects other host names for every call',
     for (const path of ['/api/v1/log', '/metrics', '/', '/docs/json', '/nothing'])
       assertProblem(await asked(host, path), 'unknown-host');
   assertProblem(await post(api, 'x', { 'content-type': 'text/plain', host: 'rebound.test' }), 'unknown-host');
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
   const old = new RawClient(api.port);
   old.write('GET /livez HTTP/1.0\r\n\r\n');
   await until('it is answered', () => old.text.startsWith('HTTP/1.1 200'));

@@ -37,7 +37,7 @@ for (const [coding, encode] of Object.entries(CODINGS)) {
     assert.equal((await post(api, encode(Buffer.from('"a"\n"b"\n')), fields(NDJSON))).status, 200);
     const chunked = { ...fields(TEXT), 'transfer-encoding': 'chunked' };
     assert.equal((await post(api, encode(Buffer.from('c')), chunked)).status, 200);
-    assert.deepEqual(api.service.values, [bytes.toString(), 'a', 'b', 'c']);
+    assert.deepEqual(await api.logger.values(), [bytes.toString(), 'a', 'b', 'c']);
   });
 
   test(`${coding}: consecutive frames are one body, however the network splits them`, async (t) => {
@@ -50,7 +50,7 @@ for (const [coding, encode] of Object.entries(CODINGS)) {
       await until('it is answered', () => client.answers.length > count);
     }
     assert.deepEqual(
-      api.service.values,
+      await api.logger.values(),
       splits.map(() => 'ab'),
     );
   });
@@ -66,7 +66,7 @@ for (const [coding, encode] of Object.entries(CODINGS)) {
       Buffer.concat([whole, whole.subarray(0, -5)]),
     ];
     for (const body of bad) assertProblem(await post(api, body, fields(TEXT)), 'invalid-request');
-    assert.deepEqual(api.service.values, []);
+    assert.deepEqual(await api.logger.values(), []);
   });
 
   test(`${coding}: a decompression bomb is decoded only up to the body limit`, async (t) => {
@@ -101,7 +101,7 @@ test('a zstd body has at most 1000 frames', async (t) => {
   const frames = Array.from({ length: 1000 }, (_, at) => zstdCompressSync(at === 0 ? '"a"' : ''));
   assert.equal((await post(api, Buffer.concat(frames), fields)).status, 200);
   assertProblem(await post(api, Buffer.concat([...frames, zstdCompressSync('')]), fields), 'body-too-large');
-  assert.deepEqual(api.service.values, ['a']);
+  assert.deepEqual(await api.logger.values(), ['a']);
 });
 
 test('a zstd window above 8 MiB is refused', async (t) => {
@@ -125,7 +125,7 @@ test('nothing remains of a compressed body whose client disconnects', async (t) 
   client.write(gzipSync(Buffer.alloc(10_000)).subarray(0, 20));
   client.socket.destroy();
   await until('it is counted', () => api.requests.some(({ route }) => route !== 'none'));
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
 });
 
 test('the memory of a body is released if its client disconnects while it is decoded', async (t) => {
@@ -155,7 +155,7 @@ test('a body is not stored if its client disconnected while it was decoded', asy
   // Takes as long as the first one, so it ends after it.
   const next = await post(api, Buffer.concat(frames), { 'content-type': TEXT, 'content-encoding': 'zstd' });
   assert.equal(next.status, 200);
-  assert.deepEqual(api.service.values, ['a']);
+  assert.deepEqual(await api.logger.values(), ['a']);
 });
 
 test('the content type that curl sends by default counts as none', async (t) => {
@@ -164,12 +164,12 @@ test('the content type that curl sends by default counts as none', async (t) => 
   assert.equal((await post(api, 'a=b&c%20d', headers)).status, 200);
   const transfer = await send(`${api.url}/api/v1/leader/transfer`, { body: '{"to":"logger-1"}', headers });
   assert.equal(transfer.status, 202);
-  assert.deepEqual(api.service.values, ['a=b&c%20d']);
+  assert.deepEqual(await api.logger.values(), ['a=b&c%20d']);
 });
 
 test('a byte order mark is removed from lines and arrays', async (t) => {
   const api = await startApi(t);
   assert.equal((await post(api, '\ufeff"a"\n"b"', { 'content-type': NDJSON })).status, 200);
   assert.equal((await post(api, '\ufeff["c"]', { 'content-type': 'application/json' })).status, 200);
-  assert.deepEqual(api.service.values, ['a', 'b', 'c']);
+  assert.deepEqual(await api.logger.values(), ['a', 'b', 'c']);
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ROLES, Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, send, startApi } from '../../../support/api.ts';
-import { KafkaLog } from '../../../support/kafka-log.ts';
 import { TOPIC } from '../../../support/kafka-server.ts';
+import { TestLogger } from '../../../support/test-logger.ts';
 
 const tokens = new Tokens(
   ROLES.flatMap((role) => [
@@ -17,12 +17,13 @@ const tokens = new Tokens(
 
 /** The topics `mine` and `secret`, and a group of the same name with an offset in each. */
 async function start(t) {
-  const { service } = await KafkaLog.open(30_000);
+  const logger = await TestLogger.open();
+  const { service } = logger;
   for (const name of ['mine', 'secret']) {
     await service.topics.create(name);
     await service.groups.commit(name, name, 0);
   }
-  const { url } = await startApi(t, { service, access: { tokens: () => tokens, metricsNeedToken: true } });
+  const { url } = await startApi(t, { logger, access: { tokens: () => tokens, metricsNeedToken: true } });
   const ask = (token, call, { headers, ...others } = {}) => {
     const [method, path] = call.split(' ');
     return send(url + path, { method, headers: { authorization: `Bearer ${token}`, ...headers }, ...others });

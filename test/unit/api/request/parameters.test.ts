@@ -380,13 +380,13 @@ function badStamps(): [string, Record<string, string>][] {
 
 test('invalid input gets its code and leaves the log unchanged', async (t: TestContext) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  api.logger.fill('a', 'b', 'c');
   for (const [what, path, request, code, detail] of cases)
     await t.test(`${what}: ${code}`, async () => {
       const problem = assertProblem(await send(api.url + path, request), code);
       if (detail !== undefined) assert.match(problem.detail, detail);
     });
-  assert.deepEqual(api.service.values, ['a', 'b', 'c']);
+  assert.deepEqual(await api.logger.values(), ['a', 'b', 'c']);
   await everyProblemIsCounted(api);
 });
 
@@ -417,12 +417,12 @@ test('refusals of too large input contain the limit', async (t) => {
 });
 
 test('an append has at most the allowed number of records', async (t) => {
-  const { url, service } = await startApi(t, { bounds: { maxRecordsPerAppend: 3 } });
+  const { url, logger } = await startApi(t, { bounds: { maxRecordsPerAppend: 3 } });
   const append = (count: number) =>
     send(`${url}${LOG}`, { body: JSON.stringify(Array(count).fill('a')), headers: JSON_TYPE });
   assertProblem(await append(4), 'body-too-large');
   assert.equal((await append(3)).status, 200);
-  assert.equal(service.values.length, 3);
+  assert.equal(logger.partition.offsets.end, 3);
 });
 
 test('sequences above 2^31 - 1 are refused', async (t) => {

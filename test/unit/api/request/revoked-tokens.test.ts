@@ -5,18 +5,19 @@ import { test } from 'node:test';
 import { WebSocket } from 'ws';
 import { Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, open, send, startApi, until } from '../../../support/api.ts';
-import { KafkaLog } from '../../../support/kafka-log.ts';
+import { TestLogger } from '../../../support/test-logger.ts';
 
 const WRITER = { token: 'writer', role: 'produce' };
 const USER = { authorization: 'Bearer user' };
 const reading = (limits) => ({ token: 'user', role: 'read', ...limits });
 
 async function start(t, first, bounds = {}) {
-  const { service } = await KafkaLog.open(30_000);
+  const logger = await TestLogger.open();
+  const { service } = logger;
   for (const name of ['a', 'b']) await service.topics.create(name);
   let tokens = new Tokens([WRITER, first]);
   const access = { tokens: () => tokens, metricsNeedToken: false };
-  const api = await startApi(t, { service, access, bounds, limits: { readers: 16 } });
+  const api = await startApi(t, { logger, access, bounds, limits: { readers: 16 } });
   const root = `${api.url}/api/v1`;
   return {
     api,

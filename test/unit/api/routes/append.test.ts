@@ -98,20 +98,20 @@ test('records and bodies up to the limits are accepted', async (t) => {
 });
 
 test('the answer waits for the commit', async (t) => {
-  const { service, ...api } = await startApi(t);
-  service.commitsAtOnce = false;
+  const { logger, ...api } = await startApi(t);
+  logger.commits = false;
   let answered = false;
   const answer = post(api, 'a').finally(() => {
     answered = true;
   });
-  await until('the record is appended', () => service.values.length === 1);
+  await until('the record is appended', () => logger.partition.offsets.end === 1);
   assert.equal(answered, false);
-  service.commitTo();
+  logger.commitTo();
   assert.deepEqual(JSON.parse((await answer).text), { offset: 0, count: 1, epoch: 1 });
 });
 
 test('a repeated append is stored once and gets the first offset; a wrong sequence is refused with its code', async (t) => {
-  const { service, ...api } = await startApi(t);
+  const { logger, ...api } = await startApi(t);
   const append = (body: string, stamp: Record<string, string>) => post(api, body, { ...TEXT, ...stamp });
   const first = await append('a', stampOf(0));
   const repeat = await append('a', stampOf(0));
@@ -122,11 +122,11 @@ test('a repeated append is stored once and gets the first offset; a wrong sequen
   assert.equal((await append('b', stampOf(1))).status, 200);
   assert.equal((await append('c', stampOf(0, 1))).status, 200);
   assertProblem(await append('d', stampOf(2, 0)), 'producer-fenced');
-  assert.deepEqual(service.values, ['a', 'b', 'c']);
+  assert.deepEqual(await logger.values(), ['a', 'b', 'c']);
 });
 
 test('a batch is refused if Producer-After does not name the last one', async (t) => {
-  const { service, ...api } = await startApi(t);
+  const { logger, ...api } = await startApi(t);
   const append = (body: string, epoch: number, after: string) =>
     post(api, body, { ...TEXT, ...stampOf(0, epoch), 'producer-after': after });
   assertProblem(await append('a', 1, '0/4'), 'producer-moved');
@@ -134,12 +134,12 @@ test('a batch is refused if Producer-After does not name the last one', async (t
   assertProblem(await append('b', 2, 'none'), 'producer-moved');
   assertProblem(await append('b', 2, '1/1'), 'producer-moved');
   assert.equal((await append('b', 2, '1/0')).status, 200);
-  assert.deepEqual(service.values, ['a', 'b']);
+  assert.deepEqual(await logger.values(), ['a', 'b']);
 });
 
 test('a follower answers 307 with the same path at the leader before it reads the body, and closes the connection', async (t) => {
-  const { service, ...api } = await startApi(t);
-  service.follow({ id: 'logger-1', api: 'http://leader.test:8080/base' });
+  const { logger, ...api } = await startApi(t);
+  logger.follow({ id: 'logger-1', api: 'http://leader.test:8080/base' });
   const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
   const body = 'x'.repeat(10 * LIMITS.bodyBytes);
@@ -163,8 +163,8 @@ test('a follower answers 307 with the same path at the leader before it reads th
 });
 
 test('without a leader the answer is 503, with a short retry time', async (t) => {
-  const { service, ...api } = await startApi(t);
-  service.follow(null);
+  const { logger, ...api } = await startApi(t);
+  logger.follow(null);
   const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
   const answer = await send(`${api.url}/api/v1/log`, { body: 'a', headers: TEXT, agent });
@@ -175,44 +175,44 @@ test('without a leader the answer is 503, with a short retry time', async (t) =>
 });
 
 test('if leadership ends during an append, the outcome is unknown, unless nothing was stored', async (t) => {
-  const { service, ...api } = await startApi(t);
-  service.commitsAtOnce = false;
+  const { logger, ...api } = await startApi(t);
+  logger.commits = false;
   const pending = post(api, 'a');
-  await until('the record is appended', () => service.values.length === 1);
-  service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  await until('the record is appended', () => logger.partition.offsets.end === 1);
+  logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   assert.equal(assertProblem(await pending, 'outcome-unknown').outcome, 'unknown');
 
-  service.lead();
-  service.refusal = new LoggerError('not-leader');
+  await logger.leadAgain();
+  logger.refusal = new LoggerError('not-leader');
   assertProblem(await post(api, 'a'), 'not-leader');
 });
 
 test('an append refused because leadership has just ended is redirected once the new leader is known', async (t) => {
-  const { service, ...api } = await startApi(t);
-  const append = service.appendBatch.bind(service);
-  service.appendBatch = (batch) => {
-    service.follow(null);
+  const { logger, service, ...api } = await startApi(t);
+  const append = logger.partition.appendBatch.bind(logger.partition);
+  logger.partition.appendBatch = (batch) => {
+    logger.follow(null);
     return append(batch);
   };
-  service.cluster.leaderKnown = async () => service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  service.cluster.leaderKnown = async () => logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   const answer = await post(api, 'a');
   assert.equal(answer.status, 307);
   assert.equal(answer.headers.location, 'http://leader.test/api/v1/log');
-  assert.deepEqual(service.values, []);
+  assert.deepEqual(await logger.values(), []);
 });
 
 for (const code of ['overloaded', 'too-many-requests', 'disk-full', 'shutting-down'] as const)
   test(`an append that the logger refuses with ${code} gets that code and a retry time`, async (t) => {
-    const { service, ...api } = await startApi(t);
-    service.refusal = new LoggerError(code);
+    const { logger, ...api } = await startApi(t);
+    logger.refusal = new LoggerError(code);
     const answer = await post(api, 'a');
     assert.ok(Number(assertProblem(answer, code).retryAfterMs) > 0);
     assert.ok(Number(answer.headers['retry-after']) > 0);
   });
 
 test('an internal error gets 500 with an unknown outcome; its message is logged and not sent', async (t) => {
-  const { service, errors, ...api } = await startApi(t, { expectsErrors: true });
-  service.refusal = new Error('secret');
+  const { logger, errors, ...api } = await startApi(t, { expectsErrors: true });
+  logger.refusal = new Error('secret');
   const answer = await post(api, 'a');
   assert.equal(assertProblem(answer, 'internal').outcome, 'unknown');
   assert.doesNotMatch(answer.text, /secret/);
@@ -220,30 +220,30 @@ test('an internal error gets 500 with an unknown outcome; its message is logged 
 });
 
 test('the total size of bodies is limited: more get 503 until others are answered', async (t) => {
-  const { service, ...api } = await startApi(t, {
+  const { logger, ...api } = await startApi(t, {
     pending: { maxPendingBytes: 2 * LIMITS.recordBytes },
   });
-  service.commitsAtOnce = false;
+  logger.commits = false;
   const body = 'x'.repeat(LIMITS.recordBytes);
   const held = [post(api, body), post(api, body)];
-  await until('both wait for their commit', () => service.values.length === 2);
+  await until('both wait for their commit', () => logger.partition.offsets.end === 2);
   assertProblem(await post(api, 'y'), 'overloaded');
-  service.commitTo();
+  logger.commitTo();
   assert.deepEqual(
     (await Promise.all(held)).map(({ status }) => status),
     [200, 200],
   );
-  service.commitsAtOnce = true;
+  logger.commits = true;
   assert.equal((await post(api, body)).status, 200);
 });
 
 test('short records count with the size of their batch, which is larger than their body', async (t) => {
-  const { service, ...api } = await startApi(t);
-  service.commitsAtOnce = false;
+  const { logger, service, ...api } = await startApi(t);
+  logger.commits = false;
   const answer = post(api, '""\n'.repeat(5000), { 'content-type': 'application/x-ndjson' });
-  await until('they wait for their commit', () => service.values.length === 5000);
+  await until('they wait for their commit', () => logger.partition.offsets.end === 5000);
   assert.equal(service.admission.pending.bytes, batchOf(Array(5000).fill('')).length);
-  service.commitTo();
+  logger.commitTo();
   assert.equal((await answer).status, 200);
 });
 
@@ -289,7 +289,7 @@ test('the producer in a record batch makes it idempotent', async (t) => {
   const api = await startApi(t);
   for (const sequence of [0, 0, 2])
     assert.equal((await post(api, batchOf(['a', 'b'], stamp(sequence)), BATCH)).status, 200);
-  assert.deepEqual(api.service.values, ['a', 'b', 'a', 'b']);
+  assert.deepEqual(await api.logger.values(), ['a', 'b', 'a', 'b']);
   assertProblem(await post(api, batchOf(['c'], stamp(9)), BATCH), 'sequence-gap');
 });
 
@@ -300,7 +300,7 @@ test('Producer-After works with a record batch', async (t) => {
   assertProblem(await post(api, batchOf(['a']), { ...BATCH, 'producer-after': 'none' }), 'invalid-producer');
   assert.equal((await append('none')).status, 200);
   assert.equal((await append('none')).status, 200, 'a repeat');
-  assert.deepEqual(api.service.values, ['a']);
+  assert.deepEqual(await api.logger.values(), ['a']);
 });
 
 test('producer header fields are refused with a record batch, which contains its producer', async (t) => {
@@ -325,7 +325,7 @@ test('an invalid or too large batch is refused with its code, and nothing is sto
     'record-too-large',
   );
   assertProblem(await post(api, batchOf(Array.from({ length: 70_000 }, () => '')), BATCH), 'body-too-large');
-  assert.deepEqual(api.service.values, []);
+  assert.deepEqual(await api.logger.values(), []);
 });
 
 test('randomly changed batches are stored completely or refused as invalid', async (t) => {
@@ -336,13 +336,14 @@ test('randomly changed batches are stored completely or refused as invalid', asy
     const body = batchOf(['one', 'two'], null);
     const at = random.below(body.length);
     body[at] = random.below(256);
-    const before = api.service.values.length;
+    const before = api.logger.partition.offsets.end;
     const answer = await post(api, body, BATCH);
     const how = `SEED=${seed}, round ${round}, byte ${at}`;
-    if (answer.status === 200) assert.deepEqual(api.service.values.slice(before), ['one', 'two'], how);
+    if (answer.status === 200)
+      assert.deepEqual((await api.logger.values()).slice(before), ['one', 'two'], how);
     else {
       assert.equal(answer.status, 400, `${how}: ${answer.text}`);
-      assert.equal(api.service.values.length, before, how);
+      assert.equal(api.logger.partition.offsets.end, before, how);
     }
   }
 });

@@ -1,13 +1,12 @@
 // What HTTP clients hear from a logger that has caught up once and knows that it is behind now.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LoggerError } from '../../../../src/errors.ts';
 import { send, startApi } from '../../../support/api.ts';
 
 async function statusWhileBehind(t: Parameters<typeof startApi>[0], path: string): Promise<number> {
-  const { url, service } = await startApi(t);
-  service.fill('a');
-  service.cluster.caughtUp = () => Promise.reject(new LoggerError('not-ready'));
+  const { url, logger } = await startApi(t);
+  logger.fill('a');
+  logger.catchUp = 'far-behind';
   return (await send(`${url}/api/v1${path}`)).status;
 }
 

@@ -1,9 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GROUP_EXPIRY_MS } from '../../../../src/groups/table.ts';
-import { assertProblem, type RunningApi, rowsOf, send, startApi, until } from '../../../support/api.ts';
-import { joining } from '../../../support/groups.ts';
-import { MemoryService } from '../../../support/memory-service.ts';
+import {
+  assertProblem,
+  type RunningApi,
+  rowsOf,
+  send,
+  startApi,
+  startWithoutTimers,
+  until,
+} from '../../../support/api.ts';
+import { joining, refusalOf } from '../../../support/groups.ts';
+import { settle } from '../../../support/log-fixture.ts';
+import { appendTo } from '../../../support/service.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 const set = ({ url }: RunningApi, offset: unknown, path = 'billing/offsets/test') =>
@@ -12,13 +21,13 @@ const set = ({ url }: RunningApi, offset: unknown, path = 'billing/offsets/test'
     body: JSON.stringify({ offset }),
     headers: JSON_TYPE,
   });
-const forget = ({ url }: RunningApi) =>
-  send(`${url}/api/v1/groups/billing/offsets/test`, { method: 'DELETE' });
+const forget = ({ url }: RunningApi, topic = 'test') =>
+  send(`${url}/api/v1/groups/billing/offsets/${topic}`, { method: 'DELETE' });
 const groupsOf = async ({ url }: RunningApi) => JSON.parse((await send(`${url}/api/v1/groups`)).text).groups;
 
 test('offsets of groups are set, listed with their lag, and deleted', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  api.logger.fill('a', 'b', 'c');
   assert.deepEqual(await groupsOf(api), []);
   assert.equal((await set(api, 1)).status, 204);
   const topics = [{ topic: 'test', offset: 1, end: 3, lag: 2 }];
@@ -33,10 +42,9 @@ test('offsets of groups are set, listed with their lag, and deleted', async (t) 
 });
 
 test('the offsets of a group with members stay', async (t) => {
-  const api = await startApi(t);
-  const { coordinated } = api.service;
-  void coordinated.coordinator.join('billing', { ...joining(), instanceId: 'static' });
-  await coordinated.pass(0);
+  const api = await startWithoutTimers(t);
+  void refusalOf(api.service.groups.coordinator().join('billing', { ...joining(), instanceId: 'static' }));
+  await settle();
   assertProblem(await set(api, 0), 'group-in-use');
   assertProblem(await forget(api), 'group-in-use');
   const [group] = await groupsOf(api);
@@ -46,7 +54,7 @@ test('the offsets of a group with members stay', async (t) => {
 
 test('readers continue where their group has acknowledged records', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  api.logger.fill('a', 'b', 'c');
   const log = `${api.url}/api/v1/log?group=billing`;
   const read = async (more = '') => rowsOf(await send(log + more)).map(({ value }) => value);
   assert.deepEqual(await read('&limit=2'), ['a', 'b']);
@@ -68,17 +76,17 @@ test('readers continue where their group has acknowledged records', async (t) =>
     '2',
     'a stream that was cut resumes after its last event',
   );
-  api.service.retainFrom(2);
+  await api.logger.partition.deleteBelow(2);
   assertProblem(await send(log), 'offset-gone');
-  api.service.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
+  api.logger.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
   assert.equal((await send(log)).status, 307);
 });
 
 test('records that retention has deleted are no lag', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c', 'd');
+  api.logger.fill('a', 'b', 'c', 'd');
   await set(api, 1);
-  api.service.retainFrom(3);
+  await api.logger.partition.deleteBelow(3);
   assert.deepEqual((await groupsOf(api))[0].topics, [{ topic: 'test', offset: 1, end: 4, lag: 1 }]);
 });
 
@@ -97,13 +105,11 @@ const BY_PATTERN = {
 };
 
 test('a group that has never committed lags by all records of its topics', async (t) => {
-  const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
-  api.service.retainFrom(1);
-  const { coordinated } = api.service;
-  coordinated.topics = [{ id: 'id', name: 'test', partitions: 1 }];
-  void coordinated.coordinator.join('classic', SUBSCRIBED);
-  await coordinated.coordinator.consumerHeartbeat('consumer', BY_PATTERN);
+  const api = await startWithoutTimers(t);
+  api.logger.fill('a', 'b', 'c');
+  await api.logger.partition.deleteBelow(1);
+  void refusalOf(api.service.groups.coordinator().join('classic', SUBSCRIBED));
+  await api.service.groups.coordinator().consumerHeartbeat('consumer', BY_PATTERN);
   const topics = [{ topic: 'test', offset: 1, end: 3, lag: 2, committed: false }];
   assert.partialDeepStrictEqual(await groupsOf(api), [
     { id: 'consumer', topics },
@@ -113,7 +119,7 @@ test('a group that has never committed lags by all records of its topics', async
 
 test('a limit keeps the groups that lag most', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c', 'd', 'e');
+  api.logger.fill('a', 'b', 'c', 'd', 'e');
   for (const offset of [4, 1, 5, 3, 0, 2]) await set(api, offset, `at-${offset}/offsets/test`);
   const { groups, total } = JSON.parse((await send(`${api.url}/api/v1/groups?limit=2`)).text);
   assert.deepEqual([groups.map(({ id }: { id: string }) => id), total], [['at-0', 'at-1'], 6]);
@@ -124,11 +130,9 @@ test('the list of many groups is whole, and looks up only the topics that they r
   const api = await startApi(t);
   const offsets = [{ topic: 'test', offset: 0, leaderEpoch: -1, metadata: '' }];
   const ids = Array.from({ length: 3_000 }, (_, at) => `group-${at}`);
-  for (const group of ids) api.service.coordinated.table.apply({ commitOffsets: { group, offsets } }, 0);
-  const unread = t.mock.getter(
-    (await api.service.topics.create('unread')) && api.service.topics.named('unread'),
-    'offsets',
-  );
+  await api.logger.command(...ids.map((group) => ({ commitOffsets: { group, offsets } })));
+  await api.service.topics.create('unread');
+  const unread = t.mock.getter(api.service.topics.named('unread').partition(0), 'offsets');
   assert.deepEqual(
     (await groupsOf(api)).map(({ id }: { id: string }) => id),
     ids,
@@ -137,8 +141,8 @@ test('the list of many groups is whole, and looks up only the topics that they r
 });
 
 test('a group is deleted although it has no offset', async (t) => {
-  const api = await startApi(t);
-  const { coordinator } = api.service.coordinated;
+  const api = await startWithoutTimers(t);
+  const coordinator = api.service.groups.coordinator();
   const remove = () => send(`${api.url}/api/v1/groups/billing`, { method: 'DELETE' });
   const { memberId } = await coordinator.consumerHeartbeat('billing', BY_PATTERN);
   assertProblem(await remove(), 'group-in-use');
@@ -152,10 +156,10 @@ const DAY_MS = GROUP_EXPIRY_MS / 7;
 
 test('a group that polls a quiet topic does not expire', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a');
+  api.logger.fill('a');
   await set(api, 1);
   for (let day = 0; day < 10; day += 1) {
-    api.service.coordinated.nowMs += DAY_MS;
+    api.logger.nowMs += DAY_MS;
     await set(api, 0, 'other/offsets/test');
     assert.deepEqual(rowsOf(await send(`${api.url}/api/v1/log?group=billing`)), [], `day ${day}`);
   }
@@ -163,21 +167,24 @@ test('a group that polls a quiet topic does not expire', async (t) => {
 
 test('nor does one with an open event stream', async (t) => {
   const api = await startApi(t, { bounds: { heartbeatMs: 5 } });
-  const { coordinated } = api.service;
-  api.service.fill('a');
+  api.logger.fill('a');
   await set(api, 1);
   const headers = { accept: 'text/event-stream', 'last-event-id': '0' };
   const stream = await fetch(`${api.url}/api/v1/log?group=billing`, { headers });
-  coordinated.nowMs += DAY_MS;
-  await until('the group is renewed', () => coordinated.table.idleSinceMs('billing') === DAY_MS);
+  const { logger } = api;
+  logger.nowMs += DAY_MS;
+  await until(
+    'the group is renewed',
+    () => logger.log.tables.committed.groups.idleSinceMs('billing') === logger.nowMs,
+  );
   await stream.body?.cancel();
 });
 
 test('a group that has taken its offset back begins at the given offset', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b');
+  api.logger.fill('a', 'b');
   const offsets = [{ topic: 'test', offset: -1, leaderEpoch: -1, metadata: '' }];
-  api.service.coordinated.table.apply({ commitOffsets: { group: 'billing', offsets } }, 0);
+  await api.logger.command({ commitOffsets: { group: 'billing', offsets } });
   const answer = await send(`${api.url}/api/v1/log?group=billing&offset=1`);
   assert.equal(answer.status, 200);
   assert.deepEqual(
@@ -188,33 +195,33 @@ test('a group that has taken its offset back begins at the given offset', async 
 
 test('followers lead to the leader', async (t) => {
   const api = await startApi(t);
-  api.service.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
+  api.logger.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
   for (const answer of [await send(`${api.url}/api/v1/groups`), await set(api, 0), await forget(api)])
     assert.equal(answer.status, 307);
 });
 
 test('offsets and lag are by partition, and summed for the topic', async (t) => {
   const api = await startApi(t);
-  const { service } = api;
-  const second = new MemoryService();
-  service.partitions.push(second, new MemoryService());
-  service.coordinated.topics = [{ id: 'id', name: 'test', partitions: 3 }];
-  service.fill('a', 'b');
-  second.fill('c', 'd', 'e', 'f');
-  await set(api, 3, 'billing/offsets/test?partition=1');
-  await set(api, 0);
-  assertProblem(await set(api, 3), 'offset-out-of-range');
-  assertProblem(await set(api, 0, 'billing/offsets/test?partition=3'), 'unknown-partition');
-  assertProblem(await set(api, 0, 'billing/offsets/test?partition=-1'), 'invalid-request');
+  await api.service.topics.create('orders', { partitions: 3 });
+  for (const [index, values] of ['ab', 'cdef'].entries())
+    await appendTo(
+      api.service.topics.named('orders').partition(index),
+      Array.from(values, (value) => ({ value: Buffer.from(value) })),
+    );
+  await set(api, 3, 'billing/offsets/orders?partition=1');
+  await set(api, 0, 'billing/offsets/orders');
+  assertProblem(await set(api, 3, 'billing/offsets/orders'), 'offset-out-of-range');
+  assertProblem(await set(api, 0, 'billing/offsets/orders?partition=3'), 'unknown-partition');
+  assertProblem(await set(api, 0, 'billing/offsets/orders?partition=-1'), 'invalid-request');
   const partitions = [
     { partition: 0, offset: 0, end: 2, lag: 2 },
     { partition: 1, offset: 3, end: 4, lag: 1 },
   ];
   assert.deepEqual((await groupsOf(api))[0].topics, [
-    { topic: 'test', offset: 3, end: 6, lag: 3, partitions },
+    { topic: 'orders', offset: 3, end: 6, lag: 3, partitions },
   ]);
-  await send(`${api.url}/api/v1/groups/billing/offsets/test?partition=0`, { method: 'DELETE' });
+  await send(`${api.url}/api/v1/groups/billing/offsets/orders?partition=0`, { method: 'DELETE' });
   assert.deepEqual((await groupsOf(api))[0].topics[0].partitions, partitions.slice(1));
-  await forget(api);
+  await forget(api, 'orders');
   assert.deepEqual(await groupsOf(api), []);
 });

@@ -44,35 +44,43 @@ test('rejects anything but a list of ids, with the reason', async (t) => {
   assertProblem(await put(api, '{"ids":null}', 'text/plain'), 'unsupported-media-type');
   assertProblem(await put(api, `{"ids":${JSON.stringify(['x'.repeat(5000)])}}`), 'body-too-large');
   assertProblem(await send(`${api.url}${PATH}?ids=a`), 'invalid-request');
-  assert.equal(api.service.wanted, null);
+  assert.equal(api.service.cluster.membership().wanted, null);
 });
 
 test('only the leader changes members, and on Kubernetes only the StatefulSet', async (t) => {
   const api = await startApi(t);
-  api.service.refusal = new LoggerError('members-managed');
+  t.mock.method(
+    api.service.cluster,
+    'setWantedMembers',
+    () => {
+      throw new LoggerError('members-managed');
+    },
+    { times: 1 },
+  );
   assertProblem(await put(api, '{"ids":["logger-0"]}'), 'members-managed');
-  api.service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  api.logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   for (const answer of [await put(api, '{"ids":["logger-0"]}'), await send(api.url + PATH)]) {
     assert.equal(answer.status, 307);
     assert.equal(answer.headers.location, `http://leader.test${PATH}`);
   }
-  api.service.follow(null);
+  api.logger.follow(null);
   assertProblem(await put(api, '{"ids":["logger-0"]}'), 'no-leader');
 });
 
 test('a logger rebuilds the register on request while there is no leader', async (t) => {
   const api = await startApi(t);
   assertProblem(await send(api.url + REBUILD, { method: 'POST' }), 'leader-present');
-  api.service.follow(null);
+  api.logger.follow(null);
   assertProblem(await send(api.url + REBUILD, { body: '{"force":true}' }), 'invalid-request');
   assertProblem(await send(`${api.url}${REBUILD}?empty=yes`, { method: 'POST' }), 'invalid-request');
-  api.service.refusal = new LoggerError('rebuild-impossible', 'the register is still there');
+  const refusal = new LoggerError('rebuild-impossible', 'the register is still there');
+  t.mock.method(api.logger.replicated, 'rebuildRegister', () => Promise.reject(refusal), { times: 1 });
   const refused = assertProblem(await send(api.url + REBUILD, { method: 'POST' }), 'rebuild-impossible');
   assert.equal(refused.detail, 'the register is still there');
-  assert.deepEqual(api.service.rebuilds, []);
+  assert.deepEqual(api.logger.rebuilds, []);
   const answer = await send(api.url + REBUILD, { method: 'POST' });
   assert.equal(answer.status, 202);
   assert.deepEqual(JSON.parse(answer.text), { id: 'logger-0' });
   assert.equal((await send(`${api.url}${REBUILD}?empty=true`, { method: 'POST' })).status, 202);
-  assert.deepEqual(api.service.rebuilds, ['records', 'empty']);
+  assert.deepEqual(api.logger.rebuilds, ['records', 'empty']);
 });

@@ -11,6 +11,7 @@ import {
   startApi,
   until,
 } from '../../../support/api.ts';
+import { appendTo } from '../../../support/service.ts';
 
 const LOG = '/api/v1/log';
 const EVENTS = { accept: 'text/event-stream' };
@@ -83,12 +84,12 @@ class Stream {
 
 test('a stream sends existing records, then new ones, with their offsets as ids', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b\nc');
+  api.logger.fill('a', 'b\nc');
   const stream = await Stream.open(t, api);
   assert.equal(stream.response.headers['content-type'], 'text/event-stream');
   assert.equal(stream.response.headers['cache-control'], 'no-store');
   await stream.until('a', 'b\nc');
-  api.service.fill('d');
+  api.logger.fill('d');
   await stream.until('a', 'b\nc', 'd');
   assert.deepEqual(
     stream.events.map(({ id, data }) => [id, data.offset]),
@@ -104,22 +105,22 @@ test('a stream sends existing records, then new ones, with their offsets as ids'
 test('only committed records are sent', async (t) => {
   const api = await startApi(t);
   const stream = await Stream.open(t, api);
-  api.service.commitsAtOnce = false;
-  const appends = [0, 1].map((n) => api.service.append([{ value: Buffer.from(`${n}`) }], null));
-  api.service.commitTo(1);
+  api.logger.commits = false;
+  const appends = [0, 1].map((n) => appendTo(api.logger.partition, [{ value: Buffer.from(`${n}`) }], null));
+  api.logger.commitTo(1);
   await stream.until('0');
-  api.service.commitTo(2);
+  api.logger.commitTo(2);
   await stream.until('0', '1');
   await Promise.all(appends);
 });
 
 test('a reader that reconnects continues after its last event', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
+  api.logger.fill('a', 'b', 'c');
   const first = await Stream.open(t, api, '?offset=1');
   await first.until('b', 'c');
   first.response.destroy();
-  api.service.fill('d');
+  api.logger.fill('d');
   const last = first.events.at(-1)?.id ?? '';
   const second = await Stream.open(t, api, '?offset=1', { 'last-event-id': last });
   await second.until('d');
@@ -129,18 +130,18 @@ test('a reader that reconnects continues after its last event', async (t) => {
 
 test('a stream may begin at the end of the log or beyond it', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a');
+  api.logger.fill('a');
   const latest = await Stream.open(t, api, '?offset=latest');
   const beyond = await Stream.open(t, api, '?offset=2');
-  api.service.fill('b', 'c');
+  api.logger.fill('b', 'c');
   await latest.until('b', 'c');
   await beyond.until('c');
 });
 
 test('a stream from the latest offset is refused while the commit is from before a restart', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a');
-  api.service.commitIsCurrent = false;
+  api.logger.fill('a');
+  api.logger.commitIsCurrent = false;
   assertProblem(await send(`${api.url}${LOG}?offset=latest`, { headers: EVENTS }), 'not-ready');
   assertProblem(await send(`${api.url}${LOG}?offset=latest&wait=10ms`), 'not-ready');
   const stored = await Stream.open(t, api, '?offset=0');
@@ -149,15 +150,15 @@ test('a stream from the latest offset is refused while the commit is from before
 
 test('a stream names no commit while the logger has not caught up', async (t) => {
   const api = await startApi(t);
-  api.service.commitIsCurrent = false;
+  api.logger.commitIsCurrent = false;
   const { status, headers } = await send(`${api.url}${LOG}?offset=0`, { method: 'HEAD', headers: EVENTS });
   assert.deepEqual([status, headers['log-commit']], [200, undefined]);
 });
 
 test('a stream from a deleted offset is refused with 410, also when a reader reconnects', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a', 'b', 'c');
-  api.service.retainFrom(2);
+  api.logger.fill('a', 'b', 'c');
+  await api.logger.partition.deleteBelow(2);
   assertProblem(await send(`${api.url}${LOG}?offset=0`, { headers: EVENTS }), 'offset-gone');
   const headers = { ...EVENTS, 'last-event-id': '0' };
   assertProblem(await send(api.url + LOG, { headers }), 'offset-gone');
@@ -166,10 +167,10 @@ test('a stream from a deleted offset is refused with 410, also when a reader rec
 test('a stream ends with a problem if retention deletes records before a slow reader gets them', async (t) => {
   const api = await startApi(t);
   const stream = await Stream.open(t, api);
-  api.service.read = async () => {
+  api.logger.partition.read = async () => {
     throw new LoggerError('offset-gone', undefined, { extra: { first: 7 } });
   };
-  api.service.fill('a');
+  api.logger.fill('a');
   await until('the stream has ended', () => stream.ended);
   assert.deepEqual(
     stream.events.map(({ event, data }) => [event, data.code]),
@@ -181,7 +182,7 @@ test('comments keep an idle stream open', async (t) => {
   const api = await startApi(t, { bounds: { heartbeatMs: 20, stallTimeoutMs: 500 } });
   const stream = await Stream.open(t, api);
   await until('comments have come', () => stream.text.split('\n\n: still here').length > 30);
-  api.service.fill('a');
+  api.logger.fill('a');
   await stream.until('a');
 });
 
@@ -194,7 +195,7 @@ test('the number of readers is limited; a reader that disconnects makes room for
   streams[0]?.response.destroy();
   await until('a place is free', () => api.readers() === 1);
   await Stream.open(t, api);
-  await until('it waits', () => api.service.waiting === 2);
+  await until('it waits', () => api.logger.waiting === 2);
 });
 
 test('a client that stops reading is closed, and the log is not read further for it; others continue', async (t) => {
@@ -205,21 +206,21 @@ test('a client that stops reading is closed, and the log is not read further for
   slow.write(`GET ${LOG} HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n\r\n`);
   await until('both are readers', () => api.readers() === 2);
   let readToTheEnd = 0;
-  const read = api.service.read.bind(api.service);
-  api.service.read = async (offset, limits) => {
+  const read = api.logger.partition.read.bind(api.logger.partition);
+  api.logger.partition.read = async (offset, limits) => {
     const result = await read(offset, limits);
     if (result.next === 2000) readToTheEnd += 1;
     return result;
   };
   // 20 MB: far more than the kernel's buffers hold.
-  api.service.fill(...Array(2000).fill('x'.repeat(10_000)));
+  api.logger.fill(...Array(2000).fill('x'.repeat(10_000)));
   await until('the slow reader is closed', () => api.readers() === 1);
   await until(
     'the quick one has all',
     () => quick.tail.includes('id: 1999\n') && quick.tail.endsWith('\n\n'),
   );
   assert.equal(readToTheEnd, 1, 'for the slow one the log is not read to its end');
-  api.service.fill('last');
+  api.logger.fill('last');
   await until('and more', () => quick.tail.includes('"value":"last"'));
   slow.socket.resume();
   assert.ok((await slow.closed()).length < 20_000_000);
@@ -233,7 +234,7 @@ for (const [what, request] of [
     const api = await startApi(t, { bounds: { stallTimeoutMs: 60_000, drainTimeoutMs: 300 } });
     const quick = await Stream.open(t, api);
     // 20 MB: far more than the kernel's buffers hold.
-    api.service.fill(...Array(2000).fill('x'.repeat(10_000)));
+    api.logger.fill(...Array(2000).fill('x'.repeat(10_000)));
     const trickle = new RawClient(api.port);
     trickle.socket.pause();
     trickle.write(request);
@@ -243,7 +244,7 @@ for (const [what, request] of [
     await until('it is closed', () => api.requests.length === 1);
     assert.equal(api.slowReaders(), 1);
     assert.equal(api.readers(), 1);
-    api.service.fill('last');
+    api.logger.fill('last');
     await until('the quick one has all', () => quick.tail.includes('"value":"last"'));
     assert.equal(api.slowReaders(), 1, 'a client that keeps up is never closed');
     trickle.socket.destroy();
@@ -259,10 +260,10 @@ test('HEAD of a stream sends the header fields and does not count as a reader', 
 
 test('streams end without an error when the API closes', async (t) => {
   const api = await startApi(t);
-  api.service.fill('a');
+  api.logger.fill('a');
   const stream = await Stream.open(t, api);
   await stream.until('a');
   await api.api.close(10_000);
   await until('the stream has ended', () => stream.ended);
-  assert.equal(api.service.waiting, 0);
+  assert.equal(api.logger.waiting, 0);
 });

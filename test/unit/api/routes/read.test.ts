@@ -13,13 +13,15 @@ import {
   startApi,
   until,
 } from '../../../support/api.ts';
+import { appendTo } from '../../../support/service.ts';
+import { BEGAN_MS } from '../../../support/test-logger.ts';
 
 const LOG = '/api/v1/log';
 const valuesOf = (answer: Parameters<typeof rowsOf>[0]) => rowsOf(answer).map(({ value }) => value);
 
 test('rows from an offset, the earliest and the latest record', async (t) => {
-  const { service, url } = await startApi(t);
-  service.fill('a', 'b', 'c', 'd');
+  const { logger, url } = await startApi(t);
+  logger.fill('a', 'b', 'c', 'd');
   const cases: [query: string, values: string[], next: string][] = [
     ['', ['a', 'b', 'c', 'd'], '4'],
     ['?offset=1', ['b', 'c', 'd'], '4'],
@@ -41,10 +43,10 @@ test('rows from an offset, the earliest and the latest record', async (t) => {
 });
 
 test('only committed records are read', async (t) => {
-  const { service, url } = await startApi(t);
-  service.fill('a');
-  service.commitsAtOnce = false;
-  service.append([{ value: Buffer.from('b') }], null).catch(() => {});
+  const { logger, url } = await startApi(t);
+  logger.fill('a');
+  logger.commits = false;
+  appendTo(logger.partition, [{ value: Buffer.from('b') }], null).catch(() => {});
   const answer = await send(url + LOG);
   assert.deepEqual(valuesOf(answer), ['a']);
   assert.equal(answer.headers['log-commit'], '1');
@@ -52,8 +54,8 @@ test('only committed records are read', async (t) => {
 });
 
 test('without Accept: text/event-stream the answer has rows', async (t) => {
-  const { service, url } = await startApi(t);
-  service.fill('a');
+  const { logger, url } = await startApi(t);
+  logger.fill('a');
   for (const accept of [
     '*/*',
     'application/json',
@@ -68,8 +70,8 @@ test('without Accept: text/event-stream the answer has rows', async (t) => {
 });
 
 test('HEAD returns commit and next offset only', async (t) => {
-  const { service, url } = await startApi(t);
-  service.fill('a', 'b');
+  const { logger, url } = await startApi(t);
+  logger.fill('a', 'b');
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   t.after(() => agent.destroy());
   for (let time = 0; time < 2; time += 1) {
@@ -83,9 +85,9 @@ test('HEAD returns commit and next offset only', async (t) => {
 });
 
 test('below the first record: 410 with its offset; earliest begins there', async (t) => {
-  const { service, url } = await startApi(t);
-  service.fill('a', 'b', 'c');
-  service.retainFrom(2);
+  const { logger, url } = await startApi(t);
+  logger.fill('a', 'b', 'c');
+  await logger.partition.deleteBelow(2);
   const problem = assertProblem(await send(`${url}${LOG}?offset=1`), 'offset-gone');
   assert.equal(problem.first, 2);
   assert.equal(problem.commit, 3);
@@ -93,9 +95,9 @@ test('below the first record: 410 with its offset; earliest begins there', async
 });
 
 test('a large read is streamed in chunks, completely and in order', async (t) => {
-  const { service, url } = await startApi(t, { bounds: { readChunkBytes: 1000 } });
+  const { logger, url } = await startApi(t, { bounds: { readChunkBytes: 1000 } });
   const values = Array.from({ length: 5000 }, (_, index) => `${index} ${'x'.repeat(index % 97)}`);
-  service.fill(...values);
+  logger.fill(...values);
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   t.after(() => agent.destroy());
   for (let time = 0; time < 2; time += 1) {
@@ -107,11 +109,11 @@ test('a large read is streamed in chunks, completely and in order', async (t) =>
 });
 
 test('a read whose records are deleted meanwhile breaks off instead of ending early', async (t) => {
-  const { service, url } = await startApi(t, { bounds: { readChunkBytes: 100 } });
-  service.fill(...Array(100).fill('x'.repeat(50)));
+  const { logger, url } = await startApi(t, { bounds: { readChunkBytes: 100 } });
+  logger.fill(...Array(100).fill('x'.repeat(50)));
   const gate = Promise.withResolvers<void>();
-  const read = service.read.bind(service);
-  service.read = async (offset, limits) => {
+  const read = logger.partition.read.bind(logger.partition);
+  logger.partition.read = async (offset, limits) => {
     if (offset < 50) return read(offset, limits);
     await gate.promise;
     throw new LoggerError('offset-gone');
@@ -125,13 +127,13 @@ test('a read whose records are deleted meanwhile breaks off instead of ending ea
 });
 
 test('a client that stops reading occupies at most a chunk of memory and is closed', async (t) => {
-  const { service, port, requests } = await startApi(t, {
+  const { logger, port, requests } = await startApi(t, {
     bounds: { stallTimeoutMs: 200, readChunkBytes: 64_000 },
   });
-  service.fill(...Array(30_000).fill('x'.repeat(1000)));
+  logger.fill(...Array(30_000).fill('x'.repeat(1000)));
   let reads = 0;
-  const read = service.read.bind(service);
-  service.read = (offset, limits) => {
+  const read = logger.partition.read.bind(logger.partition);
+  logger.partition.read = (offset, limits) => {
     reads += 1;
     return read(offset, limits);
   };
@@ -146,8 +148,8 @@ test('a client that stops reading occupies at most a chunk of memory and is clos
 });
 
 test('the number of reads in progress is limited', async (t) => {
-  const { service, port, url } = await startApi(t, { bounds: { maxReads: 1, readChunkBytes: 64_000 } });
-  service.fill(...Array(20_000).fill('x'.repeat(1000)));
+  const { logger, port, url } = await startApi(t, { bounds: { maxReads: 1, readChunkBytes: 64_000 } });
+  logger.fill(...Array(20_000).fill('x'.repeat(1000)));
   const client = new RawClient(port);
   client.socket.pause();
   client.write(`GET ${LOG}?limit=100000 HTTP/1.1\r\nHost: x\r\n\r\n`);
@@ -157,18 +159,18 @@ test('the number of reads in progress is limited', async (t) => {
 });
 
 test('a long-poll ends with the first record', async (t) => {
-  const { service, url } = await startApi(t);
-  service.fill('a');
+  const { logger, url } = await startApi(t);
+  logger.fill('a');
   const answer = send(`${url}${LOG}?offset=1&wait=60s`);
-  await until('it waits', () => service.waiting === 1);
-  service.fill('b', 'c');
+  await until('it waits', () => logger.waiting === 1);
+  logger.fill('b', 'c');
   assert.deepEqual(valuesOf(await answer), ['b', 'c']);
   assert.equal((await answer).headers['log-next-offset'], '3');
 });
 
 test('a long poll without a record ends empty at its deadline, also beyond the commit', async (t) => {
-  const { service, url, readers } = await startApi(t);
-  service.fill('a');
+  const { logger, url, readers } = await startApi(t);
+  logger.fill('a');
   for (const offset of [1, 5]) {
     const answer = await send(`${url}${LOG}?offset=${offset}&wait=20ms`);
     assert.equal(answer.status, 200);
@@ -177,21 +179,21 @@ test('a long poll without a record ends empty at its deadline, also beyond the c
     assert.equal(answer.headers['log-commit'], '1');
   }
   await until('no reader is left', () => readers() === 0);
-  assert.equal(service.waiting, 0);
+  assert.equal(logger.waiting, 0);
 });
 
 test('a long poll ends when its client disconnects', async (t) => {
-  const { service, port, readers } = await startApi(t);
+  const { logger, port, readers } = await startApi(t);
   const client = new RawClient(port);
   client.write(`GET ${LOG}?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n`);
-  await until('it waits', () => service.waiting === 1);
+  await until('it waits', () => logger.waiting === 1);
   assert.equal(readers(), 1);
   client.socket.destroy();
-  await until('it is given up', () => service.waiting === 0 && readers() === 0);
+  await until('it is given up', () => logger.waiting === 0 && readers() === 0);
 });
 
 test('a client that disconnects before its read begins does not count', async (t) => {
-  const { service, port, readers, requests } = await startApi(t);
+  const { logger, service, port, readers, requests } = await startApi(t);
   const gate = Promise.withResolvers<void>();
   service.cluster.confirmLeadership = () => gate.promise;
   const client = new RawClient(port);
@@ -202,48 +204,48 @@ test('a client that disconnects before its read begins does not count', async (t
   gate.resolve();
   // Everything that follows the confirmation happens before the next turn.
   await new Promise((turn) => setImmediate(turn));
-  assert.deepEqual([readers(), service.waiting], [0, 0]);
+  assert.deepEqual([readers(), logger.waiting], [0, 0]);
   assert.equal(requests[0]?.status, 0);
 });
 
 test('a linearizable read goes to the leader, which first asks a majority', async (t) => {
-  const { service, url } = await startApi(t);
+  const { logger, service, url } = await startApi(t);
   const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
-  service.fill('a');
+  logger.fill('a');
   const path = `${LOG}?offset=0&consistency=linearizable`;
   const here = await send(url + path, { agent });
   assert.deepEqual(valuesOf(here), ['a']);
   assert.equal(here.headers.connection, 'keep-alive');
-  assert.equal(service.confirmations, 1);
-  service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  assert.equal(logger.confirmations, 1);
+  logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   const elsewhere = await send(url + path, { agent });
   assert.equal(elsewhere.status, 307);
   assert.equal(elsewhere.headers.location, `http://leader.test${path}`);
   assert.equal(elsewhere.headers.connection, 'close');
   assert.deepEqual(valuesOf(await send(`${url}${LOG}`)), ['a'], 'a follower serves committed records');
-  service.follow(null);
+  logger.follow(null);
   assertProblem(await send(url + path), 'no-leader');
-  service.lead();
+  await logger.leadAgain();
   service.cluster.confirmLeadership = () =>
     Promise.reject(new LoggerError('outcome-unknown', 'not confirmed'));
   assert.equal(assertProblem(await send(url + path), 'not-ready').detail, 'not confirmed');
 });
 
 test('a restarted logger is not ready until a leader has sent the commit', async (t) => {
-  const { url, service } = await startApi(t);
-  service.fill('one', 'two');
-  service.commitIsCurrent = false;
+  const { url, logger } = await startApi(t);
+  logger.fill('one', 'two');
+  logger.commitIsCurrent = false;
   for (const query of ['?offset=0', '?offset=9', '?offset=latest', '?offset=2&wait=10ms'])
     assertProblem(await send(`${url}${LOG}${query}`), 'not-ready');
-  service.commitIsCurrent = true;
+  logger.commitIsCurrent = true;
   assert.equal((await send(`${url}${LOG}?offset=0`)).status, 200);
 });
 
 test('a failed read returns no next offset, and its outcome is none', async (t) => {
-  const { service, url, errors } = await startApi(t, { expectsErrors: true });
-  service.fill('a', 'b');
-  service.read = () => Promise.reject(new LoggerError('internal', 'the log cannot be read here'));
+  const { logger, url, errors } = await startApi(t, { expectsErrors: true });
+  logger.fill('a', 'b');
+  logger.partition.read = () => Promise.reject(new LoggerError('internal', 'the log cannot be read here'));
   const answer = await send(`${url}${LOG}?offset=0`);
   assert.equal(answer.status, 500);
   assert.equal(answer.headers['log-next-offset'], undefined);
@@ -257,12 +259,10 @@ test('a failed read returns no next offset, and its outcome is none', async (t) 
 });
 
 const OFFSETS = '/api/v1/offsets';
-/** The memory service stamps its records with this and their offset. */
-const BEGAN_MS = 1_700_000_000_000;
 
 test('the first committed record at or after a time, else the next one to be committed', async (t) => {
-  const { service, url } = await startApi(t);
-  service.fill('a', 'b', 'c');
+  const { logger, url } = await startApi(t);
+  logger.fill('a', 'b', 'c');
   const client = new LogClient({ target: url });
   t.after(() => client.close());
   for (const [timestampMs, offset] of [
@@ -276,13 +276,13 @@ test('the first committed record at or after a time, else the next one to be com
     assert.equal(answer.headers['cache-control'], 'no-store');
     assert.equal(await client.offsetAt(timestampMs), offset);
   }
-  service.retainFrom(2);
+  await logger.partition.deleteBelow(2);
   assert.equal(await client.offsetAt(0), 2);
 });
 
 test('any logger answers; an invalid time is refused', async (t) => {
-  const { service, url } = await startApi(t);
-  service.follow({ id: 'logger-1', api: 'http://leader.test' });
+  const { logger, url } = await startApi(t);
+  logger.follow({ id: 'logger-1', api: 'http://leader.test' });
   assert.equal((await send(`${url}${OFFSETS}?timestamp=0`)).status, 200);
   for (const query of ['', '?timestamp=now', '?timestamp=-1', '?time=0'])
     assertProblem(await send(url + OFFSETS + query), 'invalid-request');

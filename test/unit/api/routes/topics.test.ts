@@ -41,22 +41,22 @@ test('topics are created, listed, written, read and deleted', async (t) => {
 });
 
 test('a follower sends the readers of a topic that it does not know to the leader', async (t) => {
-  const { url, service } = await startApi(t);
-  service.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
+  const { url, logger } = await startApi(t);
+  logger.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
   const answer = await send(`${url}/api/v1/topics/new/log?offset=3`);
   assert.equal(answer.status, 307);
   assert.equal(answer.headers.location, 'http://127.0.0.1:1/api/v1/topics/new/log?offset=3');
 });
 
 test('a leader that was replaced does not say that a topic is missing', async (t) => {
-  const { url, service } = await startApi(t);
+  const { url, logger, service } = await startApi(t);
   const log = `${url}/api/v1/topics/new/log`;
   service.cluster.confirmLeadership = async () => {
-    service.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
+    logger.follow({ id: 'logger-1', api: 'http://127.0.0.1:1' });
     throw new LoggerError('not-leader');
   };
   for (const request of [{}, { method: 'POST', body: 'a', headers: TEXT }]) {
-    service.lead();
+    await logger.leadAgain();
     assert.equal((await send(log, request)).headers.location, 'http://127.0.0.1:1/api/v1/topics/new/log');
   }
 });

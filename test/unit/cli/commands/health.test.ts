@@ -2,18 +2,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { problemsIn, summaryOf } from '../../../../src/cli/commands/health.ts';
 import type { Status } from '../../../../src/contract/index.ts';
-import { MemoryService } from '../../../support/memory-service.ts';
+import { TestLogger } from '../../../support/test-logger.ts';
+
+const status = (await TestLogger.open()).service.cluster.status();
 
 /** A leader of as many members as `connected` has entries. */
 function statusOf(connected: readonly boolean[], changes: Partial<Status> = {}): Status {
-  const status = new MemoryService().status();
   const [own] = status.members;
   const members = connected.map((isConnected, at) => ({
     ...own!,
     id: `logger-${at}`,
     connected: isConnected,
   }));
-  return { ...status, members, ...changes };
+  return { ...status, members, toleratedLosses: null, ...changes };
 }
 
 const healthy = statusOf([true, true, true], { toleratedLosses: 1 });

@@ -27,7 +27,7 @@ async function twoLoggers(t: TestContext) {
   const [leader, follower] = [await startApi(t), await startApi(t)];
   double.pods.push({ name: 'demo-0', ip: '10.0.0.10', port: follower.port });
   double.pods.push({ name: 'demo-1', ip: '10.0.0.11', port: leader.port });
-  follower.service.follow({ id: 'demo-1', api: 'http://10.0.0.11:8080' });
+  follower.logger.follow({ id: 'demo-1', api: 'http://10.0.0.11:8080' });
   return { double, leader, follower };
 }
 
@@ -66,7 +66,7 @@ test('a redirect to the address of a pod opens a port-forward to it', async (t) 
   assert.equal(offset, 0);
   // A busy machine may need more attempts than the redirect and the next one.
   assert.ok(attempts >= 2, String(attempts));
-  assert.equal(leader.service.values.length, 2);
+  assert.equal(leader.logger.partition.offsets.end, 2);
   assert.deepEqual(double.forwards.slice(0, 2), ['demo-0', 'demo-1']);
   const { records } = await producer.client.read({ linearizable: true });
   assert.equal(records[1]?.value?.length, 10_000);
@@ -82,10 +82,10 @@ test('a recreated pod is found at its new address', async (t) => {
   await producer.send('one');
   // Another pod now has the leader's former address.
   [double.pods[0]!.ip, double.pods[1]!.ip] = ['10.0.0.11', '10.0.0.99'];
-  follower.service.follow({ id: 'demo-1', api: 'http://10.0.0.99:8080' });
+  follower.logger.follow({ id: 'demo-1', api: 'http://10.0.0.99:8080' });
   double.cutAll();
   await producer.send('two');
-  assert.deepEqual(leader.service.values, ['one', 'two']);
+  assert.deepEqual(await leader.logger.values(), ['one', 'two']);
 });
 
 test('a following reader continues after its port-forwards break', async (t) => {
@@ -99,10 +99,10 @@ test('a following reader continues after its port-forwards break', async (t) => 
   const following = (async () => {
     for await (const { value } of client.follow({ signal: ending.signal })) seen.push(value);
   })();
-  leader.service.fill('one');
+  leader.logger.fill('one');
   await until('the first is read', () => seen.length === 1);
   double.cutAll();
-  leader.service.fill('two');
+  leader.logger.fill('two');
   await until('the second is read', () => seen.length === 2);
   ending.abort();
   await following;
@@ -193,7 +193,7 @@ test('dlog --kube reads records with a kubeconfig', async (t) => {
   const environment = { KUBECONFIG: await kubeConfigFile(t, double) };
   const produced = await runCli(['produce', 'one', 'two', '--kube', '-n', NAMESPACE], { environment });
   assert.equal(produced.code, 0, produced.errors);
-  assert.deepEqual(leader.service.values, ['one', 'two']);
+  assert.deepEqual(await leader.logger.values(), ['one', 'two']);
   const status = await runCli(['status', '--kube', '--json'], { environment });
   assert.equal(JSON.parse(status.output).id, 'logger-0', status.errors);
 });

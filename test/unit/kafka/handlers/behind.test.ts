@@ -78,7 +78,7 @@ test('a logger that is far behind closes the connection instead of listing too f
 
 test('a follower that is far behind sends consumers back to the leader', async (t) => {
   const { connect, kafka } = await servedLog(t);
-  kafka.stopLeading();
+  kafka.follow(null);
   kafka.catchUp = 'far-behind';
   const answer = (await connect()).ask('Fetch', 12, fetching(TOPIC.name, 0, 'rack') as never);
   assert.equal(await errorOf(answer), 'NOT_LEADER_OR_FOLLOWER');

@@ -6,8 +6,9 @@ import { ProducerTable } from '../../../../src/log/tables/producers.ts';
 import { encodeSnapshot } from '../../../../src/log/tables/snapshot.ts';
 import { batchOf } from '../../../support/kafka-batches.ts';
 import type { KafkaClient } from '../../../support/kafka-client.ts';
-import { type KafkaLog, producing, servedLog } from '../../../support/kafka-log.ts';
+import { producing, servedLog } from '../../../support/kafka-log.ts';
 import { PEERS, TOPIC } from '../../../support/kafka-server.ts';
+import type { TestLogger } from '../../../support/test-logger.ts';
 import { until } from '../../../support/until.ts';
 
 interface Asked {
@@ -47,7 +48,7 @@ function parsed(response: Awaited<ReturnType<typeof KafkaClient.prototype.ask<'F
 }
 
 /** Stores each value as a separate batch. */
-async function fill({ service }: KafkaLog, ...values: string[]): Promise<void> {
+async function fill({ service }: TestLogger, ...values: string[]): Promise<void> {
   for (const value of values)
     await service.topics.default
       .partition(0)
@@ -182,7 +183,7 @@ describe('Fetch', () => {
   test('a follower names the leader, and serves clients that name a rack', async (t) => {
     const { connect, kafka } = await servedLog(t, { leader: () => ({ id: 'logger-1', epoch: 1 }) });
     await fill(kafka, 'a');
-    kafka.stopLeading();
+    kafka.follow(null);
     const client = await connect();
     assert.partialDeepStrictEqual(await answerTo(client), {
       error: 'NOT_LEADER_OR_FOLLOWER',

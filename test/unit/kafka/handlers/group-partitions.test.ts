@@ -3,20 +3,19 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { GroupRefusal } from '../../../../src/groups/index.ts';
 import { errorNameOf } from '../../../../src/kafka/errors.ts';
-import { FORMAT, levelOfCommands } from '../../../../src/log/index.ts';
+import { FORMAT } from '../../../../src/log/index.ts';
 import { KafkaClient } from '../../../support/kafka-client.ts';
-import { kafkaServer, type TestServerOptions, TOPIC } from '../../../support/kafka-server.ts';
-import { MemoryService } from '../../../support/memory-service.ts';
+import { kafkaServer, type TestServerOptions } from '../../../support/kafka-server.ts';
+import { loneLogger } from '../../../support/test-logger.ts';
 import { until } from '../../../support/until.ts';
 
 const groupId = 'group';
-const { name } = new MemoryService();
-const topicId = TOPIC.id;
+const name = 'orders';
 
 async function start(t: TestContext, partitions = 3, options: TestServerOptions = {}) {
-  const service = Object.defineProperty(new MemoryService(), 'topicId', { value: topicId });
-  while (service.partitions.length < partitions) service.partitions.push(new MemoryService());
-  service.coordinated.topics = [{ id: topicId, name, partitions }];
+  const logger = await loneLogger(t);
+  const { service } = logger;
+  const { id: topicId } = await service.topics.create(name, { partitions });
   const { port } = await kafkaServer(t, { service, ...options });
   const client = await KafkaClient.connect(port);
   const commit = (indexes: number[], committedMetadata = '') =>
@@ -45,7 +44,7 @@ async function start(t: TestContext, partitions = 3, options: TestServerOptions 
       ({ errorCode }) => errorNameOf(errorCode),
     );
   };
-  return { client, port, commit, fetch, remove, groups: service.coordinated };
+  return { client, port, commit, fetch, remove, logger, topicId };
 }
 
 const refusing = (code: GroupRefusal['code']) => ({
@@ -76,14 +75,16 @@ test('a group has no offset in a missing topic or partition, which is no error',
 });
 
 test('in a topic with one partition, groups need no higher format level', async (t) => {
-  const { commit, remove, groups } = await start(t, 1);
+  const { commit, remove, logger } = await start(t, 1);
+  const { log } = logger;
+  const before = log.end;
   await commit([0]);
   await remove(name, 0);
-  assert.deepEqual([groups.commands.length, levelOfCommands(groups.commands)], [2, FORMAT.topics]);
+  assert.deepEqual([log.end - before, log.tables.atEnd.format], [2, FORMAT.topics]);
 });
 
 test('a member with the protocol of KIP-848 gets all partitions, and is described with them', async (t) => {
-  const { client } = await start(t);
+  const { client, topicId } = await start(t);
   const { assignment } = await client.ask('ConsumerGroupHeartbeat', 1, {
     ...{ groupId, memberId: 'member', memberEpoch: 0, rebalanceTimeoutMs: 1000 },
     ...{ subscribedTopicNames: [name], topicPartitions: [] },

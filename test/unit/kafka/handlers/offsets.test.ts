@@ -3,12 +3,13 @@ import { describe, test } from 'node:test';
 import { errorNameOf } from '../../../../src/kafka/errors.ts';
 import { batchOf } from '../../../support/kafka-batches.ts';
 import type { KafkaClient } from '../../../support/kafka-client.ts';
-import { type KafkaLog, servedLog } from '../../../support/kafka-log.ts';
+import { servedLog } from '../../../support/kafka-log.ts';
 import { TOPIC } from '../../../support/kafka-server.ts';
+import type { TestLogger } from '../../../support/test-logger.ts';
 import { until } from '../../../support/until.ts';
 
 /** Stores a batch of two records at each of these times. */
-async function fill(kafka: KafkaLog, ...timesMs: number[]): Promise<void> {
+async function fill(kafka: TestLogger, ...timesMs: number[]): Promise<void> {
   for (const timeMs of timesMs) {
     kafka.nowMs = timeMs;
     await kafka.service.topics.default
@@ -74,7 +75,7 @@ describe('ListOffsets', () => {
 
   test('only the leader answers', async (t) => {
     const { connect, kafka } = await servedLog(t);
-    kafka.stopLeading();
+    kafka.follow(null);
     assert.equal(await listed(await connect(), -1), 'NOT_LEADER_OR_FOLLOWER');
   });
 });

@@ -6,8 +6,9 @@ import { LoggerError } from '../../../../src/errors.ts';
 import { errorNameOf, KAFKA_ERRORS } from '../../../../src/kafka/errors.ts';
 import { batchOf, gzipped, withAttributes } from '../../../support/kafka-batches.ts';
 import type { KafkaClient } from '../../../support/kafka-client.ts';
-import { type KafkaLog, producing, servedLog } from '../../../support/kafka-log.ts';
+import { producing, servedLog } from '../../../support/kafka-log.ts';
 import { TOPIC } from '../../../support/kafka-server.ts';
+import type { TestLogger } from '../../../support/test-logger.ts';
 import { until } from '../../../support/until.ts';
 
 const PRODUCER = { id: 7n, epoch: 0, sequence: 0 };
@@ -20,7 +21,7 @@ async function answerTo(client: KafkaClient, ...args: Parameters<typeof producin
 }
 
 /** The first characters of each value. */
-async function valuesOf({ log }: KafkaLog): Promise<(string | null)[]> {
+async function valuesOf({ log }: TestLogger): Promise<(string | null)[]> {
   const stored = await log.read(0, { maxBytes: 2 ** 20, below: log.end });
   return Array.from(
     recordsOf(await plainBatches(stored, 2 ** 20)),
@@ -232,7 +233,7 @@ describe('Produce', () => {
   test('its second batch does not overtake a first one that was refused', async (t) => {
     const { connect, kafka } = await servedLog(t);
     const client = await connect();
-    kafka.stopLeading();
+    kafka.follow(null);
     assert.equal((await answerTo(client, at(5))).error, 'NOT_LEADER_OR_FOLLOWER');
     await kafka.leadAgain();
     for (const sequence of [6, 7])
@@ -260,7 +261,7 @@ describe('Produce', () => {
   test('a batch that went to another leader since delays the producer by one attempt', async (t) => {
     const { connect, kafka } = await servedLog(t);
     const client = await connect();
-    kafka.stopLeading();
+    kafka.follow(null);
     await answerTo(client, at(5));
     await kafka.leadAgain();
     assert.equal((await answerTo(client, at(100))).error, 'NOT_ENOUGH_REPLICAS');
@@ -269,7 +270,7 @@ describe('Produce', () => {
 
   test('a logger that does not lead says who does', async (t) => {
     const { connect, kafka } = await servedLog(t, { leader: () => ({ id: 'logger-1', epoch: 2 }) });
-    kafka.stopLeading();
+    kafka.follow(null);
     assert.partialDeepStrictEqual(await answerTo(await connect(), batchOf(['a'])), {
       error: 'NOT_LEADER_OR_FOLLOWER',
       currentLeader: { leaderId: 1, leaderEpoch: 2 },
@@ -284,7 +285,7 @@ describe('Produce', () => {
     kafka.commits = false;
     const answer = answerTo(client, batchOf(['b']));
     await until('it is stored', () => kafka.log.end === 2);
-    kafka.stopLeading();
+    kafka.follow(null);
     assert.equal((await answer).error, 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
     assert.deepEqual(appends, ['ok', 'outcome-unknown']);
   });

@@ -86,7 +86,7 @@ describe('CreateTopics', () => {
 
   test('sends clients from a follower to the controller', async (t) => {
     const { connect, kafka } = await servedLog(t);
-    kafka.stopLeading();
+    kafka.follow(null);
     assert.equal(await createTopic(await connect(), 'late'), 'NOT_CONTROLLER');
   });
 });

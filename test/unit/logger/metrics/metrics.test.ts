@@ -1,17 +1,17 @@
 // The metrics as Prometheus scrapes them.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { createInstruments } from '../../../../src/lib/metrics.ts';
 import { createGauges, type GaugedParts } from '../../../../src/logger/metrics/gauges.ts';
 import { apiMetrics, createMetrics, wireMetrics } from '../../../../src/logger/metrics/metrics.ts';
-import { MemoryService } from '../../../support/memory-service.ts';
+import { loneLogger } from '../../../support/test-logger.ts';
 
 const member = (id: string) => ({ id, uid: `${id}-uid`, peer: `${id}:9090` });
 const [a, b, c] = [member('a'), member('b'), member('c')] as const;
 const NOW_MS = 10_000;
 
 /** Logger a leads. Follower b is connected and one record behind, and c has never answered. */
-function leaderParts() {
+async function leaderParts(t: TestContext) {
   const leading = {
     phase: 'serving',
     members: [a, b, c],
@@ -21,12 +21,12 @@ function leaderParts() {
   };
   const label = { enabled: true, inSync: true, wanted: 'leader', observed: 'leader', error: null } as const;
   const space = { freeBytes: 5, sizeBytes: 10 };
-  const service = new MemoryService();
-  service.fill(...Array.from({ length: 200 }, () => 'record'));
+  const logger = await loneLogger(t);
+  logger.fill(...Array.from({ length: 200 }, () => 'record'));
   // Those that lag most come last.
   for (let lag = 0; lag < 200; lag += 1) {
     const offsets = [{ topic: 'test', offset: 200 - lag, leaderEpoch: -1, metadata: '' }];
-    service.coordinated.table.apply({ commitOffsets: { group: `group-${lag}`, offsets } }, 0);
+    await logger.command({ commitOffsets: { group: `group-${lag}`, offsets } });
   }
   const parts = {
     log: {
@@ -66,15 +66,15 @@ function leaderParts() {
     label: { state: (): ReturnType<GaugedParts['label']['state']> => label },
     election: { reachable: () => ({ reachable: true, error: null }), registerReadable: true },
     api: { connections: 4 },
-    groups: service.groups,
+    groups: logger.service.groups,
     disk: async () => space,
     nowMs: () => NOW_MS,
   };
-  return { parts, space, service };
+  return { parts, space, logger };
 }
 
-function scraped() {
-  const { parts, space, service } = leaderParts();
+async function scraped(t: TestContext) {
+  const { parts, space, logger } = await leaderParts(t);
   const instruments = createInstruments({ version: '1', node: 'v24' });
   createGauges(instruments, parts as unknown as GaugedParts);
   const metrics = createMetrics(instruments);
@@ -87,11 +87,11 @@ function scraped() {
       }),
     );
   };
-  return { parts, space, service, metrics, scrape };
+  return { parts, space, logger, metrics, scrape };
 }
 
-test('a leader shows its own state and that of each follower', async () => {
-  const { scrape } = scraped();
+test('a leader shows its own state and that of each follower', async (t) => {
+  const { scrape } = await scraped(t);
   const shown = await scrape();
   for (const [name, value] of Object.entries({
     is_leader: 1,
@@ -123,10 +123,10 @@ test('a leader shows its own state and that of each follower', async () => {
   );
 });
 
-test('values that are unknown or no longer apply are left out of the next scrape', async () => {
-  const { parts, space, service, scrape } = scraped();
+test('values that are unknown or no longer apply are left out of the next scrape', async (t) => {
+  const { parts, space, logger, scrape } = await scraped(t);
   await scrape();
-  service.follow(null);
+  logger.follow(null);
   parts.replicated.role = { kind: 'follower', epoch: 3, leader: null };
   parts.replicated.time.clockAheadMs = null;
   parts.kubernetes.reachable = null;
@@ -154,8 +154,8 @@ test('values that are unknown or no longer apply are left out of the next scrape
   );
 });
 
-test('counters with known labels start at zero, so that Prometheus sees the first increase', async () => {
-  const { scrape, metrics } = scraped();
+test('counters with known labels start at zero, so that Prometheus sees the first increase', async (t) => {
+  const { scrape, metrics } = await scraped(t);
   const before = await scrape();
   for (const name of ['leadership_lost_total{reason="stuck"}', 'append_requests_total{code="ok"}'])
     assert.equal(before.get(name), 0, name);
@@ -163,8 +163,8 @@ test('counters with known labels start at zero, so that Prometheus sees the firs
   assert.equal((await scrape()).get('leadership_lost_total{reason="stuck"}'), 1);
 });
 
-test('tallies of requests and frames appear at each scrape by label', async () => {
-  const { scrape, metrics } = scraped();
+test('tallies of requests and frames appear at each scrape by label', async (t) => {
+  const { scrape, metrics } = await scraped(t);
   const api = apiMetrics(metrics);
   const wire = wireMetrics(metrics);
   const route = '/api/v1/producers/:id';

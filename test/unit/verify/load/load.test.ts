@@ -72,11 +72,11 @@ async function ended(loading: Loading): Promise<SummaryLine> {
   return summary;
 }
 
-const follow = ({ service }: RunningApi): void => service.follow(null);
+const follow = ({ logger }: RunningApi): void => logger.follow(null);
 
 test('older records are not part of a recording; its first line has the start, its last one the totals', async (t) => {
   const api = await startApi(t);
-  api.service.fill('before', 'before');
+  api.logger.fill('before', 'before');
   const loading = start(t, api.url, { callTimeoutMs: 10_000 }); // every call succeeds, however slow the machine is
   await acknowledged(loading, 30);
   const summary = await ended(loading);
@@ -90,8 +90,8 @@ test('older records are not part of a recording; its first line has the start, i
   );
   assert.equal(summary.appends.ok, appends(loading).length);
   assert.equal(
-    api.service.values.filter((value) => value.startsWith('t/')).length,
-    api.service.values.length - 2,
+    (await api.logger.values()).filter((value) => value.startsWith('t/')).length,
+    api.logger.partition.offsets.end - 2,
   );
 });
 
@@ -101,8 +101,8 @@ test('the workload can use a topic', async (t) => {
   const loading = start(t, api.url, { topic: 'orders', callTimeoutMs: 10_000 });
   await acknowledged(loading, 30);
   await ended(loading);
-  assert.equal(api.service.values.length, 0);
-  assert.ok(api.service.topics.named('orders').values.length >= 30);
+  assert.equal(api.logger.partition.offsets.end, 0);
+  assert.ok(api.service.topics.named('orders').partition(0).offsets.end >= 30);
 });
 
 test('values are announced, and some appends have several records', async (t) => {
@@ -118,6 +118,8 @@ test('values are announced, and some appends have several records', async (t) =>
 
 test('without a leader, calls are refused before their deadline, and continue when there is one', async (t) => {
   const api = await startApi(t);
+  // The wait for a takeover is longer than the deadline of the calls.
+  t.mock.method(api.service.cluster, 'leaderKnown', async () => {});
   const loading = start(t, api.url);
   await acknowledged(loading, 10);
   const away = performance.now();
@@ -127,7 +129,7 @@ test('without a leader, calls are refused before their deadline, and continue wh
     return new Set(refused.map(({ process }) => process)).size === 2;
   });
   const gapMs = performance.now() - away;
-  api.service.lead();
+  await api.logger.leadAgain();
   await acknowledged(loading, appends(loading).length + 20);
   const { gaps } = await ended(loading);
   for (const { ms, process } of gaps)
@@ -138,12 +140,12 @@ test('without commits, outcomes are unknown, and records stored later are in the
   const api = await startApi(t);
   const loading = start(t, api.url);
   await acknowledged(loading, 10);
-  api.service.commitsAtOnce = false;
+  api.logger.commits = false;
   await until('both roles have an unknown outcome', () => {
     const unknown = appends(loading).filter(({ outcome }) => outcome === 'unknown');
     return new Set(unknown.map(({ process }) => process)).size === 2;
   });
-  api.service.commitsAtOnce = true;
+  api.logger.commits = true;
   await acknowledged(loading, appends(loading).filter(({ outcome }) => outcome === 'ok').length + 20);
   await ended(loading);
   const report = await verifyText(loading.text());
@@ -154,7 +156,7 @@ test('a producer that the log no longer knows resumes', async (t) => {
   const api = await startApi(t);
   const loading = start(t, api.url, { appenders: 0 });
   await acknowledged(loading, 5);
-  api.service.refusal = new LoggerError('unknown-producer');
+  api.logger.refusal = new LoggerError('unknown-producer');
   await until('it was told', () => appends(loading).some(({ code }) => code === 'unknown-producer'));
   await acknowledged(loading, appends(loading).length + 10);
   await ended(loading);
@@ -165,7 +167,7 @@ test('after old records were deleted, reads continue at the new start, and the h
   const loading = start(t, api.url);
   await acknowledged(loading, 30);
   loading.ending.abort();
-  api.service.retainFrom(10);
+  await api.logger.partition.deleteBelow(10);
   await loading.done;
   assert.ok(reads(loading).some(({ code, first }) => code === 'offset-gone' && first === 10));
   const { verdict } = await verifyText(loading.text());
