@@ -213,7 +213,8 @@ describe('an upgrade of a running release', () => {
       for (const name of [NAME, `${NAME}-consul`]) {
         running = manifests(await runHelm(['template', RELEASE, chart, '--no-hooks']));
         runPods(name, '-++');
-        await assert.rejects(upgraded(), new RegExp(`not ready: ${name}-0\\.`));
+        // Consul's pods restart only if something in them changes.
+        await assert.rejects(upgraded('consul.image.tag=1.22.99'), new RegExp(`not ready: ${name}-0\\.`));
       }
   });
 

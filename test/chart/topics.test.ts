@@ -32,9 +32,12 @@ test('a logger accepts the declared topics as the chart writes them', async () =
   });
 });
 
+/** For settings that are empty by default. */
+const EXAMPLES = { 'search.pattern': '^(?<level>[A-Z]+) ', 'search.timezone': 'Europe/Berlin' };
+
 test('the chart takes every setting that has an effect', async () => {
   const effective = [...SETTINGS].filter(([, { hasEffect }]) => hasEffect);
-  const texts = Object.fromEntries(effective.map(([name, kind]) => [name, kind.default]));
+  const texts = Object.fromEntries(effective.map(([name, kind]) => [name, kind.default || EXAMPLES[name]]));
   await rendered([
     { name: 'texts', settings: texts },
     { name: 'number', settings: { 'min.cleanable.dirty.ratio': 0.1 } },

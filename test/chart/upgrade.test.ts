@@ -58,7 +58,7 @@ for (const [name, earlier] of await earlierCharts())
       );
       const pod = (objects: readonly Manifest[] = []) =>
         spec<Workload>(objects, 'StatefulSet', 'demo-distributed-logger-consul').template;
-      Object.assign(onlyContainer(pod(after)), { command: ['consul', 'agent'] });
+      Object.assign(onlyContainer(pod(after)), { command: onlyContainer(pod(before)).command });
       assert.deepEqual(pod(after), pod(before));
     });
   });

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { BOUNDS } from '../../../src/api/bounds.ts';
 import { problemAnswer } from '../../../src/api/problems.ts';
 import { ERRORS, type ErrorCode, LoggerError } from '../../../src/errors.ts';
 
@@ -25,13 +24,6 @@ test('errors.md has the values of src/errors.ts', () => {
       outcome,
     ]),
   );
-});
-
-test('the fixed limits on api.md have the values of the code', () => {
-  const limits: Readonly<Record<string, number>> = BOUNDS;
-  const rows = rowsOn('api.md').filter(([, value]) => /^\d+$/.test(value ?? ''));
-  assert.ok(rows.length > 5);
-  for (const [name = '', value] of rows) assert.equal(Number(value), limits[name.slice(1, -1)], name);
 });
 
 /**

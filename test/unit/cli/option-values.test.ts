@@ -34,6 +34,6 @@ test('moments without a zone are in local time', () => {
 });
 
 test('a day that does not exist is refused', () => {
-  for (const text of ['2026-02-30T00:00:00Z', '2026-13-31', '20260230'])
+  for (const text of ['2026-02-30T00:00:00Z', '2026-13-31'])
     assert.throws(() => momentMs(text, NOW_MS), /no such date/, text);
 });

@@ -65,7 +65,8 @@ const LIMITS = {
 
 test('every limit on the page has the value of the code, and no other name is on it', () => {
   const known: Readonly<Record<string, number>> = { ...LIMITS, ...DEFAULT_TIMINGS, ...BOUNDS };
-  for (const name of Object.keys(LIMITS)) assert.ok(rows.has(name), `${name} is on the page`);
+  for (const name of [...Object.keys(LIMITS), 'maxConnections', 'requestTimeoutMs'])
+    assert.ok(rows.has(name), `${name} is on the page`);
   for (const [name, [value, unit]] of rows)
     assert.equal(value, Number((known[name] / unit).toFixed(1)), name);
 });
