@@ -49,12 +49,7 @@ class WatchedTopic {
   pending = 0;
 
   constructor(topic: PartitionLog) {
-    const append = topic.append.bind(topic);
     const appendBatch = topic.appendBatch.bind(topic);
-    topic.append = (records, stamp) => {
-      const values = records.map(({ value }) => value && Buffer.from(value));
-      return this.#noted(append(records, stamp), values);
-    };
     topic.appendBatch = (batch) => {
       const values = [...recordsOf([offsetZero(batch.bytes)])].map(
         ({ value }) => value && Buffer.from(value),
