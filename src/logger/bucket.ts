@@ -33,6 +33,7 @@ export async function connectBucket(
   instruments: Instruments,
   stack: AsyncDisposableStack,
 ): Promise<Connected | null> {
+  const meter = bucketMeter(instruments);
   const { config } = context;
   const from = await restoreSource(context);
   if (config.bucketUrl === BUCKET_OFF || (config.bucketUrl === '' && from === '')) return null;
@@ -43,7 +44,7 @@ export async function connectBucket(
   const reached = {
     code,
     url,
-    stores: code.s3Stores(ending.signal, bucketMeter(instruments)),
+    stores: code.s3Stores(ending.signal, meter),
     ending: ending.signal,
   };
   return { ...reached, seed: followBackup(from, reached, context) };

@@ -16,6 +16,9 @@ const EXCUSED: readonly RegExp[] = [
   /query offset=(earliest|latest)$/,
 ];
 
+/** A default that has grown: it keeps more backups, and deletes nothing sooner. In docs/how-to/upgrade.md. */
+const LONGER_HISTORY = 'loggerSettings DLOG_BUCKET_HISTORY_MS is "3600000" by default';
+
 /** Asserts that today's lines include the release's. `known` is a line that shows that the release was really examined. */
 export function assertKept(
   name: ReleaseName,
@@ -26,7 +29,7 @@ export function assertKept(
   assert.ok(released.includes(known), `${name} has no "${known}" among ${released.join('\n')}`);
   const kept = new Set(today);
   const isExcused = (line: string): boolean =>
-    name === 'f669eaa' && EXCUSED.some((pattern) => pattern.test(line));
+    line === LONGER_HISTORY || (name === 'f669eaa' && EXCUSED.some((pattern) => pattern.test(line)));
   assert.deepEqual(
     [...new Set(released)].filter((line) => !kept.has(line) && !isExcused(line)),
     [],
