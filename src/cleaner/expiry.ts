@@ -52,7 +52,7 @@ export class Expiry {
     const partitions = partitionsOf(this.#parts);
     const hasBucket = log.tables.committed.bucket !== null;
     // Nothing may be committed between the look at the segments and this one.
-    const rules = partitions.map(
+    const decisions = partitions.map(
       ({ place, settings }) =>
         limitsOf(settings, retention, hasBucket) ?? this.#startByLog(place, segments, below, oldMs),
     );
@@ -63,9 +63,11 @@ export class Expiry {
       return 0;
     };
     for (const [at, { place, asOf }] of partitions.entries()) {
-      const rule = rules[at] as Limits | TopicOffset;
+      const decision = decisions[at] as Limits | TopicOffset;
       const start =
-        typeof rule === 'number' ? rule : await this.#startWithin(place, rule, nowMs).catch(failed);
+        typeof decision === 'number'
+          ? decision
+          : await this.#startWithin(place, decision, nowMs).catch(failed);
       const offset = Math.max(start, log.partition(place).first);
       if (this.#isWorthCommand(place, offset, segments))
         commands.push({ startAt: { ...place, asOf, offset } });
