@@ -243,7 +243,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     file: 'src/log/tables/topic-table.ts',
     find: ' && !this.named(name)',
     replace: '',
-    killedBy: { schedule: 'topicCreatedTwice' },
+    killedBy: { tests: ['test/unit/log/tables/default-name.test.ts'] },
   },
   'a topic inherits the producers of a deleted one with its number': {
     file: 'src/log/tables/producers.ts',

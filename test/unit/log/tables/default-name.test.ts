@@ -66,3 +66,11 @@ test('a snapshot has the name', async () => {
   await log.reset(leader.end, leader.epochs, await leader.snapshotAt(leader.end));
   assert.equal(log.tables.committed.defaultName, 'new');
 });
+
+test('a topic is not created with the name of another one', async () => {
+  const log = await logWith(create('a'), { create: { name: 'a', number: 2, id: 'second' } });
+  assert.deepEqual(
+    log.tables.atEnd.list().map(({ id }) => id),
+    ['a'],
+  );
+});
