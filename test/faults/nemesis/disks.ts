@@ -129,6 +129,8 @@ function fill(pod: string, disk: OwnDisk): Strike {
   return strike({
     target: pod,
     make: async () => {
+      // A leader that sees its room shrink may hand over before the disk is full.
+      const beganMs = historyNow();
       // dd fails when the disk is full, which is the goal.
       await run('dd', ['if=/dev/zero', `of=${filler}`, 'bs=64K']).catch(() => undefined);
       await run('dd', ['if=/dev/zero', `of=${filler}`, 'bs=1', 'oflag=append', 'conv=notrunc']).catch(
@@ -137,7 +139,7 @@ function fill(pod: string, disk: OwnDisk): Strike {
       await run('sync', ['--file-system', filler]);
       const { bavail, bsize } = await statfs(disk.folder);
       assert.ok(bavail * bsize < ROOM_LEFT_BYTES, `${bavail * bsize} bytes are free`);
-      return historyNow();
+      return beganMs;
     },
     holdMs: FULL_MS,
     heal: () => rm(filler, { force: true }),
