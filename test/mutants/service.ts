@@ -147,7 +147,11 @@ const TOO_EARLY: Faults = {
     '!this.#isIn(this.#parts.log.tables.committed)',
     '!this.#isIn(this.#parts.log.tables)',
   ],
-  'a topic is read up to the end of the log': [ACCESS, 'below: replicated.commit', 'below: log.end'],
+  'a topic is read up to the end of the log': [
+    ACCESS,
+    'below: replicated.commit',
+    'below: this.#parts.log.end',
+  ],
   'a time is found among uncommitted records': [
     ACCESS,
     'Math.min(await find(), this.offsets.commit)',
