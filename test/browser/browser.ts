@@ -82,8 +82,10 @@ export async function assertAccessible(page: Page): Promise<void> {
   );
 }
 
-/** The ids of the areas that scroll sideways. */
-export const overflowing = (page: Page): Promise<string[]> =>
-  page
+/** The ids of the areas that scroll sideways, once the page has had a frame to follow a resize. */
+export async function overflowing(page: Page): Promise<string[]> {
+  await page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))');
+  return page
     .locator('html, main, .scroll')
     .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.id));
+}

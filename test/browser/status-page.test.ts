@@ -321,6 +321,11 @@ describe('the status page', () => {
       await page.setViewportSize({ width, height: 900 });
       assert.deepEqual(await overflowing(page), [], `at ${width} px`);
     }
+    // Until the next frame, a chart is as wide as it was before a resize.
+    await page.locator('figure:last-child .uplot').waitFor({ state: 'attached' });
+    const spills = `document.querySelector('figure:last-child .uplot').style.width = '900px';
+      document.querySelector('main').scrollWidth > document.querySelector('main').clientWidth`;
+    assert.equal(await page.evaluate(spills), false);
     // A request that is on its way when the loggers end would reject in the handler.
     await page.unrouteAll({ behavior: 'wait' });
     assert.deepEqual(errors, []);
