@@ -10,7 +10,7 @@ import { hashWords } from '../words.ts';
 import { FilterWriter, filterOf } from './filter.ts';
 
 /** Names the directory. It must rise with any change of this encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 4;
+export const INDEX_VERSION = 5;
 
 export interface Extent {
   /** The offsets [from, to). */

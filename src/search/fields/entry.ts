@@ -7,6 +7,7 @@ import type { Hashes } from '../words.ts';
 import { withoutColours } from './colours.ts';
 import { formatOf, type Match, type Prefix, prefixOf } from './formats.ts';
 import { addJsonFields, type Fields } from './json.ts';
+import { PUSHED_LABEL, PUSHED_METADATA, SHIPPED_LABELS } from './labels.ts';
 import { addLogfmtFields, beginsWithPair } from './logfmt.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK, type Roles, rolesOf, SERVICE_CHARS_MAX } from './roles.ts';
@@ -19,6 +20,10 @@ export interface Entry extends Fields {
   service: string | null;
   message: string;
   timeMs: number;
+  /** The time of an entry that was pushed through Loki's API, in nanoseconds. */
+  nanos: string | null;
+  /** The record's value as it was written. Empty in a skimmed entry. */
+  text: string;
   /** The field that was recognized as the time, or -1. Words are not searched in it: it differs in each line, and would double the index. */
   timeField: number;
   /** The layers that are in no field as they were written, such as logfmt. The index has all their words. */
@@ -53,6 +58,8 @@ const contextOf = (recordMs: number, reading: Reading): Context => ({
     service: null,
     message: '',
     timeMs: recordMs,
+    nanos: null,
+    text: '',
     timeField: -1,
     textLines: [],
     jsonLines: [],
@@ -86,6 +93,7 @@ export function skimmedEntryOf(
 /** `recordMs` is the time of the record, for lines without one. */
 export function entryOf(line: string, recordMs: number, reading = USUAL_READING): Entry {
   const context = contextOf(recordMs, reading);
+  context.entry.text = line;
   const plain = withoutColours(line);
   if (addLayer(plain, context) === 'text') addMessage(plain, context.entry);
   return context.entry;
@@ -232,12 +240,15 @@ function unwrap({ messageField: field, level, isTransport }: Roles, context: Con
   }
 }
 
-/** The names that a field of a query stands for. OTLP's attributes and the members of its body need no prefix. */
+/** The names that a field of a query stands for. Labels, OTLP's attributes and the members of its body need no prefix. */
 export const namesFor = (field: string): readonly string[] => [
   field,
   `attributes.${field}`,
   `resource.attributes.${field}`,
   `body.${field}`,
+  PUSHED_LABEL + field,
+  PUSHED_METADATA + field,
+  ...(SHIPPED_LABELS.get(field) ?? []),
 ];
 
 const messageOf = ({ message, values }: Entry): string[] => (values.includes(message) ? [message] : []);

@@ -51,7 +51,8 @@ export function queryOf(text: string): WholeQuery {
   }
 }
 
-function compileAll(syntax: Syntax, text: string): WholeQuery {
+/** Throws LoggerError: invalid-query. */
+export function compileAll(syntax: Syntax, text: string): WholeQuery {
   const spent = { instructions: 0 };
   const { matches, outlook } = compile(syntax, spent);
   const cost = spent.instructions + text.length / TEXT_CHARS_PER_STEP;
@@ -79,6 +80,11 @@ function compile(syntax: Syntax, spent: { instructions: number }): Query {
           return typeof outlook === 'boolean' ? !outlook : MAYBE;
         },
       };
+    }
+    case 'check': {
+      const like = compile(syntax.like, { instructions: 0 });
+      spent.instructions += syntax.cost;
+      return { matches: syntax.matches, outlook: (kind, words) => allOf([like.outlook(kind, words), MAYBE]) };
     }
     default: {
       const value = valueTestOf(syntax);

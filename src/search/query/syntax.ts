@@ -2,6 +2,7 @@
 // AND closer than OR; terms side by side mean AND. As in Lucene, `-a` or `+a` beside other terms holds for its whole group.
 import { createToken, EmbeddedActionsParser, EOF, type IToken, Lexer, type TokenType } from 'chevrotain';
 import { LoggerError } from '../../errors.ts';
+import type { Entry } from '../fields/entry.ts';
 import { levelOf } from '../fields/levels.ts';
 
 export interface Bound {
@@ -21,12 +22,26 @@ export type Term = { readonly field: string | null; readonly position: number } 
   | { readonly kind: 'wildcard'; readonly parts: readonly string[]; readonly isWhole: boolean }
   | { readonly kind: 'expression'; readonly source: string }
   | { readonly kind: 'range'; readonly low: Bound | null; readonly high: Bound | null }
+  /** From another language. Each value that passes also matches `like`, whose words and needles it borrows. */
+  | {
+      readonly kind: 'test';
+      readonly test: (value: string) => boolean;
+      readonly like: Term | null;
+      readonly cost: number;
+    }
 );
 
 export type Syntax =
   | Term
   | { readonly kind: 'and' | 'or'; readonly operands: readonly Syntax[] }
-  | { readonly kind: 'not'; readonly operand: Syntax };
+  | { readonly kind: 'not'; readonly operand: Syntax }
+  /** From another language. Only the record tells, but each one that matches also matches `like`, so the index rules out the others. */
+  | {
+      readonly kind: 'check';
+      readonly matches: (entry: Entry) => boolean;
+      readonly like: Syntax;
+      readonly cost: number;
+    };
 
 export const QUERY_MAX = { chars: 4096, depth: 16, terms: 128 } as const;
 

@@ -45,6 +45,14 @@ export function valueTestOf(term: Term): ValueTest {
       return wildcardTest(term.parts.map(fold), isName || term.isWhole, term.position);
     case 'expression':
       return expressionTest(term.source, isName, term.position);
+    case 'test':
+      return {
+        words: [],
+        needles: MAYBE,
+        ...(term.like && valueTestOf(term.like)),
+        test: term.test,
+        cost: term.cost,
+      };
     case 'range':
       return { test: rangeTest(term), words: [], needles: MAYBE, cost: 0 };
   }

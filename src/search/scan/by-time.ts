@@ -4,6 +4,7 @@
 // It keeps only the first few matches. When those are sent and others were dropped, it starts a new pass after the last one.
 import { binarySearch } from '../../lib/binary-search.ts';
 import type { Extent } from '../blocks/block.ts';
+import type { Entry } from '../fields/entry.ts';
 import {
   AHEAD_MS_MAX,
   type GoalOf,
@@ -14,6 +15,7 @@ import {
   type Work,
 } from '../types.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
+import type { Records } from './records.ts';
 import { type Sink, Walk, type WalkParts } from './walk.ts';
 
 /** The unread offsets [from, to) of a partition: a file of the index, one of its blocks, or a gap without index. */
@@ -72,6 +74,11 @@ export class TimeSearch implements Work {
     const left = this.#pieces.reduce((sum, { from, to }) => sum + to - from, this.#kept.length);
     const byTime = { after: this.#after, left: left + (this.#dropped === null ? 0 : 1) };
     return { hits, byTime, isDone: this.#isDone };
+  }
+
+  /** Orders the matches of one millisecond. */
+  protected tieOf(_entry: Entry, records: Records): number {
+    return records.logMs;
   }
 
   get #isDone(): boolean {
@@ -164,7 +171,13 @@ export class TimeSearch implements Work {
     return {
       take: (entry, records, place) => {
         const { topicTag, partition } = range;
-        const mark: Mark = [entry.timeMs, records.logMs, topicTag, partition.index, records.offsetAt(place)];
+        const mark: Mark = [
+          entry.timeMs,
+          this.tieOf(entry, records),
+          topicTag,
+          partition.index,
+          records.offsetAt(place),
+        ];
         if (this.#after !== null && !this.#precedes(this.#after, mark)) return true;
         if (this.#dropped !== null && !this.#precedes(mark, this.#dropped)) return true;
         const wasWide = this.#dropped === null;

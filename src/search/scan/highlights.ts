@@ -23,6 +23,7 @@ type Finder = (text: string, spend: Spend) => Span[];
 
 function positiveTerms(syntax: Syntax, isNegated = false): Term[] {
   if ('operands' in syntax) return syntax.operands.flatMap((operand) => positiveTerms(operand, isNegated));
+  if (syntax.kind === 'check') return [];
   if (syntax.kind === 'not') return positiveTerms(syntax.operand, !isNegated);
   return isNegated ? [] : [syntax];
 }
@@ -86,7 +87,7 @@ function wildcardFinder(parts: readonly string[]): Finder {
 
 function finderOf(term: Term): Finder {
   if (term.kind === 'expression') return expressionFinder(term.source);
-  if (term.kind === 'range') return () => [];
+  if (term.kind === 'range' || term.kind === 'test') return () => [];
   return term.kind === 'text' ? phraseFinder(term.text) : wildcardFinder(term.parts);
 }
 

@@ -14,6 +14,7 @@ import {
 import { binarySearch } from '../../lib/binary-search.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { type Entry, entryOf, skimmedEntryOf } from '../fields/entry.ts';
+import { addHeader, recognizeHeaders } from '../fields/labels.ts';
 import type { Reading } from '../fields/reading.ts';
 import type { Needle, Outlook } from '../query/outlook.ts';
 import { AHEAD_MS_MAX } from '../types.ts';
@@ -178,15 +179,17 @@ export class Records implements Disposable {
       words === undefined
         ? entryOf(this.#body.toString('utf8', from, to), recordMs, this.#reading)
         : skimmedEntryOf(this.#body, from, to, recordMs, words, this.#reading);
-    if (entry.timeMs > latestMs) entry.timeMs = recordMs;
     if (key !== null) addField(entry, 'key', key);
+    const firstHeader = entry.names.length;
     const end = reader.position + SEARCHED_BYTES_MAX;
     for (
       let left = Math.min(reader.next(), SEARCHED_HEADERS_MAX);
       left > 0 && reader.position < end;
       left -= 1
     )
-      addField(entry, `headers.${this.#text(reader) ?? ''}`, this.#text(reader) ?? '');
+      addHeader(entry, this.#text(reader) ?? '', this.#text(reader) ?? '');
+    recognizeHeaders(entry, firstHeader);
+    if (entry.timeMs > latestMs) entry.timeMs = recordMs;
     return entry;
   }
 

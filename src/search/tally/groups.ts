@@ -8,7 +8,10 @@ import type { GoalOf, Period, Timing } from '../types.ts';
 import { Measure, PRECISIONS, quantityReaderOf } from './measure.ts';
 import { compareTexts, copyOf, countBlock, isIndexed, shortened } from './tallying.ts';
 
-export type Plan = Pick<GoalOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'>;
+export type Plan = Pick<GoalOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'> & {
+  /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
+  readonly bucketOf?: (timeMs: number) => number;
+};
 
 /** The records of one group in one bucket. */
 export interface Cell {
@@ -110,12 +113,14 @@ export class Groups {
   }
 
   #bucketOf(timeMs: number): number {
-    return this.#plan.timing === null ? 0 : Math.floor(timeMs / this.stepMs);
+    return this.#plan.timing === null
+      ? (this.#plan.bucketOf?.(timeMs) ?? 0)
+      : Math.floor(timeMs / this.stepMs);
   }
 
   /** Widens the buckets until they reach this time too. */
   #cover(timeMs: number): void {
-    if (timeMs >= this.#minMs && timeMs <= this.#maxMs) return;
+    if (this.#plan.timing === null || (timeMs >= this.#minMs && timeMs <= this.#maxMs)) return;
     this.#minMs = Math.min(this.#minMs, timeMs);
     this.#maxMs = Math.max(this.#maxMs, timeMs);
     const fineMs = this.stepMs;
