@@ -1,18 +1,8 @@
-// The programs that `npm run bench -- search` compares the loggers with.
-import { debianSource } from '../../src/stack/tools/debian.ts';
-import { findTool, run } from '../../src/stack/tools/tool.ts';
+// The program that `npm run bench -- search` compares the loggers with.
+import { findTool } from '../../src/stack/tools/tool.ts';
 import { runGo } from './go.ts';
 
 const VICTORIA_LOGS_VERSION = 'v1.52.2';
-
-export const findRipgrep = (): Promise<string> =>
-  findTool({
-    command: 'rg',
-    variable: 'RIPGREP_BIN',
-    install: 'ripgrep (Debian: apt-get install ripgrep)',
-    sources: [debianSource('bookworm', 'ripgrep', ['rg'])],
-    check: (path) => run(path, ['--version']),
-  });
 
 export const findVictoriaLogs = (): Promise<string> =>
   findTool({

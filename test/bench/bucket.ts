@@ -1,12 +1,10 @@
-// A log of ten times the volume's limit, in a real S3 server on this machine, beside the same log without a bucket.
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../src/client/index.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { S3Server } from '../support/s3-server.ts';
 import { Rig } from './rig.ts';
-import { measured, processorSeconds } from './usage.ts';
+import { measured, peakMiB, processorSeconds } from './usage.ts';
 
 const MiB = 1024 * 1024;
 const RECORD_BYTES = 1024;
@@ -52,7 +50,7 @@ async function withoutBucket(batches: number, environment: Record<string, string
   const records = batches * BATCH;
   const passes = 2 * VOLUMES;
   const leader = await rig.leader();
-  const appendPeakMiB = peakMiB(rig);
+  const appendPeakMiB = highestMiB(rig);
   let readSeconds = 0;
   for (let pass = 0; pass < passes; pass += 1)
     readSeconds += await read(leader, records - Math.floor(records / passes), records);
@@ -103,7 +101,7 @@ async function withBucket(batches: number, environment: Record<string, string>, 
     byTime,
     byWord,
     volumeBytes,
-    peakMiB: peakMiB(rig),
+    peakMiB: highestMiB(rig),
   };
 }
 
@@ -195,9 +193,5 @@ async function restore(records: number, environment: Record<string, string>): Pr
   return (performance.now() - startMs) / 1000;
 }
 
-const peakMiB = ({ loggers }: Rig): number =>
-  Math.max(
-    ...loggers.all.map(({ pid }) =>
-      Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024),
-    ),
-  );
+const highestMiB = ({ loggers }: Rig): number =>
+  Math.max(...loggers.all.map(({ pid }) => peakMiB(pid as number)));

@@ -26,6 +26,8 @@ import { ready } from './ready.ts';
 import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
 import { built } from './rig.ts';
+import { growth } from './search/growth.ts';
+import { LINE_SETS } from './search/lines.ts';
 import { search } from './search/search.ts';
 import { EXIT_MISSED, runSeries, runWork, SERIES, type Series, TOUR, withFlags } from './series.ts';
 import { sparse } from './sparse.ts';
@@ -187,10 +189,11 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   ready,
   search: () =>
     search({
+      sets: only(Object.keys(LINE_SETS)),
       megabytes: whole('megabytes', [10, 100_000]),
       seconds: whole('seconds', SECONDS, '20'),
-      print: log,
     }),
+  growth: () => growth(whole('megabytes', [10, 100_000])),
   'worst-case': () => worstCase({ only: asked.only?.split(',') ?? null, print: log }),
   compare: runComparisons,
   machine: async () => machine(),

@@ -13,7 +13,8 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   topics      [--topics N] [--groups N] [--rate N] [--seconds N]   many topics and consumer groups
   partitions  [--partitions N] [--size BYTES] [--seconds N]  many partitions against one
   sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
-  search      [--megabytes N] [--seconds N]                  log lines, beside ripgrep and VictoriaLogs
+  search      [--megabytes N] [--seconds N] [--only pino,pods]   log lines, beside VictoriaLogs
+  growth      [--megabytes N]                                searches in these lines, and in ten times as many
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
   compaction  [--mebibytes N] [--keys N]                     memory, and the delay of appends, during compaction
   kafka       [--runs N] [--only NAME,…]  Kafka's tools and kcat, against the loggers and against Kafka

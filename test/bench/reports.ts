@@ -15,10 +15,10 @@ import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
 import type { ReadyResult } from './ready.ts';
 import type { RecoveryResult } from './recovery.ts';
-import type { SearchResult } from './search/search.ts';
-import { type Figures, WORKS as SEARCHES, type Work } from './search/work.ts';
+import { growthReport } from './search/growth.ts';
+import { searchReport } from './search/search.ts';
 import type { SparseResult } from './sparse.ts';
-import { type Row, shown } from './table.ts';
+import type { Row } from './table.ts';
 import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
 import type { worstCase } from './worst-case/worst-case.ts';
@@ -197,36 +197,6 @@ function bucket({ mebibytes, plain, saved, restoreSeconds }: BucketResult): Repo
   );
 }
 
-function search({ runs: [tenth, whole] }: SearchResult): Report {
-  const sides: Record<string, Figures & { sizeBytes: number }> = {
-    'one logger': { ...whole, ...whole.own },
-    ...Object.fromEntries(Object.entries(whole.peers).map(([name, peer]) => [name, { ...whole, ...peer }])),
-    'a tenth of the lines': { ...tenth, ...tenth.own },
-  };
-  const row = (figure: string, of: (side: (typeof sides)[string]) => number | undefined): Row => ({
-    figure,
-    ...Object.fromEntries(Object.entries(sides).map(([name, side]) => [name, of(side)])),
-  });
-  const appends = (figure: string, when: 'alone' | 'beside'): Row => ({
-    figure,
-    'one logger': whole.own.p99Ms[when],
-    'a tenth of the lines': tenth.own.p99Ms[when],
-  });
-  return {
-    title: 'Search in JSON lines',
-    rows: [
-      ...Object.entries(SEARCHES).map(([work, name]) =>
-        row(`${name}, ms`, ({ works }) => works[work as Work] && 1000 * works[work as Work]!.seconds),
-      ),
-      row('ingest, until all is indexed, s', ({ ingestSeconds }) => ingestSeconds),
-      row('on disk, share of the lines', ({ diskBytes, sizeBytes }) => diskBytes && diskBytes / sizeBytes),
-      appends('p99 of 1,000 appends a second, ms', 'alone'),
-      appends('the same beside four searches by the expression, ms', 'beside'),
-    ],
-    method: `One run with ${shown(whole.lines)} lines, ${shown(whole.sizeBytes / 1e6)} MB. Each search is the best of five.`,
-  };
-}
-
 const kafka = ({ rows, runs }: KafkaResult): Report => ({
   title: "Kafka's tools against the loggers, and against Kafka with fsync",
   rows: rows.map(({ name, own, peer }) => ({
@@ -310,7 +280,8 @@ const REPORTS = {
   overload,
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
-  search,
+  search: searchReport,
+  growth: growthReport,
   'worst-case': worstCases,
   compare,
   machine: (result: ResultOf<typeof machine>) =>

@@ -91,11 +91,14 @@ export const processorSeconds = (pid: number): number => ticksOf(pid) / TICKS_PE
 export const diskReadBytes = (pid: number): number =>
   Number(/^read_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1] ?? 0);
 
-/** Resident memory of a process in MiB. */
-export function rssMiB(pid: number): number {
+function memoryMiB(pid: number, figure: string): number {
   const text = readFileSync(`/proc/${pid}/status`, 'utf8');
-  return round(Number(/VmRSS:\s+(\d+) kB/.exec(text)?.[1] ?? 0) / 1024, 1);
+  return round(Number(new RegExp(`${figure}:\\s+(\\d+) kB`).exec(text)?.[1] ?? 0) / 1024, 1);
 }
+
+/** Resident memory of a process, now and at its highest. */
+export const rssMiB = (pid: number): number => memoryMiB(pid, 'VmRSS');
+export const peakMiB = (pid: number): number => memoryMiB(pid, 'VmHWM');
 
 /** Measures appends of 1 KiB with fdatasync on this disk. */
 export function syncProbe(): { ratePerSecond: number; p50Ms: number; p99Ms: number } {

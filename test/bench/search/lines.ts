@@ -1,15 +1,28 @@
-// JSON lines in pino's shape, the same for the same size: eight services, one error in 500 lines, a random trace id in each line, and the
+// Two sets of log lines that answer the same questions. Both have a random trace id in each request, one error in 500 requests, and the
 // rare word in one line of 250,000.
 import { appendFileSync } from 'node:fs';
+import { Random } from './random.ts';
 
 export const RARE_WORD = 'reconciliation';
 const SERVICES = ['checkout', 'search', 'cart', 'gateway', 'billing', 'mailer', 'catalog', 'accounts'];
 const PATHS = ['/cart', '/orders', '/products', '/session', '/invoices', '/health'];
 const STACK =
   'Error: upstream timed out\n    at send (app/client.js:41:11)\n    at handle (app/route.js:17:5)';
+const FIRST_MS = 1_790_000_000_000;
 const CHUNK_CHARS = 250_000;
-/** The line whose trace id is searched, unless there are fewer. */
+/** The trace id that is searched is the last one up to this line. */
 const TRACED_LINE = 199_999;
+const MESSAGES_OF_A_SERVICE = 250;
+
+type Line = Readonly<Record<string, unknown>>;
+
+export interface LineSet {
+  /** Returns what makes the nth line. */
+  readonly lines: (random: Random) => (n: number) => Line;
+  /** The fields that name the service, and its instance. */
+  readonly service: string;
+  readonly instance: string;
+}
 
 export interface Written {
   readonly sizeBytes: number;
@@ -17,46 +30,99 @@ export interface Written {
   readonly traceId: string;
 }
 
-export function writeLines(path: string, megabytes: number): Written {
-  let state = 1;
-  // Mulberry32.
-  const below = (count: number): number => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return Math.floor((((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32) * count);
-  };
-  const pick = <Item>(list: readonly Item[]): Item => list[below(list.length)] as Item;
-  const hex = (): string =>
-    below(2 ** 32)
-      .toString(16)
-      .padStart(8, '0');
-  const written = { sizeBytes: 0, lines: 0, traceId: '' };
-  const eventOf = (n: number): object => {
-    const name = pick(SERVICES);
-    const common = {
-      time: 1_790_000_000_000 + n,
-      pid: 1,
-      hostname: `${name}-6d9f7b-${below(4)}`,
-      name,
-      trace_id: hex() + hex(),
+const isRare = (n: number): boolean => n % 250_000 === 123_456;
+
+/** A line of pino, with `common` after its level. */
+function request(random: Random, n: number, common: Line): Line {
+  if (isRare(n)) return { level: 40, ...common, msg: `${RARE_WORD} skipped` };
+  if (random.below(500) === 0) {
+    const err = { type: 'Error', message: 'upstream timed out', stack: STACK };
+    return { level: 50, ...common, err, msg: 'request failed' };
+  }
+  const method = random.pick(['GET', 'GET', 'GET', 'POST']);
+  const req = { method, url: `${random.pick(PATHS)}/${random.below(100_000)}` };
+  const res = { statusCode: random.pick([200, 200, 200, 201, 404]) };
+  return { level: 30, ...common, req, res, errors: 0, ms: random.below(400), msg: 'request completed' };
+}
+
+/** Eight services with three messages. */
+const pino: LineSet = {
+  service: 'name',
+  instance: 'hostname',
+  lines: (random) => (n) => {
+    const name = random.pick(SERVICES);
+    const hostname = `${name}-6d9f7b-${random.below(4)}`;
+    const common = { time: FIRST_MS + n, pid: 1, hostname, name, trace_id: random.hex() + random.hex() };
+    return request(random, n, common);
+  },
+};
+
+/** Sentences of invented words, each with places for numbers, ids and addresses. */
+function messages(random: Random, words: readonly string[]): (() => string)[] {
+  const values = [
+    () => String(random.below(100_000)),
+    () => `${random.below(2000)}ms`,
+    () => random.hex(),
+    () => `10.42.${random.below(4)}.${random.below(250)}:${random.pick([80, 443, 5432])}`,
+    () => `/${random.skewed(words)}/${random.below(1000)}`,
+  ];
+  return Array.from({ length: MESSAGES_OF_A_SERVICE }, () => {
+    const parts = Array.from({ length: 4 + random.below(10) }, () =>
+      random.below(6) === 0 ? random.pick(values) : random.skewed(words),
+    );
+    return () => parts.map((part) => (typeof part === 'string' ? part : part())).join(' ');
+  });
+}
+
+/**
+ * Sixteen services with 4,000 messages, as Fluent Bit ships them from Kubernetes. Half write JSON, whose fields the shipper has lifted
+ * to the top, so that both products see them. The others write plain text.
+ */
+const pods: LineSet = {
+  service: 'kubernetes.container_name',
+  instance: 'kubernetes.pod_name',
+  lines(random) {
+    const syllable = (): string => random.pick([...'bdfgklmnprstvz']) + random.pick([...'aeiou']);
+    const word = (): string => Array.from({ length: 2 + random.below(3) }, syllable).join('');
+    const words = Array.from({ length: 5000 }, word);
+    const services = [...SERVICES, ...SERVICES.map((name) => `${name}-worker`)].map((name, at) => ({
+      isJson: at < SERVICES.length,
+      messages: messages(random, words),
+      pods: Array.from({ length: 4 }, (_, replica) => ({
+        pod_name: `${name}-${random.hex()}-${random.hex().slice(3)}`,
+        namespace_name: ['shop', 'payments', 'platform'][at % 3],
+        host: `node-${(at + replica) % 3}`,
+        container_name: name,
+        labels: { app: name },
+      })),
+    }));
+    return (n) => {
+      const service = random.pick(services);
+      const time = new Date(FIRST_MS + n).toISOString();
+      const wrapping = { time, stream: 'stdout', kubernetes: random.pick(service.pods) };
+      const message = isRare(n) ? `${RARE_WORD} skipped` : random.skewed(service.messages)();
+      if (!service.isJson) {
+        const level = random.pick(['INFO', 'INFO', 'INFO', 'DEBUG', 'WARN']);
+        return { ...wrapping, log: `${time} ${level} [pool-${random.below(8)}] ${message}` };
+      }
+      if (random.below(2) === 0) return { level: 30, ...wrapping, msg: message };
+      return request(random, n, { ...wrapping, trace_id: random.hex() + random.hex() });
     };
-    if (n <= TRACED_LINE) written.traceId = common.trace_id;
-    if (n % 250_000 === 123_456) return { level: 40, ...common, msg: `${RARE_WORD} skipped` };
-    if (below(500) === 0)
-      return {
-        level: 50,
-        ...common,
-        err: { type: 'Error', message: 'upstream timed out', stack: STACK },
-        msg: 'request failed',
-      };
-    const req = { method: pick(['GET', 'GET', 'GET', 'POST']), url: `${pick(PATHS)}/${below(100_000)}` };
-    const res = { statusCode: pick([200, 200, 200, 201, 404]) };
-    return { level: 30, ...common, req, res, errors: 0, ms: below(400), msg: 'request completed' };
-  };
+  },
+};
+
+export const LINE_SETS: Readonly<Record<string, LineSet>> = { pino, pods };
+
+export function writeLines(path: string, set: LineSet, megabytes: number): Written {
+  const lineAt = set.lines(new Random());
+  const written = { sizeBytes: 0, lines: 0, traceId: '' };
   while (written.sizeBytes < megabytes * 1e6) {
     let chunk = '';
-    while (chunk.length < CHUNK_CHARS) chunk += `${JSON.stringify(eventOf(written.lines++))}\n`;
+    for (; chunk.length < CHUNK_CHARS; written.lines += 1) {
+      const line = lineAt(written.lines);
+      if (written.lines <= TRACED_LINE && typeof line.trace_id === 'string') written.traceId = line.trace_id;
+      chunk += `${JSON.stringify(line)}\n`;
+    }
     written.sizeBytes += chunk.length;
     appendFileSync(path, chunk);
   }

@@ -5,27 +5,37 @@ import { Producer } from '../../../src/client/index.ts';
 import { LoadGenerator } from '../../../src/load/index.ts';
 import { quantiles } from '../numbers.ts';
 import { Rig } from '../rig.ts';
-import { measured, untilQuiet, WARMUP_SECONDS } from '../usage.ts';
-import { RARE_WORD, type Written } from './lines.ts';
-import { diskBytesOf, EXPRESSION, type Figures, linesOf, post, textAt, timed } from './work.ts';
+import { measured, peakMiB, untilQuiet, WARMUP_SECONDS } from '../usage.ts';
+import { type LineSet, RARE_WORD, type Written } from './lines.ts';
+import {
+  type Ask,
+  allTimed,
+  diskBytesOf,
+  EXPRESSION,
+  type Figures,
+  linesOf,
+  post,
+  SUBSTRING,
+  sum,
+  textAt,
+  type Work,
+} from './work.ts';
 
 export interface OwnFigures extends Figures {
-  /** Until the last acknowledgement; `ingestSeconds` lasts until the last block of the index. */
-  readonly storedSeconds: number;
-  readonly ingestProcessorSeconds: number;
   readonly indexBytes: number;
+  readonly peakMiB: number;
   readonly p99Ms: { readonly alone: number; readonly beside: number };
 }
 
-const TOPIC = 'lines';
+export const TOPIC = 'lines';
 const SEARCHES = 4;
 /** The lines that do not fill a block stay without one. */
-const TAIL_RECORDS = 5000;
+const TAIL_RECORDS = 20_000;
 /** The gauge is this old at most. */
 const GAUGE_MS = 2500;
 const INDEXING_MAX_MS = 600_000;
 
-async function untilIndexed(api: string): Promise<void> {
+export async function untilIndexed(api: string): Promise<void> {
   for (const endMs = performance.now() + INDEXING_MAX_MS; performance.now() < endMs; ) {
     await sleep(GAUGE_MS);
     const metrics = await textAt(`${api}/metrics`);
@@ -36,13 +46,56 @@ async function untilIndexed(api: string): Promise<void> {
   throw new Error('the lines were not indexed');
 }
 
-export async function oneLogger(path: string, { traceId }: Written, seconds: number): Promise<OwnFigures> {
+export function asks(api: string, { instance }: LineSet, traceId: string): Record<Work, Ask> {
+  const ask = (route: string, query: Record<string, string>): Promise<string> =>
+    textAt(`${api}/api/v1/topics/${TOPIC}/search${route}?${new URLSearchParams(query)}`);
+  const lines = async (route: string, query: Record<string, string>): Promise<string[]> => {
+    const all = linesOf(await ask(route, query));
+    const { end } = JSON.parse(all.pop() as string);
+    if (!end.complete && end.reason !== 'limit') throw new Error(`${query.q}: ${JSON.stringify(end)}`);
+    return all;
+  };
+  const rows =
+    (q: string, more = {}) =>
+    async () =>
+      (await lines('', { q, limit: '10000', ...more })).length;
+  const tally = async (route: string, query: Record<string, string>) => JSON.parse(await ask(route, query));
+  const counts = (q: string) => async () => (await tally('/counts', { q, buckets: '100' })).matches;
+  const total = (list: readonly { count: number }[]): number => sum(list.map(({ count }) => count));
+  return {
+    word: rows(RARE_WORD),
+    trace: rows(`trace_id:${traceId}`),
+    errors: rows('level:error AND service:checkout', { limit: '100' }),
+    substring: rows(`*${SUBSTRING}*`),
+    expression: rows(`/${EXPRESSION}/`),
+    common: counts('completed'),
+    status: counts('res.statusCode:404'),
+    range: counts('ms:>395'),
+    not: counts('NOT completed'),
+    values: async () => total((await tally('/values', { field: instance, limit: '100' })).values),
+    p99: async () =>
+      total((await tally('/stats', { q: 'ms:*', field: 'ms', by: 'service', percentiles: '99' })).groups),
+    newest: rows('', { limit: '100', sort: 'time' }),
+    async context() {
+      const [hit = ''] = await lines('', { q: `trace_id:${traceId}` });
+      return (await lines('/context', { offset: String(JSON.parse(hit).offset) })).length;
+    },
+  };
+}
+
+export async function oneLogger(
+  path: string,
+  set: LineSet,
+  { traceId }: Written,
+  seconds: number,
+): Promise<OwnFigures> {
   await using rig = await Rig.start({ members: 1, environment: { DLOG_TOPICS: TOPIC } });
-  const { api, dataDir, pid } = await rig.leader();
+  const { api, dataDir } = await rig.leader();
+  const pid = (await rig.leader()).pid as number;
   const url = `${api}/api/v1/topics/${TOPIC}`;
   await textAt(url, { method: 'PUT' });
   const fromMs = Date.now();
-  const { result: storedMs, usage } = await measured([pid as number], async () => {
+  const { result: storedMs, usage } = await measured([pid], async () => {
     await post(path, `${url}/lines`);
     const nowMs = Date.now();
     await untilIndexed(api);
@@ -53,32 +106,19 @@ export async function oneLogger(path: string, { traceId }: Written, seconds: num
     storedMs,
     ...globSync(`${dataDir}/search/*/*/*`).map((file) => statSync(file).mtimeMs),
   );
-  const rows =
-    (q: string, limit = 10_000) =>
-    async () => {
-      const lines = linesOf(
-        await textAt(`${url}/search?${new URLSearchParams({ q, limit: String(limit) })}`),
-      );
-      const { end } = JSON.parse(lines.pop() as string);
-      if (!end.complete && end.reason !== 'limit') throw new Error(`${q} ended with ${JSON.stringify(end)}`);
-      return lines.length;
-    };
-  const scan = rows(`/${EXPRESSION}/`);
-  const works = await timed({
-    word: rows(RARE_WORD),
-    trace: rows(`trace_id:${traceId}`),
-    errors: rows('level:error AND service:checkout', 100),
-    counts: async () => JSON.parse(await textAt(`${url}/search/counts?buckets=100`)).matches,
-    expression: scan,
-  });
+  const all = asks(api, set, traceId);
+  const works = await allTimed(all, pid);
+  // Each search takes the questions in turn, so that the load has all kinds of them.
+  const questions = Object.values(all);
+  let asked = 0;
   return {
     works,
-    storedSeconds: (storedMs - fromMs) / 1000,
     ingestSeconds: (indexedMs - fromMs) / 1000,
     ingestProcessorSeconds: usage.cores.servers * usage.seconds,
     diskBytes: diskBytesOf(dataDir),
     indexBytes: diskBytesOf(`${dataDir}/search`),
-    p99Ms: await appendsBeside(api, scan, seconds),
+    p99Ms: await appendsBeside(api, () => (questions[asked++ % questions.length] as Ask)(), seconds),
+    peakMiB: peakMiB(pid),
   };
 }
 

@@ -1,62 +1,79 @@
-// Ingest and searches of log lines, at a size and a tenth of it, beside ripgrep and VictoriaLogs. Fails if they find different numbers.
+// Ingest and searches of log lines, beside VictoriaLogs. Fails if the two find different numbers.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { findRipgrep, findVictoriaLogs } from '../../../scripts/tools/search-peers.ts';
-import { messageOf } from '../../../src/errors.ts';
-import { type Written, writeLines } from './lines.ts';
+import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
+import type { Report } from '../reports.ts';
+import { type Row, shown } from '../table.ts';
+import { LINE_SETS, type LineSet, type Written, writeLines } from './lines.ts';
 import { type OwnFigures, oneLogger } from './loggers.ts';
-import { ripgrep, victoriaLogs } from './peers.ts';
+import { victoriaLogs } from './victoria-logs.ts';
 import { type Figures, WORKS, type Work } from './work.ts';
 
-const PEERS = {
-  ripgrep: [findRipgrep, ripgrep],
-  VictoriaLogs: [findVictoriaLogs, victoriaLogs],
-} as const;
-
 export interface SearchOptions {
+  readonly sets: readonly string[];
   readonly megabytes: number;
   /** Of appends, alone and again beside searches. */
   readonly seconds: number;
-  readonly print: (line: string) => void;
 }
 
 interface Run extends Written {
+  readonly set: string;
   readonly own: OwnFigures;
-  readonly peers: Readonly<Record<string, Figures>>;
+  readonly peer: Figures;
 }
 
 export interface SearchResult {
-  readonly work: 'search';
-  /** The peers run only with all lines. */
-  readonly runs: readonly [tenth: Run, whole: Run];
+  readonly runs: readonly Run[];
 }
 
-export async function search({ megabytes, seconds, print }: SearchOptions): Promise<SearchResult> {
-  const programs = new Map<string, string>();
-  for (const [name, [find]] of Object.entries(PEERS))
-    await find().then(
-      (program) => programs.set(name, program),
-      (error: unknown) => print(`Without ${name}: ${messageOf(error)}`),
+export async function search({ sets, megabytes, seconds }: SearchOptions): Promise<SearchResult> {
+  const program = await findVictoriaLogs();
+  const runs: Run[] = [];
+  for (const name of sets) {
+    using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-search-`);
+    const [path, set] = [`${directory.path}/lines.ndjson`, LINE_SETS[name] as LineSet];
+    const written = writeLines(path, set, megabytes);
+    const own = await oneLogger(path, set, written, seconds);
+    const peer = await victoriaLogs(program, path, set, written);
+    for (const [work, what] of Object.entries(WORKS) as [Work, string][]) {
+      const [ours, theirs] = [own.works[work].found, peer.works[work].found];
+      if (ours !== theirs) throw new Error(`${what}: the logger finds ${ours}, and VictoriaLogs ${theirs}`);
+    }
+    runs.push({ set: name, ...written, own, peer });
+  }
+  return { runs };
+}
+
+export function searchReport({ runs }: SearchResult): Report {
+  const row = (figure: string, of: (run: Run) => readonly [own: number, peer?: number]): Row =>
+    Object.assign(
+      { figure },
+      ...runs.map((run) => {
+        const [own, peer] = of(run);
+        return {
+          [`${run.set}: logger`]: own,
+          [`${run.set}: VictoriaLogs`]: peer,
+          [`${run.set}: ratio`]: peer && own / peer,
+        };
+      }),
     );
-  const tenth = await runWith(megabytes / 10, seconds, new Map());
-  return { work: 'search', runs: [tenth, await runWith(megabytes, seconds, programs)] };
-}
-
-async function runWith(
-  megabytes: number,
-  seconds: number,
-  programs: ReadonlyMap<string, string>,
-): Promise<Run> {
-  using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-search-`);
-  const path = `${directory.path}/lines.ndjson`;
-  const written = writeLines(path, megabytes);
-  const own = await oneLogger(path, written, seconds);
-  const peers: Record<string, Figures> = {};
-  for (const [name, program] of programs)
-    peers[name] = await PEERS[name as keyof typeof PEERS][1](program, path, written);
-  for (const [name, { works }] of Object.entries(peers))
-    for (const [work, { found }] of Object.entries(works))
-      if (found !== own.works[work as Work]?.found)
-        throw new Error(`${name} finds ${found} for ${WORKS[work as Work]}`);
-  return { ...written, own, peers };
+  const both = (figure: string, of: (side: Figures, run: Run) => number): Row =>
+    row(figure, (run) => [of(run.own, run), of(run.peer, run)]);
+  const sizes = runs.map(
+    ({ set, lines, sizeBytes }) => `${set} has ${shown(lines)} lines in ${shown(sizeBytes / 1e6)} MB`,
+  );
+  return {
+    title: 'Search in log lines',
+    rows: [
+      ...Object.entries(WORKS).map(([work, name]) =>
+        both(`${name}, ms`, ({ works }) => works[work as Work].ms),
+      ),
+      both('ingest, until all is indexed, s', ({ ingestSeconds }) => ingestSeconds),
+      both('on disk, share of the lines', ({ diskBytes }, { sizeBytes }) => diskBytes / sizeBytes),
+      row('p99 of 1,000 appends a second, ms', ({ own }) => [own.p99Ms.alone]),
+      row('the same beside four searches, ms', ({ own }) => [own.p99Ms.beside]),
+      row('peak memory, MiB', ({ own }) => [own.peakMiB]),
+    ],
+    method: `Each search is the median of five; ${sizes.join(', and ')}.`,
+  };
 }

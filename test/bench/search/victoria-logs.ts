@@ -1,27 +1,25 @@
-// The same work by ripgrep on the file, and by VictoriaLogs.
-import { spawn, spawnSync } from 'node:child_process';
+// The same questions to VictoriaLogs. A term without a field covers all fields for us, so it does here too (`*:`).
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { untilQuiet } from '../usage.ts';
-import { RARE_WORD, type Written } from './lines.ts';
-import { diskBytesOf, EXPRESSION, type Figures, linesOf, post, textAt, timed } from './work.ts';
+import { processorSeconds, untilQuiet } from '../usage.ts';
+import { type LineSet, RARE_WORD, type Written } from './lines.ts';
+import {
+  type Ask,
+  allTimed,
+  diskBytesOf,
+  EXPRESSION,
+  type Figures,
+  linesOf,
+  post,
+  SUBSTRING,
+  sum,
+  textAt,
+  type Work,
+} from './work.ts';
 
 const START_TRIES = 300;
-
-export async function ripgrep(program: string, path: string, { traceId }: Written): Promise<Figures> {
-  const grep =
-    (...parameters: string[]) =>
-    async () =>
-      linesOf(spawnSync(program, [...parameters, path], { encoding: 'utf8' }).stdout).length;
-  return {
-    works: await timed({
-      word: grep('-F', RARE_WORD),
-      trace: grep('-F', traceId),
-      expression: grep(EXPRESSION),
-    }),
-  };
-}
 
 async function freeAddress(): Promise<string> {
   await using server = createServer().listen(0, '127.0.0.1');
@@ -29,7 +27,36 @@ async function freeAddress(): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-export async function victoriaLogs(program: string, path: string, { traceId }: Written): Promise<Figures> {
+function asks(url: string, { service, instance }: LineSet, traceId: string): Record<Work, Ask> {
+  const ask = async (query: string): Promise<string[]> =>
+    linesOf(await textAt(`${url}/select/logsql/query?${new URLSearchParams({ query })}`));
+  const rows = (query: string) => async () => (await ask(query)).length;
+  const total = (query: string) => async () =>
+    sum((await ask(query)).map((row) => Number(JSON.parse(row).n)));
+  const counts = (filter: string): Ask => total(`${filter} | stats by (_time:1m, level) count() as n`);
+  return {
+    word: rows(`*:${RARE_WORD}`),
+    trace: rows(`trace_id:=${traceId}`),
+    errors: rows(`{${service}="checkout"} level:=50 | sort by (_time desc) limit 100`),
+    substring: rows(`*:~"${SUBSTRING}"`),
+    expression: rows(`*:~${JSON.stringify(EXPRESSION)}`),
+    common: counts('*:completed'),
+    status: counts('res.statusCode:=404'),
+    range: counts('ms:>395'),
+    not: counts('NOT *:completed'),
+    values: total(`* | stats by (${instance}) count() as n`),
+    p99: total(`ms:* | stats by (${service}) quantile(0.99, ms) as p99, count() as n`),
+    newest: rows('* | sort by (_time desc) limit 100'),
+    context: rows(`trace_id:=${traceId} | stream_context before 10 after 10`),
+  };
+}
+
+export async function victoriaLogs(
+  program: string,
+  path: string,
+  set: LineSet,
+  { traceId }: Written,
+): Promise<Figures> {
   const [address, directory] = [await freeAddress(), `${path}.victorialogs`];
   const url = `http://${address}`;
   const flags = [
@@ -41,9 +68,7 @@ export async function victoriaLogs(program: string, path: string, { traceId }: W
   ];
   const child = spawn(program, flags, { stdio: ['ignore', 'ignore', 'inherit'] });
   const exited = once(child, 'exit');
-  const ask = async (query: string): Promise<string[]> =>
-    linesOf(await textAt(`${url}/select/logsql/query?${new URLSearchParams({ query })}`));
-  const rows = (query: string) => async () => (await ask(query)).length;
+  const pid = child.pid as number;
   try {
     for (
       let tries = 0;
@@ -52,24 +77,19 @@ export async function victoriaLogs(program: string, path: string, { traceId }: W
     )
       await sleep(100);
     const fromMs = performance.now();
-    await post(path, `${url}/insert/jsonline?_msg_field=msg&_time_field=time&_stream_fields=name`);
+    const fields = `_msg_field=msg,log&_time_field=time&_stream_fields=${set.service},${set.instance}`;
+    await post(path, `${url}/insert/jsonline?${fields}`);
     await textAt(`${url}/internal/force_flush`);
     const ingestSeconds = (performance.now() - fromMs) / 1000;
     // It writes its last parts to disk after some seconds, and then merges them.
     await sleep(10_000);
-    await untilQuiet([child.pid as number]);
-    const works = await timed({
-      word: rows(RARE_WORD),
-      trace: rows(`trace_id:=${traceId}`),
-      errors: rows('{name="checkout"} level:=50 | sort by (_time desc) limit 100'),
-      counts: async () =>
-        (await ask('* | stats by (_time:1m, level) count() as n')).reduce(
-          (sum, line) => sum + Number(JSON.parse(line).n),
-          0,
-        ),
-      expression: rows(`~${JSON.stringify(EXPRESSION)}`),
-    });
-    return { works, ingestSeconds, diskBytes: diskBytesOf(directory) };
+    await untilQuiet([pid]);
+    return {
+      ingestSeconds,
+      ingestProcessorSeconds: processorSeconds(pid),
+      works: await allTimed(asks(url, set, traceId), pid),
+      diskBytes: diskBytesOf(directory),
+    };
   } finally {
     child.kill();
     await exited;

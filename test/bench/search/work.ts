@@ -1,47 +1,70 @@
-// What the loggers and their peers are asked, and how it is timed.
+// What the logger and VictoriaLogs are asked, and how it is timed.
 import { execFileSync } from 'node:child_process';
 import { open } from 'node:fs/promises';
+import { median } from '../numbers.ts';
+import { measured } from '../usage.ts';
 import { RARE_WORD } from './lines.ts';
 
 export const EXPRESSION = `${RARE_WORD} \\w+ed`;
+export const SUBSTRING = RARE_WORD.slice(3, -3);
 export const WORKS = {
   word: 'a rare word',
   trace: 'one trace id',
   errors: "a service's newest 100 errors",
-  counts: 'counts by level and time',
-  expression: 'an expression with a literal',
+  substring: 'a substring',
+  expression: 'an expression',
+  common: 'counts of a common word',
+  status: 'counts of `res.statusCode:404`',
+  range: 'counts of `ms:>395`',
+  not: 'counts of `NOT completed`',
+  values: 'the values of a field',
+  p99: 'p99 of `ms` by service',
+  newest: "the newest 100 by the event's time",
+  context: 'a trace id, and the lines around it',
 } as const;
 export type Work = keyof typeof WORKS;
 
+/** Resolves with the number of lines, or the sum of the counts. All sides must find the same. */
+export type Ask = () => Promise<number>;
+
 export interface Timed {
-  readonly seconds: number;
-  readonly firstSeconds: number;
-  /** Lines, or the sum of the counts. All must find the same. */
+  readonly ms: number;
+  /** The mean, which says more than `ms` on a busy machine. */
+  readonly processorMs: number;
   readonly found: number;
 }
 
 export interface Figures {
-  readonly works: Partial<Record<Work, Timed>>;
-  readonly ingestSeconds?: number;
-  readonly diskBytes?: number;
+  readonly works: Readonly<Record<Work, Timed>>;
+  readonly ingestSeconds: number;
+  readonly ingestProcessorSeconds: number;
+  readonly diskBytes: number;
 }
 
 const RUNS = 5;
 const BODY_BYTES = 4 * 1024 * 1024;
 
-/** The best of five runs of each. */
-export async function timed(asks: Partial<Record<Work, () => Promise<number>>>): Promise<Figures['works']> {
-  const works: Figures['works'] = {};
-  for (const [work, ask] of Object.entries(asks)) {
-    const times: number[] = [];
-    let found = 0;
+/** The median of five runs. */
+export async function timed(ask: Ask, pid: number): Promise<Timed> {
+  const times: number[] = [];
+  const { result: found, usage } = await measured([pid], async () => {
+    let last = 0;
     while (times.length < RUNS) {
       const fromMs = performance.now();
-      found = await ask();
-      times.push((performance.now() - fromMs) / 1000);
+      last = await ask();
+      times.push(performance.now() - fromMs);
     }
-    works[work as Work] = { seconds: Math.min(...times), firstSeconds: times[0] as number, found };
-  }
+    return last;
+  });
+  return { ms: median(times), processorMs: (1000 * usage.cores.servers * usage.seconds) / RUNS, found };
+}
+
+export async function allTimed<Name extends string>(
+  asks: Readonly<Record<Name, Ask>>,
+  pid: number,
+): Promise<Record<Name, Timed>> {
+  const works: Record<string, Timed> = {};
+  for (const [work, ask] of Object.entries<Ask>(asks)) works[work] = await timed(ask, pid);
   return works;
 }
 
@@ -53,6 +76,7 @@ export async function textAt(url: string, options: RequestInit = {}): Promise<st
 }
 
 export const linesOf = (text: string): string[] => text.split('\n').filter((line) => line !== '');
+export const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
 
 /** Posts a file in bodies of whole lines, one after another, as a shipper does. */
 export async function post(path: string, url: string): Promise<void> {
