@@ -1,3 +1,4 @@
+// A log of ten times the volume's limit, in a real S3 server on this machine, beside the same log without a bucket.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../src/client/index.ts';
 import { eventually } from '../support/eventually.ts';
