@@ -114,6 +114,10 @@ export class PartitionAccess implements PartitionLog {
     return { first: this.#stored.first, commit, end };
   }
 
+  isBeyondEnd(offset: TopicOffset): boolean {
+    return this.#isIn(this.#parts.log.tables.atEnd) && offset > this.offsets.end;
+  }
+
   get gapsBelow(): TopicOffset {
     return this.#stored.committed.gapsBelow;
   }
@@ -157,9 +161,9 @@ export class PartitionAccess implements PartitionLog {
     if (!isReached()) await reachedOrRuledOut(this.#parts, () => isReached() || this.#isDeleted);
     this.#requireExisting();
     if (isReached()) return;
-    const { first, commit, end } = this.offsets;
+    const { first, commit } = this.offsets;
     // The leader may have committed what a follower holds, and its message is late.
-    if (offset <= end && this.#parts.replicated.role.kind !== 'leader')
+    if (!this.isBeyondEnd(offset) && this.#parts.replicated.role.kind !== 'leader')
       throw new LoggerError('not-ready', `this logger knows of commits up to offset ${commit} only`);
     throw new LoggerError('offset-out-of-range', `the log is committed up to offset ${commit}`, {
       extra: { first, commit },

@@ -167,6 +167,8 @@ export interface PartitionLog {
   /** Resolves with true once the commit is above `offset`, with false when `signal` aborts first. */
   waitForCommit(offset: TopicOffset, signal: AbortSignal): Promise<boolean>;
   readonly offsets: TopicOffsets;
+  /** False while the log holds a deletion of the topic that is not committed: the end is not known then, and the topic may stay. */
+  isBeyondEnd(offset: TopicOffset): boolean;
   /** From here on, every offset has its record. 0 unless compaction has removed some. It only rises. */
   readonly gapsBelow: TopicOffset;
   /** Records below it are read from the bucket. Without one it is the first offset. */

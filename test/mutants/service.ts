@@ -169,7 +169,7 @@ const TOO_EARLY: Faults = {
   ],
   'Fetch refuses offsets that are only not committed yet': [
     FETCH,
-    'next > log.offsets.end',
+    'log.isBeyondEnd(next)',
     'next > log.offsets.commit',
   ],
   "the latest offset is the topic's end": [

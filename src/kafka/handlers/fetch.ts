@@ -128,7 +128,7 @@ async function routeAsLeader(
   rackId: string,
   context: KafkaContext,
 ): Promise<void> {
-  const beyond = partitions.filter(({ next, log }) => next > log.offsets.end);
+  const beyond = partitions.filter(({ next, log }) => log.isBeyondEnd(next));
   if (beyond.length > 0) {
     // Clients drop their position after OFFSET_OUT_OF_RANGE, and a leader that was replaced may only lack the newest records.
     const errorCode = await context.service.cluster.confirmLeadership().then(

@@ -104,6 +104,22 @@ test('a logger that does not know the commit of a deletion yet keeps its clients
   assert.throws(() => appendTo(former, text('lost'), null), { code: 'not-ready' });
 });
 
+test('records in front of a deletion that is not committed are not beyond the end', async () => {
+  const [leader, late] = [await open(), await open()];
+  const follow = async () =>
+    late.log.append(await leader.log.read(late.log.end, { maxBytes: 10_000, below: leader.log.end }));
+  await leader.service.topics.create('orders');
+  await follow();
+  late.commitTo();
+  await appendTo(leader.service.topics.named('orders').partition(0), text('a', 'b'), null);
+  await follow();
+  const orders = late.service.topics.named('orders').partition(0);
+  assert.deepEqual([orders.isBeyondEnd(2), orders.isBeyondEnd(3)], [false, true]);
+  await leader.service.topics.delete('orders');
+  await follow();
+  assert.deepEqual([orders.offsets.commit, orders.isBeyondEnd(2)], [0, false]);
+});
+
 test('settings are changed one by one, taken back or replaced, also those of the default topic', async () => {
   const { service } = await open();
   await service.topics.create('orders', { settings: { 'retention.ms': '5', 'segment.bytes': '52428800' } });
