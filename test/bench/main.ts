@@ -26,6 +26,7 @@ import { ready } from './ready.ts';
 import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
 import { built } from './rig.ts';
+import { arrival } from './search/arrival.ts';
 import { growth } from './search/growth.ts';
 import { LINE_SETS } from './search/lines.ts';
 import { search } from './search/search.ts';
@@ -190,10 +191,11 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   search: () =>
     search({
       sets: only(Object.keys(LINE_SETS)),
-      megabytes: whole('megabytes', [10, 100_000]),
+      megabytes: whole('megabytes', [10, 100_000], '1000'),
       seconds: whole('seconds', SECONDS, '20'),
     }),
-  growth: () => growth(whole('megabytes', [10, 100_000])),
+  growth: () => growth(whole('megabytes', [10, 100_000], '1000')),
+  arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),
   'worst-case': () => worstCase({ only: asked.only?.split(',') ?? null, print: log }),
   compare: runComparisons,
   machine: async () => machine(),

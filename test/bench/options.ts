@@ -15,6 +15,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
   search      [--megabytes N] [--seconds N] [--only pino,pods]   log lines, beside VictoriaLogs
   growth      [--megabytes N]                                searches in these lines, and in ten times as many
+  arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
   compaction  [--mebibytes N] [--keys N]                     memory, and the delay of appends, during compaction
   kafka       [--runs N] [--only NAME,…]  Kafka's tools and kcat, against the loggers and against Kafka
@@ -67,7 +68,7 @@ const OPTIONS = {
   clients: { type: 'string', default: '64' },
   readers: { type: 'string' },
   records: { type: 'string', default: '1000000' },
-  megabytes: { type: 'string', default: '1000' },
+  megabytes: { type: 'string' },
   mebibytes: { type: 'string', default: '1024' },
   keys: { type: 'string' },
   pending: { type: 'string', default: '1000' },

@@ -15,6 +15,7 @@ import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
 import type { ReadyResult } from './ready.ts';
 import type { RecoveryResult } from './recovery.ts';
+import { arrivalReport } from './search/arrival.ts';
 import { growthReport } from './search/growth.ts';
 import { searchReport } from './search/search.ts';
 import type { SparseResult } from './sparse.ts';
@@ -282,6 +283,7 @@ const REPORTS = {
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
   search: searchReport,
   growth: growthReport,
+  arrival: arrivalReport,
   'worst-case': worstCases,
   compare,
   machine: (result: ResultOf<typeof machine>) =>

@@ -35,13 +35,15 @@ const TAIL_RECORDS = 20_000;
 const GAUGE_MS = 2500;
 const INDEXING_MAX_MS = 600_000;
 
+export const gaugeOf = (metrics: string, name: string): number =>
+  Number(new RegExp(`^\\w+_${name} (\\d+)`, 'm').exec(metrics)?.[1]);
+
 export async function untilIndexed(api: string): Promise<void> {
   for (const endMs = performance.now() + INDEXING_MAX_MS; performance.now() < endMs; ) {
     await sleep(GAUGE_MS);
     const metrics = await textAt(`${api}/metrics`);
-    const gauge = (name: string): number =>
-      Number(new RegExp(`^\\w+_${name} (\\d+)`, 'm').exec(metrics)?.[1]);
-    if (gauge('search_index_bytes') > 0 && gauge('search_unindexed_records') < TAIL_RECORDS) return;
+    const unindexed = gaugeOf(metrics, 'search_unindexed_records');
+    if (gaugeOf(metrics, 'search_index_bytes') > 0 && unindexed < TAIL_RECORDS) return;
   }
   throw new Error('the lines were not indexed');
 }
