@@ -114,6 +114,12 @@ export const loggerSettings = {
     false,
     'Whether a missing topic is created when a client with the produce role asks for it',
   ),
+  defaultPartitions: whole(
+    'DLOG_DEFAULT_PARTITIONS',
+    1,
+    [1, 510],
+    "Partitions of a topic that is created automatically, as Kafka's num.partitions; the value of a majority of the members applies",
+  ),
   kafkaPort: whole(
     'DLOG_KAFKA_PORT',
     0,
@@ -297,7 +303,7 @@ export const loggerSettings = {
     'DLOG_RECORD_LIMIT_BYTES',
     MiB,
     [1, BODY_MAX_BYTES],
-    'Largest record: key, value and headers; also limited by DLOG_BODY_LIMIT_BYTES',
+    "Largest record: key, value and headers; also limited by DLOG_BODY_LIMIT_BYTES. On Kafka's port, a topic's max.message.bytes replaces both",
   ),
   maxPendingBytes: size(
     'DLOG_MAX_PENDING_BYTES',

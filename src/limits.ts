@@ -28,12 +28,12 @@ export const BATCH_MAX_SIZE_BYTES =
   RECORDS_PER_APPEND_MAX * RECORD_OVERHEAD_MAX_BYTES +
   PACK_WRAPPING_BYTES;
 
-/** The largest batch of one record without headers that these limits admit. */
-export const messageBytesOf = (limits: {
-  readonly recordLimitBytes: number;
-  readonly bodyLimitBytes: number;
-}): number =>
-  Math.min(limits.recordLimitBytes + BATCH_HEADER_BYTES + RECORD_OVERHEAD_MAX_BYTES, limits.bodyLimitBytes);
+/** A topic's `max.message.bytes` is honoured up to this size of a batch as it is sent. */
+export const MESSAGE_MAX_BYTES = 20 * MiB;
+/** What the records of a compressed batch may expand to. Every reader but Kafka's clients holds them in memory. */
+export const EXPANDED_MAX_BYTES = 32 * MiB;
+/** More than a batch of Kafka's default size can hold without compression. */
+export const KAFKA_RECORDS_PER_BATCH_MAX = 262_144;
 
 /** Approximate size of a message to a follower, which always has at least one batch. */
 export const CHUNK_BYTES = 1 * MiB;
@@ -62,8 +62,8 @@ const SEGMENTS_MIN = 4;
 /** Memory of a logger without records: Node with its heap, as measured (docs/reference/performance.md). */
 const BASE_MEMORY_BYTES = 128 * MiB;
 
-/** What the responses to Kafka's clients hold of the log, over all connections. */
-export const KAFKA_RESPONSES_BYTES = 32 * MiB;
+/** What the responses to Kafka's clients hold of the log, over all connections. Two of the largest batches fit. */
+export const KAFKA_RESPONSES_BYTES = 48 * MiB;
 
 interface ConfiguredLimits {
   readonly bodyLimitBytes: number;

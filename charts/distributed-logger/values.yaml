@@ -56,6 +56,8 @@ logger:
   topics: []
   # Create a missing topic when a client with the produce role asks for it.
   autoCreateTopics: false
+  # Partitions of such a topic, as Kafka's num.partitions.
+  defaultPartitions: 1
   # Delete the oldest segments when the log is larger than this, in bytes or as in 6Gi. 0: keep all, until the volume is full and appends get 507.
   retentionBytes: 0
   # Delete segments whose last record is older than this, in milliseconds or as in 7d. 0: keep all.
@@ -424,4 +426,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 7
+valuesRevision: 8

@@ -10,6 +10,7 @@ export {
   crcOf,
   endOffsetOf,
   HEADER_SIZE_BYTES,
+  hasCreateTime,
   isCompressed,
   PRODUCER_EPOCH_MAX,
   PRODUCER_ID_MAX,
@@ -22,12 +23,14 @@ export {
   writeHeader,
 } from './batch.ts';
 export { compressedBatch, ZSTD_LEVELS } from './compress.ts';
+export { createTimeRange, type TimeRange } from './create-times.ts';
 export { type Fault, judgeCompressed, judgeOffered, type Offer, type OfferedLimits } from './offered.ts';
 export {
   ABSENT,
   CREATE_TIME_MAX_MS,
   countRecords,
   encodeBatch,
+  inspectBatch,
   NO_TIME,
   plainBatch,
   plainBatches,

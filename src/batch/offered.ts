@@ -4,7 +4,8 @@
 // less than each reader spends on it later.
 
 import { crc32c } from '@node-rs/crc32';
-import { inTurns, type Steps, WorkQueue } from '../lib/turns.ts';
+import { free } from '../lib/buffers.ts';
+import { inTurns, type Steps } from '../lib/turns.ts';
 import { HEADERS_PER_RECORD_MAX } from '../limits.ts';
 import {
   batchSizeAt,
@@ -16,6 +17,7 @@ import {
   MAGIC,
 } from './batch.ts';
 import { CODEC, CODEC_MASK, CODEC_MAX, decompress, TooLargeError } from './compression.ts';
+import { Expansions } from './expansion.ts';
 import { ABSENT, isText, VARLONG_MAX_BYTES } from './records.ts';
 import type { ProducerStamp } from './types.ts';
 
@@ -31,7 +33,7 @@ export type Fault = 'corrupt' | 'format' | 'codec' | 'transaction' | 'records' |
 /** The contents of a valid batch, or the reason to reject it. */
 export type Offer =
   | GoodOffer
-  | { readonly kind: 'malformed'; readonly fault: Fault; readonly problem: string }
+  | { readonly kind: 'malformed'; readonly fault: Fault; readonly problem: string; readonly record?: number }
   | { readonly kind: 'too-many'; readonly count: number }
   | { readonly kind: 'record-too-large'; readonly record: number; readonly sizeBytes: number };
 interface GoodOffer {
@@ -62,8 +64,8 @@ export function judgeOffered(bytes: Buffer, limits: OfferedLimits): Offer | Prom
   return inTurns(walk(bytes, FIELD.records, offer, limits));
 }
 
-/** A batch of a hundred bytes can hold megabytes, so only a few are plain at a time. One of Node's four threads stays free for the disk. */
-const decompressing = new WorkQueue(3);
+/** One of Node's four threads stays free for the disk. */
+const decompressing = new Expansions(3);
 
 /**
  * As `judgeOffered`, but the records may be compressed, from at most `plainBytes`. Returns a promise only if
@@ -77,15 +79,22 @@ export function judgeCompressed(
   if (offer.kind !== 'good') return offer;
   const codec = codecAt(bytes, 0);
   if (codec === CODEC.none) return inTurns(walk(bytes, FIELD.records, offer, limits));
-  const judge = (records: Buffer): Offer | Promise<Offer> => inTurns(walk(records, 0, offer, limits));
-  return decompressing.run(() => {
-    try {
-      const records = decompress(codec, bytes.subarray(FIELD.records), limits.plainBytes, 'client');
-      return records instanceof Promise ? records.then(judge, notDecompressed) : judge(records);
-    } catch (error) {
-      return notDecompressed(error);
-    }
-  });
+  function* judge(records: Buffer, good: GoodOffer): Steps<Offer> {
+    const judged = yield* walk(records, 0, good, limits);
+    free(records);
+    return judged;
+  }
+  try {
+    const judged = decompressing.run(limits.plainBytes, (maxBytes) => {
+      const records = decompress(codec, bytes.subarray(FIELD.records), maxBytes, 'client');
+      return records instanceof Promise
+        ? records.then((plain) => inTurns(judge(plain, offer)))
+        : inTurns(judge(records, offer));
+    });
+    return judged instanceof Promise ? judged.catch(notDecompressed) : judged;
+  } catch (error) {
+    return notDecompressed(error);
+  }
 }
 
 function notDecompressed(error: unknown): Offer {
@@ -161,7 +170,12 @@ function* walk(
       if (sizeBytes > recordBytes) return { kind: 'record-too-large', record, sizeBytes };
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      return malformed('records', `record ${record + 1}: ${error.message}`);
+      return {
+        kind: 'malformed',
+        fault: 'records',
+        problem: `record ${record + 1}: ${error.message}`,
+        record,
+      };
     }
   }
   if (parser.bytesLeft !== 0) return malformed('records', `${parser.bytesLeft} bytes follow its last record`);

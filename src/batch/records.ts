@@ -3,7 +3,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import { crc32c } from '@node-rs/crc32';
-import { WorkQueue } from '../lib/turns.ts';
+import { free } from '../lib/buffers.ts';
+import { inTurns, type Steps } from '../lib/turns.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../limits.ts';
 import {
   type BatchOptions,
@@ -20,6 +21,7 @@ import {
   writeHeader,
 } from './batch.ts';
 import { CODEC, CODEC_MASK, decompress } from './compression.ts';
+import { Expansions } from './expansion.ts';
 import type { BatchHeader, LogRecord, ProducerStamp, RecordInput } from './types.ts';
 
 /** The length of an absent key or header value. */
@@ -133,16 +135,28 @@ function hasCompressed(buffer: Buffer): boolean {
 }
 
 /** Not the queue of appends: a flood of those must not delay readers. */
-const decompressing = new WorkQueue(2);
+const decompressing = new Expansions(2);
+const PLAIN_MAX_BYTES = BATCH_MAX_SIZE_BYTES - HEADER_SIZE_BYTES;
 
 /** The batch as it would be without compression. */
 export const plainBatch = async (batch: Buffer): Promise<Buffer> =>
-  decompressing.run(() => decompressed(batch));
+  decompressing.run(PLAIN_MAX_BYTES, (maxBytes) => decompressed(batch, maxBytes));
 
-async function decompressed(batch: Buffer): Promise<Buffer> {
-  const maxBytes = BATCH_MAX_SIZE_BYTES - HEADER_SIZE_BYTES;
+/** Looks at a batch without compression. Few are plain at a time, however many callers there are, so `look` must keep no view. */
+export async function inspectBatch<Result>(
+  batch: Buffer,
+  look: (plain: Buffer) => Steps<Result>,
+): Promise<Result> {
+  if (!isCompressed(batch)) return inTurns(look(batch));
+  return decompressing.run(PLAIN_MAX_BYTES, async (maxBytes) =>
+    inTurns(look(await decompressed(batch, maxBytes))),
+  );
+}
+
+async function decompressed(batch: Buffer, maxBytes: number): Promise<Buffer> {
   const records = await decompress(codecAt(batch, 0), batch.subarray(FIELD.records), maxBytes);
   const plain = Buffer.concat([batch.subarray(0, HEADER_SIZE_BYTES), records]);
+  free(records);
   plain.writeInt32BE(plain.length - FIELD.leaderEpoch, FIELD.length);
   const attributes = plain.readUInt16BE(FIELD.attributes) & ~CODEC_MASK;
   plain.writeUInt16BE(attributes, FIELD.attributes);

@@ -15,6 +15,8 @@ export interface KeyedRecord {
   readonly key: Buffer | null;
   /** It has no value. */
   readonly isTombstone: boolean;
+  /** From the base timestamp of the batch. */
+  readonly deltaMs: number;
   /** Where it is in the batch, with its length. */
   readonly from: number;
   readonly to: number;
@@ -31,9 +33,9 @@ export function* keyedRecordsOf(batch: Buffer): Generator<KeyedRecord, void, und
     const from = reader.position;
     const to = reader.next() + reader.position;
     reader.byte();
-    reader.next();
+    const deltaMs = reader.next();
     const offset = base + reader.next();
-    yield { offset, key: readBlob(reader), isTombstone: reader.next() === ABSENT, from, to };
+    yield { offset, key: readBlob(reader), isTombstone: reader.next() === ABSENT, deltaMs, from, to };
     reader.position = to;
   }
 }

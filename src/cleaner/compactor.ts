@@ -120,6 +120,8 @@ export class Compactor {
     const plan = { dirtyFrom, until: Math.max(dirtyFrom, Math.min(old, commit)), purgeBelow };
     if (purgeBelow > first) return plan;
     if (plan.until === dirtyFrom) return null;
+    const overdueMs = nowMs - settings.maxCompactionLagMs;
+    if (overdueMs > 0 && (await log.partition(place).offsetAtTime(overdueMs)) > dirtyFrom) return plan;
     const youngBytes = await allBytesFrom(log, place, plan.until);
     const dirtyBytes = (await allBytesFrom(log, place, dirtyFrom)) - youngBytes;
     const allBytes = (await allBytesFrom(log, place, first)) - youngBytes;

@@ -15,7 +15,7 @@ import { subscribedTopics } from './consumer-protocol.ts';
 import { partitionKey, type TopicPartition } from './partitions.ts';
 import { compilePattern } from './pattern.ts';
 import { asClassicGroup, asConsumerGroup, joinAsClassic, syncAsClassic } from './protocol-change.ts';
-import { Room } from './room.ts';
+import { GROUP_ASSIGNMENTS_MAX_BYTES, Room } from './room.ts';
 import { indexOf } from './subscriptions.ts';
 import type { CommittedOffset, GroupCommand, GroupTable } from './table.ts';
 import {
@@ -105,8 +105,14 @@ export class Coordinator {
   async sync(id: string, request: SyncRequest): Promise<Synced> {
     const group = this.#withMembers(id);
     if (group.kind === 'consumer') return syncAsClassic(group, request, this.#parts.topics());
-    if (this.#room.isOverfull && assignedBytes(request.assignments) > assignedBytes(group.members.values()))
-      throw new GroupRefusal('COORDINATOR_NOT_AVAILABLE', 'There are too many groups and members');
+    const sizeBytes = assignedBytes(request.assignments);
+    if (sizeBytes > GROUP_ASSIGNMENTS_MAX_BYTES)
+      throw new GroupRefusal(
+        'GROUP_MAX_SIZE_REACHED',
+        `The assignments of a group may take ${GROUP_ASSIGNMENTS_MAX_BYTES} bytes`,
+      );
+    if (this.#room.isOverfull && sizeBytes > assignedBytes(group.members.values()))
+      throw new GroupRefusal('GROUP_MAX_SIZE_REACHED', 'There are too many groups and members');
     return group.sync(request);
   }
 

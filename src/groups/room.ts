@@ -8,6 +8,8 @@ const MiB = 1024 * 1024;
 export const GROUPS_MAX_BYTES = 8 * MiB;
 /** For the members of one group, with their subscriptions. */
 export const GROUP_MAX_BYTES = 2 * MiB;
+/** For the assignments that the leader of a classic group makes. */
+export const GROUP_ASSIGNMENTS_MAX_BYTES = 4 * MiB;
 /** About twice the number of partitions, each of which only one member reads. */
 export const GROUP_MEMBERS_MAX = 1_000;
 

@@ -32,6 +32,7 @@ export const KAFKA_ERRORS = {
   TOPIC_AUTHORIZATION_FAILED: 29,
   GROUP_AUTHORIZATION_FAILED: 30,
   CLUSTER_AUTHORIZATION_FAILED: 31,
+  INVALID_TIMESTAMP: 32,
   UNSUPPORTED_SASL_MECHANISM: 33,
   UNSUPPORTED_VERSION: 35,
   TOPIC_ALREADY_EXISTS: 36,
@@ -77,20 +78,41 @@ export type KafkaError = keyof typeof KAFKA_ERRORS;
 const NAMES = new Map<number, string>(Object.entries(KAFKA_ERRORS).map(([name, code]) => [code, name]));
 export const errorNameOf = (code: number): string => NAMES.get(code) ?? 'UNKNOWN_SERVER_ERROR';
 
-/** The code of the first error in a response, at any depth; 0 if there is none. */
-export function errorCodeIn(response: object): number {
-  const { errorCode = 0 } = response as { errorCode?: number };
-  if (errorCode !== 0) return errorCode;
+interface Failure {
+  readonly errorCode: number;
+  readonly errorMessage?: string | null;
+}
+
+/** The first error in a response, at any depth; null if there is none. */
+export function errorIn(response: object): Failure | null {
+  if ((response as Partial<Failure>).errorCode) return response as Failure;
   for (const name in response) {
     const elements = (response as Record<string, unknown>)[name];
     if (Array.isArray(elements) && !Buffer.isBuffer(elements[0]) && typeof elements[0] === 'object')
       for (const element of elements) {
-        const inner = errorCodeIn(element);
-        if (inner !== 0) return inner;
+        const inner = errorIn(element);
+        if (inner !== null) return inner;
       }
   }
-  return 0;
+  return null;
 }
+
+export const errorCodeIn = (response: object): number => errorIn(response)?.errorCode ?? KAFKA_ERRORS.NONE;
+
+/** A limit or a rule has refused the request. Clients may show only the code, or nothing, so these are logged too. */
+export const REFUSALS: ReadonlySet<string> = new Set<KafkaError>([
+  'MESSAGE_TOO_LARGE',
+  'OFFSET_METADATA_TOO_LARGE',
+  'INVALID_COMMIT_OFFSET_SIZE',
+  'GROUP_MAX_SIZE_REACHED',
+  'INVALID_GROUP_ID',
+  'INVALID_SESSION_TIMEOUT',
+  'INVALID_RECORD',
+  'INVALID_TIMESTAMP',
+  'INVALID_CONFIG',
+  'INVALID_PARTITIONS',
+  'POLICY_VIOLATION',
+]);
 
 const STANDS_FOR: Partial<Record<ErrorCode, KafkaError>> = {
   // Clients look up the leader and send again. They conclude that nothing was stored, so an unknown outcome needs another code.
@@ -113,6 +135,7 @@ const STANDS_FOR: Partial<Record<ErrorCode, KafkaError>> = {
   'invalid-batch': 'CORRUPT_MESSAGE',
   'invalid-record': 'INVALID_RECORD',
   'key-required': 'INVALID_RECORD',
+  'invalid-timestamp': 'INVALID_TIMESTAMP',
   'body-too-large': 'MESSAGE_TOO_LARGE',
   'record-too-large': 'MESSAGE_TOO_LARGE',
   'unknown-topic': 'UNKNOWN_TOPIC_OR_PARTITION',
@@ -141,12 +164,15 @@ export function errorCodeOf(error: unknown, { isProducerKnown = true } = {}): nu
   return KAFKA_ERRORS[STANDS_FOR[error.code] ?? 'UNKNOWN_SERVER_ERROR'];
 }
 
-/** Closes the connection: no response can express what is wrong. */
+/** Closes the connection. */
 export class Refusal extends Error {
   readonly reason: CloseReason;
+  /** Sent first; null if no response can express what is wrong. */
+  readonly response: readonly Buffer[] | null;
 
-  constructor(reason: CloseReason, detail: string) {
+  constructor(reason: CloseReason, detail: string, response: readonly Buffer[] | null = null) {
     super(detail);
     this.reason = reason;
+    this.response = response;
   }
 }

@@ -58,9 +58,9 @@ export interface KafkaOptions extends Pick<KafkaContext, 'cluster' | 'service' |
   readonly tokens: (() => Tokens) | null;
   /** Called for each connection; returns the same object until the certificate changes. Null: no TLS. */
   readonly tls: (() => { readonly cert: string; readonly key: string }) | null;
-  /** Admits appends, as over HTTP. */
+  /** Admits requests, like appends over HTTP. */
   readonly enter: AppendGate['enter'];
-  /** Appends that may wait, in bytes. A larger request would never be admitted. */
+  /** The memory for all of them. */
   readonly maxPendingBytes: number;
   readonly log: { warn(fields: object, text: string): void };
   readonly metrics: KafkaMetrics;
@@ -202,9 +202,7 @@ export class KafkaServer {
         SaslAuthenticate: (request) => session.authenticate(request),
       },
       context: this.#contextOf(side),
-      // A request has a batch for each of its topics, and a batch above the limit needs a response too: after a closed
-      // connection, franz-go sends it again forever.
-      maxProduceBytes: maxPendingBytes,
+      budgetBytes: maxPendingBytes,
       admit: (sizeBytes) => this.#admit(sizeBytes),
       onRequest: metrics.onRequest,
       onBytes: metrics.onBytes,

@@ -123,7 +123,7 @@ export function describeBroker(source: AdminSource, context: KafkaContext): Desc
     ['delete.topic.enable', 'boolean', true],
     ['log.dirs', 'list', source.dataDirectory],
     ['node.id', 'int', nodeId],
-    ['num.partitions', 'int', 1],
+    ['num.partitions', 'int', service.topics.defaultPartitions],
   ];
   return [
     ...own.map(([name, type, value]) =>

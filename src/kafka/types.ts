@@ -32,8 +32,12 @@ export interface KafkaLeader extends KafkaNode {
 
 /** What a batch of a client may hold. */
 export interface KafkaLimits extends OfferedLimits {
-  /** The largest batch, as it is sent. */
+  /** The largest batch as it is sent. A topic's `max.message.bytes` replaces this and `recordBytes`. */
   readonly batchBytes: number;
+  /** That setting is honoured up to this size. */
+  readonly messageBytes: number;
+  /** What the records of a compressed batch may expand to. */
+  readonly plainBytes: number;
 }
 
 export interface Outcome {

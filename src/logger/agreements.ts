@@ -16,7 +16,7 @@ import { PeerNotes } from './peer-notes.ts';
 const UPDATE_MS = 1000;
 
 export interface AgreementParts {
-  readonly config: Pick<LoggerConfig, 'id' | 'cluster' | 'kafkaTopic' | 'dataDir'>;
+  readonly config: Pick<LoggerConfig, 'id' | 'cluster' | 'kafkaTopic' | 'dataDir' | 'defaultPartitions'>;
   readonly out: PinoLogger;
   readonly log: DurableLog;
   readonly transport: WireTransport;
@@ -48,6 +48,7 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     const profile = {
       maxFormat: FORMAT_MAX,
       topicSetting: setting,
+      partitions: config.defaultPartitions,
       keeps,
       ...(declares && { declares }),
       ...(defaultName && { defaultName }),

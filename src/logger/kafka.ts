@@ -13,33 +13,47 @@ import {
 import { inUrl, type KafkaAddresses, parseHostPort } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
 import { asSettingError } from '../lib/program.ts';
-import { RECORDS_PER_APPEND_MAX } from '../limits.ts';
+import { EXPANDED_MAX_BYTES, KAFKA_RECORDS_PER_BATCH_MAX, MESSAGE_MAX_BYTES } from '../limits.ts';
 import type { DurableLog } from '../log/index.ts';
 import type { WireTransport } from '../peers/index.ts';
 import type { Certificate, Tokens } from '../security/index.ts';
 import { type LoggerService, type ReplicatedLog, Waiters } from '../service/index.ts';
 import type { FileSystem } from './metrics/gauges.ts';
 
+const templatesOf = (config: LoggerConfig): Record<string, string> => ({
+  DLOG_KAFKA_ADVERTISED: config.kafkaAdvertised,
+  DLOG_KAFKA_OUTSIDE_ADVERTISED: config.kafkaOutsideAdvertised,
+});
+
 /** Describes contradicting settings, one line each. */
 export function kafkaProblems(config: LoggerConfig): string[] {
-  const { id, kafkaPort, kafkaAdvertised, kafkaOutsidePort, kafkaOutsideAdvertised } = config;
+  const { id, kafkaPort, kafkaOutsidePort, kafkaOutsideAdvertised } = config;
   const problems: string[] = [];
   const needed = { DLOG_KAFKA_PORT: kafkaPort, DLOG_KAFKA_OUTSIDE_ADVERTISED: kafkaOutsideAdvertised };
   if (kafkaOutsidePort !== 0)
     for (const [variable, value] of Object.entries(needed))
       if (!value) problems.push(`${variable} must be set if DLOG_KAFKA_OUTSIDE_PORT is set`);
-  const templates = {
-    DLOG_KAFKA_ADVERTISED: kafkaAdvertised,
-    DLOG_KAFKA_OUTSIDE_ADVERTISED: kafkaOutsideAdvertised,
-  };
   // The ordinal may make a port too large. The other loggers would reject such an address, and this logger with it.
-  for (const [variable, template] of Object.entries(templates)) {
+  for (const [variable, template] of Object.entries(templatesOf(config))) {
     const address = addressFrom(template, id);
-    if (template !== '' && parseHostPort(address) === null)
+    if (/[,;]/.test(template))
+      problems.push(
+        `${variable} is ${template}: expected one host:port, that of this logger. {ordinal} lets all loggers share the setting`,
+      );
+    else if (template !== '' && parseHostPort(address) === null)
       problems.push(`${variable} is ${template}: for ${id} that is ${address}, which is not host:port`);
   }
   return problems;
 }
+
+/** Clients on this machine can use an address that stands for all interfaces, so it does not stop the logger. */
+export const kafkaWarnings = (config: LoggerConfig): string[] =>
+  Object.entries(templatesOf(config))
+    .filter(([, template]) => /^(0\.0\.0\.0|\[?[0:]+\]?):[^:]+$/.test(template))
+    .map(
+      ([variable, template]) =>
+        `${variable} is ${template}: clients are sent to this address, and reach it only from this machine. Name a host; DLOG_API_HOST is where the logger listens`,
+    );
 
 /** Null if no port is set. `peer` is the address of the replication listener. */
 export function kafkaAddressesOf(config: LoggerConfig, peer: string): KafkaAddresses | null {
@@ -84,7 +98,9 @@ export async function serveKafka(parts: KafkaParts): Promise<KafkaServer> {
     limits: {
       recordBytes: config.recordLimitBytes,
       batchBytes: config.bodyLimitBytes,
-      maxRecords: RECORDS_PER_APPEND_MAX,
+      messageBytes: Math.max(config.bodyLimitBytes, MESSAGE_MAX_BYTES),
+      plainBytes: Math.max(config.bodyLimitBytes, EXPANDED_MAX_BYTES),
+      maxRecords: KAFKA_RECORDS_PER_BATCH_MAX,
     },
     handlers: kafkaHandlers({
       retentionMs: config.retentionMs,

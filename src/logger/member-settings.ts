@@ -49,6 +49,12 @@ export class MemberProfiles {
     return this.#all.filter((profile) => profile && has(profile)).length >= majorityOf(this.#all.length);
   }
 
+  /** The `DLOG_DEFAULT_PARTITIONS` of a majority, so that a new topic does not depend on who leads; `own` if no majority agrees. */
+  defaultPartitions(own: number): number {
+    const values = this.#all.map((profile) => profile?.partitions);
+    return values.find((value) => value && this.isMajority(({ partitions }) => partitions === value)) ?? own;
+  }
+
   get keepSettings(): MemberSettings[] {
     return this.#all.map((profile) => (profile === undefined ? 'unheard' : (profile.keeps ?? 'older')));
   }

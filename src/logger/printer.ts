@@ -36,6 +36,8 @@ const UNWRITTEN_MAX_BYTES = 256 * 1024;
 /** About what a line takes without its value. */
 const LINE_BYTES = 100;
 const SLICE_BYTES = 64 * 1024;
+/** A longer value is printed in parts of this size, unless the logger's limit for records is higher. */
+const PART_MIN_BYTES = 1024 * 1024;
 const SECOND_MS = 1000;
 /** After printing, wait this long, so that the next lines share one write: each write costs a round trip to a thread. */
 const PAUSE_MS = 10;
@@ -48,6 +50,8 @@ export interface PrinterOptions {
   readonly stdout: { write(line: string): unknown; on(event: 'drain', run: () => void): unknown };
   /** Records printed per second; 0: all. */
   readonly linesPerSecond: number;
+  /** Values up to this size are printed as one line. */
+  readonly recordBytes?: number;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   /** Calls `run` once after `ms`. */
@@ -204,7 +208,7 @@ export class Printer {
           continue;
         }
         for (const record of storedRecordsOf([bytes], from, below)) {
-          await inTurns(this.#print(record, place));
+          await this.#printRecord(record, place);
           printed += 1;
           this.#next = record.offset + 1;
           if (this.#unwrittenBytes > UNWRITTEN_MAX_BYTES) await this.#drained();
@@ -279,14 +283,37 @@ export class Printer {
     return [DEFAULT, ...others].map((topic) => [topic, tables.commitOf(topic.number)]);
   }
 
-  *#print({ offset, epoch, value }: StoredRecord, { topic, shift }: Place): Steps<void> {
-    const { out } = this.#options;
+  #printRecord({ offset, epoch, value }: StoredRecord, { topic, shift }: Place): void | Promise<void> {
+    const { out, recordBytes = 0 } = this.#options;
     const fields = { topic: topic.name, partition: topic.partition, offset: offset + shift, epoch };
     this.#nextInTopic.set(topic.id, fields.offset + 1);
     if (!out.isLevelEnabled('info')) return;
+    const partBytes = Math.max(PART_MIN_BYTES, recordBytes);
+    if (value !== null && value.length > partBytes) return this.#printParts(fields, value, partBytes);
+    return inTurns(this.#print(fields, value, value === null || isUtf8(value)));
+  }
+
+  /** A line may take six times the size of its value, and is copied again on its way out. */
+  async #printParts(fields: object, value: Buffer, partBytes: number): Promise<void> {
+    const isText = isUtf8(value);
+    const ends: number[] = [];
+    for (let end = 0; end < value.length; ends.push(end)) {
+      end = Math.min(value.length, end + partBytes);
+      // Not inside a character.
+      while (isText && ((value[end] ?? 0) & 0xc0) === 0x80) end -= 1;
+    }
+    for (const [at, end] of ends.entries()) {
+      if (this.#unwrittenBytes > UNWRITTEN_MAX_BYTES) await this.#drained();
+      const part = value.subarray(ends[at - 1] ?? 0, end);
+      await inTurns(this.#print({ ...fields, part: at + 1, parts: ends.length }, part, isText));
+    }
+  }
+
+  *#print(fields: object, value: Buffer | null, isText: boolean): Steps<void> {
+    const { out } = this.#options;
     this.#unwrittenBytes += LINE_BYTES + (value?.length ?? 0);
     if (value === null) out.info(fields, 'Received a record without a value');
-    else if (!isUtf8(value))
+    else if (!isText)
       out.info({ ...fields, base64: value.toString('base64') }, `Received ${value.length} bytes`);
     else if (value.length <= SLICE_BYTES) out.info(fields, `Received ${value.toString('utf8')}`);
     else this.#options.stdout.write(yield* longLine(out, fields, value));

@@ -13,7 +13,7 @@ import { jsonLog } from '../lib/json-log.ts';
 import { createInstruments, type Instruments } from '../lib/metrics.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { StartGrace } from '../lib/start-grace.ts';
-import { adjustLimits, memoryWarning, messageBytesOf, retentionWarnings, segmentSizeOf } from '../limits.ts';
+import { adjustLimits, memoryWarning, retentionWarnings, segmentSizeOf } from '../limits.ts';
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
 import { followSetting, readTokens, type Tokens } from '../security/index.ts';
@@ -27,7 +27,7 @@ import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import { isDeclared } from './declared-topics.ts';
 import { keptCheck } from './health/checks.ts';
 import { HealthWatch } from './health/watch.ts';
-import { kafkaProblems, serveKafka } from './kafka.ts';
+import { kafkaProblems, kafkaWarnings, serveKafka } from './kafka.ts';
 import { materialOf } from './material.ts';
 import { keepSettingsOf } from './member-settings.ts';
 import { cleaningMetrics } from './metrics/cleaning.ts';
@@ -48,6 +48,7 @@ export async function startLogger(
   const { config, warnings } = adjustLimits(readConfig(loggerSettings, environment));
   const problems = kafkaProblems(config);
   if (problems.length > 0) throw new ConfigError(problems);
+  warnings.push(...kafkaWarnings(config));
   const stdout = pino.destination({ fd: 1, sync: false });
   const out = jsonLog(config, stdout);
   const die: Die = (exitCode, reason) => {
@@ -217,7 +218,7 @@ function serviceOf(
   { config, out, stdout, opened, metrics, recent, health }: LoggerContext,
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
-  { format, defaultTopic }: Agreements,
+  { format, defaultTopic, profiles }: Agreements,
   stored: { readonly appends: Appends; readonly bucket: () => BucketStatus | null },
 ): Service {
   if (config.printRecords)
@@ -227,6 +228,7 @@ function serviceOf(
       out,
       stdout,
       linesPerSecond: config.printRate,
+      recordBytes: config.recordLimitBytes,
       now: realClock.now,
       after: realClock.after,
       soon: realClock.soon,
@@ -242,7 +244,7 @@ function serviceOf(
     calls: transport.calls,
     limits: config,
     newTopicId: randomTopicId,
-    messageBytes: messageBytesOf(config),
+    defaultPartitions: () => profiles.defaultPartitions(config.defaultPartitions),
     autoCreateTopics: config.autoCreateTopics,
     warn: (fields, text) => out.warn(fields, text),
     operator: new Operator(replicated, kubernetes.enabled && config.statefulSet !== '', () => {

@@ -17,6 +17,8 @@ export interface Profile {
   readonly defaultName?: DefaultName;
   /** A digest of the topics that it declares with settings. */
   readonly declares?: string;
+  /** Its `DLOG_DEFAULT_PARTITIONS`. */
+  readonly partitions?: number;
   /** The variables by which it would delete records: see cleaner/policy.ts. */
   readonly keeps?: Readonly<Record<'maxBytes' | 'maxAgeMs' | 'bucketAgeMs' | 'historyMs', number>> & {
     readonly bucket: 'none' | 'set' | 'off';
@@ -33,6 +35,7 @@ const PROFILE: FieldsOf<Profile> = {
   topicSetting: optional(text),
   defaultName: optional(isDefaultName),
   declares: optional(text),
+  partitions: optional(positive),
   keeps: optional(
     object({
       maxBytes: whole,

@@ -1,10 +1,19 @@
 // Appends records as the leader: sets the time of their batch, proposes it to the driver and
 // waits until it is committed. The time never goes back, even if the clock does.
 
-import { contentCrc, isCompressed, keyedRecordsOf, stampTime, topicOf } from '../batch/index.ts';
+import {
+  contentCrc,
+  createTimeRange,
+  hasCreateTime,
+  isCompressed,
+  keyedRecordsOf,
+  stampTime,
+  topicOf,
+} from '../batch/index.ts';
 import type { AppendResult } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
+import { atOnce } from '../lib/turns.ts';
 import {
   type Command,
   encodeCommands,
@@ -84,7 +93,10 @@ export class Appends {
     if (this.#isClosed) throw new LoggerError('shutting-down');
     const { bytes: batch, count, producer } = offered;
     const isTombstones = settings.compacts && hasOnlyTombstones(offered);
-    const refusal = refusalOf(offered, settings) ?? this.#parts.lackOfRoom(topicOf(batch), isTombstones);
+    const refusal =
+      refusalOf(offered, settings) ??
+      timeRefusalOf(offered, settings, this.#lastTimestampMs) ??
+      this.#parts.lackOfRoom(topicOf(batch), isTombstones);
     if (refusal !== null && !this.#isRepeat(offered)) throw refusal;
     const settled = this.#parts.replicated.propose(batch, count, producer, isTombstones);
     const result = await this.#withinDeadline(settled);
@@ -127,6 +139,25 @@ function refusalOf(
   return compacts && !hasKeys(batch)
     ? new LoggerError('key-required', 'the topic has cleanup.policy=compact, so every record needs a key')
     : null;
+}
+
+function timeRefusalOf(
+  { bytes, createTimes }: OfferedBatch,
+  { timestampLimits }: TopicSettings,
+  nowMs: number,
+): LoggerError | null {
+  if (timestampLimits === null || !hasCreateTime(bytes)) return null;
+  // A compressed batch has no `createTimes` only if the limits were set while it arrived.
+  const times = createTimes ?? (isCompressed(bytes) ? null : atOnce(createTimeRange(bytes)));
+  const minMs = Math.max(Number.MIN_SAFE_INTEGER, nowMs - timestampLimits.beforeMs);
+  const maxMs = Math.min(Number.MAX_SAFE_INTEGER, nowMs + timestampLimits.afterMs);
+  if (times === null || (times.minMs >= minMs && times.maxMs <= maxMs)) return null;
+  const [timeMs, side] = times.minMs < minMs ? [times.minMs, 'before'] : [times.maxMs, 'after'];
+  return new LoggerError(
+    'invalid-timestamp',
+    `the time ${timeMs} lies further ${side} ${nowMs} than message.timestamp.${side}.max.ms of the topic allows`,
+    { extra: { minMs, maxMs } },
+  );
 }
 
 function hasKeys({ bytes, isKeyed }: OfferedBatch): boolean {

@@ -3,7 +3,7 @@
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
-import { requireTopicName } from './topic-changes.ts';
+import { requireTopicName, reservedNameProblem } from './topic-changes.ts';
 import type { Origin, ServedTopic, Topics } from './types.ts';
 
 /** Creations in progress. A client whose wish finds no room asks again. */
@@ -19,14 +19,16 @@ export interface AutoCreationParts {
   readonly warn: (fields: object, text: string) => void;
 }
 
+type Creator = Pick<Topics, 'find' | 'mayMiss' | 'create' | 'defaultPartitions'>;
+
 export class AutoCreation {
   readonly #parts: AutoCreationParts;
-  readonly #topics: Pick<Topics, 'find' | 'mayMiss' | 'create'>;
+  readonly #topics: Creator;
   readonly #running = new Map<string, Promise<ServedTopic | null>>();
   readonly #warned = new Set<string>();
   #periodEndMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: AutoCreationParts, topics: Pick<Topics, 'find' | 'mayMiss' | 'create'>) {
+  constructor(parts: AutoCreationParts, topics: Creator) {
     this.#parts = parts;
     this.#topics = topics;
   }
@@ -36,6 +38,11 @@ export class AutoCreation {
     const topic = this.#topics.find({ name });
     if (topic !== undefined) return topic;
     requireTopicName(name);
+    const reserved = reservedNameProblem(name);
+    if (reserved !== null) {
+      this.#warn(name, reserved);
+      throw new LoggerError('unknown-topic', reserved);
+    }
     if (!this.#parts.autoCreateTopics) {
       const remedy = `create it with "dlog topics create ${name}", or set DLOG_AUTO_CREATE_TOPICS=true`;
       if (!this.#topics.mayMiss({ name })) this.#warn(name, remedy);
@@ -52,7 +59,7 @@ export class AutoCreation {
   #begin(name: string, origin: Origin): Promise<ServedTopic | null> | null {
     if (this.#running.size >= AUTO_CREATIONS_MAX) return null;
     const creation = this.#topics
-      .create(name, { origin })
+      .create(name, { origin, partitions: this.#topics.defaultPartitions })
       .then(
         ({ topic }) => topic,
         (error: unknown) => {

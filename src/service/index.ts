@@ -17,6 +17,7 @@ export { type DeclaredTopic, keepTopics, parseDeclaredTopics } from './declared-
 export { Operator } from './operator.ts';
 export type * from './replicated-log.ts';
 export { Service } from './service.ts';
+export { reservedNameProblem } from './topic-changes.ts';
 export { infoOf, randomTopicId } from './topics.ts';
 export type * from './types.ts';
 export { Waiters } from './waiters.ts';

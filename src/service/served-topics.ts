@@ -11,25 +11,28 @@ import type { CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } 
 export type ServedTopicsParts = TopicsParts &
   AnnounceParts &
   AutoCreationParts &
-  Pick<TopicChangesParts, 'newTopicId' | 'formatObstacle'> & {
-    /** The largest batch of one record that this logger accepts. */
-    readonly messageBytes: number;
-  };
+  Pick<TopicChangesParts, 'newTopicId' | 'formatObstacle'> & { readonly defaultPartitions: () => number };
 
 export class ServedTopics extends CommittedTopics implements Topics {
   readonly autoCreates: boolean;
+  readonly #defaultPartitions: () => number;
   readonly #changes: TopicChanges;
   readonly #announce: () => Promise<void>;
   readonly #autoCreation: AutoCreation;
 
   constructor(parts: ServedTopicsParts) {
     super(parts);
-    const { replicated, messageBytes } = parts;
-    const settingBounds = () => ({ majority: majorityOf(replicated.members.length), messageBytes });
+    const { replicated } = parts;
+    const settingBounds = () => ({ majority: majorityOf(replicated.members.length) });
+    this.#defaultPartitions = parts.defaultPartitions;
     this.autoCreates = parts.autoCreateTopics;
     this.#changes = new TopicChanges({ ...parts, topics: this, settingBounds });
     this.#announce = announcing(parts);
     this.#autoCreation = new AutoCreation(parts, this);
+  }
+
+  get defaultPartitions(): number {
+    return this.#defaultPartitions();
   }
 
   create(name: string, options: NewTopic = {}): Promise<CreatedTopic> {

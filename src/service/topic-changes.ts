@@ -46,6 +46,20 @@ export function requireTopicName(name: string): void {
   );
 }
 
+/** Programs that read these expect the state of Kafka's brokers, and would take an ordinary topic for an idle cluster. */
+const RESERVED_NAMES = [
+  '__consumer_offsets',
+  '__transaction_state',
+  '__share_group_state',
+  '__cluster_metadata',
+];
+
+/** Why no new topic can have this name; null if one can. */
+export const reservedNameProblem = (name: string): string | null =>
+  RESERVED_NAMES.includes(name)
+    ? `${name} is internal to Kafka and is never created here; for the offsets of groups, use the admin API or "dlog groups"`
+    : null;
+
 function requirePartitions(count: number): void {
   if (Number.isInteger(count) && count >= 1 && count <= PARTITIONS_MAX) return;
   throw new LoggerError('invalid-partitions', `a topic has 1 to ${PARTITIONS_MAX} partitions, not ${count}`);
@@ -98,6 +112,8 @@ export class TopicChanges {
       const newest = log.tables.atEnd.named(name);
       if (newest !== undefined) await waiters.logCommitted(newest.createdAt);
       else {
+        const reserved = reservedNameProblem(name);
+        if (reserved !== null) throw new LoggerError('invalid-request', reserved);
         const create = this.#creation({
           name,
           id,

@@ -1,5 +1,5 @@
 // The interface that both front doors call: the topics, the consumer groups and the cluster.
-import type { ProducerStamp } from '../batch/index.ts';
+import type { ProducerStamp, TimeRange } from '../batch/index.ts';
 import type {
   AppendResult,
   GroupInfo,
@@ -29,6 +29,8 @@ export interface OfferedBatch {
   readonly isKeyed?: true | undefined;
   /** From there too: every record is a tombstone. */
   readonly isTombstones?: true | undefined;
+  /** Of its records. A compressed batch needs it for a topic with `timestampLimits`. */
+  readonly createTimes?: TimeRange | undefined;
 }
 
 /** Consecutive committed records, and the offset at which to continue. */
@@ -260,6 +262,8 @@ export interface Topics {
     options?: Validation & { readonly replace?: boolean },
   ): Promise<void>;
   readonly autoCreates: boolean;
+  /** Of a topic that is created automatically, or by a Kafka client that leaves the number to the cluster. */
+  readonly defaultPartitions: number;
   /**
    * For a client that has the produce role and misses a topic. Resolves with the topic, or with null if it is not there within a second.
    * Rejects with unknown-topic if automatic creation is off, which also warns the operator; otherwise as `create`.

@@ -132,6 +132,11 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'DLOG_AUTO_CREATE_TOPICS: "true"',
     changes: [SETTINGS, LOGGERS],
   },
+  'logger.defaultPartitions': {
+    value: 6,
+    line: 'DLOG_DEFAULT_PARTITIONS: "6"',
+    changes: [SETTINGS, LOGGERS],
+  },
   'logger.retentionMs': {
     value: 86400000,
     line: 'DLOG_RETENTION_MS: "86400000"',

@@ -1,17 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loggerSettings } from '../../src/config.ts';
-import { messageBytesOf } from '../../src/limits.ts';
 import { SETTINGS } from '../../src/log/format/topic-settings.ts';
 import { PARTITIONS_MAX } from '../../src/log/index.ts';
 import { checkSettings, parseDeclaredTopics } from '../../src/service/index.ts';
 import { render } from '../support/tools.ts';
 
 const rendered = async (topics: unknown[]) => render({ values: { logger: { topics } } });
-const MESSAGE_BYTES = messageBytesOf({
-  recordLimitBytes: Number(loggerSettings.recordLimitBytes.fallback),
-  bodyLimitBytes: Number(loggerSettings.bodyLimitBytes.fallback),
-});
+const MESSAGE_BYTES = 2 ** 31 - 1;
 
 test('a logger accepts the declared topics as the chart writes them', async () => {
   const settings = {
@@ -25,7 +20,7 @@ test('a logger accepts the declared topics as the chart writes them', async () =
   };
   const [plain, audit] = parseDeclaredTopics(file.data['topics.json']);
   assert.deepEqual([plain?.name, audit?.partitions], ['plain', PARTITIONS_MAX - 1]);
-  assert.deepEqual(checkSettings(audit?.settings ?? {}, { majority: 2, messageBytes: MESSAGE_BYTES }), {
+  assert.deepEqual(checkSettings(audit?.settings ?? {}, { majority: 2 }), {
     'max.message.bytes': String(MESSAGE_BYTES),
     'retention.bytes': null,
     'retention.ms': '604800000000',
@@ -54,9 +49,9 @@ const REFUSED: Record<string, [unknown[], RegExp]> = {
     /retention\.ms/,
   ],
   'a ratio above 1': [[{ name: 'a', settings: { 'min.cleanable.dirty.ratio': 2 } }], /dirty\.ratio/],
-  'a batch above the limit': [
+  'a size that Kafka refuses too': [
     [{ name: 'a', settings: { 'max.message.bytes': MESSAGE_BYTES + 1 } }],
-    /DLOG_RECORD_LIMIT_BYTES/,
+    /max\.message\.bytes/,
   ],
 };
 for (const [what, [topics, message]] of Object.entries(REFUSED))

@@ -16,14 +16,12 @@ const UNSUPPORTED = {
   transactions: ['TestTxnEtl'],
   'a visible topic __consumer_offsets': ['TestConsumeRegex', 'Test848RegexBrokerResolves'],
 };
-/** It sets a `max.message.bytes` of 10 MiB for its topic, which needs higher limits of the loggers. */
-const LARGE = { name: 'TestIssueFetchLargerThanBrokerMaxReadBytes', bytes: '10485760' };
 const consul = sharedConsul();
 
 /** Resolves with the names of the tests that passed. Rejects if one fails. */
-async function passed(t: TestContext, selection: string, environment = {}): Promise<string[]> {
+async function passed(t: TestContext, selection: string): Promise<string[]> {
   const directory = await goModule(FRANZ_GO);
-  const stack = await KafkaStack.start(t, { consul: consul(), environment });
+  const stack = await KafkaStack.start(t, { consul: consul() });
   await stack.restartLeader('SIGKILL');
   const printed = await runGo(
     ['test', '-C', directory, '-v', '-vet=off', '-count=1', selection, './pkg/kgo'],
@@ -37,13 +35,8 @@ async function passed(t: TestContext, selection: string, environment = {}): Prom
 }
 
 test("franz-go's own tests pass", async (t) => {
-  const others = [...Object.values(UNSUPPORTED).flat(), LARGE.name];
+  const others = Object.values(UNSUPPORTED).flat();
   const names = await passed(t, `-skip=^(${others.join('|')})$`);
   t.diagnostic(`${names.length} passed`);
   assert.ok(names.includes('TestGroupETL'));
-});
-
-test(`franz-go's ${LARGE.name} passes`, async (t) => {
-  const limits = { DLOG_BODY_LIMIT_BYTES: LARGE.bytes, DLOG_RECORD_LIMIT_BYTES: LARGE.bytes };
-  assert.deepEqual(await passed(t, `-run=^${LARGE.name}$`, limits), [LARGE.name]);
 });

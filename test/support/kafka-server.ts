@@ -49,7 +49,8 @@ export interface TestServer {
   readonly appends: string[];
 }
 
-export interface TestServerOptions extends Partial<Omit<KafkaOptions, 'handlers'>> {
+export interface TestServerOptions extends Partial<Omit<KafkaOptions, 'handlers' | 'limits'>> {
+  readonly limits?: Partial<KafkaOptions['limits']>;
   readonly handlers?: Partial<Handlers>;
   /** Replaces that of the service. */
   readonly coordinator?: LoggerService['groups']['coordinator'];
@@ -75,6 +76,7 @@ function oneTopic(): LoggerService {
       all: [topic],
       find: ({ name, id }: Partial<typeof TOPIC>) =>
         name === TOPIC.name || id === TOPIC.id ? topic : undefined,
+      defaultPartitions: 1,
       mayMiss: () => false,
       autoCreate: () => Promise.reject(new LoggerError('unknown-topic')),
     },
@@ -87,7 +89,7 @@ export async function kafkaServer(
   t: { after(end: () => unknown): void },
   options: TestServerOptions = {},
 ): Promise<TestServer> {
-  const { handlers, side = 'inside', bounds, service = oneTopic(), coordinator, ...others } = options;
+  const { handlers, side = 'inside', bounds, service = oneTopic(), coordinator, limits, ...others } = options;
   if (coordinator) Object.assign(service.groups, { coordinator });
   const seen = {
     closed: [] as CloseReason[],
@@ -100,7 +102,14 @@ export async function kafkaServer(
     id: 'logger-0',
     cluster: 'test',
     service,
-    limits: { recordBytes: 1_000, batchBytes: 100_000, maxRecords: 100 },
+    limits: {
+      recordBytes: 1_000,
+      batchBytes: 100_000,
+      messageBytes: 300_000,
+      plainBytes: 2 ** 22,
+      maxRecords: 100,
+      ...limits,
+    },
     maxPendingBytes: 1_000_000,
     members: () => PEERS,
     leader: () => ({ id: 'logger-0', epoch: 3 }),

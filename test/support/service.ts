@@ -18,7 +18,7 @@ export const serviceOn = (
     limits: { maxPendingRequests: 1000, maxPendingBytes: 2 ** 20, appendTimeoutMs: 5000 },
     defaultTopic: { name: 'test', id: 'test' },
     newTopicId: randomTopicId,
-    messageBytes: 2 ** 21,
+    defaultPartitions: () => 1,
     autoCreateTopics: false,
     warn() {},
     format: () => parts.log.tables.atEnd.format,

@@ -266,3 +266,5 @@
     autoCreateTopics: false
 - bucket:
     autoRestore: false
+- logger:
+    defaultPartitions: 1

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.4.0"
   annotations:
-    checksum/pod: 967723ecbb287bc98ce1dd04b5124da1d02a52b8269abbdd40357415ab8be9d0
+    checksum/pod: 3551947c6a1fb2269586249579816563558325c93508b4520a5011b24b56808b
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -34,7 +34,7 @@ spec:
         distributed-logger/statefulset: distributed-logger
       annotations:
         kubectl.kubernetes.io/default-container: logger
-        checksum/config: 7903b696bae4615db781b4d25d4c3d6b595d6aebb0a781f56ad829651d78c6e4
+        checksum/config: 2d1bc46aac833f0124773da414a24c72a3d90ece5c3c8f0b2bcce8160c8d25c3
     spec:
       serviceAccountName: distributed-logger
       automountServiceAccountToken: true

@@ -215,6 +215,7 @@ const APPEND: Operation = {
     'invalid-record',
     'invalid-batch',
     'key-required',
+    'invalid-timestamp',
     ...PRODUCER_ERRORS,
     'body-too-large',
     'record-too-large',

@@ -35,7 +35,7 @@ const alterCommand = (topics: Parent) =>
     .command('alter')
     .summary('add partitions to a topic, or change its settings')
     .description(
-      "Changes a topic. The settings are Kafka's: retention.ms, retention.bytes, cleanup.policy, delete.retention.ms, message.timestamp.type and max.message.bytes. search.pattern and search.timezone say how searches read its lines.",
+      "Changes a topic. The settings are Kafka's, such as retention.ms, retention.bytes, cleanup.policy, delete.retention.ms, message.timestamp.type and max.message.bytes. search.pattern and search.timezone say how searches read its lines.",
     )
     .argument('<name>', 'the topic', topic)
     .option('--partitions <n>', 'new number of partitions; it can only rise', partitionCount)

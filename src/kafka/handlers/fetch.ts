@@ -3,15 +3,16 @@
 // Versions: Fetch 4-18.
 // Deviations from Kafka:
 //   - There are no fetch sessions, and no transactions: both isolation levels read the same.
-//   - A response has about 1 MiB at most. A request waits for 30 s at most, and not for more than 64 KiB.
+//   - A response ends with the batch that takes it to 1 MiB. A request waits for 30 s at most, and not for more than 64 KiB.
 //   - Followers serve only clients that name a rack. The leader sends those to any follower that has their
 //     offset.
 
-import { clearOddTopic, endOffsetOf } from '../../batch/index.ts';
+import { batchesOf, clearOddTopic, endOffsetOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { linked } from '../../lib/linked.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { PartitionLog, TopicOffset } from '../../service/index.ts';
+import { batchBytesOf } from '../batch-rules.ts';
 import { errorCodeOf, KAFKA_ERRORS } from '../errors.ts';
 import type { ReadAhead } from '../read-ahead.ts';
 import type { Handlers, KafkaContext, KafkaNode } from '../types.ts';
@@ -51,7 +52,10 @@ interface Wanted {
   preferredReadReplica?: number;
   /** Where to continue. */
   next: TopicOffset;
+  /** How much is read. The last batch may take it further, up to `allowedBytes`. */
   readonly maxBytes: number;
+  /** The client's limit. Only the first batch of a response may exceed it. */
+  readonly allowedBytes: number;
   sizeBytes: number;
   readonly records: Buffer[];
 }
@@ -80,7 +84,10 @@ export const fetchHandlers = {
     await read(all.filter(isReadable), { ...request, maxWaitMs }, context);
     // Only the first partition with records is sure to get the same share of the next response.
     const first = all.filter(isReadable).find(({ sizeBytes }) => sizeBytes > 0);
-    if (first && first.sizeBytes > first.maxBytes / 2)
+    // What is read ahead counts towards no limit, so it must be small.
+    const mayReadAhead =
+      first && batchBytesOf(first.log.settings, context.limits) <= context.limits.batchBytes;
+    if (mayReadAhead && first.sizeBytes > first.maxBytes / 2)
       context.readAhead.begin(first.log, first.next, first.maxBytes);
     // There are no fetch sessions: with session 0 clients name their partitions in every request.
     return {
@@ -114,6 +121,7 @@ function wantedOf(
     errorCode,
     next: fetchOffset,
     maxBytes: responseBytes(Math.min(maxBytes, partitionMaxBytes)),
+    allowedBytes: partitionMaxBytes,
     sizeBytes: 0,
     records: [],
   };
@@ -192,52 +200,73 @@ async function read(
   const maxBytes = responseBytes(request.maxBytes);
   const enoughBytes = Math.min(request.minBytes, MAX_WAITING_BYTES);
   const endMs = performance.now() + Math.min(request.maxWaitMs, MAX_WAIT_MS);
+  let sizeBytes = 0;
   while (partitions.length > 0) {
     // A reader that is catching up never waits for records, so it would block the event loop.
     if (loopShare.spent()) await loopShare.turn();
-    // A batch is sent whole, however little the client asks for.
-    const mostBytes = maxBytes + limits.batchBytes;
-    if (partitions.some(({ next, log }) => next < log.offsets.commit) && !(await hold(mostBytes))) return;
-    let sizeBytes = 0;
+    const behind = partitions.filter(({ next, log }) => next < log.offsets.commit);
+    // A batch is read whole, however little the client asks for.
+    const batchBytes = Math.max(0, ...behind.map(({ log }) => batchBytesOf(log.settings, limits)));
+    if (behind.length > 0 && !(await hold(maxBytes + batchBytes))) return;
+    /** Read, but left out because the client's limits had no room for them. */
+    let spareBytes = 0;
     let bucketMs = 0;
-    for (const one of partitions) {
+    for (const one of behind) {
+      if (sizeBytes + spareBytes >= maxBytes) break;
       const isOld = one.next < one.log.localFirst && one.next >= one.log.offsets.first;
-      if (sizeBytes < maxBytes && one.next < one.log.offsets.commit && !(isOld && bucketMs >= BUCKET_MS)) {
-        const startMs = performance.now();
-        await readOne(one, Math.min(one.maxBytes, maxBytes - sizeBytes), readAhead);
-        if (isOld) bucketMs += performance.now() - startMs;
-        if (partitions.length > 1 && loopShare.spent()) await loopShare.turn();
-      }
-      sizeBytes += one.sizeBytes;
+      if (isOld && bucketMs >= BUCKET_MS) continue;
+      const startMs = performance.now();
+      const before = one.sizeBytes;
+      const found = await readOne(one, Math.min(one.maxBytes - before, maxBytes - sizeBytes), readAhead);
+      const roomBytes = Math.min(one.allowedBytes - before, request.maxBytes - sizeBytes);
+      spareBytes += add(one, found, roomBytes, sizeBytes === 0);
+      sizeBytes += one.sizeBytes - before;
+      if (isOld) bucketMs += performance.now() - startMs;
+      if (partitions.length > 1 && loopShare.spent()) await loopShare.turn();
     }
-    const isOver = partitions.some((one) => one.errorCode !== 0 || one.sizeBytes >= one.maxBytes);
+    const isFull = spareBytes > 0 || sizeBytes >= maxBytes;
+    const isOver = isFull || partitions.some((one) => one.errorCode !== 0 || one.sizeBytes >= one.maxBytes);
     if (isOver || sizeBytes >= enoughBytes || request.maxWaitMs <= 0)
-      return void (await hold(Math.min(sizeBytes, mostBytes)));
+      return void (await hold(sizeBytes + spareBytes));
     await hold(0);
     if (partitions.some(({ log }) => isDeleted(log, service))) return;
     if (!(await anyCommitted(partitions, endMs - performance.now(), signal))) return;
   }
 }
 
-/** Adds what is committed now, up to `maxBytes` in all. */
-async function readOne(partition: Readable, maxBytes: number, readAhead: ReadAhead): Promise<void> {
-  if (partition.sizeBytes >= maxBytes) return;
+/** What is committed now: at least one batch, and about `maxBytes`. */
+async function readOne(
+  partition: Readable,
+  maxBytes: number,
+  readAhead: ReadAhead,
+): Promise<readonly Buffer[]> {
   try {
-    for (const batches of await readAhead.read(
-      partition.log,
-      partition.next,
-      maxBytes - partition.sizeBytes,
-    )) {
-      // Only the default topic's batches are shared with the log, and its number is 0.
-      clearOddTopic(batches);
-      partition.records.push(batches);
-      partition.sizeBytes += batches.length;
-      partition.next = endOffsetOf(batches);
-    }
+    return await readAhead.read(partition.log, partition.next, maxBytes);
   } catch (error) {
     if (!(error instanceof LoggerError)) throw error;
     partition.errorCode = errorCodeOf(error);
+    return [];
   }
+}
+
+/** Adds the batches that fit `roomBytes`, and the first one of a response in any case (KIP-74). Returns the size of the others. */
+function add(partition: Readable, found: readonly Buffer[], roomBytes: number, isFirst: boolean): number {
+  const foundBytes = found.reduce((sum, { length }) => sum + length, 0);
+  const pieces =
+    foundBytes <= roomBytes
+      ? found
+      : found.flatMap((buffer) => Array.from(batchesOf(buffer), ({ bytes }) => bytes));
+  let addedBytes = 0;
+  for (const batches of pieces) {
+    if (addedBytes + batches.length > roomBytes && !(isFirst && addedBytes === 0)) break;
+    // Only the default topic's batches are shared with the log, and its number is 0.
+    clearOddTopic(batches);
+    partition.records.push(batches);
+    partition.next = endOffsetOf(batches);
+    addedBytes += batches.length;
+  }
+  partition.sizeBytes += addedBytes;
+  return foundBytes - addedBytes;
 }
 
 /** Resolves with true once there is more in any of the partitions, with false after `waitMs` or when the client leaves. */

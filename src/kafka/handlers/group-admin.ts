@@ -10,7 +10,7 @@ import { loopShare } from '../../lib/loop-share.ts';
 import { KAFKA_ERRORS } from '../errors.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
 import type { ResponseOf } from '../wire/schema.ts';
-import { checkCount, coordinate, mayUseGroup, oneByOne } from './groups.ts';
+import { coordinate, mayUseGroup, oneByOne } from './groups.ts';
 import { DESCRIBING } from './partition.ts';
 
 /** Since this version an unknown group is an error. Before, it is dead. */
@@ -33,7 +33,6 @@ function filterOf(texts: readonly string[]): (text: string) => boolean {
 
 /** A small request could otherwise ask for a large group thousands of times. */
 function distinct(ids: readonly string[]): readonly string[] {
-  checkCount(ids.length, 'groups');
   return [...new Set(ids)];
 }
 
@@ -45,7 +44,6 @@ function operationsOf(isAsked: boolean, context: KafkaContext): { readonly autho
 
 export const groupAdminHandlers = {
   ListGroups({ statesFilter, typesFilter }, context) {
-    checkCount(statesFilter.length + typesFilter.length, 'states and types');
     const [hasState, hasType] = [filterOf(statesFilter), filterOf(typesFilter)];
     return coordinate<ResponseOf<'ListGroups'>>(
       context,

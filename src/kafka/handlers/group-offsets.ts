@@ -4,14 +4,13 @@
 // Deviations from Kafka:
 //   - The retention time of a commit is ignored.
 //   - OffsetFetch waits until a majority has confirmed the leader.
-//   - A request that names more than 10,000 groups or partitions closes the connection.
 
 import { type CommittedOffset, type Coordinator, inPartition, partitionKey } from '../../groups/index.ts';
 import type { ServedTopic } from '../../service/index.ts';
 import { KAFKA_ERRORS } from '../errors.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
 import type { RequestOf, ResponseOf } from '../wire/schema.ts';
-import { checkCount, checkPartitionCount, coordinate, oneByOne } from './groups.ts';
+import { coordinate, oneByOne } from './groups.ts';
 import { isLeading, mayUse, unknownTopic } from './partition.ts';
 
 /** Kafka's default. */
@@ -27,7 +26,6 @@ type TopicAnswer = GroupAnswer['topics'][number];
 
 export const groupOffsetHandlers = {
   async OffsetCommit({ groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, topics }, context) {
-    checkPartitionCount(topics, ({ partitions }) => partitions);
     const accepted = new Map<string, CommittedOffset>();
     const judged = topics.map(({ name, topicId, partitions }) => {
       const topic = topicOf({ name, topicId }, context);
@@ -79,7 +77,6 @@ export const groupOffsetHandlers = {
   },
 
   async OffsetDelete({ groupId, topics }, context) {
-    checkPartitionCount(topics, ({ partitions }) => partitions);
     return coordinate<ResponseOf<'OffsetDelete'>>(
       context,
       { groupId },
@@ -144,9 +141,6 @@ const offsetOf = (
 });
 
 function fetchOffsets(groups: readonly Group[], context: KafkaContext): Promise<GroupAnswer[]> {
-  checkCount(groups.length, 'groups');
-  const allTopics = groups.flatMap(({ topics }) => topics ?? []);
-  checkPartitionCount(allTopics, ({ partitionIndexes }) => partitionIndexes);
   /** One confirmation of the leadership serves all groups. */
   let current: ReturnType<Coordinator['currentTable']> | undefined;
   const answered = new Set<string>();

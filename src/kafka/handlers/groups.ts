@@ -2,13 +2,11 @@
 // has the rules; here they are only translated.
 //
 // Versions: JoinGroup 0-9, SyncGroup 0-5, Heartbeat 0-4, LeaveGroup 0-5, ConsumerGroupHeartbeat 0-1.
-// Deviations from Kafka:
-//   - A request that names more than 10,000 members, protocols, topics or partitions closes the connection.
 
 import { type Coordinator, GroupRefusal, partitionKey, partitionsByTopic } from '../../groups/index.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { AccessRole } from '../../security/index.ts';
-import { KAFKA_ERRORS, Refusal } from '../errors.ts';
+import { KAFKA_ERRORS } from '../errors.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
 import type { RequestOf, ResponseOf } from '../wire/schema.ts';
 
@@ -20,26 +18,6 @@ const SKIP_ASSIGNMENT_SINCE = 9;
 /** Since this version a missing protocol is null instead of empty, and several members can leave at once. */
 const NULL_PROTOCOL_SINCE = 7;
 const LEAVE_MANY_SINCE = 3;
-
-/** Groups, members, topics or partitions in one request. */
-export const NAMED_MAX = 10_000;
-
-/** No response would be cheaper than the request, because it has an error for each name. */
-export function checkCount(count: number, what: string): void {
-  if (count > NAMED_MAX)
-    throw new Refusal('too-large', `it named ${count} ${what}; ${NAMED_MAX} are allowed`);
-}
-
-/** A topic without partitions counts as one. */
-export function checkPartitionCount<Topic>(
-  topics: readonly Topic[],
-  partitionsOf: (topic: Topic) => readonly unknown[],
-): void {
-  checkCount(
-    topics.reduce((count, topic) => count + Math.max(1, partitionsOf(topic).length), 0),
-    'partitions',
-  );
-}
 
 /** Waits for each answer before the next question, so that `coordinate` can spread them over turns of the event loop. */
 export async function oneByOne<Asked, Answer>(
@@ -118,7 +96,6 @@ const NOTHING = Buffer.alloc(0);
 export const groupHandlers = {
   JoinGroup({ groupId, ...request }, context) {
     const { version, clientId, clientHost } = context;
-    checkCount(request.protocols.length, 'protocols');
     const textOf = (text: string | null): string | null =>
       version < NULL_PROTOCOL_SINCE ? (text ?? '') : text;
     return coordinate<ResponseOf<'JoinGroup'>>(
@@ -132,11 +109,6 @@ export const groupHandlers = {
           clientHost,
           // Version 0 has only one time-out.
           rebalanceTimeoutMs: version === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
-          // The metadata is kept for long, and the request's buffer is larger.
-          protocols: request.protocols.map(({ name, metadata }) => ({
-            name,
-            metadata: Buffer.from(metadata),
-          })),
           takesMemberId: version >= MEMBER_ID_SINCE,
           maySkipAssignment: version >= SKIP_ASSIGNMENT_SINCE,
         });
@@ -149,8 +121,10 @@ export const groupHandlers = {
           members: members.map(({ instanceId, ...member }) => ({ ...member, groupInstanceId: instanceId })),
         };
       },
-      ({ errorCode, memberId }) => ({
+      ({ errorCode, errorMessage, memberId }) => ({
         errorCode,
+        // Only for our log: the response has no such field.
+        errorMessage,
         memberId: memberId || request.memberId,
         protocolName: textOf(null),
         leader: '',
@@ -160,7 +134,6 @@ export const groupHandlers = {
   },
 
   SyncGroup({ groupId, groupInstanceId, generationId, protocolName, assignments, ...request }, context) {
-    checkCount(assignments.length, 'members');
     return coordinate<ResponseOf<'SyncGroup'>>(
       context,
       { groupId, asMember: true },
@@ -170,11 +143,12 @@ export const groupHandlers = {
           instanceId: groupInstanceId,
           generation: generationId,
           protocol: protocolName,
-          assignments: assignments.map((one) => ({ ...one, assignment: Buffer.from(one.assignment) })),
+          assignments,
         });
         return { ...synced, errorCode: KAFKA_ERRORS.NONE, protocolName: protocol };
       },
-      ({ errorCode }) => ({
+      ({ errorCode, errorMessage }) => ({
+        errorMessage,
         errorCode: unlessLoading(errorCode, KAFKA_ERRORS.REBALANCE_IN_PROGRESS),
         assignment: NOTHING,
       }),
@@ -198,7 +172,6 @@ export const groupHandlers = {
     const leaving: readonly { memberId: string; groupInstanceId: string | null }[] = isOne
       ? [{ memberId, groupInstanceId: null }]
       : members;
-    checkCount(leaving.length, 'members');
     const left = await oneByOne(leaving, async ({ groupInstanceId, ...member }) => {
       const leave = (coordinator: Coordinator): number => {
         coordinator.leave(groupId, { ...member, instanceId: groupInstanceId });
@@ -222,8 +195,6 @@ export const groupHandlers = {
 
   ConsumerGroupHeartbeat({ groupId, ...request }, context) {
     const { clientId, clientHost } = context;
-    checkCount(request.subscribedTopicNames?.length ?? 0, 'topics');
-    checkPartitionCount(request.topicPartitions ?? [], ({ partitions }) => partitions);
     const refused = ({ errorCode, errorMessage }: Omit<Refused, 'memberId'>) => ({
       errorCode,
       errorMessage,

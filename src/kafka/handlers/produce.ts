@@ -10,18 +10,27 @@
 
 import { randomBytes } from 'node:crypto';
 import {
-  type Fault,
+  createTimeRange,
   HEADER_SIZE_BYTES,
+  inspectBatch,
   isCompressed,
   judgeCompressed,
   type Offer,
   plainBatch,
   readHeader,
+  type TimeRange,
 } from '../../batch/index.ts';
 import type { AppendResult } from '../../contract/index.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { AppendTicket, OfferedBatch, PartitionLog } from '../../service/index.ts';
+import {
+  contentLimits,
+  offerRefusal,
+  type RecordError,
+  recordErrorsOf,
+  sizeRefusal,
+} from '../batch-rules.ts';
 import { errorCodeOf, errorNameOf, KAFKA_ERRORS, Refusal } from '../errors.ts';
 import { refuseTransaction } from '../transactions.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
@@ -36,7 +45,7 @@ const PRODUCE_MIN_VERSION = 3;
 type Produced = Omit<
   ResponseOf<'Produce'>['responses'][number]['partitionResponses'][number],
   'index' | 'recordErrors'
->;
+> & { readonly recordErrors?: readonly RecordError[] };
 
 export const produceHandlers = {
   async Produce(request, context) {
@@ -121,31 +130,30 @@ function produce(
   if (sent === null) return refused(KAFKA_ERRORS.INVALID_RECORD, 'there is no batch');
   if (sent.length < HEADER_SIZE_BYTES)
     return refused(KAFKA_ERRORS.CORRUPT_MESSAGE, `${sent.length} bytes are not a batch`);
-  if (sent.length > limits.batchBytes)
-    return refused(
-      KAFKA_ERRORS.MESSAGE_TOO_LARGE,
-      `the batch has ${sent.length} bytes; ${limits.batchBytes} are allowed`,
-    );
+  const { settings } = log;
+  const tooLarge = sizeRefusal(sent.length, settings, limits);
+  if (tooLarge !== null) return { ...tooLarge, baseOffset: -1 };
   let own = sent;
   const judge = (): Offer | Promise<Offer> => {
     own = detached(sent);
-    return judgeCompressed(own, { ...limits, plainBytes: limits.batchBytes });
+    return judgeCompressed(own, contentLimits(own.length, settings, limits));
   };
   // A small batch can take milliseconds to decompress, and a client may send a hundred batches at once.
   const takesLong = isOneOfMany || (sent.length > HEADER_SIZE_BYTES && isCompressed(sent));
   const offer = takesLong && loopShare.spent() ? loopShare.turn().then(judge) : judge();
-  if (service.cluster.storesCompressed)
+  if (service.cluster.storesCompressed && settings.timestampLimits === null)
     return order.enqueue(offer, (judged) =>
       append({ sent: own, stored: own, mayBeFirst }, judged, log, context),
     );
-  // An older logger could not follow a log with compressed batches.
-  const withPlain = async (): Promise<readonly [Offer, Buffer]> => {
+  const prepare = async (): Promise<readonly [Batch, Offer]> => {
     const judged = await offer;
-    return [judged, judged.kind === 'good' && isCompressed(own) ? await plainBatch(own) : own];
+    if (judged.kind !== 'good') return [{ sent: own, stored: own, mayBeFirst }, judged];
+    // An older logger could not follow a log with compressed batches.
+    const stored = isCompressed(own) && !service.cluster.storesCompressed ? await plainBatch(own) : own;
+    const createTimes = settings.timestampLimits ? await inspectBatch(stored, createTimeRange) : undefined;
+    return [{ sent: own, stored, mayBeFirst, createTimes }, judged];
   };
-  return order.enqueue(withPlain(), ([judged, stored]) =>
-    append({ sent: own, stored, mayBeFirst }, judged, log, context),
-  );
+  return order.enqueue(prepare(), ([batch, judged]) => append(batch, judged, log, context));
 }
 
 interface Batch {
@@ -154,6 +162,7 @@ interface Batch {
   readonly stored: Buffer;
   /** Whether it may be the first that the log knows of its producer, whatever its sequence. */
   readonly mayBeFirst: boolean;
+  readonly createTimes?: TimeRange | undefined;
 }
 
 /** A batch keeps a request of at most this many times its size in memory. A copy takes memory too, until the request is answered. */
@@ -169,23 +178,7 @@ async function append(
   log: PartitionLog,
   context: KafkaContext,
 ): Promise<Produced> {
-  const { limits } = context;
-  switch (offer.kind) {
-    case 'good':
-      break;
-    case 'malformed':
-      return refused(FAULTS[offer.fault], offer.problem);
-    case 'too-many':
-      return refused(
-        KAFKA_ERRORS.MESSAGE_TOO_LARGE,
-        `the batch has ${offer.count} records; ${limits.maxRecords} are allowed`,
-      );
-    case 'record-too-large':
-      return refused(
-        KAFKA_ERRORS.MESSAGE_TOO_LARGE,
-        `record ${offer.record + 1} has ${offer.sizeBytes} bytes; ${limits.recordBytes} are allowed`,
-      );
-  }
+  if (offer.kind !== 'good') return { ...offerRefusal(offer, context.limits), baseOffset: -1 };
   const { count, isKeyed, isTombstones } = offer;
   const producer = offer.producer && { ...offer.producer, mayBeFirst: batch.mayBeFirst };
   const startedMs = performance.now();
@@ -198,7 +191,11 @@ async function append(
     // The request was admitted by its compressed size.
     if (batch.stored.length > batch.sent.length)
       grown = context.service.admission.enter(batch.stored.length - batch.sent.length);
-    const { offset, epoch } = await appendOnce(batch, { count, producer, isKeyed, isTombstones }, log);
+    const { offset, epoch } = await appendOnce(
+      batch,
+      { count, producer, isKeyed, isTombstones, createTimes: batch.createTimes },
+      log,
+    );
     onEnd('ok');
     const stored = readHeader(batch.stored, 0);
     const hasLogTime = log.settings.timestampType === 'LogAppendTime';
@@ -217,7 +214,9 @@ async function append(
     const isProducerKnown =
       producer === null || error.code !== 'sequence-gap' || log.producer(producer.id) !== null;
     const errorCode = errorCodeOf(error, { isProducerKnown });
-    return { ...refused(errorCode, error.message), logStartOffset: log.offsets.first };
+    const logStartOffset = log.offsets.first;
+    const recordErrors = await recordErrorsOf(batch.stored, error);
+    return { ...refused(errorCode, error.message), logStartOffset, recordErrors };
   } finally {
     grown?.leave();
   }
@@ -240,12 +239,3 @@ async function appendOnce(
     return log.appendBatch({ bytes: stored === sent ? await plainBatch(sent) : sent, ...about });
   }
 }
-
-const FAULTS: Readonly<Record<Fault, number>> = {
-  corrupt: KAFKA_ERRORS.CORRUPT_MESSAGE,
-  format: KAFKA_ERRORS.UNSUPPORTED_FOR_MESSAGE_FORMAT,
-  codec: KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE,
-  transaction: KAFKA_ERRORS.INVALID_RECORD,
-  records: KAFKA_ERRORS.INVALID_RECORD,
-  'plain-size': KAFKA_ERRORS.MESSAGE_TOO_LARGE,
-};

@@ -9,6 +9,7 @@
 //   - The response waits for the commit, whatever the request's time-out.
 
 import { TOPIC_NAME } from '../../lib/text.ts';
+import { reservedNameProblem } from '../../service/index.ts';
 import { KAFKA_ERRORS } from '../errors.ts';
 import { DONE, eachOnce, failed, outcome, warnIfDeferred } from '../outcome.ts';
 import { type AdminSource, describeTopic } from '../settings.ts';
@@ -101,6 +102,8 @@ function refusalOf(wish: Wish, context: KafkaContext): Outcome | null {
       'A name has 1 to 249 letters, digits, dots, dashes and underscores',
     );
   if (findTopic({ name }, context) !== null) return existing(name);
+  const reserved = reservedNameProblem(name);
+  if (reserved !== null) return outcome(KAFKA_ERRORS.INVALID_TOPIC_EXCEPTION, reserved);
   if (configs.some(({ value }) => value === null))
     return outcome(KAFKA_ERRORS.INVALID_CONFIG, 'A value is null');
   if (assignments.length > 0) {
@@ -153,7 +156,9 @@ async function create(
   context: KafkaContext,
 ): Promise<Created> {
   const { id, isNew, partitions, settings } = await context.service.topics.create(name, {
-    partitions: Math.max(1, numPartitions, assignments.length),
+    partitions:
+      assignments.length ||
+      (numPartitions === DEFAULT ? context.service.topics.defaultPartitions : numPartitions),
     settings: Object.fromEntries(configs.map((config) => [config.name, config.value ?? ''])),
     origin: 'kafka',
     validateOnly,

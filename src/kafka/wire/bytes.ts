@@ -10,6 +10,9 @@ export class MalformedMessage extends Error {
   override readonly name = 'MalformedMessage';
 }
 
+/** The message may be valid, but it has more elements than are decoded. */
+export class TooManyElements extends MalformedMessage {}
+
 export class ByteReader {
   readonly #bytes: Buffer;
   #position = 0;

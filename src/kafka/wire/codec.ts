@@ -4,7 +4,7 @@
 // Bytes after the last field of a request are ignored, because librdkafka 2.16 sends some (in version 13 of Metadata, when it
 // asks for all topics).
 import type { Steps } from '../../lib/turns.ts';
-import { ByteReader, ByteWriter, MalformedMessage } from './bytes.ts';
+import { ByteReader, ByteWriter, MalformedMessage, TooManyElements } from './bytes.ts';
 import {
   type Api,
   type Decoded,
@@ -16,18 +16,14 @@ import {
   string,
 } from './fields.ts';
 
-/** What a message may hold besides record batches, so that decoding and answering it does not delay other connections. */
-interface MessageLimits {
-  /** Array elements and tagged fields. */
-  readonly elements: number;
-  readonly stringBytes: number;
-}
-
-/** Enough to name every consumer group, or every topic with all its settings. */
-const REQUEST_LIMITS: MessageLimits = { elements: 25_000, stringBytes: 1024 * 1024 };
-/** Only these requests can be megabytes, and each batch costs an append. Enough for every topic twice. */
-const PRODUCE_LIMITS: MessageLimits = { ...REQUEST_LIMITS, elements: 2_500 };
-const RESPONSE_LIMITS: MessageLimits = { elements: 100_000, stringBytes: Number.POSITIVE_INFINITY };
+/** Array elements and tagged fields of a message: each takes far more memory than its bytes. Enough to name every consumer group. */
+export const ELEMENTS_MAX = 100_000;
+/** Each batch costs an append. Enough for every topic twice. */
+const PRODUCE_ELEMENTS_MAX = 2_500;
+/** As in Kafka, also where the encoding could express more. */
+const STRING_MAX_BYTES = 0x7fff;
+/** Numbers and strings of an array that are decoded in one step. */
+const STEP_ELEMENTS = 128;
 
 const PRODUCE_KEY = 0;
 const API_VERSIONS_KEY = 18;
@@ -67,25 +63,30 @@ export interface RequestHeader extends Decoded<typeof REQUEST_HEADER> {
 /** Throws MalformedMessage. */
 export function decodeHeader(frame: Buffer): RequestHeader {
   const reader = new ByteReader(frame);
-  const header = new Decoder(reader, HEADER, REQUEST_LIMITS).struct(REQUEST_HEADER) as Decoded<
-    typeof REQUEST_HEADER
-  >;
+  const header = new Decoder(reader, HEADER, 0).struct(REQUEST_HEADER) as Decoded<typeof REQUEST_HEADER>;
   return { ...header, body: reader.take(reader.bytesLeft) };
 }
 
-/** Buffers in the request are views of `body`. Throws MalformedMessage. */
-export function decodeRequest<Request extends Fields>(
-  api: Api<Request, Fields>,
-  { version, body }: Pick<RequestHeader, 'version' | 'body'>,
-): Decoded<Request> {
+type Body = Pick<RequestHeader, 'version' | 'body'>;
+
+function requestDecoder(api: Api, { version, body }: Body): Decoder {
   const encoding = encodingOf(api, version);
-  const decoder = new Decoder(
-    new ByteReader(body),
-    encoding,
-    api.key === PRODUCE_KEY ? PRODUCE_LIMITS : REQUEST_LIMITS,
-  );
+  const elementsMax = api.key === PRODUCE_KEY ? PRODUCE_ELEMENTS_MAX : ELEMENTS_MAX;
+  const decoder = new Decoder(new ByteReader(body), encoding, elementsMax);
   if (encoding.isFlexible) decoder.struct(HEADER_TAGS);
-  return decoder.struct(api.request) as Decoded<Request>;
+  return decoder;
+}
+
+/** Record batches in the request are views of `body`. Throws MalformedMessage. */
+export const decodeRequest = <Request extends Fields>(
+  api: Api<Request, Fields>,
+  body: Body,
+): Decoded<Request> => requestDecoder(api, body).struct(api.request) as Decoded<Request>;
+
+/** As `decodeRequest`, in steps. After an error, `request` holds all that came before it. */
+export function* requestSteps(api: Api, body: Body, request: Record<string, unknown> = {}): Steps<object> {
+  yield* requestDecoder(api, body).structSteps(api.request, request);
+  return request;
 }
 
 /** Returns a whole frame in chunks. Record batches are passed on as they are, without a copy. */
@@ -143,7 +144,7 @@ export function decodeResponse<Response extends Fields>(
 ): { readonly correlationId: number; readonly response: Decoded<Response> } {
   const reader = new ByteReader(frame);
   const correlationId = reader.int32();
-  const decoder = new Decoder(reader, encodingOf(api, version), RESPONSE_LIMITS);
+  const decoder = new Decoder(reader, encodingOf(api, version), Number.POSITIVE_INFINITY);
   if (hasResponseTags(api, version)) decoder.struct(HEADER_TAGS);
   return { correlationId, response: decoder.struct(api.response) as Decoded<Response> };
 }
@@ -177,11 +178,11 @@ class Decoder {
   #reader: ByteReader;
   readonly #encoding: Encoding;
   #elementsLeft: number;
-  #stringBytesLeft: number;
+  readonly #elementsMax: number;
 
-  constructor(reader: ByteReader, encoding: Encoding, limits: MessageLimits) {
-    this.#elementsLeft = limits.elements;
-    this.#stringBytesLeft = limits.stringBytes;
+  constructor(reader: ByteReader, encoding: Encoding, elementsMax: number) {
+    this.#elementsLeft = elementsMax;
+    this.#elementsMax = elementsMax;
     this.#reader = reader;
     this.#encoding = encoding;
   }
@@ -195,12 +196,40 @@ class Decoder {
     return value;
   }
 
+  /** As `struct`. Fills `value` as it goes, so after an error it holds all that came before. */
+  *structSteps(fields: Fields, value: Record<string, unknown>): Steps<void> {
+    const layout = layoutOf(fields, this.#encoding.version);
+    for (const { name, field, inPlace } of layout.fields) {
+      if (!inPlace || field.element === null) {
+        value[name] = inPlace ? this.#value(field) : field.default;
+        continue;
+      }
+      const count = this.#length(field);
+      const elements: unknown[] = [];
+      value[name] = count === null ? null : elements;
+      for (let left = this.#counted(count ?? 0, 'elements'); left > 0; left -= 1) {
+        if (field.element.kind === 'struct') {
+          const inner = {};
+          elements.push(inner);
+          yield* this.structSteps(field.element.fields, inner);
+        } else elements.push(this.#value(field.element));
+        if (field.element.kind === 'struct' || left % STEP_ELEMENTS === 0) yield;
+      }
+    }
+    if (this.#encoding.isFlexible) this.#tagged(layout, value);
+  }
+
+  #counted(count: number, what: string): number {
+    if (count > this.#reader.bytesLeft) throw new MalformedMessage(`${count} ${what} in fewer bytes`);
+    this.#elementsLeft -= count;
+    if (this.#elementsLeft < 0) throw new TooManyElements(`more than ${this.#elementsMax} ${what}`);
+    return count;
+  }
+
   /** Tags that the schema does not have are skipped. */
   #tagged({ tagged }: Layout, value: Record<string, unknown>): void {
     const outer = this.#reader;
-    const count = outer.unsignedVarint();
-    this.#elementsLeft -= count;
-    if (this.#elementsLeft < 0) throw new MalformedMessage(`${count} tagged fields`);
+    const count = this.#counted(outer.unsignedVarint(), 'tagged fields');
     for (let left = count; left > 0; left -= 1) {
       const tag = outer.unsignedVarint();
       const content = outer.take(outer.unsignedVarint());
@@ -220,15 +249,15 @@ class Decoder {
       case 'string': {
         const length = this.#length(field);
         if (length === null) return null;
-        this.#stringBytesLeft -= length;
-        if (this.#stringBytesLeft < 0)
-          throw new MalformedMessage(`too much text, with a string of ${length} bytes`);
+        if (length > STRING_MAX_BYTES) throw new MalformedMessage(`a string of ${length} bytes`);
         return length === 0 ? '' : reader.take(length).toString('utf8');
       }
       case 'bytes':
       case 'records': {
         const length = this.#length(field);
-        return length === null ? null : reader.take(length);
+        if (length === null) return null;
+        // Groups keep their members' bytes for long, and a view would keep the whole request.
+        return field.kind === 'bytes' ? Buffer.from(reader.take(length)) : reader.take(length);
       }
       case 'array':
         return this.#array(field);
@@ -244,10 +273,9 @@ class Decoder {
   #array(field: Field): unknown[] | null {
     const count = this.#length(field);
     if (count === null) return null;
-    this.#elementsLeft -= count;
-    if (count > this.#reader.bytesLeft || this.#elementsLeft < 0)
-      throw new MalformedMessage(`an array of ${count} elements`);
-    return Array.from({ length: count }, () => this.#value(field.element as Field));
+    return Array.from({ length: this.#counted(count, 'elements') }, () =>
+      this.#value(field.element as Field),
+    );
   }
 
   /** The length of a string, of bytes or of an array; null for null. */

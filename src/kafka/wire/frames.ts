@@ -10,6 +10,7 @@ export interface FrameHead {
   readonly sizeBytes: number;
   /** Kafka's number of the API. */
   readonly key: number;
+  readonly version: number;
 }
 
 export class FrameReader {
@@ -21,10 +22,14 @@ export class FrameReader {
   #frame: Buffer | null = null;
   /** Number of bytes received of `#head`, or of `#frame`. */
   #filled = 0;
+  #droppedBytesLeft = 0;
 
   /** The missing part of the current frame, if the next bytes belong there. A chunk that was read into it is not copied. */
   get target(): Buffer | null {
-    return this.#frame !== null && this.#inputBytes === 0 ? this.#frame.subarray(this.#filled) : null;
+    const frame = this.#frame;
+    return frame !== null && this.#inputBytes === 0 && this.#filled < frame.length
+      ? frame.subarray(this.#filled)
+      : null;
   }
 
   push(chunk: Buffer): void {
@@ -54,7 +59,11 @@ export class FrameReader {
     if (this.#frame === null && !this.#fill(this.#head)) return null;
     const sizeBytes = this.#head.readInt32BE(0);
     if (sizeBytes < HEAD_BYTES - LENGTH_BYTES) throw new MalformedMessage(`a frame of ${sizeBytes} bytes`);
-    return { sizeBytes, key: this.#head.readInt16BE(LENGTH_BYTES) };
+    return {
+      sizeBytes,
+      key: this.#head.readInt16BE(LENGTH_BYTES),
+      version: this.#head.readInt16BE(LENGTH_BYTES + 2),
+    };
   }
 
   /** The first bytes of the current frame, to recognize another protocol. */
@@ -78,6 +87,30 @@ export class FrameReader {
     return frame;
   }
 
+  /** As `take`, but returns only the first `keptBytes`, once all others have arrived. */
+  takeBeginning(keptBytes: number): Buffer | null {
+    if (this.#frame === null) {
+      this.#droppedBytesLeft = this.#head.readInt32BE(0) - keptBytes;
+      this.#frame = Buffer.allocUnsafeSlow(keptBytes);
+      this.#filled = this.#head.copy(this.#frame, 0, LENGTH_BYTES);
+    }
+    if (!this.#fill(this.#frame)) return null;
+    while (this.#droppedBytesLeft > 0) {
+      const chunk = this.#input[0];
+      if (chunk === undefined) return null;
+      const length = Math.min(chunk.length, this.#droppedBytesLeft);
+      this.#droppedBytesLeft -= length;
+      this.#consume(chunk, length);
+    }
+    return this.take();
+  }
+
+  #consume(first: Buffer, length: number): void {
+    this.#inputBytes -= length;
+    if (length === first.length) this.#input.shift();
+    else this.#input[0] = first.subarray(length);
+  }
+
   /** Moves input to `target`; true once that is full. */
   #fill(target: Buffer): boolean {
     while (this.#filled < target.length) {
@@ -85,9 +118,7 @@ export class FrameReader {
       if (chunk === undefined) return false;
       const length = chunk.copy(target, this.#filled);
       this.#filled += length;
-      this.#inputBytes -= length;
-      if (length === chunk.length) this.#input.shift();
-      else this.#input[0] = chunk.subarray(length);
+      this.#consume(chunk, length);
     }
     return true;
   }

@@ -24,6 +24,8 @@ export interface TopicSettings {
   readonly deleteRetentionMs: number;
   /** Compaction leaves younger records alone. */
   readonly minCompactionLagMs: number;
+  /** Compaction begins when a record has waited this long, however little is new. */
+  readonly maxCompactionLagMs: number;
   /** Compaction begins when this share of a partition is new. */
   readonly minDirtyRatio: number;
   readonly timestampType: TimestampType;
@@ -31,6 +33,8 @@ export interface TopicSettings {
   readonly defaultTimestampType: TimestampType;
   /** Whether `timestampType` is or ever was CreateTime. If not, the times of the records never fall. */
   readonly hasHadCreateTime: boolean;
+  /** How far a producer's timestamp may lie before and after the time of the log. Null if any timestamp is accepted. */
+  readonly timestampLimits: { readonly beforeMs: number; readonly afterMs: number } | null;
   /** Of a batch as it is stored. Null if only the limits of the logger apply. */
   readonly maxMessageBytes: number | null;
 }
@@ -138,13 +142,17 @@ const only = (values: Values, value: string, because: string): SettingKind => ({
   ...kept(values, value),
   only: { value, because },
 });
-const ANY_TIMESTAMP = only(long(0n), UNLIMITED, "a producer's timestamp is not compared with the clock");
 
 export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
   Object.entries({
     'cleanup.policy': honoured(POLICIES, 'delete'),
     'delete.retention.ms': honoured(long(0n), String(DAY_MS)),
+    'max.compaction.lag.ms': honoured(long(1n), UNLIMITED),
     'max.message.bytes': honoured(int(0n), '1048588'),
+    'message.timestamp.after.max.ms': honoured(long(0n), UNLIMITED),
+    'message.timestamp.before.max.ms': honoured(long(0n), UNLIMITED),
+    // The default of the two above, as before Kafka 4.
+    'message.timestamp.difference.max.ms': honoured(long(0n), UNLIMITED),
     'message.timestamp.type': honoured(oneOf('CreateTime', 'LogAppendTime'), 'CreateTime'),
     'min.cleanable.dirty.ratio': honoured(RATIO, '0.5'),
     'min.compaction.lag.ms': honoured(long(0n), '0'),
@@ -177,10 +185,6 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     'segment.jitter.ms': kept(long(0n), '0'),
     'segment.ms': kept(long(1n), String(7 * DAY_MS)),
 
-    'max.compaction.lag.ms': only(long(1n), UNLIMITED, 'compaction has no deadline'),
-    'message.timestamp.after.max.ms': ANY_TIMESTAMP,
-    'message.timestamp.before.max.ms': ANY_TIMESTAMP,
-    'message.timestamp.difference.max.ms': ANY_TIMESTAMP,
     'remote.storage.enable': only(BOOLEAN, 'false', 'a topic does not choose its storage'),
     'unclean.leader.election.enable': only(
       BOOLEAN,
@@ -194,8 +198,6 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
 export interface SettingBounds {
   /** The loggers that hold a record before it is acknowledged. */
   readonly majority: number;
-  /** The largest batch of one record that the logger accepts. */
-  readonly messageBytes: number;
 }
 
 /** Returns the values in their usual spelling. Throws LoggerError invalid-setting, which names the setting (extra: setting). */
@@ -221,8 +223,6 @@ function checked(name: string, text: string | null, bounds?: SettingBounds): str
     throw refusal(
       `${name} can be ${bounds.majority} at most: a record is acknowledged once a majority has it`,
     );
-  if (bounds && name === 'max.message.bytes' && Number(value) > bounds.messageBytes)
-    throw refusal(`${name} can be ${bounds.messageBytes} at most: raise DLOG_RECORD_LIMIT_BYTES first`);
   return value;
 }
 
@@ -237,6 +237,9 @@ export function settingsOf(
   const policies = (given['cleanup.policy'] ?? 'delete').split(',');
   const timestampType =
     (given['message.timestamp.type'] as TimestampType | undefined) ?? defaultTimestampType;
+  const differenceMs = numberOf('message.timestamp.difference.max.ms') ?? Number(LONG_MAX);
+  const beforeMs = numberOf('message.timestamp.before.max.ms') ?? differenceMs;
+  const afterMs = numberOf('message.timestamp.after.max.ms') ?? differenceMs;
   return {
     given,
     retentionMs: numberOf('retention.ms'),
@@ -245,10 +248,15 @@ export function settingsOf(
     compacts: policies.includes('compact'),
     deleteRetentionMs: numberOf('delete.retention.ms') ?? DAY_MS,
     minCompactionLagMs: numberOf('min.compaction.lag.ms') ?? 0,
+    maxCompactionLagMs: numberOf('max.compaction.lag.ms') ?? Number.POSITIVE_INFINITY,
     minDirtyRatio: numberOf('min.cleanable.dirty.ratio') ?? 0.5,
     timestampType,
     defaultTimestampType,
     hasHadCreateTime: hasHadCreateTime || timestampType === 'CreateTime',
+    timestampLimits:
+      timestampType === 'CreateTime' && Math.min(beforeMs, afterMs) < Number(LONG_MAX)
+        ? { beforeMs, afterMs }
+        : null,
     maxMessageBytes: numberOf('max.message.bytes'),
   };
 }

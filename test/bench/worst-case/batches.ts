@@ -13,7 +13,12 @@ export const filled = (unit: string, scale: number): string =>
 
 const NOTHING = Buffer.alloc(0);
 
-function batchOf(count: number, value: Buffer | null, headers = new HeaderWriter(), timeMs?: number): Buffer {
+export function batchOf(
+  count: number,
+  value: Buffer | null,
+  headers = new HeaderWriter(),
+  timeMs?: number,
+): Buffer {
   const writer = new BatchWriter(count * ((value?.length ?? 0) + headers.encoded.length));
   while (writer.count < count) writer.add(null, value, headers, timeMs);
   return writer.finish({ timestampMs: 0, producer: null });

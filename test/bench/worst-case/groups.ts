@@ -2,7 +2,6 @@
 // case empties the table again.
 import { GROUP_MEMBERS_MAX } from '../../../src/groups/room.ts';
 import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
-import { NAMED_MAX } from '../../../src/kafka/handlers/groups.ts';
 import { decodeResponse, encodeRequest } from '../../../src/kafka/wire/codec.ts';
 import type { Api, Decoded, Encodable, Fields } from '../../../src/kafka/wire/fields.ts';
 import { APIS, type ApiName } from '../../../src/kafka/wire/schema.ts';
@@ -18,7 +17,7 @@ const SHARED_TOPIC = 'read-by-all';
 const PROTOCOLS = many(32, (at) => ({ name: `protocol-${at}`, metadata: Buffer.alloc(40) }));
 
 /** For requests that need an earlier response. */
-async function ask<Name extends ApiName>(
+export async function ask<Name extends ApiName>(
   target: Target,
   name: Name,
   version: number,
@@ -47,7 +46,7 @@ const frameOf = <Name extends ApiName>(
     ),
   );
 
-const commitOf = (groupId: string, topics: readonly string[], committedMetadata = '') => ({
+export const commitOf = (groupId: string, topics: readonly string[], committedMetadata = '') => ({
   groupId,
   memberId: '',
   topics: topics.map((name) => ({
@@ -133,7 +132,7 @@ async function consumerGroup(target: Target): Promise<string[]> {
   return topics;
 }
 
-const inOrder =
+export const inOrder =
   (...sends: readonly Send[]): Send =>
   async () => {
     const outcomes: string[] = [];
@@ -170,7 +169,7 @@ const LARGE_GROUPS: readonly Case[] = [
     expects: 'UNKNOWN_MEMBER_ID',
     async prepare(target) {
       await classicGroup(target);
-      const members = many(NAMED_MAX, (at) => ({ memberId: '', groupInstanceId: `x${at}` }));
+      const members = many(GROUPS, (at) => ({ memberId: '', groupInstanceId: `x${at}` }));
       return target.kafka('LeaveGroup', 4, { groupId: 'classic', memberId: '', members });
     },
   },
@@ -191,7 +190,7 @@ const LARGE_GROUPS: readonly Case[] = [
     expects: 'large',
     async prepare(target) {
       await consumerGroup(target);
-      const groupIds = ['consumer', ...many(NAMED_MAX - 1, (at) => `x${at}`)];
+      const groupIds = ['consumer', ...many(GROUPS - 1, (at) => `x${at}`)];
       return target.kafka('ConsumerGroupDescribe', 1, { groupIds, includeAuthorizedOperations: false });
     },
   },
@@ -226,7 +225,7 @@ const LARGE_GROUPS: readonly Case[] = [
     covers: ['DeleteGroups'],
     expects: 'NONE',
     async prepare(target) {
-      const groupsNames = many(NAMED_MAX, (at) => `d${at}`);
+      const groupsNames = many(GROUPS, (at) => `d${at}`);
       const topics = await manyTopics(target);
       await createGroups(target, groupsNames, () => topics.slice(0, 1));
       return target.kafka('DeleteGroups', 2, { groupsNames });

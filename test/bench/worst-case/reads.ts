@@ -30,7 +30,7 @@ const stored = (target: Target, kind: Kind): Promise<Stored> =>
   });
 
 /** Each client begins at another record, so that they share as little as possible. */
-function spread(count: number, sendFrom: (offset: number) => Send): Send {
+export function spread(count: number, sendFrom: (offset: number) => Send): Send {
   let client = 0;
   return () => sendFrom((client++ * 65_537) % count)();
 }
@@ -60,7 +60,7 @@ const rows = (target: Target, path: string, records: number): Send =>
 const STALL_MS = 2000;
 const AS_EVENTS = { accept: EVENTS };
 
-const fetching = (topics: readonly string[], fetchOffset: number, maxBytes: number) => ({
+export const fetching = (topics: readonly string[], fetchOffset: number, maxBytes: number) => ({
   maxWaitMs: 0,
   minBytes: 0,
   maxBytes,

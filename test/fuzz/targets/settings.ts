@@ -5,7 +5,7 @@ import { LoggerError } from '../../../src/errors.ts';
 import { checkSettings, SETTINGS, settingsOf, withChanges } from '../../../src/log/format/topic-settings.ts';
 import { pure, target } from '../target.ts';
 
-const BOUNDS = { majority: 2, messageBytes: 1 << 20 };
+const BOUNDS = { majority: 2 };
 const WORDS = [...'019-+.e,:* \n', '9223372036854775807', 'compact', 'delete', 'TRUE', 'CreateTime', 'NaN'];
 
 const piece = fc.oneof(

@@ -92,6 +92,18 @@ test('a pass waits until min.cleanable.dirty.ratio of the partition is new, or a
   assert.deepEqual([await passesAfter(1), await passesAfter(1)], [2, 3]);
 });
 
+test('a record waits no longer than max.compaction.lag.ms, however little is new', async () => {
+  const settings = { 'min.cleanable.dirty.ratio': '1', 'max.compaction.lag.ms': String(HOUR_MS) };
+  const kept = await keptLog({ ...COMPACT, ...settings });
+  await kept.put(['a', 'b']);
+  await kept.compactAfter(MINUTE_MS);
+  await kept.put(['a']);
+  await kept.compactAfter(HOUR_MS - MINUTE_MS);
+  assert.deepEqual(await kept.found(), ['0 a', '1 b', '2 a']);
+  await kept.compactAfter(2 * MINUTE_MS);
+  assert.deepEqual(await kept.found(), ['1 b', '2 a']);
+});
+
 test('an idle partition is not written again, also by a new leader', async () => {
   const kept = await keptLog(EAGER);
   await kept.put(['a', 'a', 'b']);

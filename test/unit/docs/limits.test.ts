@@ -6,14 +6,22 @@ import { test } from 'node:test';
 import { BOUNDS } from '../../../src/api/bounds.ts';
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/batch/batch.ts';
 import { GROUP_RENEWAL_MS } from '../../../src/groups/coordinator.ts';
-import { GROUP_MAX_BYTES, GROUP_MEMBERS_MAX, GROUPS_MAX_BYTES } from '../../../src/groups/room.ts';
+import {
+  GROUP_ASSIGNMENTS_MAX_BYTES,
+  GROUP_MAX_BYTES,
+  GROUP_MEMBERS_MAX,
+  GROUPS_MAX_BYTES,
+} from '../../../src/groups/room.ts';
 import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
 import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
 import {
   BATCH_MAX_SIZE_BYTES,
   BATCHES_PER_PRODUCER,
+  EXPANDED_MAX_BYTES,
   HEADERS_PER_RECORD_MAX,
+  KAFKA_RECORDS_PER_BATCH_MAX,
   MEMBERS_MAX,
+  MESSAGE_MAX_BYTES,
   RECORDS_PER_APPEND_MAX,
   RESERVE_BYTES,
   UNWRITTEN_MAX_BYTES,
@@ -40,6 +48,10 @@ const rows = new Map(
 );
 
 const LIMITS = {
+  KAFKA_RECORDS_PER_BATCH_MAX,
+  MESSAGE_MAX_BYTES,
+  EXPANDED_MAX_BYTES,
+  GROUP_ASSIGNMENTS_MAX_BYTES,
   RECORDS_PER_APPEND_MAX,
   HEADERS_PER_RECORD_MAX,
   BATCH_MAX_SIZE_BYTES,

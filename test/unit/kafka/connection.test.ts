@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LoggerError } from '../../../src/errors.ts';
+import { errorCodeIn, errorNameOf } from '../../../src/kafka/errors.ts';
+import { ELEMENTS_MAX } from '../../../src/kafka/wire/codec.ts';
 import { APIS, type RequestOf, type ResponseOf } from '../../../src/kafka/wire/schema.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
+import { Admission } from '../../../src/service/admission.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { kafkaServer, TOPIC, timeouts } from '../../support/kafka-server.ts';
 import { until } from '../../support/until.ts';
@@ -203,6 +206,85 @@ test('a Produce request may be many times as large as a batch', async (t) => {
   assert.equal(responses[0]?.partitionResponses[0]?.baseOffset, 900_000);
 });
 
+const joining = (sizeBytes: number) => ({
+  groupId: 'group',
+  sessionTimeoutMs: 10_000,
+  memberId: '',
+  protocolType: 'consumer',
+  protocols: [{ name: 'range', metadata: Buffer.alloc(sizeBytes) }],
+});
+
+describe('the budget of memory', () => {
+  const describing = { groups: Array(20_000).fill('group'), includeAuthorizedOperations: false };
+
+  test('a large request waits for it, and small ones of other clients do not', async (t) => {
+    const admission = new Admission({ maxPendingBytes: 1_000_000, maxPendingRequests: 10 });
+    const asked: number[] = [];
+    const { port } = await kafkaServer(t, {
+      enter: (sizeBytes) => {
+        asked.push(sizeBytes);
+        return admission.enter(sizeBytes);
+      },
+      handlers: { DescribeGroups: ({ groups }) => ({ groups: [], throttleTimeMs: groups.length }) },
+    });
+    const taken = admission.enter(1_000_000);
+    const [client, other] = [await KafkaClient.connect(port), await KafkaClient.connect(port)];
+    const answer = client.send('DescribeGroups', 5, describing);
+    await until('it has asked twice', () => asked.length >= 2);
+    await other.ask('DescribeGroups', 5, { ...describing, groups: ['group'] });
+    assert.equal(client.hasMore, false);
+    taken.leave();
+    assert.equal((await answer()).throttleTimeMs, 20_000);
+    assert.equal(admission.pending.bytes, 0);
+  });
+
+  test('members that wait for each other do not hold it', async (t) => {
+    const admission = new Admission({ maxPendingBytes: 1_000_000, maxPendingRequests: 10 });
+    let members = 0;
+    const JoinGroup = () => new Promise<never>(() => void members++);
+    const { port } = await kafkaServer(t, {
+      enter: (size) => admission.enter(size),
+      handlers: { JoinGroup },
+    });
+    for (let count = 0; count < 3; count += 1)
+      (await KafkaClient.connect(port)).send('JoinGroup', 5, joining(500_000));
+    await until('all have joined', () => members === 3);
+  });
+});
+
+describe('a request that is too large gets an error before its connection is closed', () => {
+  const committing = (count: number, committedMetadata: string) => ({
+    groupId: 'group',
+    topics: [
+      {
+        name: 'logs',
+        topicId: TOPIC.id,
+        partitions: Array(count).fill({ partitionIndex: 0, committedOffset: 1, committedMetadata }),
+      },
+    ],
+  });
+  for (const [name, version, request, error, line] of [
+    ['Produce', 9, produce('x'.repeat(1_000_000)), 'MESSAGE_TOO_LARGE', /bytes; 1000000 are allowed/],
+    ['JoinGroup', 5, joining(2 ** 20), 'INVALID_REQUEST', /JoinGroup request has \d+ bytes/],
+    ['OffsetCommit', 8, committing(300, 'x'.repeat(4000)), 'INVALID_COMMIT_OFFSET_SIZE', /bytes/],
+    [
+      'ListGroups',
+      4,
+      { statesFilter: Array(ELEMENTS_MAX + 1).fill('') },
+      'INVALID_REQUEST',
+      /more than 100000/,
+    ],
+  ] as const)
+    test(name, async (t) => {
+      const { port, closed, lines } = await kafkaServer(t);
+      const client = await KafkaClient.connect(port);
+      assert.equal(errorNameOf(errorCodeIn(await client.ask(name, version, request))), error);
+      await client.closed();
+      assert.deepEqual(closed, ['too-large']);
+      assert.match(lines[0] ?? '', line);
+    });
+});
+
 describe('a connection is closed', () => {
   const cases: [what: string, bytes: Buffer, reason: string, line: RegExp][] = [
     ['that speaks HTTP', Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), 'not-kafka', /speaks HTTP/],
@@ -211,19 +293,13 @@ describe('a connection is closed', () => {
       'with a request that is too large',
       Buffer.from('0fffffff00030009', 'hex'),
       'too-large',
-      /268435455 bytes; 131072 are allowed/,
+      /268435455 bytes; 1048576 are allowed/,
     ],
     [
       'with too many settings',
       Buffer.from('00100001002c0001', 'hex'),
       'too-large',
       /1048577 bytes; 1048576 are allowed/,
-    ],
-    [
-      'with more appends than may wait',
-      Buffer.from('000f424100000009', 'hex'),
-      'too-large',
-      /1000001 bytes; 1000000 are allowed/,
     ],
     ['with a negative length', Buffer.from('ffffffff00030009', 'hex'), 'malformed', /a frame of -1 bytes/],
     [

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loggerSettings, readConfig } from '../../../src/config.ts';
-import { kafkaAddressesOf, kafkaProblems, peersOf } from '../../../src/logger/kafka.ts';
+import { kafkaAddressesOf, kafkaProblems, kafkaWarnings, peersOf } from '../../../src/logger/kafka.ts';
 
 const addresses = (environment: Record<string, string>, peer = 'logger-2.logs:9090') =>
   kafkaAddressesOf(readConfig(loggerSettings, { DLOG_ID: 'logger-2', ...environment }), peer);
@@ -56,4 +56,12 @@ test('an address whose port is too large with the number of this logger is rejec
   const [problem, ...others] = problems({ DLOG_KAFKA_ADVERTISED: 'logs.example.com:3109{ordinal}' });
   assert.match(problem ?? '', /^DLOG_KAFKA_ADVERTISED is .* for logger-10 that is logs.example.com:310910,/);
   assert.deepEqual(others, []);
+});
+
+test('a list of advertised addresses is rejected, and one for all interfaces gets a warning', () => {
+  assert.match(problems({ DLOG_KAFKA_ADVERTISED: 'a:9092,b:9092' }).join(), /expected one host:port/);
+  const warnings = (address: string) =>
+    kafkaWarnings(readConfig(loggerSettings, { DLOG_KAFKA_ADVERTISED: address }));
+  for (const address of ['0.0.0.0:9092', '[::]:9092']) assert.match(warnings(address).join(), /Name a host/);
+  for (const address of ['10.0.0.0:9092', '[::1]:9092', '']) assert.deepEqual(warnings(address), []);
 });

@@ -332,3 +332,17 @@ test('a long value is escaped in slices, and its line is like any other', async 
   assert.ok(long?.msg === `Received ${value}`);
   assert.deepEqual(Object.keys(long), Object.keys(short ?? {}));
 });
+
+test('a value of megabytes is printed in parts, each after stdout has taken the one before', async () => {
+  const bench = new Bench(0);
+  bench.lead();
+  const value = '€'.repeat(800_000);
+  await bench.appendBatch(batchOf([value]));
+  for (const count of [1, 2, 3]) {
+    await until(`part ${count} is printed`, () => bench.lines.length >= count);
+    await printed();
+    assert.partialDeepStrictEqual(bench.lines.at(-1), { offset: 0, part: count, parts: 3 });
+    bench.stdout.emit('drain');
+  }
+  assert.ok(bench.lines.map(({ msg }) => msg.slice('Received '.length)).join('') === value);
+});

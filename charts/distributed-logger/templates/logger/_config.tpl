@@ -14,6 +14,7 @@ DLOG_PRINT_RECORDS: {{ .Values.logger.printRecords | quote }}
 DLOG_PRINT_RATE: {{ int64 .Values.logger.printRate | quote }}
 DLOG_TOPICS_FILE: /topics/topics.json
 DLOG_AUTO_CREATE_TOPICS: {{ .Values.logger.autoCreateTopics | quote }}
+DLOG_DEFAULT_PARTITIONS: {{ .Values.logger.defaultPartitions | quote }}
 DLOG_RETENTION_BYTES: {{ include "distributed-logger.number" (list . "logger.retentionBytes") | quote }}
 DLOG_RETENTION_MS: {{ include "distributed-logger.number" (list . "logger.retentionMs") | quote }}
 {{- with .Values.bucket }}

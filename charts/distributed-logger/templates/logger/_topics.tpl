@@ -1,9 +1,8 @@
-{{/* Fails for topics that the loggers would reject, where the schema cannot tell. The numbers are those of src/log and src/limits.ts. */}}
+{{/* Fails for topics that the loggers would reject, where the schema cannot tell. The numbers are those of src/log. */}}
 {{- define "distributed-logger.checkTopics" -}}
 {{- $names := dict -}}
 {{- $partitions := 0 -}}
 {{- $default := (and .Values.kafka.enabled .Values.kafka.topic) | default (include "distributed-logger.cluster" .) -}}
-{{- $hasOwnLimit := contains "DLOG_RECORD_LIMIT_BYTES" (toJson .Values.logger) -}}
 {{- range .Values.logger.topics -}}
 {{- $topic := ternary . (dict "name" .) (kindIs "map" .) -}}
 {{- $count := int ($topic.partitions | default 1) -}}
@@ -18,9 +17,6 @@
 {{- $partitions = add $partitions $count -}}
 {{- else if gt $count 1 -}}
 {{- fail (printf "logger.topics: %q is the default topic, which has one partition" $topic.name) -}}
-{{- end -}}
-{{- if and (not $hasOwnLimit) (gt (get ($topic.settings | default dict) "max.message.bytes" | default 0 | include "distributed-logger.bytes" | float64) 1048658.0) -}}
-{{- fail (printf "logger.topics: max.message.bytes of %q needs a higher DLOG_RECORD_LIMIT_BYTES in logger.extraEnv" $topic.name) -}}
 {{- end -}}
 {{- end -}}
 {{- if gt $partitions 510 -}}

@@ -82,6 +82,28 @@ describe('Fetch', () => {
     assert.deepEqual((await answerTo(client, { maxBytes: 150 })).values, ['a', 'b']);
   });
 
+  test("only the first batch of a response may exceed the client's limits", async (t) => {
+    const { connect, kafka } = await servedLog(t);
+    const { topic } = await kafka.service.topics.create('two', { partitions: 2 });
+    const bytes = () => batchOf(['a'.repeat(900)]);
+    for (const log of [...topic!.partitions, ...topic!.partitions])
+      await log.appendBatch({ bytes: bytes(), count: 1, producer: null });
+    const client = await connect();
+    const batchesWith = async (maxBytes: number, partitionMaxBytes: number) => {
+      const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes }));
+      const topics = [{ topic: 'two', topicId: topic!.topicId, partitions }];
+      // It would wait for more, if more could fit.
+      const waiting = { minBytes: Math.min(maxBytes, 3000), maxWaitMs: 600_000 };
+      const { responses } = await client.ask('Fetch', 16, { ...fetching(), ...waiting, maxBytes, topics });
+      return responses[0]!.partitions.map(({ records }) => records!.length / bytes().length);
+    };
+    assert.deepEqual(await batchesWith(1, 10_000), [1, 0]);
+    assert.deepEqual(await batchesWith(1500, 10_000), [1, 0]);
+    assert.deepEqual(await batchesWith(3 * bytes().length, 10_000), [2, 1]);
+    assert.deepEqual(await batchesWith(10_000, 500), [1, 0]);
+    assert.deepEqual(await batchesWith(10_000, 2000), [2, 2]);
+  });
+
   test('serves a partition once, however often a request names it', async (t) => {
     const { connect, kafka } = await servedLog(t);
     await fill(kafka, 'a');
@@ -134,8 +156,7 @@ describe('Fetch', () => {
 
   test('a response counts with the size of its batch, however little the client asked for', async (t) => {
     const bounds = { responseBytes: 1_000_000, crowdedReaderTimeoutMs: 50 };
-    const limits = { recordBytes: 2 ** 25, batchBytes: 2 ** 26, maxRecords: 100 };
-    const { connect, kafka, closed } = await servedLog(t, { bounds, limits });
+    const { connect, kafka, closed } = await servedLog(t, { bounds });
     await fill(kafka, 'a'.repeat(2 ** 25), 'b');
     const [slow, other] = [await connect(), await connect()];
     slow.socket.pause();

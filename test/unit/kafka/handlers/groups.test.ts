@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { GroupRefusal } from '../../../../src/groups/index.ts';
+import { GROUP_ASSIGNMENTS_MAX_BYTES } from '../../../../src/groups/room.ts';
 import { errorNameOf } from '../../../../src/kafka/errors.ts';
-import { NAMED_MAX } from '../../../../src/kafka/handlers/groups.ts';
+import { ELEMENTS_MAX } from '../../../../src/kafka/wire/codec.ts';
 import { APIS } from '../../../../src/kafka/wire/schema.ts';
 import { SimulatedGroups } from '../../../support/groups.ts';
 import { KafkaClient } from '../../../support/kafka-client.ts';
@@ -273,9 +274,24 @@ describe('small requests that ask for much', () => {
 
   test('too many names close the connection, and nothing is done', async (t) => {
     const { client, groups } = await withOffset(t);
-    client.send('DeleteGroups', 2, { groupsNames: Array(NAMED_MAX + 1).fill(GROUP) });
+    client.send('DeleteGroups', 2, { groupsNames: Array(ELEMENTS_MAX + 1).fill(GROUP) });
     await client.closed();
     assert.ok(groups.table.has(GROUP));
+  });
+
+  test('assignments of megabytes are stored, and larger ones are refused with an error', async (t) => {
+    const member = await Member.connect(t, { maxPendingBytes: 2 ** 26 });
+    await member.join(5);
+    const sync = (sizeBytes: number) =>
+      member.client.ask('SyncGroup', 3, {
+        ...member.identity,
+        assignments: [{ memberId: member.memberId, assignment: Buffer.alloc(sizeBytes) }],
+      });
+    assert.equal(
+      errorNameOf((await sync(GROUP_ASSIGNMENTS_MAX_BYTES + 1)).errorCode),
+      'GROUP_MAX_SIZE_REACHED',
+    );
+    assert.equal((await sync(GROUP_ASSIGNMENTS_MAX_BYTES)).assignment.length, GROUP_ASSIGNMENTS_MAX_BYTES);
   });
 
   test('a list of many groups arrives whole', async (t) => {

@@ -4,11 +4,13 @@ import { LoggerError } from '../../../../src/errors.ts';
 import { KAFKA_ERRORS } from '../../../../src/kafka/errors.ts';
 import { produceHandlers } from '../../../../src/kafka/handlers/produce.ts';
 import { ProduceOrder } from '../../../../src/kafka/produce-order.ts';
+import { NO_SETTINGS } from '../../../../src/log/index.ts';
 import { Permissions } from '../../../../src/security/index.ts';
 import { batchOf } from '../../../support/kafka-batches.ts';
 
 test("a producer's batch that fails once its topic is deleted gets its error code", async () => {
   const deleted = {
+    settings: NO_SETTINGS,
     offsets: { first: 0, commit: 0, end: 0 },
     appendBatch: () => Promise.reject(new LoggerError('outcome-unknown')),
     producer() {
@@ -18,7 +20,7 @@ test("a producer's batch that fails once its topic is deleted gets its error cod
   const context = {
     version: 12,
     order: new ProduceOrder(),
-    limits: { recordBytes: 1000, batchBytes: 1000, maxRecords: 10 },
+    limits: { recordBytes: 1000, batchBytes: 1000, messageBytes: 1000, maxRecords: 10 },
     service: {
       topics: { find: () => ({ partitions: [deleted], partition: () => deleted }) },
       cluster: { leadership: () => ({ leading: true }), storesCompressed: true },

@@ -58,8 +58,7 @@ describe('Produce', () => {
   });
 
   test('a batch that is stored without its compression is admitted by its plain size', async (t) => {
-    const limits = { recordBytes: 2 ** 22, batchBytes: 2 ** 22, maxRecords: 100 };
-    const { connect, kafka } = await servedLog(t, { limits });
+    const { connect, kafka } = await servedLog(t, { limits: { recordBytes: 10_000 } });
     kafka.formatObstacle = 'an old logger';
     const answer = await answerTo(await connect(), gzipped(batchOf(['a'.repeat(2 ** 21)])));
     assert.equal(answer.error, 'NOT_ENOUGH_REPLICAS');
@@ -175,7 +174,7 @@ describe('Produce', () => {
     },
     {
       what: 'a batch above the limit when decompressed',
-      args: [gzipped(batchOf(Array(100).fill('a'.repeat(1_000))))],
+      args: [gzipped(batchOf(['a'.repeat(2 ** 22)]))],
       error: 'MESSAGE_TOO_LARGE',
     },
     {

@@ -141,6 +141,26 @@ describe('automatic creation', () => {
     assert.deepEqual(await metadataOf(await clientOf(t, on), 'orders', true), [0]);
   });
 
+  test('gives the default number of partitions, as does CreateTopics without a number', async (t) => {
+    const { connect, kafka } = await servedLog(t, on);
+    t.mock.getter(kafka.service.topics, 'defaultPartitions', () => 3);
+    const client = await connect();
+    assert.deepEqual(await metadataOf(client, 'orders', true), [0, 1, 2]);
+    await createTopic(client, 'payments');
+    assert.deepEqual(await metadataOf(client, 'payments'), [0, 1, 2]);
+  });
+
+  test("nothing creates Kafka's internal topics", async (t) => {
+    const { connect, kafka } = await servedLog(t, on);
+    const client = await connect();
+    for (const name of ['__consumer_offsets', '__transaction_state']) {
+      assert.equal(await metadataOf(client, name, true), UNKNOWN);
+      assert.equal(await createTopic(client, name), 'INVALID_TOPIC_EXCEPTION');
+      await assert.rejects(kafka.service.topics.create(name), { code: 'invalid-request' });
+    }
+    assert.deepEqual(await metadataOf(client, '__debezium-heartbeat', true), [0]);
+  });
+
   test('needs the wish of the client', async (t) => {
     assert.equal(await metadataOf(await clientOf(t, on), 'orders', false), UNKNOWN);
   });

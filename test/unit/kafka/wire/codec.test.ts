@@ -128,10 +128,10 @@ describe('decoding a request', () => {
     });
 
   test('one with too many array elements is malformed, however small they are', () => {
-    const count = 25_001;
+    const count = 100_001;
     const body = Buffer.alloc(4 + 2 * count);
     body.writeInt32BE(count);
-    assert.throws(() => decodeRequest(APIS.Metadata, { version: 1, body }), /an array of 25001 elements/);
+    assert.throws(() => decodeRequest(APIS.Metadata, { version: 1, body }), /more than 100000 elements/);
   });
 
   /** Version 9, after the header's tags: no transaction, acks and timeout. */
@@ -141,10 +141,10 @@ describe('decoding a request', () => {
       body: Buffer.concat([Buffer.from([0, 0, 0, 0, 0, 0, 0, 0, ...rest]), Buffer.alloc(2 ** 21)]),
     });
 
-  test('a Produce request, which may be large, has fewer elements, tagged fields and bytes of text', () => {
-    assert.throws(() => produceRequest(0xc6, 0x13), /an array of 2501 elements/);
-    assert.throws(() => produceRequest(1, 0xc5, 0x13), /2501 tagged fields/);
-    assert.throws(() => produceRequest(2, 0x82, 0x80, 0x40), /a string of 1048577 bytes/);
+  test('a Produce request, which may be large, has fewer elements and tagged fields, and no longer strings than in Kafka', () => {
+    assert.throws(() => produceRequest(0xc6, 0x13), /more than 2500 elements/);
+    assert.throws(() => produceRequest(1, 0xc5, 0x13), /more than 2500 tagged fields/);
+    assert.throws(() => produceRequest(2, 0x81, 0x80, 0x02), /a string of 32768 bytes/);
   });
 });
 

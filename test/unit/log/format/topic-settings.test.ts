@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { checkSettings, SETTINGS, settingsOf } from '../../../../src/log/index.ts';
 import { Random } from '../../../support/random.ts';
 
-const BOUNDS = { majority: 2, messageBytes: 2_000_000 };
+const BOUNDS = { majority: 2 };
 
 const ASKED = {
   "Streams' repartition topics": {
@@ -15,6 +15,7 @@ const ASKED = {
   "Streams' windows": { 'cleanup.policy': 'compact,delete', 'retention.ms': '172800000' },
   "Quix's changelogs": { 'cleanup.policy': 'compact', 'retention.ms': '604800000', 'retention.bytes': '-1' },
   "Debezium's schema history": { 'retention.ms': '9223372036854775807', 'retention.bytes': '-1' },
+  Sentry: { 'max.message.bytes': '50000000', 'max.compaction.lag.ms': '43200000' },
   'a careful operator': { 'min.insync.replicas': '2', 'unclean.leader.election.enable': 'false' },
   'a tool that sends all defaults': Object.fromEntries(
     [...SETTINGS].map(([name, kind]) => [name, kind.default]),
@@ -30,10 +31,10 @@ for (const [setting, value] of [
   ['retention.ms', '9223372036854775808'],
   ['cleanup.policy', ''],
   ['message.timestamp.type', 'createtime'],
-  ['max.message.bytes', '2000001'],
+  ['max.message.bytes', '2147483648'],
   ['min.insync.replicas', '3'],
-  ['max.compaction.lag.ms', '1000'],
-  ['message.timestamp.after.max.ms', '1000'],
+  ['max.compaction.lag.ms', '0'],
+  ['message.timestamp.after.max.ms', '-1'],
   ['unclean.leader.election.enable', 'true'],
   ['constructor', '1'],
 ] as const)

@@ -1,0 +1,35 @@
+// Bounds the memory of decompression. A few bytes can expand to many megabytes, and only decompressing them shows it. So a few batches
+// of the usual size are plain at a time, and one that turns out larger starts over in a queue of its own.
+import { WorkQueue } from '../lib/turns.ts';
+import { TooLargeError } from './compression.ts';
+
+const USUAL_MAX_BYTES = 4 * 1024 * 1024;
+
+export class Expansions {
+  readonly #usual: WorkQueue;
+  readonly #large = new WorkQueue(1);
+
+  constructor(concurrency: number) {
+    this.#usual = new WorkQueue(concurrency);
+  }
+
+  /**
+   * `job` decompresses at most the bytes that it is given, and uses the result. It is called again if it fails with TooLargeError below
+   * `maxBytes`. Returns a promise only if it has to wait.
+   */
+  run<Result>(
+    maxBytes: number,
+    job: (maxBytes: number) => Result | Promise<Result>,
+  ): Result | Promise<Result> {
+    const again = (error: unknown): Result | Promise<Result> => {
+      if (!(error instanceof TooLargeError) || maxBytes <= USUAL_MAX_BYTES) throw error;
+      return this.#large.run(() => job(maxBytes));
+    };
+    try {
+      const result = this.#usual.run(() => job(Math.min(maxBytes, USUAL_MAX_BYTES)));
+      return result instanceof Promise ? result.catch(again) : result;
+    } catch (error) {
+      return again(error);
+    }
+  }
+}

@@ -1,0 +1,220 @@
+// Answers the requests of one connection: decodes each, calls its handler, and encodes the response. connection.ts decides when.
+// Large requests and long responses are handled in steps, and a response counts as memory until the client has taken it.
+import { sizeOf } from '../groups/index.ts';
+import { loopShare } from '../lib/loop-share.ts';
+import { inTurns, type WorkQueue } from '../lib/turns.ts';
+import { errorCodeIn, errorIn, errorNameOf, KAFKA_ERRORS, REFUSALS, Refusal } from './errors.ts';
+import { offeredApis } from './handlers/metadata.ts';
+import { ProduceOrder } from './produce-order.ts';
+import { refusalOf } from './request-sizes.ts';
+import type { ResponseMemory } from './response-memory.ts';
+import type { Session } from './sasl.ts';
+import type { Handler, Handlers, KafkaContext } from './types.ts';
+import { TooManyElements } from './wire/bytes.ts';
+import {
+  decodeRequest,
+  encodeResponse,
+  type RequestHeader,
+  requestSteps,
+  responseSteps,
+} from './wire/codec.ts';
+import type { Api } from './wire/fields.ts';
+import { APIS, type ApiName, apiNameOf, type RequestOf } from './wire/schema.ts';
+
+/** A larger request may name thousands of topics. */
+const SMALL_REQUEST_BYTES = 4 * 1024;
+/** A response up to this size does not count as memory. */
+const SHORT_RESPONSE_BYTES = 128 * 1024;
+/** A small request of these can ask for all groups, settings or producers. */
+const LONG_RESPONSES: ReadonlySet<ApiName> = new Set([
+  'ListGroups',
+  'DescribeGroups',
+  'ConsumerGroupDescribe',
+  'OffsetFetch',
+  'DescribeConfigs',
+  'DescribeProducers',
+]);
+
+export interface ResponderOptions {
+  readonly session: Session;
+  readonly handlers: Handlers;
+  readonly context: Omit<
+    KafkaContext,
+    'version' | 'clientId' | 'clientHost' | 'clientSoftware' | 'signal' | 'order' | 'permissions' | 'hold'
+  >;
+  readonly memory: ResponseMemory;
+  /** Shared by all connections: a long response takes several times its size until it is encoded. */
+  readonly longResponses: WorkQueue;
+  readonly onRequest: (sample: { api: ApiName; error: string }) => void;
+}
+
+/** A whole frame in chunks; null if none is to be sent. */
+export type Reply = readonly Buffer[] | null;
+
+/** A request without its bytes, which must not stay in memory while it waits. */
+type Call = Omit<RequestHeader, 'body'> & { readonly name: ApiName; readonly isSmall: boolean };
+type AnyResponse = Awaited<ReturnType<Handler<ApiName>>>;
+
+export class Responder {
+  readonly #options: ResponderOptions;
+  readonly #clientHost: string;
+  #clientSoftware = '';
+  readonly #order = new ProduceOrder();
+  /** This connection's share of the memory for responses. */
+  #heldBytes = 0;
+  readonly #leaving = new AbortController();
+  #isClosed = false;
+
+  constructor(options: ResponderOptions, clientHost: string) {
+    this.#options = options;
+    this.#clientHost = clientHost;
+  }
+
+  /** Ends long polls, and waits for memory. */
+  hurry(): void {
+    this.#leaving.abort();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.hurry();
+    this.release();
+  }
+
+  /** Call it when the client has taken all responses. */
+  release(): void {
+    this.#options.memory.leave(this.#heldBytes);
+    this.#heldBytes = 0;
+  }
+
+  /** `leaveBudget` returns the request's share before it is answered. Rejects with Refusal and MalformedMessage. */
+  async respond(header: RequestHeader, leaveBudget: () => void): Promise<Reply> {
+    const { session, onRequest } = this.#options;
+    const { key, version, correlationId, clientId } = header;
+    const name = apiNameOf(key);
+    if (name === null) throw new Refusal('unsupported', `it asked for the API ${key}`);
+    if (!session.mayCall(name))
+      throw new Refusal('unauthenticated', `it asked for ${name} before it logged in`);
+    const api: Api = APIS[name];
+    if (version < api.versions[0] || version > api.versions[1]) {
+      if (name !== 'ApiVersions')
+        throw new Refusal('unsupported', `it asked for version ${version} of ${name}`);
+      // The client cannot know our versions yet. It reads the layout of version 0, and asks again with a version that we have.
+      onRequest({ api: name, error: 'UNSUPPORTED_VERSION' });
+      return encodeResponse(api, { ...header, version: 0 }, offeredApis(KAFKA_ERRORS.UNSUPPORTED_VERSION));
+    }
+    // Produce has its own steps, which keep the order.
+    const isSmall = name === 'Produce' || header.body.length <= SMALL_REQUEST_BYTES;
+    const call: Call = { name, key, version, correlationId, clientId, isSmall };
+    if (LONG_RESPONSES.has(name) && !isOwnOffsetFetch(call, header)) return this.#respondLong(call, header);
+    const request = isSmall ? decodeRequest(api, header) : await decodeLarge(api, header);
+    // It waits for the other members, whose requests need room too. Meanwhile the limits of groups bound its memory.
+    if (name === 'JoinGroup') leaveBudget();
+    return this.#answer(call, request);
+  }
+
+  #respondLong(call: Call, header: RequestHeader): Reply | Promise<Reply> {
+    return this.#options.longResponses.run(async () => {
+      if (this.#isClosed) return null;
+      return this.#encodeInSteps(call, await this.#handle(call, await decodeLarge(APIS[call.name], header)));
+    });
+  }
+
+  async #answer(call: Call, request: object): Promise<Reply> {
+    const response = await this.#handle(call, request);
+    if (response === null) return null;
+    const encode = () => this.#encodeInSteps(call, response);
+    // It joins the queue of long responses only if it turns out to be one.
+    if (call.name === 'OffsetFetch' && sizeOf(response) > SHORT_RESPONSE_BYTES)
+      return this.#options.longResponses.run(encode);
+    return call.isSmall ? encodeResponse(APIS[call.name] as Api, call, response) : encode();
+  }
+
+  async #encodeInSteps(call: Call, response: AnyResponse): Promise<Reply> {
+    if (response === null || this.#isClosed) return null;
+    const chunks = await inTurns(responseSteps(APIS[call.name] as Api, call, response));
+    const sizeBytes = chunks.reduce((sum, { length }) => sum + length, 0);
+    // Fetch has counted its records already.
+    if (sizeBytes > this.#heldBytes + SHORT_RESPONSE_BYTES) await this.#hold(sizeBytes);
+    return chunks;
+  }
+
+  async #handle({ name, version, clientId, isSmall }: Call, request: object): Promise<AnyResponse> {
+    const { session, handlers, context, onRequest } = this.#options;
+    const handler = handlers[name] as Handler<ApiName>;
+    if (name === 'ApiVersions') this.#clientSoftware = softwareIn(request as RequestOf<'ApiVersions'>);
+    if (!isSmall && loopShare.spent()) await loopShare.turn();
+    const { permissions } = session;
+    const response = await handler(request as never, {
+      ...context,
+      version,
+      clientId,
+      clientHost: this.#clientHost,
+      clientSoftware: this.#clientSoftware,
+      signal: this.#leaving.signal,
+      order: this.#order,
+      permissions,
+      hold: (sizeBytes) => this.#hold(sizeBytes),
+    });
+    // It may have waited for records that the token may no longer read. The client repeats it on a new connection.
+    if (name === 'Fetch' && !session.permissions.includes(permissions))
+      throw new Refusal('unauthenticated', 'its token was removed or limited during a Fetch');
+    const error = errorNameOf(errorCodeIn(response ?? {}));
+    onRequest({ api: name, error });
+    if (REFUSALS.has(error)) {
+      const { groupId: group } = request as { readonly groupId?: string };
+      const detail = errorIn(response ?? {})?.errorMessage ?? undefined;
+      const fields = {
+        api: name,
+        error,
+        detail,
+        group: group?.slice(0, 300),
+        clientId,
+        client: this.#clientHost,
+      };
+      context.warn(
+        `${name} ${error}`,
+        { event: 'kafka-request-refused', ...fields },
+        'A request of a Kafka client was refused',
+      );
+    }
+    return response;
+  }
+
+  /** Belongs to the only request in progress, because Produce requests hold nothing. */
+  async #hold(sizeBytes: number): Promise<boolean> {
+    if (sizeBytes <= this.#heldBytes) {
+      this.#options.memory.leave(this.#heldBytes - sizeBytes);
+      this.#heldBytes = sizeBytes;
+      return true;
+    }
+    this.release();
+    const hasRoom = await this.#options.memory.enter(sizeBytes, this.#leaving.signal);
+    if (hasRoom) this.#heldBytes = sizeBytes;
+    if (this.#isClosed) this.release();
+    return hasRoom;
+  }
+}
+
+async function decodeLarge(api: Api, header: RequestHeader): Promise<object> {
+  try {
+    return await inTurns(requestSteps(api, header));
+  } catch (error) {
+    throw error instanceof TooManyElements ? tooLarge(header, error.message) : error;
+  }
+}
+
+/** `excess` says what the request has too much of. */
+export const tooLarge = (header: RequestHeader, excess: string): Refusal =>
+  new Refusal(
+    'too-large',
+    `its ${apiNameOf(header.key)} request has ${excess}`,
+    refusalOf(header, `the request has ${excess}`),
+  );
+
+const softwareIn = ({ clientSoftwareName, clientSoftwareVersion }: RequestOf<'ApiVersions'>): string =>
+  `${clientSoftwareName} ${clientSoftwareVersion}`.trim();
+
+/** A consumer asks for the offsets of one group after each rebalance, and reads nothing until it has them. */
+const isOwnOffsetFetch = ({ name, isSmall }: Call, header: RequestHeader): boolean =>
+  name === 'OffsetFetch' && isSmall && decodeRequest(APIS.OffsetFetch, header).groups.length <= 1;
