@@ -80,6 +80,15 @@ async function postLogs(
   });
 }
 
+/** Refusals that say nothing against the body: they end once a token is accepted, a topic exists, or a fault is over. */
+const CURABLE_STATUSES: readonly number[] = [401, 403, 404, 408, 500];
+
+/** OTLP's clients drop their records after most statuses, 507 included, but repeat them after 503. */
+function otlpStatusOf(status: number, code: ErrorCode, { headers }: FastifyRequest): number {
+  const wantsRetry = headers['dlog-retry-refusals'] === 'true' && CURABLE_STATUSES.includes(status);
+  return wantsRetry || code === 'disk-full' ? 503 : status;
+}
+
 /** OTLP's errors are a google.rpc.Status, in the encoding of the request. */
 async function refuseLogs(
   error: unknown,
@@ -91,8 +100,7 @@ async function refuseLogs(
   const type = essence(request.headers['content-type'] ?? '') === JSON_TYPE ? JSON_TYPE : PROTOBUF;
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
   answerShipper(error, request, reply, context, ({ status, headers }, { code, message }) => ({
-    // OTLP's clients do not repeat a request after 507.
-    status: code === 'disk-full' ? 503 : status,
+    status: otlpStatusOf(status, code, request),
     headers: { ...headers, 'content-type': type },
     body: encoding.encode('Status', { message: `${code}: ${message}` }),
   }));
@@ -149,6 +157,9 @@ const OTLP: Operation = {
   parameters: [
     parameter('header', 'Dlog-Topic', 'The topic; without it, the default one', { type: 'string' }),
     parameter('header', 'Dlog-Partition', 'The partition; 0 by default', whole(0, PARTITION_MAX)),
+    parameter('header', 'Dlog-Retry-Refusals', 'Answer 503 in place of 401, 403, 404, 408 and 500', {
+      type: 'boolean',
+    }),
     CODING_PARAMETER,
   ],
   requestBody: {

@@ -18,6 +18,7 @@ const REQUEST_FIELDS = [
   'producer-after',
   'dlog-topic',
   'dlog-partition',
+  'dlog-retry-refusals',
 ];
 const ANSWER_FIELDS = ['content-type', 'cache-control', 'retry-after', 'www-authenticate', 'dlog-error'];
 const ANSWER_MAX_BYTES = 64 * 1024;

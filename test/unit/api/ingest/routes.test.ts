@@ -176,6 +176,27 @@ test("OTLP's errors are a Status, and a full disk has a status that clients repe
   assert.equal(full.text, field(2, 'disk-full: The disk is full').toString());
 });
 
+test('Dlog-Retry-Refusals turns refusals that may end into 503, also through a follower', async (t) => {
+  const tokens = new Tokens([{ token: 'writer', role: 'produce' }]);
+  const access = { tokens: () => tokens, metricsNeedToken: false };
+  const leader = await startApi(t, { access });
+  for (const api of [leader, await followerOf(t, leader.url, { access })]) {
+    const answer = async (body: string, more: object) => {
+      const usual = { ...JSON_BODY, authorization: 'Bearer writer', 'dlog-retry-refusals': 'true' };
+      const { status, headers } = await logs(api, body, { ...usual, ...more });
+      return `${status} ${headers['dlog-error']}`;
+    };
+    const missing = { 'dlog-topic': 'missing' };
+    assert.equal(await answer(jsonRequest({}), missing), '503 unknown-topic');
+    assert.equal(await answer(jsonRequest({}), { authorization: 'Bearer other' }), '503 unauthorized');
+    assert.equal(await answer('{', {}), '400 invalid-request');
+    assert.equal(
+      await answer(jsonRequest({}), { ...missing, 'dlog-retry-refusals': 'false' }),
+      '404 unknown-topic',
+    );
+  }
+});
+
 test('OTLP needs the role produce, and a follower passes the token on', async (t) => {
   const tokens = new Tokens([
     { token: 'writer', role: 'produce' },
