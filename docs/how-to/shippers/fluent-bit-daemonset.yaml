@@ -9,8 +9,12 @@ spec:
     matchLabels: { app.kubernetes.io/name: ship-logs }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: ship-logs }
+      labels:
+        app.kubernetes.io/name: ship-logs
+        # Admits it through the chart's NetworkPolicies. The value is the release's full name.
+        distributed-logger/client: distributed-logger
     spec:
+      tolerations: [{ operator: Exists }]
       automountServiceAccountToken: false
       # The files belong to root, and are read only.
       securityContext: { runAsUser: 0, seccompProfile: { type: RuntimeDefault } }

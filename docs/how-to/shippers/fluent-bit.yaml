@@ -47,6 +47,8 @@ pipeline:
       json_date_key: false
       # Until it is acknowledged, however long that takes. By default, a chunk is dropped after one repeat.
       retry_limit: no_limits
+      # The queue on the node's disk. Beyond this size its oldest chunks are dropped.
+      storage.total_limit_size: 1G
       log_response_payload: false
       # Longer than a logger waits for a leader and for the commit.
       http.response_timeout: 30s
