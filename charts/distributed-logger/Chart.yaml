@@ -24,6 +24,8 @@ annotations:
   # Of this version. docs/how-to/upgrade.md lists what to do before an upgrade.
   artifacthub.io/changes: |
     - kind: added
+      description: A collector for the logs of all pods, and data sources for Grafana
+    - kind: added
       description: Sizes and ages may have units, such as 6Gi and 7d
     - kind: changed
       description: A memory limit that cannot run is refused

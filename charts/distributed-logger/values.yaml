@@ -255,6 +255,76 @@ producer:
   # More labels of the producer's pod.
   podLabels: {}
 
+collector:
+  # Run OpenTelemetry's Collector on every node, and store the logs of all pods (docs/how-to/collect-pod-logs.md). Its namespace must admit the privileged Pod Security Standard.
+  enabled: false
+  # Existing namespace for the collector. Empty: that of the release.
+  namespace: ""
+  # Topic for the lines. The chart declares it, with a retention.bytes that fits the volumes unless logger.topics sets one.
+  topic: pods
+  # Other topics for some namespaces, as {kube-system: system}.
+  namespaceTopics: {}
+  # Namespaces to collect besides those of namespaceTopics. * stands for any characters. Empty: all.
+  includeNamespaces: []
+  # Namespaces never to collect. * stands for any characters.
+  excludeNamespaces: []
+  # Unacknowledged lines that wait on a node's disk, for each topic, in bytes or as in 1Gi. When the queue is full, reading pauses.
+  queueBytes: 256Mi
+  # Directory of the node for the queue and the positions in the log files.
+  hostPath: /var/lib/distributed-logger
+  tokenSecret:
+    # Secret in the collector's namespace with a token of the role produce. Empty: api.tokens.clientSecret.
+    name: ""
+    # Key of the token in that Secret.
+    key: token
+  caSecret:
+    # Secret in the collector's namespace with the certificate authority of api.tls. Empty: api.tls.secretName.
+    name: ""
+    # Key of the certificate in that Secret.
+    key: ca.crt
+  image:
+    # The Collector's image. The distribution contrib will do too.
+    repository: otel/opentelemetry-collector-k8s
+    # Tag of that image, or its digest (sha256:…). The chart's configuration is written for this version.
+    tag: 0.165.0
+    # When nodes pull that image.
+    pullPolicy: IfNotPresent
+  # More of the Collector's configuration, which is merged over that of the chart. A list replaces the chart's.
+  extraConfig: {}
+  # Requests and limits.
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 512Mi
+  # Node labels that a collector's node must have.
+  nodeSelector:
+    kubernetes.io/os: linux
+  # Tolerations of the collectors' pods. The default tolerates every taint.
+  tolerations:
+    - operator: Exists
+  # Affinity of the collectors' pods.
+  affinity: {}
+  # PriorityClass of the collectors' pods, such as system-node-critical. Empty: the cluster's default.
+  priorityClassName: ""
+  # More annotations of the collectors' pods.
+  podAnnotations: {}
+  # More labels of the collectors' pods.
+  podLabels: {}
+  # Security context of the collectors' pods. Only root can read the nodes' log files. With SELinux, add seLinuxOptions: {type: spc_t}.
+  podSecurityContext:
+    runAsUser: 0
+    runAsGroup: 0
+    seccompProfile:
+      type: RuntimeDefault
+  # Security context of the collectors' containers.
+  containerSecurityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop: [ALL]
+
 consul:
   # Run Consul servers for the loggers. If false, set externalUrls.
   enabled: true
@@ -346,7 +416,7 @@ consul:
   extraConfig: {}
 
 networkPolicy:
-  # Create NetworkPolicies, which need a network plugin that enforces them. Only loggers reach each other's peer ports and Consul. Only the producer and pods in the namespace labelled distributed-logger/client=FULL_NAME reach the API and the port for Kafka's clients.
+  # Create NetworkPolicies, which need a network plugin that enforces them. Only loggers reach each other's peer ports and Consul. Only the producer, the collector and pods in the namespace labelled distributed-logger/client=FULL_NAME reach the API and the port for Kafka's clients.
   enabled: false
   # Admit everybody to both, for example through a Service of the type LoadBalancer.
   apiForAll: false
@@ -357,13 +427,13 @@ networkPolicy:
   # Ports that loggers with a bucket may reach at any address, besides the port of bucket.endpoint: those of AWS, of a proxy, or of the pods behind the endpoint's Service.
   bucketPorts: [443]
   kubernetesApi:
-    # Addresses of the Kubernetes API that the loggers may reach, as CIDRs. Empty: any address at the ports below.
+    # Addresses of the Kubernetes API that the loggers and the collector may reach, as CIDRs. Empty: any address at the ports below.
     cidrs: []
     # Ports of the Kubernetes API, before and behind its Service.
     ports: [443, 6443]
 
 monitoring:
-  # Create a ServiceMonitor for the loggers, and PodMonitors for the producer and the chart's own Consul. Needs the Prometheus Operator.
+  # Create a ServiceMonitor for the loggers, and PodMonitors for the producer, the collector and the chart's own Consul. Needs the Prometheus Operator.
   enabled: false
   # How often Prometheus scrapes.
   interval: 15s
@@ -415,6 +485,12 @@ monitoring:
       grafana_dashboard: "1"
     # Annotations of the ConfigMap, such as grafana_folder.
     annotations: {}
+  datasource:
+    # Create a ConfigMap with Grafana data sources of the type Loki: one for each of the collector's topics, or for the default topic without the collector.
+    enabled: false
+    # Labels by which Grafana's sidecar finds the ConfigMap.
+    labels:
+      grafana_datasource: "1"
 
 rollout:
   # How an upgrade replaces loggers and Consul servers. RollingUpdate: one at a time. OnDelete: only those that you delete, as you need it while one is down (docs/how-to/upgrade.md).
@@ -426,4 +502,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 8
+valuesRevision: 9

@@ -1,6 +1,7 @@
 // Generates Grafana's JSON of a dashboard from a short description of its rows. Sizes, colours and options are the same everywhere, so
 // a panel needs only a title, a unit and its queries. `npm run check` compares names and values with the types of Grafana's own schema.
 import type * as Grafana from '@grafana/schema';
+import type * as Logs from '@grafana/schema/dist/esm/raw/composable/logs/panelcfg/x/LogsPanelCfg_types.gen';
 import type * as Stat from '@grafana/schema/dist/esm/raw/composable/stat/panelcfg/x/StatPanelCfg_types.gen';
 import type * as Timeline from '@grafana/schema/dist/esm/raw/composable/statetimeline/panelcfg/x/StateTimelinePanelCfg_types.gen';
 import type * as TimeSeries from '@grafana/schema/dist/esm/raw/composable/timeseries/panelcfg/x/TimeSeriesPanelCfg_types.gen';
@@ -37,7 +38,15 @@ export interface Row {
   readonly panels: readonly Panel[];
 }
 
+/** A row with one panel of log lines. It starts closed, since it shows an error where there is no data source for logs. */
+export interface LogsRow {
+  readonly title: string;
+  readonly about: string;
+  readonly logql: readonly string[];
+}
+
 const COLUMNS = 24;
+const LOGS_HEIGHT = 12;
 const SIZES = {
   stat: { w: 4, h: 4 },
   timeline: { w: 24, h: 7 },
@@ -45,6 +54,7 @@ const SIZES = {
 } as const satisfies Record<Panel['kind'], { w: number; h: number }>;
 
 const DATASOURCE = { type: 'prometheus', uid: '$datasource' };
+const LOGS_DATASOURCE = { type: 'loki', uid: '$logs' };
 const selector = (job: string): string => `job="${job}",namespace="$namespace",logger_cluster="$cluster"`;
 const SELECTORS = {
   '<loggers>': selector('distributed-logger'),
@@ -58,7 +68,10 @@ export interface Mark {
   readonly query: Query;
 }
 
-export function dashboardOf(rows: readonly Row[], marks: readonly Mark[]): Json<Grafana.Dashboard> {
+export function dashboardOf(
+  rows: readonly (Row | LogsRow)[],
+  marks: readonly Mark[],
+): Json<Grafana.Dashboard> {
   return {
     title: 'distributed-logger',
     uid: 'distributed-logger',
@@ -94,31 +107,34 @@ const VARIABLES: Json<Grafana.VariableModel>[] = [
     'Cluster',
     'label_values(distributed_logger_is_leader{namespace="$namespace"}, logger_cluster)',
   ),
+  { name: 'logs', label: 'Logs', type: 'datasource', query: 'loki' },
 ];
 
 /** From left to right and top to bottom, each row under a heading. */
-function laidOut(rows: readonly Row[]): Placed[] {
+function laidOut(rows: readonly (Row | LogsRow)[]): Placed[] {
   const placed: Placed[] = [];
   let top = 0;
-  for (const { title, panels } of rows) {
-    placed.push({
-      type: 'row',
-      title,
-      id: placed.length + 1,
-      collapsed: false,
-      gridPos: { x: 0, y: top, w: COLUMNS, h: 1 },
-    });
+  let id = 0;
+  for (const row of rows) {
+    const gridPos = { x: 0, y: top, w: COLUMNS, h: 1 };
+    const heading = { type: 'row', title: row.title, id: ++id, collapsed: 'logql' in row, gridPos } as const;
     top += 1;
+    if ('logql' in row) {
+      const panel = { ...logsPanelOf(row), id: ++id, gridPos: { ...gridPos, y: top, h: LOGS_HEIGHT } };
+      placed.push({ ...heading, panels: [panel] });
+      continue;
+    }
+    placed.push(heading);
     let left = 0;
     let height = 0;
-    for (const panel of panels) {
+    for (const panel of row.panels) {
       const { w, h } = SIZES[panel.kind];
       if (left + w > COLUMNS) {
         left = 0;
         top += height;
         height = 0;
       }
-      placed.push({ ...panelOf(panel), id: placed.length + 1, gridPos: { x: left, y: top, w, h } });
+      placed.push({ ...panelOf(panel), id: ++id, gridPos: { x: left, y: top, w, h } });
       left += w;
       height = Math.max(height, h);
     }
@@ -144,6 +160,27 @@ const annotationOf = ({
   textFormat: legend,
 });
 
+const refIdOf = (at: number): string => String.fromCharCode('A'.charCodeAt(0) + at);
+
+const logsPanelOf = ({ title, about, logql }: LogsRow): Json<Grafana.Panel> => ({
+  type: 'logs',
+  title,
+  description: about,
+  datasource: LOGS_DATASOURCE,
+  targets: logql.map((expr, at) => ({
+    refId: refIdOf(at),
+    datasource: LOGS_DATASOURCE,
+    expr,
+    queryType: 'range',
+  })),
+  options: {
+    showTime: true,
+    wrapLogMessage: true,
+    enableLogDetails: true,
+    sortOrder: 'Descending',
+  } satisfies Json<Logs.Options>,
+});
+
 function panelOf(panel: Panel): Json<Grafana.Panel> {
   const { kind, title, about, unit = 'short', values } = panel;
   return {
@@ -151,7 +188,7 @@ function panelOf(panel: Panel): Json<Grafana.Panel> {
     description: about,
     datasource: DATASOURCE,
     targets: panel.queries.map(({ expr, legend }, at) => ({
-      refId: String.fromCharCode('A'.charCodeAt(0) + at),
+      refId: refIdOf(at),
       datasource: DATASOURCE,
       expr: selected(expr),
       legendFormat: legend,

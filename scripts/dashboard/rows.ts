@@ -1,7 +1,7 @@
 // The contents of the dashboard, row by row. Queries for metrics that exist only after a problem end with `or vector(0)`, so an empty panel
 // always means that nothing was collected. Exceptions: certificates exist only with TLS, backups with a bucket, and Consul's
 // servers if the chart runs them.
-import type { Mark, Panel, Query, Row } from './grafana.ts';
+import type { LogsRow, Mark, Panel, Query, Row } from './grafana.ts';
 
 const PREFIX = 'distributed_logger_';
 const RATE = '[$__rate_interval]';
@@ -468,6 +468,18 @@ const processes: Row = {
   ],
 };
 
+const LOGGERS_LINES = '{namespace="$namespace", container="logger"}';
+
+export const OWN_LINES: LogsRow = {
+  title: 'What the loggers logged',
+  about:
+    'Needs the collector. To see why the leader changed, drag over the orange mark in a graph. Lines that are not JSON come from a crash.',
+  logql: [
+    `${LOGGERS_LINES} |= \`{"level":\` | json | line_format "{{.id}}: {{.msg}}"`,
+    `${LOGGERS_LINES} != \`{"level":\``,
+  ],
+};
+
 export const MARKS: readonly Mark[] = [
   {
     title: 'Leader changed',
@@ -478,4 +490,14 @@ export const MARKS: readonly Mark[] = [
   },
 ];
 
-export const ROWS: readonly Row[] = [overview, leadership, commit, disk, api, producer, consul, processes];
+export const ROWS: readonly (Row | LogsRow)[] = [
+  overview,
+  leadership,
+  OWN_LINES,
+  commit,
+  disk,
+  api,
+  producer,
+  consul,
+  processes,
+];

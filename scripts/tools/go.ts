@@ -22,11 +22,12 @@ const FETCH_TIMEOUT_MS = 600_000;
 export async function runGo(
   parameters: readonly string[],
   environment: Readonly<Record<string, string>> = {},
+  timeoutMs = FETCH_TIMEOUT_MS,
 ): Promise<string> {
   return run(await findTool(go), parameters, {
     cwd: tmpdir(),
     environment: { GOWORK: 'off', GOFLAGS: '', ...environment },
-    timeoutMs: FETCH_TIMEOUT_MS,
+    timeoutMs,
   });
 }
 

@@ -34,6 +34,7 @@ interface Dashboard {
     readonly description?: string;
     readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
     readonly targets?: readonly { readonly expr: string }[];
+    readonly panels?: readonly { readonly id: number }[];
   }[];
   readonly annotations: { readonly list: readonly { readonly name: string; readonly expr: string }[] };
   readonly templating: { readonly list: readonly { readonly name: string }[] };
@@ -164,7 +165,7 @@ describe('the dashboard', () => {
     for (const mark of annotations.list) assert.deepEqual(unknownMetrics(mark.expr), [], mark.name);
     assert.deepEqual(
       templating.list.map((variable) => variable.name),
-      ['datasource', 'namespace', 'cluster'],
+      ['datasource', 'namespace', 'cluster', 'logs'],
     );
     for (const { title, type, description, targets = [] } of panels) {
       if (type === 'row') continue;
@@ -180,9 +181,10 @@ describe('the dashboard', () => {
 
   it('has no overlapping panels', async () => {
     const { panels } = await load();
+    const ids = panels.flatMap((panel) => [panel, ...(panel.panels ?? [])]).map(({ id }) => id);
     assert.deepEqual(
-      panels.map(({ id }) => id),
-      panels.map((_, at) => at + 1),
+      ids,
+      ids.map((_, at) => at + 1),
     );
     for (const { title, gridPos: a } of panels) {
       assert.ok(a.x + a.w <= 24, title);

@@ -65,6 +65,23 @@ describe('the chart’s NetworkPolicies', () => {
     }
   });
 
+  it('admit the collector to the API, in the namespace of the release or in its own', async () => {
+    for (const namespace of [NAMESPACE, 'agents']) {
+      const monitoringNamespace = { 'kubernetes.io/metadata.name': 'monitoring' };
+      const made = await rendered({ monitoringNamespace }, { collector: { enabled: true, namespace } });
+      const labels = made.of('collector').pod ?? {};
+      const collector = pod({ ...labels }, namespace);
+      assert.ok(made.may(collector, made.of('logger'), 8080));
+      assert.ok(made.may(collector, dns, 53, 'UDP'));
+      assert.ok(made.may(collector, outside('10.0.0.1'), 6443));
+      assert.ok(made.may(prometheus, collector, 8888));
+      assert.equal(made.may(stranger, collector, 8888), false);
+      assert.equal(made.may(collector, stranger, 8080), false);
+      assert.equal(made.may(collector, made.of('logger'), 9090), false);
+      assert.equal(made.may(pod({ ...labels }, 'shop'), made.of('logger'), 8080), false);
+    }
+  });
+
   it('allow replication between loggers only', () => {
     for (const port of [9090, 9091]) {
       assert.ok(may(of('logger'), of('logger'), port));

@@ -20,6 +20,10 @@ async function contexts(): Promise<Readonly<Record<Context, Values>>> {
   return {
     plain: {},
     secure: merged(secure, { monitoring }),
+    collected: merged(secure, {
+      collector: { enabled: true, tokenSecret: { name: 'collector' }, caSecret: { name: 'ca' } },
+      monitoring: { ...monitoring, datasource: { enabled: true } },
+    }),
     external: {
       consul: {
         enabled: false,

@@ -19,9 +19,9 @@ export interface Switch {
 
 /**
  * The chart's defaults; values-secure.yaml with monitoring; an external Consul; Kafka's clients, also from
- * outside; an Ingress and an HTTPRoute.
+ * outside; an Ingress and an HTTPRoute; the secure one with the collector and data sources.
  */
-export type Context = 'plain' | 'secure' | 'external' | 'kafka' | 'routed';
+export type Context = 'plain' | 'secure' | 'external' | 'kafka' | 'routed' | 'collected';
 
 const LOGGERS = 'StatefulSet/';
 const SETTINGS = 'ConfigMap/';
@@ -38,6 +38,10 @@ const POLICY = 'NetworkPolicy/';
 const CONSUL_SETTINGS = 'ConfigMap/-consul';
 const INGRESS = 'Ingress/';
 const ROUTE = 'HTTPRoute/';
+const COLLECTOR = 'DaemonSet/-collector';
+const COLLECTOR_SETTINGS = 'ConfigMap/-collector';
+const DATASOURCE = 'ConfigMap/-datasource';
+const TOPICS = 'ConfigMap/-topics';
 const AFFINITY = {
   nodeAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: {
@@ -47,6 +51,13 @@ const AFFINITY = {
 };
 const WITH_BUCKET = { bucket: { url: 's3://b1/logs' } };
 const KAFKA_SERVICES = [0, 1, 2].map((index) => `Service/-kafka-${index}`);
+
+const ofCollector = (value: unknown, line: string, ...alsoChanges: string[]): Switch => ({
+  value,
+  within: 'collected',
+  line,
+  changes: [COLLECTOR, ...alsoChanges],
+});
 
 export const SWITCHES: Readonly<Record<string, Switch>> = {
   'global.imageRegistry': {
@@ -455,6 +466,64 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     changes: [PRODUCER],
   },
   'producer.podLabels': { value: { team: 'blue' }, line: 'team: blue', changes: [PRODUCER] },
+  'collector.enabled': {
+    value: true,
+    line: 'kind: DaemonSet',
+    changes: [
+      COLLECTOR,
+      COLLECTOR_SETTINGS,
+      TOPICS,
+      'ServiceAccount/-collector',
+      'ClusterRole/default:-collector',
+      'ClusterRoleBinding/default:-collector',
+    ],
+  },
+  'collector.namespace': ofCollector(
+    'agents',
+    'namespace: "agents"',
+    COLLECTOR_SETTINGS,
+    POLICY,
+    'NetworkPolicy/-collector',
+    'PodMonitor/-collector',
+    'ServiceAccount/-collector',
+    'ClusterRoleBinding/default:-collector',
+  ),
+  'collector.topic': ofCollector('all', 'Dlog-Topic: all', COLLECTOR_SETTINGS, TOPICS, DATASOURCE),
+  'collector.namespaceTopics': ofCollector(
+    { shop: 'sales' },
+    'Dlog-Topic: sales',
+    COLLECTOR_SETTINGS,
+    TOPICS,
+    DATASOURCE,
+  ),
+  'collector.includeNamespaces': ofCollector(['shop'], '- /var/log/pods/shop_*/*/*.log', COLLECTOR_SETTINGS),
+  'collector.excludeNamespaces': ofCollector(['kube-*'], '- /var/log/pods/kube-*_*/*/*', COLLECTOR_SETTINGS),
+  'collector.queueBytes': ofCollector('5Gi', 'queue_size: 5368709120', COLLECTOR_SETTINGS),
+  'collector.hostPath': ofCollector('/mnt/', 'path: "/mnt/default/distributed-logger-collector"'),
+  'collector.tokenSecret.name': ofCollector('other', 'secretName: other'),
+  'collector.tokenSecret.key': ofCollector('pods', 'filename: /secrets/token/pods', COLLECTOR_SETTINGS),
+  'collector.caSecret.name': ofCollector('other', 'secretName: other'),
+  'collector.caSecret.key': ofCollector('root.crt', 'ca_file: /secrets/api-ca/root.crt', COLLECTOR_SETTINGS),
+  'collector.image.repository': ofCollector('registry.test/otel', 'image: registry.test/otel:0.165.0'),
+  'collector.image.tag': ofCollector('0.166.0', 'image: otel/opentelemetry-collector-k8s:0.166.0'),
+  'collector.image.pullPolicy': ofCollector('Always', 'imagePullPolicy: Always'),
+  'collector.extraConfig': ofCollector(
+    { extensions: { file_storage: { fsync: false } } },
+    'fsync: false',
+    COLLECTOR_SETTINGS,
+  ),
+  'collector.resources': ofCollector({ requests: { cpu: '7' } }, 'cpu: "7"'),
+  'collector.nodeSelector': ofCollector({ disk: 'fast' }, 'disk: fast'),
+  'collector.tolerations': ofCollector([{ key: 'dedicated', operator: 'Exists' }], '- key: dedicated'),
+  'collector.affinity': ofCollector(AFFINITY, '- key: disk'),
+  'collector.priorityClassName': ofCollector('high', 'priorityClassName: high'),
+  'collector.podAnnotations': ofCollector({ 'example.com/a': 'b' }, 'example.com/a: b'),
+  'collector.podLabels': ofCollector({ team: 'blue' }, 'team: blue'),
+  'collector.podSecurityContext': ofCollector({ seLinuxOptions: { type: 'spc_t' } }, 'type: spc_t'),
+  'collector.containerSecurityContext': ofCollector(
+    { readOnlyRootFilesystem: false },
+    'readOnlyRootFilesystem: false',
+  ),
   'consul.enabled': {
     value: false,
     along: { consul: { externalUrls: ['http://consul:8500'] } },
@@ -747,6 +816,13 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     within: 'secure',
     line: 'grafana_folder: Logs',
     changes: [DASHBOARD],
+  },
+  'monitoring.datasource.enabled': { value: true, line: 'grafana_datasource: "1"', changes: [DATASOURCE] },
+  'monitoring.datasource.labels': {
+    value: { source: 'logs' },
+    within: 'collected',
+    line: 'source: logs',
+    changes: [DATASOURCE],
   },
   fullnameOverride: { value: 'audit', line: 'name: audit', changes: 'all' },
   extraObjects: {

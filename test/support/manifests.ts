@@ -77,7 +77,7 @@ export const pods = (objects: readonly Manifest[]): [owner: string, template: Po
   objects.flatMap((object): [string, PodTemplate][] => {
     const owner = `${object.kind}/${object.metadata.name}`;
     if (object.kind === 'Pod') return [[owner, object as unknown as PodTemplate]];
-    if (!['StatefulSet', 'Deployment'].includes(object.kind)) return [];
+    if (!['DaemonSet', 'StatefulSet', 'Deployment'].includes(object.kind)) return [];
     return [[owner, (object.spec as Workload).template]];
   });
 

@@ -46,26 +46,28 @@ export interface Traffic {
   readonly protocol?: 'TCP' | 'UDP';
 }
 
-/** Whether the policies, all in `namespace`, allow a connection at both ends. */
+/** Whether the policies allow a connection at both ends. Those that name no namespace are in `namespace`. */
 export function allows(objects: readonly Manifest[], namespace: string, traffic: Traffic): boolean {
-  const policies = objects
-    .filter(({ kind }) => kind === 'NetworkPolicy')
-    .map(({ spec }) => spec as unknown as Policy);
+  const policiesAt = (end: Endpoint): Policy[] =>
+    objects
+      .filter(
+        ({ kind, metadata }) =>
+          kind === 'NetworkPolicy' && (metadata.namespace ?? namespace) === end.namespace,
+      )
+      .map(({ spec }) => spec as unknown as Policy);
   const { from, to } = traffic;
   return (
     passes(
-      policies,
+      policiesAt(from),
       'Egress',
       from,
-      namespace,
-      (rule) => hits(rule.to, to, namespace) && opens(rule, traffic),
+      (rule) => hits(rule.to, to, from.namespace) && opens(rule, traffic),
     ) &&
     passes(
-      policies,
+      policiesAt(to),
       'Ingress',
       to,
-      namespace,
-      (rule) => hits(rule.from, from, namespace) && opens(rule, traffic),
+      (rule) => hits(rule.from, from, to.namespace) && opens(rule, traffic),
     )
   );
 }
@@ -73,11 +75,10 @@ export function allows(objects: readonly Manifest[], namespace: string, traffic:
 function passes(
   policies: readonly Policy[],
   type: 'Egress' | 'Ingress',
-  { pod, namespace: home }: Endpoint,
-  namespace: string,
+  { pod }: Endpoint,
   lets: (rule: Rule) => boolean,
 ): boolean {
-  if (pod === null || home !== namespace) return true;
+  if (pod === null) return true;
   const own = policies.filter(
     ({ podSelector, policyTypes }) => policyTypes.includes(type) && selects(podSelector, pod),
   );

@@ -11,3 +11,5 @@ monitoring:
     enabled: true
     annotations:
       grafana_folder: Logs
+  datasource:
+    enabled: true

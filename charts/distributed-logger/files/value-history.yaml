@@ -268,3 +268,53 @@
     autoRestore: false
 - logger:
     defaultPartitions: 1
+- collector:
+    enabled: false
+    namespace: ""
+    topic: pods
+    namespaceTopics: {}
+    includeNamespaces: []
+    excludeNamespaces: []
+    queueBytes: 256Mi
+    hostPath: /var/lib/distributed-logger
+    tokenSecret:
+      name: ""
+      key: token
+    caSecret:
+      name: ""
+      key: ca.crt
+    image:
+      repository: otel/opentelemetry-collector-k8s
+      tag: 0.165.0
+      pullPolicy: IfNotPresent
+    extraConfig: {}
+    resources:
+      requests:
+        cpu: 50m
+        memory: 128Mi
+      limits:
+        memory: 512Mi
+    nodeSelector:
+      kubernetes.io/os: linux
+    tolerations:
+      - operator: Exists
+    affinity: {}
+    priorityClassName: ""
+    podAnnotations: {}
+    podLabels: {}
+    podSecurityContext:
+      runAsUser: 0
+      runAsGroup: 0
+      seccompProfile:
+        type: RuntimeDefault
+    containerSecurityContext:
+      allowPrivilegeEscalation: false
+      readOnlyRootFilesystem: true
+      capabilities:
+        drop:
+          - ALL
+  monitoring:
+    datasource:
+      enabled: false
+      labels:
+        grafana_datasource: "1"

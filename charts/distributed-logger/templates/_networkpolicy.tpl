@@ -16,6 +16,16 @@ both directions. A node's own traffic to its pods, as probes are, is let through
         values: [{{ join ", " (rest .) }}]
 {{- end -}}
 
+{{/* Pods of this release, seen from any namespace. Takes (list $ "component" "their namespace"). */}}
+{{- define "distributed-logger.peerIn" -}}
+- namespaceSelector:
+    matchLabels:
+      kubernetes.io/metadata.name: {{ index . 2 | quote }}
+  podSelector:
+    matchLabels:
+      {{- include "distributed-logger.selectorLabels" . | nindent 6 }}
+{{- end -}}
+
 {{/* DNS is served by a Service or by a cache on the node. Policies see the port behind the Service, which is 5353 on OpenShift. */}}
 {{- define "distributed-logger.egressToDns" -}}
 - ports:
@@ -52,6 +62,20 @@ both directions. A node's own traffic to its pods, as probes are, is let through
     - port: {{ . }}
     {{- end }}
 {{- end -}}
+{{- end -}}
+
+{{- define "distributed-logger.egressToKubernetes" -}}
+- ports:
+    {{- range .Values.networkPolicy.kubernetesApi.ports }}
+    - port: {{ . }}
+    {{- end }}
+  {{- with .Values.networkPolicy.kubernetesApi.cidrs }}
+  to:
+    {{- range . }}
+    - ipBlock:
+        cidr: {{ . | quote }}
+    {{- end }}
+  {{- end }}
 {{- end -}}
 
 {{/* Prometheus, from its namespace. */}}

@@ -61,8 +61,8 @@ place, so a StatefulSet that exists keeps it.
 */}}
 {{- define "distributed-logger.checkSizes" -}}
 {{- $fullname := include "distributed-logger.fullname" . -}}
-{{- $leastMemoryMi := dict "logger.resources.limits.memory" 64 "producer.resources.limits.memory" 24 "consul.resources.limits.memory" 24 "consul.acl.resources.limits.memory" 12 -}}
-{{- range $role, $name := dict "logger" $fullname "consul" (printf "%s-consul" $fullname) "producer" "" -}}
+{{- $leastMemoryMi := dict "logger.resources.limits.memory" 64 "producer.resources.limits.memory" 24 "collector.resources.limits.memory" 64 "consul.resources.limits.memory" 24 "consul.acl.resources.limits.memory" 12 -}}
+{{- range $role, $name := dict "logger" $fullname "consul" (printf "%s-consul" $fullname) "producer" "" "collector" "" -}}
 {{- $values := get $.Values $role -}}
 {{- if or (eq $role "logger") $values.enabled -}}
 {{- $sizes := dict "resources.limits.memory" (($values.resources).limits).memory "acl.resources.limits.memory" ((($values.acl).resources).limits).memory -}}

@@ -1,9 +1,32 @@
+{{/* The declared topics as JSON: the user's, and the collector's with their retention unless the user has set it. */}}
+{{- define "distributed-logger.topics" -}}
+{{- $collected := dict -}}
+{{- if .Values.collector.enabled -}}
+{{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
+{{- $_ := set $collected . (include "distributed-logger.collectorTopicSettings" $ | fromJson) -}}
+{{- end -}}
+{{- end -}}
+{{- $topics := list -}}
+{{- range .Values.logger.topics -}}
+{{- $topic := ternary . (dict "name" .) (kindIs "map" .) | deepCopy -}}
+{{- if hasKey $collected $topic.name -}}
+{{- include "distributed-logger.addMissing" (list $topic (dict "settings" (get $collected $topic.name))) -}}
+{{- $_ := unset $collected $topic.name -}}
+{{- $topics = append $topics $topic -}}
+{{- else -}}
+{{- $topics = append $topics . -}}
+{{- end -}}
+{{- end -}}
+{{- range $name, $settings := $collected }}{{ $topics = append $topics (dict "name" $name "settings" $settings) }}{{ end -}}
+{{- toJson $topics -}}
+{{- end -}}
+
 {{/* Fails for topics that the loggers would reject, where the schema cannot tell. The numbers are those of src/log. */}}
 {{- define "distributed-logger.checkTopics" -}}
 {{- $names := dict -}}
 {{- $partitions := 0 -}}
 {{- $default := (and .Values.kafka.enabled .Values.kafka.topic) | default (include "distributed-logger.cluster" .) -}}
-{{- range .Values.logger.topics -}}
+{{- range include "distributed-logger.topics" . | fromJsonArray -}}
 {{- $topic := ternary . (dict "name" .) (kindIs "map" .) -}}
 {{- $count := int ($topic.partitions | default 1) -}}
 {{- if has $topic.name (list "." "..") -}}

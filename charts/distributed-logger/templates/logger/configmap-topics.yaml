@@ -8,4 +8,4 @@ metadata:
   labels:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
 data:
-  topics.json: {{ .Values.logger.topics | default list | toJson | quote }}
+  topics.json: {{ include "distributed-logger.topics" . | quote }}

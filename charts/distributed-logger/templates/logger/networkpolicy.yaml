@@ -27,6 +27,9 @@ spec:
       {{- if not .Values.networkPolicy.apiForAll }}
       from:
         {{- include "distributed-logger.peersOf" (list . "logger" "producer" "test") | nindent 8 }}
+        {{- if .Values.collector.enabled }}
+        {{- include "distributed-logger.peerIn" (list . "collector" (include "distributed-logger.collectorNamespace" .)) | nindent 8 }}
+        {{- end }}
         - podSelector:
             matchLabels:
               {{- include "distributed-logger.clientLabel" . | nindent 14 }}
@@ -64,15 +67,5 @@ spec:
     {{- include "distributed-logger.egressToBucket" . | nindent 4 }}
     {{- end }}
     # The Kubernetes API, for the label.
-    - ports:
-        {{- range .Values.networkPolicy.kubernetesApi.ports }}
-        - port: {{ . }}
-        {{- end }}
-      {{- with .Values.networkPolicy.kubernetesApi.cidrs }}
-      to:
-        {{- range . }}
-        - ipBlock:
-            cidr: {{ . | quote }}
-        {{- end }}
-      {{- end }}
+    {{- include "distributed-logger.egressToKubernetes" . | nindent 4 }}
 {{- end }}

@@ -1,0 +1,50 @@
+{{- define "distributed-logger.collectorNamespace" -}}
+{{- .Values.collector.namespace | default .Release.Namespace -}}
+{{- end -}}
+
+{{/* The metadata of the collector's objects in its namespace. */}}
+{{- define "distributed-logger.collectorMetadata" -}}
+name: {{ include "distributed-logger.fullname" . }}-collector
+namespace: {{ include "distributed-logger.collectorNamespace" . | quote }}
+labels:
+  {{- include "distributed-logger.labels" (list . "collector") | nindent 2 }}
+{{- end -}}
+
+{{/* The collector's topics as JSON, the main one first. */}}
+{{- define "distributed-logger.collectorTopics" -}}
+{{- prepend (values (.Values.collector.namespaceTopics | default dict) | sortAlpha) .Values.collector.topic | uniq | toJson -}}
+{{- end -}}
+
+{{/*
+The settings of each of these topics, as JSON. Together they get half of a volume, or two fifths of logger.retentionBytes: appends are
+refused once topics with a retention keep half of that. A bucket has its own retention, which a topic's would override.
+*/}}
+{{- define "distributed-logger.collectorTopicSettings" -}}
+{{- if ne (include "distributed-logger.bucketUrl" . | default .Values.bucket.restoreFrom | default "off") "off" -}}
+{}
+{{- else -}}
+{{- $room := divf (include "distributed-logger.bytes" .Values.logger.persistence.size) 2 | int64 -}}
+{{- with include "distributed-logger.number" (list . "logger.retentionBytes") | int64 }}{{ $room = min $room (mulf . 0.4 | int64) }}{{ end -}}
+{{- dict "retention.bytes" (div $room (include "distributed-logger.collectorTopics" . | fromJsonArray | len) | toString) | toJson -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The Secrets that the collector mounts, as JSON: name and key for each volume. A pod can only mount those of its namespace. */}}
+{{- define "distributed-logger.collectorSecrets" -}}
+{{- $collector := .Values.collector -}}
+{{- $isBeside := eq (include "distributed-logger.collectorNamespace" .) .Release.Namespace -}}
+{{- $secrets := dict -}}
+{{- with .Values.api.tls.secretName -}}
+{{- if not (or $collector.caSecret.name $isBeside) -}}
+{{- fail "collector.caSecret.name must be set: in its own namespace the collector cannot read the Secret of api.tls" -}}
+{{- end -}}
+{{- $_ := set $secrets "api-ca" (empty $collector.caSecret.name | ternary (dict "name" . "key" "ca.crt") $collector.caSecret) -}}
+{{- end -}}
+{{- if .Values.api.tokens.secretName -}}
+{{- if not (or $collector.tokenSecret.name (and $isBeside .Values.api.tokens.clientSecret.name)) -}}
+{{- fail "collector.tokenSecret.name must be set: the collector needs a token, in a Secret of its namespace" -}}
+{{- end -}}
+{{- $_ := set $secrets "token" (empty $collector.tokenSecret.name | ternary .Values.api.tokens.clientSecret $collector.tokenSecret) -}}
+{{- end -}}
+{{- toJson $secrets -}}
+{{- end -}}

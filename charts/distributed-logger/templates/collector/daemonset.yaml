@@ -1,0 +1,92 @@
+{{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.collector.enabled }}
+{{- $collector := .Values.collector }}
+{{- $name := printf "%s-collector" (include "distributed-logger.fullname" .) }}
+{{- $secrets := include "distributed-logger.collectorSecrets" . | fromJson }}
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  {{- include "distributed-logger.collectorMetadata" . | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "distributed-logger.selectorLabels" (list . "collector") | nindent 6 }}
+  updateStrategy:
+    rollingUpdate:
+      # Lines wait in their files meanwhile.
+      maxUnavailable: 25%
+  template:
+    metadata:
+      labels:
+        {{- include "distributed-logger.selectorLabels" (list . "collector") | nindent 8 }}
+        {{- with $collector.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      annotations:
+        checksum/config: {{ include "distributed-logger.collectorConfig" . | sha256sum }}
+        {{- with $collector.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ $name }}
+      {{- include "distributed-logger.podSettings" (list . "collector" $collector $collector.podSecurityContext) | nindent 6 }}
+      containers:
+        - name: collector
+          image: {{ include "distributed-logger.imageOf" (list . $collector.image "0.165.0") }}
+          imagePullPolicy: {{ $collector.image.pullPolicy }}
+          args:
+            - --config=/config/config.yaml
+            # Save a position in a file only after its lines are in the queue.
+            - --feature-gates=stanza.synchronousLogEmitter
+            # Do not add the name of a Go package to every record.
+            - --feature-gates=-pkg.stanza.addDefaultScopeName
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            {{- with (($collector.resources).limits).memory }}
+            # Go does not see the container's limit.
+            - name: GOMEMLIMIT
+              value: {{ mulf (include "distributed-logger.bytes" .) 0.8 | int64 | quote }}
+            {{- end }}
+          ports:
+            - name: metrics
+              containerPort: 8888
+          readinessProbe:
+            httpGet:
+              path: /metrics
+              port: metrics
+            periodSeconds: 5
+            timeoutSeconds: 3
+          resources:
+            {{- toYaml $collector.resources | nindent 12 }}
+          securityContext:
+            {{- toYaml ($collector.containerSecurityContext | default dict) | nindent 12 }}
+          volumeMounts:
+            - name: config
+              mountPath: /config
+              readOnly: true
+            - name: logs
+              mountPath: /var/log/pods
+              readOnly: true
+            - name: state
+              mountPath: /state
+            {{- range $volume, $_ := $secrets }}
+            {{- include "distributed-logger.secretMount" $volume | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: config
+          configMap:
+            name: {{ $name }}
+        - name: logs
+          hostPath:
+            path: /var/log/pods
+        - name: state
+          hostPath:
+            path: {{ printf "%s/%s/%s" $collector.hostPath .Release.Namespace $name | clean | quote }}
+            type: DirectoryOrCreate
+        {{- range $volume, $secret := $secrets }}
+        {{- include "distributed-logger.secretVolume" (list $volume $secret.name (list $secret.key)) | nindent 8 }}
+        {{- end }}
+{{- end }}

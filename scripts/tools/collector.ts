@@ -1,0 +1,25 @@
+// Builds OpenTelemetry's Collector from the module in collector/, for test/shippers and for clusters without a registry.
+// It takes minutes the first time; `npx node scripts/tools/collector.ts` does it ahead of the tests.
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { cached } from '../../src/stack/tools/tool.ts';
+import { runGo } from './go.ts';
+import { hashOf } from './kafka.ts';
+
+export const COLLECTOR_MODULE = join(import.meta.dirname, 'collector');
+const BUILD_TIMEOUT_MS = 1_800_000;
+/** Unoptimized, since compiling costs far more than the tests' use of it. */
+const FLAGS = ['-trimpath', '-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w'];
+
+/** Resolves with the path of a static program, which is alone in its directory. */
+export async function buildCollector(): Promise<string> {
+  const files = ['go.mod', 'go.sum', 'main.go'];
+  const contents = await Promise.all(files.map((file) => readFile(join(COLLECTOR_MODULE, file), 'utf8')));
+  const directory = await cached(`otelcol-${hashOf(...contents)}`, async (incoming) => {
+    const build = ['build', '-C', COLLECTOR_MODULE, ...FLAGS, '-o', join(incoming, 'otelcol'), '.'];
+    await runGo(build, { CGO_ENABLED: '0', GOGC: '400', GOFLAGS: '-buildvcs=false' }, BUILD_TIMEOUT_MS);
+  });
+  return join(directory, 'otelcol');
+}
+
+if (import.meta.main) console.log(await buildCollector());

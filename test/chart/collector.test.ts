@@ -1,0 +1,124 @@
+// Tests the collector's objects, its topics and the data sources. test/shippers and test/e2e run its configuration.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { describe, it } from 'node:test';
+import { parse } from 'yaml';
+import { COLLECTOR_MODULE } from '../../scripts/tools/index.ts';
+import { get, onlyContainer, spec, type Workload } from '../support/manifests.ts';
+import { chartDirectory, conformityProblems, type Manifest, render, renderText } from '../support/tools.ts';
+import { merged, type Values } from '../support/values.ts';
+
+const NAME = 'distributed-logger';
+const GiB = 2 ** 30;
+const secure = parse(await readFile(`${chartDirectory}/values-secure.yaml`, 'utf8')) as Values;
+
+const collected = (values: Values = {}) =>
+  render({ values: merged({ collector: { enabled: true } }, values) });
+const fileOf = (objects: Manifest[], name: string) =>
+  parse(Object.values(get(objects, 'ConfigMap', `${NAME}-${name}`).data as object)[0]);
+const podOf = (objects: Manifest[]) => spec<Workload>(objects, 'DaemonSet', `${NAME}-collector`).template;
+const secretsOf = (objects: Manifest[]) =>
+  (podOf(objects).spec.volumes as { secret?: { secretName: string; items: { key: string }[] } }[]).flatMap(
+    ({ secret }) => secret?.items.map(({ key }) => `${secret.secretName}/${key}`) ?? [],
+  );
+
+describe('the collector in the chart', () => {
+  it('is valid for Kubernetes with every feature on', async () => {
+    const values = merged(secure, {
+      collector: {
+        enabled: true,
+        namespace: '123',
+        tokenSecret: { name: 'token' },
+        caSecret: { name: 'ca' },
+      },
+      monitoring: { enabled: true, datasource: { enabled: true } },
+    });
+    assert.deepEqual(await conformityProblems(await renderText({ values })), []);
+  });
+
+  it('runs the version that the tests build', async () => {
+    const [, version] =
+      /collector\/otelcol v(\S+)/.exec(await readFile(`${COLLECTOR_MODULE}/go.mod`, 'utf8')) ?? [];
+    for (const image of [{}, { tag: '' }]) {
+      const pod = podOf(await collected({ collector: { image } }));
+      assert.equal(onlyContainer(pod).image, `otel/opentelemetry-collector-k8s:${version}`);
+    }
+  });
+
+  it('mounts the loggers’ authority without their key, and the clients’ token', async () => {
+    assert.deepEqual(secretsOf(await collected(secure)), [
+      `${NAME}-api-tls/ca.crt`,
+      `${NAME}-client-token/token`,
+    ]);
+  });
+
+  it('refuses settings with which it could not send', async () => {
+    for (const [collector, complaint] of [
+      [{ namespace: 'agents', tokenSecret: { name: 'token' } }, /collector\.caSecret\.name must be set/],
+      [{ namespace: 'agents', caSecret: { name: 'ca' } }, /collector\.tokenSecret\.name must be set/],
+      [{ queueBytes: '1Mi' }, /collector\.queueBytes is 1Mi: expected 33554432 to/],
+      [{ resources: { limits: { memory: '512m' } } }, /collector\.resources\.limits\.memory is 512m/],
+      [{ namespaceTopics: { 'team-*': 'teams' } }, /team-\*/],
+    ] as const)
+      await assert.rejects(collected(merged(secure, { collector })), complaint);
+  });
+});
+
+describe('the collector’s topics', () => {
+  const topics = async (values: Values) => fileOf(await collected(values), 'topics');
+  const keeping = (name: string, bytes: number) => ({ name, settings: { 'retention.bytes': String(bytes) } });
+
+  it('share half of a volume', async () => {
+    const namespaceTopics = { a: 'teams', b: 'teams', c: 'pods' };
+    assert.deepEqual(await topics({ collector: { namespaceTopics } }), [
+      keeping('pods', 2 * GiB),
+      keeping('teams', 2 * GiB),
+    ]);
+  });
+
+  it('keep less than the half of the log’s retention at which appends are refused', async () => {
+    assert.deepEqual(await topics({ logger: { retentionBytes: '5GB' } }), [keeping('pods', 2e9)]);
+  });
+
+  it('leave the retention to a bucket', async () => {
+    assert.deepEqual(await topics({ bucket: { url: 's3://logs/a' } }), [{ name: 'pods', settings: {} }]);
+  });
+
+  it('keep what logger.topics declares for them', async () => {
+    const own = { name: 'b', settings: { 'retention.bytes': -1 } };
+    const logger = { topics: ['orders', 'a', own, { name: 'pods', settings: { 'retention.ms': '7d' } }] };
+    assert.deepEqual(await topics({ logger, collector: { namespaceTopics: { a: 'a', b: 'b', c: 'c' } } }), [
+      'orders',
+      keeping('a', GiB),
+      own,
+      { name: 'pods', settings: { 'retention.ms': '7d', 'retention.bytes': String(GiB) } },
+      keeping('c', GiB),
+    ]);
+  });
+});
+
+describe('Grafana’s data sources', () => {
+  const monitoring = { datasource: { enabled: true } };
+
+  it('are one for the default topic without the collector', async () => {
+    const [only, ...others] = fileOf(await render({ values: { monitoring } }), 'datasource').datasources;
+    assert.deepEqual(
+      [only.type, only.url, only.secureJsonData, others],
+      ['loki', `http://${NAME}.default.svc:8080`, {}, []],
+    );
+  });
+
+  it('are one for each of the collector’s topics, with credentials from Grafana’s environment', async () => {
+    const values = merged(secure, { monitoring, collector: { namespaceTopics: { shop: 'sales' } } });
+    const [pods, sales] = fileOf(await collected(values), 'datasource').datasources;
+    assert.notEqual(pods.uid, sales.uid);
+    assert.deepEqual([pods.name, sales.name], [`default/${NAME}/pods`, `default/${NAME}/sales`]);
+    assert.deepEqual([sales.url, sales.basicAuth], [`https://${NAME}.default.svc:8080`, true]);
+    assert.equal(sales.jsonData.httpHeaderName1, 'X-Scope-OrgID');
+    assert.deepEqual(sales.secureJsonData, {
+      httpHeaderValue1: 'sales',
+      basicAuthPassword: '$DLOG_TOKEN',
+      tlsCACert: '$DLOG_CA',
+    });
+  });
+});
