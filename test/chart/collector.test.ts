@@ -117,8 +117,8 @@ describe('Grafana’s data sources', () => {
     assert.equal(sales.jsonData.httpHeaderName1, 'X-Scope-OrgID');
     assert.deepEqual(sales.secureJsonData, {
       httpHeaderValue1: 'sales',
-      basicAuthPassword: '$DLOG_TOKEN',
-      tlsCACert: '$DLOG_CA',
+      basicAuthPassword: '$LOGS_TOKEN',
+      tlsCACert: '$LOGS_CA',
     });
   });
 });

@@ -243,8 +243,8 @@ describe('the chart with values-secure.yaml', () => {
         /(secretName|\w*Secret):/g,
       ),
     ];
-    // Except for the CA of an external Consul, and the keys of a bucket.
-    assert.equal(given.length, wanted - 2);
+    // Except for the CA of an external Consul, the keys of a bucket, and the two of a collector in its own namespace.
+    assert.equal(given.length, wanted - 4);
   });
 });
 

@@ -35,10 +35,10 @@ data:
         {{- $_ := set $plain "httpHeaderName1" "X-Scope-OrgID" }}
         {{- $_ := set $secret "httpHeaderValue1" . }}
         {{- end }}
-        {{- if $.Values.api.tokens.secretName }}{{ $_ := set $secret "basicAuthPassword" "$DLOG_TOKEN" }}{{ end }}
+        {{- if $.Values.api.tokens.secretName }}{{ $_ := set $secret "basicAuthPassword" "$LOGS_TOKEN" }}{{ end }}
         {{- if $.Values.api.tls.secretName }}
         {{- $_ := set $plain "tlsAuthWithCACert" true }}
-        {{- $_ := set $secret "tlsCACert" "$DLOG_CA" }}
+        {{- $_ := set $secret "tlsCACert" "$LOGS_CA" }}
         {{- end }}
         jsonData: {{ toJson $plain }}
         secureJsonData: {{ toJson $secret }}
