@@ -256,6 +256,18 @@ export const loggerSettings = {
     [0, Number.MAX_SAFE_INTEGER],
     'Segments are deleted when their last record is older than this, even the newest segment; 0 keeps all',
   ),
+  merge: choice(
+    'DLOG_MERGE',
+    'auto',
+    ['auto', 'true', 'false'],
+    'Whether small batches are merged and compressed. The first merge raises the format level, so auto begins only on volumes that 0.4.0 or later has created',
+  ),
+  mergeAfterMs: time(
+    'DLOG_MERGE_AFTER_MS',
+    600_000,
+    [0, Number.MAX_SAFE_INTEGER],
+    'Small batches are merged at this age, or earlier if their segment is full',
+  ),
   bucketUrl: text(
     'DLOG_BUCKET_URL',
     '',

@@ -4,7 +4,7 @@
 
 import { crc32c } from '@node-rs/crc32';
 import { BATCH_HEADER_BYTES, BATCH_MAX_SIZE_BYTES } from '../limits.ts';
-import { CODEC, CODEC_MASK, CODEC_MAX } from './compression.ts';
+import { CODEC, CODEC_MASK, CODEC_MAX, MERGED } from './compression.ts';
 import type { BatchHeader, ProducerStamp } from './types.ts';
 
 /** The position of each header field. */
@@ -83,7 +83,7 @@ export const hasCreateTime = (batch: Buffer): boolean =>
   (batch.readUInt16BE(FIELD.attributes) & LOG_APPEND_TIME) === 0;
 
 /** Signed, since Kafka's producers send -1 for no time. Numbers beyond 2^53 lose precision. */
-const readSignedLong = (buffer: Buffer, at: number): number =>
+export const readSignedLong = (buffer: Buffer, at: number): number =>
   buffer.readInt32BE(at) * HIGH + buffer.readUInt32BE(at + 4);
 
 /** The number of the batch's topic. */
@@ -156,9 +156,9 @@ export function stampBatch(batch: Buffer, baseOffset: number, epoch: number): vo
 
 /**
  * Describes what is wrong with the header of the batch at `at`, apart from the CRC; null if it is valid. The batch may
- * extend beyond the buffer: the caller checks that. Only a batch that compaction has thinned has fewer records than offsets.
+ * extend beyond the buffer: the caller checks that. Only batches of packs may have fewer records than offsets, or be merged.
  */
-export function headerProblem(buffer: Buffer, at: number, mayHaveGaps = false): string | null {
+export function headerProblem(buffer: Buffer, at: number, mayBePacked = false): string | null {
   if (buffer.length - at < HEADER_SIZE_BYTES) return 'the header is cut off';
   const size = batchSizeAt(buffer, at);
   if (buffer[at + FIELD.magic] !== MAGIC) return `magic is ${buffer[at + FIELD.magic]}, not ${MAGIC}`;
@@ -169,10 +169,10 @@ export function headerProblem(buffer: Buffer, at: number, mayHaveGaps = false): 
     return 'the timestamp is impossible';
   if (buffer.readInt32BE(at + FIELD.leaderEpoch) < 0) return 'the epoch is negative';
   const attributes = buffer.readUInt16BE(at + FIELD.attributes);
-  if (!areKnown(attributes)) return `attributes are ${attributes}`;
+  if (!areKnown(attributes) && !(mayBePacked && attributes === MERGED)) return `attributes are ${attributes}`;
   const count = buffer.readInt32BE(at + FIELD.count);
   const lastOffsetDelta = buffer.readInt32BE(at + FIELD.lastOffsetDelta);
-  if (count < 1 || lastOffsetDelta < count - 1 || (lastOffsetDelta >= count && !mayHaveGaps))
+  if (count < 1 || lastOffsetDelta < count - 1 || (lastOffsetDelta >= count && !mayBePacked))
     return `${count} records, last offset delta ${lastOffsetDelta}`;
   return null;
 }

@@ -1,10 +1,10 @@
 // Compresses a batch that a logger has encoded itself.
 import { promisify } from 'node:util';
-import { constants, type ZstdOptions, zstdCompress } from 'node:zlib';
+import { constants, type ZstdOptions, zstdCompress, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../lib/buffers.ts';
 import { FIELD, HEADER_SIZE_BYTES } from './batch.ts';
-import { CODEC } from './compression.ts';
+import { CODEC, EMPTY_FRAME } from './compression.ts';
 
 /** On log lines, the second takes five times as long and saves a seventh. The levels between them gain little. */
 export const ZSTD_LEVELS = { fast: 1, small: 6 } as const;
@@ -17,15 +17,23 @@ const CHUNK_MAX_BYTES = 256 * 1024;
 const compress = (bytes: Buffer, options: ZstdOptions): Promise<Buffer> =>
   promisify(zstdCompress)(bytes, options);
 
-/** The batch with its records as one zstd frame, made by zlib's threads; the batch itself if that is not smaller. */
+/** Made by zlib's threads, unless there are at most `inlineBytes`. */
+export async function zstdFrame(bytes: Buffer, level: number, inlineBytes = 0): Promise<Buffer> {
+  const run = bytes.length <= inlineBytes ? zstdCompressSync : compress;
+  const options = { pledgedSrcSize: bytes.length, params: { [constants.ZSTD_c_compressionLevel]: level } };
+  const chunkSize = Math.max(constants.Z_MIN_CHUNK, Math.min(bytes.length, CHUNK_MAX_BYTES));
+  const frame = await run(bytes, { ...options, chunkSize });
+  // See EMPTY_FRAME. The records may end with the same bytes, so they cannot be cut off.
+  return frame.length % chunkSize === EMPTY_FRAME.length
+    ? await run(bytes, { ...options, chunkSize: frame.length + 1 })
+    : frame;
+}
+
+/** The batch with its records as one zstd frame; the batch itself if that is not smaller. */
 export async function compressedBatch(plain: Buffer, level: number): Promise<Buffer> {
   const records = plain.subarray(FIELD.records);
   if (records.length < COMPRESSED_MIN_BYTES) return plain;
-  const frame = await compress(records, {
-    chunkSize: Math.min(records.length, CHUNK_MAX_BYTES),
-    pledgedSrcSize: records.length,
-    params: { [constants.ZSTD_c_compressionLevel]: level },
-  });
+  const frame = await zstdFrame(records, level);
   const isSmaller = frame.length < records.length;
   const batch = isSmaller ? Buffer.concat([plain.subarray(0, HEADER_SIZE_BYTES), frame]) : plain;
   free(frame);

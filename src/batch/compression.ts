@@ -23,6 +23,8 @@ import { snappyBlocks } from './snappy.ts';
 export const CODEC = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 export const CODEC_MASK = 0x07;
 export const CODEC_MAX = CODEC.zstd;
+/** Not one of Kafka's: the batch stands for several others (merged.ts). */
+export const MERGED = 7;
 
 /** Above this compressed size, zlib's threads decompress gzip and zstd. Below, handing over costs more than it saves. */
 const INLINE_MAX_BYTES = 32 * 1024;
@@ -70,6 +72,12 @@ export function decompress(
 // gzip and zstd, by Node's zlib. It ignores what follows the first zstd frame, and bytes after gzip's end; clients would
 // read them, or fail. So a batch must be exactly one frame.
 
+/**
+ * Node 24.21 appends this to a zstd frame that ends exactly with a chunk of output: `processCallback` and `processChunkSync` in lib/zlib.js
+ * call the compressor again whenever the chunk is full. 0.3.0 has stored such batches.
+ */
+export const EMPTY_FRAME = Buffer.from('28b52ffd2000010000', 'hex');
+
 /** What zlib returns with the option `info`. */
 interface Inflated {
   readonly buffer: Buffer;
@@ -96,7 +104,8 @@ const GZIP: Inflater = {
 const ZSTD: Inflater = {
   inline: zstdDecompressSync,
   inBackground: zstdDecompress,
-  isWhole: (bytes, { engine }) => engine.bytesWritten === bytes.length,
+  isWhole: (bytes, { engine }) =>
+    engine.bytesWritten === bytes.length || EMPTY_FRAME.equals(bytes.subarray(engine.bytesWritten)),
 };
 
 function inflate(

@@ -24,6 +24,7 @@ export {
 } from './batch.ts';
 export { compressedBatch, ZSTD_LEVELS } from './compress.ts';
 export { createTimeRange, type TimeRange } from './create-times.ts';
+export { isMergeable, isMerged, mergedBatch, unmerged } from './merged.ts';
 export { type Fault, judgeCompressed, judgeOffered, type Offer, type OfferedLimits } from './offered.ts';
 export {
   ABSENT,

@@ -4,9 +4,10 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { inTurns, type Share, type Steps } from '../lib/turns.ts';
-import { baseOffsetOf, codecAt, FIELD, HEADER_SIZE_BYTES, isCompressed } from './batch.ts';
+import { baseOffsetOf, batchesOf, codecAt, FIELD, HEADER_SIZE_BYTES, isCompressed } from './batch.ts';
 import { compressedBatch, ZSTD_LEVELS } from './compress.ts';
 import { CODEC } from './compression.ts';
+import { isMerged, mergedBatch, unmerged } from './merged.ts';
 import { ABSENT, plainBatch, readBlob, VarintReader } from './records.ts';
 
 export interface KeyedRecord {
@@ -49,6 +50,7 @@ export async function thinned(
   keeps: (record: KeyedRecord) => boolean,
   share?: Share,
 ): Promise<Buffer | null> {
+  if (isMerged(batch)) return await thinnedMerged(batch, keeps, share);
   const plain = isCompressed(batch) ? await plainBatch(batch) : batch;
   const { kept, count, lastOffset } = await inTurns(select(plain, keeps), share);
   if (count === 0) return null;
@@ -65,6 +67,23 @@ export async function thinned(
   result.writeInt32BE(count, FIELD.count);
   result.writeUInt32BE(crc32c(result.subarray(FIELD.attributes)), FIELD.crc);
   return isZstd ? await compressedBatch(result, ZSTD_LEVELS.small) : result;
+}
+
+/** It stays one batch. If a pack ended inside it, the bucket's copy would overlap that pack, and could bring removed records back. */
+async function thinnedMerged(
+  merged: Buffer,
+  keeps: (record: KeyedRecord) => boolean,
+  share?: Share,
+): Promise<Buffer | null> {
+  const left: Buffer[] = [];
+  let isSame = true;
+  for (const { bytes } of batchesOf(await unmerged(merged))) {
+    const kept = await thinned(bytes, keeps, share);
+    if (kept !== null) left.push(kept);
+    isSame &&= kept === bytes;
+  }
+  if (left.length === 0) return null;
+  return isSame ? merged : await mergedBatch(left, ZSTD_LEVELS.small, share);
 }
 
 interface Selection {

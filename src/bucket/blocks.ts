@@ -1,5 +1,6 @@
 // Blocks: about a megabyte of one partition's batches, with partition offsets. A block is read and checked as a whole.
 import { batchSizeAt, FIELD, readLong, writeLong } from '../batch/batch.ts';
+import { isMerged } from '../batch/merged.ts';
 
 export const BLOCK_BYTES = 1024 * 1024;
 
@@ -83,7 +84,9 @@ export class Blocks {
 /** The log time of its first batch; undefined if it has none. */
 export function firstTimeOf({ pieces }: Block): number | undefined {
   const first = pieces.find(({ at, end }) => at < end);
-  return first && timeAt(first.buffer, first.at);
+  if (first === undefined) return undefined;
+  const { buffer, at } = first;
+  return isMerged(buffer, at) ? readLong(buffer, at + FIELD.baseTimestamp) : timeAt(buffer, at);
 }
 
 /** Copies a block into `target`. The CRC of a batch does not cover its offset. */

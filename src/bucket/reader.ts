@@ -1,5 +1,6 @@
 // Reads the partitions of a backup, through a cache. It fetches ahead for a reader that goes forward.
 import { batchSizeAt } from '../batch/batch.ts';
+import { isMerged, unmerged } from '../batch/merged.ts';
 import { WorkQueue } from '../lib/turns.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
 import { type Backup, readBackup, type SavedPartition } from './backup.ts';
@@ -110,17 +111,27 @@ export class Reader {
   /** The offset of the first batch with this log time or a later one; null if the backup has none. */
   async offsetAt(pointer: Pointer, id: string, timeMs: number): Promise<number | null> {
     const opened = await this.#open(pointer, id);
-    const block = opened && (await blockAt(opened.saved.extents, timeMs, opened.list));
-    if (!block) return null;
+    for (let from = 0; opened !== null; ) {
+      const block = await blockAt(within(opened.saved.extents, from, Infinity), timeMs, opened.list);
+      if (block === null) break;
+      const offset = await this.#offsetIn(opened, id, block, timeMs);
+      if (offset < block.to) return Math.max(block.from, offset);
+      // A pack has replaced the end of the block, whose time the extent still has.
+      from = block.to;
+    }
+    return null;
+  }
+
+  async #offsetIn(opened: Opened, id: string, block: Extent, timeMs: number): Promise<number> {
     // Retention and compaction ask again and again, and the blocks of all partitions do not fit into the cache.
     const name = `${block.key}@${block.at}:${block.to}`;
     let found = this.#found.get(id);
     if (found?.name !== name || timeMs <= found.afterMs || timeMs > found.untilMs) {
-      found = { name, ...firstSince(batchesBetween(await opened.read(block), 0, block.to), timeMs) };
+      found = { name, ...(await firstSince(batchesBetween(await opened.read(block), 0, block.to), timeMs)) };
       if (this.#found.size >= FOUND_MAX) this.#found.clear();
       this.#found.set(id, found);
     }
-    return Math.min(block.to, Math.max(block.from, found.offset));
+    return found.offset;
   }
 
   /** Implements `OldRecords.startWithin`. By size it keeps less than a block too much. */
@@ -183,10 +194,20 @@ interface Found {
   readonly offset: number;
 }
 
-function firstSince(batches: Buffer, timeMs: number): Omit<Found, 'name'> {
-  let afterMs = -Infinity;
+async function firstSince(
+  batches: Buffer,
+  timeMs: number,
+  beforeMs = -Infinity,
+): Promise<Omit<Found, 'name'>> {
+  let afterMs = beforeMs;
   for (let at = 0; at < batches.length; at += batchSizeAt(batches, at)) {
     const untilMs = timeAt(batches, at);
+    if (untilMs >= timeMs && isMerged(batches, at))
+      return await firstSince(
+        await unmerged(batches.subarray(at, at + batchSizeAt(batches, at))),
+        timeMs,
+        afterMs,
+      );
     if (untilMs >= timeMs) return { afterMs, untilMs, offset: baseAt(batches, at) };
     afterMs = untilMs;
   }

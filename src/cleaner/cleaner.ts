@@ -1,4 +1,4 @@
-// Retention by topic and compaction, as the leader. It keeps nothing that matters in memory: each round begins with the committed tables,
+// Retention by topic, compaction and merging, as the leader. It keeps nothing that matters in memory: each round begins with the committed tables,
 // so a new leader continues where the old one stopped. Its kinds of work run side by side (logger/storage.ts).
 
 import { LoggerError } from '../errors.ts';
@@ -7,6 +7,8 @@ import { grouped } from '../lib/text.ts';
 import { hasOwnRetention } from '../log/index.ts';
 import { Compactor } from './compactor.ts';
 import { Expiry } from './expiry.ts';
+import { type MergeOrder, Merger } from './merger.ts';
+import { type Pace, Pacer } from './pace.ts';
 import { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
 import { backupBytesOf, type LogRetention, type Retention } from './policy.ts';
@@ -25,8 +27,13 @@ export interface CleanerFigures {
   readonly keptBytes: number;
   /** Above it, appends to them are refused. Infinity if only the volume limits them. */
   readonly keptLimitBytes: number;
+  /** Of the records that wait to be merged. 0 unless this logger leads. */
+  readonly unmergedBytes: number;
+  /** The part of the log that reclaiming could free. 0 unless this logger leads. */
+  readonly unwantedBytes: number;
   /** The rest count since the process began. */
   readonly packedBytes: number;
+  readonly mergeSavedBytes: number;
   readonly compactions: number;
   readonly compactedRecords: number;
 }
@@ -57,7 +64,11 @@ export class Cleaner {
   readonly #savedExpiry: SavedExpiry;
   readonly #reclaimer: Reclaimer;
   readonly #compactor: Compactor;
+  readonly #merger: Merger;
+  readonly #pacer: Pacer;
   #kept = NOTHING_KEPT;
+  #unmergedBytes = 0;
+  #isMerging = false;
 
   constructor(parts: CleanerParts) {
     this.#parts = parts;
@@ -66,13 +77,18 @@ export class Cleaner {
     this.#savedExpiry = new SavedExpiry(parts);
     this.#reclaimer = new Reclaimer(parts, this.#packer);
     this.#compactor = new Compactor(parts, this.#packer);
+    this.#merger = new Merger(parts, this.#packer);
+    this.#pacer = new Pacer(parts, this.#packer);
   }
 
   get figures(): CleanerFigures {
     return {
       keptBytes: this.#kept.totalBytes,
       keptLimitBytes: this.#kept.limitBytes,
+      unmergedBytes: this.#unmergedBytes,
+      unwantedBytes: this.#isOnDuty ? this.#reclaimer.unwantedBytes : 0,
       packedBytes: this.#packer.writtenBytes,
+      mergeSavedBytes: this.#packer.savedBytes,
       compactions: this.#compactor.passes,
       compactedRecords: this.#compactor.removedRecords,
     };
@@ -110,32 +126,59 @@ export class Cleaner {
 
   /** Frees space for as long as that pays. */
   reclaim(retention: Retention): Promise<void> {
+    const { log } = this.#parts;
+    const isOverSize = retention.maxBytes > 0 && log.sizeBytes > retention.maxBytes;
+    const mayWait = !log.isTight && !isOverSize && log.tables.committed.bucket === null;
     return this.#work(async () => {
+      // It would copy records that are about to be merged.
+      if (this.#isMerging && mayWait) return;
       // Expiry comes first each time, or records that are due would be copied.
       while (this.#isOnDuty && (await this.#reclaimer.step(await this.#expiry.run(retention))));
     });
   }
 
-  /** Compacts the partitions that are due, one after another. One that fails does not hold up the others. */
+  /** Compacts the partitions that are due. */
   async compact(retention?: LogRetention): Promise<void> {
-    const { log } = this.#parts;
     const partitions = this.#isOnDuty ? partitionsOf(this.#parts) : [];
     this.#compactor.keepFor(partitions);
-    const failures: unknown[] = [];
-    const pressure = {
-      isPressed: (): boolean =>
+    await inSequence(
+      partitions.filter(({ settings }) => settings.compacts),
+      (partition) => this.#work(() => this.#compactor.run(this.#hurried(partition), this.#pace(retention))),
+    );
+  }
+
+  /** Merges the small batches that are due, which begins the packs and raises the format level. A null order forbids it. */
+  async merge(order: MergeOrder | null, retention?: LogRetention): Promise<void> {
+    if (order === null || !this.#leads) {
+      this.#unmergedBytes = 0;
+      return;
+    }
+    const waiting: Partition[] = [];
+    let unmergedBytes = 0;
+    for (const partition of partitionsOf(this.#parts)) {
+      const sizeBytes = await this.#merger.waitingBytes(partition, order);
+      if (sizeBytes > 0) waiting.push(partition);
+      unmergedBytes += sizeBytes;
+    }
+    this.#unmergedBytes = unmergedBytes;
+    this.#isMerging = true;
+    await inSequence(waiting, async (partition) => {
+      if (this.#leads)
+        await this.#merger.run(partition, order, this.#pace(retention)).catch(unlessSuperseded);
+    }).finally(() => {
+      this.#isMerging = false;
+    });
+  }
+
+  #pace(retention?: LogRetention): Pace {
+    const { log } = this.#parts;
+    return this.#pacer.round({
+      isPressed: () =>
         log.tables.committed.bucket === null &&
         (log.isTight || this.#kept.totalBytes > this.#kept.limitBytes / 2),
       // One backup can be uploaded while the next is written.
       unsavedMaxBytes: 2 * backupBytesOf(retention?.maxBytes ?? 0),
-    };
-    for (const partition of partitions) {
-      if (!partition.settings.compacts) continue;
-      await this.#work(() => this.#compactor.run(this.#hurried(partition), pressure)).catch((error) =>
-        failures.push(error),
-      );
-    }
-    if (failures.length > 0) throw failures.find((error) => !isPassing(error)) ?? failures[0];
+    });
   }
 
   /** Tombstones are too small to reach any share of new bytes. So while appends are refused, every new record is reason for a pass. */
@@ -148,18 +191,18 @@ export class Cleaner {
   }
 
   /** A new leader's tables are old until it has committed what its predecessors left. */
-  get #isOnDuty(): boolean {
+  get #leads(): boolean {
     const { log, replicated } = this.#parts;
-    const { isUsed, isIncomplete } = log.tables.committed.packs;
-    return isUsed && !isIncomplete && replicated.role.kind === 'leader' && replicated.catchUp === 'current';
+    const { isIncomplete } = log.tables.committed.packs;
+    return !isIncomplete && replicated.role.kind === 'leader' && replicated.catchUp === 'current';
+  }
+
+  get #isOnDuty(): boolean {
+    return this.#parts.log.tables.committed.packs.isUsed && this.#leads;
   }
 
   async #work(work: () => Promise<unknown>): Promise<void> {
-    try {
-      if (this.#isOnDuty) await work();
-    } catch (error) {
-      if (!(error instanceof SupersededError)) throw error;
-    }
+    if (this.#isOnDuty) await work().catch(unlessSuperseded);
   }
 
   async #measure({ maxBytes }: LogRetention): Promise<void> {
@@ -177,4 +220,18 @@ export class Cleaner {
       totalBytes > limitBytes ? Math.min(this.#kept.exceededAtBytes ?? Infinity, totalBytes) : null;
     this.#kept = { totalBytes, limitBytes, exceededAtBytes, partitions };
   }
+}
+
+function unlessSuperseded(error: unknown): void {
+  if (!(error instanceof SupersededError)) throw error;
+}
+
+/** Works on one partition after another. One that fails does not hold up the others. */
+async function inSequence(
+  partitions: readonly Partition[],
+  work: (partition: Partition) => Promise<void>,
+): Promise<void> {
+  const failures: unknown[] = [];
+  for (const partition of partitions) await work(partition).catch((error) => failures.push(error));
+  if (failures.length > 0) throw failures.find((error) => !isPassing(error)) ?? failures[0];
 }

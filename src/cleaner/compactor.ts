@@ -1,32 +1,21 @@
-// Compaction: packing that leaves out the records whose key has a later committed record. This file decides when a pass (pass.ts) begins,
-// and how fast it goes. While there is space, it is gentle: short turns of the event loop and small packs, because other appends wait
-// behind both.
+// Compaction: packing that leaves out the records whose key has a later committed record. This file decides when a pass (pass.ts) begins.
 
 import { LoggerError } from '../errors.ts';
-import { LoopShare, loopShare } from '../lib/loop-share.ts';
 import { isPassing } from '../lib/runner.ts';
-import type { Share } from '../lib/turns.ts';
 import { localFirstOf, type PartitionPlace, type SharedLog, type TopicOffset } from '../log/index.ts';
+import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, SupersededError } from './parts.ts';
-import { type Pace, Pass, type Plan } from './pass.ts';
+import { Pass, type Plan } from './pass.ts';
 
 /** The share of new bytes from which a pass begins while space is short. */
 const PRESSED_DIRTY_RATIO = 0.125;
 /** After a failure that will not pass, such as a damaged object. Each new pass reads all that lies before it. */
 const FAILED_PAUSE_MS = 10 * 60_000;
 
-export interface Pressure {
-  /** Appends will soon be refused for lack of space, and compaction can free some. */
-  isPressed(): boolean;
-  /** With a bucket, a pass waits while this much is not uploaded. */
-  readonly unsavedMaxBytes: number;
-}
-
 export class Compactor {
   readonly #parts: CleanerParts;
   readonly #packer: Packer;
-  readonly #gentleShare: Share;
   /** When each number was last looked at, in log time. */
   readonly #lookedMs = new Map<number, number>();
   readonly #failedMs = new Map<number, number>();
@@ -39,7 +28,6 @@ export class Compactor {
   constructor(parts: CleanerParts, packer: Packer) {
     this.#parts = parts;
     this.#packer = packer;
-    this.#gentleShare = new LoopShare(undefined, undefined, parts.sizes.gentleTurnMs);
   }
 
   /** Forgets the open pass, unless its partition is one of these and is unchanged. */
@@ -52,14 +40,16 @@ export class Compactor {
   }
 
   /** Continues the partition's open pass, or makes one if it is due. */
-  async run(partition: Partition, pressure: Pressure): Promise<void> {
+  async run(partition: Partition, pace: Pace): Promise<void> {
     const { number } = partition.place;
-    const pace = this.#pace(pressure);
     if (!this.#parts.log.hasRoomToCompact || !pace.mayWrite()) return;
-    this.#open ??= await this.#begin(partition, pressure.isPressed());
+    this.#open ??= await this.#begin(partition, pace.isPressed());
     if (this.#open?.partition.place.number !== number) return;
     try {
-      if (!(await this.#open.advance(pace))) return;
+      const onRemoved = (records: number): void => {
+        this.removedRecords += records;
+      };
+      if (!(await this.#open.advance(pace, onRemoved))) return;
       this.#open = null;
       this.passes += 1;
     } catch (error) {
@@ -84,25 +74,6 @@ export class Compactor {
     this.#lookedMs.set(number, nowMs);
     const plan = await this.#due(partition, isPressed);
     return plan && new Pass(this.#parts, this.#packer, partition, plan);
-  }
-
-  /** For one round. A pass frees nothing by itself, so it waits for the uploads or the reclaiming that do. */
-  #pace({ isPressed, unsavedMaxBytes }: Pressure): Pace {
-    const { log, sizes } = this.#parts;
-    const writtenBytes = this.#packer.writtenBytes;
-    return {
-      share: () => (isPressed() ? loopShare : this.#gentleShare),
-      wantsSmallPacks: () => !isPressed(),
-      mayWrite: () => {
-        const { bucket } = log.tables.committed;
-        if (bucket !== null) return !log.isTight && log.bytesFrom(bucket.savedBelow) < unsavedMaxBytes;
-        const roundMaxBytes = Math.max(4 * sizes.packBytes, log.heldBackBytes / 4);
-        return !log.isTight || this.#packer.writtenBytes - writtenBytes < roundMaxBytes;
-      },
-      onRemoved: (records) => {
-        this.removedRecords += records;
-      },
-    };
   }
 
   async #due({ place, settings }: Partition, isPressed: boolean): Promise<Plan | null> {

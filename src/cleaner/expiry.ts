@@ -4,6 +4,7 @@
 import { batchesOf, readHeader } from '../batch/index.ts';
 import {
   type Command,
+  FORMAT,
   type LogOffset,
   localFirstOf,
   type PartitionPacks,
@@ -11,8 +12,12 @@ import {
   type SegmentSpan,
   type TopicOffset,
 } from '../log/index.ts';
-import { type CleanerParts, partitionsOf, readCommitted } from './parts.ts';
+import { type CleanerParts, partitionsOf, readCommitted, readStored } from './parts.ts';
 import { type Due, dueOf, type Limits, limitsOf, type Retention } from './policy.ts';
+import { startsBySize } from './size-expiry.ts';
+
+/** Merged records outlive the log's age by at most this share of it. Each new start costs a command. */
+const AGE_SLACK = 1 / 16;
 
 /** What was found out about a partition as long as its packs stay the same, so that a quiet one costs no reads. */
 interface Known {
@@ -56,6 +61,16 @@ export class Expiry {
       ({ place, settings }) =>
         limitsOf(settings, retention, hasBucket) ?? this.#startByLog(place, segments, below, oldMs),
     );
+    const isMerged = log.tables.committed.format >= FORMAT.merged;
+    // In a merged log, the place of a pack does not show the age of its records.
+    const moved = partitions.flatMap(({ place }, at) => {
+      const most = decisions[at];
+      if (!isMerged || typeof most !== 'number' || log.partition(place).committed.packs.length === 0)
+        return [];
+      decisions[at] = this.#startByLog(place, segments, due.byAgeBelow, oldMs);
+      return { place, most };
+    });
+    const bySize = await startsBySize(this.#parts, moved, due.bySizeBelow);
     const commands: Command[] = [];
     const failures: unknown[] = [];
     const failed = (error: unknown): TopicOffset => {
@@ -68,7 +83,10 @@ export class Expiry {
         typeof decision === 'number'
           ? decision
           : await this.#startWithin(place, decision, nowMs).catch(failed);
-      const offset = Math.max(start, log.partition(place).first);
+      const byAge = bySize.has(place.number)
+        ? await this.#packedSince(place, retention, nowMs).catch(failed)
+        : 0;
+      const offset = Math.max(start, byAge, bySize.get(place.number) ?? 0, log.partition(place).first);
       if (this.#isWorthCommand(place, offset, segments))
         commands.push({ startAt: { ...place, asOf, offset } });
     }
@@ -109,6 +127,13 @@ export class Expiry {
     return Math.max(unpacked, lastDue?.to ?? 0);
   }
 
+  /** A pack of a quiet partition may gather records for years, so it cannot wait until the last of them is old. */
+  async #packedSince(place: PartitionPlace, { maxAgeMs }: Retention, nowMs: number): Promise<TopicOffset> {
+    if (maxAgeMs === 0) return 0;
+    const offset = await this.#firstSince(place, nowMs - maxAgeMs, AGE_SLACK * maxAgeMs);
+    return Math.min(offset, this.#parts.log.partition(place).committed.packedBelow);
+  }
+
   async #startWithin(place: PartitionPlace, { ageMs, bytes }: Limits, nowMs: number): Promise<TopicOffset> {
     const held = this.#parts.log.partition(place).committed;
     // Its first records are in the bucket, which nothing here waits for: see saved-expiry.ts.
@@ -127,13 +152,13 @@ export class Expiry {
     return fresh;
   }
 
-  async #firstSince(place: PartitionPlace, sinceMs: number): Promise<TopicOffset> {
+  async #firstSince(place: PartitionPlace, sinceMs: number, slackMs = 0): Promise<TopicOffset> {
     const { log } = this.#parts;
     const first = log.partition(place).first;
     if (first >= log.tables.commitOf(place.number)) return first;
     const known = this.#knownOf(place);
     known.oldestMs ??= readHeader(await readCommitted(this.#parts, place, first, 1), 0).maxTimestampMs;
-    return known.oldestMs >= sinceMs ? first : await log.partition(place).offsetAtTime(sinceMs);
+    return known.oldestMs + slackMs >= sinceMs ? first : await log.partition(place).offsetAtTime(sinceMs);
   }
 
   /** The start of the newest batches that have at least `keptBytes`. */
@@ -153,7 +178,7 @@ export class Expiry {
         missingBytes -= pack.sizeBytes;
         continue;
       }
-      const batches = await readCommitted(this.#parts, place, Math.max(pack.from, start), pack.sizeBytes);
+      const batches = await readStored(this.#parts, place, Math.max(pack.from, start), pack.sizeBytes);
       // What was read may not be this pack any more.
       if (log.partition(place).committed !== known.packs) return start;
       // If the partition starts in a gap at the end of the pack, these are the batches behind it.

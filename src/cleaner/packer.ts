@@ -1,9 +1,10 @@
-// Copies records of a partition to the end of the log, one pack at a time. Reclaiming and compaction both write through it.
+// Copies records of a partition to the end of the log, one pack at a time. Reclaiming, compaction and merging all write through it.
 
 import { batchesOf, endOffsetOf, readHeader } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { Pack, PartitionPlace, TopicOffset } from '../log/index.ts';
-import { type CleanerParts, type Partition, readCommitted, SupersededError } from './parts.ts';
+import type { Merging } from './merging.ts';
+import { type CleanerParts, type Partition, readStored, SupersededError } from './parts.ts';
 
 /** Beyond this many, packs get larger: every snapshot lists them. */
 const PACKS_WANTED_MAX = 8192;
@@ -12,6 +13,8 @@ const GROWTH_MAX = 16;
 const SMALL_SHARE = 1 / 4;
 /** Compaction may leave next to nothing. Others wait for the partition while a pack is made, so its input is bounded too. */
 const INPUT_PACKS_MAX = 16;
+/** A read checks its batches in one turn of the event loop, and those that are merged may be tiny. */
+const MERGING_READ_BYTES = 32 * 1024;
 
 /** Returns what is left of a batch: the same object if that is all of it. */
 export type Thin = (batch: Buffer) => Promise<Buffer | null>;
@@ -22,6 +25,8 @@ export interface PackOrder {
   /** It takes nothing more once it has reached this one. */
   readonly until: TopicOffset;
   readonly thin?: Thin;
+  /** Not together with `thin`. */
+  readonly merging?: Merging;
   /** Asks for a small pack. It is granted while the log has few packs. */
   readonly isSmall?: boolean;
 }
@@ -42,6 +47,8 @@ export class Packer {
   #packBytes: number;
   /** Bytes of the batches in all packs that this process has committed. */
   writtenBytes = 0;
+  /** By how much merging has made them smaller. */
+  savedBytes = 0;
 
   constructor(parts: CleanerParts) {
     this.#parts = parts;
@@ -88,17 +95,20 @@ export class Packer {
       replaced,
       order,
     );
+    if (order.merging) keep(draft, await order.merging.finish());
     const { from, to, batches, sizeBytes } = draft;
     // Packs must follow each other, so records where they were appended are copied even if all stay.
     const isSame =
       !draft.isThinned && to <= packedBelow && replaced.filter((pack) => pack.from < to).length <= 1;
     if (order.thin && isSame) return to;
-    // Compaction frees nothing by itself, so it must not take the space with which segments are freed.
-    if (order.thin && sizeBytes >= log.roomToCompactBytes) throw new LoggerError('disk-full');
+    // Compaction and merging free nothing by themselves, so they must not take the space with which segments are freed.
+    if ((order.thin || order.merging) && sizeBytes >= log.roomToCompactBytes)
+      throw new LoggerError('disk-full');
     const last = batches.at(-1);
     const maxTimestampMs = last ? readHeader(last, 0).maxTimestampMs : 0;
     const command = { ...place, asOf, from, to, sizeBytes, maxTimestampMs };
-    await appends.pack(draft.isThinned ? { ...command, isThinned: true } : command, Buffer.concat(batches));
+    const marks = { ...(draft.isThinned && { isThinned: true }), ...(order.merging && { isMerged: true }) };
+    await appends.pack({ ...command, ...marks }, Buffer.concat(batches));
     const after = log.partition(place).committed;
     const isStored = after.packs.some(
       (pack) =>
@@ -106,6 +116,7 @@ export class Packer {
     );
     if (!isStored && after.start < to) throw new SupersededError();
     this.writtenBytes += sizeBytes;
+    if (order.merging) this.savedBytes += draft.inputBytes - sizeBytes;
     return to;
   }
 
@@ -132,18 +143,19 @@ export class Packer {
         break;
       }
       if (!takes(pack.sizeBytes)) return draft;
-      const stored = await readCommitted(this.#parts, place, draft.to, pack.sizeBytes);
+      const stored = await readStored(this.#parts, place, draft.to, pack.sizeBytes);
       // If nothing is left in this pack, the batches are those of a later one.
       for (const { header, bytes } of batchesOf(stored))
-        if (header.baseOffset < pack.to) await add(draft, bytes, order.thin);
+        if (header.baseOffset < pack.to) await add(draft, bytes, order);
       draft.to = pack.to;
     }
     while (draft.to < below && takes(limit / 8)) {
-      const stored = await readCommitted(this.#parts, place, draft.to, Math.max(1, limit - draft.sizeBytes));
+      const maxBytes = Math.min(limit - draft.sizeBytes, order.merging ? MERGING_READ_BYTES : limit);
+      const stored = await readStored(this.#parts, place, draft.to, Math.max(1, maxBytes));
       for (const { header, bytes } of batchesOf(stored)) {
         if (header.baseOffset >= below) return { ...draft, to: below };
         if (!takes(bytes.length)) return draft;
-        await add(draft, bytes, order.thin);
+        await add(draft, bytes, order);
         draft.to = endOffsetOf(bytes);
       }
     }
@@ -151,12 +163,19 @@ export class Packer {
   }
 }
 
-async function add(draft: Draft, batch: Buffer, thin: Thin | undefined): Promise<void> {
+async function add(draft: Draft, batch: Buffer, { thin, merging }: PackOrder): Promise<void> {
   const left = thin ? await thin(batch) : batch;
   draft.inputBytes += batch.length;
   draft.isThinned ||= left !== batch;
   if (left === null) return;
+  if (merging) keep(draft, await merging.add(left));
   // A view would keep all that was read in memory.
-  draft.batches.push(thin && left === batch ? Buffer.from(left) : left);
-  draft.sizeBytes += left.length;
+  else keep(draft, [thin && left === batch ? Buffer.from(left) : left]);
+}
+
+function keep(draft: Draft, batches: readonly Buffer[]): void {
+  for (const batch of batches) {
+    draft.batches.push(batch);
+    draft.sizeBytes += batch.length;
+  }
 }

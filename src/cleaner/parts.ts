@@ -18,11 +18,16 @@ export interface CleanerSizes {
   readonly keysMax: number;
   /** Readers who are no further behind see every record of a compacted topic. */
   readonly compactionLagMs: number;
-  /** How long a compaction that is in no hurry works in one turn of the event loop. An append takes about five turns. */
+  /** How long a rewrite that is in no hurry works in one turn of the event loop. An append takes about five turns. */
   readonly gentleTurnMs: number;
+  /** The size of a merged batch before compression. A reader of one record decompresses all of it, and larger ones gain little. */
+  readonly mergedBytes: number;
+  /** Less than this of a partition is not worth a pack. */
+  readonly mergeMinBytes: number;
 }
 
-const MiB = 1024 * 1024;
+const KiB = 1024;
+const MiB = 1024 * KiB;
 
 export const DEFAULT_SIZES: CleanerSizes = {
   packBytes: MiB,
@@ -30,6 +35,8 @@ export const DEFAULT_SIZES: CleanerSizes = {
   keysMax: 1_500_000,
   compactionLagMs: 10_000,
   gentleTurnMs: 0.25,
+  mergedBytes: 128 * KiB,
+  mergeMinBytes: 256 * KiB,
 };
 
 export interface CleanerParts {
@@ -71,11 +78,20 @@ export async function readCommitted(
   place: PartitionPlace,
   offset: TopicOffset,
   maxBytes: number,
+  how: 'read' | 'readStored' = 'read',
 ): Promise<Buffer> {
-  const found = await log.partition(place).read(offset, { maxBytes, below: replicated.commit });
+  const found = await log.partition(place)[how](offset, { maxBytes, below: replicated.commit });
   if (found.length === 0) throw new Error(`partition ${place.number} has no committed record ${offset}`);
   return found.length === 1 ? (found[0] as Buffer) : Buffer.concat(found);
 }
+
+/** The same, but merged batches stay merged. */
+export const readStored = (
+  parts: CleanerParts,
+  place: PartitionPlace,
+  offset: TopicOffset,
+  maxBytes: number,
+): Promise<Buffer> => readCommitted(parts, place, offset, maxBytes, 'readStored');
 
 /** The partition has changed under the work on it. The next round begins anew. */
 export class SupersededError extends Error {

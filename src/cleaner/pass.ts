@@ -11,9 +11,10 @@ import {
   plainBatch,
   thinned,
 } from '../batch/index.ts';
-import { inTurns, type Share, type Steps } from '../lib/turns.ts';
+import { inTurns, type Steps } from '../lib/turns.ts';
 import type { PartitionPacks, TopicOffset } from '../log/index.ts';
 import { KeyMap } from './key-map.ts';
+import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, readCommitted } from './parts.ts';
 
@@ -23,14 +24,6 @@ export interface Plan {
   readonly until: TopicOffset;
   /** Tombstones below it have stayed long enough. */
   readonly purgeBelow: TopicOffset;
-}
-
-export interface Pace {
-  share(): Share;
-  wantsSmallPacks(): boolean;
-  /** False if the pass must pause before its next pack. */
-  mayWrite(): boolean;
-  onRemoved(records: number): void;
 }
 
 export class Pass {
@@ -68,7 +61,7 @@ export class Pass {
   }
 
   /** Resolves with true once the pass is committed, and with false if it pauses. */
-  async advance(pace: Pace): Promise<boolean> {
+  async advance(pace: Pace, onRemoved: (records: number) => void): Promise<boolean> {
     const { log, replicated, appends } = this.#parts;
     const { place, asOf } = this.partition;
     this.#end ??= await this.#noteKeys(pace);
@@ -85,10 +78,10 @@ export class Pass {
       this.#rewrittenBelow = await this.#packer.pack(this.partition, {
         from: this.#rewrittenBelow,
         until: below,
-        isSmall: pace.wantsSmallPacks(),
+        isSmall: !pace.isPressed(),
         thin: (batch) => thinned(batch, keeps, pace.share()),
       });
-      pace.onRemoved(removed);
+      onRemoved(removed);
     }
     // Their time counts from now: a reader who has just seen an older value must still find the tombstone.
     const waiting = this.#plan.purgeBelow === 0 ? log.partition(place).committed.tombstones : null;

@@ -2,18 +2,23 @@
 
 import { LoggerError } from '../errors.ts';
 import { binarySearch } from '../lib/binary-search.ts';
-import type { LogOffset, SegmentSpan, TopicOffset } from '../log/index.ts';
+import { FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../log/index.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
 import type { Due } from './policy.ts';
 
 /** About what a pack takes besides its batches. It counts as wanted, or small packs would look like space to be won. */
-const PACK_OVERHEAD_BYTES = 256;
+export const PACK_OVERHEAD_BYTES = 256;
 /** About what a pack takes in the snapshot of each later segment. */
 const PACK_LISTED_BYTES = 100;
 /** When space is short, this many bytes are copied to free one. Otherwise only one. */
 const COPIES_MAX = 7;
-/** And this many once the volume is full: no other append gets through then. */
+/**
+ * Merging leaves unwanted bytes all over the log, and with one copy they would double its size. So a merged log also gets `COPIES_MAX`, as
+ * long as its copies average no more than this.
+ */
+const LEISURE_BYTES_PER_MS = 2 * 1024;
+/** This many bytes are copied to free one once the volume is full: no other append gets through then. */
 const COPIES_MAX_WHEN_FULL = 1000;
 /** Small packs of different partitions share their wait for the disk. */
 const PARTITIONS_AT_ONCE = 16;
@@ -25,6 +30,8 @@ export interface Weighed extends Pick<SegmentSpan, 'end' | 'sizeBytes'> {
 export interface Pressure extends Due {
   /** The volume is nearly full. */
   readonly isTight: boolean;
+  /** This much may be copied as if it were. */
+  readonly leisureBytes?: number;
   readonly reclaimMinBytes: number;
 }
 
@@ -32,13 +39,14 @@ export interface Pressure extends Due {
 export function paysToReclaim(segments: readonly Weighed[], pressure: Pressure): boolean {
   const [oldest] = segments;
   const isOverSize = oldest !== undefined && oldest.end <= pressure.bySizeBelow;
-  const copies = isOverSize || pressure.isTight ? COPIES_MAX : 1;
+  const { isTight, leisureBytes = 0 } = pressure;
   let wantedBytes = 0;
   let freedBytes = 0;
   return segments.some((segment) => {
     wantedBytes += segment.wantedBytes;
     freedBytes += segment.sizeBytes - segment.wantedBytes;
     const minBytes = isOverSize || segment.end <= pressure.byAgeBelow ? 1 : pressure.reclaimMinBytes;
+    const copies = isOverSize || isTight || wantedBytes <= leisureBytes ? COPIES_MAX : 1;
     return freedBytes >= minBytes && wantedBytes <= copies * freedBytes;
   });
 }
@@ -78,6 +86,8 @@ export class Reclaimer {
   readonly #packer: Packer;
   /** Where the log ended when the volume was last full. The work goes on up to there, or the first free bytes would end it. */
   #fullAt: LogOffset = 0;
+  /** As of the last step. With a bucket it is not measured. */
+  unwantedBytes = 0;
 
   constructor(parts: CleanerParts, packer: Packer) {
     this.#parts = parts;
@@ -97,6 +107,7 @@ export class Reclaimer {
       ...segment,
       ...(wanted.get(segment.base) ?? NOTHING_WANTED),
     }));
+    this.unwantedBytes = weighed.reduce((sum, one) => sum + Math.max(0, one.sizeBytes - one.wantedBytes), 0);
     // Copies that cannot be completed would free nothing, and take the last space from groups and tombstones.
     if (!this.#pays(weighed, due) || (weighed[0]?.wantedBytes ?? 0) > Math.max(0, log.roomForPacksBytes))
       return false;
@@ -111,13 +122,19 @@ export class Reclaimer {
     return log.tables.committed.packs.floor.offset > floor;
   }
 
+  get #isMerged(): boolean {
+    return this.#parts.log.tables.committed.format >= FORMAT.merged;
+  }
+
   #pays(segments: readonly (SegmentSpan & Wanted)[], due: Due): boolean {
-    const { log, sizes } = this.#parts;
+    const { log, replicated, sizes } = this.#parts;
     const { reclaimMinBytes } = sizes;
+    const restedMs = replicated.time.now() - (segments[0]?.maxTimestampMs ?? 0);
+    const leisureBytes = this.#isMerged ? restedMs * LEISURE_BYTES_PER_MS : 0;
     if (log.isNearlyFull) this.#fullAt = log.end;
     const old = segments.filter(({ base }) => base < this.#fullAt);
     return (
-      paysToReclaim(segments, { ...due, isTight: log.isTight, reclaimMinBytes }) ||
+      paysToReclaim(segments, { ...due, isTight: log.isTight, leisureBytes, reclaimMinBytes }) ||
       paysWhenFull(old, { roomBytes: log.roomForPacksBytes, reclaimMinBytes })
     );
   }
@@ -214,7 +231,7 @@ export class Reclaimer {
       if (from === null) return;
       const needed = Math.max(end, from + 1, log.partition(place).committed.start + 1);
       const until = Math.min(log.isTight ? needed : Infinity, log.tables.commitOf(place.number));
-      const to = await this.#packer.pack(partition, { from, until });
+      const to = await this.#packer.pack(partition, { from, until, isSmall: this.#isMerged && !log.isTight });
       // A deleted partition has no packs and no records, and would be moved for ever.
       if (to <= from) throw new SupersededError();
     }

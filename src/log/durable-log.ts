@@ -101,6 +101,13 @@ export class DurableLog implements SharedLog {
     return this.roomToCompactBytes > 0;
   }
 
+  get hasRoomToMerge(): boolean {
+    const { content, diskSpace } = this.#parts;
+    if (this.tables.guardsDeletion) return this.hasRoomToCompact;
+    const headroomBytes = content.headroomWithTopicsBytes(diskSpace.capacityBytes);
+    return headroomBytes > 0 && diskSpace.canSpare(headroomBytes);
+  }
+
   get roomToCompactBytes(): number {
     return this.#parts.diskSpace.roomToCompactBytes;
   }

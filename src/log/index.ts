@@ -26,6 +26,7 @@ export {
 } from './format/commands.ts';
 export { assertKnownAttributes, FORMAT, FORMAT_MAX } from './format/levels.ts';
 export { decodePack, encodePack } from './format/pack-batch.ts';
+export { BEGIN_PACKS } from './format/pack-commands.ts';
 export {
   checkSettings,
   type GivenSettings,

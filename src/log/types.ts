@@ -157,6 +157,8 @@ export interface PartitionPacks {
   readonly packs: readonly Pack[];
   /** Where the last complete pass of compaction ended. */
   readonly compactedBelow: TopicOffset;
+  /** Where merging continues. Absent until it has begun. */
+  readonly mergedBelow?: TopicOffset;
   /** From here on every offset has its record. */
   readonly gapsBelow: TopicOffset;
   /** The next ones to be removed; null if there are none. */
@@ -305,6 +307,8 @@ export interface StoredPartition {
   readonly committed: PartitionPacks;
   /** Like `Log.read`. The base offsets in the returned batches are the partition's. */
   read(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
+  /** The same, but merged batches stay merged. */
+  readStored(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
   /** Offset of the first record with this log time or a later one; the end if there is none. */
   offsetAtTime(timestampMs: number): Promise<TopicOffset>;
   /** Offset of the first record at or after a log offset, without regard to packs and the partition's start. */
@@ -337,6 +341,8 @@ export interface SharedLog extends Log {
   readonly roomForPacksBytes: number;
   /** False if the rest of the volume is needed to move what is wanted of the oldest segment. */
   readonly hasRoomToCompact: boolean;
+  /** The same for merging. A log without packs must also be able to spare their headroom. */
+  readonly hasRoomToMerge: boolean;
   /** The largest pack that compaction may write now. */
   readonly roomToCompactBytes: number;
   /** Free space that records could use if they did not have to leave it for packs. */

@@ -4,7 +4,7 @@ import type { KeepSettings } from '../cleaner/index.ts';
 import type { LoggerConfig } from '../config.ts';
 import { messageOf } from '../errors.ts';
 import { topicIdOf } from '../kafka/index.ts';
-import { type DurableLog, FORMAT_MAX } from '../log/index.ts';
+import { type DurableLog, FORMAT, FORMAT_MAX } from '../log/index.ts';
 import type { DefaultName, WireTransport } from '../peers/index.ts';
 import type { DeclaredTopic } from '../service/index.ts';
 import { DefaultTopic } from './default-topic.ts';
@@ -16,9 +16,14 @@ import { PeerNotes } from './peer-notes.ts';
 const UPDATE_MS = 1000;
 
 export interface AgreementParts {
-  readonly config: Pick<LoggerConfig, 'id' | 'cluster' | 'kafkaTopic' | 'dataDir' | 'defaultPartitions'>;
+  readonly config: Pick<
+    LoggerConfig,
+    'id' | 'cluster' | 'kafkaTopic' | 'dataDir' | 'defaultPartitions' | 'merge'
+  >;
   readonly out: PinoLogger;
   readonly log: DurableLog;
+  /** This start has created the data directory. */
+  readonly isNew: boolean;
   readonly transport: WireTransport;
   readonly replicated: ReplicationDriver;
   readonly keeps: KeepSettings;
@@ -41,6 +46,10 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
   const notes = await PeerNotes.load(config.dataDir, (error) =>
     out.warn(`What the other loggers said was not saved: ${messageOf(error)}`),
   );
+  if (parts.isNew) notes.set({ createdWithFormat: FORMAT_MAX });
+  // Nobody rolls a new installation back to an earlier version.
+  const isRecent = (notes.value.createdWithFormat ?? 0) >= FORMAT.merged;
+  const merges = config.merge === 'auto' ? isRecent : config.merge === 'true';
   const members = (): string[] => replicated.members.map((member) => member.id);
   const profiles = new MemberProfiles(id, members);
   let declares: string | undefined;
@@ -50,6 +59,7 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
       topicSetting: setting,
       partitions: config.defaultPartitions,
       keeps,
+      merges,
       ...(declares && { declares }),
       ...(defaultName && { defaultName }),
     };

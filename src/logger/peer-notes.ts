@@ -1,5 +1,5 @@
 // What a logger has heard from the others and still needs after a restart, when they may be down. The file is only a cache:
-// without it, the logger learns the same again from whoever is up.
+// without it, the logger learns the same again from whoever is up, and counts its directory as one of an earlier version.
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { isObject, positive } from '../lib/shapes.ts';
 import { type DefaultName, isDefaultName } from '../peers/index.ts';
@@ -10,6 +10,8 @@ export interface Notes {
   /** By id, the highest format level that each logger read when it was last connected. */
   readonly maxFormats: ReadonlyMap<string, number>;
   readonly defaultName: DefaultName | null;
+  /** The highest level of the version that created the data directory. Earlier versions do not write it, and remove it. */
+  readonly createdWithFormat?: number;
 }
 
 export class PeerNotes {
@@ -48,8 +50,8 @@ export class PeerNotes {
   }
 
   async #write(): Promise<void> {
-    const { maxFormats, defaultName } = this.#notes;
-    const text = `${JSON.stringify({ maxFormats: Object.fromEntries(maxFormats), defaultName })}\n`;
+    const { maxFormats, ...others } = this.#notes;
+    const text = `${JSON.stringify({ maxFormats: Object.fromEntries(maxFormats), ...others })}\n`;
     if (text === this.#savedText) return;
     await writeFile(`${this.#path}.tmp`, text, { flush: true });
     await rename(`${this.#path}.tmp`, this.#path);
@@ -58,13 +60,14 @@ export class PeerNotes {
 }
 
 function notesIn(text: string): Notes {
-  const { maxFormats, defaultName } = objectIn(text);
+  const { maxFormats, defaultName, createdWithFormat } = objectIn(text);
   const levels = Object.entries(isObject(maxFormats) ? maxFormats : {}).filter(([, level]) =>
     positive(level),
   );
   return {
     maxFormats: new Map(levels as [string, number][]),
     defaultName: isDefaultName(defaultName) ? defaultName : null,
+    ...(positive(createdWithFormat) && { createdWithFormat: createdWithFormat as number }),
   };
 }
 

@@ -3,7 +3,7 @@
 import { totalmem } from 'node:os';
 import pino from 'pino';
 import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/index.ts';
-import type { KeepSettings } from '../cleaner/index.ts';
+import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
@@ -14,6 +14,7 @@ import { createInstruments, type Instruments } from '../lib/metrics.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { StartGrace } from '../lib/start-grace.ts';
 import { adjustLimits, memoryWarning, retentionWarnings, segmentSizeOf } from '../limits.ts';
+import { FORMAT } from '../log/index.ts';
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
 import { followSetting, readTokens, type Tokens } from '../security/index.ts';
@@ -120,7 +121,7 @@ async function build(
   const rename = (to: string): Promise<void> => service.topics.renameDefault(to);
   const keeps = keepSettingsOf(config, bucket?.url, process.env);
   const agreements = await agree(
-    { config, out, log: opened.log, transport, replicated, keeps, rename },
+    { config, out, log: opened.log, isNew: opened.recovered.created, transport, replicated, keeps, rename },
     stack,
   );
   const storage = storageOf(context, replicated, agreements, keeps, stack);
@@ -135,7 +136,7 @@ async function build(
   cleaningMetrics(instruments, storage.cleaner);
   health.add(keptCheck(storage.cleaner));
   replicated.onRole(reactToRole({ label, catalog: election.catalog, metrics, out, after: realClock.after }));
-  await serve({ context, instruments, kubernetes, cluster, service, backups }, stack);
+  await serve({ context, instruments, kubernetes, cluster, service, backups, storage }, stack);
   replicated.start();
   for (const job of storage.jobs()) storage.runner.start(job);
   keepUp(context, kubernetes, cluster, service, agreements, stack);
@@ -202,6 +203,10 @@ function storageOf(
     limits: config,
     own,
     members: () => profiles.keepSettings,
+    mergeAfterMs: () =>
+      mayMerge(config.merge, profiles.mergeConsents, opened.log.format >= FORMAT.merged)
+        ? config.mergeAfterMs
+        : null,
     formatObstacle: (level) => format.obstacle(level),
     report: (level, text) => out[level]({ event: 'storage' }, text),
     onAppended: (records, bytes) => {
@@ -274,17 +279,19 @@ interface Served {
   readonly cluster: Cluster;
   readonly service: Service;
   readonly backups: Backups;
+  readonly storage: Storage;
 }
 
 /** Starts the listeners for clients, and the gauges that show their connections. */
 async function serve(
-  { context, instruments, kubernetes, cluster, service, backups }: Served,
+  { context, instruments, kubernetes, cluster, service, backups, storage }: Served,
   stack: AsyncDisposableStack,
 ): Promise<void> {
   const { config, out, opened, metrics, material } = context;
   const { election, transport, replicated } = cluster;
   const access = await accessOf(context, stack);
   const searches = startSearches({ dataDir: config.dataDir, service, transport, instruments, out }, stack);
+  storage.getsLines = (id) => searches.linesTopics.includes(id ?? service.topics.default.topicId);
   const api = apiOf(context, { service, searches, backups }, access);
   createGauges(instruments, {
     log: opened.log,

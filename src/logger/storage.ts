@@ -8,6 +8,7 @@ import {
   type KeepSettings,
   leavesBucket,
   type MemberSettings,
+  type MergeOrder,
   type Retention,
   sharesStore,
   takesBucket,
@@ -15,7 +16,7 @@ import {
 import { LoggerError, messageOf } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import { type Job, Runner } from '../lib/runner.ts';
-import type { DurableLog } from '../log/index.ts';
+import { type DurableLog, FORMAT } from '../log/index.ts';
 import { Appends, type AppendsParts } from '../service/index.ts';
 import type { ReplicationDriver } from './driver/index.ts';
 
@@ -26,6 +27,8 @@ export interface StorageParts extends Pick<AppendsParts, 'formatObstacle' | 'lim
   readonly own: KeepSettings;
   /** What each member has announced, this logger included. */
   readonly members: () => readonly MemberSettings[];
+  /** Records of the open segment are merged at this age. Null while this logger may not merge. */
+  readonly mergeAfterMs: () => number | null;
   readonly report: (level: 'warn' | 'error', text: string) => void;
   /** For the simulation, whose logs are tiny. */
   readonly sizes?: CleanerSizes;
@@ -43,6 +46,8 @@ export class Storage {
   readonly runner: Runner;
   readonly appends: Appends;
   readonly cleaner: Cleaner;
+  /** Set once searching has started, which keeps track of that. */
+  getsLines: MergeOrder['getsLines'] = () => false;
   #explained = '';
 
   constructor(parts: StorageParts, ending: AbortSignal) {
@@ -98,6 +103,7 @@ export class Storage {
       { name: 'Expiry in the bucket', everyMs, work: () => cleaner.expireSaved(retention()) },
       { name: 'Reclaiming space', everyMs, work: () => cleaner.reclaim(retention()) },
       { name: 'Compaction', everyMs, work: () => cleaner.compact(retention()) },
+      { name: 'Merging', everyMs, work: () => this.#merge() },
       { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
       { name: 'Comparing the retention', everyMs, work: async () => this.#explain() },
     ];
@@ -107,6 +113,12 @@ export class Storage {
     const retention = this.retention();
     this.#parts.log.fitSegmentsTo(retention.maxBytes);
     return this.#parts.replicated.retain(retention);
+  }
+
+  #merge(): Promise<void> {
+    const afterMs = this.#parts.mergeAfterMs();
+    const isAllowed = afterMs !== null && this.#parts.formatObstacle(FORMAT.merged) === null;
+    return this.cleaner.merge(isAllowed ? { afterMs, getsLines: this.getsLines } : null, this.retention());
   }
 
   /** Warns once if this logger's settings are not those in force. */

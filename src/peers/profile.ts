@@ -19,6 +19,8 @@ export interface Profile {
   readonly declares?: string;
   /** Its `DLOG_DEFAULT_PARTITIONS`. */
   readonly partitions?: number;
+  /** It consents to the first merge, which raises the format level. */
+  readonly merges?: boolean;
   /** The variables by which it would delete records: see cleaner/policy.ts. */
   readonly keeps?: Readonly<Record<'maxBytes' | 'maxAgeMs' | 'bucketAgeMs' | 'historyMs', number>> & {
     readonly bucket: 'none' | 'set' | 'off';
@@ -36,6 +38,7 @@ const PROFILE: FieldsOf<Profile> = {
   defaultName: optional(isDefaultName),
   declares: optional(text),
   partitions: optional(positive),
+  merges: optional(flag),
   keeps: optional(
     object({
       maxBytes: whole,

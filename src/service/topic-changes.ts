@@ -4,6 +4,7 @@
 import { LoggerError } from '../errors.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import {
+  BEGIN_PACKS,
   type Command,
   checkSettings,
   FORMAT,
@@ -18,8 +19,6 @@ import type { TopicParts } from './partition-access.ts';
 import type { CommittedTopics } from './topics.ts';
 import type { CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
 
-/** It allows no deletion, but puts the cleaner in charge of the segments. */
-const BEGIN_PACKS: Command = { deleteBelow: { offset: 0, ends: [] } };
 /** The cleaner frees no less. */
 const WORTH_PACKS_BYTES = 1024 * 1024;
 

@@ -5,7 +5,7 @@ const POLICY = 'src/cleaner/policy.ts';
 const BUCKET = 'src/bucket/bucket.ts';
 const SAVER = 'src/bucket/saver.ts';
 const STAND_IN = 'src/bucket/stand-in.ts';
-const COMPACTOR = 'src/cleaner/compactor.ts';
+const PACE = 'src/cleaner/pace.ts';
 
 const policy: Command = { tests: ['test/unit/cleaner/policy.test.ts'] };
 const repair: Command = { tests: ['test/unit/bucket/repair.test.ts'] };
@@ -87,12 +87,12 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       cost,
     ],
     'compaction does not wait for the uploads': [
-      COMPACTOR,
+      PACE,
       ' && log.bytesFrom(bucket.savedBelow) < unsavedMaxBytes',
       '',
       cost,
     ],
-    'compaction takes the space of appends': [COMPACTOR, 'return !log.isTight && ', 'return ', cost],
+    'compaction takes the space of appends': [PACE, 'return !log.isTight && ', 'return ', cost],
     'compaction writes what has not changed': [
       'src/cleaner/packer.ts',
       'order.thin && isSame',

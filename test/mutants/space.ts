@@ -39,11 +39,16 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'loggers on one disk use up its reserve': [SPACE, 'RECHECK_SHARE = 1 / 8', 'RECHECK_SHARE = 1 / 2', disk],
     'a log keeps no headroom before its first deletion': [
       CONTENT,
-      '(isPlain || fitsOnlyWithout)',
-      'true',
+      'this.tables.topics.isPlain ? 0',
+      '!this.tables.topics.guardsDeletion ? 0',
       full,
     ],
-    'the headroom keeps a log without packs below its retention': [CONTENT, ' || fitsOnlyWithout', '', full],
+    'the headroom keeps a log without packs below its retention': [
+      CONTENT,
+      ' && fitsOnlyWithout',
+      ' && false',
+      full,
+    ],
     'commits and tombstones use up the headroom': [SPACE, "if (use !== 'upkeep') return", 'return', full],
     'a pack of compaction takes the room that reclaiming needs': [
       'src/cleaner/packer.ts',

@@ -6,6 +6,7 @@ import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
+import { MERGING_MUTANTS } from './merging.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
@@ -374,6 +375,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...CLEANER_MUTANTS,
+  ...MERGING_MUTANTS,
 };
 
 /** The source with the mutant applied; null if it does not apply. */

@@ -14,6 +14,6 @@ test('every logger serves what is kept, and every backup is one state of the log
 });
 
 test('a seed with a bucket replays exactly', async () => {
-  const run = () => simulate({ seed: 1, steps: STEPS / 3, service: true, packs: true, bucket: true });
+  const run = () => simulate({ seed: 3, steps: STEPS / 3, service: true, packs: true, bucket: true });
   assert.deepEqual(await run(), await run());
 });

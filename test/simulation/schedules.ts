@@ -751,6 +751,7 @@ export const MACHINES: Readonly<Record<ScheduleName, number>> = {
   keptBeyondRetention: 3,
   compactedKey: 3,
   tombstones: 3,
+  failoverDuringMerging: 3,
   offsetAfterTruncation: 3,
   replacedCoordinator: 3,
   offsetOfDeletedTopic: 3,

@@ -102,6 +102,11 @@ export class DiskSpace {
     return this.#usableBytes < leftBytes ? 0 : this.roomForPacksBytes - leftBytes;
   }
 
+  /** Whether records would still be accepted with this headroom. */
+  canSpare(headroomBytes: number): boolean {
+    return !this.isFull && this.#usableBytes > (1 + ALLOWANCE_SHARE) * headroomBytes;
+  }
+
   /** As much of the headroom as is free. */
   get heldBackBytes(): number {
     return Math.max(0, Math.min(this.#usableBytes, this.headroomBytes));

@@ -17,6 +17,8 @@ export const FORMAT = {
   packs: 5,
   /** The log is saved to a bucket, which holds what the volumes have dropped. */
   bucket: 6,
+  /** Packs, and so the bucket, may hold merged batches. */
+  merged: 7,
 } as const;
 
 /** The highest level that this program reads. */

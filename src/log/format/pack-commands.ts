@@ -31,6 +31,8 @@ export interface PackCommand {
       readonly maxTimestampMs: number;
       /** Compaction has left records out. */
       readonly isThinned?: boolean;
+      /** Its small batches are merged. */
+      readonly isMerged?: boolean;
     };
   /** Below `below`, each key occurs once. */
   readonly compacted?: Addressed & Decided & { readonly below: number; readonly tombstones?: Tombstones };
@@ -39,6 +41,9 @@ export interface PackCommand {
   /** Every logger begins a segment with this batch, so that all can delete the same. */
   readonly newSegment?: boolean;
 }
+
+/** It allows no deletion, but puts the cleaner in charge of the segments. */
+export const BEGIN_PACKS: PackCommand = { deleteBelow: { offset: 0, ends: [] } };
 
 const ADDRESSED = { number: whole, createdAt: Number.isSafeInteger };
 /** Nine bits. */
@@ -55,6 +60,7 @@ export const PACK_SHAPES: FieldsOf<PackCommand> = {
       sizeBytes: whole,
       maxTimestampMs: whole,
       isThinned: optional(flag),
+      isMerged: optional(flag),
     }),
   ),
   compacted: optional(
@@ -71,7 +77,17 @@ export const PACK_SHAPES: FieldsOf<PackCommand> = {
 
 export const PACK_LEVELS = {
   startAt: { number: 5, createdAt: 5, asOf: 5, offset: 5 },
-  pack: { number: 5, createdAt: 5, asOf: 5, from: 5, to: 5, sizeBytes: 5, maxTimestampMs: 5, isThinned: 5 },
+  pack: {
+    number: 5,
+    createdAt: 5,
+    asOf: 5,
+    from: 5,
+    to: 5,
+    sizeBytes: 5,
+    maxTimestampMs: 5,
+    isThinned: 5,
+    isMerged: 7,
+  },
   compacted: { number: 5, createdAt: 5, asOf: 5, below: 5, tombstones: { below: 5, sinceMs: 5 } },
   deleteBelow: { offset: 5, ends: 5 },
   newSegment: 5,

@@ -21,6 +21,8 @@ export interface TopicSettings {
   readonly deletes: boolean;
   /** `cleanup.policy` has `compact`. */
   readonly compacts: boolean;
+  /** Whether `compression.type` names a codec, so that small batches are merged. Null if it is not set. */
+  readonly merges: boolean | null;
   readonly deleteRetentionMs: number;
   /** Compaction leaves younger records alone. */
   readonly minCompactionLagMs: number;
@@ -61,6 +63,7 @@ const INT_MAX = 2n ** 31n - 1n;
 const LONG_MAX = 2n ** 63n - 1n;
 const UNLIMITED = String(LONG_MAX);
 const DAY_MS = 86_400_000;
+const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'];
 const VALUE_LENGTH_MAX = 200;
 
 const wholeNumbers = (type: 'int' | 'long', min: bigint, max: bigint): Values => ({
@@ -146,6 +149,7 @@ const only = (values: Values, value: string, because: string): SettingKind => ({
 export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
   Object.entries({
     'cleanup.policy': honoured(POLICIES, 'delete'),
+    'compression.type': honoured(oneOf('producer', 'uncompressed', ...CODECS), 'producer'),
     'delete.retention.ms': honoured(long(0n), String(DAY_MS)),
     'max.compaction.lag.ms': honoured(long(1n), UNLIMITED),
     'max.message.bytes': honoured(int(0n), '1048588'),
@@ -164,7 +168,6 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
 
     'compression.gzip.level': kept(int(-1n, 9n), '-1'),
     'compression.lz4.level': kept(int(1n, 17n), '9'),
-    'compression.type': kept(oneOf('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'), 'producer'),
     'compression.zstd.level': kept(int(-131_072n, 22n), '3'),
     'file.delete.delay.ms': kept(long(0n), '60000'),
     'flush.messages': kept(long(1n), UNLIMITED),
@@ -235,6 +238,7 @@ export function settingsOf(
   const numberOf = (name: string): number | null =>
     given[name] === undefined ? null : Math.max(-1, Number(given[name]));
   const policies = (given['cleanup.policy'] ?? 'delete').split(',');
+  const compression = given['compression.type'];
   const timestampType =
     (given['message.timestamp.type'] as TimestampType | undefined) ?? defaultTimestampType;
   const differenceMs = numberOf('message.timestamp.difference.max.ms') ?? Number(LONG_MAX);
@@ -246,6 +250,7 @@ export function settingsOf(
     retentionBytes: numberOf('retention.bytes'),
     deletes: policies.includes('delete'),
     compacts: policies.includes('compact'),
+    merges: compression === undefined ? null : CODECS.includes(compression),
     deleteRetentionMs: numberOf('delete.retention.ms') ?? DAY_MS,
     minCompactionLagMs: numberOf('min.compaction.lag.ms') ?? 0,
     maxCompactionLagMs: numberOf('max.compaction.lag.ms') ?? Number.POSITIVE_INFINITY,

@@ -1,6 +1,7 @@
 // Reads a partition wherever its records are: the older ones in packs or in the bucket, the others where they were appended (unpacked-reader.ts).
 
 import { batchesOf } from '../../batch/batch.ts';
+import { isMerged, offsetSince } from '../../batch/merged.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import { LogDamagedError } from '../failures.ts';
@@ -45,7 +46,7 @@ export class PartitionReader {
     return unpackedFirst > packedBelow ? unpackedFirst : start;
   }
 
-  /** Implements `StoredPartition.read`. */
+  /** Implements `StoredPartition.readStored`. */
   async read(partition: PartitionPlace, offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
     for (;;) {
       const { first } = this.#content;
@@ -131,8 +132,9 @@ export class PartitionReader {
   /** Null if the pack is no longer there. */
   async #offsetIn(pack: Pack, timestampMs: number): Promise<TopicOffset | null> {
     try {
-      for (const { header } of batchesOf(await this.#batchesIn(pack)))
-        if (header.maxTimestampMs >= timestampMs) return header.baseOffset;
+      for (const { header, bytes } of batchesOf(await this.#batchesIn(pack)))
+        if (header.maxTimestampMs >= timestampMs)
+          return isMerged(bytes) ? await offsetSince(bytes, timestampMs) : header.baseOffset;
       return pack.to;
     } catch (error) {
       if (error instanceof LoggerError && error.code === 'offset-gone') return null;

@@ -1,5 +1,6 @@
 // Implements `SharedLog.partition`: a short-lived view that joins the readers and tables for one partition.
 
+import { unmerged } from '../../batch/merged.ts';
 import type { Fatal } from '../failures.ts';
 import type { OffsetSpan } from '../format/bucket-state.ts';
 import type { Content } from '../segments/content.ts';
@@ -44,6 +45,13 @@ export class PartitionView implements StoredPartition {
   }
 
   async read(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
+    const stored = await this.readStored(offset, limits);
+    // Packs and the bucket give one buffer.
+    const [first] = stored;
+    return first && stored.length === 1 ? [await unmerged(first, offset, limits.maxBytes)] : stored;
+  }
+
+  async readStored(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {
     this.#parts.fatal.check();
     return await this.#parts.partitionReader.read(this.#place, offset, limits);
   }

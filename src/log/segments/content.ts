@@ -72,11 +72,15 @@ export class Content {
    * offsets, so that it deletes later. A log without packs needs it too, because the deletion of a topic brings them.
    */
   headroomBytes(capacityBytes: number): number {
-    const { guardsDeletion, isPlain } = this.tables.topics;
+    return this.tables.topics.isPlain ? 0 : this.headroomWithTopicsBytes(capacityBytes);
+  }
+
+  /** The same once the log has more than the records of the default topic. */
+  headroomWithTopicsBytes(capacityBytes: number): number {
     // Such a retention keeps the volume from filling up, but only as long as the log does without the headroom.
     const spareBytes = this.#retentionBytes > 0 ? capacityBytes - this.#retentionBytes : -1;
     const fitsOnlyWithout = spareBytes >= 0 && spareBytes < 3 * this.#segmentSizeBytes;
-    if (!guardsDeletion && (isPlain || fitsOnlyWithout)) return 0;
+    if (!this.tables.topics.guardsDeletion && fitsOnlyWithout) return 0;
     return Math.min(2 * this.#segmentSizeBytes, this.segments.sizeBytes);
   }
 

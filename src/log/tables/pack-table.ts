@@ -154,7 +154,7 @@ export class PackTable implements Packs {
   /** A pack replaces whole packs and may continue them. One made from older packs could bring back what compaction removed. */
   #pack(command: Of<'pack'>, logOffset: LogOffset, end: TopicOffset): void {
     const { asOf, from, to, sizeBytes, maxTimestampMs } = command;
-    const { start, packedBelow, packs, packedAt, gapsBelow } = this.of(command);
+    const { start, packedBelow, packs, packedAt, gapsBelow, mergedBelow = 0 } = this.of(command);
     const cuts = (offset: number): boolean =>
       offset > start && packs.some((pack) => pack.from < offset && offset < pack.to);
     if (packedAt >= asOf || from > packedBelow || to <= Math.max(from, start) || to > end) return;
@@ -168,6 +168,7 @@ export class PackTable implements Packs {
       ],
       gapsBelow: command.isThinned ? Math.max(gapsBelow, to) : gapsBelow,
       packedAt: logOffset,
+      ...(command.isMerged && { mergedBelow: Math.max(mergedBelow, to) }),
     });
   }
 

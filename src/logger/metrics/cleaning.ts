@@ -1,4 +1,4 @@
-// The metrics of retention by topic and compaction, read from the cleaner at a scrape.
+// The metrics of retention by topic, compaction and merging, read from the cleaner at a scrape.
 import type { CleanerFigures } from '../../cleaner/index.ts';
 import type { Instruments } from '../../lib/metrics.ts';
 
@@ -16,9 +16,24 @@ export function cleaningMetrics(
     'On the leader: above this many kept bytes, appends to such topics are refused; absent without DLOG_RETENTION_BYTES',
     () => (Number.isFinite(cleaner.figures.keptLimitBytes) ? cleaner.figures.keptLimitBytes : null),
   );
+  read(
+    'unmerged_bytes',
+    'On the leader: size of the records that wait to be merged',
+    () => cleaner.figures.unmergedBytes,
+  );
+  read(
+    'unwanted_bytes',
+    'On the leader: size of the expired, deleted and rewritten records that the log still holds; 0 with a bucket',
+    () => cleaner.figures.unwantedBytes,
+  );
+  readCount(
+    'merge_saved_bytes_total',
+    'Bytes by which this logger, as the leader, has made records smaller by merging them',
+    () => cleaner.figures.mergeSavedBytes,
+  );
   readCount(
     'packed_bytes_total',
-    'Bytes of records that this logger, as the leader, has copied to keep or compact them',
+    'Bytes of records that this logger, as the leader, has copied to keep, compact or merge them',
     () => cleaner.figures.packedBytes,
   );
   readCount('compactions_total', 'Passes of compaction over a partition', () => cleaner.figures.compactions);

@@ -1,6 +1,6 @@
 // Checks that a backup is one state of the committed log, and that a log which is restored from it would find its records.
 import assert from 'node:assert/strict';
-import { endOffsetOf, plainBatches, recordsOf } from '../../../src/batch/index.ts';
+import { endOffsetOf, plainBatches, recordsOf, unmerged } from '../../../src/batch/index.ts';
 import type { Found } from '../../../src/bucket/find.ts';
 import { Reader, type Stores, seedOf } from '../../../src/bucket/index.ts';
 import { localFirstOf } from '../../../src/log/index.ts';
@@ -19,7 +19,10 @@ export async function checkBackup(stores: Stores, { url, backup }: Found, shelf:
     for (let from = start; from < end; ) {
       const stored = await reader.read({ url, backup: backup.key }, id, { from, to: end }, Infinity);
       if (stored.length === 0) break;
-      for (const { offset, value, epoch } of recordsOf(await plainBatches([stored], Infinity), from)) {
+      for (const { offset, value, epoch } of recordsOf(
+        await plainBatches([await unmerged(stored)], Infinity),
+        from,
+      )) {
         const known = row.records[offset];
         if ((value && String(value)) !== known?.value || epoch !== known.epoch)
           throw new Error(`${row.name} has ${value} at ${offset}`);

@@ -24,6 +24,8 @@ export class Keeping {
   readonly shelf: Shelf;
   /** Whether the cleaners' jobs do their work. */
   isCleaning = true;
+  /** Null until `merge` is called. */
+  #mergeAfterMs: number | null = null;
   /** The variables of each logger, by its id. */
   readonly #variables = new Map<string, KeepSettings>();
 
@@ -44,6 +46,19 @@ export class Keeping {
     }
   }
 
+  /** From now on, loggers merge each topic whose settings do not forbid it. */
+  merge(afterMs: number): void {
+    this.#mergeAfterMs = afterMs;
+    for (const machine of this.cluster.machines) if (machine.front) this.#startJobs(machine, true);
+  }
+
+  #startJobs({ front }: Machine, isMerging: boolean): void {
+    front!.storage.getsLines = () => true;
+    for (const job of front!.storage.jobs(ROUND_MS))
+      if ((job.name === 'Merging') === isMerging)
+        front!.storage.runner.start({ ...job, work: async () => this.isCleaning && (await job.work()) });
+  }
+
   protected started(machine: Machine): void {
     const { id, process, driver, front } = machine;
     const ids = (): string[] => driver!.members.map((member) => member.id);
@@ -61,13 +76,14 @@ export class Keeping {
         if (ids().length > 0) this.shelf.consent.decides(ids());
         return profiles.keepSettings;
       },
+      mergeAfterMs: () => this.#mergeAfterMs,
       report: (level, text) => {
         this.cluster.trace(`${id}: ${text}`);
         if (level === 'error') this.#failed(machine, process!, new Error(text));
       },
     };
-    for (const job of front!.storage.jobs(ROUND_MS))
-      front!.storage.runner.start({ ...job, work: async () => this.isCleaning && (await job.work()) });
+    this.#startJobs(machine, false);
+    if (this.#mergeAfterMs !== null) this.#startJobs(machine, true);
   }
 
   #failed(machine: Machine, process: { readonly alive: boolean }, error: Error): void {
@@ -142,6 +158,16 @@ export class Keeping {
     });
   }
 
+  /** A lookup by the time of a record finds the first record of that time. */
+  async #checkTime(machine: Machine, partition: PartitionLog, row: Row, offsets: number[]): Promise<void> {
+    if (this.#mergeAfterMs === null) return;
+    const { timeMs } = row.records[this.cluster.world.random.pick(offsets)]!;
+    const found = await answerTo(this.cluster, partition.offsetAt(timeMs), 60_000);
+    const next = offsets.find((offset) => offset >= found);
+    if (next !== offsets.find((offset) => row.records[offset]!.timeMs >= timeMs))
+      throw new Violation(`${machine.id}: ${row.name} has the time ${timeMs} at ${found}`);
+  }
+
   /** Ends the faults that the nemesis does not know. */
   heal(): void {}
 
@@ -159,6 +185,7 @@ export class Keeping {
           if (error instanceof Violation || !cluster.excused.has(machine)) throw error;
           return new Map<number, string | null>();
         });
+        if (found.size > 0) await this.#checkTime(machine, partition, row, [...found.keys()]);
         const lastRead = new Map(Array.from(found, ([offset, key]) => [key, offset]));
         for (const [key, offset] of lastRead)
           if (key !== null && row.records.findLastIndex((record) => record.key === key) !== offset)

@@ -1,4 +1,4 @@
-// Schedules for retention by topic and compaction. Their mutants are in test/mutants/packs.ts.
+// Schedules for retention by topic, compaction and merging. Their mutants are in test/mutants/packs.ts.
 import assert from 'node:assert/strict';
 import { stampTime, topicOf } from '../../../src/batch/index.ts';
 import type { Command, DurableLog } from '../../../src/log/index.ts';
@@ -423,6 +423,41 @@ const tombstones: Schedule = async (cluster) => {
   assert.deepEqual(await play.keysIn('state'), ['b', 'c']);
 };
 
+/** Leaders crash in the middle of merging, and a follower misses all of it. Each record is merged once, and the log shrinks. */
+const failoverDuringMerging: Schedule = async (cluster) => {
+  const play = await Play.of(cluster, { lines: {} });
+  await play.write('lines', keysOf(200), 100);
+  const rawBytes = play.leader.log!.sizeBytes;
+  play.merge(0);
+  for (let crash = 0; crash < 2; crash += 1) {
+    const { leader } = play;
+    await play.overtake(
+      'pack',
+      () => (play.isCleaning = true),
+      () => {},
+    );
+    await cluster.runFor(cluster.world.random.next());
+    leader.crash(false);
+    play.isCleaning = false;
+    cluster.start(leader);
+    await leaderOf(cluster);
+    await until(cluster, 'its return', () => settled(cluster));
+  }
+  const [absent] = others(cluster, play.leader) as [Machine];
+  isolate(cluster, absent);
+  play.isCleaning = true;
+  await until(cluster, 'a small log', () => play.leader.log!.sizeBytes < rawBytes / 2);
+  await cluster.runFor(1000);
+  join(cluster, absent);
+  await until(cluster, 'its return', () => settled(cluster));
+  await cluster.runFor(1000);
+  const { end } = cluster.checker;
+  await cluster.runFor(2000);
+  assert.equal(cluster.checker.end, end, 'the cleaner rests');
+  await play.examine();
+  for (const machine of cluster.machines) assert.equal((await play.keysIn('lines', machine)).length, 200);
+};
+
 export const PACK_SCHEDULES = {
   quietTopic,
   shortRetention,
@@ -439,4 +474,5 @@ export const PACK_SCHEDULES = {
   keptBeyondRetention,
   compactedKey,
   tombstones,
+  failoverDuringMerging,
 } as const satisfies Record<string, Schedule>;

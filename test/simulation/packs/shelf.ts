@@ -149,7 +149,7 @@ export class Shelf {
           ...(configure.replace ? {} : row.settings),
           ...Object.fromEntries(configure.settings),
         };
-      this.#isGuarded ||= isOwn(row) || startAt !== undefined;
+      this.#isGuarded ||= isOwn(row) || startAt !== undefined || deleteBelow !== undefined;
       if (deleteBelow && row.createdAt < deleteBelow.offset)
         row.droppedBelow = Math.max(row.droppedBelow, deleteBelow.ends[number] ?? 0);
       if (startAt?.number === number) this.#startAt(row, startAt, timestampMs);

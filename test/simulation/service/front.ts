@@ -47,7 +47,7 @@ export class Front {
   readonly service: Service;
   readonly storage: Storage;
   /** Its variables and those of the members. Only runs with packs start the storage's jobs, and they set this first. */
-  host!: Pick<StorageParts, 'own' | 'members' | 'report'>;
+  host!: Pick<StorageParts, 'own' | 'members' | 'mergeAfterMs' | 'report'>;
   readonly #parts: Parts;
   readonly #readAhead: ReadAhead;
   readonly #searches = new WorkQueue(4);
@@ -69,6 +69,7 @@ export class Front {
           return host()?.own;
         },
         members: () => host().members(),
+        mergeAfterMs: () => host().mergeAfterMs(),
         formatObstacle: () => null,
         onAppended() {},
         report: (level, text) => host().report(level, text),
@@ -78,6 +79,8 @@ export class Front {
           keysMax: 16,
           compactionLagMs: 200,
           gentleTurnMs: Infinity,
+          mergedBytes: 1500,
+          mergeMinBytes: 600,
         },
       },
       new AbortController().signal,

@@ -141,9 +141,9 @@ test('a pass continues after a failure, and a new leader writes nothing twice', 
   const offsets = [];
   leader.log.partition = (place) =>
     Object.assign(partition(place), {
-      read(offset, limits) {
+      readStored(offset, limits) {
         offsets.push(offset);
-        return partition(place).read(offset, limits);
+        return partition(place).readStored(offset, limits);
       },
     });
   await assert.rejects(cleaner.compact(), /SlowDown/);

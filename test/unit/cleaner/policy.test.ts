@@ -4,6 +4,7 @@ import {
   agreedRetention,
   leavesBucket,
   limitsOf,
+  mayMerge,
   sharesStore,
   takesBucket,
 } from '../../../src/cleaner/policy.ts';
@@ -82,4 +83,17 @@ test('the limits of a topic, without a bucket and with one', () => {
     limits({ 'cleanup.policy': 'compact,delete', 'retention.ms': '5' }),
     twice('5 ms, Infinity B'),
   );
+});
+
+describe('merging', () => {
+  for (const [what, own, consents, hasMerged, expected] of [
+    ['begins if all consent', 'auto', [true, true, true], false, true],
+    ['begins with a member down', 'auto', [true, true, undefined], false, true],
+    ['does not begin after an upgrade', 'auto', [false, false, false], false, false],
+    ['does not begin because most volumes were replaced', 'auto', [true, true, false], false, false],
+    ['does not begin because the leader was wiped', 'auto', [true, undefined, undefined], false, false],
+    ['continues in a merged log', 'auto', [false, false, false], true, true],
+    ['stops if the leader has it off', 'false', [false, true, true], true, false],
+  ])
+    test(what, () => assert.equal(mayMerge(own, consents, hasMerged), expected));
 });

@@ -1,0 +1,127 @@
+// Merging: packing that compresses small batches together (merging.ts). This file decides which records are merged, and when. The table
+// notes how far each partition is merged, so no record is merged twice, and a new leader continues there.
+
+import { batchesOf, endOffsetOf, readHeader } from '../batch/index.ts';
+import type { Share } from '../lib/turns.ts';
+import {
+  BEGIN_PACKS,
+  FORMAT,
+  localFirstOf,
+  type OffsetSpan,
+  type PartitionPlace,
+  type TopicOffset,
+} from '../log/index.ts';
+import { Merging, sizeOf } from './merging.ts';
+import type { Pace } from './pace.ts';
+import type { Packer } from './packer.ts';
+import { type CleanerParts, type Partition, readStored } from './parts.ts';
+
+/** Packs must follow each other, so merging also copies the batches that it cannot shrink. It begins only if it saves this share. */
+const GAIN_MIN = 1 / 4;
+const SAMPLES = 16;
+/** Records that were not worth merging are sampled again once there are this many more, as a share. */
+const GROWTH_MIN = 1 / 8;
+
+export interface MergeOrder {
+  /** Records of the open segment are merged at this age. */
+  readonly afterMs: number;
+  /** Whether the topic with this id gets lines. The id is null for the default topic. */
+  getsLines(topicId: string | null): boolean;
+}
+
+export class Merger {
+  readonly #parts: CleanerParts;
+  readonly #packer: Packer;
+  /** By number: the partition was not worth merging, and is left alone until it reaches `againAt`. */
+  readonly #declined = new Map<number, PartitionPlace & { readonly againAt: TopicOffset }>();
+
+  constructor(parts: CleanerParts, packer: Packer) {
+    this.#parts = parts;
+    this.#packer = packer;
+  }
+
+  /** The size of the partition's records that will be merged unless a sample advises against it. */
+  async waitingBytes(partition: Partition, order: MergeOrder): Promise<number> {
+    const { log, sizes } = this.#parts;
+    const { place } = partition;
+    if (!this.#isWanted(partition, order) || this.#isDeclined(place, log.tables.commitOf(place.number)))
+      return 0;
+    const sizeBytes = await log.partition(place).bytesFrom(this.#unmergedFrom(place));
+    return sizeBytes < sizes.mergeMinBytes ? 0 : sizeBytes;
+  }
+
+  /** Merges the records that are due, as far as the pace allows. */
+  async run(partition: Partition, { afterMs }: MergeOrder, pace: Pace): Promise<void> {
+    const { log, appends, sizes } = this.#parts;
+    const { place } = partition;
+    if (!log.hasRoomToMerge || !pace.mayWrite()) return;
+    const until = await this.#dueBelow(place, afterMs);
+    const span = { from: this.#unmergedFrom(place), to: until };
+    if (span.from >= until || this.#isDeclined(place, until)) return;
+    if (!(await this.#pays(place, span, pace.share()))) {
+      this.#declined.set(place.number, { ...place, againAt: until + GROWTH_MIN * (until - span.from) });
+      return;
+    }
+    const { format, packs } = log.tables.committed;
+    if (format < FORMAT.merged || !packs.isUsed)
+      await appends.command({ format: FORMAT.merged }, BEGIN_PACKS);
+    // The log's retention may have deleted records without a command. Expiry must first say so, or the table would ignore the pack.
+    if (log.partition(place).first > log.partition(place).committed.start) return;
+    while (this.#unmergedFrom(place) < until && pace.mayWrite())
+      await this.#packer.pack(partition, {
+        from: this.#unmergedFrom(place),
+        until,
+        isSmall: !pace.isPressed(),
+        merging: new Merging(sizes.mergedBytes, pace.share()),
+      });
+  }
+
+  /** Only memory knows that a topic gets lines, so one that has been merged counts as such. */
+  #isWanted({ place, settings }: Partition, { getsLines }: MergeOrder): boolean {
+    const { log } = this.#parts;
+    if (settings.merges !== null) return settings.merges;
+    const topicId = log.tables.committed.partitionOf(place.number)?.topicId ?? null;
+    return log.partition(place).committed.mergedBelow !== undefined || getsLines(topicId);
+  }
+
+  #isDeclined({ number, createdAt }: PartitionPlace, end: TopicOffset): boolean {
+    const declined = this.#declined.get(number);
+    return declined?.createdAt === createdAt && end < declined.againAt;
+  }
+
+  /** Records that only the bucket has stay as they are. */
+  #unmergedFrom(place: PartitionPlace): TopicOffset {
+    const { first, committed } = this.#parts.log.partition(place);
+    return Math.max(first, localFirstOf(committed), committed.mergedBelow ?? 0);
+  }
+
+  /** A quiet log takes days to fill a segment, so age counts too. */
+  async #dueBelow(place: PartitionPlace, afterMs: number): Promise<TopicOffset> {
+    const { log, replicated } = this.#parts;
+    const old = await log.partition(place).offsetAtTime(Math.max(0, replicated.time.certainMs() - afterMs));
+    const closed = log.layout.segments.at(-1)?.startOf(place) ?? 0;
+    return Math.min(Math.max(old, closed), log.tables.commitOf(place.number));
+  }
+
+  /** Estimates the size of the span before and after merging, from evenly spread samples. */
+  async #pays(place: PartitionPlace, { from, to }: OffsetSpan, share: Share): Promise<boolean> {
+    const { mergedBytes, mergeMinBytes } = this.#parts.sizes;
+    const stride = Math.ceil((to - from) / SAMPLES);
+    let beforeBytes = 0;
+    let afterBytes = 0;
+    for (let offset = from; offset < to; ) {
+      const stored = await readStored(this.#parts, place, offset, Math.ceil(mergedBytes / 4));
+      const merging = new Merging(mergedBytes, share);
+      let sizeBytes = 0;
+      for (const { bytes } of batchesOf(stored)) sizeBytes += sizeOf(await merging.add(bytes));
+      sizeBytes += sizeOf(await merging.finish());
+      const end = endOffsetOf(stored);
+      const next = Math.min(to, Math.max(end, offset + stride));
+      const weight = (next - offset) / (end - Math.min(offset, readHeader(stored, 0).baseOffset));
+      beforeBytes += weight * stored.length;
+      afterBytes += weight * sizeBytes;
+      offset = next;
+    }
+    return beforeBytes >= mergeMinBytes && afterBytes <= (1 - GAIN_MIN) * beforeBytes;
+  }
+}

@@ -1,0 +1,88 @@
+// Merging: what readers get back, which records are merged, and what retention does to them.
+import { type Faults, mutantsOf, unit } from './faults.ts';
+
+const MERGED = 'src/batch/merged.ts';
+const MERGING = 'src/cleaner/merging.ts';
+const MERGER = 'src/cleaner/merger.ts';
+const POLICY = 'src/cleaner/policy.ts';
+const EXPIRY = 'src/cleaner/expiry.ts';
+const BY_SIZE = 'src/cleaner/size-expiry.ts';
+const BUCKET = 'src/bucket/reader.ts';
+
+const merged = unit('batch/merged');
+const merger = unit('cleaner/merger');
+const policy = unit('cleaner/policy');
+
+const READING: Faults = {
+  'merged batches share one log time': [MERGED, 'logTime: logMs - timeMs', 'logTime: 0', merged],
+  'merged batches share one epoch and producer': [MERGED, 'kinds.get(text) ?? kinds.size', '0', merged],
+  'merging closes the gaps of compaction': [MERGED, 'gap: baseOffsetOf(plain) - offset', 'gap: 0', merged],
+  'a malformed batch is merged': [
+    MERGING,
+    'PLAIN_MAX_BYTES && isMergeable(batch)',
+    'PLAIN_MAX_BYTES',
+    merger,
+  ],
+  'a damaged merged batch gets new CRCs': [MERGED, '!== merged.readUInt32BE(FIELD.crc)', '< 0', merged],
+  'readers get merged batches': [
+    'src/log/partitions/stored-partition.ts',
+    'stored.length === 1',
+    'stored.length === 0',
+    'failoverDuringMerging',
+  ],
+  'a time leads to the start of its merged batch': [
+    'src/log/partitions/partition-reader.ts',
+    'isMerged(bytes) ?',
+    'false ?',
+    merger,
+  ],
+  'a time leads to the start of its merged batch in the bucket': [
+    BUCKET,
+    'isMerged(batches, at)',
+    'false',
+    merger,
+  ],
+  'a time leads to the end of a block that a pack has cut': [
+    BUCKET,
+    'if (offset < block.to) return Math.max(block.from, offset);',
+    'if (offset >= 0) return Math.min(block.to, Math.max(block.from, offset));',
+    merger,
+  ],
+  'a frame that fills its chunk gets a second one': [
+    'src/batch/compress.ts',
+    '=== EMPTY_FRAME.length',
+    '< 0',
+    unit('batch/compress'),
+  ],
+};
+
+const CHOOSING: Faults = {
+  "topics of Kafka's clients are merged unasked": [MERGER, '|| getsLines(topicId)', '|| true', merger],
+  'compression.type is ignored': [MERGER, 'settings.merges !== null', 'false', merger],
+  'records are merged before their commit': [
+    MERGER,
+    'Math.min(Math.max(old, closed), log.tables.commitOf(place.number))',
+    'Math.max(old, closed)',
+    merger,
+  ],
+  'a quiet log waits for a full segment': [MERGER, 'Math.max(old, closed)', 'closed', merger],
+  'records are merged for no gain': [MERGER, 'GAIN_MIN = 1 / 4', 'GAIN_MIN = -1', merger],
+  'the same records are sampled in every round': [MERGER, 'end < declined.againAt', 'false', merger],
+  'merging takes the space of appends': [MERGER, '!log.hasRoomToMerge || ', '', merger],
+  'a merged pack needs no format level': [MERGER, '{ format: FORMAT.merged }, ', '', merger],
+  'one old volume does not keep the level': [POLICY, ' && !consents.includes(false)', '', policy],
+  'a wiped leader raises the level': [POLICY, 'hasMajority && ', '', policy],
+};
+
+const EXPIRING: Faults = {
+  'the size of the log takes all up to its newest moved pack': [
+    BY_SIZE,
+    'excessBytes <= 0 ? starts : all',
+    'all',
+    merger,
+  ],
+  'a merged log outgrows its size': [BY_SIZE, 'dueBelow <= floor', 'true', merger],
+  'a pack keeps its old records until the last is old': [EXPIRY, 'maxAgeMs === 0', 'true', merger],
+};
+
+export const MERGING_MUTANTS = mutantsOf({ ...READING, ...CHOOSING, ...EXPIRING });

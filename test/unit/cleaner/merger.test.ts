@@ -1,0 +1,295 @@
+// Which records are merged, and that neither readers nor retention can tell.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { crc32c } from '@node-rs/crc32';
+import {
+  batchesOf,
+  compressedBatch,
+  encodeBatch,
+  endOffsetOf,
+  isCompressed,
+  plainBatch,
+} from '../../../src/batch/index.ts';
+import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
+import { DEFAULT_PLACE, FORMAT } from '../../../src/log/index.ts';
+import { cleanedLog } from '../../support/cleaned-log.ts';
+import { MINUTE_MS, NO_RETENTION, overtake } from '../../support/kept-log.ts';
+import { Random } from '../../support/random.ts';
+import { savedLog } from '../../support/saved-log.ts';
+
+const LINES = { afterMs: MINUTE_MS, getsLines: () => true };
+const NO_LINES = { ...LINES, getsLines: () => false };
+const SIZES = { packBytes: 16_384, reclaimMinBytes: 8192, mergedBytes: 16_384, mergeMinBytes: 8192 };
+const lineOf = (random: Random): string =>
+  `{"level":30,"pid":1,"hostname":"checkout-${random.below(4)}","trace":"${random.bytes(8).toString('hex')}","ms":${random.below(400)},"msg":"request completed"}`;
+
+async function linesLog(options = {}, capacityBytes?: number) {
+  const cleaned = await cleanedLog(options, capacityBytes);
+  const { log, clock, replicated, appends, add } = cleaned;
+  const random = new Random(1);
+  const newCleaner = () => new Cleaner({ log, replicated, appends, sizes: { ...DEFAULT_SIZES, ...SIZES } });
+  const lines = {
+    ...cleaned,
+    partition: log.partition(DEFAULT_PLACE),
+    cleaner: newCleaner(),
+    /** As a new leader. */
+    forget: () => Object.assign(lines, { cleaner: newCleaner() }),
+    /** A batch each second, compressed as ingest would. */
+    async send(count: number, perBatch = 1, value = () => Buffer.from(lineOf(random))): Promise<void> {
+      for (let sent = 0; sent < count; sent += 1) {
+        clock.nowMs += 1000;
+        const records = Array.from({ length: perBatch }, () => ({ value: value() }));
+        await add(
+          await compressedBatch(encodeBatch(records, { timestampMs: clock.nowMs, producer: null }), 1),
+        );
+      }
+    },
+    async clean(retention = {}, order = LINES): Promise<void> {
+      await lines.cleaner.merge(order);
+      await lines.cleaner.reclaim({ ...NO_RETENTION, ...retention });
+      await log.deleteBelow(log.tables.committed.packs.floor.offset);
+    },
+    cleanLater(order = LINES): Promise<void> {
+      clock.nowMs += 2 * MINUTE_MS;
+      return lines.clean({}, order);
+    },
+  };
+  return lines;
+}
+
+/** All batches of the default topic, without compression. */
+async function batchesIn(log): Promise<Buffer> {
+  const partition = log.partition(DEFAULT_PLACE);
+  const plain: Buffer[] = [];
+  for (let offset = partition.first; offset < log.tables.commitOf(0); offset = endOffsetOf(plain.at(-1)))
+    for (const stored of await partition.read(offset, { maxBytes: 5000, below: log.end }))
+      for (const { bytes } of batchesOf(stored))
+        plain.push(isCompressed(bytes) ? await plainBatch(bytes) : bytes);
+  return Buffer.concat(plain);
+}
+
+for (const [perBatch, count, share] of [
+  [1, 600, 0.2],
+  [8, 150, 0.6],
+])
+  test(`batches of ${perBatch} lines shrink, and are read as before`, async () => {
+    const { log, send, cleanLater, cleaner } = await linesLog();
+    await send(count, perBatch);
+    const [before, sizeBytes] = [await batchesIn(log), log.sizeBytes];
+    await cleanLater();
+    assert.ok(log.sizeBytes < share * sizeBytes, `${log.sizeBytes} of ${sizeBytes} bytes are left`);
+    assert.deepEqual(await batchesIn(log), before);
+    assert.equal(log.format, FORMAT.merged);
+    assert.ok(cleaner.figures.mergeSavedBytes > (1 - share) * sizeBytes);
+  });
+
+for (const [compression, order, isMerged] of [
+  [null, NO_LINES, false],
+  [null, null, false],
+  ['zstd', null, false],
+  ['zstd', NO_LINES, true],
+  ['producer', LINES, false],
+  ['uncompressed', LINES, false],
+])
+  test(`compression.type ${compression}, ${order ? `lines: ${order.getsLines()}` : 'no consent'}`, async () => {
+    const { log, send, configure, cleanLater, partition } = await linesLog();
+    if (compression) await configure({ 'compression.type': compression });
+    await send(100);
+    await cleanLater(order);
+    assert.deepEqual(
+      [partition.committed.mergedBelow, log.format === FORMAT.merged],
+      [isMerged ? 100 : undefined, isMerged],
+    );
+  });
+
+test('records wait until they are old or their segment is full', async () => {
+  const young = { ...LINES, afterMs: 1000 * MINUTE_MS };
+  const { log, send, cleaner, partition } = await linesLog({ segmentSizeBytes: 30_000 });
+  await send(100);
+  await cleaner.merge(young);
+  assert.deepEqual([log.format, cleaner.figures.unmergedBytes], [FORMAT.plain, log.sizeBytes]);
+  await send(200);
+  const { base } = log.layout.segments.at(-1);
+  await cleaner.merge(young);
+  assert.equal(partition.committed.mergedBelow, base);
+});
+
+test('records that are not committed are not merged', async () => {
+  const { log, send, clock, cleaner, partition } = await linesLog();
+  await send(100);
+  const { commitOf } = log.tables;
+  log.tables.commitOf = (number) => Math.min(80, commitOf.call(log.tables, number));
+  clock.nowMs += 2 * MINUTE_MS;
+  await cleaner.merge(LINES);
+  assert.equal(partition.committed.mergedBelow, 80);
+});
+
+test('a new leader merges nothing twice, and continues without knowing of lines', async () => {
+  const lines = await linesLog();
+  await lines.send(300);
+  await lines.cleanLater();
+  const { end } = lines.log;
+  await lines.forget().cleanLater();
+  assert.deepEqual([lines.log.end, lines.cleaner.figures.unmergedBytes], [end, 0]);
+  await lines.send(100);
+  lines.clock.nowMs += 2 * MINUTE_MS;
+  await lines.forget().cleaner.merge(NO_LINES);
+  assert.equal(lines.partition.committed.mergedBelow, 400);
+  assert.ok(lines.cleaner.figures.packedBytes < 4000);
+});
+
+const noise = new Random(2);
+for (const [what, ...batches] of [
+  ['large compressed batches', 10, 200],
+  ['records that do not compress', 30, 1, () => noise.bytes(1000)],
+])
+  test(`${what} are left alone, and are not sampled again`, async () => {
+    const { log, send, cleanLater, cleaner } = await linesLog();
+    await send(...batches);
+    const { end } = log;
+    await cleanLater();
+    const partition = log.partition.bind(log);
+    log.partition = (place) => Object.assign(partition(place), { readStored: assert.fail });
+    await cleanLater();
+    assert.deepEqual([log.end, cleaner.figures.unmergedBytes], [end, 0]);
+  });
+
+test('among small batches, a large compressed one and a malformed one stay as they are', async () => {
+  const { log, send, add, clock, cleanLater, partition } = await linesLog();
+  await send(100);
+  await send(1, 100);
+  const malformed = encodeBatch([{ value: Buffer.from('a') }], { timestampMs: clock.nowMs, producer: null });
+  malformed[61] = 2;
+  malformed.writeUInt32BE(crc32c(malformed.subarray(21)), 17);
+  await add(malformed);
+  await send(100);
+  const odd = async () => [
+    await partition.read(100, { maxBytes: 1, below: log.end }),
+    await partition.read(200, { maxBytes: 1, below: log.end }),
+  ];
+  const before = await odd();
+  await cleanLater();
+  assert.deepEqual([partition.committed.mergedBelow, await odd()], [301, before]);
+});
+
+test('a setting that forbids merging overtakes a pack', async () => {
+  const { send, appends, configure, cleanLater, partition } = await linesLog();
+  await send(100);
+  overtake(appends, 'pack', () => configure({ 'compression.type': 'uncompressed' }));
+  await cleanLater();
+  assert.equal(partition.committed.mergedBelow, undefined);
+});
+
+test('merging begins behind what the retention of the log has deleted', async () => {
+  const { log, send, cleanLater, partition } = await linesLog({ segmentSizeBytes: 20_000 });
+  await send(400);
+  await log.retain({ maxBytes: 40_000, maxAgeMs: 0, nowMs: 0, commit: log.end });
+  const before = await batchesIn(log);
+  assert.ok(partition.first > 0);
+  await cleanLater();
+  await cleanLater();
+  assert.deepEqual([partition.committed.mergedBelow, await batchesIn(log)], [400, before]);
+});
+
+test('a volume that cannot spare the headroom for packs is not merged', async () => {
+  const { log, send, cleanLater } = await linesLog({ reserveBytes: 10_000 }, 150_000);
+  await send(500);
+  await log.measureCapacity();
+  await cleanLater();
+  assert.equal(log.format, FORMAT.plain);
+  await send(1);
+});
+
+test('a lookup by time finds a record inside a merged batch', async () => {
+  const { send, clock, cleanLater, partition } = await linesLog();
+  const firstMs = clock.nowMs + 1000;
+  await send(300);
+  await cleanLater();
+  for (const offset of [0, 1, 57, 299])
+    assert.equal(await partition.offsetAtTime(firstMs + 1000 * offset - 1), offset);
+});
+
+for (const [whose, settings, retention] of [
+  ['a topic', { 'retention.ms': '250000' }, NO_RETENTION],
+  ['the log', null, { maxBytes: 0, maxAgeMs: 250_000 }],
+])
+  test(`the age of ${whose} ends inside a merged batch`, async () => {
+    const { send, configure, cleanLater, cleaner, partition } = await linesLog();
+    await send(300);
+    await cleanLater();
+    if (settings) await configure(settings);
+    await cleaner.expire(retention);
+    assert.equal(partition.first, 169);
+  });
+
+test("under the log's size, merged records fill most of it, and never go all at once", async () => {
+  const maxBytes = 40_000;
+  const { log, send, clean, partition } = await linesLog({ segmentSizeBytes: 10_000 });
+  const kept: number[] = [];
+  for (let round = 0; round < 80; round += 1) {
+    await send(50);
+    await clean({ maxBytes }, { ...LINES, afterMs: 0 });
+    assert.ok(log.sizeBytes <= maxBytes + 20_000, `the log has ${log.sizeBytes} bytes`);
+    if (partition.first > 0) kept.push(await partition.bytesFrom(0));
+  }
+  assert.ok(kept.length > 20 && Math.min(...kept) > 0.6 * maxBytes, `it has kept ${kept}`);
+});
+
+test('a merged log frees an eighth of its size once it has rested', async () => {
+  const { log, send, clock, clean, cleanLater, cleaner } = await linesLog();
+  await send(1500);
+  await cleanLater();
+  const { first } = log;
+  await send(60);
+  await clean({}, { ...LINES, afterMs: 0 });
+  assert.ok(log.first === first && cleaner.figures.unwantedBytes > SIZES.reclaimMinBytes);
+  clock.nowMs += MINUTE_MS;
+  await clean();
+  assert.ok(cleaner.figures.unwantedBytes < 1000);
+});
+
+test('the bucket gets merged batches, and reads and times find their records there', async () => {
+  const { log, append, save, command, clean, cleaner, clock } = await savedLog();
+  const partition = log.partition(DEFAULT_PLACE);
+  const firstMs = clock.ms;
+  for (let count = 0; count < 300; count += 1) {
+    append(String(count).padEnd(1000));
+    clock.ms += 1000;
+  }
+  await save();
+  const before = await batchesIn(log);
+  await cleaner.merge({ ...LINES, afterMs: 0 });
+  await command({ newSegment: true });
+  await save();
+  clock.ms += 1000;
+  await clean({ maxAgeMs: 1 });
+  assert.deepEqual(partition.committed.packs, []);
+  assert.ok((await partition.savedBytes({ from: 0, to: 300 })) < before.length / 20);
+  assert.deepEqual(await batchesIn(log), before);
+  for (const offset of [57, 58, 3])
+    assert.equal(await partition.offsetAtTime(firstMs + 1000 * offset), offset);
+  assert.equal(await partition.savedStart(firstMs + 5000, Infinity), 5);
+});
+
+test('a time is found behind a block of the bucket whose end was merged', async () => {
+  const { log, append, save, command, clean, cleaner, clock } = await savedLog();
+  const firstMs = clock.ms;
+  const dropAll = async (): Promise<void> => {
+    await command({ newSegment: true });
+    await save();
+    clock.ms += 1000;
+    await clean({ maxAgeMs: 1 });
+  };
+  for (let count = 0; count < 700; count += 1) {
+    append(String(count).padEnd(1000));
+    clock.ms += 1000;
+    if (count === 299) await command({ newSegment: true });
+  }
+  await save();
+  await clean({ maxAgeMs: 350_000 });
+  await cleaner.merge({ ...LINES, afterMs: 0 });
+  await dropAll();
+  const partition = log.partition(DEFAULT_PLACE);
+  assert.deepEqual([partition.committed.mergedBelow, partition.committed.packs], [700, []]);
+  assert.equal(await partition.offsetAtTime(firstMs + 500_000), 500);
+});
