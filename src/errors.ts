@@ -39,6 +39,7 @@ export const ERRORS = {
   'invalid-partitions': kind(400, 'The topic cannot have this number of partitions'),
   'invalid-query': kind(400, 'The search query is malformed', null, 'none'),
   'query-too-costly': kind(400, 'The search query takes too long on a record', null, 'none'),
+  'query-too-large': kind(400, 'The query has too many series or points', null, 'none'),
   unauthorized: kind(401, 'A valid bearer token is required'),
   forbidden: kind(403, 'The token lacks the required role'),
   'cross-site': kind(403, 'Requests from pages of other sites are rejected'),
@@ -83,6 +84,7 @@ export const ERRORS = {
   'bucket-damaged': kind(503, 'The records are in an object that is missing or damaged', 5000, 'none'),
   'backup-unfinished': kind(503, 'The backup is not in the bucket yet', 1000, 'none'),
   'search-failed': kind(503, 'The search thread of this logger has ended', 1000, 'none'),
+  'query-timeout': kind(504, 'The query did not finish in time', null, 'none'),
   'outcome-unknown': kind(504, 'Leadership ended before the write was acknowledged', 100, 'unknown'),
   'disk-full': kind(507, 'The disk is full', 1000),
 } as const satisfies Record<string, ErrorKind>;

@@ -86,6 +86,8 @@ export const BOUNDS = {
   /** Searches in progress, and their event streams; more get 429. */
   maxSearches: 16,
   maxSearchFollowers: 64,
+  /** Queries of Loki's API, in progress or waiting for their turn; more get 429. */
+  maxLokiQueries: 256,
   /** Then a search ends as incomplete. */
   searchMs: 30 * seconds,
   /** Between two reports of progress, and between two searches of an event stream. */

@@ -17,7 +17,7 @@ import type { KnownHosts } from './request/access.ts';
 /** How an append ended: `left` if the client closed the connection before the answer, `forwarded` if the leader gave the answer. */
 export type AppendCode = 'ok' | 'redirected' | 'forwarded' | 'left' | ErrorCode;
 
-export type IngestFormat = 'lines' | 'otlp';
+export type IngestFormat = 'lines' | 'otlp' | 'loki';
 
 /** Called for every request; must not throw. */
 export interface ApiMetrics {
@@ -84,12 +84,14 @@ const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIO
 export const LOG_ROUTE = '/api/v1/log';
 const TOPIC_LOG_ROUTE = '/api/v1/topics/:topic/log';
 export const OTLP_ROUTE = '/v1/logs';
+export const LOKI_PUSH_ROUTE = '/loki/api/v1/push';
 const APPEND_ROUTES: readonly (string | undefined)[] = [
   LOG_ROUTE,
   TOPIC_LOG_ROUTE,
   '/api/v1/lines',
   '/api/v1/topics/:topic/lines',
   OTLP_ROUTE,
+  LOKI_PUSH_ROUTE,
 ];
 
 /** The pattern of the route for appends that this URL belongs to, if any. */

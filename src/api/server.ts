@@ -16,6 +16,7 @@ import { Listeners } from './connections/listeners.ts';
 import type { ApiContext, ApiMetrics } from './context.ts';
 import { ingestRoutes } from './ingest/routes.ts';
 import { Forwarder, type LeaderTrust } from './leader/forwarder.ts';
+import { lokiRoutes } from './loki/routes.ts';
 import { documentRoutes } from './openapi.ts';
 import { pageRoutes } from './page.ts';
 import { CatchUpThrottle } from './reading/catch-up.ts';
@@ -164,6 +165,7 @@ function routes(app: FastifyInstance, context: ApiContext): void {
   ingestRoutes(app, context);
   readRoutes(app, context);
   searchRoutes(app, context);
+  lokiRoutes(app, context);
   topicRoutes(app, context);
   deleteRecordsRoutes(app, context);
   groupRoutes(app, context);

@@ -59,7 +59,7 @@ export function decompress(
     case CODEC.gzip:
       return inflate(GZIP, bytes, maxBytes, origin);
     case CODEC.snappy:
-      return inTurns(decodeBlocks(() => snappyBlocks(bytes), maxBytes));
+      return inTurns(unsnappy(bytes, maxBytes));
     case CODEC.lz4:
       return inTurns(decodeLz4Frame(bytes, maxBytes, origin));
     case CODEC.zstd:
@@ -163,6 +163,10 @@ function* decodeBlocks(blocks: () => Iterable<Block>, maxBytes: number): Steps<B
   for (const block of blocks()) at += yield* block.decode(plain.subarray(at));
   return plain;
 }
+
+/** Throws as `decompress`. */
+export const unsnappy = (bytes: Buffer, maxBytes: number): Steps<Buffer> =>
+  decodeBlocks(() => snappyBlocks(bytes), maxBytes);
 
 function* decodeLz4Frame(frame: Buffer, maxBytes: number, origin: Origin): Steps<Buffer> {
   const plain = yield* decodeBlocks(() => lz4Blocks(frame), maxBytes);

@@ -123,6 +123,8 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'invalid-partitions': 'partitions can only be added, and the default topic has one',
   'unknown-partition': 'partitions count from 0; dlog topics shows how many there are',
   'invalid-query': 'docs/reference/search.md describes queries; put text with special characters in quotes',
+  'query-too-large': 'group by fewer labels, or use a longer step',
+  'query-timeout': 'select fewer lines or a shorter time',
   'query-too-costly': 'simplify the expressions, or add a word or --since that excludes the large record',
   'search-failed': 'retry, or use another logger with --url; if it happens again, simplify the query',
   unauthorized: 'set a valid token with --token-file or $DLOG_TOKEN; yours may have been replaced',

@@ -3,6 +3,7 @@
 import { LoggerError } from '../errors.ts';
 import { Indexer } from './blocks/indexer.ts';
 import { Indexes, type IndexOptions } from './blocks/indexes.ts';
+import { logqlWork } from './logql/work.ts';
 import { queryOf } from './query/query.ts';
 import { TimeSearch } from './scan/by-time.ts';
 import { ContextSearch } from './scan/context.ts';
@@ -72,6 +73,8 @@ export class Engine implements EngineCalls {
         return newestFirst(partitions, new Statistics(order, goal), this.#tallyBytes);
       case 'values':
         return newestFirst(partitions, new FrequentValues(order, goal), this.#tallyBytes);
+      case 'logql':
+        return logqlWork(partitions, order, goal.question, this.#tallyBytes);
       case 'fields':
         return newestFirst(partitions, new FieldList(goal), this.#tallyBytes);
     }

@@ -7,6 +7,18 @@ export {
   type Positions,
   topicTagOf,
 } from './cursor.ts';
+export { parseLabels, parseLogql } from './logql/parse.ts';
+export {
+  type Answers,
+  type Labels,
+  type LogQuery,
+  type Metric,
+  type Question,
+  reachMsOf,
+  SERIES_MAX,
+  type Steps,
+} from './logql/tree.ts';
+export { UNITS } from './logql/units.ts';
 export { type OpenSearch, Searches, stateOf } from './searches.ts';
 export {
   AHEAD_MS_MAX,

@@ -7,6 +7,7 @@ import type {
   SearchValues,
   STATISTICS,
 } from '../contract/search.ts';
+import type { Answers, Question } from './logql/tree.ts';
 
 /** The settings of a topic that decide how its lines are read. */
 export interface ReadingSettings {
@@ -81,6 +82,8 @@ export type Goal =
     } & RowFormat)
   /** Without `by`, by level. */
   | ({ readonly kind: 'counts'; readonly by?: { readonly field: string; readonly limit: number } } & Timing)
+  /** It brings its own queries. */
+  | { readonly kind: 'logql'; readonly question: Question }
   | { readonly kind: 'values'; readonly field: string; readonly limit: number }
   | { readonly kind: 'fields'; readonly limit: number; readonly values: number; readonly sample: number }
   | {
@@ -139,7 +142,12 @@ export interface Slice {
 
 type Bare<Answer> = Omit<Answer, 'complete' | 'searched' | 'total' | 'readBytes'>;
 export type Tally =
-  Bare<SearchCounts> | Bare<SearchValues> | Bare<SearchStats> | Bare<SearchFields> | ContextEnd;
+  | Bare<SearchCounts>
+  | Bare<SearchValues>
+  | Bare<SearchStats>
+  | Bare<SearchFields>
+  | ContextEnd
+  | Answers[keyof Answers];
 
 /** One goal, in the thread. */
 export interface Work {

@@ -14,6 +14,7 @@ import type { Access } from '../../src/api/request/access.ts';
 import type { LeadershipEpoch, StatsSample } from '../../src/contract/index.ts';
 import { ERRORS, type ErrorCode, type Problem } from '../../src/errors.ts';
 import { realClock } from '../../src/lib/clock.ts';
+import type { Searches } from '../../src/search/index.ts';
 import type { AdmissionLimits } from '../../src/service/admission.ts';
 import type { Service } from '../../src/service/service.ts';
 import { eventually } from './eventually.ts';
@@ -58,6 +59,7 @@ export interface RunningApi {
   readonly api: Api;
   readonly logger: TestLogger;
   readonly service: Service;
+  readonly searches: Searches;
   readonly url: string;
   readonly port: number;
   readonly requests: { route: string; method: string; status: number; seconds: number }[];
@@ -140,6 +142,7 @@ export async function startApi(
     api,
     logger,
     service,
+    searches,
     url: api.url,
     port,
     requests,

@@ -60,7 +60,8 @@ export class Batches implements RecordSink {
   }
 
   add(value: Uint8Array, headers = NO_HEADERS): void {
-    const sizeBytes = value.length + headers.contentBytes + RECORD_OVERHEAD_BYTES;
+    const headerBytes = headers.count > 1 ? headers.encoded.length : headers.contentBytes;
+    const sizeBytes = value.length + headerBytes + RECORD_OVERHEAD_BYTES;
     if (this.#sizeBytes + sizeBytes > this.#maxBytes || this.#writer?.count === RECORDS_PER_APPEND_MAX)
       this.close();
     this.#writer ??= new BatchWriter(this.#expectedBytes);

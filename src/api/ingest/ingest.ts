@@ -60,7 +60,7 @@ export async function ingest(
     const answer = await deliver({ request: { url, headers, body }, isIdempotent, left, storeHere }, context);
     if (sample.code !== 'ok') sample.code = 'forwarded';
     // After an error, a socket may still be sending it.
-    if (answer.status === 200) free(body);
+    if (answer.status < 300) free(body);
     return reply.code(answer.status).headers(answer.headers).send(answer.body);
   } finally {
     reply.raw.off('close', onClose);

@@ -42,8 +42,13 @@ export function* readLines(
   return truncated;
 }
 
-function addTruncated(line: Buffer, recordBytes: number, sink: RecordSink): void {
-  const headers = new HeaderWriter();
+/** `recordBytes` includes the headers. */
+export function addTruncated(
+  line: Buffer,
+  recordBytes: number,
+  sink: RecordSink,
+  headers = new HeaderWriter(),
+): void {
   const size = Buffer.from(String(line.length));
   if (TRUNCATED.length + size.length < recordBytes) headers.add(TRUNCATED, size);
   const room = recordBytes - headers.contentBytes;

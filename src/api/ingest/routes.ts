@@ -106,7 +106,7 @@ async function refuseLogs(
   }));
 }
 
-const ERRORS: readonly ErrorCode[] = [
+export const INGEST_ERRORS: readonly ErrorCode[] = [
   'unknown-partition',
   'body-too-large',
   'unsupported-media-type',
@@ -139,7 +139,7 @@ const LINES: Operation = {
     },
   },
   responses: { '200': json('Committed', LINES_RESULT) },
-  errors: [...PRODUCER_ERRORS, ...ERRORS],
+  errors: [...PRODUCER_ERRORS, ...INGEST_ERRORS],
 };
 
 const otlpContent = (message: string, example?: object) => ({
@@ -173,6 +173,6 @@ const OTLP: Operation = {
       content: otlpContent('ExportLogsServiceResponse'),
     },
   },
-  errors: ['invalid-producer', 'unknown-topic', ...ERRORS.filter((code) => code !== 'disk-full')],
+  errors: ['invalid-producer', 'unknown-topic', ...INGEST_ERRORS.filter((code) => code !== 'disk-full')],
   errorContent: otlpContent('google.rpc.Status'),
 };

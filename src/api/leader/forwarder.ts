@@ -19,6 +19,7 @@ const REQUEST_FIELDS = [
   'dlog-topic',
   'dlog-partition',
   'dlog-retry-refusals',
+  'x-scope-orgid',
 ];
 const ANSWER_FIELDS = ['content-type', 'cache-control', 'retry-after', 'www-authenticate', 'dlog-error'];
 const ANSWER_MAX_BYTES = 64 * 1024;

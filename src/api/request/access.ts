@@ -16,7 +16,14 @@ export interface Access {
 }
 
 const REALM = 'Bearer realm="distributed-logger"';
-const CREDENTIALS = /^bearer +([^ ]+) *$/i;
+const CREDENTIALS = /^(bearer|basic) +([^ ]+) *$/i;
+
+/** With Basic authentication, the password is the token and the user is ignored. No answer asks for it, so browsers do not prompt. */
+function tokenIn(authorization: string): string | undefined {
+  const [, scheme, text] = CREDENTIALS.exec(authorization) ?? [];
+  if (text === undefined || scheme?.toLowerCase() === 'bearer') return text;
+  return /:(.+)/s.exec(Buffer.from(text, 'base64').toString())?.[1];
+}
 
 /** A request whose token was accepted. */
 interface Admitted {
@@ -109,7 +116,7 @@ function authenticate(
     return new LoggerError('unauthorized', `this call needs a token with the role ${needed[0]}`, {
       extra: { wwwAuthenticate: REALM },
     });
-  const token = CREDENTIALS.exec(authorization)?.[1];
+  const token = tokenIn(authorization);
   const permissions = token === undefined ? null : tokens.permissionsOf(token);
   if (permissions === null)
     return new LoggerError('unauthorized', 'the token is not valid', {

@@ -12,7 +12,7 @@ import { duration, producerId, type Query, readQuery, wholeNumber } from '../req
 import { partitionOf, withPartitions } from '../request/topics.ts';
 
 /** Answered even when all other requests are refused because too many connections are open. */
-export const PROBE_ROUTES: readonly string[] = ['/livez', '/readyz', '/leaderz', '/metrics'];
+export const PROBE_ROUTES: readonly string[] = ['/livez', '/readyz', '/ready', '/leaderz', '/metrics'];
 
 export function probeRoutes(app: FastifyInstance, { service, metricsText }: ApiContext): void {
   // Another process with the same name reads id and cluster here, without a token, to find out who holds the name.
@@ -20,9 +20,10 @@ export function probeRoutes(app: FastifyInstance, { service, metricsText }: ApiC
     const { id, cluster } = service.cluster.status();
     return { ...probe(service.cluster.live(), reply), id, cluster };
   });
-  app.get('/readyz', { config: { operation: READYZ } }, async (_request, reply) =>
-    probe(service.cluster.ready(), reply),
-  );
+  for (const [path, operation] of Object.entries({ '/readyz': READYZ, '/ready': READY }))
+    app.get(path, { config: { operation } }, async (_request, reply) =>
+      probe(service.cluster.ready(), reply),
+    );
   app.get('/leaderz', { config: { operation: LEADERZ } }, async (_request, reply) =>
     probe(
       service.cluster.leadership().leading
@@ -130,6 +131,12 @@ const READYZ: Operation = {
   roles: [],
   responses: { '200': json('Ready', PROBE) },
   errors: ['not-ready'],
+};
+
+const READY: Operation = {
+  ...READYZ,
+  operationId: 'ready',
+  summary: "Readiness, where Loki's senders ask for it",
 };
 
 const LEADERZ: Operation = {

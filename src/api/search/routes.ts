@@ -7,7 +7,7 @@ import { EVENTS, jsonOf, NDJSON } from '../../contract/index.ts';
 import type { ContextEnd, SearchEnd } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import { type Hit, type Positions, topicTagOf } from '../../search/index.ts';
+import type { Hit } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
@@ -25,7 +25,7 @@ import {
   valuesRequestOf,
 } from './request.ts';
 import { SearchRun } from './run.ts';
-import { type Scope, scopeNow, scopeOf } from './scope.ts';
+import { nowOf, type Scope, scopeNow, scopeOf, stateOf } from './scope.ts';
 
 export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service, bounds } = context;
@@ -192,14 +192,6 @@ async function sendContext(request: FastifyRequest, reply: FastifyReply, context
   }
   response.end(jsonOf({ end }));
 }
-
-const commitsOf = ({ partitions }: Scope['topics'][number]): number[] =>
-  partitions.map(({ offsets }) => offsets.commit);
-/** Changes with each commit, and when a topic joins or leaves. */
-const stateOf = ({ topics }: Scope): string =>
-  topics.map((topic) => [topic.topicId, commitsOf(topic)]).join();
-const nowOf = ({ topics }: Scope): Positions =>
-  new Map(topics.map((topic) => [topicTagOf(topic.topicId), commitsOf(topic)]));
 
 /** Searches what is new, again and again, until the client leaves. */
 async function followLive(

@@ -3,7 +3,7 @@
 import type { FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
-import type { CursorScope } from '../../search/index.ts';
+import { type CursorScope, type Positions, topicTagOf } from '../../search/index.ts';
 import type { LoggerService, ServedTopic } from '../../service/index.ts';
 import { confirmLeadership } from '../leader/redirect.ts';
 import { forbidden, permissionsOf } from '../request/access.ts';
@@ -70,3 +70,11 @@ export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerS
     );
   return { patterns, topics };
 }
+
+const commitsOf = ({ partitions }: Scope['topics'][number]): number[] =>
+  partitions.map(({ offsets }) => offsets.commit);
+/** Changes with each commit, and when a topic joins or leaves. */
+export const stateOf = ({ topics }: Scope): string =>
+  topics.map((topic) => [topic.topicId, commitsOf(topic)]).join();
+export const nowOf = ({ topics }: Scope): Positions =>
+  new Map(topics.map((topic) => [topicTagOf(topic.topicId), commitsOf(topic)]));

@@ -12,19 +12,27 @@ import { crossSiteProblem } from '../request/access.ts';
 import type { StreamContext } from './append-stream.ts';
 
 const STREAM_ROUTE = '/api/v1/log/stream';
+/** The other WebSocket: the live tail of Loki's API. */
+export const TAIL_ROUTE = '/loki/api/v1/tail';
 
 /** The handshakes whose connection Node has given up, with the bytes that followed them. */
 const upgrades = new WeakMap<IncomingMessage, Buffer>();
+
+/** The bytes after the handshake. Throws invalid-request or cross-site. */
+export function handshakeOf(raw: IncomingMessage): Buffer {
+  const head = upgrades.get(raw);
+  if (head === undefined) throw new LoggerError('invalid-request', 'expected a WebSocket handshake');
+  // Browsers let any page open a WebSocket.
+  const problem = crossSiteProblem(raw);
+  if (problem !== null) throw problem;
+  return head;
+}
 
 export function streamRoute(app: FastifyInstance, context: StreamContext): void {
   const { service, connections } = context;
   routeUpgrades(app.server, connections);
   app.get(STREAM_ROUTE, { config: { operation: STREAM }, exposeHeadRoute: false }, async ({ raw }, reply) => {
-    const head = upgrades.get(raw);
-    if (head === undefined) throw new LoggerError('invalid-request', 'expected a WebSocket handshake');
-    // Browsers let any page open a WebSocket.
-    const problem = crossSiteProblem(raw);
-    if (problem !== null) throw problem;
+    const head = handshakeOf(raw);
     const { openStream } = await import('./append-stream.ts');
     await service.cluster.leaderKnown();
     refuseUnlessLeading(service);
@@ -39,7 +47,9 @@ function routeUpgrades(server: Server, connections: Connections): void {
   // Before 24.9, Node would give up the connection of every request with an `Upgrade`. Clients then stay with POST.
   if (!('shouldUpgradeCallback' in server)) return;
   server.shouldUpgradeCallback = ({ method, url, headers }: IncomingMessage): boolean =>
-    method === 'GET' && url === STREAM_ROUTE && headers.upgrade?.toLowerCase() === 'websocket';
+    method === 'GET' &&
+    (url === STREAM_ROUTE || url?.split('?', 1)[0] === TAIL_ROUTE) &&
+    headers.upgrade?.toLowerCase() === 'websocket';
   server.on('upgrade', (request, socket: Socket, head) => {
     socket.on('error', () => socket.destroy());
     // Pipelined behind a request that has no answer yet.

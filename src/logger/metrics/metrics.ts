@@ -76,7 +76,7 @@ const httpMetrics = ({ counter, gauge, histogram, tally }: Instruments) => ({
       'Records above the size limit: lines that were cut, and OTLP log records that were rejected',
       ['format'],
     ),
-    ['lines', 'otlp'],
+    ['lines', 'otlp', 'loki'],
   ),
   readers: gauge('readers', 'Live readers: event streams and long polls'),
   slowReaders: counter(

@@ -1,0 +1,203 @@
+// What each of Loki's reading requests asks, and the JSON of its answer.
+import { LoggerError } from '../../errors.ts';
+import {
+  type Answers,
+  type Labels,
+  type LogQuery,
+  type Metric,
+  reachMsOf,
+  SERIES_MAX,
+  type Steps,
+} from '../../search/index.ts';
+import { type Asking, periodOf, streamsJsonOf } from './asking.ts';
+import { HOUR_MS, LOKI_MAX, msOf, nowNs, type Parameters } from './parameters.ts';
+
+export interface Call {
+  readonly given: Parameters;
+  readonly asking: Asking;
+  /** From the path. */
+  readonly name: string;
+  /** The client wants metadata and parsed labels beside each entry, and not among the labels of its stream. */
+  readonly isCategorized: boolean;
+}
+
+/** A text is JSON already. */
+export type Answerer = (call: Call) => Promise<object | string>;
+
+export const CATEGORIZE = 'categorize-labels';
+const LABELS_MS = 6 * HOUR_MS;
+const DEFAULT_LIMIT = 100;
+const SAMPLED_LINES = 1000;
+
+const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
+const warningsOf = ({ warnings }: Asking) =>
+  warnings.length > 0 ? { warnings: [...new Set(warnings)] } : {};
+const success = (data: unknown, asking: Asking): object => ({
+  status: 'success',
+  data,
+  ...warningsOf(asking),
+});
+
+/** Grafana reads the members in this order. */
+function resultOf({ asking, isCategorized }: Call, { resultType, json }: Answers['samples']): string {
+  const encodingFlags = isCategorized && resultType === 'streams' ? [CATEGORIZE] : undefined;
+  const head = JSON.stringify({
+    status: 'success',
+    ...warningsOf(asking),
+    data: { resultType, encodingFlags },
+  });
+  return `${head.slice(0, -'}}'.length)},"result":${json},"stats":{}}}`;
+}
+
+async function samples(call: Call, metric: Metric, steps: Steps, isInstant: boolean): Promise<string> {
+  const period = {
+    sinceMs: Math.max(0, steps.startMs - reachMsOf(metric)),
+    untilMs: Number.POSITIVE_INFINITY,
+  };
+  return resultOf(
+    call,
+    await call.asking.answer<'samples'>({ kind: 'samples', metric, steps, isInstant }, period),
+  );
+}
+
+export const query: Answerer = async (call) => {
+  const metric = call.given.query();
+  if (metric.kind === 'log') throw new LoggerError('invalid-query', 'a query for lines needs query_range');
+  return await samples(
+    call,
+    metric,
+    { startMs: msOf(call.given.time('time') ?? nowNs()), stepMs: 1, count: 1 },
+    true,
+  );
+};
+
+export const queryRange: Answerer = async (call) => {
+  const { given, asking, isCategorized } = call;
+  const [log, span] = [given.query(), given.span()];
+  if (log.kind !== 'log') return await samples(call, log, given.steps(span), false);
+  if (given.text('interval') !== undefined) throw invalid('the parameter interval is not supported');
+  const hits = await asking.entries(
+    { kind: 'entries', log, ...span, limit: given.count('limit', DEFAULT_LIMIT), isCategorized },
+    given.choice('direction', ['backward', 'forward']) === 'backward',
+  );
+  return resultOf(call, { resultType: 'streams', json: streamsJsonOf(hits) });
+};
+
+async function streamsOf(
+  { given, asking }: Call,
+  log: LogQuery,
+  by: readonly string[] | null,
+  mayEndEarly = true,
+) {
+  const period = periodOf(given.span(LABELS_MS));
+  return (await asking.answer<'streams'>({ kind: 'streams', log, by }, period, mayEndEarly)).streams;
+}
+
+/** From the newest lines. */
+const sampleOf = ({ given, asking }: Call, log: LogQuery, lines: number, valuesOf: string | null = null) =>
+  asking.answer<'fields'>({ kind: 'fields', log, lines, valuesOf }, periodOf(given.span(LABELS_MS)), true);
+
+export const labels: Answerer = async ({ given, asking }) => {
+  const { names } = await asking.answer<'names'>(
+    { kind: 'names', log: given.log() },
+    periodOf(given.span(LABELS_MS)),
+    true,
+  );
+  return success(names, asking);
+};
+
+export const labelValues: Answerer = async (call) => {
+  const streams = await streamsOf(call, call.given.log(), [call.name]);
+  return success(streams.flatMap(({ labels }) => labels.map(([, value]) => value)).sort(), call.asking);
+};
+
+export const series: Answerer = async (call) => {
+  const texts = call.given.all('match[]', 'match');
+  if (texts.length > LOKI_MAX.selectors)
+    throw invalid(`match[] is given more than ${LOKI_MAX.selectors} times`);
+  const found = new Map<string, Labels>();
+  for (const log of (texts.length > 0 ? texts : ['{}']).map((text) => call.given.log(text)))
+    for (const { labels } of await streamsOf(call, log, null)) found.set(JSON.stringify(labels), labels);
+  return success(
+    [...found.keys()].sort().map((key) => Object.fromEntries(found.get(key) ?? [])),
+    call.asking,
+  );
+};
+
+// The index counts lines but not their bytes, so sizes are estimates.
+
+export const stats: Answerer = async (call) => {
+  const log = call.given.log();
+  const streams = await streamsOf(call, log, null, false);
+  const entries = streams.reduce((sum, { count }) => sum + count, 0);
+  const { meanLineBytes } = await sampleOf(call, log, SAMPLED_LINES);
+  return {
+    streams: streams.length,
+    chunks: streams.length,
+    entries,
+    bytes: Math.round(entries * meanLineBytes),
+  };
+};
+
+export const volume: Answerer = async (call) => {
+  const { given, asking } = call;
+  const [log, limit] = [given.log(), given.count('limit', DEFAULT_LIMIT)];
+  const isByName = given.choice('aggregateBy', ['series', 'labels']) === 'labels';
+  const targets = given.all('targetLabels').flatMap((list) => list.split(','));
+  if (targets.length > LOKI_MAX.labels) throw invalid(`targetLabels has more than ${LOKI_MAX.labels} names`);
+  const names = [...new Set(targets.length > 0 || isByName ? targets : log.matchers.map(({ name }) => name))];
+  const streams = await streamsOf(call, log, names.length > 0 ? names : null, false);
+  const { meanLineBytes } = await sampleOf(call, log, SAMPLED_LINES);
+  const counted = streams
+    .filter(({ labels }) => labels.length >= new Set(targets).size)
+    .flatMap(({ labels, count }) =>
+      isByName ? labels.map(([name]) => ({ labels: [[name, '']] as Labels, count })) : { labels, count },
+    );
+  const result = [...Map.groupBy(counted, ({ labels }) => JSON.stringify(labels))]
+    .map(([key, parts]) => ({ key, count: parts.reduce((sum, { count }) => sum + count, 0) }))
+    .sort((one, other) => other.count - one.count || (one.key < other.key ? -1 : 1))
+    .slice(0, limit)
+    .map(({ key, count }) => ({
+      metric: Object.fromEntries(JSON.parse(key) as Labels),
+      value: [msOf(given.span().endNs) / 1000, String(Math.round(count * meanLineBytes))],
+    }));
+  return success({ resultType: 'vector', result }, asking);
+};
+
+export const detectedLabels: Answerer = async (call) => {
+  const pairs = (await streamsOf(call, call.given.log(), null)).flatMap(({ labels }) => labels);
+  const found = Array.from(
+    Map.groupBy(pairs, ([name]) => name),
+    ([label, all]) => ({
+      label,
+      cardinality: new Set(all.map(([, value]) => value)).size,
+    }),
+  );
+  return { detectedLabels: found.sort((one, other) => (one.label < other.label ? -1 : 1)) };
+};
+
+export const detectedFields: Answerer = async (call) => {
+  const { given } = call;
+  const limit = given.count('limit', given.count('field_limit', SAMPLED_LINES));
+  const { detected } = await sampleOf(call, given.log(), given.count('line_limit', SAMPLED_LINES));
+  return { fields: detected.slice(0, limit), limit };
+};
+
+export const detectedValues: Answerer = async (call) => {
+  const { given, name } = call;
+  const limit = given.count('limit', SAMPLED_LINES);
+  const { values } = await sampleOf(call, given.log(), given.count('line_limit', SAMPLED_LINES), name);
+  return { values: values.slice(0, limit), limit };
+};
+
+export const drilldownLimits: Answerer = async () => ({
+  limits: {
+    volume_enabled: true,
+    discover_log_levels: true,
+    max_entries_limit_per_query: LOKI_MAX.entries,
+    max_query_series: SERIES_MAX,
+  },
+  pattern_ingester_enabled: false,
+});
+
+export const patterns: Answerer = async ({ asking }) => success([], asking);

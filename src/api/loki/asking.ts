@@ -1,0 +1,130 @@
+// Puts the questions of one request to the search thread, within the limits of a search.
+import type { FastifyRequest } from 'fastify';
+import { LoggerError } from '../../errors.ts';
+import type { Answers, Hit, Period, Positions, Question } from '../../search/index.ts';
+import type { ApiContext } from '../context.ts';
+import { throwIfRevoked } from '../reading/readers.ts';
+import { SearchRun } from '../search/run.ts';
+import type { Scope } from '../search/scope.ts';
+import { msOf, NANOS_PER_MS, type Span, tenantOf } from './parameters.ts';
+
+export type Entries = Extract<Question, { kind: 'entries' }>;
+
+/** The entries of an answer are held until it is whole, because its status comes first. */
+export const ENTRIES_CHARS_MAX = 8 * 1024 * 1024;
+
+export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> | Span): Period => ({
+  sinceMs: msOf(startNs),
+  untilMs: endNs === null ? Number.POSITIVE_INFINITY : msOf(endNs + NANOS_PER_MS - 1n),
+});
+
+/** Rejects with unknown-topic: an empty answer would hide the mistake, and silence alerts. */
+export async function tenantScopeOf(request: FastifyRequest, { service }: ApiContext): Promise<Scope> {
+  const name = tenantOf(request);
+  await service.cluster.caughtUp();
+  const topic = name === undefined ? service.topics.default : service.topics.named(name);
+  return { topicId: topic.topicId, topics: [topic] };
+}
+
+/** The JSON of a list of streams. Each has its entries in the order of the hits. */
+export function streamsJsonOf(hits: readonly Pick<Hit, 'members'>[]): string {
+  const parts = hits.map(({ members }) => members.split('\n') as [string, string]);
+  const streams = Array.from(
+    Map.groupBy(parts, ([stream]) => stream),
+    ([stream, entries]) => `{"stream":${stream},"values":[${entries.map(([, entry]) => entry).join()}]}`,
+  );
+  return `[${streams.join()}]`;
+}
+
+export class Asking {
+  readonly #context: ApiContext;
+  readonly #scope: Scope;
+  readonly #left: AbortSignal;
+  readonly #endMs: number;
+  /** Why the answer is not whole. Grafana shows them. */
+  readonly warnings: string[] = [];
+
+  constructor(context: ApiContext, scope: Scope, left: AbortSignal, startMs = performance.now()) {
+    this.#context = context;
+    this.#scope = scope;
+    this.#left = left;
+    this.#endMs = startMs + context.bounds.searchMs;
+  }
+
+  begin(
+    question: Question,
+    period: Period,
+    isBackward = true,
+    positions: Positions | null = null,
+  ): Promise<SearchRun> {
+    const request = {
+      query: '',
+      goal: { kind: 'logql', question },
+      ...period,
+      isBackward,
+      positions,
+      timeoutMs: 0,
+    } as const;
+    return SearchRun.begin(this.#context.searches, this.#scope, request);
+  }
+
+  async slice(run: SearchRun, isLate = false): Promise<Hit[]> {
+    const hits: Hit[] = [];
+    for await (const hit of run.slice(this.#left, isLate)) hits.push(hit);
+    throwIfRevoked(this.#left);
+    // If the client has left instead, nobody reads this.
+    if (this.#left.aborted) throw new LoggerError('shutting-down');
+    return hits;
+  }
+
+  get #isLate(): boolean {
+    return performance.now() >= this.#endMs;
+  }
+
+  #timeout(): LoggerError {
+    const seconds = this.#context.bounds.searchMs / 1000;
+    return new LoggerError(
+      'query-timeout',
+      `the query did not finish in ${seconds} s: select fewer lines or a shorter time`,
+    );
+  }
+
+  /** Samples are whole, or there are none: a partial count would silence an alert. Lists of labels and fields may end early. */
+  async answer<Kind extends keyof Answers>(
+    question: Extract<Question, { kind: Kind }>,
+    period: Period,
+    mayEndEarly = false,
+  ): Promise<Answers[Kind]> {
+    using run = await this.begin(question, period);
+    await this.slice(run);
+    while (!run.isDone && !this.#isLate) await this.slice(run);
+    if (!run.isDone && !mayEndEarly) throw this.#timeout();
+    if (!run.isDone)
+      this.warnings.push('The time limit was reached: this list covers only the newest lines.');
+    while (!run.isDone) await this.slice(run, true);
+    return (await run.tally()) as Answers[Kind];
+  }
+
+  /** The first ones in the order. They may be fewer than the limit, with a warning. */
+  async entries(question: Entries, isBackward: boolean, positions: Positions | null = null): Promise<Hit[]> {
+    using run = await this.begin(question, periodOf(question), isBackward, positions);
+    const hits: Hit[] = [];
+    let chars = 0;
+    do {
+      for (const hit of await this.slice(run)) {
+        chars += hit.members.length;
+        if (chars > ENTRIES_CHARS_MAX && hits.length > 0)
+          return this.#cut(hits, 'the size limit of an answer');
+        hits.push(hit);
+      }
+    } while (!run.isDone && !this.#isLate);
+    if (run.isDone) return hits;
+    if (hits.length === 0) throw this.#timeout();
+    return this.#cut(hits, 'the time limit');
+  }
+
+  #cut(hits: Hit[], limit: string): Hit[] {
+    this.warnings.push(`Only the first ${hits.length} lines are shown, because ${limit} was reached.`);
+    return hits;
+  }
+}

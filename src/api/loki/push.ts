@@ -1,0 +1,105 @@
+// Turns the body of a push into records: the line is the value, and labels, metadata and time are headers.
+import { HeaderWriter } from '../../batch/index.ts';
+import { ENTRY_HEADERS, labelNameOf } from '../../contract/loki.ts';
+import { LoggerError } from '../../errors.ts';
+import type { Steps } from '../../lib/turns.ts';
+import { BODY_MAX_BYTES } from '../../limits.ts';
+import type { RecordSink } from '../ingest/batches.ts';
+import { addTruncated } from '../ingest/lines.ts';
+
+/** Names and values, in UTF-8. */
+export type Pairs = (readonly [Buffer, Buffer])[];
+
+export interface PushedEntry {
+  /** 0 if the sender gave no time. */
+  readonly nanos: bigint;
+  readonly line: Buffer;
+  readonly metadata: Pairs;
+}
+
+/** For the labels of a stream, and for the metadata of an entry. */
+export const PUSH_MAX = { pairs: 128, nameBytes: 1024, labelsBytes: 64 * 1024 } as const;
+const NANOS_MAX = 2n ** 63n - 1n;
+/** Each record repeats its labels, so a small request could otherwise become gigabytes. */
+const RECORDS_MAX_BYTES = BODY_MAX_BYTES;
+/** Counts towards that size for each stream and entry, so that millions of empty ones are refused too. */
+const MESSAGE_BYTES = 32;
+/** For the header that says that a line was cut. */
+const TRUNCATED_BYTES = 32;
+const TIME = Buffer.from(ENTRY_HEADERS.time);
+
+export const malformed = (problem: string): LoggerError =>
+  new LoggerError('invalid-request', `the body is not a push request: ${problem}`);
+
+export function addPair(pairs: Pairs, name: Buffer, value: Buffer): void {
+  if (name.length > PUSH_MAX.nameBytes) throw malformed(`a name has more than ${PUSH_MAX.nameBytes} bytes`);
+  if (pairs.push([name, value]) > PUSH_MAX.pairs)
+    throw malformed(`a stream has more than ${PUSH_MAX.pairs} labels, or an entry as much metadata`);
+}
+
+/** Sorted, so that a repeat is equal. An empty value is none. Of two with one name, the last counts. */
+function headersOf(prefix: string, pairs: Pairs): Pairs {
+  const named = new Map(pairs.map(([name, value]) => [labelNameOf(name.toString()), value]));
+  return [...named]
+    .filter(([, value]) => value.length > 0)
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .map(([name, value]) => [Buffer.from(prefix + name), value]);
+}
+
+export class PushWriter {
+  truncated = 0;
+  readonly #recordBytes: number;
+  readonly #sink: RecordSink;
+  readonly #headers = new HeaderWriter();
+  #labels: Pairs = [];
+  #sizeBytes = 0;
+
+  constructor(recordBytes: number, sink: RecordSink) {
+    this.#recordBytes = recordBytes;
+    this.#sink = sink;
+  }
+
+  *beginStream(labels: Pairs): Steps<void> {
+    this.#labels = headersOf(ENTRY_HEADERS.label, labels);
+    yield* this.#count(0);
+  }
+
+  *add({ nanos, line, metadata }: PushedEntry): Steps<void> {
+    if (nanos < 0n || nanos > NANOS_MAX)
+      throw malformed(`the time ${nanos} is not in nanoseconds since 1970`);
+    const headers = this.#headers;
+    headers.clear();
+    headers.add(TIME, Buffer.from(String(nanos || BigInt(Date.now()) * 1_000_000n)));
+    for (const [name, value] of this.#labels) headers.add(name, value);
+    if (metadata.length > 0)
+      for (const [name, value] of headersOf(ENTRY_HEADERS.metadata, metadata)) headers.add(name, value);
+    const roomBytes = this.#recordBytes - headers.encoded.length;
+    if (line.length <= roomBytes) this.#sink.add(line, headers);
+    else if (roomBytes > TRUNCATED_BYTES) {
+      this.truncated += 1;
+      addTruncated(line, roomBytes + headers.contentBytes, this.#sink, headers);
+    } else
+      throw new LoggerError(
+        'record-too-large',
+        `the labels and metadata of an entry exceed ${this.#recordBytes} bytes`,
+        {
+          extra: { limitBytes: this.#recordBytes },
+        },
+      );
+    yield* this.#count(headers.contentBytes + Math.min(line.length, roomBytes));
+  }
+
+  /** Also ends the step. */
+  *#count(sizeBytes: number): Steps<void> {
+    this.#sizeBytes += MESSAGE_BYTES + sizeBytes;
+    if (this.#sizeBytes > RECORDS_MAX_BYTES)
+      throw new LoggerError(
+        'body-too-large',
+        `with their labels, the entries have more than ${RECORDS_MAX_BYTES} bytes`,
+        {
+          extra: { limitBytes: RECORDS_MAX_BYTES },
+        },
+      );
+    yield;
+  }
+}

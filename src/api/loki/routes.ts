@@ -1,0 +1,103 @@
+// Loki's HTTP API (https://grafana.com/docs/loki/latest/reference/loki-http-api/), for Grafana and for Loki's senders. The tenant is the
+// topic. Any logger answers, and never with a redirect.
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { JSON_TYPE, jsonOf } from '../../contract/index.ts';
+import { LoggerError } from '../../errors.ts';
+import { WorkQueue } from '../../lib/turns.ts';
+import { otlpBodyBytes } from '../bounds.ts';
+import { type ApiContext, LOKI_PUSH_ROUTE } from '../context.ts';
+import { answerShipper, ingest } from '../ingest/ingest.ts';
+import { Readers } from '../reading/readers.ts';
+import { essence } from '../request/parameters.ts';
+import { handshakeOf, TAIL_ROUTE } from '../stream/route.ts';
+import { type Answerer, CATEGORIZE } from './answers.ts';
+import { Asking, tenantScopeOf } from './asking.ts';
+import { PUSH, READS, TAIL } from './operations.ts';
+import { Parameters, tenantOf } from './parameters.ts';
+import { PushWriter } from './push.ts';
+import { readJsonPush } from './push-json.ts';
+
+const NO_CONTENT = { status: 204, headers: {}, body: Buffer.alloc(0) };
+
+export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { bounds } = context;
+  // Grafana shows the member `message`.
+  const errorHandler = (error: unknown, request: FastifyRequest, reply: FastifyReply): void =>
+    answerShipper(error, request, reply, context, (problem, { message }) => ({
+      ...problem,
+      body: Buffer.from(jsonOf({ ...(JSON.parse(problem.body.toString()) as object), message })),
+    }));
+  app.post(LOKI_PUSH_ROUTE, { config: { operation: PUSH }, errorHandler }, (request, reply) =>
+    push(request, reply, context),
+  );
+  app.get(
+    TAIL_ROUTE,
+    { config: { operation: TAIL }, errorHandler, exposeHeadRoute: false },
+    async (request, reply) => {
+      const head = handshakeOf(request.raw);
+      await (await import('./tail.ts')).tail(request, reply, head, context);
+    },
+  );
+  // A dashboard sends all its queries at once, and does not repeat one after 429. So they wait for their turn.
+  const waiting = new Readers(bounds.maxLokiQueries, "queries of Loki's API");
+  const turns = new WorkQueue(Math.ceil(bounds.maxSearches / 2));
+  for (const { url, method, operation, answer } of READS)
+    app.route({
+      url,
+      method,
+      config: { operation },
+      errorHandler,
+      async handler(request, reply) {
+        const left = waiting.enter(reply.raw);
+        const body = await read(request, reply, context, answer, (job) => turns.run(() => job(left)));
+        return reply.type(JSON_TYPE).header('cache-control', 'no-store').send(Buffer.from(body));
+      },
+    });
+}
+
+async function read(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  context: ApiContext,
+  answer: Answerer,
+  inTurn: (job: (left: AbortSignal) => Promise<string>) => Promise<string> | string,
+): Promise<string> {
+  const startMs = performance.now();
+  const given = await Parameters.of(request, reply);
+  const scope = await tenantScopeOf(request, context);
+  const { name = '' } = request.params as { readonly name?: string };
+  const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
+  return await inTurn(async (left) => {
+    if (left.aborted) throw new LoggerError('invalid-request', 'the connection ended before the answer');
+    const asking = new Asking(context, scope, context.searchReaders.enter(reply.raw), startMs);
+    const body = await answer({ given, asking, name, isCategorized });
+    return typeof body === 'string' ? `${body}\n` : jsonOf(body);
+  });
+}
+
+async function push(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  context: ApiContext,
+): Promise<FastifyReply> {
+  const { headers } = request;
+  const isJson = essence(headers['content-type'] ?? '') === JSON_TYPE;
+  // Protobuf is always in Snappy, whether the sender says so or not.
+  if (!isJson && headers['content-encoding']?.toLowerCase() === 'snappy') delete headers['content-encoding'];
+  // Loads the protobuf library with the first request that needs it.
+  const readPush = isJson ? readJsonPush : (await import('./push-protobuf.ts')).readProtobufPush;
+  const bodyBytes = otlpBodyBytes(context.limits);
+  return ingest(request, reply, context, {
+    format: 'loki',
+    bodyBytes,
+    producer: null,
+    topic: tenantOf(request),
+    partition: 0,
+    *read(body, recordBytes, sink) {
+      const writer = new PushWriter(recordBytes, sink);
+      yield* readPush(body, writer, bodyBytes);
+      return writer.truncated;
+    },
+    answer: () => NO_CONTENT,
+  });
+}

@@ -1,0 +1,131 @@
+// Live tail, a WebSocket: the newest entries, and then each new one in stored order. `ws` is loaded with this file, on first use.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { type WebSocket, WebSocketServer } from 'ws';
+import { LoggerError } from '../../errors.ts';
+import type { Hit, Positions } from '../../search/index.ts';
+import type { ApiContext } from '../context.ts';
+import { loggerErrorOf } from '../problems.ts';
+import { nowOf, type Scope, stateOf } from '../search/scope.ts';
+import { Asking, type Entries, periodOf, streamsJsonOf, tenantScopeOf } from './asking.ts';
+import { Parameters } from './parameters.ts';
+
+const DEFAULT_LIMIT = 100;
+/** RFC 6455, 7.4.1 and 5.5. */
+const POLICY_VIOLATION = 1008;
+const REASON_BYTES_MAX = 123;
+/** A client has nothing to say. */
+const MESSAGE_MAX_BYTES = 1024;
+const UNSENT_PONGS_MAX_BYTES = 64 * 1024;
+
+function accept({ raw }: FastifyRequest, head: Buffer): Promise<WebSocket> {
+  return new Promise((resolve, reject) => {
+    const refuse = ({ message }: Error): void => reject(new LoggerError('invalid-request', message));
+    if (!raw.socket.readable || !raw.socket.writable) return refuse(new Error('the connection has ended'));
+    new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      maxPayload: MESSAGE_MAX_BYTES,
+      autoPong: false,
+    })
+      .on('wsClientError', refuse)
+      .handleUpgrade(raw, raw.socket, head, resolve);
+  });
+}
+
+/** Everything that can be refused is refused before the handshake, with a status. */
+export async function tail(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  head: Buffer,
+  context: ApiContext,
+): Promise<void> {
+  const given = await Parameters.of(request, reply);
+  const log = given.log(given.text('query') ?? '');
+  const question = {
+    kind: 'entries',
+    log,
+    startNs: given.span().startNs,
+    endNs: null,
+    isCategorized: false,
+  } as const;
+  const scope = await tenantScopeOf(request, context);
+  const left = context.searchFollowers.enter(reply.raw);
+  const asking = new Asking(context, scope, left);
+  const positions = nowOf(scope);
+  const newest = await asking.entries(
+    { ...question, limit: given.count('limit', DEFAULT_LIMIT) },
+    true,
+    positions,
+  );
+  const ws = await accept(request, head);
+  // `ws` has sent the answer. This tells the metrics, which count the request when the tail ends.
+  reply.hijack().raw.writeHead(101);
+  void new Tail(ws, asking, left, context).run(
+    newest.reverse(),
+    { ...question, limit: null },
+    scope,
+    positions,
+  );
+}
+
+class Tail {
+  readonly #ws: WebSocket;
+  readonly #asking: Asking;
+  readonly #left: AbortSignal;
+  readonly #context: ApiContext;
+
+  constructor(ws: WebSocket, asking: Asking, left: AbortSignal, context: ApiContext) {
+    this.#ws = ws;
+    this.#asking = asking;
+    this.#left = left;
+    this.#context = context;
+  }
+
+  /** Does not reject. `newest` is emptied. */
+  async run(newest: Hit[], question: Entries, scope: Scope, from: Positions): Promise<void> {
+    const [ws, left, { bounds }] = [this.#ws, this.#left, this.#context];
+    ws.on('error', () => ws.terminate());
+    ws.on('ping', (data) => ws.bufferedAmount < UNSENT_PONGS_MAX_BYTES && ws.pong(data));
+    const end = (): void =>
+      this.#end(left.reason instanceof LoggerError ? left.reason : new LoggerError('shutting-down'));
+    left.addEventListener('abort', end);
+    const beat = setInterval(() => ws.ping(), bounds.heartbeatMs);
+    try {
+      await this.#send(newest.splice(0));
+      for (let [positions, searched] = [from, '']; !left.aborted; await sleep(bounds.searchPauseMs)) {
+        for (const topic of scope.topics) topic.partition(0).requireCurrentCommit();
+        if (stateOf(scope) === searched) continue;
+        searched = stateOf(scope);
+        using run = await this.#asking.begin(question, periodOf(question), false, positions);
+        while (!run.isDone) await this.#send(await this.#asking.slice(run));
+        positions = run.positions;
+      }
+      end();
+    } catch (error) {
+      const failure = loggerErrorOf(error);
+      if (failure.code === 'internal') this.#context.log.error({ err: error }, 'a live tail failed');
+      this.#end(failure);
+    } finally {
+      clearInterval(beat);
+    }
+  }
+
+  /** No faster than the client reads. One that reads nothing is dropped. */
+  async #send(hits: readonly Hit[]): Promise<void> {
+    if (hits.length === 0) return;
+    const stalled = setTimeout(() => this.#ws.terminate(), this.#context.bounds.stallTimeoutMs);
+    await new Promise((resolve) => this.#ws.send(`{"streams":${streamsJsonOf(hits)}}`, resolve));
+    clearTimeout(stalled);
+  }
+
+  /** Grafana reconnects only if the connection breaks without a closing handshake, so that is how passing failures end. */
+  #end({ kind, code, message }: LoggerError): void {
+    if (kind.status >= 500) this.#ws.terminate();
+    else
+      this.#ws.close(
+        POLICY_VIOLATION,
+        `${code}: ${message}`.replace(/[^ -~]/g, '?').slice(0, REASON_BYTES_MAX),
+      );
+  }
+}

@@ -1,0 +1,157 @@
+// What there is to ask about: the names of labels, the streams, and the fields of the newest lines.
+import { labelNameOf } from '../../contract/loki.ts';
+import { withoutColours } from '../fields/colours.ts';
+import { copyOf, shortened } from '../tally/tallying.ts';
+import type { Period } from '../types.ts';
+import { jsonLabelOf, logfmtFieldsOf, visitJson } from './parsers.ts';
+import type { Plan } from './plan.ts';
+import { isRecognized, type Row, SERVICE, sorted, streamLabelOf, streamSourceOf } from './row.ts';
+import { type Collector, gather, refuseToShrink, type Scans, type Sliced } from './scans.ts';
+import type { Answers, DetectedField, Path } from './tree.ts';
+import { UNITS } from './units.ts';
+
+/** What each takes of V8's heap, roughly. */
+const BYTES = { text: 80, character: 2, field: 400 } as const;
+const bytesOf = (text: string): number => BYTES.text + BYTES.character * text.length;
+
+class Names implements Collector {
+  readonly names = new Set<string>();
+  readonly shrink = refuseToShrink;
+  sizeBytes = 0;
+
+  #add(field: string): void {
+    const name = streamLabelOf(field);
+    if (name === null || this.names.has(name)) return;
+    this.names.add(copyOf(name));
+    this.sizeBytes += bytesOf(name);
+  }
+
+  readonly take: Collector['take'] = ({ names, values }) => {
+    this.names.add(SERVICE);
+    for (const [at, field] of names.entries()) if (values[at] !== '') this.#add(field);
+    return true;
+  };
+}
+
+export async function* namesOf(scans: Scans, plan: Plan, period: Period): Sliced<Answers['names']> {
+  const collector = new Names();
+  yield* scans.run(plan, period, collector);
+  return { names: [...collector.names].sort() };
+}
+
+export async function* streamsOf(
+  scans: Scans,
+  plan: Plan,
+  period: Period,
+  by: readonly string[] | null,
+): Sliced<Answers['streams']> {
+  const names = by ?? (yield* namesOf(scans, plan, period)).names;
+  const isOfStream = (row: Row, name: string): boolean =>
+    row.labels.get(name)?.origin === 'stream' || isRecognized(name);
+  const gathered = yield* gather(scans, plan, {
+    period,
+    bucketOf: () => 0,
+    labelsOf: (row) => sorted(names.map((name) => [name, isOfStream(row, name) ? row.get(name) : ''])),
+    sources: names.map((name) => [name, streamSourceOf(name)]),
+    valueOf: null,
+    keepsValues: false,
+  });
+  return { streams: gathered.map(({ labels, cells }) => ({ labels, count: cells.get(0)?.count ?? 0 })) };
+}
+
+interface Field {
+  readonly values: Set<string>;
+  readonly parsers: Set<string>;
+  jsonPath?: Path;
+}
+
+const FIELDS_MAX = 1000;
+
+const TYPES: readonly (readonly [DetectedField['type'], (value: string) => boolean])[] = [
+  ['int', (value) => /^[+-]?\d{1,18}$/.test(value)],
+  ['float', (value) => UNITS.number(value) !== null],
+  ['boolean', (value) => /^(?:true|false)$/i.test(value)],
+  ['duration', (value) => UNITS.duration(value) !== null],
+  ['bytes', (value) => UNITS.bytes(value) !== null],
+];
+
+/** Ends early if its memory is full. */
+class Sample implements Collector {
+  readonly #plan: Plan;
+  #left: number;
+  readonly fields = new Map<string, Field>();
+  lines = 0;
+  lineBytes = 0;
+  sizeBytes = 0;
+
+  constructor(plan: Plan, lines: number) {
+    this.#plan = plan;
+    this.#left = lines;
+  }
+
+  get isFull(): boolean {
+    return this.#left <= 0;
+  }
+
+  shrink(): void {
+    [this.#left, this.sizeBytes] = [0, 0];
+  }
+
+  #add(name: string, whole: string, parser: string | null, path?: Path): void {
+    if (whole === '' || (this.fields.size >= FIELDS_MAX && !this.fields.has(name))) return;
+    let field = this.fields.get(name);
+    if (field === undefined) {
+      field = { values: new Set(), parsers: new Set() };
+      this.fields.set(copyOf(name), field);
+      this.sizeBytes += BYTES.field + 2 * bytesOf(name);
+    }
+    if (parser !== null) field.parsers.add(parser);
+    if (path !== undefined) field.jsonPath ??= structuredClone(path);
+    const value = shortened(whole);
+    if (!field.values.has(value)) this.sizeBytes += bytesOf(value);
+    field.values.add(copyOf(value));
+  }
+
+  readonly take: Collector['take'] = (entry) => {
+    const row = this.#plan.rowOf(entry);
+    this.lines += 1;
+    this.#left -= 1;
+    this.lineBytes += Buffer.byteLength(row.line);
+    for (const [name, { value, origin }] of row.labels)
+      if (origin !== 'stream' && !name.startsWith('__error')) this.#add(name, value, null);
+    const found = (name: string, value: string, parser: string, path?: Path): void => {
+      const isTaken = (row.labels.get(name)?.origin ?? 'parsed') !== 'parsed';
+      this.#add(isTaken ? `${name}_extracted` : name, value, parser, path);
+    };
+    const isJson = visitJson(withoutColours(row.line), (path, value, isScalar) => {
+      const name = isScalar ? jsonLabelOf(path) : null;
+      if (name !== null) found(name, value, 'json', path);
+    });
+    const { names, values } = logfmtFieldsOf(isJson ? '' : row.line);
+    for (const [at, name] of names.entries()) found(labelNameOf(name), values[at] as string, 'logfmt');
+    return !this.isFull;
+  };
+}
+
+export async function* fieldsOf(
+  scans: Scans,
+  plan: Plan,
+  period: Period,
+  lines: number,
+  valuesOf: string | null,
+): Sliced<Answers['fields']> {
+  const sample = new Sample(plan, lines);
+  yield* scans.run(plan, period, sample);
+  const detected = Array.from(sample.fields, ([label, { values, parsers, jsonPath }]) => ({
+    label,
+    type: TYPES.find(([, test]) => [...values].every(test))?.[0] ?? 'string',
+    cardinality: values.size,
+    parsers: parsers.size === 0 ? null : [...parsers],
+    ...(jsonPath && { jsonPath }),
+  }));
+  return {
+    detected,
+    values: [...(sample.fields.get(valuesOf ?? '')?.values ?? [])].sort(),
+    meanLineBytes: sample.lineBytes / Math.max(1, sample.lines),
+  };
+}

@@ -1,0 +1,95 @@
+// The rows of a log query, as the entries of Loki's answers.
+import { hash } from 'node:crypto';
+import type { Entry } from '../fields/entry.ts';
+import { TimeSearch } from '../scan/by-time.ts';
+import type { HitMaker } from '../scan/hits.ts';
+import { RowSearch } from '../scan/rows.ts';
+import type { WalkParts } from '../scan/walk.ts';
+import type { Hit, Mark, Order, Slice, Work } from '../types.ts';
+import { planOf } from './plan.ts';
+import { nanosInMs, nanosOf, type Origin, type Row } from './row.ts';
+import type { Question } from './tree.ts';
+
+type Entries = Extract<Question, { kind: 'entries' }>;
+
+const NO_BATCH = new Uint8Array(0);
+const NANOS_PER_MS = 1_000_000n;
+/** For the hits that may be repeats, what makes two of them equal. */
+const identities = new WeakMap<Hit, string>();
+
+function membersOf(row: Row, isCategorized: boolean): string {
+  const labels = (...origins: Origin[]): object => Object.fromEntries(row.labelsFrom(...origins));
+  const entry = [String(nanosOf(row.entry)), row.line];
+  const parts = isCategorized
+    ? [
+        labels('stream'),
+        [...entry, { structuredMetadata: labels('structuredMetadata'), parsed: labels('parsed') }],
+      ]
+    : [labels('stream', 'structuredMetadata', 'parsed'), entry];
+  return parts.map((part) => JSON.stringify(part)).join('\n');
+}
+
+class NanoSearch extends TimeSearch {
+  protected override tieOf(entry: Entry): number {
+    return nanosInMs(entry);
+  }
+}
+
+/** A sender repeats a request whose answer it did not get. This drops the repeats, and finds as many rows again in their place. */
+class DistinctRows implements Work {
+  readonly #begin: (limit: number, after: Mark | null) => Work;
+  readonly #seen = new Set<string>();
+  #search: Work;
+  #left: number;
+
+  constructor(begin: (limit: number, after: Mark | null) => Work, limit: number) {
+    this.#begin = begin;
+    this.#search = begin(limit, null);
+    this.#left = limit;
+  }
+
+  async next(isOver: () => boolean): Promise<Omit<Slice, 'readBytes'>> {
+    const { hits: found, byTime, isDone } = await this.#search.next(isOver, false);
+    const hits = found.filter((hit) => {
+      const identity = identities.get(hit);
+      return identity === undefined || (!this.#seen.has(identity) && this.#seen.add(identity));
+    });
+    this.#left -= hits.length;
+    const continues = isDone && this.#left > 0 && byTime !== undefined && byTime.left > 0;
+    if (continues) this.#search = this.#begin(this.#left, byTime.after);
+    return { hits, isDone: isDone && !continues };
+  }
+}
+
+/** Throws LoggerError: invalid-query. */
+export function entriesWork(all: readonly WalkParts[], order: Order, question: Entries): Work {
+  const { log, limit, startNs, endNs, isCategorized } = question;
+  const isInPeriod = ({ entry }: Row): boolean =>
+    nanosOf(entry) >= startNs && (endNs === null || nanosOf(entry) < endNs);
+  const isInWholeMs = startNs % NANOS_PER_MS === 0n && (endNs ?? 0n) % NANOS_PER_MS === 0n;
+  const plan = planOf(log, isInWholeMs ? null : isInPeriod);
+  const partitions = all.map((parts) => ({ ...parts, query: plan.query }));
+  const hitOf: HitMaker = (range, entry, records, place) => {
+    const row = plan.rowOf(entry);
+    const members = membersOf(row, isCategorized);
+    const hit = {
+      lane: order.ranges.indexOf(range),
+      offset: records.offsetAt(place),
+      batch: NO_BATCH,
+      members,
+    };
+    // The query may have dropped what tells two records apart.
+    if (limit !== null && row.isStamped)
+      identities.set(
+        hit,
+        hash('sha1', JSON.stringify([entry.nanos, entry.text, entry.names, entry.values]), 'base64'),
+      );
+    return hit;
+  };
+  if (limit === null) return new RowSearch(partitions, false, Number.POSITIVE_INFINITY, hitOf);
+  const goal = { kind: 'rows-by-time', withFields: false, withHighlights: false } as const;
+  return new DistinctRows(
+    (left, after) => new NanoSearch(partitions, order, { ...goal, limit: left, after }, hitOf),
+    limit,
+  );
+}

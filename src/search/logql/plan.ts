@@ -1,0 +1,216 @@
+// Compiles a log query to a query of the engine. Selectors, and filters on labels that no stage has changed, become terms on fields, for
+// which the index can answer alone. The other stages run on each record, and tell the index what such a record must contain.
+import { RE2JS } from 're2js';
+import type { Entry } from '../fields/entry.ts';
+import { timeOf } from '../fields/times.ts';
+import { compileAll, type Query } from '../query/query.ts';
+import type { Syntax, Term } from '../query/syntax.ts';
+import { ERROR, ERROR_DETAILS, isRecognized, Row, type Source, sourceOf, streamSourceOf } from './row.ts';
+import { COMPARISONS, Compiler, literalsOf, type Step } from './stages.ts';
+import type { LabelFilter, LogQuery, Matcher, Stage } from './tree.ts';
+import { UNITS } from './units.ts';
+
+export interface Plan {
+  readonly query: Query;
+  /** No stage changes a label, so `sourceOf` holds for the rows. */
+  readonly keepsLabels: boolean;
+  /** For an entry that matches. */
+  rowOf(entry: Entry): Row;
+}
+
+/** A longer choice of values is tested as a whole, without the words of each. */
+const LOOKED_UP_VALUES_MAX = 16;
+/** A part of a text rules out nearly as much, and keeps its expression small. */
+const LOOKED_UP_CHARS_MAX = 64;
+/** Texts that a line has as they are, in any format. */
+const UNESCAPED = /^[\w .:/@+-]+$/;
+/** In a query of the engine these names stand for what was recognized, not for the field of that name. */
+const ROLES = ['level', 'service', 'message', 'msg', 'log'];
+
+const all = (operands: readonly Syntax[]): Syntax => ({ kind: 'and', operands });
+const any = (operands: readonly Syntax[]): Syntax => ({ kind: 'or', operands });
+const not = (operand: Syntax): Syntax => ({ kind: 'not', operand });
+const EVERYTHING = all([]);
+
+const passing = (
+  field: string,
+  test: (value: string) => boolean,
+  like: Term | null = null,
+): Extract<Term, { kind: 'test' }> => ({
+  kind: 'test',
+  field,
+  position: 0,
+  test,
+  like,
+  cost: 0,
+});
+
+/** The words of the text are in a value of any field. */
+const wordsOf = (text: string): Term => ({ kind: 'text', field: null, position: 0, text, isWhole: true });
+
+const expressionOf = (source: string): Term => ({ kind: 'expression', field: null, position: 0, source });
+const containing = (text: string): Syntax =>
+  text === '' ? EVERYTHING : expressionOf(RE2JS.quote([...text].slice(0, LOOKED_UP_CHARS_MAX).join('')));
+
+/** Matches exactly the records whose label passes. */
+function labelTerm(matcher: Matcher, { fields, fallback }: Source, compiler: Compiler): Syntax {
+  const before = compiler.cost;
+  const test = compiler.matcher(matcher);
+  // The index finds records that have a field. So if an absent label passes, it looks for those that fail.
+  const passesAbsent = test(fallback);
+  const literals = literalsOf(matcher) ?? [];
+  const isLookedUp =
+    passesAbsent === (matcher.operator[0] === '!') && literals.length <= LOOKED_UP_VALUES_MAX;
+  const differsIn = (field: string): Syntax =>
+    isLookedUp && literals.length > 0 && field !== 'level'
+      ? any(literals.map((text) => passing(field, (value) => value === text, wordsOf(text))))
+      : {
+          ...passing(field, (value) => value !== '' && test(value) !== passesAbsent),
+          cost: field === fields[0] ? compiler.cost - before : 0,
+        };
+  const differs = fields.reduceRight<Syntax | null>(
+    (later, field) =>
+      later === null
+        ? differsIn(field)
+        : any([differsIn(field), all([later, not(passing(field, (value) => value !== ''))])]),
+    null,
+  ) as Syntax;
+  return passesAbsent ? not(differs) : differs;
+}
+
+/** What the stages so far have done to a row. Each value includes those before it. */
+const CHANGES = { none: 0, json: 1, extracted: 2, rewritten: 3 } as const;
+type Change = (typeof CHANGES)[keyof typeof CHANGES];
+
+const isAboutErrors = (label: string | Matcher): boolean => label === ERROR || label === ERROR_DETAILS;
+
+function changeBy(stage: Stage): Change {
+  switch (stage.kind) {
+    case 'line':
+    case 'decolorize':
+      return CHANGES.none;
+    case 'filter':
+      return mayFail(stage.filter) ? CHANGES.json : CHANGES.none;
+    case 'json':
+      return stage.picks.length === 0 ? CHANGES.json : CHANGES.extracted;
+    case 'drop':
+      return stage.labels.every(isAboutErrors) ? CHANGES.none : CHANGES.rewritten;
+    case 'keep':
+    case 'label_format':
+    case 'line_format':
+      return CHANGES.rewritten;
+    default:
+      return CHANGES.extracted;
+  }
+}
+
+const mayFail = (filter: LabelFilter): boolean =>
+  'operands' in filter ? filter.operands.some(mayFail) : filter.kind !== 'text';
+
+/** A parser replaces no label, so those that every row has stay as they are. */
+const sourceAfter = (name: string, change: Change): Source | null =>
+  change === CHANGES.none || (change < CHANGES.rewritten && isRecognized(name)) ? sourceOf(name) : null;
+
+const isExact = (filter: LabelFilter, change: Change): boolean =>
+  'operands' in filter
+    ? filter.operands.every((operand) => isExact(operand, change))
+    : filter.kind === 'text' && sourceAfter(filter.name, change) !== null;
+
+/** Matches at least the records that pass the filter, and no others if it `isExact`. */
+function filterTerm(filter: LabelFilter, change: Change, compiler: Compiler): Syntax {
+  if ('operands' in filter)
+    return { kind: filter.kind, operands: filter.operands.map((one) => filterTerm(one, change, compiler)) };
+  const { name } = filter;
+  const source = sourceAfter(name, change);
+  if (filter.kind === 'text' && source !== null) return labelTerm(filter, source, compiler);
+  if (
+    change === CHANGES.rewritten ||
+    isRecognized(name) ||
+    name.startsWith('__') ||
+    name.endsWith('_extracted')
+  )
+    return EVERYTHING;
+  // Then each field that can give this label is one that the engine reads under this name.
+  const isField = change <= CHANGES.json && !name.includes('_') && !ROLES.includes(name);
+  if (filter.kind !== 'text') {
+    const { kind, operator, value } = filter;
+    const mayPass = (text: string): boolean => {
+      const number = UNITS[kind](text);
+      return number === null || COMPARISONS[operator](number, value);
+    };
+    return isField ? passing(name, mayPass) : EVERYTHING;
+  }
+  const literals = filter.operator[0] === '!' ? null : literalsOf(filter);
+  if (
+    literals === null ||
+    literals.length > LOOKED_UP_VALUES_MAX ||
+    !literals.every((one) => UNESCAPED.test(one))
+  )
+    return EVERYTHING;
+  return any(
+    literals.map((text) => {
+      if (isField) return passing(name, (value) => value === text, wordsOf(text));
+      // The index has no words of a line's time.
+      const hasWords =
+        change <= CHANGES.json &&
+        !text.includes(' ') &&
+        timeOf(text, { nearMs: Date.now(), zone: null }) === null;
+      return hasWords ? { ...wordsOf(text), isWhole: false } : containing(text);
+    }),
+  );
+}
+
+function lineTerm({ texts, isExpression, isNegated }: Extract<Stage, { kind: 'line' }>): Syntax {
+  return isNegated ? EVERYTHING : any(texts.map(isExpression ? expressionOf : containing));
+}
+
+/** Grafana adds both to the queries that it writes. */
+const changesNothing = (stage: Stage, change: Change): boolean =>
+  (stage.kind === 'line' && !stage.isNegated && stage.texts.includes('')) ||
+  (stage.kind === 'drop' && change === CHANGES.none && stage.labels.every(isAboutErrors));
+
+/** `first` is one more condition. Throws LoggerError: invalid-query. */
+export function planOf({ matchers, stages }: LogQuery, first: Step | null = null): Plan {
+  const compiler = new Compiler();
+  const terms = matchers.map((matcher) => labelTerm(matcher, streamSourceOf(matcher.name), compiler));
+  const steps = first === null ? [] : [first];
+  const hints: Syntax[] = [];
+  let change: Change = CHANGES.none;
+  for (const stage of stages) {
+    if (changesNothing(stage, change)) continue;
+    if (stage.kind === 'filter' && isExact(stage.filter, change)) {
+      terms.push(filterTerm(stage.filter, change, compiler));
+      continue;
+    }
+    steps.push(compiler.stage(stage));
+    if (stage.kind === 'filter') hints.push(filterTerm(stage.filter, change, compiler));
+    if (stage.kind === 'line' && change < CHANGES.rewritten) hints.push(lineTerm(stage));
+    change = Math.max(change, changeBy(stage)) as Change;
+  }
+  let last: Row | null = null;
+  const matches = (entry: Entry): boolean => {
+    const row = new Row(entry);
+    last = row;
+    return steps.every((step) => step(row));
+  };
+  const queryWith = (like: Syntax): Query =>
+    compileAll(
+      all(steps.length === 0 ? terms : [...terms, { kind: 'check', matches, like, cost: compiler.cost }]),
+      '',
+    );
+  let query: Query;
+  try {
+    query = queryWith(all(hints));
+  } catch {
+    // The expressions of very many filters are too large together. Without them, the query only reads more.
+    query = queryWith(EVERYTHING);
+  }
+  return {
+    query,
+    keepsLabels: change === CHANGES.none,
+    rowOf(entry) {
+      if (last?.entry !== entry) matches(entry);
+      return last as Row;
+    },
+  };
+}

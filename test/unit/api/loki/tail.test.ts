@@ -1,0 +1,88 @@
+// Live tail, and who may use Loki's API.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { WebSocket } from 'ws';
+import { Tokens } from '../../../../src/security/index.ts';
+import { assertProblem, send, startApi, until } from '../../../support/api.ts';
+import { call, linesOf, nanos, push } from '../../../support/loki.ts';
+
+function follow(t, url, given, headers = {}) {
+  const query = new URLSearchParams({ start: nanos(0), ...given });
+  const ws = new WebSocket(`${url.replace('http', 'ws')}/loki/api/v1/tail?${query}`, { headers });
+  const streams = [];
+  ws.on('message', (data) => streams.push(...JSON.parse(data).streams)).on('error', () => {});
+  t.after(() => ws.terminate());
+  return {
+    streams,
+    ws,
+    closed: new Promise((resolve) => ws.on('close', (code, reason) => resolve([code, String(reason)]))),
+    has: (count) => until(`${count} lines have come`, () => linesOf(streams).length >= count),
+  };
+}
+
+const refusalOf = async ({ ws }) => (await once(ws, 'error'))[0].message;
+const write = (url, lines, headers = {}) =>
+  push(url, [{ stream: { app: 'web' }, values: lines.map((line, at) => [nanos(1 + at), line]) }], headers);
+const basic = (token) => ({ authorization: `Basic ${Buffer.from(`grafana:${token}`).toString('base64')}` });
+
+test('a tail sends the newest entries, then each new one, and breaks off when the logger stops', async (t) => {
+  const { url, api } = await startApi(t);
+  await write(url, ['a1', 'a2', 'a3', 'b4']);
+  const tail = follow(t, url, { query: '{app="web"} |= "a"', limit: 2 });
+  await tail.has(2);
+  await write(url, ['a5', 'b6', 'a7']);
+  await tail.has(4);
+  assert.deepEqual(linesOf(tail.streams), ['a2', 'a3', 'a5', 'a7']);
+  assert.deepEqual(tail.streams[0].values[0], [nanos(2), 'a2']);
+  await api.close(5000);
+  // Grafana reconnects only after this code.
+  assert.deepEqual(await tail.closed, [1006, '']);
+});
+
+test('a tail is refused before its handshake, and gives its place back', async (t) => {
+  const { url, requests } = await startApi(t, { bounds: { maxSearchFollowers: 1 } });
+  for (const query of ['{a=~"("}', 'vector(1)', '']) {
+    const count = requests.length;
+    assert.match(await refusalOf(follow(t, url, { query })), /400/);
+    await until('the connection is closed', () => requests.length > count);
+  }
+  assert.match(await refusalOf(follow(t, url, { query: '{}' }, { origin: 'http://other.test' })), /403/);
+  const first = follow(t, url, { query: '{}' });
+  await once(first.ws, 'open');
+  assert.match(await refusalOf(follow(t, url, { query: '{}' })), /429/);
+  first.ws.close();
+  await until('the tail has ended', () => requests.some(({ status }) => status === 101));
+  await once(follow(t, url, { query: '{}' }).ws, 'open');
+});
+
+test('a token is the password, and its topics hold for each call and for a running tail', async (t) => {
+  const writer = { token: 'writer', role: 'produce', topics: ['a'] };
+  let tokens = new Tokens([writer, { token: 'read:er', role: 'read', topics: ['a'] }]);
+  const { url, service } = await startApi(t, { access: { tokens: () => tokens, metricsNeedToken: false } });
+  for (const name of ['a', 'b']) await service.topics.create(name);
+  const as = (token, topic) => ({ ...basic(token), ...(topic && { 'x-scope-orgid': topic }) });
+  assert.equal((await write(url, ['one'], as('writer', 'a'))).status, 204);
+  for (const headers of [as('writer', 'b'), as('writer'), as('read:er', 'a')])
+    assertProblem(await write(url, ['no'], headers), 'forbidden');
+  const { paths } = JSON.parse((await send(`${url}/docs/json`)).text);
+  const reads = Object.keys(paths).flatMap(
+    (path) => (paths[path].get && /^\/loki\/api\/v1\/(.*)/.exec(path)?.[1]) || [],
+  );
+  assert.equal(reads.length, 12);
+  for (const path of reads.map((one) => one.replace('{name}', 'app'))) {
+    const given = { query: path === 'query' ? 'vector(1)' : '{app="web"}' };
+    assert.equal((await call(url, path, given, as('read:er', 'a'))).status, 200, path);
+    for (const topic of ['b', 'missing', 'a|b', undefined])
+      assertProblem(await call(url, path, given, as('read:er', topic)), 'forbidden');
+    for (const headers of [as('wrong', 'a'), as('', 'a'), {}])
+      assertProblem(await call(url, path, given, headers), 'unauthorized');
+  }
+  assert.match(await refusalOf(follow(t, url, { query: '{}' }, as('read:er', 'b'))), /403/);
+  const tail = follow(t, url, { query: '{}' }, as('read:er', 'a'));
+  await tail.has(1);
+  tokens = new Tokens([writer, { token: 'read:er', role: 'read', topics: ['b'] }]);
+  await write(url, ['secret'], as('writer', 'a'));
+  assert.deepEqual(await tail.closed, [1008, 'forbidden: the token lacks the role read for the topic "a"']);
+  assert.deepEqual(linesOf(tail.streams), ['one']);
+});
