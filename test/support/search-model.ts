@@ -128,10 +128,10 @@ const bytesOf = (text) => (text === null || text === undefined ? null : Buffer.f
 
 /** The batch with the records that `stays` keeps, at their offsets. */
 function encoded({ records, codec, baseOffset, logMs }, stays): Buffer {
-  const inputs = records.map(({ key, value, header }) => ({
+  const inputs = records.map(({ key, value, header, headers }) => ({
     key: bytesOf(key),
     value: bytesOf(value),
-    headers: header === undefined ? [] : [{ key: 'h', value: bytesOf(header) }],
+    headers: headers ?? (header === undefined ? [] : [{ key: 'h', value: bytesOf(header) }]),
   }));
   const whole = encodeBatch(inputs, { timestampMs: logMs, producer: null });
   const reader = new VarintReader(whole, FIELD.records, whole.length);

@@ -1,0 +1,151 @@
+// Loki's answers from the engine, with and without an index, against a naive evaluator.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { BOUNDS } from '../../../src/api/bounds.ts';
+import * as answers from '../../../src/api/loki/answers.ts';
+import { Asking } from '../../../src/api/loki/asking.ts';
+import { Parameters } from '../../../src/api/loki/parameters.ts';
+import { keyOf, logQuery, metricQuery, PipelineError, record, selector } from '../../support/logql-model.ts';
+import { NOON_MS, nanos } from '../../support/loki.ts';
+import { SEED } from '../../support/random.ts';
+import { loggerOf, NEVER, RUNS } from '../../support/search-engine.ts';
+import { ModelTopic } from '../../support/search-model.ts';
+
+const log = fc.record({
+  batches: fc.array(fc.array(record, { minLength: 1, maxLength: 6 }), {
+    minLength: 4,
+    maxLength: 14,
+    size: 'max',
+  }),
+  partitions: fc.constantFrom(1, 2),
+  indexed: fc.constantFrom(0, 8, 99, 99),
+  sliceMs: fc.constantFrom(0, 50),
+});
+
+/** Calls `check` for each of several questions about each log. */
+async function forAll(questions, check) {
+  const cases = fc.tuple(log, fc.array(questions, { minLength: 10, maxLength: 10 }));
+  for (const [given, asked] of fc.sample(cases, { seed: SEED, numRuns: Math.ceil(RUNS / 5) })) {
+    const topic = new ModelTopic(given.partitions);
+    using logger = loggerOf(topic, { sliceMs: given.sliceMs, blockBytes: 1500 });
+    for (const [at, batch] of given.batches.entries()) {
+      const records = batch.flatMap((one) => (one.isRepeated ? [one, one] : one));
+      topic.partition(at % given.partitions).append({ records, codec: 'none' }, NOON_MS + 60_000 + at);
+      if (at < given.indexed) await logger.index();
+    }
+    const ask = async (answer, parameters, name = '') => {
+      const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
+      const asking = new Asking(
+        { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000 } },
+        logger.scope,
+        NEVER,
+      );
+      const body = await answer({ given: await Parameters.of({ url }), asking, name, isCategorized: true });
+      return typeof body === 'string' ? JSON.parse(body) : body;
+    };
+    const records = topic.partitions.flatMap((partition) => partition.records);
+    for (const question of asked) await check(question, records, ask);
+  }
+}
+
+const entryOf = (stream, time, line, { structuredMetadata, parsed }) =>
+  JSON.stringify([
+    time,
+    line,
+    keyOf(stream),
+    keyOf(structuredMetadata),
+    keyOf({ ...parsed, __error_details__: '__error_details__' in parsed }),
+  ]);
+
+test('log queries give the first rows in the order of time', () =>
+  forAll(
+    fc.record({
+      query: logQuery,
+      direction: fc.constantFrom('forward', 'backward'),
+      limit: fc.constantFrom(1, 4, 1000),
+      start: fc.constantFrom(nanos(0), nanos(5), nanos(5, 7)),
+      end: fc.constantFrom(nanos(60), nanos(15), nanos(15, 7)),
+    }),
+    async ({ query, ...given }, records, ask) => {
+      const identityOf = ({ value, headers }) => JSON.stringify([value, headers]);
+      const rows = query
+        .rows(records.filter(({ ns }) => ns >= BigInt(given.start) && ns < BigInt(given.end)))
+        .sort((a, b) => Number(a.ns - b.ns) || a.partition - b.partition || a.offset - b.offset);
+      if (given.direction === 'backward') rows.reverse();
+      const expected = rows
+        .filter(
+          (row, at) =>
+            !row.isStamped || rows.findIndex((other) => identityOf(other) === identityOf(row)) === at,
+        )
+        .slice(0, given.limit)
+        .map(({ stream, ns, line, metadata, parsed }) => ({
+          key: keyOf(stream),
+          entry: entryOf(stream, String(ns), line, { structuredMetadata: metadata, parsed }),
+        }));
+      const { data } = await ask(answers.queryRange, { query: query.text, ...given });
+      assert.deepEqual(
+        data.result.map(({ stream, values }) => values.map((value) => entryOf(stream, ...value))),
+        [...Map.groupBy(expected, ({ key }) => key).values()].map((all) => all.map(({ entry }) => entry)),
+        query.text,
+      );
+    },
+  ));
+
+test('metric queries give each sample, or fail as a whole', () =>
+  forAll(
+    fc.record({ query: metricQuery, stepMs: fc.constantFrom(1000, 2500, 3333, 30_000) }),
+    async ({ query, stepMs }, records, ask) => {
+      const answer = ask(answers.queryRange, {
+        query: query.text,
+        start: nanos(2),
+        end: nanos(22),
+        step: `${stepMs}ms`,
+      });
+      const expected = new Map();
+      try {
+        for (let timeMs = NOON_MS + 2000; timeMs <= NOON_MS + 22_000; timeMs += stepMs)
+          for (const [labels, value] of query.at(records, timeMs))
+            expected.set(`${keyOf(labels)} ${timeMs / 1000}`, value);
+      } catch (error) {
+        if (!(error instanceof PipelineError)) throw error;
+        return await assert.rejects(answer, /pipeline error/, query.text);
+      }
+      const found = (await answer).data.result.flatMap(({ metric, values }) =>
+        values.map(([time, value]) => [`${keyOf(metric)} ${time}`, Number(value)]),
+      );
+      assert.deepEqual(found.map(([key]) => key).sort(), [...expected.keys()].sort(), query.text);
+      for (const [key, value] of found)
+        assert.ok(
+          Math.abs(value - expected.get(key)) < 1e-9,
+          `${query.text}: ${key} is ${value}, not ${expected.get(key)}`,
+        );
+    },
+  ));
+
+test('the lists have the streams of the period, and no others', () =>
+  forAll(
+    fc.tuple(selector, fc.constantFrom(3, 60), fc.constantFrom('pod', 'zone', 'service_name')),
+    async ([query, seconds, name], records, ask) => {
+      const given = { query: query.text, 'match[]': query.text, end: nanos(seconds) };
+      const streams = query
+        .rows(records.filter(({ ns }) => ns < BigInt(given.end)))
+        .map(({ stream }) => stream);
+      const distinct = (all) => [...new Set(all)].sort();
+      assert.deepEqual(
+        (await ask(answers.labels, given)).data,
+        distinct(streams.flatMap(Object.keys)),
+        query.text,
+      );
+      assert.deepEqual(
+        (await ask(answers.labelValues, given, name)).data,
+        distinct(streams.flatMap((one) => one[name] ?? [])),
+        query.text,
+      );
+      assert.deepEqual(
+        (await ask(answers.series, given)).data.map(keyOf),
+        distinct(streams.map(keyOf)),
+        query.text,
+      );
+    },
+  ));
