@@ -38,7 +38,7 @@ export class Engine implements EngineCalls {
     this.#sliceMs = options.sliceMs ?? SLICE_MS;
     this.#read = read;
     this.#indexes = new Indexes(options);
-    this.indexer = new Indexer(this.#indexes, read, options.blockBytes);
+    this.indexer = new Indexer(this.#indexes, read, options.sizes);
   }
 
   async open(id: number, order: Order): Promise<void> {
@@ -68,11 +68,11 @@ export class Engine implements EngineCalls {
       case 'context':
         return await ContextSearch.around(partitions[0] as WalkParts, goal, hitMakerOf(order, goal));
       case 'counts':
-        return newestFirst(partitions, new Counts(order, goal), this.#tallyBytes);
+        return newestFirst(partitions, new Counts(goal), this.#tallyBytes);
       case 'stats':
-        return newestFirst(partitions, new Statistics(order, goal), this.#tallyBytes);
+        return newestFirst(partitions, new Statistics(goal), this.#tallyBytes);
       case 'values':
-        return newestFirst(partitions, new FrequentValues(order, goal), this.#tallyBytes);
+        return newestFirst(partitions, new FrequentValues(goal), this.#tallyBytes);
       case 'logql':
         return logqlWork(partitions, order, goal.question, this.#tallyBytes);
       case 'fields':

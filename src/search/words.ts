@@ -62,26 +62,79 @@ export const ASCII_LETTERS = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte < ASCII && kindOf(byte) === LETTER ? (lowers[byte] as number) : 0,
 );
 
-export interface Hashes {
-  add(hash: number): unknown;
+/** Of the lower case letters and the digits, only the letters have this bit. */
+const LETTER_BIT = 0x40;
+const SURROGATE = 0xd800;
+
+/** The bytes of a character in UTF-8, by the first one. A byte that begins no character stands alone. */
+const sizeOf = (lead: number): number =>
+  lead < 0xc0 || lead > 0xf7 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
+
+/** The UTF-16 unit of a character beyond ASCII. What has no single unit is a separator, as a surrogate is. */
+function unitAt(bytes: Uint8Array, at: number, size: number): number {
+  const [lead, second] = [bytes[at] as number, (bytes[at + 1] as number) & 0x3f];
+  if (size === 2) return ((lead & 0x1f) << 6) | second;
+  return size === 3 ? ((lead & 0x0f) << 12) | (second << 6) | ((bytes[at + 2] as number) & 0x3f) : SURROGATE;
 }
 
-/** Adds a 32-bit hash of each word, regardless of its case. */
-export function hashWords(text: string, hashes: Hashes): void {
-  let hash = FNV_BASIS;
-  let isInWord = false;
-  for (let at = 0; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    const kind = kindOf(code);
-    if (kind === LETTER) {
-      hash = hashStep(hash, lowers[code] as number);
-      isInWord = true;
-      continue;
+/** Goes through the words of a text in UTF-8. */
+export class WordCursor {
+  /** The bytes [start, end) of the current word. */
+  start = 0;
+  end = 0;
+  /** The same in any case. */
+  hash = 0;
+  hasDigit = false;
+
+  /** Moves to the first word in [from, to). False if there is none. */
+  find(bytes: Uint8Array, from: number, to: number): boolean {
+    let hash = FNV_BASIS;
+    let common = LETTER_BIT;
+    let start = from;
+    let at = from;
+    while (at < to) {
+      const byte = bytes[at] as number;
+      const letter = ASCII_LETTERS[byte] as number;
+      if (letter !== 0) {
+        hash = hashStep(hash, letter);
+        common &= letter;
+        at += 1;
+        continue;
+      }
+      const size = byte < ASCII ? 1 : sizeOf(byte);
+      const unit = byte < ASCII ? byte : unitAt(bytes, at, size);
+      const kind = byte < ASCII ? SEPARATOR : kindOf(unit);
+      if (kind !== LETTER && at > start) break;
+      at += size;
+      if (kind === SEPARATOR) start = at;
+      else hash = hashStep(hash, lowers[unit] as number);
+      if (kind === SINGLE) break;
     }
-    if (isInWord) hashes.add(hash);
-    if (kind === SINGLE) hashes.add(hashStep(FNV_BASIS, code));
-    hash = FNV_BASIS;
-    isInWord = false;
+    this.start = start;
+    this.end = at;
+    this.hash = hash;
+    this.hasDigit = common === 0;
+    return at > start;
   }
-  if (isInWord) hashes.add(hash);
+}
+
+export interface Word {
+  readonly kind: 'word';
+  /** Folded. */
+  readonly text: string;
+  readonly hash: number;
+  readonly hasDigit: boolean;
+}
+
+/** The different words of a text. */
+export function wordsOf(text: string): Word[] {
+  const bytes = Buffer.from(fold(text));
+  const words = new Map<string, Word>();
+  const cursor = new WordCursor();
+  while (cursor.find(bytes, cursor.end, bytes.length)) {
+    const { start, end, hash, hasDigit } = cursor;
+    const word = bytes.toString('utf8', start, end);
+    words.set(word, { kind: 'word', text: word, hash, hasDigit });
+  }
+  return [...words.values()];
 }

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { withoutColours } from '../../src/search/fields/colours.ts';
 import { entryOf, skimmedEntryOf } from '../../src/search/fields/entry.ts';
 import { addJsonFields } from '../../src/search/fields/json.ts';
-import { hashWords } from '../../src/search/words.ts';
+import { Skimmed } from '../../src/search/fields/skim.ts';
 
 const NAMES = [
   'level',
@@ -96,11 +96,10 @@ function isObject(line) {
   }
 }
 
-function wordsOf({ values, timeField, textLines }, words = new Set()) {
-  for (const text of [...values.filter((_, field) => field !== timeField), ...textLines])
-    hashWords(text, words);
-  return words;
-}
+/** It keeps the names of all lines, as in a block. */
+const plain = new Skimmed();
+const sortedFields = ({ names, values }) =>
+  names.map((name, at) => JSON.stringify([name, values[at]])).sort();
 
 /** A line that JSON.parse refuses may still be read, as with Python's NaN. Then the two readers must only agree with each other. */
 export function compareReaders(given: string | Buffer): void {
@@ -111,12 +110,15 @@ export function compareReaders(given: string | Buffer): void {
   const pairs = fields.names.map((name, at) => [name, fields.values[at]]);
   if (isObject(line)) assert.deepEqual([isRead, ...pairs], [true, ['before', 'kept'], ...parsedFields(line)]);
   else if (!isRead) assert.deepEqual(pairs, [['before', 'kept']]);
-  const words = new Set();
   const framed = Buffer.concat([Buffer.from('ab'), bytes, Buffer.from('1"}')]);
   const [skimmed, parsed] = [
-    skimmedEntryOf(framed, 2, 2 + bytes.length, 2 ** 41, words),
+    skimmedEntryOf(framed, 2, 2 + bytes.length, 2 ** 41, plain),
     entryOf(line, 2 ** 41),
   ];
   for (const role of ['level', 'service', 'timeMs']) assert.equal(skimmed[role], parsed[role], role);
-  assert.ok(wordsOf(skimmed, words).isSupersetOf(wordsOf(parsed)), 'the index would lack a word');
+  for (let at = 0; at < plain.count; at += 1) {
+    skimmed.names.push(plain.names[at]);
+    skimmed.values.push(framed.toString('latin1', plain.starts[at], plain.ends[at]));
+  }
+  assert.deepEqual(sortedFields(skimmed), sortedFields(parsed));
 }

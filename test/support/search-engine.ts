@@ -5,14 +5,14 @@ import fc from 'fast-check';
 import { SearchRun } from '../../src/api/search/run.ts';
 import { Engine } from '../../src/search/engine.ts';
 import { stateOf } from '../../src/search/index.ts';
-import { batches, query, timeMs } from './search-model.ts';
+import { batches, query, sizes, timeMs } from './search-model.ts';
 
 export const RUNS = Number(process.env.SEARCH_RUNS ?? 60);
 const GiB = 2 ** 30;
 export const NEVER = new AbortController().signal;
 export const ALWAYS = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };
 
-/** The engines of one logger, with blocks and files of a few records. It searches one topic, or a list as the parameter `topic` does. */
+/** The engines of one logger, with blocks of a few records. It searches one topic, or a list as the parameter `topic` does. */
 export function loggerOf(given, options = {}) {
   const topics = [given].flat();
   const read = (id, ...place) => topics.find(({ topicId }) => topicId === id).read(id, ...place);
@@ -21,9 +21,7 @@ export function loggerOf(given, options = {}) {
   const start = () =>
     new Engine(read, {
       directory,
-      blockBytes: 600,
-      fileBytes: 1500,
-      cacheBytes: 3000,
+      sizes: { blockBytes: 2000, tailBytes: 1, partBytes: 200 },
       volume: () => volume,
       ...options,
     });
@@ -76,6 +74,7 @@ export function damage(files, how, at) {
 
 export const history = fc.record({
   partitions: fc.constantFrom(1, 1, 3),
+  sizes,
   batches,
   events: fc.array(
     fc.tuple(
@@ -114,8 +113,11 @@ async function tier(partition, at, logger) {
 
 export async function live({ batches: all, events }, topic, logger) {
   const left = [...all];
-  topic.append(left.splice(0, 25));
-  await logger.index();
+  // Small blocks, which are joined if they may be.
+  for (const count of [18, 1, 1, 1, 1, 1, 1, 1]) {
+    topic.append(left.splice(0, count));
+    await logger.index();
+  }
   for (const [event, at] of events) {
     const partition = topic.partitions[at % topic.partitions.length];
     if (event === 'index') await logger.index();

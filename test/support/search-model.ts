@@ -27,6 +27,8 @@ const WORDS = [
   '4.2',
   'ab-ab-abc',
   'q"t',
+  'id7f3a',
+  '数7',
 ];
 const SERVICES = ['checkout', 'checkout-v2', 'cart'];
 
@@ -41,11 +43,20 @@ const event = fc.record(
     msg: words,
     n: fc.nat(50),
     o: fc.record({ w: word }),
+    // Of any type, or several times.
+    v: fc.oneof(
+      word,
+      fc.nat(3),
+      fc.constantFrom(null, true, -1.5, '2s', '', {}, []),
+      fc.array(word, { maxLength: 4 }),
+      fc.array(fc.record({ w: word }), { maxLength: 2 }),
+    ),
+    id: fc.nat(40).map((n) => `/cart/${(n * 2654435761).toString(16)}`),
   },
   { requiredKeys: ['msg'] },
 );
 const json = event.map((one) => JSON.stringify(one));
-const line = fc.oneof(
+export const line = fc.oneof(
   { arbitrary: json, weight: 4 },
   json.map((text) => text.replace(/[ro<]/g, (one) => `\\u00${one.charCodeAt(0).toString(16)}`)),
   json.map((log) => JSON.stringify({ log, time: new Date(START_MS).toISOString() })),
@@ -55,15 +66,46 @@ const line = fc.oneof(
       .join(' '),
   ),
   words.map((text) => `ERROR ${text}`),
+  fc.tuple(json, word).map(([text, one]) => text.replace('{', `{"v":${JSON.stringify(one)},"body":{"v":7},`)),
+  fc.tuple(words, word).map(([log, w]) => JSON.stringify({ log: `WARN ${log}\n`, kubernetes: { host: w } })),
+  fc.constantFrom('{"log":"v=1 id=out","v":"v=1 id=out"}', '{"msg":"ask","log":"out"}', '{"v":"ask\\nout"}'),
+  fc.oneof(json, words).map((text) => `2026-09-21T14:13:20.123456789Z stdout F ${text}`),
   json.map((text) => `cart-1  | ${text}`),
   words.map((text) => `<11>Sep 21 14:13:20 web cart[42]: out: ${text}`),
   words.map((text) => text.replace('r', '\u001b[31mr')),
   words.map((text) => JSON.stringify({ level: 30, msg: `\u001b[32m${text.replace('r', '\u001b[0mr')}` })),
 );
-const record = fc.record(
+export const record = fc.record(
   { value: fc.option(line, { freq: 30 }), key: word, header: word, isCompacted: fc.boolean() },
   { requiredKeys: ['value'] },
 );
+
+export const FIELDS = [
+  'level',
+  'service',
+  'message',
+  'msg',
+  'log',
+  'n',
+  'v',
+  'v.w',
+  'o.w',
+  'id',
+  'time',
+  'key',
+  'node',
+];
+
+/** So small that a few records reach each limit of the index, or so large that they do not. */
+export const sizes = fc.record({
+  blockBytes: fc.constantFrom(1500, 6000, 1e6),
+  tailBytes: fc.constantFrom(1, 500, 1500),
+  partBytes: fc.constantFrom(1, 200),
+  pageBytes: fc.constantFrom(1, 30, 1000),
+  budgetBytesMin: fc.constantFrom(0, 1000, 3000, 1e6, 1e6),
+  columns: fc.constantFrom(0, 5, 512, 512),
+  repeats: fc.constantFrom(1, 2, 8),
+});
 
 export const batches = fc.array(
   fc.record({
@@ -79,7 +121,21 @@ const term = fc.oneof(
   word.map((text) => JSON.stringify(text)),
   words.map((text) => JSON.stringify(text)),
   fc
-    .tuple(fc.constantFrom('message:', 'o.w:=', 'key:', 'headers.h:'), word)
+    .tuple(
+      fc.constantFrom(
+        'message:',
+        'o.w:=',
+        'key:',
+        'headers.h:',
+        'v:',
+        'v:=',
+        'v.w:',
+        'msg:',
+        'log:',
+        'node:',
+      ),
+      word,
+    )
     .map(([field, text]) => field + JSON.stringify(text)),
   fc.constantFrom(
     'level:error',
@@ -111,6 +167,27 @@ const term = fc.oneof(
     'out: ask',
     'o:out',
   ),
+  fc.constantFrom(
+    'v:*',
+    'v:>0',
+    'v:<=2s',
+    'v:=""',
+    'v:null',
+    'log:*',
+    'message:*',
+    'time:*',
+    `time:>${START_MS + 20}`,
+  ),
+  fc.constantFrom(
+    'id:cart',
+    'id:9e3779b1',
+    '9e3779b1',
+    '*3779*',
+    '"cart/9e3779b1"',
+    'id:=*cart?0',
+    'id:/^.cart.0$/',
+    '"stdout F"',
+  ),
   fc.constantFrom('/Time.ut/', '/(?i)ASK/', '/(?i)timeOUT/', '/err(or)?s|x<y/', '/(ask)* out/', '/^4/'),
 );
 export const query = fc.letrec((tie) => ({
@@ -126,14 +203,15 @@ export const query = fc.letrec((tie) => ({
 const COMPRESSORS = { none: (bytes) => bytes, zstd: zstdCompressSync, gzip: gzipSync };
 const bytesOf = (text) => (text === null || text === undefined ? null : Buffer.from(text));
 
+export const inputOf = ({ key, value, header, headers }) => ({
+  key: bytesOf(key),
+  value: bytesOf(value),
+  headers: headers ?? (header === undefined ? [] : [{ key: 'h', value: bytesOf(header) }]),
+});
+
 /** The batch with the records that `stays` keeps, at their offsets. */
 function encoded({ records, codec, baseOffset, logMs }, stays): Buffer {
-  const inputs = records.map(({ key, value, header, headers }) => ({
-    key: bytesOf(key),
-    value: bytesOf(value),
-    headers: headers ?? (header === undefined ? [] : [{ key: 'h', value: bytesOf(header) }]),
-  }));
-  const whole = encodeBatch(inputs, { timestampMs: logMs, producer: null });
+  const whole = encodeBatch(records.map(inputOf), { timestampMs: logMs, producer: null });
   const reader = new VarintReader(whole, FIELD.records, whole.length);
   const kept = records.flatMap((one) => {
     const from = reader.position;

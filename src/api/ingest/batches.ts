@@ -16,8 +16,8 @@ import type { OfferedBatch } from '../../service/index.ts';
 import { requireSequences } from '../request/parameters.ts';
 
 const MiB = 1024 * 1024;
-/** A reader of one record decompresses its whole batch. Larger ones hardly compress better. */
-const BATCH_BYTES = MiB;
+/** A search for one record decompresses its whole batch. Larger ones compress only a little better. */
+const BATCH_BYTES = MiB / 8;
 /**
  * The log recognizes only the last few batches of a producer, so its batches are as large as possible. Where they end must depend on the
  * body alone: another logger may get the same request after a failover.

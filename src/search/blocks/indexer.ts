@@ -1,35 +1,43 @@
 // Writes the blocks that are missing, one at a time and between the steps of searches.
+//
+// Large blocks take less room and are searched faster, but new records should not wait for one. So those get small blocks, and a run
+// of small blocks is later indexed again as one.
 import { batchesOf } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
+import { inTurns } from '../../lib/turns.ts';
 import { readingOf } from '../fields/reading.ts';
 import { PartitionReader } from '../scan/reader.ts';
 import { Records } from '../scan/records.ts';
 import type { IndexState, PartitionState, ReadBatches, Upkeep } from '../types.ts';
-import { BlockWriter } from './block.ts';
+import type { Block } from './block.ts';
+import { BlockWriter, SIZES, type Sizes } from './block-writer.ts';
 import type { Indexes } from './indexes.ts';
 import type { PartitionIndex } from './partition-index.ts';
 import type { Span } from './spans.ts';
 
-const BLOCK_BYTES = 512 * 1024;
 const READ_BYTES = 128 * 1024;
 /** Then the next partition has its turn. */
-const BLOCKS_IN_A_ROW = 16;
+const BLOCKS_IN_A_ROW = 2;
+/** A run is joined when it has so many times the records of its largest block. So a record is indexed four times at most. */
+const GROWTH = 6;
+/** A block with this share of a full one stays. */
+const FINAL_SHARE = 1 / 4;
 
 export class Indexer {
   readonly #indexes: Indexes;
   readonly #read: ReadBatches;
-  readonly #blockBytes: number;
-  /** The commit at which the last records of a partition may fill a block. They are not read again before that. */
+  readonly #sizes: Sizes;
+  /** The commit at which the last records of a partition may be enough for a block. They are not read again before that. */
   readonly #dueAt = new WeakMap<PartitionIndex, number>();
   #latest: Upkeep | null = null;
   #working: Promise<void> | null = null;
   #state = { lag: 0, isIndexing: false, problem: null as string | null };
 
-  constructor(indexes: Indexes, read: ReadBatches, blockBytes = BLOCK_BYTES) {
+  constructor(indexes: Indexes, read: ReadBatches, sizes?: Partial<Sizes>) {
     this.#indexes = indexes;
     this.#read = read;
-    this.#blockBytes = blockBytes;
+    this.#sizes = { ...SIZES, ...sizes };
   }
 
   get state(): IndexState {
@@ -83,6 +91,11 @@ export class Indexer {
       // New records first, so that they never wait for a bucket.
       const local = { from: partition.localFirst, to: Number.POSITIVE_INFINITY };
       if (await this.#addBlock(partition, index, reader, local)) continue;
+      const run = runToJoin(index.blocks, Math.max(partition.localFirst, index.floor), this.#sizes);
+      if (run !== null) {
+        await this.#write(partition, index, reader, run, 0);
+        continue;
+      }
       // It is put back only after a success, so a bucket that is away is not asked again before the next search.
       const fetched = index.fetched.take();
       if (fetched === null) break;
@@ -91,8 +104,8 @@ export class Indexer {
     }
     state.isIndexing ||= written === BLOCKS_IN_A_ROW;
     const low = Math.max(partition.localFirst, index.floor);
-    const indexed = index.files.reduce(
-      (sum, { extent }) => sum + Math.max(0, extent.to - Math.max(extent.from, low)),
+    const indexed = index.blocks.reduce(
+      (sum, { from, to }) => sum + Math.max(0, to - Math.max(from, low)),
       0,
     );
     state.lag += Math.max(0, partition.commit - low - indexed);
@@ -100,49 +113,93 @@ export class Indexer {
 
   /** Writes a block at the start of the first gap in `span`. False if there is none, or too little for a block. */
   async #addBlock(
-    { first, commit, reading }: PartitionState,
+    partition: PartitionState,
     index: PartitionIndex,
     reader: PartitionReader,
     span: Span,
   ): Promise<boolean> {
+    const { first, commit } = partition;
     let from = Math.max(span.from, first, index.floor);
-    for (const { extent } of index.files) if (extent.from <= from) from = Math.max(from, extent.to);
+    for (const block of index.blocks) if (block.from <= from) from = Math.max(from, block.to);
     const gapEnd = Math.min(index.gapAt(from).to, span.to);
-    const end = Math.min(gapEnd, commit);
-    if (from >= end || (end < gapEnd && commit < (this.#dueAt.get(index) ?? 0))) return false;
-    const writer = new BlockWriter();
-    const range = { from, to: from, firstLogMs: Number.MAX_SAFE_INTEGER, lastLogMs: 0, storedBytes: 0 };
-    let plainBytes = 0;
-    while (range.to < end && plainBytes < this.#blockBytes) {
-      const stored = await reader.read(range.to, READ_BYTES);
-      for (const { header, bytes } of batchesOf(stored)) {
-        if (range.to >= end || plainBytes >= this.#blockBytes) break;
+    const to = Math.min(gapEnd, commit);
+    if (from >= to || (to < gapEnd && commit < (this.#dueAt.get(index) ?? 0))) return false;
+    return await this.#write(partition, index, reader, { from, to }, to < gapEnd ? this.#sizes.tailBytes : 0);
+  }
+
+  /** Writes a block of as much of `span` as fits. False if that is all of it, and less than `minBytes`. */
+  async #write(
+    { reading }: PartitionState,
+    index: PartitionIndex,
+    reader: PartitionReader,
+    { from, to: end }: Span,
+    minBytes: number,
+  ): Promise<boolean> {
+    const writer = new BlockWriter(from, this.#sizes);
+    const known = {
+      to: from,
+      firstLogMs: Number.MAX_SAFE_INTEGER,
+      lastLogMs: 0,
+      storedBytes: 0,
+      batchBytesMax: 0,
+      isFull: 0,
+    };
+    while (known.to < end && !known.isFull) {
+      for (const { header, bytes } of batchesOf(await reader.read(known.to, READ_BYTES))) {
+        if (known.to >= end || known.isFull) break;
         using records = await Records.of(bytes, header, readingOf(reading));
-        await addRecords(records, range.to, end, writer);
-        plainBytes += records.sizeBytes;
-        range.to = Math.min(end, header.baseOffset + header.lastOffsetDelta + 1);
-        range.firstLogMs = Math.min(range.firstLogMs, header.maxTimestampMs);
-        range.lastLogMs = header.maxTimestampMs;
-        range.storedBytes += bytes.length;
+        const batchEnd = Math.min(end, header.baseOffset + header.lastOffsetDelta + 1);
+        const to = await addRecords(records, known.to, batchEnd, writer);
+        known.isFull = Number(to < batchEnd);
+        if (to === known.to) break;
+        const offsets = Math.max(0, to - Math.max(known.to, header.baseOffset));
+        known.storedBytes += (bytes.length * offsets) / (header.lastOffsetDelta + 1);
+        known.to = to;
+        known.firstLogMs = Math.min(known.firstLogMs, header.maxTimestampMs);
+        known.lastLogMs = header.maxTimestampMs;
+        known.batchBytesMax = Math.max(known.batchBytesMax, bytes.length);
       }
     }
-    if (plainBytes < this.#blockBytes && end < gapEnd) {
-      this.#dueAt.set(index, from + (end - from) * Math.min(8, Math.max(1.1, this.#blockBytes / plainBytes)));
+    if (!known.isFull && writer.plainBytes < minBytes) {
+      this.#dueAt.set(index, from + (end - from) * Math.min(8, Math.max(1.1, minBytes / writer.plainBytes)));
       return false;
     }
     this.#dueAt.delete(index);
-    index.add(from, writer.finish(range, plainBytes));
+    const { head, bytes } = await inTurns(writer.finish(known));
+    index.add(head, bytes);
     return true;
   }
+}
+
+/** The longest run of small blocks at the end that has grown enough. It lies above `low`. */
+function runToJoin(blocks: readonly Block[], low: number, { blockBytes }: Sizes): Span | null {
+  const to = blocks.at(-1)?.to ?? 0;
+  let run: Span | null = null;
+  for (let at = blocks.length - 1, sumBytes = 0, largestBytes = 1; at >= 0; at -= 1) {
+    const { from, to: end, isFull, plainBytes } = blocks[at] as Block;
+    if (
+      isFull ||
+      plainBytes >= FINAL_SHARE * blockBytes ||
+      from < low ||
+      end !== (blocks[at + 1]?.from ?? to)
+    )
+      break;
+    sumBytes += plainBytes;
+    largestBytes = Math.max(largestBytes, plainBytes);
+    if (sumBytes >= GROWTH * largestBytes) run = { from, to };
+  }
+  return run;
 }
 
 /** Between two looks at the clock. */
 const RECORDS_IN_A_ROW = 16;
 
-async function addRecords(records: Records, from: number, to: number, writer: BlockWriter): Promise<void> {
-  for (let place = 0; place < records.count; place += 1) {
-    const offset = records.offsetAt(place);
-    if (offset >= from && offset < to) writer.add(records.entryAt(place, writer.words));
+/** Adds the records in [from, to). Returns the offset of the first one that does not fit, or else `to`. */
+async function addRecords(records: Records, from: number, to: number, writer: BlockWriter): Promise<number> {
+  for (let place = records.placeOf(from), end = records.placeOf(to); place < end; place += 1) {
+    if (!writer.hasRoomFor(records.offsetAt(place))) return records.offsetAt(place);
+    writer.add(records, place);
     if (place % RECORDS_IN_A_ROW === 0 && loopShare.spent()) await loopShare.turn();
   }
+  return to;
 }

@@ -6,7 +6,8 @@ import { batchesOf } from '../../batch/index.ts';
 import type { PartitionReader } from '../scan/reader.ts';
 import type { PartitionState } from '../types.ts';
 import { INDEX_VERSION } from './block.ts';
-import { attempt, BlockCache, PartitionIndex } from './partition-index.ts';
+import type { Sizes } from './block-writer.ts';
+import { attempt, PartitionIndex } from './partition-index.ts';
 
 export interface Volume {
   readonly sizeBytes: number;
@@ -15,19 +16,15 @@ export interface Volume {
 
 export interface IndexOptions {
   readonly directory: string;
-  /** The other options are for tests. A block ends with the batch that takes its records to this size. */
-  readonly blockBytes?: number;
-  readonly fileBytes?: number;
-  readonly cacheBytes?: number;
+  /** The other options are for tests. */
+  readonly sizes?: Partial<Sizes>;
   readonly volume?: () => Volume;
 }
 
 const MiB = 1024 * 1024;
-const FILE_BYTES = MiB / 2;
-const CACHE_BYTES = 24 * MiB;
 /** Of the volume. Reached only if most records are in a bucket. */
 const SHARE_MAX = 0.1;
-/** With less free space, files are deleted, and below twice as much none are written. On a small volume, a twentieth of it. */
+/** With less free space, blocks are deleted, and below twice as much none are written. On a small volume, a twentieth of it. */
 const FREE_MIN_BYTES = 256 * MiB;
 
 /** With other settings, lines have other levels and times. So the name changes, and the former index is deleted. */
@@ -39,19 +36,17 @@ function nameOf({ topicId, index, reading }: PartitionState): string {
 export class Indexes {
   readonly #options: IndexOptions;
   readonly #root: string;
-  readonly #cache: BlockCache;
   readonly #opening = new Map<string, Promise<PartitionIndex>>();
   readonly #opened = new Map<string, PartitionIndex>();
 
   constructor(options: IndexOptions) {
     this.#options = options;
     this.#root = `${options.directory}/${INDEX_VERSION}`;
-    this.#cache = new BlockCache(options.cacheBytes ?? CACHE_BYTES);
   }
 
   get sizeBytes(): number {
     let sum = 0;
-    for (const index of this.#opened.values()) for (const file of index.files) sum += file.sizeBytes;
+    for (const index of this.#opened.values()) for (const block of index.blocks) sum += block.sizeBytes;
     return sum;
   }
 
@@ -64,14 +59,10 @@ export class Indexes {
 
   async #open(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
     const name = nameOf(partition);
-    const index = new PartitionIndex(
-      `${this.#root}/${name}`,
-      this.#cache,
-      this.#options.fileBytes ?? FILE_BYTES,
-    );
+    const index = new PartitionIndex(`${this.#root}/${name}`);
     await index.load();
-    for (const file of index.files)
-      if (file.extent.to > partition.commit || file.extent.to <= partition.first) index.remove(file);
+    for (const block of index.blocks)
+      if (block.to > partition.commit || block.to <= partition.first) index.remove(block);
     try {
       if (!(await belongsTo(index, reader))) index.removeAll();
     } catch (error) {
@@ -87,7 +78,7 @@ export class Indexes {
     const states = new Map(partitions.map((partition) => [nameOf(partition), partition]));
     for (const [name, index] of this.#opened) {
       const first = states.get(name)?.first ?? Number.POSITIVE_INFINITY;
-      for (const file of index.files) if (file.extent.to <= first) index.remove(file);
+      for (const block of index.blocks) if (block.to <= first) index.remove(block);
       if (states.has(name)) continue;
       this.#opened.delete(name);
       this.#opening.delete(name);
@@ -96,7 +87,7 @@ export class Indexes {
     return keepOnly(this.#root, (name) => states.has(name)).flatMap((name) => states.get(name) ?? []);
   }
 
-  /** Deletes the oldest files if the index is too large or the log needs the space. Returns whether more may be written. */
+  /** Deletes the oldest blocks if the index is too large or the log needs the space. Returns whether more may be written. */
   makeRoom(): boolean {
     const { sizeBytes, freeBytes } = (
       this.#options.volume ?? (() => volumeOf(dirname(this.#options.directory)))
@@ -104,14 +95,13 @@ export class Indexes {
     const freeMinBytes = Math.min(FREE_MIN_BYTES, sizeBytes / 20);
     let excessBytes = Math.max(freeMinBytes - freeBytes, this.sizeBytes - SHARE_MAX * sizeBytes);
     while (excessBytes > 0) {
-      const oldestMs = (index: PartitionIndex): number =>
-        index.files[0]?.extent.lastLogMs ?? Number.MAX_VALUE;
+      const oldestMs = (index: PartitionIndex): number => index.blocks[0]?.lastLogMs ?? Number.MAX_VALUE;
       const [index] = [...this.#opened.values()].sort((a, b) => oldestMs(a) - oldestMs(b));
-      const file = index?.files[0];
-      if (index === undefined || file === undefined) break;
-      index.remove(file);
-      index.floor = file.extent.to;
-      excessBytes -= file.sizeBytes;
+      const block = index?.blocks[0];
+      if (index === undefined || block === undefined) break;
+      index.remove(block);
+      index.floor = block.to;
+      excessBytes -= block.sizeBytes;
     }
     return freeBytes >= 2 * freeMinBytes;
   }
@@ -135,7 +125,7 @@ function keepOnly(directory: string, stays: (name: string) => boolean): string[]
  * record, and so are all before it. If compaction has removed it, nothing shows that.
  */
 async function belongsTo(index: PartitionIndex, reader: PartitionReader): Promise<boolean> {
-  const last = index.files.at(-1)?.extent;
+  const last = index.blocks.at(-1);
   if (last === undefined) return true;
   const [batch] = batchesOf(await reader.read(last.to - 1, 1));
   return batch?.header.maxTimestampMs === last.lastLogMs;

@@ -3,7 +3,6 @@
 // A record may have layers: a shipper's wrapping or a prefix, the application's line in it, and data that the application quotes in its
 // message. Each layer adds its fields. For level and time, the application's line wins over both others.
 import type { Level } from '../../contract/search.ts';
-import type { Hashes } from '../words.ts';
 import { withoutColours } from './colours.ts';
 import { formatOf, type Match, type Prefix, prefixOf } from './formats.ts';
 import { addJsonFields, type Fields } from './json.ts';
@@ -11,7 +10,7 @@ import { PUSHED_LABEL, PUSHED_METADATA, SHIPPED_LABELS } from './labels.ts';
 import { addLogfmtFields, beginsWithPair } from './logfmt.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK, type Roles, rolesOf, SERVICE_CHARS_MAX } from './roles.ts';
-import { skimJson } from './skim.ts';
+import { type Skimmed, skimJson } from './skim.ts';
 import { addGroups, type Head, headOf, levelOfGroups, timeOfGroups } from './text.ts';
 import type { Groups, Surroundings } from './times.ts';
 
@@ -73,17 +72,17 @@ const contextOf = (recordMs: number, reading: Reading): Context => ({
   isQuoted: false,
 });
 
-/** For the index: level, service, time and `textLines` are those of `entryOf`, and each of its words is in `values` or goes to `words`. */
+/** For the index. It is the entry of `entryOf`, but without the fields that go to `skimmed`, and without the line itself in `jsonLines`. */
 export function skimmedEntryOf(
   bytes: Buffer,
   from: number,
   to: number,
   recordMs: number,
-  words: Hashes,
+  skimmed: Skimmed,
   reading = USUAL_READING,
 ): Entry {
   const context = contextOf(recordMs, reading);
-  if (!skimJson(bytes, from, to, context.entry, words))
+  if (!skimJson(bytes, from, to, context.entry, skimmed))
     return entryOf(bytes.toString('utf8', from, to), recordMs, reading);
   context.layers = 1;
   recognize(0, context);

@@ -1,12 +1,12 @@
-// The indexer's short cut through a JSON line. Most values matter to it only for their words, so one pass over the bytes hashes those,
-// and makes texts of the others alone. It gives up on anything unusual, which json.ts then reads.
-import { ASCII_LETTERS, FNV_BASIS, type Hashes, hashStep } from '../words.ts';
+// The indexer's short cut through a JSON line. Most values matter to it only as bytes, so one pass notes where those are, and makes texts
+// of the others alone. It gives up on anything unusual, which json.ts then reads.
 import { type Fields, NAME_CHARS_MAX, unquoted } from './json.ts';
 import { ROLE_NAMES } from './roles.ts';
 
 /** Within these, a line stays within the bounds of json.ts. */
 const LINE_BYTES_MAX = 16 * 1024;
 const DEPTH_MAX = 16;
+const NAMES_MAX = 4096;
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -23,30 +23,43 @@ const CLOSE_OBJECT = 0x7d;
 const ASCII = 0x80;
 const INVALID = -1;
 const LITERAL = /true|false|null/y;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: a terminal's colours begin with ESC
+const UNUSUAL = /\u001b|\\u005c/i;
+const WITH_ROLE: ReadonlySet<string> = new Set(ROLE_NAMES);
 
-// A trie of the names that have a role: by state and character, the next state. No such name continues from NOWHERE.
-const [NOWHERE, ROOT] = [0, 1];
-const NEXT = new Uint16Array(ASCII * (2 + ROLE_NAMES.join('').length));
-const NAME_AT: (string | null)[] = [null, null];
-for (const name of ROLE_NAMES) {
-  let state = ROOT;
-  for (const byte of Buffer.from(name)) {
-    NEXT[state * ASCII + byte] ||= NAME_AT.push(null) - 1;
-    state = NEXT[state * ASCII + byte] as number;
+/** By byte: 1 if it stands for itself in a string, and is ASCII. */
+const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) =>
+  Number(byte !== QUOTE && byte !== BACKSLASH && byte !== ESCAPE && byte < ASCII),
+);
+
+/** A name that was seen before. Lines mostly repeat the order of their names, so each remembers the one that came next. */
+class Name {
+  /** With the names of its parents. */
+  readonly text: string;
+  /** The last part, with its closing quote. */
+  readonly key: Uint8Array;
+  readonly hasRole: boolean;
+  members: Map<string, Name> | null = null;
+  first: Name | null = null;
+  next: Name | null = null;
+
+  constructor(text: string, key: Uint8Array) {
+    this.text = text;
+    this.key = key;
+    this.hasRole = WITH_ROLE.has(text);
   }
-  NAME_AT[state] = name;
 }
 
-const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
-
-/**
- * Adds the fields that have a role, and without a name those with escapes or other characters than ASCII. The words of the rest go to
- * `words`. After false, `fields` is of no use.
- */
-export function skimJson(bytes: Buffer, from: number, to: number, fields: Fields, words: Hashes): boolean {
-  if (bytes[from] !== OPEN_OBJECT || to - from > LINE_BYTES_MAX) return false;
-  const line = { bytes, from, to, text: bytes.toString('latin1', from, to), fields, words };
-  return skimObject(line, from, ROOT, 0, 0) === to;
+/** The fields of the last line that are not in its entry. Their values are ASCII. */
+export class Skimmed {
+  bytes: Buffer = Buffer.alloc(0);
+  count = 0;
+  readonly names: string[] = [];
+  readonly starts: number[] = [];
+  readonly ends: number[] = [];
+  /** The names that were seen, and their number. */
+  root = new Name('', this.bytes);
+  known = 0;
 }
 
 interface Line {
@@ -55,70 +68,127 @@ interface Line {
   readonly to: number;
   /** A character for each byte. */
   readonly text: string;
-  readonly fields: Fields;
-  readonly words: Hashes;
+  readonly entry: Fields & { message: string; readonly jsonLines: string[] };
+  readonly skimmed: Skimmed;
+}
+
+/**
+ * Adds the fields that have a role, escapes or other characters than ASCII to `entry`, and the rest to `skimmed`. A name without a value
+ * becomes one of `jsonLines`. After false, `entry` is of no use.
+ */
+export function skimJson(
+  bytes: Buffer,
+  from: number,
+  to: number,
+  entry: Line['entry'],
+  skimmed: Skimmed,
+): boolean {
+  skimmed.bytes = bytes;
+  skimmed.count = 0;
+  if (bytes[from] !== OPEN_OBJECT || to - from > LINE_BYTES_MAX) return false;
+  if (skimmed.known > NAMES_MAX) Object.assign(skimmed, new Skimmed(), { bytes });
+  const text = bytes.toString('latin1', from, to);
+  entry.message = text;
+  if (skimObject({ bytes, from, to, text, entry, skimmed }, from, skimmed.root, 0) === to) return true;
+  skimmed.count = 0;
+  return false;
 }
 
 /** Python writes a space after commas and colons. */
 const after = (bytes: Buffer, at: number): number => (bytes[at + 1] === SPACE ? at + 2 : at + 1);
 
-// Each of these returns the position after what it has read, or INVALID. `state` and `nameBytes` describe the name so far.
+function isAt({ key }: Name, bytes: Buffer, start: number): boolean {
+  for (let at = 0; at < key.length; at += 1) if (key[at] !== bytes[start + at]) return false;
+  return true;
+}
 
-function skimObject(line: Line, open: number, parent: number, nameBytes: number, depth: number): number {
+/** The member of `parent` whose name begins at `start`. */
+function nameAt({ bytes, from, to, text, skimmed }: Line, start: number, parent: Name): Name | null {
+  let end = start;
+  for (; end < to && bytes[end] !== QUOTE; end += 1)
+    if (bytes[end] === BACKSLASH || bytes[end] === ESCAPE) return null;
+  const known = parent.members?.get(text.slice(start - from, end - from));
+  if (known !== undefined || end >= to) return known ?? null;
+  const own = bytes.toString('utf8', start, end);
+  const name = new Name(
+    parent === skimmed.root ? own : [parent.text, own].join('.'),
+    new Uint8Array(bytes.subarray(start, end + 1)),
+  );
+  if (name.text.length > NAME_CHARS_MAX) return null;
+  parent.members ??= new Map();
+  parent.members.set(bytes.toString('latin1', start, end), name);
+  skimmed.known += 1;
+  return name;
+}
+
+// Each of these returns the position after what it has read, or INVALID.
+
+function skimEmpty({ entry }: Line, open: number, name: Name): number {
+  entry.jsonLines.push(`"${name.text}"`);
+  return open + 2;
+}
+
+function skimObject(line: Line, open: number, parent: Name, depth: number): number {
   const { bytes, to } = line;
-  if (bytes[open + 1] === CLOSE_OBJECT) return open + 2;
+  if (bytes[open + 1] === CLOSE_OBJECT) return skimEmpty(line, open, parent);
+  let last: Name | null = null;
   for (let at = open + 1; bytes[at] === QUOTE; at = after(bytes, at)) {
-    const start = at;
-    let state = parent;
-    for (at += 1; at < to; at += 1) {
-      const byte = bytes[at] as number;
-      if (byte === QUOTE) break;
-      if (byte === BACKSLASH || byte === ESCAPE) return INVALID;
-      if (state !== NOWHERE) state = byte < ASCII ? (NEXT[state * ASCII + byte] as number) : NOWHERE;
+    let name: Name | null = last === null ? parent.first : last.next;
+    if (name === null || !isAt(name, bytes, at + 1)) {
+      name = nameAt(line, at + 1, parent);
+      if (name === null) return INVALID;
+      if (last === null) parent.first = name;
+      else last.next = name;
     }
-    const sizeBytes = nameBytes + at - start;
-    if (at >= to || bytes[at + 1] !== COLON || sizeBytes > NAME_CHARS_MAX) return INVALID;
-    at = skimValue(line, after(bytes, at + 1), state, sizeBytes, depth);
+    last = name;
+    at += 1 + name.key.length;
+    if (at >= to || bytes[at] !== COLON) return INVALID;
+    at = skimValue(line, after(bytes, at), name, depth);
     if (at === INVALID || at >= to) return INVALID;
     if (bytes[at] !== COMMA) return bytes[at] === CLOSE_OBJECT ? at + 1 : INVALID;
   }
   return INVALID;
 }
 
-function skimArray(line: Line, open: number, state: number, nameBytes: number, depth: number): number {
+function skimArray(line: Line, open: number, name: Name, depth: number): number {
   const { bytes, to } = line;
-  if (bytes[open + 1] === CLOSE_ARRAY) return open + 2;
+  if (bytes[open + 1] === CLOSE_ARRAY) return skimEmpty(line, open, name);
   for (let at = open + 1; ; at = after(bytes, at)) {
-    at = skimValue(line, at, state, nameBytes, depth);
+    at = skimValue(line, at, name, depth);
     if (at === INVALID || at >= to) return INVALID;
     if (bytes[at] !== COMMA) return bytes[at] === CLOSE_ARRAY ? at + 1 : INVALID;
   }
 }
 
-function skimValue(line: Line, at: number, state: number, nameBytes: number, depth: number): number {
+function skimValue(line: Line, at: number, name: Name, depth: number): number {
   if (depth >= DEPTH_MAX || at >= line.to) return INVALID;
   const first = line.bytes[at];
-  if (first === OPEN_OBJECT)
-    return skimObject(line, at, NEXT[state * ASCII + DOT] as number, nameBytes, depth + 1);
-  if (first === OPEN_ARRAY) return skimArray(line, at, state, nameBytes, depth + 1);
-  const name = NAME_AT[state] as string | null;
+  if (first === OPEN_OBJECT) return skimObject(line, at, name, depth + 1);
+  if (first === OPEN_ARRAY) return skimArray(line, at, name, depth + 1);
   if (first !== QUOTE) {
     const end = scalarEnd(line, at);
-    if (end === INVALID) return INVALID;
-    if (name === null) hashPlain(line, at, end);
-    else add(line, name, line.text.slice(at - line.from, end - line.from));
+    if (end !== INVALID) addPlain(line, name, at, end);
     return end;
   }
-  const end = name === null ? hashPlain(line, at + 1, line.to) : plainEnd(line, at + 1);
-  if (line.bytes[end] !== QUOTE) return addEscaped(line, name ?? '', at, end);
-  if (name !== null) add(line, name, line.text.slice(at + 1 - line.from, end - line.from));
+  const end = plainEnd(line, at + 1);
+  if (line.bytes[end] !== QUOTE) return addEscaped(line, name, at, end);
+  addPlain(line, name, at + 1, end);
   return end + 1;
 }
 
-function add({ fields }: Line, name: string, value: string): void {
-  fields.names.push(name);
-  fields.values.push(value);
+function addPlain({ entry, skimmed, text, from }: Line, name: Name, start: number, end: number): void {
+  if (name.hasRole) {
+    entry.names.push(name.text);
+    entry.values.push(text.slice(start - from, end - from));
+    return;
+  }
+  const at = skimmed.count++;
+  skimmed.names[at] = name.text;
+  skimmed.starts[at] = start;
+  skimmed.ends[at] = end;
 }
+
+const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
 
 function scalarEnd({ bytes, from, to, text }: Line, start: number): number {
   let at = bytes[start] === MINUS ? start + 1 : start;
@@ -130,43 +200,20 @@ function scalarEnd({ bytes, from, to, text }: Line, start: number): number {
   return at;
 }
 
-const isPlain = (byte: number): boolean =>
-  byte !== QUOTE && byte !== BACKSLASH && byte !== ESCAPE && byte < ASCII;
-
 function plainEnd({ bytes, to }: Line, start: number): number {
   let at = start;
-  while (at < to && isPlain(bytes[at] as number)) at += 1;
+  while (at < to && IS_PLAIN[bytes[at] as number] === 1) at += 1;
   return at;
 }
 
-/** As `plainEnd`, and hashes the words on the way. A word that an escape cuts off only makes the filter a little fuller. */
-function hashPlain({ bytes, words }: Line, start: number, to: number): number {
-  let hash = FNV_BASIS;
-  let wordAt = start;
-  let at = start;
-  for (; at < to; at += 1) {
-    const byte = bytes[at] as number;
-    const letter = ASCII_LETTERS[byte] as number;
-    if (letter !== 0) {
-      hash = hashStep(hash, letter);
-      continue;
-    }
-    if (!isPlain(byte)) break;
-    if (at > wordAt) words.add(hash);
-    hash = FNV_BASIS;
-    wordAt = at + 1;
-  }
-  if (at > wordAt) words.add(hash);
-  return at;
-}
-
-function addEscaped(line: Line, name: string, open: number, plainTo: number): number {
-  const { bytes, to } = line;
+function addEscaped({ bytes, to, entry }: Line, name: Name, open: number, plainTo: number): number {
   let at = plainTo;
   while (at < to && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
   if (at >= to) return INVALID;
   const text = bytes.toString('utf8', open + 1, at);
-  if (text.includes('\u001b')) return INVALID;
-  add(line, name, unquoted(text, -1, text.length));
+  // A line with the second needs a frame in the index: see columns/frames.ts.
+  if (UNUSUAL.test(text)) return INVALID;
+  entry.names.push(name.text);
+  entry.values.push(unquoted(text, -1, text.length));
   return at + 1;
 }

@@ -155,7 +155,7 @@ async function* countByFields(
   const { period, bucketOf } = gathering;
   const sources = gathering.sources as readonly (readonly [string, Source])[];
   const by = sources.flatMap(([, { fields }]) => fields);
-  const groups = new ExactGroups(period, { by, field: null, sort: 'count', timing: null, bucketOf });
+  const groups = new ExactGroups({ by, field: null, sort: 'count', timing: null, bucketOf });
   yield* scans.run(plan, period, groups);
   const ranked = groups.ranked();
   let count = 0;

@@ -9,7 +9,7 @@ import { dropPrograms } from '../expression.ts';
 import type { Entry } from '../fields/entry.ts';
 
 /** Characters times instructions. Setting a limit starts a thread, so less work runs without one. */
-const UNLIMITED_STEPS_MAX = 1_000_000;
+export const UNLIMITED_STEPS_MAX = 1_000_000;
 const SHORT_MS = 50;
 const LONG_MS = 1000;
 const SHARE_MIN = 0.5;

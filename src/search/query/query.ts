@@ -1,30 +1,32 @@
 // A query, ready to be run: on a parsed record, and on what the index knows of a block.
-import { LEVELS, type Level } from '../../contract/search.ts';
+import { LEVELS } from '../../contract/search.ts';
+import { isField } from '../blocks/block.ts';
+import type { Column } from '../columns/column.ts';
+import type { Role } from '../columns/layout.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { mayBeTime } from '../fields/roles.ts';
-import { fold } from '../words.ts';
+import { fold, type Word } from '../words.ts';
+import { allLeaves, fragmentsOf, NO_CLUE } from './clues.ts';
 import { allOf, anyOf, MAYBE, type Outlook } from './outlook.ts';
 import { limited } from './pace.ts';
 import { pastedOf } from './pasted.ts';
+import { hasWords, type Probe, type Sifting, siftColumns, siftLines, siftPresent, siftRare } from './sift.ts';
 import { invalidQuery, parseQuery, type Syntax, type Term } from './syntax.ts';
 import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
-
-/** What some records of a block have in common. */
-export interface Kind {
-  readonly level: Level | null;
-  readonly service: string | null;
-}
-
-export interface WordFilter {
-  /** False if no record has a word with this hash. */
-  mayHave(hash: number): boolean;
-}
+import { both, either, joined, NO, opposite, UNSURE, type Verdicts, YES } from './verdicts.ts';
 
 export interface Query {
   /** Call it within `paced`, unless the record is small. */
   matches(entry: Entry): boolean;
-  /** For records of this kind with these words. Null stands for unknown. */
-  outlook(kind: Kind | null, words: WordFilter | null): Outlook;
+  /** What the bytes of a record tell. */
+  readonly outlook: Outlook;
+  /** What the index tells. Throws DamagedBlock. */
+  sift(sifting: Sifting): Verdicts;
+}
+
+interface Part extends Query {
+  /** Every match has them. An AND looks for the words of all its operands before it reads any column. */
+  readonly words: readonly Word[];
 }
 
 interface WholeQuery extends Query {
@@ -54,37 +56,45 @@ export function queryOf(text: string): WholeQuery {
 /** Throws LoggerError: invalid-query. */
 export function compileAll(syntax: Syntax, text: string): WholeQuery {
   const spent = { instructions: 0 };
-  const { matches, outlook } = compile(syntax, spent);
+  const { matches, outlook, sift } = compile(syntax, spent);
   const cost = spent.instructions + text.length / TEXT_CHARS_PER_STEP;
-  return { matches: limited(matches, cost), outlook, syntax };
+  return { matches: limited(matches, cost), outlook, sift, syntax };
 }
 
-function compile(syntax: Syntax, spent: { instructions: number }): Query {
+function compile(syntax: Syntax, spent: { instructions: number }): Part {
   switch (syntax.kind) {
     case 'and':
     case 'or': {
       const operands = syntax.operands.map((operand) => compile(operand, spent));
-      const [quantifier, join] =
-        syntax.kind === 'and' ? (['every', allOf] as const) : (['some', anyOf] as const);
+      const isAll = syntax.kind === 'and';
+      const quantifier = isAll ? 'every' : 'some';
+      const words = isAll ? operands.flatMap((operand) => operand.words) : [];
       return {
         matches: (entry) => operands[quantifier]((operand) => operand.matches(entry)),
-        outlook: (kind, words) => join(operands.map((operand) => operand.outlook(kind, words))),
+        outlook: (isAll ? allOf : anyOf)(operands.map(({ outlook }) => outlook)),
+        sift: (sifting) =>
+          hasWords(sifting.block, words) ? joined(isAll, operands, ({ sift }) => sift(sifting)) : NO,
+        words,
       };
     }
     case 'not': {
-      const operand = compile(syntax.operand, spent);
+      const { matches, outlook, sift } = compile(syntax.operand, spent);
       return {
-        matches: (entry) => !operand.matches(entry),
-        outlook(kind, words) {
-          const outlook = operand.outlook(kind, words);
-          return typeof outlook === 'boolean' ? !outlook : MAYBE;
-        },
+        matches: (entry) => !matches(entry),
+        outlook: typeof outlook === 'boolean' ? !outlook : MAYBE,
+        sift: (sifting) => opposite(sift(sifting)),
+        words: [],
       };
     }
     case 'check': {
-      const like = compile(syntax.like, { instructions: 0 });
+      const { outlook, sift, words } = compile(syntax.like, { instructions: 0 });
       spent.instructions += syntax.cost;
-      return { matches: syntax.matches, outlook: (kind, words) => allOf([like.outlook(kind, words), MAYBE]) };
+      return {
+        matches: syntax.matches,
+        outlook: allOf([outlook, MAYBE]),
+        sift: (sifting) => both(sift(sifting), UNSURE),
+        words,
+      };
     }
     default: {
       const value = valueTestOf(syntax);
@@ -98,44 +108,71 @@ function compile(syntax: Syntax, spent: { instructions: number }): Query {
 
 const isStar = (term: Term): boolean => term.kind === 'wildcard' && term.parts.join('') === '*';
 
-const inValues = ({ words, needles }: ValueTest, filter: WordFilter | null): Outlook =>
-  filter === null || words.every((hash) => filter.mayHave(hash)) ? needles : false;
+const probeOf = (value: ValueTest): Probe => ({
+  ...value,
+  clue: value.words.length > 0 ? allLeaves(value.words) : fragmentsOf(value.needles),
+});
 
-function inAnyField(term: Term, value: ValueTest): Query {
-  if (isStar(term)) return { matches: () => true, outlook: () => true };
+function inAnyField(term: Term, value: ValueTest): Part {
+  if (isStar(term)) return { matches: () => true, outlook: true, sift: () => YES, words: [] };
   // The word error also finds pino's level 50.
   const named = LEVELS.find((level) => term.kind === 'text' && level === fold(term.text));
+  const { words, lines } = value;
+  const probe = probeOf(value);
+  const ofLevel = { clue: NO_CLUE, test: (level: string) => level === named, cost: 0 };
+  const siftValues = (sifting: Sifting): Verdicts => {
+    const columns = sifting.block.columns.filter(({ layout }) => SEARCHED_ROLES.includes(layout.role));
+    const verdicts = siftColumns(sifting, columns, probe, false);
+    return lines === undefined || verdicts === YES
+      ? verdicts
+      : either(verdicts, siftLines(sifting, probe.clue, lines));
+  };
   return {
     matches: ({ level, values, timeField, textLines, jsonLines }) =>
       level === named ||
       values.some((one, field) => field !== timeField && value.test(one)) ||
-      (value.lines !== undefined && textLines.some(value.test)) ||
-      (value.lines === 'all' && jsonLines.some(value.test)),
-    outlook(kind, words) {
-      if (named !== undefined && kind === null) return MAYBE;
-      return (named !== undefined && kind?.level === named) || inValues(value, words);
+      (lines !== undefined && textLines.some(value.test)) ||
+      (lines === 'all' && jsonLines.some(value.test)),
+    outlook: named === undefined ? value.needles : MAYBE,
+    sift(sifting) {
+      const { block } = sifting;
+      // The index has the names of levels as words too.
+      const verdicts = siftRare(block, words) ?? siftValues(sifting);
+      if (named === undefined || !hasWords(block, words)) return verdicts;
+      return either(verdicts, siftColumns(sifting, block.columnsOf('level'), ofLevel, true));
     },
+    words,
   };
 }
 
-function inField(field: string, term: Term, value: ValueTest): Query {
-  if (field === 'level' || field === 'service') {
-    const test = (kind: Kind): boolean => {
-      const name = kind[field];
-      return name !== null && value.test(name);
-    };
-    const unknown = (words: WordFilter | null): Outlook =>
-      field === 'level' ? MAYBE : inValues(value, words);
-    return { matches: test, outlook: (kind, words) => (kind === null ? unknown(words) : test(kind)) };
-  }
+const SEARCHED_ROLES: readonly Role[] = ['field', 'message', 'rest'];
+
+function inField(field: string, term: Term, value: ValueTest): Part {
   const read = readerOf(field);
   const matches = (entry: Entry): boolean => read(entry).some(value.test);
-  if (isStar(term)) {
+  if (isStar(term) && field !== 'level' && field !== 'service') {
     const parents = namesFor(field).map((name) => `${name}.`);
-    const hasChild = ({ names }: Entry): boolean =>
-      names.some((name) => parents.some((one) => name.startsWith(one)));
-    return { matches: (entry) => matches(entry) || hasChild(entry), outlook: () => MAYBE };
+    const isChild = (name: string): boolean => parents.some((one) => name.startsWith(one));
+    const mayBeChild = ({ layout }: Column): boolean =>
+      layout.role === 'rest' || (isField(layout) && isChild(layout.name));
+    return {
+      matches: (entry) => matches(entry) || entry.names.some(isChild),
+      outlook: MAYBE,
+      sift: (sifting) =>
+        siftPresent(sifting, [
+          ...sifting.block.columnsOf(field),
+          ...sifting.block.columns.filter(mayBeChild),
+        ]),
+      words: [],
+    };
   }
-  const isIndexed = !namesFor(field).some(mayBeTime);
-  return { matches, outlook: (_, words) => inValues(value, isIndexed ? words : null) };
+  const words = namesFor(field).some(mayBeTime) ? [] : value.words;
+  const probe = probeOf(value);
+  return {
+    matches,
+    outlook: field === 'level' ? MAYBE : value.needles,
+    sift: (sifting) =>
+      siftRare(sifting.block, words) ?? siftColumns(sifting, sifting.block.columnsOf(field), probe, true),
+    words,
+  };
 }

@@ -5,7 +5,7 @@ import { messageOf } from '../../errors.ts';
 import { expandedChars } from '../../lib/patterns.ts';
 import { Expression } from '../expression.ts';
 import { levelOf, numberedLevelOf } from '../fields/levels.ts';
-import { fold, hashWords, hasPhrase, isLetterAt } from '../words.ts';
+import { fold, hasPhrase, isLetterAt, type Word, wordsOf } from '../words.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Outlook } from './outlook.ts';
 import { NUMBER } from './quantities.ts';
 import { between, networkTest, scaleOf } from './ranges.ts';
@@ -15,8 +15,10 @@ export { type Quantity, quantityOf } from './quantities.ts';
 
 export interface ValueTest {
   readonly test: (value: string) => boolean;
-  /** The hashes of words that each matching value has. */
-  readonly words: readonly number[];
+  /** Each matching value has them. */
+  readonly words: readonly Word[];
+  /** A value passes if it passes with U+FFFD in place of some of its words, as the index may have it. */
+  readonly holdsIfMasked?: boolean;
   /** For the record of a matching value. Never a boolean. */
   readonly needles: Outlook;
   /** A term without a field also tests these lines as they were written. */
@@ -27,6 +29,8 @@ export interface ValueTest {
 
 /** For all expressions and wildcards of a query together. */
 export const INSTRUCTIONS_MAX = 2000;
+
+const MASKED_WORD = '\ufffd';
 
 /** Throws LoggerError: invalid-query. */
 export function valueTestOf(term: Term): ValueTest {
@@ -51,6 +55,7 @@ export function valueTestOf(term: Term): ValueTest {
         needles: MAYBE,
         ...(term.like && valueTestOf(term.like)),
         test: term.test,
+        holdsIfMasked: false,
         cost: term.cost,
       };
     case 'range':
@@ -66,8 +71,6 @@ function levelIn({ position }: Term, text: string): string {
 
 function textTest(text: string, isWhole: boolean, field: string | null): ValueTest {
   const phrase = fold(text);
-  const words = new Set<number>();
-  hashWords(phrase, words);
   // ms:5 is not 5.3 or -5.
   const isNumber = field !== null && NUMBER.test(phrase);
   const test = (value: string): boolean => {
@@ -79,7 +82,8 @@ function textTest(text: string, isWhole: boolean, field: string | null): ValueTe
   const isInNetwork = field === null || isWhole ? null : networkTest(text);
   if (isInNetwork !== null)
     return { test: (value) => test(value) || isInNetwork(value), words: [], needles: MAYBE, cost: 0 };
-  return { test, words: [...words], needles: needleOf(phrase, true), cost: 0 };
+  const holdsIfMasked = !text.includes(MASKED_WORD);
+  return { test, words: wordsOf(phrase), needles: needleOf(phrase, true), cost: 0, holdsIfMasked };
 }
 
 /** Only a text with these can reach beyond one value of JSON. */
@@ -92,10 +96,9 @@ function phraseTest(text: string, isPasted: boolean): ValueTest {
   const exact = textTest(text, false, null);
   const own = isPasted && /\s/.test(text) ? spacedTest(fold(text), exact) : exact;
   if (!JSON_SYNTAX.test(text)) return /[\s="]/.test(text) ? { ...own, lines: 'text' } : own;
-  const words = new Set<number>();
-  for (const [, value = ''] of text.matchAll(JSON_STRINGS))
-    if (!/\d{10}|\d{6}[Tt ]\d{6}/.test(value)) hashWords(value, words);
-  return { ...own, words: [...words], lines: 'all' };
+  const strings = Array.from(text.matchAll(JSON_STRINGS), ([, value = '']) => value);
+  const words = wordsOf(strings.filter((value) => !/\d{10}|\d{6}[Tt ]\d{6}/.test(value)).join(' '));
+  return { ...own, words, lines: 'all' };
 }
 
 function spacedTest(text: string, exact: ValueTest): ValueTest {
@@ -128,7 +131,11 @@ function wildcardTest(parts: readonly string[], isWhole: boolean, position: numb
     const folded = fold(value);
     return literals.every((literal) => folded.includes(literal)) && pattern.test(folded);
   };
-  return { test, words: [], needles: needleOf(longestOf(literals), false), cost: pattern.instructions };
+  const holdsIfMasked = parts.every((part, at) =>
+    at % 2 === 0 ? !part.includes(MASKED_WORD) : part === '*',
+  );
+  const needles = needleOf(longestOf(literals), false);
+  return { test, words: [], needles, cost: pattern.instructions, holdsIfMasked };
 }
 
 /** Repetitions multiply, and re2js writes them out before their size can be asked for. */

@@ -1,9 +1,8 @@
-// Finds matches in the order of their events' times, although any offset may hold any time. The index bounds the times of each file
-// and block, so the search reads the most promising piece first, and sends a match once no unread piece can hold an earlier one.
+// Finds matches in the order of their events' times, although any offset may hold any time. The index bounds the times of each
+// block, so the search reads the most promising piece first, and sends a match once no unread piece can hold an earlier one.
 //
 // It keeps only the first few matches. When those are sent and others were dropped, it starts a new pass after the last one.
 import { binarySearch } from '../../lib/binary-search.ts';
-import type { Extent } from '../blocks/block.ts';
 import type { Entry } from '../fields/entry.ts';
 import {
   AHEAD_MS_MAX,
@@ -18,9 +17,9 @@ import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import type { Records } from './records.ts';
 import { type Sink, Walk, type WalkParts } from './walk.ts';
 
-/** The unread offsets [from, to) of a partition: a file of the index, one of its blocks, or a gap without index. */
+/** The unread offsets [from, to) of a partition: a block of the index, or a gap without index. */
 interface Piece {
-  readonly kind: 'file' | 'block' | 'gap';
+  readonly kind: 'block' | 'gap';
   readonly parts: WalkParts;
   readonly from: number;
   readonly to: number;
@@ -106,31 +105,32 @@ export class TimeSearch implements Work {
     this.#window.untilMs = Math.min(untilMs, (high?.[0] ?? untilMs) + 1);
   }
 
-  /** The files of a partition's index, and the gaps around them. */
+  /** The blocks of a partition whose times reach into the window, and the gaps around all its blocks. */
   #piecesOf(parts: WalkParts): Piece[] {
+    const { isBackward, sinceMs, untilMs } = this.#window;
     const { low, high } = parts.range;
     const pieces: Piece[] = [];
     let from = low;
     const addGap = (to: number, lastLogMs: number): void => {
-      const boundMs = this.#order.isBackward ? lastLogMs + AHEAD_MS_MAX : 0;
+      const boundMs = isBackward ? lastLogMs + AHEAD_MS_MAX : 0;
       if (from < to) pieces.push({ kind: 'gap', parts, from, to, boundMs });
     };
-    for (const { extent } of parts.index.files) {
-      if (extent.to <= low || extent.from >= high) continue;
-      addGap(extent.from, extent.firstLogMs);
-      pieces.push(...this.#indexed('file', parts, extent, low, high));
-      from = extent.to;
+    for (const block of parts.index.blocks) {
+      if (block.to <= low || block.from >= high) continue;
+      addGap(block.from, block.firstLogMs);
+      from = block.to;
+      if (block.maxMs < sinceMs || block.minMs >= untilMs) continue;
+      const boundMs = isBackward ? block.maxMs : block.minMs;
+      pieces.push({
+        kind: 'block',
+        parts,
+        from: Math.max(block.from, low),
+        to: Math.min(block.to, high),
+        boundMs,
+      });
     }
     addGap(high, Number.MAX_SAFE_INTEGER);
     return pieces;
-  }
-
-  /** The part of an extent in [low, high), unless its times are outside of the window. */
-  #indexed(kind: Piece['kind'], parts: WalkParts, extent: Extent, low: number, high: number): Piece[] {
-    const { from, to, minMs, maxMs } = extent;
-    if (maxMs < this.#window.sinceMs || minMs >= this.#window.untilMs) return [];
-    const boundMs = this.#order.isBackward ? maxMs : minMs;
-    return [{ kind, parts, from: Math.max(from, low), to: Math.min(to, high), boundMs }];
   }
 
   #add(piece: Piece): void {
@@ -144,7 +144,6 @@ export class TimeSearch implements Work {
     if (this.#kept.length === 0 && this.#dropped !== null) this.#beginPass();
     const piece = this.#pieces.pop();
     if (piece === undefined) return;
-    if (piece.kind === 'file') return this.#split(piece);
     const { kind, parts, from, to } = piece;
     const walk =
       piece.walk ??
@@ -154,17 +153,6 @@ export class TimeSearch implements Work {
     if (!this.#order.isBackward) return this.#add({ ...piece, walk, from: walk.position });
     const boundMs = Math.min(piece.boundMs, walk.frontierMs + AHEAD_MS_MAX);
     this.#add({ kind, parts, from, to: walk.position, boundMs, walk });
-  }
-
-  #split(file: Piece): void {
-    const { parts, to } = file;
-    for (let from = file.from; from < to; ) {
-      const block = parts.index.blockAt(from);
-      // The file was damaged or deleted meanwhile. Its bound still holds.
-      if (block === null) this.#add({ ...file, kind: 'gap', from });
-      else for (const piece of this.#indexed('block', parts, block, from, to)) this.#add(piece);
-      from = block?.to ?? to;
-    }
   }
 
   #sinkOf({ range }: WalkParts): Sink {

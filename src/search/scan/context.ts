@@ -4,6 +4,7 @@
 // name the source, where the index helps, and then reads on from each. It collects offsets first, and then reads their rows.
 import { LoggerError } from '../../errors.ts';
 import type { Entry } from '../fields/entry.ts';
+import { forRows, YES } from '../query/verdicts.ts';
 import type { GoalOf, Hit, Slice, Tally, Work } from '../types.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import type { Records } from './records.ts';
@@ -13,10 +14,21 @@ import { Walk, type WalkParts } from './walk.ts';
 /** A line is continued for at most so many offsets, by lines that were stored at most so much later. */
 const TRACE_OFFSETS_MAX = 1000;
 const TRACE_MS_MAX = 10_000;
-/** To parse this many records between two rows costs less than to read their batch again. */
+/** Without an index, to parse this many records between two rows costs less than to read their batch again. */
 const NEAR_OFFSETS = 200;
 
-const EVERY_LINE: WalkParts['query'] = { matches: () => true, outlook: () => true };
+const EVERY_LINE: WalkParts['query'] = { matches: () => true, outlook: true, sift: () => YES };
+
+/** Where there is an index, it leaves only these offsets. */
+function linesAt(offsets: readonly number[]): WalkParts['query'] {
+  const sift: WalkParts['query']['sift'] = ({ block: { head } }) => {
+    const verdicts = forRows(head.rows);
+    for (const offset of offsets)
+      if (offset >= head.from && offset < head.from + head.rows) verdicts[offset - head.from] = YES;
+    return verdicts;
+  };
+  return { ...EVERY_LINE, sift };
+}
 
 /** A line that continues no other. */
 interface Head {
@@ -205,7 +217,7 @@ export class ContextSearch implements Work {
   async #read(unsent: number[]): Promise<Hit[]> {
     const hits: Hit[] = [];
     let sizeBytes = 0;
-    const walk = this.#walkOf(unsent[0] as number, (unsent.at(-1) as number) + 1, false, EVERY_LINE);
+    const walk = this.#walkOf(unsent[0] as number, (unsent.at(-1) as number) + 1, false, linesAt(unsent));
     await walk.step({
       take: (entry, records, place) => {
         const offset = records.offsetAt(place);
@@ -215,7 +227,8 @@ export class ContextSearch implements Work {
           sizeBytes += sizeOf(hit);
         }
         const next = unsent.find((one) => one > offset) ?? offset;
-        return sizeBytes < WAITING_BYTES_MAX / 4 && next - offset < NEAR_OFFSETS;
+        const isNear = next - offset < NEAR_OFFSETS || this.#parts.index.blockAt(offset) !== null;
+        return sizeBytes < WAITING_BYTES_MAX / 4 && isNear;
       },
     });
     unsent.splice(0, unsent.findLastIndex((one) => one < walk.position) + 1);

@@ -16,9 +16,9 @@ import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { type Entry, entryOf, skimmedEntryOf } from '../fields/entry.ts';
 import { addHeader, recognizeHeaders } from '../fields/labels.ts';
 import type { Reading } from '../fields/reading.ts';
+import type { Skimmed } from '../fields/skim.ts';
 import type { Needle, Outlook } from '../query/outlook.ts';
 import { AHEAD_MS_MAX } from '../types.ts';
-import type { Hashes } from '../words.ts';
 
 /** Of a longer key or value, only this much is searched. */
 const SEARCHED_BYTES_MAX = 1024 * 1024;
@@ -123,10 +123,6 @@ export class Records implements Disposable {
     return this.#header.count;
   }
 
-  get sizeBytes(): number {
-    return HEADER_SIZE_BYTES + this.#body.length;
-  }
-
   get logMs(): number {
     return this.#header.maxTimestampMs;
   }
@@ -164,8 +160,8 @@ export class Records implements Disposable {
     return isCreateTime && createMs >= 0 && createMs <= this.logMs + AHEAD_MS_MAX ? createMs : this.logMs;
   }
 
-  /** With `words`, the entry is good for the index only: see `skimmedEntryOf`. */
-  entryAt(place: number, words?: Hashes): Entry {
+  /** With `skimmed`, the entry is good for the index only: see `skimmedEntryOf`. */
+  entryAt(place: number, skimmed?: Skimmed): Entry {
     // This leaves the reader at the offset delta.
     const recordMs = this.recordMsAt(place);
     const reader = this.#reader;
@@ -176,9 +172,9 @@ export class Records implements Disposable {
     const from = reader.skip(length);
     const to = from + Math.min(length, SEARCHED_BYTES_MAX);
     const entry =
-      words === undefined
+      skimmed === undefined
         ? entryOf(this.#body.toString('utf8', from, to), recordMs, this.#reading)
-        : skimmedEntryOf(this.#body, from, to, recordMs, words, this.#reading);
+        : skimmedEntryOf(this.#body, from, to, recordMs, skimmed, this.#reading);
     if (key !== null) addField(entry, 'key', key);
     const firstHeader = entry.names.length;
     const end = reader.position + SEARCHED_BYTES_MAX;
@@ -200,8 +196,13 @@ export class Records implements Disposable {
     return this.#body.toString('utf8', from, from + Math.min(length, SEARCHED_BYTES_MAX));
   }
 
+  plainBytesAt(place: number): number {
+    return this.#startOf(place + 1) - this.#startOf(place);
+  }
+
+  /** Of `batchAt`. */
   sizeAt(place: number): number {
-    return HEADER_SIZE_BYTES + this.#startOf(place + 1) - this.#startOf(place);
+    return HEADER_SIZE_BYTES + this.plainBytesAt(place);
   }
 
   /** A batch of this record alone. Its CRC is not set. */

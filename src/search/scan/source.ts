@@ -1,6 +1,7 @@
 // What wrote a line: its container, its file, or its service on a host.
 import { type Entry, readerOf } from '../fields/entry.ts';
 import { queryOf } from '../query/query.ts';
+import { both, UNSURE } from '../query/verdicts.ts';
 import type { WalkParts } from './walk.ts';
 
 export type Source = readonly { readonly name: string; readonly value: string }[];
@@ -74,15 +75,15 @@ function recognized(entry: Entry): Source {
 export const sourceReaderOf = (names: readonly string[] | null): SourceReader =>
   names === null ? recognized : fieldReaderOf(names);
 
-/** Matches the lines of this source. Its outlook lets the index rule out the others. */
+/** Matches the lines of this source. Its terms let the index rule out the others. */
 export function queryFor(source: Source, read: SourceReader): WalkParts['query'] {
   const terms = source
     .filter(({ name, value }) => /^[a-z][\w.]{0,99}$/i.test(name) && value.length <= LOOKED_UP_CHARS_MAX)
     .slice(0, 8)
     .map(({ name, value }) => `${name}:"${value.replace(/["\\]/g, '\\$&')}"`);
-  const { outlook } = queryOf(terms.join(' AND '));
+  const { outlook, sift } = queryOf(terms.join(' AND '));
   const isSame = (other: Source): boolean =>
     other.length === source.length &&
     source.every(({ name, value }, at) => other[at]?.name === name && other[at].value === value);
-  return { outlook, matches: (entry) => isSame(read(entry)) };
+  return { outlook, sift: (sifting) => both(sift(sifting), UNSURE), matches: (entry) => isSame(read(entry)) };
 }

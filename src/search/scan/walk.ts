@@ -1,30 +1,36 @@
-// Goes through the offsets of one partition, forward or backward. It skips the files and blocks that the index rules out, and reads the
-// rest, indexed or not. The index never decides that a row matches: each is tested on its record.
+// Goes through the offsets of one partition, forward or backward. In a block it reads only the batches with a record that the index
+// leaves, and elsewhere all. Each record that is read is tested again.
 import { type BatchHeader, batchesOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { WorkQueue } from '../../lib/turns.ts';
-import { type Block, type Columns, columnsOf, type Extent } from '../blocks/block.ts';
+import { type Block, OpenBlock } from '../blocks/block.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
+import { DamagedBlock } from '../blocks/sections.ts';
+import type { Span } from '../blocks/spans.ts';
 import type { Entry } from '../fields/entry.ts';
 import { readingOf } from '../fields/reading.ts';
-import type { Outlook } from '../query/outlook.ts';
 import { paced } from '../query/pace.ts';
 import type { Query } from '../query/query.ts';
-import { AHEAD_MS_MAX, type Order, type Period, type Range } from '../types.ts';
+import { both, forRows, NO, spread, UNSURE, YES } from '../query/verdicts.ts';
+import { AHEAD_MS_MAX, type Order, type Range } from '../types.ts';
 import type { PartitionReader } from './reader.ts';
 import { Records } from './records.ts';
+import { isWithin, keepPeriod, Wanted } from './wanted.ts';
 
 export interface Sink {
   /** Takes a match. Returns false if the step should end after it. */
   take(entry: Entry, records: Records, place: number): boolean;
-  /** Takes the records of a block whose kinds are wanted and whose times are in the period. False if it needs the records. */
-  takeBlock?(block: Block, wanted: readonly boolean[]): boolean;
+  /**
+   * Takes those of the rows with YES that it can answer from the columns, and sets their verdicts to NO. The others come to `take`.
+   * If it throws DamagedBlock, it must have taken none.
+   */
+  takeRows?(block: OpenBlock, verdicts: Uint8Array): void;
 }
 
 export interface WalkParts {
   /** The period may narrow during a walk. */
   readonly order: Pick<Order, 'sinceMs' | 'untilMs' | 'isBackward'>;
-  readonly query: Pick<Query, 'matches' | 'outlook'>;
+  readonly query: Pick<Query, 'matches' | 'outlook' | 'sift'>;
   readonly range: Range;
   readonly index: PartitionIndex;
   readonly reader: PartitionReader;
@@ -35,25 +41,26 @@ interface Stored {
   readonly bytes: Buffer;
 }
 
-/** The offsets [from, to), and what is known of each. */
-interface Stretch {
-  readonly from: number;
-  readonly to: number;
-  readonly storedBytes: number | null;
-  readonly outlookAt: (offset: number) => Outlook;
+/** All batches that have offsets in [from, to), in the direction of the walk. */
+interface Read extends Span {
+  readonly batches: readonly Stored[];
+  readonly sizeBytes: number;
+  /** It covers less than was asked for. */
+  readonly isCut: boolean;
 }
 
-const READ_BYTES = 256 * 1024;
-/** Going backward, what is read ahead of its turn is dropped beyond this. */
-const HELD_BYTES_MAX = 4 * 1024 * 1024;
-/** A step ends after this long in one batch, or in the batches of one read. */
+const KiB = 1024;
+const READ_BYTES = 256 * KiB;
+/** Of the batches of one step. A single read may exceed it. */
+const HELD_BYTES_MAX = 2048 * KiB;
+/** In a block, a step covers records of about this size, times its stride. Wanted records this near are read together. */
+const STRIDE_BYTES = 128 * KiB;
+const STRIDE_MAX = 16;
+/** A step ends after this long in the columns, or in its batches. */
 const STEP_MS = 100;
 
 /** Bounds the batches in memory. More than one step runs, since a read from a bucket is slow. */
 const steps = new WorkQueue(3);
-
-const overlaps = ({ minMs, maxMs }: Pick<Extent, 'minMs' | 'maxMs'>, { sinceMs, untilMs }: Period): boolean =>
-  maxMs >= sinceMs && minMs < untilMs;
 
 const endOf = ({ baseOffset, lastOffsetDelta }: BatchHeader): number => baseOffset + lastOffsetDelta + 1;
 
@@ -63,6 +70,10 @@ export class Walk {
   /** The offsets [low, high) are left. */
   #low: number;
   #high: number;
+  /** Of the block that the walk is in. */
+  #wanted: Wanted | null = null;
+  /** How many reads a step in a block starts at once. It doubles while the sink takes all. */
+  #stride = 1;
   /** How far to go back for one read, where there is no index. */
   #spanOffsets = 256;
   /** No record that is left comes before this log time in the direction of the walk. */
@@ -88,18 +99,24 @@ export class Walk {
 
   /** Always advances. */
   async step(sink: Sink): Promise<void> {
-    const { order, index, range } = this.#parts;
+    const { order, index } = this.#parts;
     if (this.#isBackward && this.frontierMs < order.sinceMs - AHEAD_MS_MAX) {
       this.#high = this.#low;
       return;
     }
-    const stretch = this.#nextStretch(sink);
-    if (stretch === null) return;
-    const [low, high] = [this.#low, this.#high];
+    const offset = this.#isBackward ? this.#high - 1 : this.#low;
+    if (this.#wanted !== null && (offset < this.#wanted.block.from || offset >= this.#wanted.block.to))
+      this.#wanted = null;
+    const block = this.#wanted?.block ?? index.blockAt(offset);
+    const isIndexed = block !== null && this.#sift(block, sink);
+    if (isIndexed && this.#leaves(block)) return;
+    const wanted = this.#wanted;
+    const scan =
+      wanted === null
+        ? () => this.#scanGap(this.#clipped(block ?? index.gapAt(offset)), sink)
+        : () => this.#scanBlock(wanted, sink);
     try {
-      await paced(() => steps.run(() => this.#scan(stretch, sink)));
-      const [from, to] = this.#isBackward ? [this.#high, high] : [low, this.#low];
-      if (stretch.storedBytes === null) index.fetched.add(from, Math.min(to, range.partition.localFirst));
+      await paced(() => steps.run(scan));
     } catch (error) {
       const first =
         error instanceof LoggerError && error.code === 'offset-gone' ? Number(error.extra.first) : 0;
@@ -108,110 +125,157 @@ export class Walk {
     }
   }
 
+  #clipped({ from, to }: Span): Span {
+    return { from: Math.max(from, this.#low), to: Math.min(to, this.#high) };
+  }
+
   #pass(from: number, to: number): void {
     if (this.#isBackward) this.#high = Math.min(this.#high, from);
     else this.#low = Math.max(this.#low, to);
   }
 
-  #skip({ from, to, firstLogMs, lastLogMs }: Extent): null {
+  /** Passes the block if nothing more of it is wanted. */
+  #leaves({ from, to, firstLogMs, lastLogMs }: Block): boolean {
+    if ((this.#wanted?.firstIn(this.#low, this.#high, this.#isBackward) ?? null) !== null) return false;
+    this.#wanted = null;
     this.#pass(from, to);
     this.frontierMs = this.#isBackward ? firstLogMs : lastLogMs;
-    return null;
+    return true;
   }
 
-  /** Null if the index has answered for the next offsets. */
-  #nextStretch(sink: Sink): Stretch | null {
-    const { index, query, order, range } = this.#parts;
-    const offset = this.#isBackward ? this.#high - 1 : this.#low;
-    const file = index.fileAt(offset);
-    if (file !== null && !overlaps(file.extent, order)) return this.#skip(file.extent);
-    const block = index.blockAt(offset);
-    const outlook = query.outlook(null, block?.words ?? null);
-    if (block === null) return { ...index.gapAt(offset), storedBytes: null, outlookAt: () => outlook };
-    if (outlook === false || !overlaps(block, order)) return this.#skip(block);
-    const { from, to, storedBytes, kinds } = block;
-    if (kinds === null) return { from, to, storedBytes, outlookAt: () => outlook };
-    const outlooks = kinds.map((kind) => overlaps(kind, order) && query.outlook(kind, block.words));
-    if (outlooks.every((one) => one === false)) return this.#skip(block);
-    const isWhole = from >= Math.max(this.#low, range.partition.gapsBelow) && to <= this.#high;
-    if (isWhole && outlooks.every((one) => typeof one === 'boolean') && sink.takeBlock?.(block, outlooks))
-      return this.#skip(block);
-    if (
-      outlooks.every((one) => one === outlook) &&
-      block.minMs >= order.sinceMs &&
-      block.maxMs < order.untilMs
-    )
-      return { from, to, storedBytes, outlookAt: () => outlook };
-    const columns: Columns = columnsOf(block);
-    const outlookAt = (at: number): Outlook => {
-      const timeMs = columns.timesMs[at - from] as number;
-      return (
-        timeMs >= order.sinceMs &&
-        timeMs < order.untilMs &&
-        (outlooks[columns.kinds[at - from] as number] as Outlook)
-      );
-    };
-    return { from, to, storedBytes, outlookAt };
-  }
-
-  async #scan(stretch: Stretch, sink: Sink): Promise<void> {
-    const [from, to] = [Math.max(stretch.from, this.#low), Math.min(stretch.to, this.#high)];
-    const { batches, start } = this.#isBackward
-      ? await this.#readBackward(from, to, stretch.storedBytes)
-      : {
-          batches: [...batchesOf(await this.#parts.reader.read(from, stretch.storedBytes ?? READ_BYTES))],
-          start: from,
-        };
-    const endMs = performance.now() + STEP_MS;
-    for (const { header, bytes } of batches) {
-      const [low, high] = [Math.max(from, header.baseOffset), Math.min(to, endOf(header))];
-      if (low < high) {
-        this.frontierMs = header.maxTimestampMs;
-        using records = await Records.of(bytes, header, readingOf(this.#parts.range.partition.reading));
-        if (!this.#scanRecords(records, low, high, stretch, sink)) return;
-      }
-      this.#pass(low, high);
-      if (performance.now() > endMs) return;
+  /** Brings `#wanted` up to date, which stays null if nothing is. False if the block turns out to be damaged before that. */
+  #sift(head: Block, sink: Sink): boolean {
+    const { order, index } = this.#parts;
+    const wanted = this.#wanted;
+    if (head.maxMs < order.sinceMs || head.minMs >= order.untilMs) {
+      this.#wanted = null;
+      return true;
     }
-    // Compaction leaves offsets without batches.
-    if (this.#isBackward) this.#pass(start, to);
+    using block = new OpenBlock(head);
+    try {
+      if (wanted === null) this.#wanted = this.#wantedOf(block, sink);
+      else if (
+        !isWithin(head, order) &&
+        (order.sinceMs !== wanted.period.sinceMs || order.untilMs !== wanted.period.untilMs)
+      )
+        wanted.narrow(block, order);
+      return true;
+    } catch (error) {
+      if (!(error instanceof DamagedBlock)) throw error;
+      index.remove(head);
+      return wanted !== null;
+    }
   }
 
-  /** The last batches of [from, to), the newest first. They are all that exist from `start` on. The log is only read forward. */
-  async #readBackward(
-    from: number,
-    to: number,
-    storedBytes: number | null,
-  ): Promise<{ batches: Stored[]; start: number }> {
-    let start = storedBytes === null ? Math.max(from, to - this.#spanOffsets) : from;
+  #wantedOf(block: OpenBlock, sink: Sink): Wanted | null {
+    const { query, order, range } = this.#parts;
+    const { from, rows, records } = block.head;
+    const sifted = query.sift({ block, endMs: performance.now() + STEP_MS });
+    if (sifted === NO) return null;
+    const verdicts = spread(sifted, rows)
+      .fill(NO, 0, Math.max(0, this.#low - from))
+      .fill(NO, this.#high - from);
+    if (!isWithin(block.head, order)) keepPeriod(verdicts, block, order);
+    // Only the log knows which of these records still exist.
+    const doubtful = records < rows ? rows : range.partition.gapsBelow - from;
+    if (doubtful > 0) both(verdicts, forRows(rows, YES).fill(UNSURE, 0, doubtful));
+    if (verdicts.includes(YES)) sink.takeRows?.(block, verdicts);
+    return new Wanted(block.head, verdicts, order);
+  }
+
+  async #scanBlock(wanted: Wanted, sink: Sink): Promise<void> {
+    const { block } = wanted;
+    const stride = this.#stride;
+    const near = Math.ceil((STRIDE_BYTES * block.rows) / block.plainBytes);
+    // A bucket is asked for one range at a time.
+    const isLocal = block.from >= this.#parts.range.partition.localFirst;
+    const most = isLocal
+      ? Math.max(1, Math.min(stride, Math.floor(HELD_BYTES_MAX / block.batchBytesMax)))
+      : 1;
+    const runs = wanted.runs(
+      this.#clipped(block),
+      this.#isBackward,
+      most,
+      stride * near,
+      isLocal ? near : stride * near,
+    );
+    const reads = await Promise.all(
+      runs.map((run) =>
+        this.#read(run, Math.ceil(((run.to - run.from) * block.storedBytes) / block.rows), runs.length),
+      ),
+    );
+    const endMs = performance.now() + STEP_MS;
+    this.#stride = 1;
+    for (const read of reads) if (!(await this.#scan(read, block, wanted, sink, endMs)) || read.isCut) return;
+    this.#stride = Math.min(STRIDE_MAX, 2 * stride);
+    this.#leaves(block);
+  }
+
+  async #scanGap(gap: Span, sink: Sink): Promise<void> {
+    const { index, range } = this.#parts;
+    const { from, to } = gap;
+    const asked = this.#isBackward
+      ? { from: Math.max(from, to - this.#spanOffsets), to }
+      : { from, to: from + 1 };
+    const read = await this.#read(asked, READ_BYTES, 1);
+    const covered = to - Math.min(read.from, read.batches.at(-1)?.header.baseOffset ?? to);
+    this.#spanOffsets = Math.ceil(covered * Math.min(8, READ_BYTES / (read.sizeBytes + 1)));
+    await this.#scan(read, gap, null, sink, performance.now() + STEP_MS);
+    const [low, high] = this.#isBackward ? [this.#high, to] : [from, this.#low];
+    index.fetched.add(low, Math.min(high, range.partition.localFirst));
+  }
+
+  /** The log is only read forward. So to stay within its share of the memory, a backward read drops what it has read first. */
+  async #read(asked: Span, expectedBytes: number, shares: number): Promise<Read> {
+    const heldBytesMax = HELD_BYTES_MAX / shares;
+    let { from, to } = asked;
     let batches: Stored[] = [];
-    let heldBytes = 0;
-    for (let at = start; at < to; ) {
-      const read = [...batchesOf(await this.#parts.reader.read(at, storedBytes ?? READ_BYTES))];
-      const wanted = read.filter(({ header }) => header.baseOffset < to);
-      if (heldBytes > HELD_BYTES_MAX && wanted.length > 0) [batches, heldBytes, start] = [[], 0, at];
-      for (const batch of wanted) {
+    let sizeBytes = 0;
+    for (let at = from, maxBytes = expectedBytes; at < to; maxBytes = Math.max(maxBytes, sizeBytes)) {
+      const read = [...batchesOf(await this.#parts.reader.read(at, Math.min(maxBytes, heldBytesMax)))];
+      const useful = this.#isBackward ? read.filter(({ header }) => header.baseOffset < to) : read;
+      if (sizeBytes > heldBytesMax && useful.length > 0) [batches, sizeBytes, from] = [[], 0, at];
+      for (const batch of useful) {
         batches.push(batch);
-        heldBytes += batch.bytes.length;
+        sizeBytes += batch.bytes.length;
       }
       at = endOf((read.at(-1) as Stored).header);
+      if (sizeBytes > heldBytesMax && !this.#isBackward) to = Math.min(to, at);
     }
-    if (storedBytes === null) {
-      const covered = to - Math.min(start, batches[0]?.header.baseOffset ?? start);
-      this.#spanOffsets = Math.ceil(covered * Math.min(8, READ_BYTES / (heldBytes + 1)));
+    if (this.#isBackward) batches.reverse();
+    return { from, to, batches, sizeBytes, isCut: from !== asked.from || to !== asked.to };
+  }
+
+  /** Goes through the batches as far as they lie in `within`. False if it ended early. */
+  async #scan(read: Read, within: Span, wanted: Wanted | null, sink: Sink, endMs: number): Promise<boolean> {
+    for (const { header, bytes } of read.batches) {
+      const low = Math.max(within.from, this.#low, header.baseOffset);
+      const high = Math.min(within.to, this.#high, endOf(header));
+      if (low >= high) continue;
+      this.frontierMs = header.maxTimestampMs;
+      if (wanted?.firstIn(low, high, false) !== null) {
+        using records = await Records.of(bytes, header, readingOf(this.#parts.range.partition.reading));
+        if (!this.#scanRecords(records, low, high, wanted, sink)) return false;
+      }
+      this.#pass(low, high);
+      if (performance.now() > endMs) return false;
     }
-    return { batches: batches.reverse(), start };
+    // Compaction leaves offsets without batches.
+    this.#pass(read.from, read.to);
+    return true;
   }
 
   /** False if it ended early. */
-  #scanRecords(records: Records, low: number, high: number, { outlookAt }: Stretch, sink: Sink): boolean {
+  #scanRecords(records: Records, low: number, high: number, wanted: Wanted | null, sink: Sink): boolean {
     const { query, order } = this.#parts;
+    const outlook = wanted?.hasUnsure === false || query.outlook;
     const endMs = performance.now() + STEP_MS;
-    const [from, to] = [records.placeOf(low), records.placeOf(high)];
+    const from = records.placeOf(wanted?.firstIn(low, high, false) ?? low);
+    const to = records.placeOf((wanted?.firstIn(low, high, true) ?? high - 1) + 1);
     for (let done = 0; done < to - from; done += 1) {
       const place = this.#isBackward ? to - 1 - done : from + done;
       const offset = records.offsetAt(place);
-      if (!records.mayMatch(place, outlookAt(offset))) continue;
+      if (wanted?.has(offset) === false || !records.mayMatch(place, outlook)) continue;
       const entry = records.entryAt(place);
       const isMatch = entry.timeMs >= order.sinceMs && entry.timeMs < order.untilMs && query.matches(entry);
       // At once, since a scan that is postponed begins again with the first record that is left.

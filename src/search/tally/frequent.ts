@@ -1,10 +1,11 @@
 // The most frequent values of one field, and of all fields.
 import type { SearchFields, SearchValues } from '../../contract/search.ts';
-import type { Block } from '../blocks/block.ts';
+import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
-import type { GoalOf, Period, Tally } from '../types.ts';
+import type { GoalOf, Tally } from '../types.ts';
 import { quantityReaderOf } from './measure.ts';
-import { compareTexts, copyOf, countBlock, isIndexed, shortened, type Tallying } from './tallying.ts';
+import { codedOf, knownRows, settle, split, valueAt } from './rows.ts';
+import { compareTexts, copyOf, shortened, type Tallying } from './tallying.ts';
 
 /** With more different values of a field, the rarer half is forgotten. */
 const VALUES_MAX = 10_000;
@@ -43,14 +44,12 @@ class Counter {
 }
 
 export class FrequentValues implements Tallying {
-  readonly #period: Period;
   readonly #goal: GoalOf<'values'>;
   readonly #read: (entry: Entry) => readonly string[];
   readonly #counter = new Counter();
   #matches = 0;
 
-  constructor(period: Period, goal: GoalOf<'values'>) {
-    this.#period = period;
+  constructor(goal: GoalOf<'values'>) {
     this.#goal = goal;
     this.#read = readerOf(goal.field);
   }
@@ -65,20 +64,17 @@ export class FrequentValues implements Tallying {
     return true;
   }
 
-  takeBlock(block: Block, wanted: readonly boolean[]): boolean {
-    const { field } = this.#goal;
-    if (!isIndexed(field)) return false;
-    countBlock(
-      block,
-      wanted,
-      this.#period,
-      () => true,
-      ({ [field]: value }, _, count) => {
-        this.#matches += count;
-        if (value !== null) this.#counter.add(shortened(value), count);
-      },
-    );
-    return true;
+  takeRows(block: OpenBlock, verdicts: Uint8Array): void {
+    const field = codedOf(block, this.#goal.field);
+    const known = knownRows(verdicts, [field]);
+    if (known === null) return;
+    const { counts, examples } = split(known, field.codes, field.values.length);
+    for (const [set, count] of counts.entries()) {
+      const value = valueAt(field, examples[set] as number);
+      if (value !== null) this.#counter.add(shortened(value), count);
+    }
+    this.#matches += known.rows.length;
+    settle(known, verdicts);
   }
 
   shrink(): void {

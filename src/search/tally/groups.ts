@@ -1,12 +1,22 @@
 // Groups matches by the values of some fields and by buckets of time, counts them, and may measure a field. Counts and statistics are
 // two views of this. To stay within its memory it rounds the measured numbers, or forgets the lower half of the groups.
-import type { Block } from '../blocks/block.ts';
+import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import type { Quantity } from '../query/quantities.ts';
-import type { Kind } from '../query/query.ts';
-import type { GoalOf, Period, Timing } from '../types.ts';
+import type { GoalOf, Timing } from '../types.ts';
 import { Measure, PRECISIONS, quantityReaderOf } from './measure.ts';
-import { compareTexts, copyOf, countBlock, isIndexed, shortened } from './tallying.ts';
+import {
+  boundsOf,
+  type Coded,
+  codedOf,
+  knownRows,
+  type Sets,
+  settle,
+  split,
+  splitByTime,
+  valueAt,
+} from './rows.ts';
+import { compareTexts, copyOf, shortened } from './tallying.ts';
 
 export type Plan = Pick<GoalOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'> & {
   /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
@@ -38,6 +48,8 @@ const STEPS_MS = [
 const BYTES = { group: 400, character: 4, cell: 100, measure: 400, number: 60 } as const;
 /** Arrays put a record into a group for each combination of their elements. */
 const GROUPS_OF_RECORD_MAX = 100;
+/** A block is taken in one go. One with more is read record by record, between which the tally can shrink. */
+const CELLS_OF_BLOCK_MAX = 10_000;
 
 const measuresOf = ({ measures = {} }: Cell) => Object.entries(measures) as [Quantity['kind'], Measure][];
 
@@ -62,9 +74,9 @@ export function totalOf({ cells }: Group): Cell {
 }
 
 export class Groups {
-  readonly #period: Period;
   readonly #plan: Plan;
   readonly #readers: readonly ((entry: Entry) => readonly string[])[];
+  readonly #quantityOf: (value: string) => Quantity | null;
   readonly #quantitiesOf: (entry: Entry) => Quantity[];
   /** By the JSON of `by`. */
   #groups = new Map<string, Group>();
@@ -80,12 +92,12 @@ export class Groups {
   matches = 0;
   isExact = true;
 
-  constructor(period: Period, plan: Plan) {
-    this.#period = period;
+  constructor(plan: Plan) {
     this.#plan = plan;
     this.#readers = plan.by.map(readerOf);
     const { field } = plan;
     const [read, quantityOf] = [readerOf(field ?? ''), quantityReaderOf(field ?? '')];
+    this.#quantityOf = quantityOf;
     this.#quantitiesOf = (entry) =>
       field === null ? [] : read(entry).flatMap((one) => quantityOf(one) ?? []);
     for (const timeMs of plan.timing?.span ?? []) this.#cover(timeMs);
@@ -163,18 +175,19 @@ export class Groups {
     this.#cover(entry.timeMs);
     const quantities = this.#quantitiesOf(entry);
     for (const { kind } of quantities) this.#measured[kind] += 1;
-    const digits = PRECISIONS[this.#precision]?.digits ?? null;
     for (const by of this.#combinationsOf(entry)) {
       const cell = this.#count(this.#groupOf(by), entry.timeMs, 1);
-      for (const { kind, value } of quantities) {
-        const measure = measureIn(cell, kind);
-        const { size } = measure;
-        measure.add(value, digits);
-        if (size === 0) this.#groupBytes += BYTES.measure;
-        this.#numberBytes += BYTES.number * (measure.size - size);
-      }
+      for (const quantity of quantities) this.#measure(cell, quantity, 1);
     }
     return true;
+  }
+
+  #measure(cell: Cell, { kind, value }: Quantity, count: number): void {
+    const measure = measureIn(cell, kind);
+    const { size } = measure;
+    measure.add(value, PRECISIONS[this.#precision]?.digits ?? null, count);
+    if (size === 0) this.#groupBytes += BYTES.measure;
+    this.#numberBytes += BYTES.number * (measure.size - size);
   }
 
   #combinationsOf(entry: Entry): Group['by'][] {
@@ -189,26 +202,47 @@ export class Groups {
     return combinations;
   }
 
-  takeBlock(block: Block, wanted: readonly boolean[]): boolean {
+  takeRows(block: OpenBlock, verdicts: Uint8Array): void {
     const { by, field } = this.#plan;
-    if (field !== null || !by.every(isIndexed)) return false;
-    const groups = new Map<Kind, Group>();
-    const isOneBucket = (minMs: number, maxMs: number): boolean => {
-      this.#cover(minMs);
-      this.#cover(maxMs);
-      return this.#bucketOf(minMs) === this.#bucketOf(maxMs);
-    };
-    countBlock(block, wanted, this.#period, isOneBucket, (kind, timeMs, count) => {
-      let group = groups.get(kind);
-      if (group === undefined) {
-        group = this.#groupOf(by.map((name) => kind[name] && shortened(kind[name])));
-        groups.set(kind, group);
-      }
-      this.matches += count;
-      this.#cover(timeMs);
-      this.#count(group, timeMs, count);
-    });
-    return true;
+    const fields = by.map((name) => codedOf(block, name));
+    const measured = field === null ? null : codedOf(block, field);
+    const known = knownRows(verdicts, measured === null ? fields : [...fields, measured]);
+    if (known === null) return;
+    const { minMs, maxMs } = block.head;
+    // Buckets only widen, so times that share one now can stand for each other.
+    const timesMs = this.#bucketOf(minMs) === this.#bucketOf(maxMs) ? null : block.timesMs;
+    for (const timeMs of timesMs === null ? [minMs] : boundsOf(known.rows, timesMs)) this.#cover(timeMs);
+    const ofGroups = fields.reduce((sets, { codes, values }) => split(sets, codes, values.length), known);
+    const ofCells =
+      timesMs === null
+        ? split(ofGroups, null, 1)
+        : splitByTime(ofGroups, timesMs, (timeMs) => this.#bucketOf(timeMs));
+    if (ofCells.counts.length > CELLS_OF_BLOCK_MAX) return;
+    const groups = ofGroups.examples.map((row) =>
+      this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && shortened(value))),
+    );
+    const cells = ofCells.examples.map((row, set) =>
+      this.#count(
+        groups[ofCells.parents[set] as number] as Group,
+        timesMs?.[row] ?? minMs,
+        ofCells.counts[set] as number,
+      ),
+    );
+    if (measured !== null) this.#measureRows(ofCells, cells, measured);
+    this.matches += known.rows.length;
+    settle(known, verdicts);
+  }
+
+  #measureRows(ofCells: Sets, cells: readonly Cell[], { codes, values }: Coded): void {
+    if (codes === null) return;
+    const quantities = values.map((value) => (typeof value === 'string' ? this.#quantityOf(value) : null));
+    const { counts, parents, examples } = split(ofCells, codes, values.length);
+    for (let set = 0; set < counts.length; set += 1) {
+      const quantity = quantities[codes[examples[set] as number] as number];
+      if (!quantity) continue;
+      this.#measured[quantity.kind] += counts[set] as number;
+      this.#measure(cells[parents[set] as number] as Cell, quantity, counts[set] as number);
+    }
   }
 
   /** The largest first, by the plan's `sort`. Those without a measured value come last. */

@@ -39,9 +39,9 @@ export class Measure {
     return this.#counts.size;
   }
 
-  add(number: number, digits: Digits): void {
-    this.#cover(1, number, number, number);
-    this.#countAs(rounded(number, digits), 1);
+  add(number: number, digits: Digits, count: number): void {
+    this.#cover(count, finite(count * number), number, number);
+    this.#countAs(rounded(number, digits), count);
   }
 
   merge(other: Measure): void {

@@ -1,6 +1,6 @@
 // The answers of /search/counts and /search/stats, from grouped matches.
 import { LEVELS, type SearchStats } from '../../contract/search.ts';
-import type { GoalOf, Period, Tally } from '../types.ts';
+import type { GoalOf, Tally } from '../types.ts';
 import { type Cell, type Group, Groups, totalOf } from './groups.ts';
 import type { Tallying } from './tallying.ts';
 
@@ -13,8 +13,8 @@ const withoutZeros = (counts: readonly (readonly [string, number])[]): Record<st
 export class Counts extends Groups implements Tallying {
   readonly #by: GoalOf<'counts'>['by'];
 
-  constructor(period: Period, { by, ...timing }: GoalOf<'counts'>) {
-    super(period, { by: [by?.field ?? 'level'], field: null, sort: 'count', timing });
+  constructor({ by, ...timing }: GoalOf<'counts'>) {
+    super({ by: [by?.field ?? 'level'], field: null, sort: 'count', timing });
     this.#by = by;
   }
 
@@ -48,8 +48,8 @@ const UNITS = { number: null, duration: 'ms', size: 'bytes' } as const;
 export class Statistics extends Groups implements Tallying {
   readonly #goal: GoalOf<'stats'>;
 
-  constructor(period: Period, goal: GoalOf<'stats'>) {
-    super(period, goal);
+  constructor(goal: GoalOf<'stats'>) {
+    super(goal);
     this.#goal = goal;
   }
 

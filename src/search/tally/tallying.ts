@@ -1,7 +1,6 @@
-// What counts, statistics and lists of values share: the walk through all partitions, and counting from the index alone.
-import { type Block, type CountedKind, columnsOf } from '../blocks/block.ts';
+// What counts, statistics and lists of values share: the walk through all partitions.
 import { type Sink, Walk, type WalkParts } from '../scan/walk.ts';
-import type { Period, Tally, Work } from '../types.ts';
+import type { Tally, Work } from '../types.ts';
 
 export interface Tallying extends Sink {
   /** About how much of the heap it holds. */
@@ -26,13 +25,13 @@ export function newestFirst(
       null,
     );
   let maxBytes = 0;
-  const bounded = (answer: boolean): boolean => {
+  const bounded = <Answer>(answer: Answer): Answer => {
     while (tallying.sizeBytes > maxBytes) tallying.shrink();
     return answer;
   };
   const sink: Sink = {
     take: (entry, records, place) => bounded(tallying.take(entry, records, place)),
-    takeBlock: (block, wanted) => bounded(tallying.takeBlock?.(block, wanted) ?? false),
+    takeRows: (block, verdicts) => bounded(tallying.takeRows?.(block, verdicts)),
   };
   return {
     async next(isOver) {
@@ -43,36 +42,6 @@ export function newestFirst(
     },
     tally: () => tallying.result(),
   };
-}
-
-/** The fields that the index has for each record. */
-export const isIndexed = (field: string): field is 'level' | 'service' =>
-  field === 'level' || field === 'service';
-
-/**
- * Reports the wanted records of a block that are in the period, by their kind. If `isOneBucket` holds for the lowest and the highest
- * time of each kind, its records are reported together, and their times are not decompressed.
- */
-export function countBlock(
-  block: Block,
-  wanted: readonly boolean[],
-  { sinceMs, untilMs }: Period,
-  isOneBucket: (minMs: number, maxMs: number) => boolean,
-  add: (kind: CountedKind, timeMs: number, count: number) => void,
-): void {
-  const all = block.kinds ?? [];
-  const kinds = all.filter((_, at) => wanted[at]);
-  const isInside = block.minMs >= sinceMs && block.maxMs < untilMs;
-  if (isInside && kinds.every(({ minMs, maxMs }) => isOneBucket(minMs, maxMs))) {
-    for (const kind of kinds) add(kind, kind.minMs, kind.count);
-    return;
-  }
-  const columns = columnsOf(block);
-  for (let at = 0; at < columns.kinds.length; at += 1) {
-    const place = columns.kinds[at] as number;
-    const timeMs = columns.timesMs[at] as number;
-    if (wanted[place] && timeMs >= sinceMs && timeMs < untilMs) add(all[place] as CountedKind, timeMs, 1);
-  }
 }
 
 const VALUE_CHARS_MAX = 256;

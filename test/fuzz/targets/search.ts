@@ -1,14 +1,11 @@
 // Queries and lines. A query is refused with a position, or runs on any line; and the sieves never rule out a record that it matches.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { encodeBatch, readHeader } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
-import { BlockWriter, decodeBlocks } from '../../../src/search/blocks/block.ts';
-import { USUAL_READING } from '../../../src/search/fields/reading.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
-import { Records } from '../../../src/search/scan/records.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { compareReaders, jsonText } from '../../support/json-fields.ts';
+import { indexed } from '../../support/search-block.ts';
 import { byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';
 
@@ -42,18 +39,11 @@ const piece = fc.oneof(
 );
 
 async function check(text: string, value: Buffer): Promise<void> {
-  const batch = encodeBatch([{ value }], { timestampMs: 1, producer: null });
-  const records = await Records.of(batch, readHeader(batch, 0), USUAL_READING);
-  const entry = records.entryAt(0);
-  assert.ok(Number.isSafeInteger(entry.timeMs) && entry.timeMs >= 0);
-  const writer = new BlockWriter();
-  writer.add(entry);
-  const range = { from: 0, to: 1, firstLogMs: 1, lastLogMs: 1, storedBytes: batch.length };
-  const [block] = decodeBlocks(writer.finish(range, batch.length), 0).blocks;
+  // With a small budget the values are masked or unknown.
+  using one = await indexed([{ value }], value.length % 2 === 0 ? {} : { budgetBytesMin: 1000 });
+  assert.ok(one.block.timesMs.every((timeMs) => Number.isSafeInteger(timeMs) && timeMs >= 0));
   try {
-    const query = queryOf(text);
-    for (const outlook of [query.outlook(null, null), query.outlook(entry, block?.words ?? null)])
-      assert.ok(query.matches(entry) ? records.mayMatch(0, outlook) : outlook !== true);
+    one.check(queryOf(text), text);
   } catch (error) {
     if (!(error instanceof LoggerError) || error.code !== 'invalid-query') throw error;
     assert.ok(Number(error.extra.position) >= 0 && Number(error.extra.position) <= text.length);

@@ -1,10 +1,12 @@
 // Searches against a naive scan, whatever the state of the index; and what the index saves and costs.
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { readerOf } from '../../../src/search/fields/entry.ts';
 import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { Records } from '../../../src/search/scan/records.ts';
 import {
@@ -19,7 +21,7 @@ import {
   searched,
   searches,
 } from '../../support/search-engine.ts';
-import { ModelTopic, START_MS } from '../../support/search-model.ts';
+import { FIELDS, ModelTopic, START_MS } from '../../support/search-model.ts';
 
 const seen = ({ lane: partition, offset, batch }) => {
   const [record] = recordsOf([Buffer.from(batch)]);
@@ -42,7 +44,7 @@ describe('compared with a naive scan', () => {
         fc.constantFrom(1, 7, 1000),
         async (past, requests, isBackward, limit) => {
           const topic = new ModelTopic(past.partitions);
-          using indexed = loggerOf(topic);
+          using indexed = loggerOf(topic, { sizes: past.sizes });
           using bare = loggerOf(topic);
           await live(past, topic, indexed);
           for (const request of requests) {
@@ -71,7 +73,7 @@ describe('compared with a naive scan', () => {
     fc.assert(
       fc.asyncProperty(history, searched, async (past, request) => {
         const topic = new ModelTopic(past.partitions);
-        using logger = loggerOf(topic);
+        using logger = loggerOf(topic, { sizes: past.sizes });
         const later = await live(past, topic, logger);
         const before = await logger.search({ ...request, goal: rows(1000) });
         topic.append(later);
@@ -95,10 +97,10 @@ describe('compared with a naive scan', () => {
         history,
         searches,
         fc.constantFrom(1, 5, 60),
-        fc.constantFrom('level', 'service'),
+        fc.constantFrom(...FIELDS),
         async (past, requests, most, field) => {
           const topic = new ModelTopic(past.partitions);
-          using logger = loggerOf(topic);
+          using logger = loggerOf(topic, { sizes: past.sizes });
           await live(past, topic, logger);
           for (const request of requests) {
             const entries = topic.scan(request).map(({ entry }) => entry);
@@ -114,10 +116,13 @@ describe('compared with a naive scan', () => {
             }
             const { values } = await logger.search({
               ...request,
-              goal: { kind: 'values', field, limit: 10 },
+              goal: { kind: 'values', field, limit: 1000 },
             });
             const counted = Object.fromEntries(values.map(({ value, count }) => [value, count]));
-            assert.deepEqual(counted, tallied(entries.flatMap((entry) => entry[field] ?? [])));
+            assert.deepEqual(
+              counted,
+              tallied(entries.flatMap((entry) => [...new Set(readerOf(field)(entry))])),
+            );
           }
         },
       ),
@@ -125,7 +130,7 @@ describe('compared with a naive scan', () => {
     ));
 });
 
-/** 100 batches of ten lines, a second apart. Each is a block. */
+/** 100 batches of ten lines, a second apart. About three fill a block. */
 function hundredBatches(topic = new ModelTopic(1), word = 'id') {
   const lineOf = (n) =>
     JSON.stringify({
@@ -170,6 +175,75 @@ describe('the index', () => {
     assert.ok((await logger.restart().search(COUNTS)).readBytes > 3 * BATCH_BYTES);
     await logger.index();
     assert.partialDeepStrictEqual(await logger.search(COUNTS), { matches: 1000, readBytes: 0 });
+  });
+
+  it('reads only the batches with a wanted record, wherever a block ends', async (t) => {
+    const topic = hundredBatches();
+    using logger = loggerOf(topic, { sizes: { blockBytes: 30_000, tailBytes: 1 } });
+    await logger.index();
+    const { mock } = t.mock.method(Records, 'of');
+    for (const isBackward of [true, false])
+      assert.equal(
+        (await logger.search({ query: 'level:error', goal: rows(100), isBackward })).hits.length,
+        10,
+      );
+    assert.equal(mock.callCount(), 20);
+  });
+
+  it('has new records at once, and joins their small blocks', async () => {
+    const topic = new ModelTopic(1);
+    using logger = loggerOf(topic, { sizes: { tailBytes: 1 } });
+    const files = [];
+    for (let count = 1; count <= 36; count += 1) {
+      topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: 'service=cart' }] }]);
+      await logger.index();
+      assert.partialDeepStrictEqual(await logger.search(COUNTS), { matches: count, readBytes: 0 });
+      files.push(logger.files().length);
+    }
+    assert.deepEqual(
+      [files.slice(0, 7), files.slice(-2)],
+      [
+        [1, 2, 3, 4, 5, 1, 2],
+        [10, 1],
+      ],
+    );
+  });
+
+  it('spans a batch with more records than a block has rows', async () => {
+    const topic = new ModelTopic(1);
+    const records = Array.from({ length: 66_000 }, (_, n) => ({
+      value: `{"n":${n % 1000 === 999 ? 1 : 0}}`,
+    }));
+    topic.append([{ partition: 0, laterMs: 1, codec: 'zstd', records }]);
+    using logger = loggerOf(topic, { sizes: { tailBytes: 1 } });
+    await logger.index();
+    assert.equal(logger.files().length, 2);
+    assert.partialDeepStrictEqual(await logger.search({ ...COUNTS, query: 'n:>0' }), {
+      matches: 66,
+      readBytes: 0,
+    });
+    const { hits } = await logger.search({ query: 'n:1', goal: rows(3) });
+    assert.deepEqual(
+      hits.map(({ offset }) => offset),
+      [65_999, 64_999, 63_999],
+    );
+  });
+
+  it('gives the same answers with one of its bytes changed', async () => {
+    const topic = new ModelTopic(1);
+    const records = ['ms=1 id=a1', 'ms=2 id=b2', 'ms=1 id=c3'].map((value) => ({ value }));
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records }]);
+    using logger = loggerOf(topic, { sizes: { tailBytes: 1 } });
+    await logger.index();
+    const [path] = logger.files();
+    const whole = readFileSync(path);
+    for (let at = 0; at < whole.length; at += 7) {
+      writeFileSync(path, whole.with(at, whole[at] ^ 4));
+      const found = await logger
+        .restart()
+        .search({ query: 'NOT b2', goal: { kind: 'values', field: 'ms', limit: 9 } });
+      assert.deepEqual(found.values, [{ value: '1', count: 2 }], `byte ${at}`);
+    }
   });
 
   it('of another log with the same topic id is not used', async () => {
@@ -252,7 +326,7 @@ describe('the index', () => {
       ).hits.length,
       1,
     );
-    assert.match(logger.files().at(-1), /9\d0\.blocks$/);
+    assert.match(logger.files().at(-1), /-1000\.block$/);
   });
 });
 
@@ -280,7 +354,7 @@ describe('records that are only in a bucket', () => {
     const { lowest } = topic;
     await logger.index();
     assert.equal(topic.lowest, lowest);
-    assert.match(logger.files()[0], /0855\.blocks$/);
+    assert.match(logger.files()[0], /0855-\d+\.block$/);
   });
 
   it('are not asked for again and again while the bucket is away', async (t) => {

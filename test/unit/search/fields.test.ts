@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { entryOf, skimmedEntryOf } from '../../../src/search/fields/entry.ts';
 import { addJsonFields } from '../../../src/search/fields/json.ts';
+import { Skimmed } from '../../../src/search/fields/skim.ts';
 
 const NOON_MS = Date.UTC(2026, 0, 31, 12);
 const STORED_MS = NOON_MS + 5 * 86_400_000;
@@ -150,7 +151,7 @@ describe('the time of a text in a wrapping', () => {
 describe('a line that is skimmed for the index', () => {
   it('makes texts of the fields with a role only', () => {
     const bytes = Buffer.from(PINO);
-    assert.deepEqual(skimmedEntryOf(bytes, 0, bytes.length, 0, new Set()).names, [
+    assert.deepEqual(skimmedEntryOf(bytes, 0, bytes.length, 0, new Skimmed()).names, [
       'level',
       'time',
       'name',

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { entryOf, skimmedEntryOf } from '../../../src/search/fields/entry.ts';
 import { readingOf } from '../../../src/search/fields/reading.ts';
+import { Skimmed } from '../../../src/search/fields/skim.ts';
 import { FORMAT_LINES, NOON, NOON_MS } from '../../support/format-lines.ts';
 
 const DAY_MS = 86_400_000;
@@ -13,7 +14,7 @@ function read(line, { storedMs = STORED_MS, pattern = null, zone = null } = {}) 
   const reading = readingOf({ pattern, zone });
   const { names, values, level, service, message, timeMs } = entryOf(line, storedMs, reading);
   const bytes = Buffer.from(line);
-  assert.partialDeepStrictEqual(skimmedEntryOf(bytes, 0, bytes.length, storedMs, new Set(), reading), {
+  assert.partialDeepStrictEqual(skimmedEntryOf(bytes, 0, bytes.length, storedMs, new Skimmed(), reading), {
     level,
     service,
     timeMs,

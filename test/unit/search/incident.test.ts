@@ -22,7 +22,7 @@ const rowsOf = (isByTime, limit, from = {}) =>
 async function twoTopics(pasts) {
   const topics = pasts.map((past, at) => new ModelTopic(past.partitions, `topic-${at}`));
   // Each slice ends after one step, so cursors stop everywhere.
-  const logger = loggerOf(topics, { sliceMs: -1 });
+  const logger = loggerOf(topics, { sliceMs: -1, sizes: pasts[0].sizes });
   const left = [await live(pasts[0], topics[0], logger), await live(pasts[1], topics[1], logger)];
   const later = () => {
     for (const [at, topic] of topics.entries()) topic.append(left[at].splice(0));
@@ -180,7 +180,7 @@ describe('context', () => {
         fc.array(fc.tuple(fc.nat(1000), fc.nat(12), fc.nat(12), fc.constantFrom(null, null, [], ['key']))),
         async (past, requests) => {
           const topic = new ModelTopic(past.partitions);
-          using logger = loggerOf(topic);
+          using logger = loggerOf(topic, { sizes: past.sizes });
           await live(past, topic, logger);
           const all = topic.scan({ query: '', ...ALWAYS });
           for (const [at, before, after, same] of all.length === 0 ? [] : requests) {
@@ -289,7 +289,7 @@ const stats = (more) => ({
 });
 
 describe('statistics', () => {
-  const field = fc.constantFrom('level', 'service', 'o.w', 'key', 'n');
+  const field = fc.constantFrom('level', 'service', 'o.w', 'key', 'n', 'id');
   const firstOf = (name, { entry }) => readerOf(name)(entry)[0] ?? null;
   const sum = (numbers) => numbers.reduce((all, one) => all + one, 0);
   const inBucket = (records, time, stepMs) =>
@@ -393,12 +393,13 @@ describe('statistics', () => {
             ...records.flatMap(({ entry }) => entry.names),
           ]);
           const having = (one) => records.filter(({ entry }) => readerOf(one)(entry).length > 0).length;
-          // In a query, msg also stands for the message of other records.
-          const comparable = (one) => one !== 'msg' && having(one) > 0;
+          // In a query, msg also stands for the message of other records, and v for body.v.
+          const isPlain = (one) => one !== 'msg' && one !== 'v';
+          const comparable = (one) => isPlain(one) && having(one) > 0;
           assert.deepEqual(
             Object.fromEntries(
               fields
-                .filter((one) => one.name !== 'msg')
+                .filter((one) => isPlain(one.name))
                 .map((one) => [one.name, [one.count, one.distinct, one.values]]),
             ),
             Object.fromEntries(

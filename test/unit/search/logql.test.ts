@@ -28,7 +28,10 @@ async function forAll(questions, check) {
   const cases = fc.tuple(log, fc.array(questions, { minLength: 10, maxLength: 10 }));
   for (const [given, asked] of fc.sample(cases, { seed: SEED, numRuns: Math.ceil(RUNS / 5) })) {
     const topic = new ModelTopic(given.partitions);
-    using logger = loggerOf(topic, { sliceMs: given.sliceMs, blockBytes: 1500 });
+    using logger = loggerOf(topic, {
+      sliceMs: given.sliceMs,
+      sizes: { blockBytes: 3000, tailBytes: 1500, partBytes: 300 },
+    });
     for (const [at, batch] of given.batches.entries()) {
       const records = batch.flatMap((one) => (one.isRepeated ? [one, one] : one));
       topic.partition(at % given.partitions).append({ records, codec: 'none' }, NOON_MS + 60_000 + at);

@@ -4,7 +4,6 @@ import { it } from 'node:test';
 import { entryOf } from '../../../src/search/fields/entry.ts';
 import { FieldList } from '../../../src/search/tally/frequent.ts';
 import { Counts, Statistics } from '../../../src/search/tally/statistics.ts';
-import { ALWAYS } from '../../support/search-engine.ts';
 
 const LINES = 5000;
 const STATS = { by: [], field: 'n', percents: [50, 99], sort: 'max', limit: 1, timing: null };
@@ -24,7 +23,7 @@ it('too many different numbers are rounded, by no more than the answer says', ()
     [30_000, 0.056],
   ]) {
     const { groups, exact, percentileError } = tallied(
-      new Statistics(ALWAYS, STATS),
+      new Statistics(STATS),
       (n) => ({ n: 7 * n }),
       maxBytes,
     );
@@ -36,7 +35,7 @@ it('too many different numbers are rounded, by no more than the answer says', ()
 });
 
 it('of too many groups, those that sort first stay', () => {
-  const found = tallied(new Statistics(ALWAYS, { ...STATS, by: ['id'] }), (id) => ({
+  const found = tallied(new Statistics({ ...STATS, by: ['id'] }), (id) => ({
     id,
     n: id === 9 ? 2 : 1,
   }));
@@ -44,7 +43,7 @@ it('of too many groups, those that sort first stay', () => {
 });
 
 it('forgotten values are still counted as other', () => {
-  const counts = new Counts(ALWAYS, { by: { field: 'id', limit: 1 }, buckets: 1, span: [] });
+  const counts = new Counts({ by: { field: 'id', limit: 1 }, buckets: 1, span: [] });
   assert.partialDeepStrictEqual(
     tallied(counts, (n) => ({ id: n % 2 === 0 ? 'even' : n })),
     {
@@ -55,7 +54,7 @@ it('forgotten values are still counted as other', () => {
 });
 
 it('a sum beyond the largest number is still a number', () => {
-  assert.equal(tallied(new Statistics(ALWAYS, STATS), () => ({ n: 1e308 })).groups[0].sum, Number.MAX_VALUE);
+  assert.equal(tallied(new Statistics(STATS), () => ({ n: 1e308 })).groups[0].sum, Number.MAX_VALUE);
 });
 
 it('a field with few values stays exact beside ids, and beside names that differ in each line', () => {

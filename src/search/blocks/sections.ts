@@ -1,0 +1,89 @@
+// A block's file consists of sections that are read by position. Each has a CRC, and is compressed if that pays.
+//
+// File calls are synchronous: this thread may wait, and libuv's pool is left to the syncs of the log.
+import { closeSync, openSync, readSync } from 'node:fs';
+import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { crc32c } from '@node-rs/crc32';
+
+/** It is compressed if the two sizes differ. Neither counts the CRC. */
+export type Section = readonly [at: number, storedBytes: number, plainBytes: number];
+
+export const CRC_BYTES = 4;
+/** To start zstd takes as long as to read many times this much. */
+const COMPRESSED_BYTES_MIN = 256;
+const CHUNK_BYTES_MIN = 64;
+
+const PARAMETERS = {
+  text: { [constants.ZSTD_c_compressionLevel]: 3 },
+  // Short matches among few different bytes are chance, and cost more than the bytes do.
+  codes: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_minMatch]: 7 },
+} as const;
+
+/** The file is missing, cut off or changed. */
+export class DamagedBlock extends Error {}
+
+/** With the position in it, the CRC also shows a section that was looked for in the wrong place. */
+const crcOf = (bytes: Uint8Array, at: number): number => crc32c(bytes, at + 1);
+
+export function sealed(bytes: Uint8Array, at: number): Buffer {
+  const whole = Buffer.allocUnsafe(CRC_BYTES + bytes.length);
+  whole.writeUInt32LE(crcOf(bytes, at));
+  whole.set(bytes, CRC_BYTES);
+  return whole;
+}
+
+export class SectionWriter {
+  readonly chunks: Uint8Array[] = [];
+  /** Where the next section begins. */
+  at: number;
+
+  constructor(at: number) {
+    this.at = at;
+  }
+
+  add(plain: Uint8Array, kind: keyof typeof PARAMETERS | 'plain'): Section {
+    const packed =
+      kind === 'plain' || plain.length < COMPRESSED_BYTES_MIN
+        ? plain
+        : zstdCompressSync(plain, { params: PARAMETERS[kind], pledgedSrcSize: plain.length });
+    const stored = packed.length < 0.95 * plain.length ? packed : plain;
+    const section: Section = [this.at, stored.length, plain.length];
+    this.chunks.push(sealed(stored, this.at));
+    this.at += CRC_BYTES + stored.length;
+    return section;
+  }
+}
+
+/** Opens its file at the first read. All reads throw DamagedBlock. */
+export class SectionReader implements Disposable {
+  readonly #path: string;
+  #descriptor: number | null = null;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#descriptor !== null) closeSync(this.#descriptor);
+    this.#descriptor = null;
+  }
+
+  unchecked(at: number, sizeBytes: number): Buffer {
+    try {
+      this.#descriptor ??= openSync(this.#path, 'r');
+      const bytes = Buffer.allocUnsafe(sizeBytes);
+      if (readSync(this.#descriptor, bytes, 0, sizeBytes, at) === sizeBytes) return bytes;
+    } catch (cause) {
+      throw new DamagedBlock(`${this.#path} cannot be read`, { cause });
+    }
+    throw new DamagedBlock(`${this.#path} is cut off`);
+  }
+
+  read([at, storedBytes, plainBytes]: Section): Buffer {
+    const whole = this.unchecked(at, CRC_BYTES + storedBytes);
+    const stored = whole.subarray(CRC_BYTES);
+    if (crcOf(stored, at) !== whole.readUInt32LE(0)) throw new DamagedBlock(`${this.#path} has a wrong CRC`);
+    if (storedBytes === plainBytes) return stored;
+    return zstdDecompressSync(stored, { chunkSize: plainBytes + CHUNK_BYTES_MIN });
+  }
+}

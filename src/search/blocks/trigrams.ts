@@ -1,0 +1,38 @@
+// The runs of three ASCII letters or digits in some texts, in any case. There is a bit for each possible run, so the set is exact.
+import { ASCII_LETTERS } from '../words.ts';
+
+/** By byte: 1 to 36, or 0 for any other. */
+const NUMBERS = ASCII_LETTERS.map((letter) => letter && 1 + Number.parseInt(String.fromCharCode(letter), 36));
+const BASE = 37;
+
+function trigramAt(bytes: Uint8Array, at: number): number {
+  const first = NUMBERS[bytes[at] as number] as number;
+  const second = NUMBERS[bytes[at + 1] as number] as number;
+  return (first * BASE + second) * BASE + (NUMBERS[bytes[at + 2] as number] as number);
+}
+
+export class TrigramWriter {
+  /** Empty while there is no run. */
+  set = new Uint8Array(0);
+
+  /** It also sets the bits of runs with other bytes, which is faster than to leave them out. */
+  add(bytes: Uint8Array, from: number, to: number): void {
+    if (to - from < 3) return;
+    if (this.set.length === 0) this.set = new Uint8Array(Math.ceil(BASE ** 3 / 8));
+    const { set } = this;
+    for (let at = from; at + 2 < to; at += 1) {
+      const trigram = trigramAt(bytes, at);
+      (set[trigram >>> 3] as number) |= 1 << (trigram & 7);
+    }
+  }
+}
+
+/** False if no text of the set contains these ASCII letters and digits. */
+export function mayContain(set: Uint8Array, fragment: string): boolean {
+  const bytes = Buffer.from(fragment);
+  for (let at = 0; at + 2 < bytes.length; at += 1) {
+    const trigram = trigramAt(bytes, at);
+    if (((set[trigram >>> 3] ?? 0) & (1 << (trigram & 7))) === 0) return false;
+  }
+  return true;
+}

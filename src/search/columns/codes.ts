@@ -1,0 +1,113 @@
+// Stores the codes of a block's columns, and its times. Zstd's entropy coding leaves a few bits of each.
+import type { Section, SectionReader, SectionWriter } from '../blocks/sections.ts';
+import type { CodesLayout } from './layout.ts';
+
+const BASES_MAX = 16;
+/** A base has so many rows for each of its codes. Otherwise the map is about as large as the codes that it replaces. */
+const ROWS_PER_CODE_MIN = 8;
+const NO_CODE = 0xffff;
+
+interface Base {
+  readonly column: number;
+  readonly codes: Uint16Array;
+  readonly size: number;
+}
+
+/** For each code of the base, the one code that its rows have. Null if some have several. */
+function mapOf(base: Base, codes: Uint16Array): Uint16Array | null {
+  const map = new Uint16Array(base.size).fill(NO_CODE);
+  const keys = base.codes;
+  for (let row = 0; row < codes.length; row += 1) {
+    const key = keys[row] as number;
+    if (map[key] === NO_CODE) map[key] = codes[row] as number;
+    else if (map[key] !== codes[row]) return null;
+  }
+  return map.map((code) => (code === NO_CODE ? 0 : code));
+}
+
+function isConstant(codes: Uint16Array): boolean {
+  for (let row = 1; row < codes.length; row += 1) if (codes[row] !== codes[0]) return false;
+  return true;
+}
+
+function highBytesOf(codes: Uint16Array): Uint8Array {
+  const bytes = new Uint8Array(codes.length);
+  for (let row = 0; row < codes.length; row += 1) bytes[row] = (codes[row] as number) >>> 8;
+  return bytes;
+}
+
+/** Give it the columns with more different codes first: only those can be the base of another. */
+export class CodesWriter {
+  readonly #sections: SectionWriter;
+  readonly #bases: Base[] = [];
+
+  constructor(sections: SectionWriter) {
+    this.#sections = sections;
+  }
+
+  /** All codes are below `size`. */
+  add(column: number, codes: Uint16Array, size: number): CodesLayout {
+    if (isConstant(codes)) return { constant: codes[0] ?? 0 };
+    for (const base of this.#bases.toReversed()) {
+      const map = mapOf(base, codes);
+      if (map !== null) return { base: base.column, planes: this.#planesOf(map, size) };
+    }
+    if (this.#bases.length < BASES_MAX && ROWS_PER_CODE_MIN * size <= codes.length)
+      this.#bases.push({ column, codes, size });
+    return { planes: this.#planesOf(codes, size) };
+  }
+
+  #planesOf(codes: Uint16Array, size: number): Section[] {
+    const planes = [new Uint8Array(codes), ...(size > 0x100 ? [highBytesOf(codes)] : [])];
+    return planes.map((plane) => this.#sections.add(plane, 'codes'));
+  }
+}
+
+export function readPlanes(planes: readonly Section[], file: SectionReader): Uint16Array {
+  const [low, high] = planes.map((plane) => file.read(plane));
+  const codes = new Uint16Array(low as Buffer);
+  if (high !== undefined)
+    for (let row = 0; row < codes.length; row += 1) (codes[row] as number) |= (high[row] as number) << 8;
+  return codes;
+}
+
+export function mapped(codes: Uint16Array, map: Uint16Array): Uint16Array {
+  const result = new Uint16Array(codes.length);
+  for (let row = 0; row < codes.length; row += 1) result[row] = map[codes[row] as number] as number;
+  return result;
+}
+
+const STEP_BYTES_MAX = 8;
+
+/** The steps between the times as varints. The first byte of each has the sign in its lowest bit. */
+export function encodeTimes(timesMs: readonly number[]): Uint8Array {
+  const bytes = new Uint8Array(STEP_BYTES_MAX * timesMs.length);
+  let at = 0;
+  for (let row = 0, lastMs = 0; row < timesMs.length; row += 1) {
+    const stepMs = (timesMs[row] as number) - lastMs;
+    lastMs = timesMs[row] as number;
+    let left = Math.floor(Math.abs(stepMs) / 0x40);
+    bytes[at] = ((Math.abs(stepMs) - 0x40 * left) << 1) | (stepMs < 0 ? 1 : 0);
+    for (; left > 0; left = Math.floor(left / 0x80)) {
+      (bytes[at++] as number) |= 0x80;
+      bytes[at] = left % 0x80;
+    }
+    at += 1;
+  }
+  return bytes.subarray(0, at);
+}
+
+export function decodeTimes(bytes: Uint8Array, rows: number): Float64Array {
+  const timesMs = new Float64Array(rows);
+  for (let row = 0, at = 0, lastMs = 0; row < rows; row += 1) {
+    const first = bytes[at++] as number;
+    let stepMs = (first & 0x7f) >>> 1;
+    for (let byte = first, factor = 0x40; byte >= 0x80; factor *= 0x80) {
+      byte = bytes[at++] as number;
+      stepMs += (byte & 0x7f) * factor;
+    }
+    lastMs += first & 1 ? -stepMs : stepMs;
+    timesMs[row] = lastMs;
+  }
+  return timesMs;
+}

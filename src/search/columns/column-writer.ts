@@ -1,0 +1,224 @@
+// Collects the values of one column. They stay as they are while they repeat, or are numbers. Otherwise their words with digits are masked,
+// and if they still vary too much, the rare ones become unknown. The words that a dictionary loses so are hidden: see `Hidden`.
+import type { SectionWriter } from '../blocks/sections.ts';
+import { TrigramWriter } from '../blocks/trigrams.ts';
+import { pagePlace, WordTableWriter } from '../blocks/word-table.ts';
+import { WordCursor } from '../words.ts';
+import { Dictionary } from './dictionary.ts';
+import { END, FIRST_ENTRY, MASK, type PageLayout, type Role, UNKNOWN } from './layout.ts';
+
+const VALUE_BYTES_MAX = 8 * 1024;
+const NUMBER_BYTES_MAX = 24;
+/** A dictionary of this share of the block's records is cheap enough, even if no value repeats. */
+const EXACT_SHARE = 1 / 256;
+const REPEATS_MIN = 4;
+/** About what zstd leaves of a dictionary. */
+const COMPRESSED_SHARE = 0.25;
+
+const cursor = new WordCursor();
+const masked = new Uint8Array(VALUE_BYTES_MAX);
+
+/** What the columns of a block have in common. Of text that is in no dictionary, it keeps the words by part, and the trigrams. */
+export class Hidden {
+  readonly words = new WordTableWriter();
+  readonly maskedTrigrams = new TrigramWriter();
+  readonly unknownTrigrams = new TrigramWriter();
+  /** By row. */
+  readonly parts: Uint8Array;
+  pages = 0;
+
+  constructor(rows: number) {
+    this.parts = new Uint8Array(rows);
+  }
+
+  add(bytes: Uint8Array, from: number, to: number, row: number): void {
+    this.unknownTrigrams.add(bytes, from, to);
+    this.addWords(bytes, from, to, this.parts[row] as number);
+  }
+
+  addWords(bytes: Uint8Array, from: number, to: number, place: number): void {
+    for (let at = from; cursor.find(bytes, at, to); at = cursor.end) this.words.add(cursor.hash, place);
+  }
+
+  /** Writes the value to `masked`, and returns its size there. */
+  mask(bytes: Uint8Array, from: number, to: number, row: number): number {
+    let size = 0;
+    let copied = from;
+    for (let at = from; cursor.find(bytes, at, to); at = cursor.end) {
+      if (!cursor.hasDigit) continue;
+      const { start, end } = cursor;
+      this.words.add(cursor.hash, this.parts[row] as number);
+      this.maskedTrigrams.add(bytes, start, end);
+      while (copied < start) masked[size++] = bytes[copied++] as number;
+      masked[size++] = MASK;
+      copied = end;
+    }
+    while (copied < to) masked[size++] = bytes[copied++] as number;
+    return size;
+  }
+}
+
+const beginsNumber = (byte: number): boolean => (byte >= 0x30 && byte <= 0x39) || byte === 0x2d;
+
+export class ColumnWriter {
+  readonly name: string;
+  readonly role: Role;
+  readonly #hidden: Hidden;
+  readonly #blockBytes: number;
+  #dictionary = new Dictionary();
+  /** Of the entries, those that look like a number or a quantity. */
+  #numbers = 0;
+  /** For each record that has a value, its row and its code. */
+  #cells = new Uint16Array(16);
+  uses = 0;
+  isMasked = false;
+  lastRow = -1;
+  /** For a record's next value of this name. */
+  next: ColumnWriter | null = null;
+
+  constructor(name: string, role: Role, hidden: Hidden, blockBytes: number) {
+    this.name = name;
+    this.role = role;
+    this.#hidden = hidden;
+    this.#blockBytes = blockBytes;
+  }
+
+  /** The number of different codes, those without an entry included. */
+  get size(): number {
+    return FIRST_ENTRY + this.#dictionary.count;
+  }
+
+  /** The value is UTF-8. */
+  add(bytes: Uint8Array, from: number, to: number, row: number): void {
+    const { count } = this.#dictionary;
+    this.addCode(this.#codeOf(bytes, from, to, row), row);
+    if (this.isMasked || this.#dictionary.count === count) return;
+    if (to - from <= NUMBER_BYTES_MAX && beginsNumber(bytes[from] as number)) this.#numbers += 1;
+    if (this.variesTooMuch(this.#blockBytes)) this.mask();
+  }
+
+  addCode(code: number, row: number): void {
+    const at = 2 * this.uses;
+    if (at === this.#cells.length) this.#cells = new Uint16Array(this.#cells.buffer.transfer(8 * at));
+    this.#cells[at] = row;
+    this.#cells[at + 1] = code;
+    this.uses += 1;
+    this.lastRow = row;
+  }
+
+  #codeOf(bytes: Uint8Array, from: number, to: number, row: number): number {
+    let entry = -1;
+    if (to - from <= VALUE_BYTES_MAX)
+      entry = this.isMasked
+        ? this.#dictionary.entryOf(masked, 0, this.#hidden.mask(bytes, from, to, row))
+        : this.#dictionary.entryOf(bytes, from, to);
+    if (entry >= 0) return FIRST_ENTRY + entry;
+    this.#hidden.add(bytes, from, to, row);
+    return UNKNOWN;
+  }
+
+  variesTooMuch(blockBytes: number): boolean {
+    const { count, sizeBytes } = this.#dictionary;
+    return (
+      sizeBytes > EXACT_SHARE * blockBytes && REPEATS_MIN * count > this.uses && this.#numbers < 0.9 * count
+    );
+  }
+
+  /** Gives each record that has an entry a new code, in a new dictionary. */
+  #recode(codeOf: (bytes: Buffer, from: number, to: number, row: number, code: number) => number): void {
+    const { bytes, starts } = this.#dictionary;
+    const cells = this.#cells;
+    this.#dictionary = new Dictionary();
+    for (let at = 0; at < 2 * this.uses; at += 2) {
+      const code = cells[at + 1] as number;
+      if (code === UNKNOWN) continue;
+      const from = starts[code - FIRST_ENTRY] as number;
+      cells[at + 1] = codeOf(
+        bytes,
+        from,
+        starts[code - FIRST_ENTRY + 1] as number,
+        cells[at] as number,
+        code,
+      );
+    }
+  }
+
+  mask(): void {
+    if (this.isMasked) return;
+    this.isMasked = true;
+    this.#recode((bytes, from, to, row) => this.#codeOf(bytes, from, to, row));
+  }
+
+  /** By code. */
+  #counts(): Int32Array {
+    const counts = new Int32Array(this.size);
+    const cells = this.#cells;
+    for (let at = 1; at < 2 * this.uses; at += 2) (counts[cells[at] as number] as number)++;
+    return counts;
+  }
+
+  /** Keeps the most frequent entries that fit. */
+  trim(maxBytes: number): void {
+    const { count, sizeBytes, starts } = this.#dictionary;
+    if (sizeBytes + count <= maxBytes) return;
+    const counts = this.#counts();
+    const codes = Array.from({ length: count }, (_, entry) => FIRST_ENTRY + entry);
+    const kept = new Uint8Array(this.size);
+    let leftBytes = maxBytes;
+    for (const code of codes.sort((a, b) => (counts[b] as number) - (counts[a] as number))) {
+      leftBytes -= 1 + (starts[code - FIRST_ENTRY + 1] as number) - (starts[code - FIRST_ENTRY] as number);
+      if (leftBytes >= 0) kept[code] = 1;
+    }
+    this.#recode((bytes, from, to, row, code) => {
+      if (kept[code] === 1) return FIRST_ENTRY + this.#dictionary.entryOf(bytes, from, to);
+      this.#hidden.add(bytes, from, to, row);
+      return UNKNOWN;
+    });
+  }
+
+  /** About what its values take on disk: the dictionary, and the entropy of the codes. */
+  estimateBytes(): number {
+    let bits = 0;
+    for (const count of this.#counts()) if (count > 0) bits += count * Math.log2(this.uses / count);
+    return COMPRESSED_SHARE * this.#dictionary.sizeBytes + bits / 8;
+  }
+
+  /** Writes the dictionary, and notes the page of each word. Returns the final code of each row. */
+  finish(
+    sections: SectionWriter,
+    rows: number,
+    pageBytes: number,
+  ): { pages: PageLayout[]; codes: Uint16Array } {
+    const { bytes, starts, count, sizeBytes } = this.#dictionary;
+    const all = bytes.toString('latin1', 0, sizeBytes);
+    const entries = Array.from({ length: count }, (_, entry) => ({
+      text: all.slice(starts[entry], starts[entry + 1]),
+      code: FIRST_ENTRY + entry,
+    }));
+    // Similar entries then share a page, which compresses better, and a word is in fewer pages.
+    entries.sort((a, b) => (a.text < b.text ? -1 : 1));
+    const finals = new Uint16Array(this.size).fill(UNKNOWN);
+    const pages: PageLayout[] = [];
+    for (let at = 0; at < count; ) {
+      const [first, number] = [at, this.#hidden.pages++];
+      let text = '';
+      for (; at < count && text.length < pageBytes; at += 1) {
+        const entry = entries[at] as (typeof entries)[number];
+        text += entry.text + String.fromCharCode(END);
+        finals[entry.code] = FIRST_ENTRY + at;
+      }
+      const page = Buffer.from(text, 'latin1');
+      this.#hidden.addWords(page, 0, page.length, pagePlace(number));
+      pages.push({ number, entries: at - first, text: sections.add(page, 'text') });
+    }
+    return { pages, codes: this.#codesOf(rows, finals) };
+  }
+
+  #codesOf(rows: number, finals: Uint16Array): Uint16Array {
+    const codes = new Uint16Array(rows);
+    const cells = this.#cells;
+    for (let at = 0; at < 2 * this.uses; at += 2)
+      codes[cells[at] as number] = finals[cells[at + 1] as number] as number;
+    return codes;
+  }
+}

@@ -1,0 +1,103 @@
+// A column of a block, read as far as a search needs it.
+
+import { binarySearch } from '../../lib/binary-search.ts';
+import type { SectionReader } from '../blocks/sections.ts';
+import { type ColumnLayout, END, FIRST_ENTRY, MASK, type PageLayout } from './layout.ts';
+
+const [END_CHARACTER, MASK_CHARACTER] = [String.fromCharCode(END), String.fromCharCode(MASK)];
+
+/** Some entries of a dictionary. */
+export class Page {
+  readonly bytes: Buffer;
+  /** A character for each byte. */
+  readonly latin1: string;
+  /** Of each entry, and of the end. */
+  readonly starts: Int32Array;
+
+  constructor(bytes: Buffer, entries: number) {
+    this.bytes = bytes;
+    this.latin1 = bytes.toString('latin1');
+    this.starts = new Int32Array(entries + 1);
+    for (let entry = 1, at = 0; entry <= entries; entry += 1) {
+      at = this.latin1.indexOf(END_CHARACTER, at) + 1;
+      this.starts[entry] = at;
+    }
+  }
+
+  /** The entry that has this byte. */
+  entryAt(position: number): number {
+    return binarySearch(this.starts.length, (entry) => (this.starts[entry] as number) > position) - 1;
+  }
+
+  #latin1Of(entry: number): string {
+    return this.latin1.slice(this.starts[entry], (this.starts[entry + 1] as number) - 1);
+  }
+
+  isMasked(entry: number): boolean {
+    return this.#latin1Of(entry).includes(MASK_CHARACTER);
+  }
+
+  /** A mask becomes U+FFFD. */
+  textOf(entry: number): string {
+    const text = this.#latin1Of(entry);
+    if (!/[\u0080-\u00ff]/.test(text)) return text;
+    return this.bytes.toString('utf8', this.starts[entry], (this.starts[entry + 1] as number) - 1);
+  }
+}
+
+/** Its reads throw DamagedBlock. */
+export class Column {
+  readonly layout: ColumnLayout;
+  readonly #file: SectionReader;
+  readonly #readCodes: () => Uint16Array;
+  readonly #pages = new Map<PageLayout, Page>();
+  #codes: Uint16Array | null = null;
+
+  constructor(layout: ColumnLayout, file: SectionReader, readCodes: () => Uint16Array) {
+    this.layout = layout;
+    this.#file = file;
+    this.#readCodes = readCodes;
+  }
+
+  /** All codes are below it. */
+  get size(): number {
+    return this.layout.pages.reduce((sum, { entries }) => sum + entries, FIRST_ENTRY);
+  }
+
+  /** By row. */
+  get codes(): Uint16Array {
+    const codes = this.#codes ?? this.#readCodes();
+    // Those of hundreds of rare fields would fill the memory.
+    if (this.layout.isCommon) this.#codes = codes;
+    return codes;
+  }
+
+  page(layout: PageLayout): Page {
+    const page = this.#pages.get(layout) ?? new Page(this.#file.read(layout.text), layout.entries);
+    this.#pages.set(layout, page);
+    return page;
+  }
+
+  /** By code: null for a missing value, and undefined for one that only the record has. */
+  get values(): (string | null | undefined)[] {
+    const values: (string | null | undefined)[] = [null, undefined];
+    for (const layout of this.layout.pages) {
+      const page = this.page(layout);
+      for (let entry = 0; entry < layout.entries; entry += 1)
+        values.push(this.layout.isMasked && page.isMasked(entry) ? undefined : page.textOf(entry));
+    }
+    return values;
+  }
+
+  /** This column, but missing where one of the others has a value. */
+  without(others: readonly Column[]): Column {
+    if (others.length === 0) return this;
+    const readCodes = (): Uint16Array => {
+      const own = this.codes.slice();
+      for (const { codes } of others)
+        for (let row = 0; row < own.length; row += 1) if (codes[row] !== 0) own[row] = 0;
+      return own;
+    };
+    return new Column({ ...this.layout, codes: { planes: [] } }, this.#file, readCodes);
+  }
+}

@@ -1,0 +1,68 @@
+// Numbers the different values of a column. It works on bytes, since to make a string of each value takes longer than all the rest.
+import { FNV_BASIS, hashStep } from '../words.ts';
+
+/** Beyond it, no value is added. */
+const BYTES_MAX = 2 * 1024 * 1024;
+
+export class Dictionary {
+  /** The entries, one after another. */
+  bytes = Buffer.allocUnsafe(64);
+  /** Of each entry in `bytes`, and of the next one. */
+  readonly starts = [0];
+  readonly #hashes: number[] = [];
+  /** An open table of entries plus one. */
+  #slots = new Uint16Array(8);
+
+  get count(): number {
+    return this.#hashes.length;
+  }
+
+  get sizeBytes(): number {
+    return this.starts[this.count] as number;
+  }
+
+  /** The entry of this value, which is added if it is new. -1 if there is no room. A block has fewer records than 16 bits count. */
+  entryOf(bytes: Uint8Array, from: number, to: number): number {
+    let hash = FNV_BASIS;
+    for (let at = from; at < to; at += 1) hash = hashStep(hash, bytes[at] as number);
+    // V8 keeps numbers of 30 bits unboxed.
+    hash = (hash ^ (hash >>> 15)) & 0x3fffffff;
+    const slots = this.#slots;
+    let slot = hash & (slots.length - 1);
+    for (; slots[slot] !== 0; slot = (slot + 1) & (slots.length - 1)) {
+      const entry = (slots[slot] as number) - 1;
+      if (this.#hashes[entry] === hash && this.#is(entry, bytes, from, to)) return entry;
+    }
+    if (this.sizeBytes > BYTES_MAX) return -1;
+    this.#append(bytes, from, to);
+    slots[slot] = this.#hashes.push(hash);
+    if (2 * this.count > slots.length) this.#grow();
+    return this.count - 1;
+  }
+
+  #is(entry: number, bytes: Uint8Array, from: number, to: number): boolean {
+    const own = this.bytes;
+    const shift = (this.starts[entry] as number) - from;
+    if (this.starts[entry + 1] !== to + shift) return false;
+    for (let at = from; at < to; at += 1) if (own[at + shift] !== bytes[at]) return false;
+    return true;
+  }
+
+  #append(bytes: Uint8Array, from: number, to: number): void {
+    const shift = this.sizeBytes - from;
+    if (to + shift > this.bytes.length) this.bytes = Buffer.concat([this.bytes], 2 * (to + shift));
+    const own = this.bytes;
+    for (let at = from; at < to; at += 1) own[at + shift] = bytes[at] as number;
+    this.starts.push(to + shift);
+  }
+
+  #grow(): void {
+    const slots = new Uint16Array(4 * this.#slots.length);
+    for (let entry = 0; entry < this.count; entry += 1) {
+      let slot = (this.#hashes[entry] as number) & (slots.length - 1);
+      while (slots[slot] !== 0) slot = (slot + 1) & (slots.length - 1);
+      slots[slot] = entry + 1;
+    }
+    this.#slots = slots;
+  }
+}

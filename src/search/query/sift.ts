@@ -1,0 +1,270 @@
+// Answers one term for all records of a block. It tests each entry of the dictionaries once, and gives its verdict to the rows with
+// that code. Where a value is masked or unknown, the hidden words and trigrams may still rule it out.
+import type { OpenBlock } from '../blocks/block.ts';
+import { mayContain } from '../blocks/trigrams.ts';
+import { pageBit } from '../blocks/word-table.ts';
+import type { Column, Page } from '../columns/column.ts';
+import { FIRST_ENTRY, type PageLayout, UNKNOWN } from '../columns/layout.ts';
+import { ASCII_LETTERS, fold, hasPhrase, type Word } from '../words.ts';
+import { afterEscapes, type Clue, type Leaf } from './clues.ts';
+import { UNLIMITED_STEPS_MAX } from './pace.ts';
+import type { ValueTest } from './values.ts';
+import { both, forRows, joined, NO, UNSURE, type Verdicts, YES } from './verdicts.ts';
+
+/** One query on one block. */
+export interface Sifting {
+  readonly block: OpenBlock;
+  /** From then on, all is left to the records, whose scan can pause and has time limits. */
+  readonly endMs: number;
+}
+
+/** Without `test`, each value that has the clue is unsure. */
+export type Probe = Pick<ValueTest, 'cost' | 'holdsIfMasked'> & {
+  readonly clue: Clue;
+  readonly test: ValueTest['test'] | null;
+};
+
+/** To read so many parts takes about as long as to read the dictionaries. */
+const FEW_PARTS = 3;
+/** Between two looks at the clock. */
+const STEPS_IN_A_ROW = 100_000;
+/** Beside the verdicts: unsure only in the parts where the clue's words are masked, or in those where all are hidden. */
+const IF_MASKED = 4;
+const IF_UNKNOWN = 8;
+
+type Parts = readonly number[] | null;
+
+/** The parts in which all these words are hidden. Null for all parts. */
+function hiddenIn(block: OpenBlock, words: readonly Word[]): Parts {
+  let common: Parts = null;
+  for (const { hash } of words) {
+    const { parts } = block.placesOf(hash);
+    if (parts !== null) common = common === null ? parts : common.filter((part) => parts.includes(part));
+  }
+  return common;
+}
+
+export const hasWords = (block: OpenBlock, words: readonly Word[]): boolean =>
+  words.every(({ hash }) => {
+    const { parts, pages } = block.placesOf(hash);
+    return pages !== 0 || parts?.length !== 0;
+  });
+
+/** For records with all these words, if one is in no dictionary and in few parts, as an id is. Otherwise null. */
+export function siftRare(block: OpenBlock, words: readonly Word[]): Verdicts | null {
+  const parts = hiddenIn(
+    block,
+    words.filter(({ hash }) => block.placesOf(hash).pages === 0),
+  );
+  if (parts === null || parts.length > FEW_PARTS) return null;
+  if (parts.length === 0) return NO;
+  const verdicts = forRows(block.head.rows);
+  const starts = block.contents.parts;
+  for (const part of parts) verdicts.fill(UNSURE, starts[part], starts[part + 1]);
+  return verdicts;
+}
+
+function mayBeMasked(block: OpenBlock, leaf: Leaf): boolean {
+  if (leaf.kind === 'fragment') return mayContain(block.trigrams('maskedTrigrams'), leaf.text);
+  return leaf.hasDigit && block.placesOf(leaf.hash).parts?.length !== 0;
+}
+
+function mayBeUnknown(block: OpenBlock, leaf: Leaf): boolean {
+  if (leaf.kind === 'word') return block.placesOf(leaf.hash).parts?.length !== 0;
+  return mayBeMasked(block, leaf) || mayContain(block.trigrams('unknownTrigrams'), leaf.text);
+}
+
+const byLeaves = (clue: Clue, sift: (leaf: Leaf) => Verdicts): Verdicts =>
+  'parts' in clue ? joined(clue.kind === 'all', clue.parts, (part) => byLeaves(part, sift)) : sift(clue);
+
+/** Those that every match has. */
+const wordsIn = (clue: Clue): Word[] =>
+  clue.kind === 'word' ? [clue] : clue.kind === 'all' ? clue.parts.flatMap(wordsIn) : [];
+
+const patterns = new WeakMap<Leaf, RegExp | null>();
+
+/** Null unless the leaf is ASCII. */
+function patternOf(leaf: Leaf): RegExp | null {
+  if (!patterns.has(leaf))
+    patterns.set(leaf, /^[a-z\d]+$/.test(leaf.text) ? new RegExp(leaf.text, 'gi') : null);
+  return patterns.get(leaf) ?? null;
+}
+
+/** By entry: YES if it may have the leaf. */
+function entriesWith(leaf: Leaf, page: Page, entries: number): Verdicts {
+  const marks = forRows(entries);
+  const pattern = patternOf(leaf);
+  if (pattern === null) return markFolded(leaf, page, marks);
+  const { bytes, latin1, starts } = page;
+  let isFound = false;
+  for (pattern.lastIndex = 0; pattern.test(latin1); ) {
+    const end = pattern.lastIndex;
+    const neighbours =
+      (ASCII_LETTERS[bytes[end - leaf.text.length - 1] ?? 0] as number) |
+      (ASCII_LETTERS[bytes[end] as number] as number);
+    if (leaf.kind === 'word' && neighbours !== 0) continue;
+    const entry = page.entryAt(end);
+    marks[entry] = YES;
+    isFound = true;
+    pattern.lastIndex = starts[entry + 1] as number;
+  }
+  return isFound ? marks : NO;
+}
+
+function markFolded({ text }: Leaf, page: Page, marks: Uint8Array): Uint8Array {
+  for (let entry = 0; entry < marks.length; entry += 1)
+    if (hasPhrase(fold(page.textOf(entry)), text)) marks[entry] = YES;
+  return marks;
+}
+
+/** Fills in the verdict of each entry of a page. */
+function siftPage(
+  { block, endMs }: Sifting,
+  column: Column,
+  layout: PageLayout,
+  probe: Probe,
+  table: Uint8Array,
+): void {
+  const { isMasked } = column.layout;
+  const candidates = byLeaves(probe.clue, (leaf) => {
+    if (isMasked && mayBeMasked(block, leaf)) return YES;
+    if (leaf.kind === 'word' && (block.placesOf(leaf.hash).pages & pageBit(layout.number)) === 0) return NO;
+    return entriesWith(leaf, column.page(layout), layout.entries);
+  });
+  if (candidates === NO) return;
+  const page = column.page(layout);
+  const { test, cost, holdsIfMasked } = probe;
+  for (let entry = 0, steps = 0; entry < layout.entries; entry += 1) {
+    if (typeof candidates !== 'number' && candidates[entry] === NO) continue;
+    const hasMask = isMasked && page.isMasked(entry);
+    table[entry] = hasMask ? IF_MASKED : UNSURE;
+    if (test === null || (hasMask && !holdsIfMasked)) continue;
+    const text = page.textOf(entry);
+    if (text.length * cost > UNLIMITED_STEPS_MAX) table[entry] = UNSURE;
+    else if (test(text)) table[entry] = YES;
+    else if (!hasMask) table[entry] = NO;
+    steps += text.length * cost;
+    if (steps < STEPS_IN_A_ROW) continue;
+    if (performance.now() > endMs) return void table.fill(UNSURE, entry + 1, layout.entries);
+    steps = 0;
+  }
+}
+
+/** By code. */
+function tableOf(sifting: Sifting, column: Column, probe: Probe, isOfField: boolean): Uint8Array {
+  const { role, hasUnknown, pages } = column.layout;
+  const table = new Uint8Array(column.size);
+  // A field of the rest may decide what another means, as `log` does.
+  if (role === 'time' || (role === 'rest' && isOfField)) table[UNKNOWN] = UNSURE;
+  else if (
+    hasUnknown &&
+    byLeaves(probe.clue, (leaf) => (mayBeUnknown(sifting.block, leaf) ? YES : NO)) !== NO
+  )
+    table[UNKNOWN] = IF_UNKNOWN;
+  let first = FIRST_ENTRY;
+  for (const page of pages) {
+    const own = table.subarray(first, first + page.entries);
+    if (performance.now() > sifting.endMs) own.fill(UNSURE);
+    else siftPage(sifting, column, page, probe, own);
+    first += page.entries;
+  }
+  return table;
+}
+
+/** Adds the verdicts of the rows [from, to). */
+function addRows(
+  verdicts: Uint8Array,
+  codes: Uint16Array,
+  table: Uint8Array,
+  from: number,
+  to: number,
+): void {
+  for (let row = from; row < to; row += 1) (verdicts[row] as number) |= table[codes[row] as number] as number;
+}
+
+/** The table for rows in which these of IF_MASKED and IF_UNKNOWN hold. Null if it has only NO. */
+function resolved(table: Uint8Array, holding: number): Uint8Array | null {
+  const result = new Uint8Array(table.length);
+  let any = NO;
+  for (let code = 0; code < table.length; code += 1) {
+    const verdict = table[code] as number;
+    result[code] = verdict & holding ? UNSURE : verdict & YES;
+    any |= result[code] as number;
+  }
+  return any === NO ? null : result;
+}
+
+/** Whether one of these columns has a matching value. `isOfField` is false for a term that is searched in all fields. */
+export function siftColumns(
+  sifting: Sifting,
+  columns: readonly Column[],
+  probe: Probe,
+  isOfField: boolean,
+): Verdicts {
+  const { block } = sifting;
+  const { rows } = block.head;
+  const words = columns.length === 0 ? [] : wordsIn(probe.clue);
+  let verdicts: Uint8Array | null = null;
+  for (const column of columns) {
+    if (performance.now() > sifting.endMs) return UNSURE;
+    const table = tableOf(sifting, column, probe, isOfField);
+    const { codes: layout } = column.layout;
+    if ('constant' in layout && table[layout.constant] === YES) return YES;
+    const masked = hiddenIn(
+      block,
+      words.filter(({ hasDigit }) => hasDigit),
+    );
+    const unknown = hiddenIn(block, words);
+    const tables = new Map<number, Uint8Array | null>();
+    let codes: Uint16Array | null = null;
+    const starts = block.contents.parts;
+    for (let part = 0; part < starts.length; part += 1) {
+      const holding =
+        (masked?.includes(part) === false ? 0 : IF_MASKED) |
+        (unknown?.includes(part) === false ? 0 : IF_UNKNOWN);
+      if (!tables.has(holding)) tables.set(holding, resolved(table, holding));
+      const own = tables.get(holding) ?? null;
+      if (own === null) continue;
+      verdicts ??= forRows(rows);
+      codes ??= column.codes;
+      addRows(verdicts, codes, own, starts[part] as number, starts[part + 1] ?? rows);
+    }
+  }
+  return verdicts ?? NO;
+}
+
+/** Whether one of these columns has a value. */
+export function siftPresent({ block }: Sifting, columns: readonly Column[]): Verdicts {
+  if (columns.length === 0) return NO;
+  const verdicts = forRows(block.head.rows);
+  for (const { size, layout, codes } of columns) {
+    const table = new Uint8Array(size).fill(layout.role === 'rest' ? UNSURE : YES, UNKNOWN);
+    addRows(verdicts, codes, table, 0, codes.length);
+  }
+  return verdicts;
+}
+
+/** `unwrap` removes these. */
+const REMOVED_NAMES = 'log msg message';
+
+/** Never YES: it only finds the records whose fields and frames together have the clue. */
+export function siftLines(sifting: Sifting, clue: Clue, lines: 'text' | 'all'): Verdicts {
+  const { block } = sifting;
+  const frames = block.columns.filter(({ layout }) => layout.role === 'frame');
+  if (lines === 'text' && frames.length === 0) return NO;
+  const columns = block.columns.filter(
+    ({ layout }) => layout.role !== 'time' && layout.role !== 'recognized',
+  );
+  const rowsWith = (leaf: Leaf): Verdicts =>
+    siftColumns(sifting, columns, { clue: leaf, test: null, cost: 0 }, false);
+  if (lines === 'text') return both(both(siftPresent(sifting, frames), UNSURE), byLeaves(clue, rowsWith));
+  const names = fold(`${REMOVED_NAMES} ${block.columns.map(({ layout }) => layout.name).join(' ')}`);
+  const ofTimes = block.contents.timeCharacters.toLowerCase();
+  const inJson = (leaf: Leaf): Verdicts => {
+    if (leaf.kind === 'word') return rowsWith(leaf);
+    const text = afterEscapes(leaf.text);
+    const isOutsideValues = names.includes(text) || [...text].every((one) => ofTimes.includes(one));
+    return isOutsideValues ? UNSURE : rowsWith({ kind: 'fragment', text });
+  };
+  return both(UNSURE, byLeaves(clue, inJson));
+}

@@ -1,0 +1,89 @@
+// The records of one block that a walk has to read, and which of them are near enough to be read together.
+import type { Block, OpenBlock } from '../blocks/block.ts';
+import type { Span } from '../blocks/spans.ts';
+import { NO, UNSURE } from '../query/verdicts.ts';
+import type { Period } from '../types.ts';
+
+export const isWithin = ({ minMs, maxMs }: Block, { sinceMs, untilMs }: Period): boolean =>
+  minMs >= sinceMs && maxMs < untilMs;
+
+/** Sets the verdicts of the records outside of the period to NO. */
+export function keepPeriod(verdicts: Uint8Array, { timesMs }: OpenBlock, { sinceMs, untilMs }: Period): void {
+  for (let row = 0; row < timesMs.length; row += 1)
+    if ((timesMs[row] as number) < sinceMs || (timesMs[row] as number) >= untilMs) verdicts[row] = NO;
+}
+
+export class Wanted {
+  readonly block: Block;
+  /** What was applied. */
+  period: Period;
+  /** If not, the needles have nothing to rule out. */
+  readonly hasUnsure: boolean;
+  /** A bit for each row, since a search may have a thousand walks. */
+  readonly #bits: Int32Array;
+
+  constructor(block: Block, verdicts: Uint8Array, { sinceMs, untilMs }: Period) {
+    this.block = block;
+    this.period = { sinceMs, untilMs };
+    this.hasUnsure = verdicts.includes(UNSURE);
+    const bits = new Int32Array(Math.ceil(block.rows / 32));
+    const words = new Int32Array(verdicts.buffer);
+    for (let at = 0; at < words.length; at += 1) {
+      if (words[at] === 0) continue;
+      for (let row = 4 * at; row < 4 * at + 4 && row < verdicts.length; row += 1)
+        (bits[row >>> 5] as number) |= ((verdicts[row] as number) & 1) << (row & 31);
+    }
+    this.#bits = bits;
+  }
+
+  narrow({ timesMs }: OpenBlock, { sinceMs, untilMs }: Period): void {
+    this.period = { sinceMs, untilMs };
+    const bits = this.#bits;
+    for (let row = 0; row < timesMs.length; row += 1)
+      if ((timesMs[row] as number) < sinceMs || (timesMs[row] as number) >= untilMs)
+        (bits[row >>> 5] as number) &= ~(1 << (row & 31));
+  }
+
+  has(offset: number): boolean {
+    const row = offset - this.block.from;
+    return row < this.block.rows && (((this.#bits[row >>> 5] as number) >>> (row & 31)) & 1) === 1;
+  }
+
+  /** The lowest wanted offset in [from, to), or the highest. Null if there is none. */
+  firstIn(from: number, to: number, isBackward: boolean): number | null {
+    const { block } = this;
+    const [low, high] = [Math.max(0, from - block.from), Math.min(block.rows, to - block.from)];
+    for (let row = isBackward ? high - 1 : low; row >= low && row < high; ) {
+      const word = this.#bits[row >>> 5] as number;
+      if ((word >>> (row & 31)) & 1) return block.from + row;
+      if (word !== 0) row += isBackward ? -1 : 1;
+      else row = isBackward ? (row & ~31) - 1 : (row | 31) + 1;
+    }
+    return null;
+  }
+
+  /** The next wanted offsets in [from, to), in at most `most` runs. A run has no long gap, and all together cover at most `offsets`. */
+  runs({ from, to }: Span, isBackward: boolean, most: number, offsets: number, gapOffsets: number): Span[] {
+    const runs: Span[] = [];
+    for (let left = offsets; runs.length < most && left > 0; ) {
+      const first = this.firstIn(from, to, isBackward);
+      if (first === null) break;
+      const [low, high] = isBackward
+        ? [Math.max(from, first + 1 - left), to]
+        : [from, Math.min(to, first + left)];
+      let last = first;
+      for (let next: number | null = first; next !== null; ) {
+        last = next;
+        next = isBackward
+          ? this.firstIn(Math.max(low, last - gapOffsets), last, false)
+          : this.firstIn(last + 1, Math.min(high, last + 1 + gapOffsets), true);
+      }
+      const run = { from: Math.min(first, last), to: Math.max(first, last) + 1 };
+      runs.push(run);
+      left -= run.to - run.from;
+      if (isBackward) to = run.from;
+      else from = run.to;
+    }
+    return runs;
+  }
+}

@@ -1,0 +1,74 @@
+// One block of the index, and what must hold between it and its records.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { encodeBatch, readHeader } from '../../src/batch/index.ts';
+import { atOnce } from '../../src/lib/turns.ts';
+import { OpenBlock, readBlock } from '../../src/search/blocks/block.ts';
+import { BlockWriter, SIZES } from '../../src/search/blocks/block-writer.ts';
+import { readerOf } from '../../src/search/fields/entry.ts';
+import { USUAL_READING } from '../../src/search/fields/reading.ts';
+import { NO, spread, UNSURE, YES } from '../../src/search/query/verdicts.ts';
+import { Records } from '../../src/search/scan/records.ts';
+import { codedOf } from '../../src/search/tally/rows.ts';
+import { START_MS } from './search-model.ts';
+
+/** `inputs` are those of `encodeBatch`. */
+export async function indexed(inputs, sizes = {}) {
+  const batch = encodeBatch(inputs, { timestampMs: START_MS, producer: null });
+  const records = await Records.of(batch, readHeader(batch, 0), USUAL_READING);
+  const writer = new BlockWriter(0, { ...SIZES, ...sizes });
+  for (const place of inputs.keys()) writer.add(records, place);
+  const known = {
+    to: inputs.length,
+    firstLogMs: 1,
+    lastLogMs: 1,
+    storedBytes: 1,
+    batchBytesMax: 1,
+    isFull: 0,
+  };
+  const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
+  writeFileSync(`${directory}/block`, atOnce(writer.finish(known)).bytes);
+  const block = new OpenBlock(readBlock(`${directory}/block`));
+  const entries = inputs.map((_, place) => records.entryAt(place));
+  assert.deepEqual(
+    [...block.timesMs],
+    entries.map(({ timeMs }) => timeMs),
+  );
+  return {
+    block,
+    /** Neither the index nor the needles contradict the query. Returns the number of records that the index is unsure of. */
+    check({ matches, outlook, sift }, text = '', endMs = Number.POSITIVE_INFINITY) {
+      const verdicts = spread(sift({ block, endMs }), inputs.length);
+      for (const [row, entry] of entries.entries()) {
+        const isMatch = matches(entry);
+        if (
+          ![isMatch ? YES : NO, UNSURE].includes(verdicts[row]) ||
+          (isMatch && !records.mayMatch(row, outlook))
+        )
+          assert.fail(`${text} is ${isMatch} for ${inputs[row].value}, but has the verdict ${verdicts[row]}`);
+      }
+      return verdicts.filter((verdict) => verdict === UNSURE).length;
+    },
+    /** Each value of the field that the index knows is right. Returns the number of records for which it knows none. */
+    checkField(field) {
+      const { codes, values, isComplete } = codedOf(block, field);
+      const known = entries.filter((entry, row) => {
+        const value = values[codes?.[row] ?? 0];
+        if (value !== undefined)
+          assert.deepEqual(
+            value === null ? [] : [value],
+            readerOf(field)(entry),
+            `${field} of ${inputs[row].value}`,
+          );
+        return value !== undefined;
+      });
+      assert.ok(!isComplete || known.length === entries.length);
+      return entries.length - known.length;
+    },
+    [Symbol.dispose]() {
+      block[Symbol.dispose]();
+      rmSync(directory, { recursive: true });
+    },
+  };
+}

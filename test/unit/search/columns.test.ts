@@ -1,0 +1,161 @@
+// A block of the index never contradicts its records, and answers the usual questions without them.
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { decodeTimes, encodeTimes } from '../../../src/search/columns/codes.ts';
+import { queryOf } from '../../../src/search/query/query.ts';
+import { FORMAT_LINES } from '../../support/format-lines.ts';
+import { jsonText } from '../../support/json-fields.ts';
+import { indexed } from '../../support/search-block.ts';
+import { RUNS } from '../../support/search-engine.ts';
+import { FIELDS, inputOf, line, query, record, START_MS, sizes } from '../../support/search-model.ts';
+
+const inputsOf = (lines) => lines.map((text) => ({ value: Buffer.from(text) }));
+const hex = (seed, digits = 16) => createHash('sha256').update(String(seed)).digest('hex').slice(0, digits);
+
+describe('a block agrees with its records', () => {
+  it('on queries and on the values of fields, whatever it had to give up', () =>
+    fc.assert(
+      fc.asyncProperty(
+        fc.array(record, { minLength: 1, maxLength: 60, size: 'max' }),
+        sizes,
+        fc.array(query, { minLength: 40, maxLength: 40 }),
+        async (records, given, queries) => {
+          using one = await indexed(records.map(inputOf), given);
+          for (const text of queries) one.check(queryOf(text), text);
+          for (const field of FIELDS) one.checkField(field);
+        },
+      ),
+      { numRuns: RUNS },
+    ));
+
+  it('on any piece of a line, as a phrase, a wildcard or an expression', () =>
+    fc.assert(
+      fc.asyncProperty(
+        fc.array(
+          fc.oneof(
+            line,
+            line,
+            jsonText,
+            fc.constantFrom(...Object.values(FORMAT_LINES).map(([text]) => text)),
+          ),
+          {
+            minLength: 1,
+            maxLength: 12,
+          },
+        ),
+        sizes,
+        fc.array(fc.tuple(fc.nat(100), fc.nat(200), fc.integer({ min: 3, max: 14 })), {
+          minLength: 15,
+          maxLength: 15,
+        }),
+        async (lines, given, pieces) => {
+          using one = await indexed(inputsOf(lines), given);
+          for (const [which, at, length] of pieces) {
+            const whole = lines[which % lines.length];
+            const piece = whole
+              .slice(at % whole.length)
+              .slice(0, length)
+              .toWellFormed();
+            const escaped = [...piece].map((each) =>
+              /\w/.test(each) ? each : `\\x{${each.codePointAt(0).toString(16)}}`,
+            );
+            const word = /[a-z\d]+/i.exec(piece)?.[0] ?? 'none';
+            for (const text of [
+              `"${piece.replace(/["\\]/g, '\\$&')}"`,
+              `/${escaped.join('')}/`,
+              `*${word}*`,
+              `"${word}"`,
+            ])
+              if (piece !== '') one.check(queryOf(text), text);
+          }
+        },
+      ),
+      { numRuns: RUNS },
+    ));
+
+  it('on values that no dictionary takes', async () => {
+    const lines = [
+      `{"a":"${'long '.repeat(3000)}end"}`,
+      String.raw`{"a":"half \ud800 end"}`,
+      '{"a":"half \ufffd end"}',
+      '{"a":"half 7 end"}',
+    ];
+    for (const given of [{}, { budgetBytesMin: 0, blockBytes: 100 }]) {
+      using one = await indexed(inputsOf(lines), given);
+      for (const text of ['end', 'a:"half \ufffd"', 'a:="half \ufffd end"', 'a:=half?*', '*ong', 'NOT long'])
+        one.check(queryOf(text), text);
+      assert.ok(one.checkField('a') >= 2);
+    }
+  });
+
+  it('when a query has no time left', async () => {
+    using one = await indexed(inputsOf(['{"a":"one"}', '{"a":"two"}']));
+    assert.deepEqual([one.check(queryOf('NOT /o.e/'), '', 0), one.check(queryOf('a:/o.e/'))], [2, 0]);
+  });
+
+  it('on times', () =>
+    fc.assert(
+      fc.property(fc.array(fc.oneof(fc.nat(200), fc.maxSafeNat())), (times) =>
+        assert.deepEqual([...decodeTimes(encodeTimes(times), times.length)], times),
+      ),
+    ));
+});
+
+describe('among thousands of different messages', () => {
+  const LINES = 6000;
+  const wordOf = (n) => hex(n, 6).replace(/\d/g, (digit) => 'ghijklmnop'[digit]);
+  const eventOf = (n) => ({
+    level: n % 50 === 0 ? 'error' : 'info',
+    time: new Date(START_MS + n).toISOString(),
+    trace: hex(n),
+    ms: (n * 7) % 1000,
+    msg: `${wordOf(n % 1500)} of ${n} ${n % 3 === 0 ? 'completed' : 'größer'}`,
+  });
+  const pairsOf = (event) => Object.entries(event).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
+  const wrapped = (n, log) =>
+    JSON.stringify({ log, stream: 'stdout', kubernetes: { pod_name: `web-6d9f7b-${n % 30}` } });
+  const FORMS = {
+    JSON: (n) => JSON.stringify({ ...eventOf(n), pod: `web-6d9f7b-${n % 30}` }),
+    'wrapped JSON': (n) => wrapped(n, JSON.stringify(eventOf(n))),
+    'wrapped logfmt': (n) => wrapped(n, pairsOf(eventOf(n)).join(' ')),
+    'wrapped text': (n) => {
+      const { time, level, trace, ms, msg } = eventOf(n);
+      return wrapped(n, `${time} ${level.toUpperCase()} ${msg} ms=${ms} trace=${trace}`);
+    },
+  };
+
+  for (const [form, lineOf] of Object.entries(FORMS))
+    it(`the index answers alone, and leads to the part with an id: ${form}`, async () => {
+      const lines = Array.from({ length: LINES }, (_, n) => lineOf(n));
+      using one = await indexed(inputsOf(lines), { partBytes: 16_000, pageBytes: 8000, budgetBytesMin: 2e6 });
+      for (const text of [
+        'completed',
+        'NOT completed',
+        'GRÖßER',
+        'ms:>990',
+        'level:error AND pod:="web-6d9f7b-10"',
+        '*omplet*',
+        'ms:*',
+        wordOf(7),
+      ])
+        assert.equal(one.check(queryOf(text), text), 0, text);
+      for (const text of [hex(777), `trace:${hex(777)}`, `NOT ${hex(777)}`, `/${wordOf(7)}x? of \\d+/`]) {
+        const unsure = one.check(queryOf(text), text);
+        assert.ok(unsure > 0 && unsure < LINES / 20, `${unsure} for ${text}`);
+      }
+      for (const field of ['ms', 'pod', 'level', 'absent']) assert.equal(one.checkField(field), 0, field);
+    });
+});
+
+it('the index of random values takes a small share of their size', async () => {
+  const digitsOf = (n, field) => Number.parseInt(hex(`${n} ${field}`, 2), 16);
+  const lines = Array.from({ length: 4000 }, (_, n) =>
+    JSON.stringify(Object.fromEntries([...'abcdefghij'].map((name) => [name, digitsOf(n, name)]))),
+  );
+  using one = await indexed(inputsOf(lines));
+  const { sizeBytes, plainBytes } = one.block.head;
+  assert.ok(sizeBytes < plainBytes / 12, `${sizeBytes} of ${plainBytes} bytes`);
+  for (const name of 'abcdefghij') one.check(queryOf(`${name}:>100 OR ${name}:7`));
+});
