@@ -14,6 +14,9 @@ const BASES_MAX = 64;
 /** Unread bytes of a response at which its connection is paused. */
 const HELD_BYTES_MAX = 64 * 1024;
 
+/** A record may have megabytes, and a link may be slow. So the deadline begins again after this much of a response. */
+const PROGRESS_BYTES = 128 * 1024;
+
 export interface HttpRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** Path and query below the base URL. */
@@ -82,7 +85,7 @@ export class Http {
     const { origin, prefix } = this.#partsOf(base);
     const token = toLogger ? this.#access.token() : '';
     const headers = token === '' ? given : { ...given, authorization: `Bearer ${token}` };
-    const incoming = new Incoming();
+    const incoming = new Incoming(() => timer.refresh());
     const late = (): void =>
       incoming.breakOff(new TimeoutError(`no whole answer from ${base} in ${timeoutMs} ms`));
     const timer = setTimeout(late, timeoutMs);
@@ -146,6 +149,12 @@ class Incoming implements Dispatcher.DispatchHandler, AsyncIterable<Buffer> {
   #ended = false;
   #error: Error | null = null;
   #wake: (() => void) | null = null;
+  readonly #onProgress: () => void;
+  #progressBytes = 0;
+
+  constructor(onProgress: () => void) {
+    this.#onProgress = onProgress;
+  }
 
   /** Rejects with the error that ended the request before the response head arrived. */
   get head(): Promise<HttpResponse> {
@@ -210,6 +219,11 @@ class Incoming implements Dispatcher.DispatchHandler, AsyncIterable<Buffer> {
     if (chunk.length === 0) return;
     this.#chunks.push(chunk);
     this.#heldBytes += chunk.length;
+    this.#progressBytes += chunk.length;
+    if (this.#progressBytes >= PROGRESS_BYTES) {
+      this.#progressBytes = 0;
+      this.#onProgress();
+    }
     if (this.#heldBytes > HELD_BYTES_MAX) controller.pause();
     this.#wake?.();
   }

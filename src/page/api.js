@@ -6,6 +6,8 @@
 
 const TOKEN = 'distributed-logger-token';
 const TIMEOUT_MS = 4000;
+/** A record may have megabytes. */
+const RECORD_TIMEOUT_MS = 60_000;
 
 /** @typedef {{ code?: string, title?: string, detail?: string, position?: number }} Problem */
 /** @typedef {{ topic: string | null, partition: number, offset: number }} Place `topic` is null for the default one. */
@@ -83,7 +85,7 @@ export async function transferTo(to) {
  */
 export async function readRecord({ topic, partition, offset }) {
   const log = topic === null ? 'api/v1/log' : `api/v1/topics/${topic}/log`;
-  const signal = AbortSignal.timeout(TIMEOUT_MS * 2);
+  const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS);
   const text = await (
     await call(`${log}?partition=${partition}&offset=${offset}&limit=1&wait=0s`, { signal })
   ).text();

@@ -7,6 +7,9 @@ import { count, exactMoment } from './format.js';
 
 /** @import { Place, Row } from './api.js' */
 
+/** A browser takes many seconds to lay out megabytes of text. */
+const SHOWN_CHARACTERS_MAX = 1_048_576;
+
 /** @type {Row | null} */
 let shown = null;
 
@@ -72,7 +75,10 @@ export async function showRecord() {
   say(byId('record-error'), problem);
   byId('record-copy', HTMLButtonElement).disabled = row === null;
   fill(byId('record-facts'), row === null ? [] : facts(row));
-  say(byId('record-value'), row === null ? '' : (laidOut(row.value) ?? row.value ?? row.base64 ?? ''));
+  const value = row?.value ?? row?.base64 ?? '';
+  const isCut = value.length > SHOWN_CHARACTERS_MAX;
+  if (isCut) say(byId('record-note'), 'Only the beginning is shown. A copy has the whole value.');
+  say(byId('record-value'), isCut ? value.slice(0, SHOWN_CHARACTERS_MAX) : (laidOut(row?.value) ?? value));
 }
 
 /** @param {Row} row */

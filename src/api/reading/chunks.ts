@@ -148,11 +148,11 @@ export class Chunks {
     return null;
   }
 
-  /** A span above the limit is kept alone. */
+  /** Two spans are kept whatever their size. Otherwise two readers of large records would read them again for every chunk. */
   #keep(span: Span): void {
     for (const oldest of this.#begun.keys()) {
-      if (this.#begun.size < SPANS_MAX && this.#begunBytes + span.sizeBytes <= this.#bounds.begunBatchesBytes)
-        break;
+      const fits = this.#begunBytes + span.sizeBytes <= this.#bounds.begunBatchesBytes;
+      if (this.#begun.size < (fits ? SPANS_MAX : 2)) break;
       this.#drop(oldest);
     }
     this.#begun.set(span, setTimeout(() => this.#drop(span), SPAN_KEEP_MS).unref());

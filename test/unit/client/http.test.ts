@@ -63,6 +63,22 @@ test('the deadline includes the body', async (t) => {
   }
 });
 
+test('the deadline begins again while a large body keeps arriving', async (t) => {
+  const piece = Buffer.alloc(128 * 1024);
+  const { url } = await ScriptedLogger.start(t, [({ response }) => void response.end(piece)]);
+  const timeoutMs = 61_234;
+  const deadline = setTimeout(() => {}, timeoutMs);
+  const refresh = t.mock.method(deadline, 'refresh');
+  const real = setTimeout;
+  t.mock.method(globalThis, 'setTimeout', (run, ms, ...rest) =>
+    ms === timeoutMs ? deadline : real(run, ms, ...rest),
+  );
+  await httpFor(t).request(url, get, { timeoutMs, signal: never }, (response) =>
+    readBody(response, piece.length),
+  );
+  assert.equal(refresh.mock.callCount(), 1);
+});
+
 test('an aborted request rejects with the reason of its signal', async (t) => {
   const { url } = await ScriptedLogger.start(t, [silence]);
   const reason = new Error('enough');

@@ -25,13 +25,16 @@ test('a batch is read once for all chunks of its rows', async (t) => {
   assert.deepEqual([count, read.mock.callCount()], [9, 1]);
 });
 
-test('batches beyond the limit are dropped, and read again for their next chunk', async (t) => {
-  const [topic, chunks] = [await topicOf(t, 2), new Chunks({ ...BOUNDS, begunBatchesBytes: 1500 * KiB })];
+test('batches beyond the limit are dropped and read again for their next chunk, but two are kept', async (t) => {
+  const [topic, chunks] = [await topicOf(t, 3), new Chunks({ ...BOUNDS, begunBatchesBytes: 1500 * KiB })];
   const read = t.mock.method(topic, 'read');
   const { next } = await chunks.lines(topic, at(0), 1);
-  await chunks.lines(topic, at(1), 2);
-  assert.equal(String((await chunks.lines(topic, next, 1)).bytes.subarray(0, 6)), '\\u0000');
+  const second = await chunks.lines(topic, at(1), 2);
+  await chunks.lines(topic, at(2), 3);
+  await chunks.lines(topic, second.next, 2);
   assert.equal(read.mock.callCount(), 3);
+  assert.equal(String((await chunks.lines(topic, next, 1)).bytes.subarray(0, 6)), '\\u0000');
+  assert.equal(read.mock.callCount(), 4);
 });
 
 test('chunks are small while too many bytes are unsent', async (t) => {
