@@ -107,6 +107,7 @@ go to stderr. With \`--json\`, each line is one object:
 | \`topics trim\` | \`{"topic", "partition", "first"}\` |
 | \`topics delete\`, \`groups delete\` | \`{"deleted", "declared"?}\` for each; a declared topic comes back |
 | \`kafka check\` | \`{"topic", "leader", "security", "nodes"}\`; a node has \`node\`, \`address\` and \`problem\`, which is null if clients can use it |
+| \`kafka forward\` | \`{"address"}\`, once it listens |
 | \`backup\` | \`{"url", "timestamp"}\` |
 | \`transfer\` | \`{"epoch", "leader"}\`, once the new leader leads |
 | \`produce\` | \`{"offset", "count", "epoch"}\` for each acknowledged record |

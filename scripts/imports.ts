@@ -10,7 +10,7 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { cli: [] },
   { stack: [] },
   { logger: [], producer: [] },
-  { api: ['index.ts'], kafka: ['index.ts', 'client.ts'] },
+  { api: ['index.ts'], kafka: ['index.ts', 'client.ts', 'forwarder.ts'] },
   { search: ['index.ts'] },
   { service: ['index.ts'] },
   { leadership: ['index.ts'], cleaner: ['index.ts'] },

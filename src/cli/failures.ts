@@ -206,7 +206,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'kafka-no-answer':
     "check the port: loggers serve Kafka's clients at DLOG_KAFKA_PORT, 9092 in the chart with kafka.enabled. With TLS, set --ca-file",
   'kafka-addresses':
-    'set DLOG_KAFKA_ADVERTISED of each logger to an address that its clients reach. In the chart, clients outside the cluster need kafka.outside',
+    'set DLOG_KAFKA_ADVERTISED of each logger to an address that its clients reach. In the chart, clients outside the cluster need kafka.outside, or dlog kafka forward --kube',
   'kube-config': 'select a kubeconfig with $KUBECONFIG, and one of its contexts with --context',
   'kube-unreachable': 'check that kubectl get pods works, or select another cluster with --context',
   'kube-refused':

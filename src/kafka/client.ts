@@ -1,7 +1,7 @@
 // A connection like those of Kafka's clients, for checks. It sends one request at a time, and only requests
 // with small responses.
-import { connect, isIP, type Socket } from 'node:net';
-import { addAbortSignal } from 'node:stream';
+import { connect, isIP } from 'node:net';
+import { addAbortSignal, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import type { HostPort } from '../lib/addresses.ts';
 import { MalformedMessage } from './wire/bytes.ts';
@@ -29,12 +29,12 @@ export class ConnectionClosed extends Error {
 }
 
 export class KafkaConnection {
-  readonly #socket: Socket;
+  readonly #socket: Duplex;
   readonly #input: AsyncIterator<Buffer>;
   readonly #frames = new FrameReader();
   #answers = 0;
 
-  private constructor(socket: Socket) {
+  private constructor(socket: Duplex) {
     this.#socket = socket;
     this.#input = socket[Symbol.asyncIterator]();
     // The iterator reports errors, but only while it is read.
@@ -55,6 +55,11 @@ export class KafkaConnection {
       socket.once('error', reject);
     });
     return new KafkaConnection(socket);
+  }
+
+  /** On a stream that is connected already. */
+  static over(stream: Duplex, signal: AbortSignal): KafkaConnection {
+    return new KafkaConnection(addAbortSignal(signal, stream));
   }
 
   async ask<Name extends ApiName>(

@@ -112,6 +112,7 @@ const OPERANDS: Readonly<Record<string, readonly string[]>> = {
   'groups delete': ['a'],
   'groups reset': ['a', '--to', '0'],
   'kafka check': ['a:1'],
+  'kafka forward': ['--kube'],
   restore: ['a'],
   completion: ['bash'],
 };

@@ -43,8 +43,9 @@ export interface RunningCli {
 }
 
 /** Starts a command that runs until it is interrupted. */
-export function startCli(args: readonly string[]): RunningCli {
-  const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+export function startCli(args: readonly string[], environment: Record<string, string> = {}): RunningCli {
+  const env = { ...process.env, ...environment };
+  const child = spawn(process.execPath, [MAIN, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];
   let errors = '';
   const ended = once(child, 'close') as Promise<[number | null]>;

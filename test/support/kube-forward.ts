@@ -102,7 +102,7 @@ export class KubeForwardDouble {
   }
 
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    const name = /\/pods\/([^/]+)\/portforward\?ports=8080$/.exec(request.url ?? '')?.[1] ?? '';
+    const name = /\/pods\/([^/]+)\/portforward\?ports=(?:8080|9092)$/.exec(request.url ?? '')?.[1] ?? '';
     this.forwards.push(name);
     if (this.forwardFault === 'hang') return;
     const pod = this.pods.find((each) => each.name === name);

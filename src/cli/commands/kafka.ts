@@ -10,6 +10,7 @@ import { example, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { hostPort } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
+import { addForwardCommand } from './kafka-forward.ts';
 
 /** For one address. */
 const ATTEMPT_TIMEOUT_MS = 5_000;
@@ -47,12 +48,13 @@ interface NodeReport {
 }
 
 export function addKafkaCommands(dlog: Parent): void {
+  const kafka = dlog
+    .command('kafka')
+    .summary("check or forward the addresses for Kafka's clients")
+    .addHelpText('after', example('dlog kafka check 127.0.0.1:9092'))
+    .helpCommand(false);
   runs(
-    dlog
-      .command('kafka')
-      .summary('check the advertised Kafka addresses')
-      .addHelpText('after', example('dlog kafka check 127.0.0.1:9092'))
-      .helpCommand(false)
+    kafka
       .command('check')
       .summary("check that Kafka's clients can reach every logger")
       .description(
@@ -62,6 +64,7 @@ export function addKafkaCommands(dlog: Parent): void {
       .addHelpText('after', example('dlog kafka check 127.0.0.1:9092')),
     { act: checkKafka, roles: ['read'], check: checkTarget },
   );
+  addForwardCommand(kafka);
 }
 
 const checkTarget = ({ global: { url, consul, kube } }: Given): string | null =>

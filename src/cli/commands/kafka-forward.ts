@@ -1,0 +1,86 @@
+// dlog kafka forward: a local address for Kafka's clients, through port-forwards to every logger's pod.
+import { once } from 'node:events';
+import type { Duplex } from 'node:stream';
+import { connect as connectTls } from 'node:tls';
+import type { Dial } from '../../client/index.ts';
+import { accessOf } from '../../client/internal.ts';
+import { messageOf } from '../../errors.ts';
+import { KafkaConnection } from '../../kafka/client.ts';
+import { KafkaForwarder, LOCAL_HOST } from '../../kafka/forwarder.ts';
+import type { HostPort } from '../../lib/addresses.ts';
+import { wholeNumber } from '../../lib/option-values.ts';
+import type { CommandContext } from '../context.ts';
+import { example, type Parent, runs } from '../definition.ts';
+import { CliError } from '../failures.ts';
+import { jsonLine, line } from '../output.ts';
+
+/** That of the chart's pods. */
+const KAFKA_PORT = 9092;
+const DIAL_TIMEOUT_MS = 5_000;
+
+export function addForwardCommand(kafka: Parent): void {
+  runs(
+    kafka
+      .command('forward')
+      .summary("let Kafka's clients on this machine reach loggers on Kubernetes")
+      .description(
+        "Serves Kafka's clients at 127.0.0.1 until it is interrupted, through port-forwards to every logger. kubectl port-forward cannot do that, because clients go on to the addresses of the pods. Needs --kube. The local side has no TLS; clients log in with their own token.",
+      )
+      .option('--port <n>', 'local port; 0 takes a free one', wholeNumber(0, 65_535), KAFKA_PORT)
+      .addHelpText('after', example('dlog kafka forward --kube --namespace logs')),
+    { act: forward, roles: [], check: ({ global }) => (global.kube ? null : 'kafka forward needs --kube') },
+  );
+}
+
+async function forward(context: CommandContext<{ port: number }>): Promise<void> {
+  const { options, invocation, terminal } = context;
+  const urls = [options.target ?? []].flat().map((url) => new URL(url));
+  const bootstrap = urls.map(({ hostname }) => ({ host: hostname, port: KAFKA_PORT }));
+  const dial = dialer(context, urls[0]?.protocol === 'https:');
+  await Promise.any(bootstrap.map((address) => probe(dial(address)))).catch(({ errors: [cause] }) => {
+    throw new CliError('kafka-no-answer', `no logger serves Kafka's clients: ${messageOf(cause)}`, { cause });
+  });
+  const forwarder = new KafkaForwarder({
+    bootstrap,
+    dial,
+    onFailure: (error) => terminal.note(`dlog: ${messageOf(error)}`),
+  });
+  try {
+    const port = await forwarder.listen(invocation.options.port).catch((cause) => {
+      throw new CliError('failed', messageOf(cause), { cause, hint: 'choose another port with --port' });
+    });
+    const address = `${LOCAL_HOST}:${port}`;
+    terminal.out(invocation.json ? jsonLine({ address }) : line(`bootstrap.servers=${address}`));
+    if (!terminal.signal.aborted) await once(terminal.signal, 'abort');
+  } finally {
+    forwarder.close();
+  }
+}
+
+function dialer(
+  { options, terminal }: CommandContext,
+  hasTls: boolean,
+): (address: HostPort) => Promise<Duplex> {
+  const ca = accessOf(options).ca();
+  return async ({ host, port }) => {
+    const signal = AbortSignal.any([terminal.signal, AbortSignal.timeout(DIAL_TIMEOUT_MS)]);
+    const socket = await (options.dial as Dial)(host, port, signal);
+    if (!hasTls) return socket;
+    const secure = connectTls({ socket, servername: host, ...(ca !== undefined && { ca }) });
+    await once(secure, 'secureConnect', { signal }).catch((error) => {
+      secure.destroy();
+      throw error;
+    });
+    return secure;
+  };
+}
+
+/** A port-forward opens even if nothing listens behind it. */
+async function probe(opening: Promise<Duplex>): Promise<void> {
+  const connection = KafkaConnection.over(await opening, AbortSignal.timeout(DIAL_TIMEOUT_MS));
+  try {
+    await connection.ask('ApiVersions', 0, { clientSoftwareName: '', clientSoftwareVersion: '' });
+  } finally {
+    connection.close();
+  }
+}
