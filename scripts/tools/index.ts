@@ -17,7 +17,6 @@ export {
   springJars,
   streamsJars,
 } from './kafka.ts';
-export { openTelemetryForNode, openTelemetryForPython } from './opentelemetry.ts';
 export {
   findHelm,
   findKubeconform,
@@ -28,3 +27,9 @@ export {
 } from './programs.ts';
 export { composeSchema, kubernetesSchemas, skaffoldSchema } from './schemas.ts';
 export { findSeaweedfs } from './seaweedfs.ts';
+export {
+  lokiClientsForNode,
+  lokiHandlerForPython,
+  openTelemetryForNode,
+  openTelemetryForPython,
+} from './shippers.ts';

@@ -11,6 +11,7 @@ import { http } from './targets/http/http.ts';
 import { lines, otlp } from './targets/ingest.ts';
 import { json } from './targets/json.ts';
 import { kafka } from './targets/kafka.ts';
+import { logql, push } from './targets/loki.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
 import { fields, search } from './targets/search.ts';
@@ -26,6 +27,8 @@ export const TARGETS: readonly AnyTarget[] = [
   json,
   lines,
   otlp,
+  push,
+  logql,
   search,
   fields,
   settings,
