@@ -35,6 +35,8 @@ const COLUMNS = ['kind', 'gap', 'count', 'missing', 'logTime', 'baseTime', 'sequ
 type Row = Record<(typeof COLUMNS)[number], number>;
 /** The difference of two such times is an exact varlong. */
 const TIME_MAX_MS = 2 ** 50;
+/** On log lines it saves a fourteenth against 6. Higher levels take twice as long and gain little. */
+const ZSTD_LEVEL = 10;
 const BATCHES_PER_STEP = 128;
 /** Handing less to a thread costs about as much as compressing it. The simulation, which has no threads, stays below. */
 const INLINE_MAX_BYTES = 8 * 1024;
@@ -63,10 +65,10 @@ export function isMergeable(plain: Buffer): boolean {
 }
 
 /** Takes one or more mergeable batches in the order of their offsets. Compresses in zlib's threads. */
-export async function mergedBatch(plains: readonly Buffer[], level: number, share?: Share): Promise<Buffer> {
+export async function mergedBatch(plains: readonly Buffer[], share?: Share): Promise<Buffer> {
   const first = plains[0] as Buffer;
   const last = plains.at(-1) as Buffer;
-  const frame = await zstdFrame(await inTurns(contentOf(plains), share), level, INLINE_MAX_BYTES);
+  const frame = await zstdFrame(await inTurns(contentOf(plains), share), ZSTD_LEVEL, INLINE_MAX_BYTES);
   const merged = Buffer.concat([Buffer.alloc(HEADER_SIZE_BYTES), frame]);
   const count = plains.reduce((sum, plain) => sum + countOf(plain), 0);
   writeHeader(merged, count, { timestampMs: readLong(last, FIELD.maxTimestamp), producer: null });

@@ -83,7 +83,7 @@ async function thinnedMerged(
     isSame &&= kept === bytes;
   }
   if (left.length === 0) return null;
-  return isSame ? merged : await mergedBatch(left, ZSTD_LEVELS.small, share);
+  return isSame ? merged : await mergedBatch(left, share);
 }
 
 interface Selection {

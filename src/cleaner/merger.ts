@@ -17,8 +17,8 @@ import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, readStored } from './parts.ts';
 
 /** Packs must follow each other, so merging also copies the batches that it cannot shrink. It begins only if it saves this share. */
-const GAIN_MIN = 1 / 4;
-const SAMPLES = 16;
+const GAIN_MIN = 1 / 6;
+const SAMPLES = 8;
 /** Records that were not worth merging are sampled again once there are this many more, as a share. */
 const GROWTH_MIN = 1 / 8;
 

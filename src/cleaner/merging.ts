@@ -1,6 +1,6 @@
 // Turns consecutive batches into merged ones (batch/merged.ts), wherever that makes them smaller.
 
-import { isCompressed, isMergeable, isMerged, mergedBatch, plainBatch, ZSTD_LEVELS } from '../batch/index.ts';
+import { isCompressed, isMergeable, isMerged, mergedBatch, plainBatch } from '../batch/index.ts';
 import type { Share } from '../lib/turns.ts';
 
 /** Every read of a merged batch copies it on the event loop. */
@@ -37,20 +37,20 @@ export class Merging {
     const [stored, plain] = [this.#stored, this.#plain];
     [this.#stored, this.#plain, this.#plainBytes] = [[], [], 0];
     if (stored.length === 0) return [];
-    const merged = await mergedBatch(plain, ZSTD_LEVELS.small, this.#share);
+    const merged = await mergedBatch(plain, this.#share);
     return merged.length < sizeOf(stored) ? [merged] : stored;
   }
 
   /** Null if the batch stays as it is. A large compressed one would gain little, and its readers would get it without compression. */
   async #plainOf(batch: Buffer): Promise<Buffer | null> {
     if (!isCompressed(batch)) return batch.length <= PLAIN_MAX_BYTES && isMergeable(batch) ? batch : null;
-    if (isMerged(batch) || batch.length >= this.#mergedBytes / 4) return null;
+    if (isMerged(batch) || batch.length >= this.#mergedBytes / 8) return null;
     const plain = await plainBatch(batch).catch((error: unknown) => {
       // Earlier versions have stored malformed frames.
       if (error instanceof RangeError) return null;
       throw error;
     });
-    return plain !== null && plain.length < this.#mergedBytes / 2 && isMergeable(plain) ? plain : null;
+    return plain !== null && plain.length < this.#mergedBytes / 4 && isMergeable(plain) ? plain : null;
   }
 }
 

@@ -35,7 +35,7 @@ export const DEFAULT_SIZES: CleanerSizes = {
   keysMax: 1_500_000,
   compactionLagMs: 10_000,
   gentleTurnMs: 0.25,
-  mergedBytes: 128 * KiB,
+  mergedBytes: 256 * KiB,
   mergeMinBytes: 256 * KiB,
 };
 

@@ -66,7 +66,7 @@ const CHOOSING: Faults = {
     merger,
   ],
   'a quiet log waits for a full segment': [MERGER, 'Math.max(old, closed)', 'closed', merger],
-  'records are merged for no gain': [MERGER, 'GAIN_MIN = 1 / 4', 'GAIN_MIN = -1', merger],
+  'records are merged for no gain': [MERGER, 'GAIN_MIN = 1 / 6', 'GAIN_MIN = -1', merger],
   'the same records are sampled in every round': [MERGER, 'end < declined.againAt', 'false', merger],
   'merging takes the space of appends': [MERGER, '!log.hasRoomToMerge || ', '', merger],
   'a merged pack needs no format level': [MERGER, '{ format: FORMAT.merged }, ', '', merger],

@@ -70,7 +70,7 @@ test('every byte comes back: times, epochs, producers and gaps', () =>
   check(runs, async (run) => {
     const batches = await batchesFrom(run);
     assert.ok(batches.every(isMergeable));
-    const merged = await mergedBatch(batches, 1);
+    const merged = await mergedBatch(batches);
     const all = Buffer.concat(batches);
     assert.deepEqual(await unmerged(merged), all);
     const [{ header }] = batchesOf(merged);
@@ -84,8 +84,8 @@ test('a read begins with the batch of its offset, and keeps its limit', () =>
   check(runs, fc.nat(), fc.nat(), fc.integer({ min: 1, max: 1000 }), async (run, cut, at, maxBytes) => {
     const batches = await batchesFrom(run);
     const [head, tail] = [batches.slice(0, 1 + (cut % 5)), batches.slice(1 + (cut % 5))];
-    const rest = tail.length > 1 ? [tail[0], await mergedBatch(tail.slice(1), 1)] : tail;
-    const stored = Buffer.concat([await mergedBatch(head, 1), ...rest]);
+    const rest = tail.length > 1 ? [tail[0], await mergedBatch(tail.slice(1))] : tail;
+    const stored = Buffer.concat([await mergedBatch(head), ...rest]);
     const wanted = batches.slice(at % batches.length);
     while (wanted.length > 1 && Buffer.concat(wanted).length > maxBytes) wanted.pop();
     assert.deepEqual(await unmerged(stored, endOffsetOf(wanted[0]) - 1, maxBytes), Buffer.concat(wanted));
@@ -97,14 +97,14 @@ test('a time leads to the first batch that has it', () =>
     const headers = batches.map((batch) => readHeader(batch, 0));
     const { maxTimestampMs: timeMs } = headers[at % headers.length];
     const first = headers.find(({ maxTimestampMs }) => maxTimestampMs === timeMs);
-    assert.equal(await offsetSince(await mergedBatch(batches, 1), timeMs), first.baseOffset);
+    assert.equal(await offsetSince(await mergedBatch(batches), timeMs), first.baseOffset);
   }));
 
 test('compaction leaves one merged batch with the records that it keeps', () =>
   check(runs, fc.integer({ min: 1, max: 9 }), async (run, step) => {
     const batches = await batchesFrom(run);
     const keeps = ({ offset }) => offset % step === 0;
-    const merged = await mergedBatch(batches, 1);
+    const merged = await mergedBatch(batches);
     const left = await thinned(merged, keeps);
     const all = [...recordsOf(batches)];
     assert.deepEqual(left ? [...recordsOf([await unmerged(left)])] : [], all.filter(keeps));
@@ -114,7 +114,7 @@ test('compaction leaves one merged batch with the records that it keeps', () =>
 
 test('damage is found, although the batches get new CRCs', () =>
   check(runs, fc.nat(), fc.nat(7), async (run, at, bit) => {
-    const merged = await mergedBatch(await batchesFrom(run), 1);
+    const merged = await mergedBatch(await batchesFrom(run));
     merged[23 + (at % (merged.length - 23))] ^= 1 << bit;
     await assert.rejects(unmerged(merged, -Infinity), RangeError);
   }));
@@ -134,5 +134,5 @@ test('a batch that would not come back exactly is not mergeable', () => {
 });
 
 test('a merged batch is not accepted outside a pack', async () => {
-  assert.match(batchesProblem(await mergedBatch([plain()], 1)), /attributes are 7/);
+  assert.match(batchesProblem(await mergedBatch([plain()])), /attributes are 7/);
 });
