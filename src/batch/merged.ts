@@ -38,6 +38,8 @@ const TIME_MAX_MS = 2 ** 50;
 /** On log lines it saves a fourteenth against 6. Higher levels take twice as long and gain little. */
 const ZSTD_LEVEL = 10;
 const BATCHES_PER_STEP = 128;
+const CACHED_MAX = 4;
+const CACHED_MAX_BYTES = 512 * 1024;
 /** Handing less to a thread costs about as much as compressing it. The simulation, which has no threads, stays below. */
 const INLINE_MAX_BYTES = 8 * 1024;
 
@@ -138,15 +140,14 @@ export async function unmerged(stored: Buffer, from = 0, maxBytes = Infinity): P
     const end = baseOffsetOf(batch) + spanAt(batch, 0);
     if (!isMerged(batch)) {
       if (output.takes(end, batch.length)) output.parts.push(batch);
-    } else if (end > from) await inTurns(restoring(batch, await contentIn(batch), output));
+    } else if (end > from) await inTurns(restoring(await open(batch), output));
   }
   return output.parts.length === 1 ? (output.parts[0] as Buffer) : Buffer.concat(output.parts);
 }
 
 /** The offset of the first original batch with this log time or a later one. The merged batch must have one. */
 export async function offsetSince(merged: Buffer, timeMs: number): Promise<number> {
-  for (const original of originalsIn(merged, await contentIn(merged)))
-    if (original.logMs >= timeMs) return original.offset;
+  for (const { logMs, offset } of (await open(merged)).originals) if (logMs >= timeMs) return offset;
   throw new RangeError(`merged batch ${baseOffsetOf(merged)} ends before its time`);
 }
 
@@ -172,11 +173,26 @@ class Output {
   }
 }
 
-/** The originals get new CRCs, so damage must be found here. */
-function contentIn(merged: Buffer): Buffer | Promise<Buffer> {
+interface Opened {
+  readonly merged: Buffer;
+  readonly content: Buffer;
+  readonly originals: readonly Original[];
+}
+
+/** Newest first. A search, or a reader with a small limit, asks for the same merged batch many times. */
+const lastOpened: Opened[] = [];
+
+async function open(merged: Buffer): Promise<Opened> {
+  const known = lastOpened.find((one) => one.merged.equals(merged));
+  if (known) return known;
+  // The originals get new CRCs, so damage must be found here.
   if (crc32c(merged.subarray(FIELD.attributes)) !== merged.readUInt32BE(FIELD.crc))
     throw new RangeError(`merged batch ${baseOffsetOf(merged)} has a wrong CRC`);
-  return decompress(CODEC.zstd, merged.subarray(FIELD.records), BATCH_MAX_SIZE_BYTES);
+  const content = await decompress(CODEC.zstd, merged.subarray(FIELD.records), BATCH_MAX_SIZE_BYTES);
+  const opened = { merged: Buffer.from(merged), content, originals: [...originalsIn(merged, content)] };
+  if (content.length <= CACHED_MAX_BYTES) lastOpened.unshift(opened);
+  lastOpened.splice(CACHED_MAX);
+  return opened;
 }
 
 interface Original {
@@ -227,9 +243,9 @@ function* originalsIn(merged: Buffer, content: Buffer): Generator<Original, void
 
 const sizeOf = ({ from, to }: Original): number => HEADER_SIZE_BYTES + to - from;
 
-function* restoring(merged: Buffer, content: Buffer, output: Output): Steps<void> {
+function* restoring({ content, originals }: Opened, output: Output): Steps<void> {
   const taken: Original[] = [];
-  for (const original of originalsIn(merged, content)) {
+  for (const original of originals) {
     if (output.takes(original.offset + original.span, sizeOf(original))) taken.push(original);
     if (output.isFull) break;
   }
