@@ -1,6 +1,8 @@
 // What there is to ask about: the names of labels, the streams, and the fields of the newest lines.
 import { labelNameOf } from '../../contract/loki.ts';
-import { withoutColours } from '../fields/colours.ts';
+import { isField, type OpenBlock } from '../blocks/block.ts';
+import { MISSING } from '../columns/layout.ts';
+import { knownRows, settle } from '../tally/rows.ts';
 import { copyOf, shortened } from '../tally/tallying.ts';
 import type { Period } from '../types.ts';
 import { jsonLabelOf, logfmtFieldsOf, visitJson } from './parsers.ts';
@@ -31,6 +33,23 @@ class Names implements Collector {
     for (const [at, field] of names.entries()) if (values[at] !== '') this.#add(field);
     return true;
   };
+
+  takeRows(block: OpenBlock, verdicts: Uint8Array): void {
+    const rest = block.columns
+      .filter(({ layout }) => layout.role === 'rest')
+      .map(({ codes }) => ({ codes, values: [null], isComplete: false }));
+    const known = knownRows(verdicts, rest);
+    if (known === null) return;
+    const isNew = (name: string | null): boolean => name !== null && !this.names.has(name);
+    const found = block.columns
+      .filter(({ layout }) => isField(layout) && isNew(streamLabelOf(layout.name)))
+      .filter(({ codes, values }) =>
+        known.rows.some((row) => codes[row] !== MISSING && values[codes[row] as number] !== ''),
+      );
+    this.names.add(SERVICE);
+    for (const { layout } of found) this.#add(layout.name);
+    settle(known, verdicts);
+  }
 }
 
 export async function* namesOf(scans: Scans, plan: Plan, period: Period): Sliced<Answers['names']> {
@@ -123,7 +142,7 @@ class Sample implements Collector {
       const isTaken = (row.labels.get(name)?.origin ?? 'parsed') !== 'parsed';
       this.#add(isTaken ? `${name}_extracted` : name, value, parser, path);
     };
-    const isJson = visitJson(withoutColours(row.line), (path, value, isScalar) => {
+    const isJson = visitJson(row, (path, value, isScalar) => {
       const name = isScalar ? jsonLabelOf(path) : null;
       if (name !== null) found(name, value, 'json', path);
     });

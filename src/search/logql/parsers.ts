@@ -16,15 +16,13 @@ const isGap = (code: number): boolean => code <= 0x20 || code === 0x2c || code =
 const isClosing = (character?: string): boolean => character === '}' || character === ']';
 
 /**
- * Calls `visit` with the path and the text of each value in a line, inner ones first. The path is reused. Returns false, without a call,
- * unless the line is a JSON object.
+ * Calls `visit` with the path and the text of each value in a row's line, inner ones first. The path is reused. Returns false, without a
+ * call, unless the line is a JSON object.
  */
-export function visitJson(
-  line: string,
-  visit: (path: Path, value: string, isScalar: boolean) => void,
-): boolean {
+export function visitJson(row: Row, visit: (path: Path, value: string, isScalar: boolean) => void): boolean {
+  const line = withoutColours(row.line);
   // This also bounds the depth and the number of values.
-  if (!addJsonFields(line, { names: [], values: [] })) return false;
+  if (!row.entry.jsonLines.includes(line) && !addJsonFields(line, { names: [], values: [] })) return false;
   const path: (string | number)[] = [];
   let at = 0;
   const skipGap = (): void => {
@@ -68,7 +66,7 @@ export const jsonLabelOf = (path: Path): string | null =>
 
 export function jsonParser(picks: Picks): Parser {
   return (row) => {
-    const isJson = visitJson(withoutColours(row.line), (path, value, isScalar) => {
+    const isJson = visitJson(row, (path, value, isScalar) => {
       const name = picks.length === 0 && isScalar ? jsonLabelOf(path) : null;
       if (name !== null) row.extract(name, value);
       for (const pick of picks)

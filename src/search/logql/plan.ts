@@ -5,7 +5,16 @@ import type { Entry } from '../fields/entry.ts';
 import { timeOf } from '../fields/times.ts';
 import { compileAll, type Query } from '../query/query.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
-import { ERROR, ERROR_DETAILS, isRecognized, Row, type Source, sourceOf, streamSourceOf } from './row.ts';
+import {
+  ERROR,
+  ERROR_DETAILS,
+  isRecognized,
+  mayGive,
+  Row,
+  type Source,
+  sourceOf,
+  streamSourceOf,
+} from './row.ts';
 import { COMPARISONS, Compiler, literalsOf, type Step } from './stages.ts';
 import type { LabelFilter, LogQuery, Matcher, Stage } from './tree.ts';
 import { UNITS } from './units.ts';
@@ -24,8 +33,8 @@ const LOOKED_UP_VALUES_MAX = 16;
 const LOOKED_UP_CHARS_MAX = 64;
 /** Texts that a line has as they are, in any format. */
 const UNESCAPED = /^[\w .:/@+-]+$/;
-/** In a query of the engine these names stand for what was recognized, not for the field of that name. */
-const ROLES = ['level', 'service', 'message', 'msg', 'log'];
+/** The engine replaces these fields by those of the line in them. */
+const UNWRAPPED = ['message', 'msg', 'log'];
 
 const all = (operands: readonly Syntax[]): Syntax => ({ kind: 'and', operands });
 const any = (operands: readonly Syntax[]): Syntax => ({ kind: 'or', operands });
@@ -130,35 +139,35 @@ function filterTerm(filter: LabelFilter, change: Change, compiler: Compiler): Sy
     name.endsWith('_extracted')
   )
     return EVERYTHING;
-  // Then each field that can give this label is one that the engine reads under this name.
-  const isField = change <= CHANGES.json && !name.includes('_') && !ROLES.includes(name);
+  // Then the value of the label is that of a field. Other parsers only cut it out of the line.
+  const isInField = change <= CHANGES.json && !UNWRAPPED.includes(name);
+  const inFields = (test: (value: string) => boolean, like: Term | null = null) => ({
+    ...passing(name, test, like),
+    names: mayGive(name),
+  });
   if (filter.kind !== 'text') {
     const { kind, operator, value } = filter;
     const mayPass = (text: string): boolean => {
       const number = UNITS[kind](text);
       return number === null || COMPARISONS[operator](number, value);
     };
-    return isField ? passing(name, mayPass) : EVERYTHING;
+    return isInField ? inFields(mayPass) : EVERYTHING;
   }
-  const literals = filter.operator[0] === '!' ? null : literalsOf(filter);
-  if (
-    literals === null ||
-    literals.length > LOOKED_UP_VALUES_MAX ||
-    !literals.every((one) => UNESCAPED.test(one))
-  )
-    return EVERYTHING;
-  return any(
-    literals.map((text) => {
-      if (isField) return passing(name, (value) => value === text, wordsOf(text));
-      // The index has no words of a line's time.
-      const hasWords =
-        change <= CHANGES.json &&
-        !text.includes(' ') &&
-        timeOf(text, { nearMs: Date.now(), zone: null }) === null;
-      return hasWords ? { ...wordsOf(text), isWhole: false } : containing(text);
-    }),
-  );
+  const own = new Compiler();
+  const test = own.matcher(filter);
+  if (test('')) return EVERYTHING;
+  const literals = (filter.operator[0] === '!' ? null : literalsOf(filter)) ?? [];
+  const isLookedUp = literals.length > 0 && literals.length <= LOOKED_UP_VALUES_MAX;
+  if (!isInField)
+    return isLookedUp && literals.every((text) => UNESCAPED.test(text))
+      ? any(literals.map(containing))
+      : EVERYTHING;
+  return isLookedUp && !literals.some(isTime)
+    ? any(literals.map((text) => inFields((value) => value === text, wordsOf(text))))
+    : { ...inFields(test), cost: own.cost };
 }
+
+const isTime = (text: string): boolean => timeOf(text, { nearMs: Date.now(), zone: null }) !== null;
 
 function lineTerm({ texts, isExpression, isNegated }: Extract<Stage, { kind: 'line' }>): Syntax {
   return isNegated ? EVERYTHING : any(texts.map(isExpression ? expressionOf : containing));

@@ -50,6 +50,14 @@ export function sourceOf(name: string): Source | null {
   return { ...source, fields: [...source.fields, ...METADATA_PREFIXES.map((prefix) => prefix + name)] };
 }
 
+/** True at least for the fields that give this label: in the stream, as metadata, or through `| json`. */
+export function mayGive(name: string): (field: string) => boolean {
+  const end = name.replace(/^_/, '');
+  const own = OTLP_METADATA.find(([, label]) => label === name)?.[0];
+  return (field) =>
+    field === own || SHIPPED_FIELDS.get(field) === name || field.replace(/\W/g, '_').endsWith(end);
+}
+
 /** The label of the stream that this field gives. */
 export function streamLabelOf(field: string): string | null {
   const name = field.startsWith(PUSHED_LABEL) ? field.slice(PUSHED_LABEL.length) : SHIPPED_FIELDS.get(field);

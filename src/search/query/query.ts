@@ -101,6 +101,7 @@ function compile(syntax: Syntax, spent: { instructions: number }): Part {
       spent.instructions += value.cost;
       if (spent.instructions > INSTRUCTIONS_MAX)
         throw invalidQuery(syntax.position, 'the expressions and wildcards are too large');
+      if (syntax.kind === 'test' && syntax.names !== undefined) return inFields(syntax.names, value);
       return syntax.field === null ? inAnyField(syntax, value) : inField(syntax.field, syntax, value);
     }
   }
@@ -173,6 +174,22 @@ function inField(field: string, term: Term, value: ValueTest): Part {
     outlook: field === 'level' ? MAYBE : value.needles,
     sift: (sifting) =>
       siftRare(sifting.block, words) ?? siftColumns(sifting, sifting.block.columnsOf(field), probe, true),
+    words,
+  };
+}
+
+/** If `value` has words, it must match no line's time: the index lacks the words of those. */
+function inFields(isNamed: (name: string) => boolean, value: ValueTest): Part {
+  const { words, test, needles } = value;
+  const probe = probeOf(value);
+  const mayBeNamed = ({ layout }: Column): boolean =>
+    layout.role === 'rest' || (isField(layout) && isNamed(layout.name));
+  return {
+    matches: ({ names, values }) => names.some((name, at) => isNamed(name) && test(values[at] as string)),
+    outlook: needles,
+    sift: (sifting) =>
+      siftRare(sifting.block, words) ??
+      siftColumns(sifting, sifting.block.columns.filter(mayBeNamed), probe, true),
     words,
   };
 }

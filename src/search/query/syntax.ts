@@ -27,6 +27,8 @@ export type Term = { readonly field: string | null; readonly position: number } 
       readonly kind: 'test';
       readonly test: (value: string) => boolean;
       readonly like: Term | null;
+      /** In place of `field`: the fields that it tests. */
+      readonly names?: (name: string) => boolean;
       readonly cost: number;
     }
 );

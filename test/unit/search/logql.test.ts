@@ -1,11 +1,12 @@
 // Loki's answers from the engine, with and without an index, against a naive evaluator.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import fc from 'fast-check';
 import { BOUNDS } from '../../../src/api/bounds.ts';
 import * as answers from '../../../src/api/loki/answers.ts';
 import { Asking } from '../../../src/api/loki/asking.ts';
 import { Parameters } from '../../../src/api/loki/parameters.ts';
+import { Records } from '../../../src/search/scan/records.ts';
 import { keyOf, logQuery, metricQuery, PipelineError, record, selector } from '../../support/logql-model.ts';
 import { NOON_MS, nanos } from '../../support/loki.ts';
 import { SEED } from '../../support/random.ts';
@@ -23,6 +24,19 @@ const log = fc.record({
   sliceMs: fc.constantFrom(0, 50),
 });
 
+const askerOf =
+  (logger) =>
+  async (answer, parameters, name = '') => {
+    const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
+    const asking = new Asking(
+      { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000 } },
+      logger.scope,
+      NEVER,
+    );
+    const body = await answer({ given: await Parameters.of({ url }), asking, name, isCategorized: true });
+    return typeof body === 'string' ? JSON.parse(body) : body;
+  };
+
 /** Calls `check` for each of several questions about each log. */
 async function forAll(questions, check) {
   const cases = fc.tuple(log, fc.array(questions, { minLength: 10, maxLength: 10 }));
@@ -37,18 +51,8 @@ async function forAll(questions, check) {
       topic.partition(at % given.partitions).append({ records, codec: 'none' }, NOON_MS + 60_000 + at);
       if (at < given.indexed) await logger.index();
     }
-    const ask = async (answer, parameters, name = '') => {
-      const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
-      const asking = new Asking(
-        { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000 } },
-        logger.scope,
-        NEVER,
-      );
-      const body = await answer({ given: await Parameters.of({ url }), asking, name, isCategorized: true });
-      return typeof body === 'string' ? JSON.parse(body) : body;
-    };
     const records = topic.partitions.flatMap((partition) => partition.records);
-    for (const question of asked) await check(question, records, ask);
+    for (const question of asked) await check(question, records, askerOf(logger));
   }
 }
 
@@ -152,3 +156,51 @@ test('the lists have the streams of the period, and no others', () =>
       );
     },
   ));
+
+test('the volume and the lists need no record, and filters only those that can match', async () => {
+  const topic = new ModelTopic(1);
+  using logger = loggerOf(topic, { sizes: { blockBytes: 2 ** 20, tailBytes: 1, partBytes: 2000 } });
+  for (let batch = 0; batch < 30; batch += 1) {
+    const headers = Object.entries({
+      time: nanos(batch),
+      'label.app': 'web',
+      'label.pod': `web-${batch % 3}`,
+    });
+    const value = JSON.stringify({
+      level: 'info',
+      res: { code: batch === 7 ? 503 : 200 },
+      msg: batch === 7 ? 'upstream gone' : 'done',
+    });
+    const one = {
+      value,
+      headers: headers.map(([key, text]) => ({ key: `loki.${key}`, value: Buffer.from(text) })),
+    };
+    topic.partition(0).append({ records: Array(20).fill(one), codec: 'none' }, NOON_MS + 60_000);
+  }
+  await logger.index();
+  const parsed = mock.method(Records.prototype, 'entryAt');
+  const parsedFor = async (answer, query) => {
+    parsed.mock.resetCalls();
+    assert.match(
+      JSON.stringify(await askerOf(logger)(answer, { query, 'match[]': query }, 'pod')),
+      /web|pod|info/,
+    );
+    return parsed.mock.callCount();
+  };
+  try {
+    const volume =
+      'sum by (level, detected_level) (count_over_time({pod=~"web-[01]"} |= `` | drop __error__[1m]))';
+    assert.equal(await parsedFor(answers.queryRange, volume), 0);
+    for (const answer of [answers.labels, answers.labelValues, answers.series])
+      assert.equal(await parsedFor(answer, '{app="web"}'), 0);
+    for (const stages of [
+      '|= "stream"',
+      '|~ "stream g.ne"',
+      '| json | res_code >= 500',
+      '| json | res_code=~"5.."',
+    ])
+      assert.equal(await parsedFor(answers.queryRange, `{app="web"} ${stages}`), 20, stages);
+  } finally {
+    parsed.mock.restore();
+  }
+});
