@@ -12,7 +12,11 @@ const PAGE_RECORDS = 1000;
 const SCRIPT = `
 const { readFileSync } = require('node:fs');
 const wish = JSON.parse(process.argv[1]);
-const say = (what) => { console.log(JSON.stringify(what)); process.exit(0); };
+let said = false;
+const say = (what) => {
+  if (!said) process.stdout.write(JSON.stringify(what), () => process.exit(0));
+  said = true;
+};
 const failed = (error) => say({ status: 0, body: String(error.code ?? error.message) });
 setTimeout(() => say({ status: 0, body: 'timeout' }), ${CALL_MS});
 const ca = wish.ca ? readFileSync('/secrets/' + wish.ca + '/ca.crt') : undefined;

@@ -10,7 +10,9 @@
 {{- $secrets := include "distributed-logger.collectorSecrets" . | fromJson -}}
 extensions:
   file_storage:
-    directory: /state
+    # Nodes may share the file system of collector.hostPath.
+    directory: /state/${env:NODE_NAME}
+    create_directory: true
     # Otherwise a power cut could keep a position in a file, and lose the queued lines before it.
     fsync: true
     # Begin again if a file is damaged, in place of crashing at each start.
