@@ -222,6 +222,18 @@ describe('the collector on a cluster', () => {
       const begin = await shop.kubectl(['logs', 'web-2', '--limit-bytes=100']);
       return begin === '' || begin.includes('"line 0"') ? undefined : true;
     });
+    // A ready collector may not have opened its files yet, and they go with their pod.
+    const nowMs = Date.now();
+    await eventually('each collector reads again', RECOVERY_MS, async () => {
+      const rows = (await search('n:>0')).filter(({ time }) => time > nowMs);
+      const pods = new Set(rows.map(({ record }) => record.resource.attributes['k8s.pod.name']));
+      return pods.size === writers.size || undefined;
+    });
+    const { name: leader } = await secure.agreedLeader();
+    await eventually('the leader prints these lines', RECOVERY_MS, async () => {
+      const printed = await stack.namespace.kubectl(['logs', leader, '--tail=20']);
+      return printed.includes('"msg":"Received ') || undefined;
+    });
     await shop.apply(writerPod('brief', writers.get('web-0'), 'brief'));
     await shop.kubectl(['delete', 'pod', ...writers.keys()]);
   });
@@ -256,7 +268,6 @@ describe('the collector on a cluster', () => {
       (await logql(others)).filter((line) => line.includes('k8s.pod.name')),
       [],
     );
-    assert.match(await stack.namespace.kubectl(['logs', name, '--tail=200']), /"msg":"Received /);
     assert.deepEqual(await search(`${ofLoggers} (message:/^Received / OR event:not-printed)`), []);
   });
 });
