@@ -13,7 +13,9 @@ const MiB = 1024 * KiB;
 
 export const LOGIN_REQUEST_MAX_BYTES = 8 * KiB;
 /** A request up to this size needs no share, unless it appends: heartbeats and reads go on while the budget is spent. */
-const FREE_BYTES = 64 * KiB;
+const FREE_BYTES = 16 * KiB;
+/** A Fetch would keep its share during a long poll. This is enough for every partition, with the longest names. */
+const FREE_FETCH_BYTES = 160 * KiB;
 /** Of a request that is too large, this much is kept to address the error. */
 export const KEPT_BYTES = 64 * KiB;
 /** Besides its bytes, a request is in memory as strings, and its response repeats them. */
@@ -29,7 +31,7 @@ export const maxBytesOf = (key: number, budgetBytes: number): number =>
 /** A request's share of the budget; null if it needs none. */
 export function shareOf({ key, sizeBytes }: FrameHead, budgetBytes: number): number | null {
   if (key === APIS.Produce.key) return sizeBytes;
-  if (sizeBytes <= FREE_BYTES) return null;
+  if (sizeBytes <= (key === APIS.Fetch.key ? FREE_FETCH_BYTES : FREE_BYTES)) return null;
   return Math.min(budgetBytes, COPIES * sizeBytes + Math.min(OBJECTS_FACTOR * sizeBytes, OBJECTS_MAX_BYTES));
 }
 
