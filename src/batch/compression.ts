@@ -54,16 +54,17 @@ export function decompress(
   bytes: Buffer,
   maxBytes: number,
   origin: Origin = 'log',
+  chunkBytes = BACKGROUND_CHUNK_BYTES,
 ): Buffer | Promise<Buffer> {
   switch (codec) {
     case CODEC.gzip:
-      return inflate(GZIP, bytes, maxBytes, origin);
+      return inflate(GZIP, bytes, maxBytes, origin, chunkBytes);
     case CODEC.snappy:
       return inTurns(unsnappy(bytes, maxBytes));
     case CODEC.lz4:
       return inTurns(decodeLz4Frame(bytes, maxBytes, origin));
     case CODEC.zstd:
-      return inflate(ZSTD, bytes, maxBytes, origin);
+      return inflate(ZSTD, bytes, maxBytes, origin, chunkBytes);
     default:
       throw new RangeError(`codec ${codec} is unknown`);
   }
@@ -113,6 +114,7 @@ function inflate(
   bytes: Buffer,
   maxBytes: number,
   origin: Origin,
+  chunkBytes: number,
 ): Buffer | Promise<Buffer> {
   const checked = (result: unknown): Buffer => {
     const inflated = result as Inflated;
@@ -123,7 +125,7 @@ function inflate(
   };
   const inline = bytes.length > INLINE_MAX_BYTES ? null : inflateInline(inflater, bytes, maxBytes);
   if (inline !== null) return checked(inline);
-  const options = { info: true, maxOutputLength: maxBytes, chunkSize: BACKGROUND_CHUNK_BYTES };
+  const options = { info: true, maxOutputLength: maxBytes, chunkSize: chunkBytes };
   return new Promise<unknown>((resolve, reject) => {
     inflater.inBackground(bytes, options, (error, result) =>
       error ? reject(inflateError(error, maxBytes)) : resolve(result),

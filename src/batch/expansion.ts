@@ -1,9 +1,14 @@
 // Bounds the memory of decompression. A few bytes can expand to many megabytes, and only decompressing them shows it. So a few batches
 // of the usual size are plain at a time, and one that turns out larger starts over in a queue of its own.
+import { free } from '../lib/buffers.ts';
 import { WorkQueue } from '../lib/turns.ts';
 import { TooLargeError } from './compression.ts';
 
 const USUAL_MAX_BYTES = 4 * 1024 * 1024;
+
+/** Frees what `decompress` has returned. A large result may fill only a part of its memory. */
+export const freePlain = (records: Buffer): void =>
+  free(records.length > USUAL_MAX_BYTES ? Buffer.from(records.buffer) : records);
 
 export class Expansions {
   readonly #usual: WorkQueue;
@@ -19,11 +24,12 @@ export class Expansions {
    */
   run<Result>(
     maxBytes: number,
-    job: (maxBytes: number) => Result | Promise<Result>,
+    job: (maxBytes: number, chunkBytes?: number) => Result | Promise<Result>,
   ): Result | Promise<Result> {
     const again = (error: unknown): Result | Promise<Result> => {
       if (!(error instanceof TooLargeError) || maxBytes <= USUAL_MAX_BYTES) throw error;
-      return this.#large.run(() => job(maxBytes));
+      // One chunk saves joining many, and takes only the memory that it fills.
+      return this.#large.run(() => job(maxBytes, maxBytes));
     };
     try {
       const result = this.#usual.run(() => job(Math.min(maxBytes, USUAL_MAX_BYTES)));

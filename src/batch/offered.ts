@@ -4,7 +4,6 @@
 // less than each reader spends on it later.
 
 import { crc32c } from '@node-rs/crc32';
-import { free } from '../lib/buffers.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import { HEADERS_PER_RECORD_MAX } from '../limits.ts';
 import {
@@ -17,7 +16,7 @@ import {
   MAGIC,
 } from './batch.ts';
 import { CODEC, CODEC_MASK, CODEC_MAX, decompress, TooLargeError } from './compression.ts';
-import { Expansions } from './expansion.ts';
+import { Expansions, freePlain } from './expansion.ts';
 import { ABSENT, isText, VARLONG_MAX_BYTES } from './records.ts';
 import type { ProducerStamp } from './types.ts';
 
@@ -81,12 +80,12 @@ export function judgeCompressed(
   if (codec === CODEC.none) return inTurns(walk(bytes, FIELD.records, offer, limits));
   function* judge(records: Buffer, good: GoodOffer): Steps<Offer> {
     const judged = yield* walk(records, 0, good, limits);
-    free(records);
+    freePlain(records);
     return judged;
   }
   try {
-    const judged = decompressing.run(limits.plainBytes, (maxBytes) => {
-      const records = decompress(codec, bytes.subarray(FIELD.records), maxBytes, 'client');
+    const judged = decompressing.run(limits.plainBytes, (maxBytes, chunkBytes) => {
+      const records = decompress(codec, bytes.subarray(FIELD.records), maxBytes, 'client', chunkBytes);
       return records instanceof Promise
         ? records.then((plain) => inTurns(judge(plain, offer)))
         : inTurns(judge(records, offer));

@@ -3,7 +3,6 @@
 
 import { isUtf8 } from 'node:buffer';
 import { crc32c } from '@node-rs/crc32';
-import { free } from '../lib/buffers.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../limits.ts';
 import {
@@ -21,7 +20,7 @@ import {
   writeHeader,
 } from './batch.ts';
 import { CODEC, CODEC_MASK, decompress } from './compression.ts';
-import { Expansions } from './expansion.ts';
+import { Expansions, freePlain } from './expansion.ts';
 import type { BatchHeader, LogRecord, ProducerStamp, RecordInput } from './types.ts';
 
 /** The length of an absent key or header value. */
@@ -140,7 +139,7 @@ const PLAIN_MAX_BYTES = BATCH_MAX_SIZE_BYTES - HEADER_SIZE_BYTES;
 
 /** The batch as it would be without compression. */
 export const plainBatch = async (batch: Buffer): Promise<Buffer> =>
-  decompressing.run(PLAIN_MAX_BYTES, (maxBytes) => decompressed(batch, maxBytes));
+  decompressing.run(PLAIN_MAX_BYTES, (...sizes) => decompressed(batch, ...sizes));
 
 /** Looks at a batch without compression. Few are plain at a time, however many callers there are, so `look` must keep no view. */
 export async function inspectBatch<Result>(
@@ -148,19 +147,39 @@ export async function inspectBatch<Result>(
   look: (plain: Buffer) => Steps<Result>,
 ): Promise<Result> {
   if (!isCompressed(batch)) return inTurns(look(batch));
-  return decompressing.run(PLAIN_MAX_BYTES, async (maxBytes) =>
-    inTurns(look(await decompressed(batch, maxBytes))),
+  return decompressing.run(PLAIN_MAX_BYTES, async (...sizes) =>
+    inTurns(look(await decompressed(batch, ...sizes))),
   );
 }
 
-async function decompressed(batch: Buffer, maxBytes: number): Promise<Buffer> {
-  const records = await decompress(codecAt(batch, 0), batch.subarray(FIELD.records), maxBytes);
-  const plain = Buffer.concat([batch.subarray(0, HEADER_SIZE_BYTES), records]);
-  free(records);
+async function decompressed(batch: Buffer, maxBytes: number, chunkBytes?: number): Promise<Buffer> {
+  const records = await decompress(
+    codecAt(batch, 0),
+    batch.subarray(FIELD.records),
+    maxBytes,
+    'log',
+    chunkBytes,
+  );
+  const plain = await inTurns(withHeaderOf(batch, records));
+  freePlain(records);
+  return plain;
+}
+
+const COPY_STEP_BYTES = 1024 * 1024;
+
+function* withHeaderOf(batch: Buffer, records: Buffer): Steps<Buffer> {
+  const plain = Buffer.allocUnsafe(HEADER_SIZE_BYTES + records.length);
+  batch.copy(plain, 0, 0, HEADER_SIZE_BYTES);
   plain.writeInt32BE(plain.length - FIELD.leaderEpoch, FIELD.length);
-  const attributes = plain.readUInt16BE(FIELD.attributes) & ~CODEC_MASK;
-  plain.writeUInt16BE(attributes, FIELD.attributes);
-  plain.writeUInt32BE(crc32c(plain.subarray(FIELD.attributes)), FIELD.crc);
+  plain.writeUInt16BE(plain.readUInt16BE(FIELD.attributes) & ~CODEC_MASK, FIELD.attributes);
+  let crc = crc32c(plain.subarray(FIELD.attributes, HEADER_SIZE_BYTES));
+  for (let at = 0; at < records.length; at += COPY_STEP_BYTES) {
+    if (at > 0) yield;
+    const piece = records.subarray(at, at + COPY_STEP_BYTES);
+    plain.set(piece, HEADER_SIZE_BYTES + at);
+    crc = crc32c(piece, crc);
+  }
+  plain.writeUInt32BE(crc, FIELD.crc);
   return plain;
 }
 

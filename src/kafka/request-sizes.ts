@@ -22,7 +22,7 @@ export const KEPT_BYTES = 64 * KiB;
 const COPIES = 3;
 /** The objects of a request and of its response, for each of its bytes, and for the most elements that are decoded. */
 const OBJECTS_FACTOR = 64;
-const OBJECTS_MAX_BYTES = 24 * MiB;
+const OBJECTS_MAX_BYTES = 16 * MiB;
 
 /** A Produce request has a batch for each partition, and is not copied. */
 export const maxBytesOf = (key: number, budgetBytes: number): number =>

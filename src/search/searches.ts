@@ -35,6 +35,7 @@ const TIMING = {
   /** After the thread has ended, only a search starts it sooner. */
   restartMs: 60_000,
 };
+const COPIED_MAX_BYTES = 4 * 1024 * 1024;
 const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 96, maxYoungGenerationSizeMb: 12 };
 const NO_INDEX: IndexState = { sizeBytes: 0, lag: 0, isIndexing: false, problem: null };
 
@@ -172,6 +173,9 @@ export class Searches {
       if (!(error instanceof LoggerError) || error.code !== 'offset-gone') throw error;
       throw new LoggerError('offset-gone', error.message, { extra: { first: partition.offsets.first } });
     });
+    // Only the default topic's batches are shared with the log. One may have megabytes.
+    const [only] = batches.length === 1 && topic !== this.#options.service.topics.default ? batches : [];
+    if (only && only.length > COPIED_MAX_BYTES && only.length === only.buffer.byteLength) return only;
     // A copy with its own memory, which moves to the thread. The log may share these buffers with other readers.
     const bytes = Buffer.allocUnsafeSlow(batches.reduce((sum, { length }) => sum + length, 0));
     let at = 0;

@@ -32,6 +32,7 @@ interface Span {
 
 /** Reads from the log at a time, for each kind of reader. */
 const READS_MAX = 4;
+const USUAL_BATCH_BYTES = 4 * 1024 * 1024;
 /** Live readers are at a handful of offsets at a time. */
 const LIVE_CHUNKS_MAX = 16;
 const SPANS_MAX = 256;
@@ -45,6 +46,9 @@ export class Chunks {
   readonly #liveReads = new WorkQueue(READS_MAX);
   /** Nor does a slow bucket delay either of them. */
   readonly #bucketReads = new WorkQueue(READS_MAX);
+  /** For topics whose batches may be larger than usual, from the volume and from the bucket. */
+  readonly #largeReads = new WorkQueue(1);
+  readonly #largeBucketReads = new WorkQueue(1);
   /** By position and partition, the oldest first. */
   readonly #live = new Map<string, Promise<Chunk>>();
   /** Spans in which a chunk has ended, with the timers that drop them. The least recently used comes first. */
@@ -114,7 +118,10 @@ export class Chunks {
   }
 
   #queueFor(topic: PartitionLog, offset: number, local: WorkQueue): WorkQueue {
-    return offset < topic.localFirst && offset >= topic.offsets.first ? this.#bucketReads : local;
+    const isInBucket = offset < topic.localFirst && offset >= topic.offsets.first;
+    if ((topic.settings.maxMessageBytes ?? 0) > USUAL_BATCH_BYTES)
+      return isInBucket ? this.#largeBucketReads : this.#largeReads;
+    return isInBucket ? this.#bucketReads : local;
   }
 
   async #make(

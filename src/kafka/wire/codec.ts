@@ -16,8 +16,8 @@ import {
   string,
 } from './fields.ts';
 
-/** Array elements and tagged fields of a message: each takes far more memory than its bytes. Enough to name every consumer group. */
-export const ELEMENTS_MAX = 100_000;
+/** Array elements and tagged fields of a message: each takes far more memory than its bytes. Enough for tens of thousands of groups. */
+export const ELEMENTS_MAX = 50_000;
 /** Each batch costs an append. Enough for every topic twice. */
 const PRODUCE_ELEMENTS_MAX = 2_500;
 /** As in Kafka, also where the encoding could express more. */

@@ -129,7 +129,7 @@ export const LARGE_CASES: readonly WorstCase[] = [
       })),
     }),
   ),
-  large('Metadata', 'large', (target) =>
+  large('Metadata', 'UNKNOWN_TOPIC', (target) =>
     target.kafka('Metadata', 8, { ...METADATA, topics: names().map((name) => ({ name, topicId: '' })) }),
   ),
   large('FindCoordinator', 'large', (target) =>
@@ -141,7 +141,7 @@ export const LARGE_CASES: readonly WorstCase[] = [
   large('DescribeTopicPartitions', 'large', (target) =>
     target.kafka('DescribeTopicPartitions', 0, { topics: names().map((name) => ({ name })) }),
   ),
-  large('DeleteTopics', 'large', (target) =>
+  large('DeleteTopics', 'UNKNOWN_TOPIC', (target) =>
     target.kafka('DeleteTopics', 5, { topics: [], topicNames: names(), timeoutMs: 0 }),
   ),
   large('subscription', 'GROUP_MAX_SIZE_REACHED', (target) =>

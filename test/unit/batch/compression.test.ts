@@ -6,9 +6,22 @@ import { describe, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { readHeader } from '../../../src/batch/batch.ts';
 import { CODEC, decompress, TooLargeError } from '../../../src/batch/compression.ts';
-import { judgeCompressed, plainBatches, recordsOf, stampBatch, stampTime } from '../../../src/batch/index.ts';
+import {
+  judgeCompressed,
+  plainBatch,
+  plainBatches,
+  recordsOf,
+  stampBatch,
+  stampTime,
+} from '../../../src/batch/index.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
-import { JAVA_BATCHES, JAVA_RECORDS } from '../../support/kafka-batches.ts';
+import {
+  batchOf,
+  compressed,
+  JAVA_BATCHES,
+  JAVA_RECORDS,
+  withAttributes,
+} from '../../support/kafka-batches.ts';
 import { Random, SEED } from '../../support/random.ts';
 
 const LIMITS = { recordBytes: 1000, maxRecords: 100, plainBytes: 10_000 };
@@ -217,4 +230,10 @@ test('a few bytes that become megabytes are not decompressed on the event loop',
   const result = decompress(CODEC.zstd, zstdCompressSync(plain), plain.length);
   assert.ok(result instanceof Promise);
   assert.ok((await result).equals(plain));
+});
+
+test('a batch of many megabytes is decompressed whole, with a valid CRC', async () => {
+  const batch = batchOf(['0123456789'.repeat(500_000)]);
+  for (const codec of ['gzip', 'zstd'] as const)
+    assert.ok((await plainBatch(compressed(batch, codec))).equals(withAttributes(batch, 0)), codec);
 });

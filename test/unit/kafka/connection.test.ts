@@ -272,7 +272,7 @@ describe('a request that is too large gets an error before its connection is clo
       4,
       { statesFilter: Array(ELEMENTS_MAX + 1).fill('') },
       'INVALID_REQUEST',
-      /more than 100000/,
+      /more than 50000/,
     ],
   ] as const)
     test(name, async (t) => {

@@ -128,10 +128,10 @@ describe('decoding a request', () => {
     });
 
   test('one with too many array elements is malformed, however small they are', () => {
-    const count = 100_001;
+    const count = 50_001;
     const body = Buffer.alloc(4 + 2 * count);
     body.writeInt32BE(count);
-    assert.throws(() => decodeRequest(APIS.Metadata, { version: 1, body }), /more than 100000 elements/);
+    assert.throws(() => decodeRequest(APIS.Metadata, { version: 1, body }), /more than 50000 elements/);
   });
 
   /** Version 9, after the header's tags: no transaction, acks and timeout. */
