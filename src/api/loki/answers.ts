@@ -40,7 +40,7 @@ const success = (data: unknown, asking: Asking): object => ({
 
 /** Grafana reads the members in this order. */
 function resultOf({ asking, isCategorized }: Call, { resultType, json }: Answers['samples']): string {
-  const encodingFlags = isCategorized && resultType === 'streams' ? [CATEGORIZE] : undefined;
+  const encodingFlags = isCategorized ? [CATEGORIZE] : undefined;
   const head = JSON.stringify({
     status: 'success',
     ...warningsOf(asking),
@@ -116,8 +116,11 @@ export const series: Answerer = async (call) => {
   if (texts.length > LOKI_MAX.selectors)
     throw invalid(`match[] is given more than ${LOKI_MAX.selectors} times`);
   const found = new Map<string, Labels>();
-  for (const log of (texts.length > 0 ? texts : ['{}']).map((text) => call.given.log(text)))
+  for (const log of (texts.length > 0 ? texts : ['{}']).map((text) => call.given.log(text))) {
     for (const { labels } of await streamsOf(call, log, null)) found.set(JSON.stringify(labels), labels);
+    if (found.size > LOKI_MAX.streams)
+      throw new LoggerError('query-too-large', `more than ${LOKI_MAX.streams} streams match: select fewer`);
+  }
   return success(
     [...found.keys()].sort().map((key) => Object.fromEntries(found.get(key) ?? [])),
     call.asking,

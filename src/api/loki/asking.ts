@@ -11,7 +11,7 @@ import { msOf, NANOS_PER_MS, type Span, tenantOf } from './parameters.ts';
 export type Entries = Extract<Question, { kind: 'entries' }>;
 
 /** The entries of an answer are held until it is whole, because its status comes first. */
-export const ENTRIES_CHARS_MAX = 8 * 1024 * 1024;
+const ENTRIES_CHARS_MAX = 4 * 1024 * 1024;
 
 export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> | Span): Period => ({
   sinceMs: msOf(startNs),
@@ -106,15 +106,19 @@ export class Asking {
   }
 
   /** The first ones in the order. They may be fewer than the limit, with a warning. */
-  async entries(question: Entries, isBackward: boolean, positions: Positions | null = null): Promise<Hit[]> {
+  async entries(
+    question: Entries,
+    isBackward: boolean,
+    positions: Positions | null = null,
+    maxChars = ENTRIES_CHARS_MAX,
+  ): Promise<Hit[]> {
     using run = await this.begin(question, periodOf(question), isBackward, positions);
     const hits: Hit[] = [];
     let chars = 0;
     do {
       for (const hit of await this.slice(run)) {
         chars += hit.members.length;
-        if (chars > ENTRIES_CHARS_MAX && hits.length > 0)
-          return this.#cut(hits, 'the size limit of an answer');
+        if (chars > maxChars && hits.length > 0) return this.#cut(hits, 'the size limit of an answer');
         hits.push(hit);
       }
     } while (!run.isDone && !this.#isLate);

@@ -10,6 +10,7 @@ export const LOKI_MAX = {
   entries: 5000,
   points: 11_000,
   selectors: 16,
+  streams: 10_000,
   labels: 32,
   formBytes: 64 * 1024,
 } as const;

@@ -18,7 +18,7 @@ export interface PushedEntry {
 }
 
 /** For the labels of a stream, and for the metadata of an entry. */
-export const PUSH_MAX = { pairs: 128, nameBytes: 1024, labelsBytes: 64 * 1024 } as const;
+export const PUSH_MAX = { pairs: 128, nameBytes: 1024, labelsBytes: 16 * 1024 } as const;
 const NANOS_MAX = 2n ** 63n - 1n;
 /** Each record repeats its labels, so a small request could otherwise become gigabytes. */
 const RECORDS_MAX_BYTES = BODY_MAX_BYTES;

@@ -2,7 +2,6 @@
 // topic. Any logger answers, and never with a redirect.
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf } from '../../contract/index.ts';
-import { LoggerError } from '../../errors.ts';
 import { WorkQueue } from '../../lib/turns.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_PUSH_ROUTE } from '../context.ts';
@@ -21,6 +20,9 @@ const NO_CONTENT = { status: 204, headers: {}, body: Buffer.alloc(0) };
 
 export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
   const { bounds } = context;
+  // A dashboard sends all its queries at once, and does not repeat one after 429. So they wait for their turn.
+  const waiting = new Readers(bounds.maxLokiQueries, "queries of Loki's API");
+  const turns = new WorkQueue(Math.ceil(bounds.maxSearches / 2));
   // Grafana shows the member `message`.
   const errorHandler = (error: unknown, request: FastifyRequest, reply: FastifyReply): void =>
     answerShipper(error, request, reply, context, (problem, { message }) => ({
@@ -35,44 +37,37 @@ export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
     { config: { operation: TAIL }, errorHandler, exposeHeadRoute: false },
     async (request, reply) => {
       const head = handshakeOf(request.raw);
-      await (await import('./tail.ts')).tail(request, reply, head, context);
+      await (await import('./tail.ts')).tail(request, reply, head, context, turns);
     },
   );
-  // A dashboard sends all its queries at once, and does not repeat one after 429. So they wait for their turn.
-  const waiting = new Readers(bounds.maxLokiQueries, "queries of Loki's API");
-  const turns = new WorkQueue(Math.ceil(bounds.maxSearches / 2));
   for (const { url, method, operation, answer } of READS)
     app.route({
       url,
       method,
       config: { operation },
       errorHandler,
-      async handler(request, reply) {
-        const left = waiting.enter(reply.raw);
-        const body = await read(request, reply, context, answer, (job) => turns.run(() => job(left)));
-        return reply.type(JSON_TYPE).header('cache-control', 'no-store').send(Buffer.from(body));
-      },
+      handler: (request, reply) => read(request, reply, answer, { ...context, waiting, turns }),
     });
 }
 
 async function read(
   request: FastifyRequest,
   reply: FastifyReply,
-  context: ApiContext,
   answer: Answerer,
-  inTurn: (job: (left: AbortSignal) => Promise<string>) => Promise<string> | string,
-): Promise<string> {
+  context: ApiContext & { readonly waiting: Readers; readonly turns: WorkQueue },
+): Promise<FastifyReply> {
   const startMs = performance.now();
+  context.waiting.enter(reply.raw);
   const given = await Parameters.of(request, reply);
   const scope = await tenantScopeOf(request, context);
   const { name = '' } = request.params as { readonly name?: string };
   const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
-  return await inTurn(async (left) => {
-    if (left.aborted) throw new LoggerError('invalid-request', 'the connection ended before the answer');
+  const body = await context.turns.run(() => {
     const asking = new Asking(context, scope, context.searchReaders.enter(reply.raw), startMs);
-    const body = await answer({ given, asking, name, isCategorized });
-    return typeof body === 'string' ? `${body}\n` : jsonOf(body);
+    return answer({ given, asking, name, isCategorized });
   });
+  const text = typeof body === 'string' ? `${body}\n` : jsonOf(body);
+  return reply.type(JSON_TYPE).header('cache-control', 'no-store').send(Buffer.from(text));
 }
 
 async function push(

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { LoggerError } from '../../errors.ts';
+import type { WorkQueue } from '../../lib/turns.ts';
 import type { Hit, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf } from '../problems.ts';
@@ -11,6 +12,8 @@ import { Asking, type Entries, periodOf, streamsJsonOf, tenantScopeOf } from './
 import { Parameters } from './parameters.ts';
 
 const DEFAULT_LIMIT = 100;
+/** There may be four times as many tails as searches, and all their clients may stall. */
+const NEWEST_CHARS_MAX = 1024 * 1024;
 /** RFC 6455, 7.4.1 and 5.5. */
 const POLICY_VIOLATION = 1008;
 const REASON_BYTES_MAX = 123;
@@ -39,6 +42,7 @@ export async function tail(
   reply: FastifyReply,
   head: Buffer,
   context: ApiContext,
+  turns: WorkQueue,
 ): Promise<void> {
   const given = await Parameters.of(request, reply);
   const log = given.log(given.text('query') ?? '');
@@ -53,10 +57,9 @@ export async function tail(
   const left = context.searchFollowers.enter(reply.raw);
   const asking = new Asking(context, scope, left);
   const positions = nowOf(scope);
-  const newest = await asking.entries(
-    { ...question, limit: given.count('limit', DEFAULT_LIMIT) },
-    true,
-    positions,
+  const limit = given.count('limit', DEFAULT_LIMIT);
+  const newest = await turns.run(() =>
+    asking.entries({ ...question, limit }, true, positions, NEWEST_CHARS_MAX),
   );
   const ws = await accept(request, head);
   // `ws` has sent the answer. This tells the metrics, which count the request when the tail ends.

@@ -7,7 +7,7 @@ import { copyOf, shortened } from '../tally/tallying.ts';
 import type { Period } from '../types.ts';
 import { jsonLabelOf, logfmtFieldsOf, visitJson } from './parsers.ts';
 import type { Plan } from './plan.ts';
-import { isRecognized, type Row, SERVICE, sorted, streamLabelOf, streamSourceOf } from './row.ts';
+import { isRecognized, type Row, SERVICE, streamLabelOf, streamSourceOf } from './row.ts';
 import { type Collector, gather, refuseToShrink, type Scans, type Sliced } from './scans.ts';
 import type { Answers, DetectedField, Path } from './tree.ts';
 import { UNITS } from './units.ts';
@@ -15,6 +15,9 @@ import { UNITS } from './units.ts';
 /** What each takes of V8's heap, roughly. */
 const BYTES = { text: 80, character: 2, field: 400 } as const;
 const bytesOf = (text: string): number => BYTES.text + BYTES.character * text.length;
+
+/** A record has only some of the names, so beyond this it is cheaper to read the records. */
+const GROUPED_NAMES_MAX = 128;
 
 class Names implements Collector {
   readonly names = new Set<string>();
@@ -65,13 +68,14 @@ export async function* streamsOf(
   by: readonly string[] | null,
 ): Sliced<Answers['streams']> {
   const names = by ?? (yield* namesOf(scans, plan, period)).names;
-  const isOfStream = (row: Row, name: string): boolean =>
-    row.labels.get(name)?.origin === 'stream' || isRecognized(name);
+  const wanted = new Set(names);
+  const isWanted = (row: Row, name: string): boolean =>
+    wanted.has(name) && (row.labels.get(name)?.origin === 'stream' || isRecognized(name));
   const gathered = yield* gather(scans, plan, {
     period,
     bucketOf: () => 0,
-    labelsOf: (row) => sorted(names.map((name) => [name, isOfStream(row, name) ? row.get(name) : ''])),
-    sources: names.map((name) => [name, streamSourceOf(name)]),
+    labelsOf: (row) => row.allLabels.filter(([name]) => isWanted(row, name)),
+    sources: names.length > GROUPED_NAMES_MAX ? null : names.map((name) => [name, streamSourceOf(name)]),
     valueOf: null,
     keepsValues: false,
   });
@@ -132,6 +136,7 @@ class Sample implements Collector {
   }
 
   readonly take: Collector['take'] = (entry) => {
+    if (this.isFull) return false;
     const row = this.#plan.rowOf(entry);
     this.lines += 1;
     this.#left -= 1;

@@ -17,16 +17,19 @@ const NANOS_PER_MS = 1_000_000n;
 /** For the hits that may be repeats, what makes two of them equal. */
 const identities = new WeakMap<Hit, string>();
 
-function membersOf(row: Row, isCategorized: boolean): string {
-  const labels = (...origins: Origin[]): object => Object.fromEntries(row.labelsFrom(...origins));
-  const entry = [String(nanosOf(row.entry)), row.line];
-  const parts = isCategorized
-    ? [
-        labels('stream'),
-        [...entry, { structuredMetadata: labels('structuredMetadata'), parsed: labels('parsed') }],
-      ]
-    : [labels('stream', 'structuredMetadata', 'parsed'), entry];
-  return parts.map((part) => JSON.stringify(part)).join('\n');
+function membersOf({ labels, entry, line }: Row, isCategorized: boolean): string {
+  // As text, which takes half the time of objects with so many shapes.
+  const parts: Record<Origin, string> = { stream: '', structuredMetadata: '', parsed: '' };
+  for (const name of [...labels.keys()].sort()) {
+    const { value, origin } = labels.get(name) ?? { value: '', origin: 'stream' };
+    if (value !== '')
+      parts[isCategorized ? origin : 'stream'] += `,${JSON.stringify(name)}:${JSON.stringify(value)}`;
+  }
+  const objectOf = (origin: Origin): string => `{${parts[origin].slice(1)}}`;
+  const categories = isCategorized
+    ? `,{"structuredMetadata":${objectOf('structuredMetadata')},"parsed":${objectOf('parsed')}}`
+    : '';
+  return `${objectOf('stream')}\n["${nanosOf(entry)}",${JSON.stringify(line)}${categories}]`;
 }
 
 class NanoSearch extends TimeSearch {

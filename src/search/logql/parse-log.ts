@@ -166,10 +166,12 @@ function patternOf({ text, position }: Token): string[] {
 }
 
 function templateOf({ text, position }: Token): Template {
+  // Also spares the expression a search to the end from each of many braces.
+  if (text.lastIndexOf('{{') > text.lastIndexOf('}}'))
+    throw refusal(position, 'the template has {{ without }}');
   const parts = text.split(/\{\{(.*?)\}\}/s);
   return parts.map((part, at) => {
     if (at % 2 === 0) {
-      if (part.includes('{{')) throw refusal(position, 'the template has {{ without }}');
       const rest = /\s-$/.test(parts[at - 1] ?? '') ? part.trimStart() : part;
       return /^-\s/.test(parts[at + 1] ?? '') ? rest.trimEnd() : rest;
     }

@@ -42,7 +42,7 @@ const not = (operand: Syntax): Syntax => ({ kind: 'not', operand });
 const EVERYTHING = all([]);
 
 const passing = (
-  field: string,
+  field: string | null,
   test: (value: string) => boolean,
   like: Term | null = null,
 ): Extract<Term, { kind: 'test' }> => ({
@@ -57,7 +57,9 @@ const passing = (
 /** The words of the text are in a value of any field. */
 const wordsOf = (text: string): Term => ({ kind: 'text', field: null, position: 0, text, isWhole: true });
 
-const expressionOf = (source: string): Term => ({ kind: 'expression', field: null, position: 0, source });
+/** Only as the `like` of a check. */
+const expressionOf = (source: string): Term =>
+  passing(null, () => true, { kind: 'expression', field: null, position: 0, source });
 const containing = (text: string): Syntax =>
   text === '' ? EVERYTHING : expressionOf(RE2JS.quote([...text].slice(0, LOOKED_UP_CHARS_MAX).join('')));
 
@@ -142,7 +144,7 @@ function filterTerm(filter: LabelFilter, change: Change, compiler: Compiler): Sy
   // Then the value of the label is that of a field. Other parsers only cut it out of the line.
   const isInField = change <= CHANGES.json && !UNWRAPPED.includes(name);
   const inFields = (test: (value: string) => boolean, like: Term | null = null) => ({
-    ...passing(name, test, like),
+    ...passing(null, test, like),
     names: mayGive(name),
   });
   if (filter.kind !== 'text') {

@@ -128,7 +128,7 @@ export async function* rangeSeries(
       if (first === end) return null;
       if (!by?.includes(ERROR)) requireNoError(row);
       if (by !== null) return sorted(by.map((label) => [label, row.get(label)]));
-      return grouped(row.labelsFrom('stream', 'structuredMetadata', 'parsed'), left);
+      return grouped(row.allLabels, left);
     },
     sources: by?.map((label) => [label, sourceOf(label)]) ?? null,
     valueOf: name.startsWith('bytes')

@@ -136,9 +136,8 @@ export class Row {
     return this.labels.get(name)?.value ?? '';
   }
 
-  labelsFrom(...origins: readonly Origin[]): Labels {
-    const chosen = [...this.labels].filter(([, { origin }]) => origins.includes(origin));
-    return sorted(chosen.map(([name, { value }]) => [name, value]));
+  get allLabels(): Labels {
+    return sorted(Array.from(this.labels, ([name, { value }]) => [name, value]));
   }
 
   /** Adds what a parser has found. It replaces no label. */

@@ -122,6 +122,8 @@ function inAnyField(term: Term, value: ValueTest): Part {
   const probe = probeOf(value);
   const ofLevel = { clue: NO_CLUE, test: (level: string) => level === named, cost: 0 };
   const siftValues = (sifting: Sifting): Verdicts => {
+    // It stands for a filter on the whole line, which no single value decides.
+    if (term.kind === 'test') return siftLines(sifting, probe.clue, 'all');
     const columns = sifting.block.columns.filter(({ layout }) => SEARCHED_ROLES.includes(layout.role));
     const verdicts = siftColumns(sifting, columns, probe, false);
     return lines === undefined || verdicts === YES

@@ -105,11 +105,7 @@ export const logql = target({
       for (const plan of logsIn(parseLogql(text)).map((log) => planOf(log)))
         if (plan.query.matches(entry)) {
           const row = plan.rowOf(entry);
-          assert.ok(
-            [row.line, ...row.labelsFrom('stream', 'structuredMetadata', 'parsed').flat()].every(
-              (one) => typeof one === 'string',
-            ),
-          );
+          assert.ok([row.line, ...row.allLabels.flat()].every((one) => typeof one === 'string'));
           assert.equal(Number(nanosOf(entry) / 1_000_000n), entry.timeMs);
         }
     } catch (error) {

@@ -13,7 +13,10 @@ function run(stages: string, line: string) {
   const entry = entryOf(line, 1);
   if (!plan.query.matches(entry)) return null;
   const row = plan.rowOf(entry);
-  return { line: row.line, ...Object.fromEntries(row.labelsFrom('parsed')) };
+  return {
+    line: row.line,
+    ...Object.fromEntries(row.allLabels.filter(([name]) => row.labels.get(name).origin === 'parsed')),
+  };
 }
 
 test('operators have the usual precedence', async () => {
@@ -123,6 +126,7 @@ test('mistakes and excesses are refused with a reason', () => {
     'rate({}[1m]) by (a)': /takes no grouping/,
     'rate({}[0s])': /a duration/,
     'rate({}[1m]) or 0': /vector\(0\)/,
+    '{} | line_format "{{.a}} {{"': /without \}\}/,
     '{} | pattern "<a><b>"': /text between/,
     [`${'('.repeat(33)}1${')'.repeat(33)}`]: /32 deep/,
     [`1${'+1'.repeat(512)}`]: /1024 words/,

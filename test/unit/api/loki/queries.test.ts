@@ -69,6 +69,23 @@ describe('lines', () => {
     assert.deepEqual(await lines('{app="web"}', { start: NOON + 10, end: `${NOON + 10}.001` }), [PAID]);
   });
 
+  it('gives the first lines of too large an answer, with a warning', async () => {
+    await service.topics.create('large');
+    const tenant = { 'x-scope-orgid': 'large' };
+    await push(
+      url,
+      [{ values: Array.from({ length: 50 }, (_, at) => [nanos(at), 'x'.repeat(1000)]) }],
+      tenant,
+    );
+    const query = `{} | line_format "${'{{__line__}}'.repeat(100)}"`;
+    const { data, warnings } = await ask(url, 'query_range', { query, direction: 'forward' }, tenant);
+    assert.deepEqual(
+      data.result[0].values.map(([time]) => time),
+      Array.from({ length: 41 }, (_, at) => nanos(at)),
+    );
+    assert.match(warnings[0], /first 41 lines/);
+  });
+
   it("gives a pod's lines their labels, however they were shipped", async () => {
     await service.topics.create('pods');
     const line = '{"level":50,"time":1675166405000,"msg":"no stock","order":7}';
