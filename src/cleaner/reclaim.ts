@@ -81,6 +81,30 @@ export function paysWhenFull(
   return false;
 }
 
+/** By the base of the segment. */
+export async function wantedIn(
+  parts: CleanerParts,
+  segments: readonly SegmentSpan[],
+  packBytes = parts.sizes.packBytes,
+): Promise<Map<LogOffset, Wanted>> {
+  const { log } = parts;
+  const wanted = new Map<LogOffset, Wanted>();
+  const count = (base: LogOffset, sizeBytes: number): void => {
+    const { wantedBytes, packs } = wanted.get(base) ?? NOTHING_WANTED;
+    const more = Math.max(1, Math.round(sizeBytes / packBytes));
+    wanted.set(base, { wantedBytes: wantedBytes + sizeBytes, packs: packs + more });
+  };
+  const baseOf = (offset: LogOffset): LogOffset =>
+    segments[binarySearch(segments.length, (at) => (segments[at] as SegmentSpan).base > offset) - 1]?.base ??
+    0;
+  for (const { place } of partitionsOf(parts)) {
+    const { packs, packedBelow } = log.partition(place).committed;
+    for (const pack of packs) count(baseOf(pack.logOffset), pack.sizeBytes + PACK_OVERHEAD_BYTES);
+    for (const [base, sizeBytes] of await log.layout.bytesFrom(place, packedBelow)) count(base, sizeBytes);
+  }
+  return wanted;
+}
+
 export class Reclaimer {
   readonly #parts: CleanerParts;
   readonly #packer: Packer;
@@ -102,7 +126,8 @@ export class Reclaimer {
     const floor = log.tables.committed.packs.floor.offset;
     const segments = log.layout.segments.filter(({ end }) => end > floor);
     if (log.tables.committed.bucket !== null) return await this.#dropSaved(segments, due);
-    const wanted = await this.#wanted(segments);
+    const wanted = await wantedIn(this.#parts, segments, this.#packer.packBytes);
+    this.#packer.expect([...wanted.values()].reduce((sum, { wantedBytes }) => sum + wantedBytes, 0));
     const weighed = segments.map((segment) => ({
       ...segment,
       ...(wanted.get(segment.base) ?? NOTHING_WANTED),
@@ -166,29 +191,6 @@ export class Reclaimer {
     });
     await appends.command({ deleteBelow });
     return log.tables.committed.packs.floor.offset > floor.offset;
-  }
-
-  /** By the base of the segment. */
-  async #wanted(segments: readonly SegmentSpan[]): Promise<Map<LogOffset, Wanted>> {
-    const { log } = this.#parts;
-    const wanted = new Map<LogOffset, Wanted>();
-    let totalBytes = 0;
-    const count = (base: LogOffset, sizeBytes: number): void => {
-      const { wantedBytes, packs } = wanted.get(base) ?? NOTHING_WANTED;
-      const more = Math.max(1, Math.round(sizeBytes / this.#packer.packBytes));
-      wanted.set(base, { wantedBytes: wantedBytes + sizeBytes, packs: packs + more });
-      totalBytes += sizeBytes;
-    };
-    const baseOf = (offset: LogOffset): LogOffset =>
-      segments[binarySearch(segments.length, (at) => (segments[at] as SegmentSpan).base > offset) - 1]
-        ?.base ?? 0;
-    for (const { place } of partitionsOf(this.#parts)) {
-      const { packs, packedBelow } = log.partition(place).committed;
-      for (const pack of packs) count(baseOf(pack.logOffset), pack.sizeBytes + PACK_OVERHEAD_BYTES);
-      for (const [base, sizeBytes] of await log.layout.bytesFrom(place, packedBelow)) count(base, sizeBytes);
-    }
-    this.#packer.expect(totalBytes);
-    return wanted;
   }
 
   async #deleteBelow(firstKept: SegmentSpan): Promise<void> {

@@ -2,10 +2,10 @@
 // and a partition that lost all up to those could lose nearly everything at once. Instead, the oldest packs go until reclaiming pays.
 
 import type { LogOffset, PartitionPlace, TopicOffset } from '../log/index.ts';
-import { type CleanerParts, partitionsOf } from './parts.ts';
-import { PACK_OVERHEAD_BYTES } from './reclaim.ts';
+import type { CleanerParts } from './parts.ts';
+import { PACK_OVERHEAD_BYTES, wantedIn } from './reclaim.ts';
 
-/** Of the log. Each appended byte then costs up to three in copies. */
+/** Of the size that the log may have. Each appended byte then costs up to three in copies. */
 const UNWANTED_SHARE = 1 / 4;
 
 /** A partition with packs and without limits of its own. It starts at `most` if it loses all up to its last record in the due segments. */
@@ -25,11 +25,7 @@ export async function startsBySize(
   const floor = log.tables.committed.packs.floor.offset;
   if (moved.length === 0 || dueBelow <= floor) return starts;
   const all = new Map(moved.map(({ place, most }) => [place.number, most]));
-  const segments = log.layout.segments.filter(({ end }) => end > floor);
-  // Without room for copies, only a segment that holds nothing can be freed.
-  if (log.roomForPacksBytes < (segments[0]?.sizeBytes ?? 0)) return all;
-  const logBytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  let excessBytes = (await wantedBytes(parts)) - (1 - UNWANTED_SHARE) * logBytes;
+  let excessBytes = await excessOf(parts, floor, dueBelow);
   const packs = moved.flatMap(({ place, most }) =>
     log.partition(place).committed.packs.flatMap((pack) => (pack.to <= most ? { ...pack, ...place } : [])),
   );
@@ -43,11 +39,16 @@ export async function startsBySize(
   return excessBytes <= 0 ? starts : all;
 }
 
-async function wantedBytes(parts: CleanerParts): Promise<number> {
-  let sum = 0;
-  for (const { place } of partitionsOf(parts)) {
-    const partition = parts.log.partition(place);
-    sum += partition.committed.packs.length * PACK_OVERHEAD_BYTES + (await partition.bytesFrom(0));
-  }
-  return sum;
+/** By how much the wanted bytes must shrink before reclaiming pays, and has room to copy those of the oldest segment. */
+async function excessOf(parts: CleanerParts, floor: LogOffset, dueBelow: LogOffset): Promise<number> {
+  const { log } = parts;
+  const segments = log.layout.segments.filter(({ end }) => end > floor);
+  const bytesAbove = (offset: LogOffset): number =>
+    segments.reduce((sum, { end, sizeBytes }) => sum + (end > offset ? sizeBytes : 0), 0);
+  // The segments below the floor are about to go.
+  const roomBytes = Math.max(0, log.roomForPacksBytes + log.sizeBytes - bytesAbove(floor));
+  const wanted = await wantedIn(parts, segments);
+  const wantedBytes = [...wanted.values()].reduce((sum, one) => sum + one.wantedBytes, 0);
+  const oldestBytes = wanted.get(segments[0]?.base ?? 0)?.wantedBytes ?? 0;
+  return Math.max(wantedBytes - (1 - UNWANTED_SHARE) * bytesAbove(dueBelow), oldestBytes - roomBytes);
 }

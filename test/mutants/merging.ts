@@ -81,6 +81,13 @@ const EXPIRING: Faults = {
     'all',
     merger,
   ],
+  'copies that wait for the deletion of their segment cost records': [
+    BY_SIZE,
+    ' + log.sizeBytes - bytesAbove(floor)',
+    '',
+    merger,
+  ],
+  'a merged log without room for copies stays full': [BY_SIZE, 'oldestBytes - roomBytes', '0', merger],
   'a merged log outgrows its size': [BY_SIZE, 'dueBelow <= floor', 'true', merger],
   'a pack keeps its old records until the last is old': [EXPIRY, 'maxAgeMs === 0', 'true', merger],
 };

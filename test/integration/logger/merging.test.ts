@@ -1,17 +1,19 @@
-// Merging with real loggers: through a SIGKILL of the leader, on a logger that was wiped, and after an upgrade from 0.3.0.
+// Merging with real loggers: through a SIGKILL of the leader, on a logger that was wiped, after an upgrade from 0.3.0, and with a bucket.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endOffsetOf } from '../../../src/batch/index.ts';
 import { FORMAT } from '../../../src/log/index.ts';
+import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
-import { succeed } from '../../support/features.ts';
+import { call, succeed } from '../../support/features.ts';
 import { batchOf } from '../../support/kafka-batches.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
 import { release } from '../../support/releases.ts';
+import { S3Server } from '../../support/s3-server.ts';
 
 const consul = sharedConsul();
 const KiB = 1024;
@@ -84,10 +86,12 @@ const fetched = (logger: LoggerProcess, topic: string, end: number) =>
   });
 
 test('small batches shrink on every logger, and readers and producers notice nothing', async (t) => {
-  const environment = { ...AT_ONCE, DLOG_MERGE_AFTER_MS: '1h' };
-  const loggers = await Loggers.start(t, { consulUrls: consul().urls, kafka: true, environment });
+  const loggers = await Loggers.start(t, { consulUrls: consul().urls, kafka: true, environment: AT_ONCE });
   const first = await loggers.inSync();
-  await succeed(first, 'PUT', '/topics/events', { settings: { 'compression.type': 'zstd' } });
+  const compress = (topic: string, type: string | null) =>
+    succeed(first, 'PATCH', `/topics/${topic}`, { settings: { 'compression.type': type } });
+  await succeed(first, 'PUT', '/topics/events');
+  await compress(loggers.cluster, 'producer');
   const answers = await sendLines(first);
   for (let number = 0; number < BATCHES; number += 1) await produce(first, number);
   const rowsAt = async (logger: LoggerProcess) => [
@@ -102,30 +106,28 @@ test('small batches shrink on every logger, and readers and producers notice not
   const [rows, batches] = [await rowsAt(first), await batchesAt(first)];
   assert.ok(rows[0].includes('line699') && batches.length > 1500 * KiB);
 
-  for (const logger of loggers.all) {
-    await logger.terminate();
-    logger.start(undefined, AT_ONCE);
-    await loggers.inSync();
-  }
-  const second = await loggers.inSync();
-  // Only memory knows of lines, so one is sent again.
-  assert.deepEqual(await sendLine(second, LINES - 1), answers.at(-1));
-  await eventually('merging to begin', async () => (await levelOf(second)) === FORMAT.merged);
-  await second.kill();
-  await second.wipe();
-  second.start();
-  const third = await loggers.inSync();
-  assert.deepEqual(await sendLine(third, LINES - 2), answers.at(-2));
-  await produce(third, BATCHES - 1);
+  await compress('events', 'zstd');
+  await compress(loggers.cluster, null);
+  await eventually('merging to begin', async () => (await levelOf(first)) === FORMAT.merged);
+  await first.kill();
+  await first.wipe();
+  first.start();
+  const repeat = async (): Promise<void> => {
+    const leader = await loggers.inSync();
+    assert.deepEqual(await sendLine(leader, LINES - 2), answers.at(-2));
+    await produce(leader, BATCHES - 1);
+  };
+  await repeat();
   for (const logger of loggers.all) {
     await eventually('a small log', async () => (await metricOf(logger, 'log_size_bytes')) < 600 * KiB);
     await eventually('the same rows', async () => String(await rowsAt(logger)) === String(rows));
     assert.match(await textAt(logger, '/api/v1/search?q=line345'), /line345 /);
   }
+  await repeat();
   assert.ok(batches.equals(await batchesAt(await loggers.inSync())));
 });
 
-test('after an upgrade, merging waits for DLOG_MERGE', async (t) => {
+test('after an upgrade, merging waits for DLOG_MERGE, and then reaches the bucket', async (t) => {
   const loggers = await Loggers.make(t, { consulUrls: consul().urls, count: 1, environment: AT_ONCE });
   const [logger] = loggers.all;
   const run = async (program?: string, environment = {}) => {
@@ -134,12 +136,31 @@ test('after an upgrade, merging waits for DLOG_MERGE', async (t) => {
     await loggers.inSync();
   };
   await run((await release('052873f1')).logger);
+  await succeed(logger, 'PATCH', `/topics/${loggers.cluster}`, { settings: { 'compression.type': 'zstd' } });
   await run();
-  await sendLines(logger);
+  for (let sent = 0; sent < LINES; sent += 100)
+    await succeed(
+      logger,
+      'POST',
+      '/log',
+      Array.from({ length: 100 }, (_, at) => lineOf(sent + at)),
+    );
   await sleep(ROUNDS_MS);
-  assert.equal(await levelOf(logger), FORMAT.plain);
-  await run(undefined, { DLOG_MERGE: 'true' });
-  await sendLine(logger, LINES);
+  assert.equal(await levelOf(logger), FORMAT.partitions);
+  const s3 = await S3Server.start();
+  t.after(() => s3.close());
+  const url = s3.newUrl();
+  await run(undefined, { ...s3.environment, DLOG_MERGE: 'true', DLOG_BUCKET_URL: url });
   await eventually('merging', async () => (await metricOf(logger, 'merge_saved_bytes_total')) > 256 * KiB);
   assert.equal(await levelOf(logger), FORMAT.merged);
+
+  await eventually('a backup', async () => (await call(logger, 'POST', '/backups')).ok);
+  const rowsOf = (text: string) =>
+    text
+      .trim()
+      .split('\n')
+      .map((row) => ({ partition: 0, ...JSON.parse(row) }));
+  const rows = rowsOf(await textAt(logger, '/api/v1/log?offset=0&limit=1000'));
+  const { output } = await runCli(['bucket', 'export', url], { environment: s3.environment });
+  assert.deepEqual([rows.length, rowsOf(output)], [LINES, rows]);
 });

@@ -235,6 +235,35 @@ test("under the log's size, merged records fill most of it, and never go all at 
   assert.ok(kept.length > 20 && Math.min(...kept) > 0.6 * maxBytes, `it has kept ${kept}`);
 });
 
+/** Half of it is unwanted, and its oldest segment is beyond `maxBytes` and holds packs. `roomBytes` is left for copies. */
+async function crowdedLog(roomBytes: number) {
+  const lines = await linesLog({ segmentSizeBytes: 10_000 });
+  const { log, send, cleanLater, cleaner, partition } = lines;
+  await send(1500);
+  await cleanLater();
+  await send(200);
+  await cleaner.merge({ ...LINES, afterMs: 0 });
+  Object.defineProperty(log, 'roomForPacksBytes', { value: roomBytes });
+  return { ...lines, keptBytes: await partition.bytesFrom(0), maxBytes: log.sizeBytes - 25_000 };
+}
+
+test('without room for copies, the size takes the oldest records until a segment can go', async () => {
+  const { log, clean, partition, keptBytes, maxBytes } = await crowdedLog(0);
+  const { first } = log;
+  await clean({ maxBytes });
+  assert.ok(log.first > first && (await partition.bytesFrom(0)) > keptBytes / 3);
+});
+
+test('a segment that is about to be deleted counts as room for copies', async () => {
+  const { log, appends, cleaner, partition, maxBytes } = await crowdedLog(4000);
+  const next = log.layout.segments[1];
+  const start = partition.committed.packs.find(({ logOffset }) => logOffset >= next.base).from;
+  const deleteBelow = { offset: next.base, ends: [next.startOf(DEFAULT_PLACE)] };
+  await appends.command({ startAt: { ...DEFAULT_PLACE, offset: start } }, { deleteBelow });
+  await cleaner.expire({ maxBytes, maxAgeMs: 0 });
+  assert.deepEqual([log.tables.committed.packs.floor.offset, partition.first], [next.base, start]);
+});
+
 test('a merged log frees an eighth of its size once it has rested', async () => {
   const { log, send, clock, clean, cleanLater, cleaner } = await linesLog();
   await send(1500);
