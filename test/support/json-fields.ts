@@ -117,7 +117,7 @@ export function compareReaders(given: string | Buffer): void {
   ];
   for (const role of ['level', 'service', 'timeMs']) assert.equal(skimmed[role], parsed[role], role);
   for (let at = 0; at < plain.count; at += 1) {
-    skimmed.names.push(plain.names[at]);
+    skimmed.names.push(plain.names[at].text);
     skimmed.values.push(framed.toString('latin1', plain.starts[at], plain.ends[at]));
   }
   assert.deepEqual(sortedFields(skimmed), sortedFields(parsed));

@@ -17,7 +17,7 @@ import { requireSequences } from '../request/parameters.ts';
 
 const MiB = 1024 * 1024;
 /** A search for one record decompresses its whole batch. Larger ones compress only a little better. */
-const BATCH_BYTES = MiB / 8;
+const BATCH_BYTES = 192 * 1024;
 /**
  * The log recognizes only the last few batches of a producer, so its batches are as large as possible. Where they end must depend on the
  * body alone: another logger may get the same request after a failover.
@@ -95,26 +95,6 @@ export class Batches implements RecordSink {
   }
 }
 
-/** Compressing this much well takes about a quarter of a core. */
-const SMALL_BYTES_PER_SECOND = 20 * MiB;
-
-/** Chooses the level of zstd: small batches at the usual rates, and speed for what exceeds them. */
-export class Levels {
-  #secondMs = 0;
-  #sizeBytes = 0;
-
-  next(sizeBytes: number, nowMs: number): number {
-    if (nowMs - this.#secondMs >= 1000) {
-      this.#secondMs = nowMs;
-      this.#sizeBytes = 0;
-    }
-    this.#sizeBytes += sizeBytes;
-    return this.#sizeBytes <= SMALL_BYTES_PER_SECOND ? ZSTD_LEVELS.small : ZSTD_LEVELS.fast;
-  }
-}
-
-const levels = new Levels();
-
 export interface Encoding {
   readonly compresses: boolean;
   /** Called with the size of all finished batches whenever it grows, and may throw to stop. */
@@ -122,15 +102,27 @@ export interface Encoding {
 }
 
 /** Each body takes one of Node's four threads at a time. The disk needs the others. */
-const encoding = new WorkQueue(2);
+const BODIES_AT_ONCE = 2;
+const encoding = new WorkQueue(BODIES_AT_ONCE);
+/** Those that are encoded, or wait for that. */
+let bodies = 0;
+
+/** Small batches, unless a body waits for its turn. */
+const levelNow = (): number => (bodies > BODIES_AT_ONCE ? ZSTD_LEVELS.fast : ZSTD_LEVELS.small);
 
 /** Runs `steps`, which add records to `batches`. Returns their result, and the batches as they are to be stored. */
-export const encode = async <Result>(
+export async function encode<Result>(
   steps: Steps<Result>,
   batches: Batches,
   options: Encoding,
-): Promise<{ result: Result; stored: OfferedBatch[] }> =>
-  encoding.run(() => encodeNow(steps, batches, options));
+): Promise<{ result: Result; stored: OfferedBatch[] }> {
+  bodies += 1;
+  try {
+    return await encoding.run(() => encodeNow(steps, batches, options));
+  } finally {
+    bodies -= 1;
+  }
+}
 
 async function encodeNow<Result>(
   steps: Steps<Result>,
@@ -141,9 +133,7 @@ async function encodeNow<Result>(
   let sizeBytes = 0;
   const keep = async (full: readonly OfferedBatch[]): Promise<void> => {
     for (const batch of full) {
-      const bytes = compresses
-        ? await compressedBatch(batch.bytes, levels.next(batch.bytes.length, performance.now()))
-        : batch.bytes;
+      const bytes = compresses ? await compressedBatch(batch.bytes, levelNow()) : batch.bytes;
       if (bytes !== batch.bytes) discard(batch);
       stored.push({ ...batch, bytes });
       sizeBytes += bytes.length;

@@ -5,7 +5,7 @@ import { ColumnWriter, Hidden } from '../columns/column-writer.ts';
 import { framesOf } from '../columns/frames.ts';
 import { type ColumnLayout, type Role, UNKNOWN } from '../columns/layout.ts';
 import type { Entry } from '../fields/entry.ts';
-import { Skimmed } from '../fields/skim.ts';
+import { type Name, Skimmed } from '../fields/skim.ts';
 import type { Records } from '../scan/records.ts';
 import { type Contents, encodeHead, HEAD_BYTES, type Head, hashOfName } from './block.ts';
 import { SectionWriter } from './sections.ts';
@@ -15,8 +15,8 @@ const KiB = 1024;
 
 export const SIZES = {
   /** The records of a part, which is what a hidden word leads to. It is the size of a batch of lines. */
-  partBytes: 128 * KiB,
-  blockBytes: PARTS * 128 * KiB,
+  partBytes: 192 * KiB,
+  blockBytes: PARTS * 192 * KiB,
   /** Fewer new records wait for more. */
   tailBytes: 64 * KiB,
   /** A smaller block may spend as much as one of this size. */
@@ -35,26 +35,12 @@ const CELLS_MAX = 2 ** 21;
 const SHARES = { dictionary: 1 / 10, columns: 1 / 16, words: 1 / 48, wordsMax: 1 / 8 } as const;
 /** At most so many times as many columns as a record has fields count as common. */
 const COMMON_RARITY_MAX = 4;
-const COPIED_CHARS_MAX = 24;
-
-const scratch = Buffer.allocUnsafeSlow(32 * KiB);
-
-/** Returns the size in `scratch`, which must have room. For a short text, a loop is faster than a call of Node. */
-function encode(text: string): number {
-  if (text.length > COPIED_CHARS_MAX) return scratch.write(text);
-  for (let at = 0; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    if (code >= 0x80) return scratch.write(text);
-    scratch[at] = code;
-  }
-  return text.length;
-}
 
 export class BlockWriter {
   readonly #sizes: Sizes;
   readonly #from: number;
   readonly #hidden = new Hidden(ROWS_MAX);
-  readonly #skimmed = new Skimmed();
+  readonly #skimmed = new Skimmed<ColumnWriter>();
   readonly #columns: ColumnWriter[] = [];
   /** The first column of each name. */
   readonly #named: Record<Role, Map<string, ColumnWriter>> = {
@@ -115,15 +101,20 @@ export class BlockWriter {
   #addFields(entry: Entry): void {
     const { names, values, timeField, level, service, message } = entry;
     const messageField = values.indexOf(message);
-    const { bytes, count, names: skimmedNames, starts, ends } = this.#skimmed;
+    const { source, count, names: skimmedNames, starts, ends } = this.#skimmed;
+    this.#cells += count + names.length;
     let isMessageLost = messageField >= 0 && messageField === timeField;
     for (let at = 0; at < count; at += 1) {
-      const name = skimmedNames[at] as string;
+      const name = skimmedNames[at] as Name<ColumnWriter>;
       const from = starts[at] as number;
       const to = ends[at] as number;
-      const column = this.#columnOf(name, 'field');
-      if (column !== null) column.add(bytes, from, to, this.#row);
-      else this.#addToRest(name, bytes.subarray(from, to));
+      const column =
+        name.note !== null && name.note.lastRow !== this.#row
+          ? name.note
+          : this.#columnOf(name.text, 'field');
+      if (column !== null) column.add(source, from, to, this.#row);
+      else this.#addToRest(name.text, source.bytes.subarray(from, to));
+      name.note ??= this.#named.field.get(name.text) ?? null;
       // This field may be a copy of a line that gave way to its fields, and would then be the message.
       isMessageLost ||= messageField < 0 && to - from === message.length;
     }
@@ -145,12 +136,7 @@ export class BlockWriter {
   #addText(name: string, role: Role, text: string): boolean {
     const column = this.#columnOf(name, role);
     if (column === null) this.#addToRest(name, Buffer.from(text));
-    else if (3 * text.length <= scratch.length && text.isWellFormed())
-      column.add(scratch, 0, encode(text), this.#row);
-    else {
-      this.#hide(Buffer.from(text));
-      column.addCode(UNKNOWN, this.#row);
-    }
+    else column.addText(text, this.#row);
     return column !== null;
   }
 
@@ -186,7 +172,6 @@ export class BlockWriter {
       last = column;
       repeats += 1;
     }
-    this.#cells += 1;
     if (column !== null) return column;
     const isBounded = role === 'recognized' || role === 'frame' || role === 'rest';
     if (!isBounded && (repeats >= this.#sizes.repeats || this.#columns.length >= this.#sizes.columns))

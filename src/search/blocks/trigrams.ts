@@ -5,11 +5,8 @@ import { ASCII_LETTERS } from '../words.ts';
 const NUMBERS = ASCII_LETTERS.map((letter) => letter && 1 + Number.parseInt(String.fromCharCode(letter), 36));
 const BASE = 37;
 
-function trigramAt(bytes: Uint8Array, at: number): number {
-  const first = NUMBERS[bytes[at] as number] as number;
-  const second = NUMBERS[bytes[at + 1] as number] as number;
-  return (first * BASE + second) * BASE + (NUMBERS[bytes[at + 2] as number] as number);
-}
+const trigramOf = (first: number, second: number, third: number): number =>
+  (first * BASE + second) * BASE + third;
 
 export class TrigramWriter {
   /** Empty while there is no run. */
@@ -20,8 +17,13 @@ export class TrigramWriter {
     if (to - from < 3) return;
     if (this.set.length === 0) this.set = new Uint8Array(Math.ceil(BASE ** 3 / 8));
     const { set } = this;
-    for (let at = from; at + 2 < to; at += 1) {
-      const trigram = trigramAt(bytes, at);
+    let first = NUMBERS[bytes[from] as number] as number;
+    let second = NUMBERS[bytes[from + 1] as number] as number;
+    for (let at = from + 2; at < to; at += 1) {
+      const third = NUMBERS[bytes[at] as number] as number;
+      const trigram = trigramOf(first, second, third);
+      first = second;
+      second = third;
       (set[trigram >>> 3] as number) |= 1 << (trigram & 7);
     }
   }
@@ -29,9 +31,9 @@ export class TrigramWriter {
 
 /** False if no text of the set contains these ASCII letters and digits. */
 export function mayContain(set: Uint8Array, fragment: string): boolean {
-  const bytes = Buffer.from(fragment);
-  for (let at = 0; at + 2 < bytes.length; at += 1) {
-    const trigram = trigramAt(bytes, at);
+  const numberAt = (at: number): number => NUMBERS[fragment.charCodeAt(at)] as number;
+  for (let at = 0; at + 2 < fragment.length; at += 1) {
+    const trigram = trigramOf(numberAt(at), numberAt(at + 1), numberAt(at + 2));
     if (((set[trigram >>> 3] ?? 0) & (1 << (trigram & 7))) === 0) return false;
   }
   return true;

@@ -3,11 +3,13 @@
 import type { SectionWriter } from '../blocks/sections.ts';
 import { TrigramWriter } from '../blocks/trigrams.ts';
 import { pagePlace, WordTableWriter } from '../blocks/word-table.ts';
+import { Viewed } from '../viewed.ts';
 import { WordCursor } from '../words.ts';
 import { Dictionary } from './dictionary.ts';
 import { END, FIRST_ENTRY, MASK, type PageLayout, type Role, UNKNOWN } from './layout.ts';
 
 const VALUE_BYTES_MAX = 8 * 1024;
+const UNSLICED_CHARS_MAX = 12;
 const NUMBER_BYTES_MAX = 24;
 /** A dictionary of this share of the block's records is cheap enough, even if no value repeats. */
 const EXACT_SHARE = 1 / 256;
@@ -16,7 +18,8 @@ const REPEATS_MIN = 4;
 const COMPRESSED_SHARE = 0.25;
 
 const cursor = new WordCursor();
-const masked = new Uint8Array(VALUE_BYTES_MAX);
+const ENCODED = new Viewed(Buffer.alloc(3 * VALUE_BYTES_MAX));
+const MASKED = new Viewed(Buffer.alloc(VALUE_BYTES_MAX));
 
 /** What the columns of a block have in common. Of text that is in no dictionary, it keeps the words by part, and the trigrams. */
 export class Hidden {
@@ -40,8 +43,9 @@ export class Hidden {
     for (let at = from; cursor.find(bytes, at, to); at = cursor.end) this.words.add(cursor.hash, place);
   }
 
-  /** Writes the value to `masked`, and returns its size there. */
+  /** Writes the value to MASKED, and returns its size there. */
   mask(bytes: Uint8Array, from: number, to: number, row: number): number {
+    const masked = MASKED.bytes;
     let size = 0;
     let copied = from;
     for (let at = from; cursor.find(bytes, at, to); at = cursor.end) {
@@ -58,6 +62,20 @@ export class Hidden {
   }
 }
 
+const COPIED_CHARS_MAX = 16;
+
+/** Returns its size in ENCODED. For a short text, a loop is faster than a call of Node. */
+function encode(text: string): number {
+  const { bytes } = ENCODED;
+  if (text.length > COPIED_CHARS_MAX) return bytes.write(text);
+  for (let at = 0; at < text.length; at += 1) {
+    const code = text.charCodeAt(at);
+    if (code >= 0x80) return bytes.write(text);
+    bytes[at] = code;
+  }
+  return text.length;
+}
+
 const beginsNumber = (byte: number): boolean => (byte >= 0x30 && byte <= 0x39) || byte === 0x2d;
 
 export class ColumnWriter {
@@ -70,6 +88,8 @@ export class ColumnWriter {
   #numbers = 0;
   /** For each record that has a value, its row and its code. */
   #cells = new Uint16Array(16);
+  /** The latest value, if it came as a text. */
+  #lastText: string | null = null;
   uses = 0;
   isMasked = false;
   lastRow = -1;
@@ -89,12 +109,27 @@ export class ColumnWriter {
   }
 
   /** The value is UTF-8. */
-  add(bytes: Uint8Array, from: number, to: number, row: number): void {
+  add(source: Viewed, from: number, to: number, row: number): void {
     const { count } = this.#dictionary;
-    this.addCode(this.#codeOf(bytes, from, to, row), row);
+    this.addCode(this.#codeOf(source, from, to, row), row);
     if (this.isMasked || this.#dictionary.count === count) return;
-    if (to - from <= NUMBER_BYTES_MAX && beginsNumber(bytes[from] as number)) this.#numbers += 1;
+    if (to - from <= NUMBER_BYTES_MAX && beginsNumber(source.bytes[from] as number)) this.#numbers += 1;
     if (this.variesTooMuch(this.#blockBytes)) this.mask();
+  }
+
+  addText(text: string, row: number): void {
+    // A masked value must give its words again.
+    const isRepeat = text === this.#lastText && !this.isMasked;
+    const lastCode = this.uses === 0 ? UNKNOWN : (this.#cells[2 * this.uses - 1] as number);
+    if (isRepeat && lastCode !== UNKNOWN) this.addCode(lastCode, row);
+    else if (text.length <= VALUE_BYTES_MAX && text.isWellFormed()) this.add(ENCODED, 0, encode(text), row);
+    else {
+      const bytes = Buffer.from(text);
+      this.#hidden.add(bytes, 0, bytes.length, row);
+      this.addCode(UNKNOWN, row);
+    }
+    // Only a short one, which is no slice that would keep its line in memory.
+    this.#lastText = text.length <= UNSLICED_CHARS_MAX ? text : null;
   }
 
   addCode(code: number, row: number): void {
@@ -104,16 +139,17 @@ export class ColumnWriter {
     this.#cells[at + 1] = code;
     this.uses += 1;
     this.lastRow = row;
+    this.#lastText = null;
   }
 
-  #codeOf(bytes: Uint8Array, from: number, to: number, row: number): number {
+  #codeOf(source: Viewed, from: number, to: number, row: number): number {
     let entry = -1;
     if (to - from <= VALUE_BYTES_MAX)
       entry = this.isMasked
-        ? this.#dictionary.entryOf(masked, 0, this.#hidden.mask(bytes, from, to, row))
-        : this.#dictionary.entryOf(bytes, from, to);
+        ? this.#dictionary.entryOf(MASKED, 0, this.#hidden.mask(source.bytes, from, to, row))
+        : this.#dictionary.entryOf(source, from, to);
     if (entry >= 0) return FIRST_ENTRY + entry;
-    this.#hidden.add(bytes, from, to, row);
+    this.#hidden.add(source.bytes, from, to, row);
     return UNKNOWN;
   }
 
@@ -125,8 +161,8 @@ export class ColumnWriter {
   }
 
   /** Gives each record that has an entry a new code, in a new dictionary. */
-  #recode(codeOf: (bytes: Buffer, from: number, to: number, row: number, code: number) => number): void {
-    const { bytes, starts } = this.#dictionary;
+  #recode(codeOf: (source: Viewed, from: number, to: number, row: number, code: number) => number): void {
+    const { entries, starts } = this.#dictionary;
     const cells = this.#cells;
     this.#dictionary = new Dictionary();
     for (let at = 0; at < 2 * this.uses; at += 2) {
@@ -134,7 +170,7 @@ export class ColumnWriter {
       if (code === UNKNOWN) continue;
       const from = starts[code - FIRST_ENTRY] as number;
       cells[at + 1] = codeOf(
-        bytes,
+        entries,
         from,
         starts[code - FIRST_ENTRY + 1] as number,
         cells[at] as number,
@@ -146,7 +182,7 @@ export class ColumnWriter {
   mask(): void {
     if (this.isMasked) return;
     this.isMasked = true;
-    this.#recode((bytes, from, to, row) => this.#codeOf(bytes, from, to, row));
+    this.#recode((source, from, to, row) => this.#codeOf(source, from, to, row));
   }
 
   /** By code. */
@@ -169,9 +205,9 @@ export class ColumnWriter {
       leftBytes -= 1 + (starts[code - FIRST_ENTRY + 1] as number) - (starts[code - FIRST_ENTRY] as number);
       if (leftBytes >= 0) kept[code] = 1;
     }
-    this.#recode((bytes, from, to, row, code) => {
-      if (kept[code] === 1) return FIRST_ENTRY + this.#dictionary.entryOf(bytes, from, to);
-      this.#hidden.add(bytes, from, to, row);
+    this.#recode((source, from, to, row, code) => {
+      if (kept[code] === 1) return FIRST_ENTRY + this.#dictionary.entryOf(source, from, to);
+      this.#hidden.add(source.bytes, from, to, row);
       return UNKNOWN;
     });
   }
@@ -189,8 +225,8 @@ export class ColumnWriter {
     rows: number,
     pageBytes: number,
   ): { pages: PageLayout[]; codes: Uint16Array } {
-    const { bytes, starts, count, sizeBytes } = this.#dictionary;
-    const all = bytes.toString('latin1', 0, sizeBytes);
+    const { starts, count, sizeBytes } = this.#dictionary;
+    const all = this.#dictionary.entries.bytes.toString('latin1', 0, sizeBytes);
     const entries = Array.from({ length: count }, (_, entry) => ({
       text: all.slice(starts[entry], starts[entry + 1]),
       code: FIRST_ENTRY + entry,

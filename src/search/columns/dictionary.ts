@@ -1,13 +1,13 @@
 // Numbers the different values of a column. It works on bytes, since to make a string of each value takes longer than all the rest.
-import { FNV_BASIS, hashStep } from '../words.ts';
+import { areSame, hashOf, Viewed } from '../viewed.ts';
 
 /** Beyond it, no value is added. */
 const BYTES_MAX = 2 * 1024 * 1024;
 
 export class Dictionary {
   /** The entries, one after another. */
-  bytes = Buffer.allocUnsafe(64);
-  /** Of each entry in `bytes`, and of the next one. */
+  entries = new Viewed(Buffer.allocUnsafe(64));
+  /** Of each entry in `entries`, and of the next one. */
   readonly starts = [0];
   readonly #hashes: number[] = [];
   /** An open table of entries plus one. */
@@ -22,36 +22,28 @@ export class Dictionary {
   }
 
   /** The entry of this value, which is added if it is new. -1 if there is no room. A block has fewer records than 16 bits count. */
-  entryOf(bytes: Uint8Array, from: number, to: number): number {
-    let hash = FNV_BASIS;
-    for (let at = from; at < to; at += 1) hash = hashStep(hash, bytes[at] as number);
-    // V8 keeps numbers of 30 bits unboxed.
-    hash = (hash ^ (hash >>> 15)) & 0x3fffffff;
+  entryOf(source: Viewed, from: number, to: number): number {
+    const hash = hashOf(source.view, from, to);
     const slots = this.#slots;
     let slot = hash & (slots.length - 1);
     for (; slots[slot] !== 0; slot = (slot + 1) & (slots.length - 1)) {
       const entry = (slots[slot] as number) - 1;
-      if (this.#hashes[entry] === hash && this.#is(entry, bytes, from, to)) return entry;
+      const start = this.starts[entry] as number;
+      const mayBeSame = this.#hashes[entry] === hash && this.starts[entry + 1] === start + to - from;
+      if (mayBeSame && areSame(this.entries.view, start, source.view, from, to - from)) return entry;
     }
     if (this.sizeBytes > BYTES_MAX) return -1;
-    this.#append(bytes, from, to);
+    this.#append(source.bytes, from, to);
     slots[slot] = this.#hashes.push(hash);
     if (2 * this.count > slots.length) this.#grow();
     return this.count - 1;
   }
 
-  #is(entry: number, bytes: Uint8Array, from: number, to: number): boolean {
-    const own = this.bytes;
-    const shift = (this.starts[entry] as number) - from;
-    if (this.starts[entry + 1] !== to + shift) return false;
-    for (let at = from; at < to; at += 1) if (own[at + shift] !== bytes[at]) return false;
-    return true;
-  }
-
   #append(bytes: Uint8Array, from: number, to: number): void {
     const shift = this.sizeBytes - from;
-    if (to + shift > this.bytes.length) this.bytes = Buffer.concat([this.bytes], 2 * (to + shift));
-    const own = this.bytes;
+    if (to + shift > this.entries.bytes.length)
+      this.entries = new Viewed(Buffer.concat([this.entries.bytes], 2 * (to + shift)));
+    const own = this.entries.bytes;
     for (let at = from; at < to; at += 1) own[at + shift] = bytes[at] as number;
     this.starts.push(to + shift);
   }

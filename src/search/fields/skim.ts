@@ -1,10 +1,13 @@
 // The indexer's short cut through a JSON line. Most values matter to it only as bytes, so one pass notes where those are, and makes texts
 // of the others alone. It gives up on anything unusual, which json.ts then reads.
+import { areSame, Viewed } from '../viewed.ts';
 import { type Fields, NAME_CHARS_MAX, unquoted } from './json.ts';
 import { ROLE_NAMES } from './roles.ts';
 
 /** Within these, a line stays within the bounds of json.ts. */
 const LINE_BYTES_MAX = 16 * 1024;
+/** So much is made into text at a time. A call for each line would take longer. */
+const WINDOW_BYTES = 64 * 1024;
 const DEPTH_MAX = 16;
 const NAMES_MAX = 4096;
 
@@ -33,40 +36,48 @@ const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) =>
 );
 
 /** A name that was seen before. Lines mostly repeat the order of their names, so each remembers the one that came next. */
-class Name {
+export class Name<Note = unknown> {
   /** With the names of its parents. */
   readonly text: string;
   /** The last part, with its closing quote. */
-  readonly key: Uint8Array;
+  readonly key: DataView;
+  readonly keyBytes: number;
   readonly hasRole: boolean;
-  members: Map<string, Name> | null = null;
-  first: Name | null = null;
-  next: Name | null = null;
+  members: Map<string, Name<Note>> | null = null;
+  first: Name<Note> | null = null;
+  next: Name<Note> | null = null;
+  /** For the caller, which so need not look up the text. */
+  note: Note | null = null;
 
   constructor(text: string, key: Uint8Array) {
     this.text = text;
-    this.key = key;
+    this.key = new DataView(new Uint8Array(key).buffer);
+    this.keyBytes = key.length;
     this.hasRole = WITH_ROLE.has(text);
   }
 }
 
-/** The fields of the last line that are not in its entry. Their values are ASCII. */
-export class Skimmed {
-  bytes: Buffer = Buffer.alloc(0);
+/** The fields of the last line that are not in its entry, and what is kept from line to line. The values are ASCII. */
+export class Skimmed<Note = unknown> {
+  source = new Viewed(Buffer.alloc(0));
   count = 0;
-  readonly names: string[] = [];
+  readonly names: Name<Note>[] = [];
   readonly starts: number[] = [];
   readonly ends: number[] = [];
   /** The names that were seen, and their number. */
-  root = new Name('', this.bytes);
+  root = new Name<Note>('', new Uint8Array(0));
   known = 0;
+  /** A character for each byte of the source from `windowAt` on. */
+  window = '';
+  windowAt = 0;
 }
 
 interface Line {
   readonly bytes: Buffer;
-  readonly from: number;
+  readonly view: DataView;
   readonly to: number;
-  /** A character for each byte. */
+  /** A character for each byte from `from` on. */
+  readonly from: number;
   readonly text: string;
   readonly entry: Fields & { message: string; readonly jsonLines: string[] };
   readonly skimmed: Skimmed;
@@ -83,13 +94,19 @@ export function skimJson(
   entry: Line['entry'],
   skimmed: Skimmed,
 ): boolean {
-  skimmed.bytes = bytes;
   skimmed.count = 0;
   if (bytes[from] !== OPEN_OBJECT || to - from > LINE_BYTES_MAX) return false;
-  if (skimmed.known > NAMES_MAX) Object.assign(skimmed, new Skimmed(), { bytes });
-  const text = bytes.toString('latin1', from, to);
-  entry.message = text;
-  if (skimObject({ bytes, from, to, text, entry, skimmed }, from, skimmed.root, 0) === to) return true;
+  if (skimmed.known > NAMES_MAX) Object.assign(skimmed, new Skimmed());
+  const isNew = skimmed.source.bytes !== bytes;
+  if (isNew) skimmed.source = new Viewed(bytes);
+  if (isNew || from < skimmed.windowAt || to > skimmed.windowAt + skimmed.window.length) {
+    skimmed.window = bytes.toString('latin1', from, from + WINDOW_BYTES);
+    skimmed.windowAt = from;
+  }
+  const { source, window: text, windowAt } = skimmed;
+  entry.message = text.slice(from - windowAt, to - windowAt);
+  const line = { bytes, view: source.view, to, from: windowAt, text, entry, skimmed };
+  if (skimObject(line, from, skimmed.root, 0) === to) return true;
   skimmed.count = 0;
   return false;
 }
@@ -97,10 +114,8 @@ export function skimJson(
 /** Python writes a space after commas and colons. */
 const after = (bytes: Buffer, at: number): number => (bytes[at + 1] === SPACE ? at + 2 : at + 1);
 
-function isAt({ key }: Name, bytes: Buffer, start: number): boolean {
-  for (let at = 0; at < key.length; at += 1) if (key[at] !== bytes[start + at]) return false;
-  return true;
-}
+const isAt = ({ key, keyBytes }: Name, { view, to }: Line, start: number): boolean =>
+  start + keyBytes <= to && areSame(key, 0, view, start, keyBytes);
 
 /** The member of `parent` whose name begins at `start`. */
 function nameAt({ bytes, from, to, text, skimmed }: Line, start: number, parent: Name): Name | null {
@@ -112,7 +127,7 @@ function nameAt({ bytes, from, to, text, skimmed }: Line, start: number, parent:
   const own = bytes.toString('utf8', start, end);
   const name = new Name(
     parent === skimmed.root ? own : [parent.text, own].join('.'),
-    new Uint8Array(bytes.subarray(start, end + 1)),
+    bytes.subarray(start, end + 1),
   );
   if (name.text.length > NAME_CHARS_MAX) return null;
   parent.members ??= new Map();
@@ -134,14 +149,14 @@ function skimObject(line: Line, open: number, parent: Name, depth: number): numb
   let last: Name | null = null;
   for (let at = open + 1; bytes[at] === QUOTE; at = after(bytes, at)) {
     let name: Name | null = last === null ? parent.first : last.next;
-    if (name === null || !isAt(name, bytes, at + 1)) {
+    if (name === null || !isAt(name, line, at + 1)) {
       name = nameAt(line, at + 1, parent);
       if (name === null) return INVALID;
       if (last === null) parent.first = name;
       else last.next = name;
     }
     last = name;
-    at += 1 + name.key.length;
+    at += 1 + name.keyBytes;
     if (at >= to || bytes[at] !== COLON) return INVALID;
     at = skimValue(line, after(bytes, at), name, depth);
     if (at === INVALID || at >= to) return INVALID;
@@ -183,7 +198,7 @@ function addPlain({ entry, skimmed, text, from }: Line, name: Name, start: numbe
     return;
   }
   const at = skimmed.count++;
-  skimmed.names[at] = name.text;
+  skimmed.names[at] = name;
   skimmed.starts[at] = start;
   skimmed.ends[at] = end;
 }
@@ -200,8 +215,22 @@ function scalarEnd({ bytes, from, to, text }: Line, start: number): number {
   return at;
 }
 
-function plainEnd({ bytes, to }: Line, start: number): number {
+/** Has the high bit of each byte of `four` that is `byte`, and perhaps of others above such a one. */
+function bytesEqual(four: number, byte: number): number {
+  const differences = four ^ (byte * 0x01010101);
+  return ((differences - 0x01010101) | 0) & ~differences;
+}
+
+function plainEnd({ bytes, view, to }: Line, start: number): number {
   let at = start;
+  for (; at + 4 <= to; at += 4) {
+    const four = view.getInt32(at, true);
+    if (
+      (four | bytesEqual(four, QUOTE) | bytesEqual(four, BACKSLASH) | bytesEqual(four, ESCAPE)) &
+      0x80808080
+    )
+      break;
+  }
   while (at < to && IS_PLAIN[bytes[at] as number] === 1) at += 1;
   return at;
 }

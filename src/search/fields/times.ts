@@ -157,6 +157,9 @@ const USUAL =
   /2\d{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])[T ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:[.,]\d{3,9})?(?:Z(?!\w)|(?=$|\]| [[a-z]| +(?:DEBUG|INFO|WARN|ERROR)))/y;
 const SECONDS_END = '2026-01-31T12:00:00'.length;
 
+/** The month of the last such time. `Date.UTC` takes longer than all the rest. */
+let latest = { year: 0, month: 0, fromMs: 0, toMs: 0 };
+
 /** The first spelling as most programs write it, in a fifth of the time that its groups take. */
 function usualTimeAt(text: string, from: number, around: Surroundings): FoundTime | null {
   USUAL.lastIndex = from;
@@ -165,8 +168,11 @@ function usualTimeAt(text: string, from: number, around: Surroundings): FoundTim
   const two = (at: number): number => digitsAt(text, from + at, 2);
   const [year, month, day] = [digitsAt(text, from, 4), two(5) - 1, two(8)];
   const fractionMs = end > from + SECONDS_END + 1 ? digitsAt(text, from + SECONDS_END + 1, 3) : 0;
-  const wallMs = Date.UTC(year, month, day, two(11), two(14), two(17), fractionMs);
-  if (day > 28 && wallMs >= Date.UTC(year, month + 1)) return null;
+  if (latest.year !== year || latest.month !== month)
+    latest = { year, month, fromMs: Date.UTC(year, month), toMs: Date.UTC(year, month + 1) };
+  const wallMs =
+    latest.fromMs + (day - 1) * DAY_MS + 1000 * (60 * (60 * two(11) + two(14)) + two(17)) + fractionMs;
+  if (wallMs >= latest.toMs) return null;
   return { ms: text[end - 1] === 'Z' ? wallMs : localMs(wallMs, around), end, hasDate: true };
 }
 

@@ -1,17 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { Batches, encode, Levels } from '../../../../src/api/ingest/batches.ts';
-import { isCompressed, plainBatch, recordsOf, ZSTD_LEVELS } from '../../../../src/batch/index.ts';
-
-test('what exceeds the rate of a second is compressed fast', () => {
-  const levels = new Levels();
-  const { small, fast } = ZSTD_LEVELS;
-  assert.deepEqual(
-    [0, 10, 999, 1000].map((nowMs) => levels.next(10 * 2 ** 20, nowMs)),
-    [small, small, fast, small],
-  );
-});
+import { Batches, encode } from '../../../../src/api/ingest/batches.ts';
+import { compressedBatch, isCompressed, plainBatch, recordsOf, ZSTD_LEVELS } from '../../../../src/batch/index.ts';
 
 /** Each of the values fills a batch. `plain` gets those batches. */
 function encoded(values: readonly Buffer[], plain: Buffer[], onSize: (sizeBytes: number) => void) {
@@ -26,6 +17,21 @@ function encoded(values: readonly Buffer[], plain: Buffer[], onSize: (sizeBytes:
   }
   return encode(steps(), batches, { compresses: true, onSize });
 }
+
+test('a body is compressed well, but fast while another waits', async () => {
+  const value = Buffer.from(
+    Array.from({ length: 5000 }, (_, n) => `line ${n % 37} of ${(n * n) % 1009}`).join(),
+  );
+  const sizeOf = async () => (await encoded([value, value], [], () => {})).stored[1].bytes.length;
+  const batches = new Batches(null, 0);
+  batches.add(value);
+  batches.close();
+  const sizeAt = async (level) => (await compressedBatch(batches.full[0].bytes, level)).length;
+  const [small, fast] = [await sizeAt(ZSTD_LEVELS.small), await sizeAt(ZSTD_LEVELS.fast)];
+  assert.notEqual(small, fast);
+  const crowded = await Promise.all(Array.from({ length: 6 }, sizeOf));
+  assert.deepEqual([crowded[0], await sizeOf()], [fast, small]);
+});
 
 test('a batch is freed once it is compressed, and kept if it does not shrink', async () => {
   const values = [Buffer.alloc(1e6, 'a'), randomBytes(1e6), Buffer.alloc(1000, 'b')];
