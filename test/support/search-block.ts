@@ -32,14 +32,15 @@ export async function indexed(inputs, sizes = {}) {
   const block = new OpenBlock(readBlock(`${directory}/block`));
   const entries = inputs.map((_, place) => records.entryAt(place));
   assert.deepEqual(
-    [...block.timesMs],
+    block.timedParts.flatMap((part) => [...part.timesMs()]),
     entries.map(({ timeMs }) => timeMs),
   );
   return {
     block,
+    entries,
     /** Neither the index nor the needles contradict the query. Returns the number of records that the index is unsure of. */
-    check({ matches, outlook, sift }, text = '', endMs = Number.POSITIVE_INFINITY) {
-      const verdicts = spread(sift({ block, endMs }), inputs.length);
+    check({ matches, outlook, sift }, text = '', isOver = () => false) {
+      const verdicts = spread(sift({ block, isOver }), inputs.length);
       for (const [row, entry] of entries.entries()) {
         const isMatch = matches(entry);
         if (

@@ -1,9 +1,10 @@
 // Makes a block of records: sorts their fields into columns, and keeps the whole within its share of their size.
 import type { Steps } from '../../lib/turns.ts';
-import { CodesWriter, encodeTimes } from '../columns/codes.ts';
+import { CodesWriter } from '../columns/codes.ts';
 import { ColumnWriter, Hidden } from '../columns/column-writer.ts';
 import { framesOf } from '../columns/frames.ts';
 import { type ColumnLayout, type Role, UNKNOWN } from '../columns/layout.ts';
+import { writeTimes } from '../columns/times.ts';
 import type { Entry } from '../fields/entry.ts';
 import { type Name, Skimmed } from '../fields/skim.ts';
 import type { Records } from '../scan/records.ts';
@@ -31,10 +32,17 @@ export type Sizes = typeof SIZES;
 /** Rows and codes have 16 bits. */
 const ROWS_MAX = 65_000;
 const CELLS_MAX = 2 ** 21;
-/** Of the size of the records. The one of a dictionary is before compression. */
-const SHARES = { dictionary: 1 / 10, columns: 1 / 16, words: 1 / 48, wordsMax: 1 / 8 } as const;
-/** At most so many times as many columns as a record has fields count as common. */
+/** Of the size of the records. Those of a dictionary and of the vocabulary are before compression. */
+const SHARES = {
+  dictionary: 1 / 10,
+  vocabulary: 1 / 100,
+  columns: 1 / 16,
+  words: 1 / 48,
+  wordsMax: 1 / 8,
+} as const;
+/** A column is common if at least one record in so many has it. */
 const COMMON_RARITY_MAX = 4;
+const SMALL_BYTES_PER_ROW = 1 / 64;
 
 export class BlockWriter {
   readonly #sizes: Sizes;
@@ -207,15 +215,18 @@ export class BlockWriter {
     const layouts: ColumnLayout[] = [];
     for (const column of this.#columns.sort((a, b) => b.size - a.size)) {
       const { name, role, isMasked } = column;
-      const { pages, codes } = column.finish(sections, rows, this.#sizes.pageBytes);
+      const { pages, isInVocabulary, codes } = column.finish(sections, rows, this.#sizes.pageBytes);
       const isCommon = COMMON_RARITY_MAX * column.uses >= rows;
-      const stored = codesWriter.add(layouts.length, codes, column.size);
+      const isSmall =
+        (column.uses === rows ? column.estimateBytes() : column.uses) < SMALL_BYTES_PER_ROW * rows;
+      const stored = codesWriter.add(layouts.length, codes, column.size, isSmall);
       layouts.push({
         name,
         role,
         isMasked,
         hasUnknown: codes.includes(UNKNOWN),
         isCommon,
+        isInVocabulary,
         pages,
         codes: stored,
       });
@@ -236,8 +247,9 @@ export class BlockWriter {
     yield* this.#fit(budgetBytes);
     const contents: Contents = {
       columns: yield* this.#writeColumns(sections, rows),
+      vocabulary: hidden.writeVocabulary(sections, SHARES.vocabulary * budgetBytes),
       parts: this.#parts,
-      times: sections.add(encodeTimes(this.#timesMs), 'codes'),
+      times: writeTimes(this.#timesMs, this.#parts, sections),
       timeCharacters: String.fromCharCode(...this.#timeCharacters.filter((code) => code !== 0)),
       maskedTrigrams: sections.add(hidden.maskedTrigrams.set, 'text'),
       unknownTrigrams: sections.add(hidden.unknownTrigrams.set, 'text'),

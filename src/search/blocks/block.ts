@@ -1,15 +1,16 @@
 // What the index knows of a range of offsets. It is one file, of which only the head stays in memory. A record's row is its offset
 // counted from the block's first.
-import { decodeTimes, mapped, readPlanes } from '../columns/codes.ts';
-import { Column } from '../columns/column.ts';
-import type { ColumnLayout } from '../columns/layout.ts';
+import { mapped, readPlanes } from '../columns/codes.ts';
+import { Column, Page } from '../columns/column.ts';
+import type { ColumnLayout, EntriesLayout } from '../columns/layout.ts';
+import { readTimes, type TimedPart, type TimesLayout } from '../columns/times.ts';
 import { namesFor } from '../fields/entry.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import { type Places, placesOf } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 6;
+export const INDEX_VERSION = 7;
 
 const HEAD = [
   // The offsets [from, to). Those beyond the rows have no records.
@@ -49,9 +50,11 @@ export interface Contents {
   readonly columns: readonly ColumnLayout[];
   /** The first row of each part. */
   readonly parts: readonly number[];
-  readonly times: Section;
+  readonly times: TimesLayout;
   /** The characters of the fields with the role `time`. */
   readonly timeCharacters: string;
+  /** The different words of the large dictionaries, which a substring is looked for in first. Null if there are too many. */
+  readonly vocabulary: EntriesLayout | null;
   readonly maskedTrigrams: Section;
   readonly unknownTrigrams: Section;
 }
@@ -94,9 +97,12 @@ export class OpenBlock implements Disposable {
   readonly #file: SectionReader;
   readonly #places = new Map<number, Places>();
   readonly #trigrams: Partial<Record<'maskedTrigrams' | 'unknownTrigrams', Uint8Array>> = {};
+  readonly #pages = new Map<EntriesLayout, Page>();
+  /** For query/sift.ts. */
+  readonly pagesOfFragments = new Map<string, number>();
   #contents: Contents | null = null;
   #columns: Column[] | null = null;
-  #timesMs: Float64Array | null = null;
+  #timedParts: TimedPart[] | null = null;
 
   constructor(head: Block) {
     this.head = head;
@@ -126,15 +132,20 @@ export class OpenBlock implements Disposable {
     return this.#trigrams[of];
   }
 
-  /** By row. */
-  get timesMs(): Float64Array {
-    this.#timesMs ??= decodeTimes(this.#file.read(this.contents.times), this.head.rows);
-    return this.#timesMs;
+  page(layout: EntriesLayout): Page {
+    const page = this.#pages.get(layout) ?? new Page(this.#file.read(layout.text), layout.entries);
+    this.#pages.set(layout, page);
+    return page;
+  }
+
+  get timedParts(): readonly TimedPart[] {
+    this.#timedParts ??= readTimes(this.contents.times, this.contents.parts, this.head.rows, this.#file);
+    return this.#timedParts;
   }
 
   get columns(): readonly Column[] {
     this.#columns ??= this.contents.columns.map(
-      (layout) => new Column(layout, this.#file, () => this.#codesOf(layout)),
+      (layout) => new Column(layout, this, () => this.#codesOf(layout)),
     );
     return this.#columns;
   }

@@ -14,7 +14,7 @@ const COMPRESSED_BYTES_MIN = 256;
 const CHUNK_BYTES_MIN = 64;
 
 const PARAMETERS = {
-  text: { [constants.ZSTD_c_compressionLevel]: 3 },
+  text: { [constants.ZSTD_c_compressionLevel]: 6 },
   // Short matches among few different bytes are chance, and cost more than the bytes do.
   codes: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_minMatch]: 7 },
 } as const;

@@ -1,4 +1,4 @@
-// Stores the codes of a block's columns, and its times. Zstd's entropy coding leaves a few bits of each.
+// Stores the codes of a block's columns. Zstd's entropy coding leaves a few bits of each.
 import type { Section, SectionReader, SectionWriter } from '../blocks/sections.ts';
 import type { CodesLayout } from './layout.ts';
 
@@ -45,10 +45,10 @@ export class CodesWriter {
     this.#sections = sections;
   }
 
-  /** All codes are below `size`. */
-  add(column: number, codes: Uint16Array, size: number): CodesLayout {
+  /** All codes are below `size`. Those that take little room are kept as they are, and so are read faster. */
+  add(column: number, codes: Uint16Array, size: number, isSmall: boolean): CodesLayout {
     if (isConstant(codes)) return { constant: codes[0] ?? 0 };
-    for (const base of this.#bases.toReversed()) {
+    for (const base of isSmall ? [] : this.#bases.toReversed()) {
       const map = mapOf(base, codes);
       if (map !== null) return { base: base.column, planes: this.#planesOf(map, size) };
     }
@@ -75,39 +75,4 @@ export function mapped(codes: Uint16Array, map: Uint16Array): Uint16Array {
   const result = new Uint16Array(codes.length);
   for (let row = 0; row < codes.length; row += 1) result[row] = map[codes[row] as number] as number;
   return result;
-}
-
-const STEP_BYTES_MAX = 8;
-
-/** The steps between the times as varints. The first byte of each has the sign in its lowest bit. */
-export function encodeTimes(timesMs: readonly number[]): Uint8Array {
-  const bytes = new Uint8Array(STEP_BYTES_MAX * timesMs.length);
-  let at = 0;
-  for (let row = 0, lastMs = 0; row < timesMs.length; row += 1) {
-    const stepMs = (timesMs[row] as number) - lastMs;
-    lastMs = timesMs[row] as number;
-    let left = Math.floor(Math.abs(stepMs) / 0x40);
-    bytes[at] = ((Math.abs(stepMs) - 0x40 * left) << 1) | (stepMs < 0 ? 1 : 0);
-    for (; left > 0; left = Math.floor(left / 0x80)) {
-      (bytes[at++] as number) |= 0x80;
-      bytes[at] = left % 0x80;
-    }
-    at += 1;
-  }
-  return bytes.subarray(0, at);
-}
-
-export function decodeTimes(bytes: Uint8Array, rows: number): Float64Array {
-  const timesMs = new Float64Array(rows);
-  for (let row = 0, at = 0, lastMs = 0; row < rows; row += 1) {
-    const first = bytes[at++] as number;
-    let stepMs = (first & 0x7f) >>> 1;
-    for (let byte = first, factor = 0x40; byte >= 0x80; factor *= 0x80) {
-      byte = bytes[at++] as number;
-      stepMs += (byte & 0x7f) * factor;
-    }
-    lastMs += first & 1 ? -stepMs : stepMs;
-    timesMs[row] = lastMs;
-  }
-  return timesMs;
 }

@@ -6,7 +6,7 @@ import { pagePlace, WordTableWriter } from '../blocks/word-table.ts';
 import { Viewed } from '../viewed.ts';
 import { WordCursor } from '../words.ts';
 import { Dictionary } from './dictionary.ts';
-import { END, FIRST_ENTRY, MASK, type PageLayout, type Role, UNKNOWN } from './layout.ts';
+import { END, type EntriesLayout, FIRST_ENTRY, MASK, type PageLayout, type Role, UNKNOWN } from './layout.ts';
 
 const VALUE_BYTES_MAX = 8 * 1024;
 const UNSLICED_CHARS_MAX = 12;
@@ -29,6 +29,10 @@ export class Hidden {
   /** By row. */
   readonly parts: Uint8Array;
   pages = 0;
+  /** Null once it has overflowed. */
+  #vocabulary: Dictionary | null = new Dictionary();
+  /** By word of the vocabulary, the page in which it was seen last. */
+  readonly #lastPlaces: number[] = [];
 
   constructor(rows: number) {
     this.parts = new Uint8Array(rows);
@@ -41,6 +45,23 @@ export class Hidden {
 
   addWords(bytes: Uint8Array, from: number, to: number, place: number): void {
     for (let at = from; cursor.find(bytes, at, to); at = cursor.end) this.words.add(cursor.hash, place);
+  }
+
+  addToVocabulary(page: Viewed, place: number): void {
+    for (let at = 0; cursor.find(page.bytes, at, page.bytes.length); at = cursor.end) {
+      const word = this.#vocabulary?.entryOf(page, cursor.start, cursor.end) ?? -1;
+      if (word < 0) this.#vocabulary = null;
+      else if (this.#lastPlaces[word] === place) continue;
+      else this.#lastPlaces[word] = place;
+      this.words.add(cursor.hash, place);
+    }
+  }
+
+  /** Null if it is larger than `maxBytes`. */
+  writeVocabulary(sections: SectionWriter, maxBytes: number): EntriesLayout | null {
+    if (this.#vocabulary === null || this.#vocabulary.sizeBytes > maxBytes) return null;
+    const words = this.#vocabulary.texts.sort().map((word) => word + String.fromCharCode(END));
+    return { entries: words.length, text: sections.add(Buffer.from(words.join(''), 'latin1'), 'text') };
   }
 
   /** Writes the value to MASKED, and returns its size there. */
@@ -182,6 +203,7 @@ export class ColumnWriter {
   mask(): void {
     if (this.isMasked) return;
     this.isMasked = true;
+    this.#numbers = 0;
     this.#recode((source, from, to, row) => this.#codeOf(source, from, to, row));
   }
 
@@ -224,13 +246,10 @@ export class ColumnWriter {
     sections: SectionWriter,
     rows: number,
     pageBytes: number,
-  ): { pages: PageLayout[]; codes: Uint16Array } {
-    const { starts, count, sizeBytes } = this.#dictionary;
-    const all = this.#dictionary.entries.bytes.toString('latin1', 0, sizeBytes);
-    const entries = Array.from({ length: count }, (_, entry) => ({
-      text: all.slice(starts[entry], starts[entry + 1]),
-      code: FIRST_ENTRY + entry,
-    }));
+  ): { pages: PageLayout[]; isInVocabulary: boolean; codes: Uint16Array } {
+    const { count, texts } = this.#dictionary;
+    const entries = texts.map((text, entry) => ({ text, code: FIRST_ENTRY + entry }));
+    const isInVocabulary = this.#dictionary.sizeBytes > pageBytes && this.#numbers < count / 2;
     // Similar entries then share a page, which compresses better, and a word is in fewer pages.
     entries.sort((a, b) => (a.text < b.text ? -1 : 1));
     const finals = new Uint16Array(this.size).fill(UNKNOWN);
@@ -244,10 +263,11 @@ export class ColumnWriter {
         finals[entry.code] = FIRST_ENTRY + at;
       }
       const page = Buffer.from(text, 'latin1');
-      this.#hidden.addWords(page, 0, page.length, pagePlace(number));
+      if (isInVocabulary) this.#hidden.addToVocabulary(new Viewed(page), pagePlace(number));
+      else this.#hidden.addWords(page, 0, page.length, pagePlace(number));
       pages.push({ number, entries: at - first, text: sections.add(page, 'text') });
     }
-    return { pages, codes: this.#codesOf(rows, finals) };
+    return { pages, isInVocabulary, codes: this.#codesOf(rows, finals) };
   }
 
   #codesOf(rows: number, finals: Uint16Array): Uint16Array {

@@ -1,8 +1,7 @@
 // A column of a block, read as far as a search needs it.
 
 import { binarySearch } from '../../lib/binary-search.ts';
-import type { SectionReader } from '../blocks/sections.ts';
-import { type ColumnLayout, END, FIRST_ENTRY, MASK, type PageLayout } from './layout.ts';
+import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MASK } from './layout.ts';
 
 const [END_CHARACTER, MASK_CHARACTER] = [String.fromCharCode(END), String.fromCharCode(MASK)];
 
@@ -45,17 +44,20 @@ export class Page {
   }
 }
 
+interface Pages {
+  page(layout: EntriesLayout): Page;
+}
+
 /** Its reads throw DamagedBlock. */
 export class Column {
   readonly layout: ColumnLayout;
-  readonly #file: SectionReader;
+  readonly #block: Pages;
   readonly #readCodes: () => Uint16Array;
-  readonly #pages = new Map<PageLayout, Page>();
   #codes: Uint16Array | null = null;
 
-  constructor(layout: ColumnLayout, file: SectionReader, readCodes: () => Uint16Array) {
+  constructor(layout: ColumnLayout, block: Pages, readCodes: () => Uint16Array) {
     this.layout = layout;
-    this.#file = file;
+    this.#block = block;
     this.#readCodes = readCodes;
   }
 
@@ -72,17 +74,11 @@ export class Column {
     return codes;
   }
 
-  page(layout: PageLayout): Page {
-    const page = this.#pages.get(layout) ?? new Page(this.#file.read(layout.text), layout.entries);
-    this.#pages.set(layout, page);
-    return page;
-  }
-
   /** By code: null for a missing value, and undefined for one that only the record has. */
   get values(): (string | null | undefined)[] {
     const values: (string | null | undefined)[] = [null, undefined];
     for (const layout of this.layout.pages) {
-      const page = this.page(layout);
+      const page = this.#block.page(layout);
       for (let entry = 0; entry < layout.entries; entry += 1)
         values.push(this.layout.isMasked && page.isMasked(entry) ? undefined : page.textOf(entry));
     }
@@ -98,6 +94,6 @@ export class Column {
         for (let row = 0; row < own.length; row += 1) if (codes[row] !== 0) own[row] = 0;
       return own;
     };
-    return new Column({ ...this.layout, codes: { planes: [] } }, this.#file, readCodes);
+    return new Column({ ...this.layout, codes: { planes: [] } }, this.#block, readCodes);
   }
 }

@@ -1,8 +1,9 @@
 // Numbers the different values of a column. It works on bytes, since to make a string of each value takes longer than all the rest.
 import { areSame, hashOf, Viewed } from '../viewed.ts';
 
-/** Beyond it, no value is added. */
+/** Beyond these, no value is added. */
 const BYTES_MAX = 2 * 1024 * 1024;
+const ENTRIES_MAX = 65_000;
 
 export class Dictionary {
   /** The entries, one after another. */
@@ -21,7 +22,7 @@ export class Dictionary {
     return this.starts[this.count] as number;
   }
 
-  /** The entry of this value, which is added if it is new. -1 if there is no room. A block has fewer records than 16 bits count. */
+  /** The entry of this value, which is added if it is new. -1 if there is no room. */
   entryOf(source: Viewed, from: number, to: number): number {
     const hash = hashOf(source.view, from, to);
     const slots = this.#slots;
@@ -32,11 +33,19 @@ export class Dictionary {
       const mayBeSame = this.#hashes[entry] === hash && this.starts[entry + 1] === start + to - from;
       if (mayBeSame && areSame(this.entries.view, start, source.view, from, to - from)) return entry;
     }
-    if (this.sizeBytes > BYTES_MAX) return -1;
+    if (this.sizeBytes > BYTES_MAX || this.count === ENTRIES_MAX) return -1;
     this.#append(source.bytes, from, to);
     slots[slot] = this.#hashes.push(hash);
     if (2 * this.count > slots.length) this.#grow();
     return this.count - 1;
+  }
+
+  /** A character for each byte. */
+  get texts(): string[] {
+    const all = this.entries.bytes.toString('latin1', 0, this.sizeBytes);
+    return Array.from({ length: this.count }, (_, entry) =>
+      all.slice(this.starts[entry], this.starts[entry + 1]),
+    );
   }
 
   #append(bytes: Uint8Array, from: number, to: number): void {

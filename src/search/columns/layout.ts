@@ -22,11 +22,14 @@ export const MASK = 0xff;
  */
 export type Role = 'field' | 'message' | 'time' | 'recognized' | 'frame' | 'rest';
 
-export interface PageLayout {
-  /** Within the block. */
-  readonly number: number;
+export interface EntriesLayout {
   readonly entries: number;
   readonly text: Section;
+}
+
+export interface PageLayout extends EntriesLayout {
+  /** Within the block. */
+  readonly number: number;
 }
 
 export type CodesLayout =
@@ -44,6 +47,8 @@ export interface ColumnLayout {
   readonly hasUnknown: boolean;
   /** Many of the records have it. */
   readonly isCommon: boolean;
+  /** The block's vocabulary has its words. */
+  readonly isInVocabulary: boolean;
   readonly pages: readonly PageLayout[];
   readonly codes: CodesLayout;
 }

@@ -2,7 +2,8 @@
 import { labelNameOf } from '../../contract/loki.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import { MISSING } from '../columns/layout.ts';
-import { knownRows, settle } from '../tally/rows.ts';
+import { dropSure, YES } from '../query/verdicts.ts';
+import { keepKnown } from '../tally/rows.ts';
 import { copyOf, shortened } from '../tally/tallying.ts';
 import type { Period } from '../types.ts';
 import { jsonLabelOf, logfmtFieldsOf, visitJson } from './parsers.ts';
@@ -38,20 +39,19 @@ class Names implements Collector {
   };
 
   takeRows(block: OpenBlock, verdicts: Uint8Array): void {
-    const rest = block.columns
-      .filter(({ layout }) => layout.role === 'rest')
-      .map(({ codes }) => ({ codes, values: [null], isComplete: false }));
-    const known = knownRows(verdicts, rest);
-    if (known === null) return;
+    for (const column of block.columns)
+      if (column.layout.role === 'rest')
+        keepKnown(verdicts, { codes: column.codes, values: column.values, isComplete: false });
+    if (!verdicts.includes(YES)) return;
     const isNew = (name: string | null): boolean => name !== null && !this.names.has(name);
     const found = block.columns
       .filter(({ layout }) => isField(layout) && isNew(streamLabelOf(layout.name)))
       .filter(({ codes, values }) =>
-        known.rows.some((row) => codes[row] !== MISSING && values[codes[row] as number] !== ''),
+        codes.some((code, row) => code !== MISSING && verdicts[row] === YES && values[code] !== ''),
       );
     this.names.add(SERVICE);
     for (const { layout } of found) this.#add(layout.name);
-    settle(known, verdicts);
+    dropSure(verdicts);
   }
 }
 

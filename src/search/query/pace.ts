@@ -39,6 +39,15 @@ function processorMs(): number {
   return (user + system) / 1000;
 }
 
+/** Returns whether the thread has worked so long since the first call. The clock would also count the time in which others run. */
+export function allowanceOf(ms: number): () => boolean {
+  let endMs: number | null = null;
+  return () => {
+    endMs ??= processorMs() + ms;
+    return processorMs() > endMs;
+  };
+}
+
 function withinLongLimit(work: () => boolean): boolean {
   const startMs = processorMs();
   let result = within(LONG_MS, work);

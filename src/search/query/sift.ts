@@ -5,17 +5,17 @@ import { mayContain } from '../blocks/trigrams.ts';
 import { pageBit } from '../blocks/word-table.ts';
 import type { Column, Page } from '../columns/column.ts';
 import { FIRST_ENTRY, type PageLayout, UNKNOWN } from '../columns/layout.ts';
-import { ASCII_LETTERS, fold, hasPhrase, type Word } from '../words.ts';
+import { ASCII_LETTERS, fold, hasPhrase, type Word, wordsOf } from '../words.ts';
 import { afterEscapes, type Clue, type Leaf } from './clues.ts';
 import { UNLIMITED_STEPS_MAX } from './pace.ts';
 import type { ValueTest } from './values.ts';
-import { both, forRows, joined, NO, UNSURE, type Verdicts, YES } from './verdicts.ts';
+import { both, forRows, joined, NO, spread, UNSURE, type Verdicts, YES } from './verdicts.ts';
 
 /** One query on one block. */
 export interface Sifting {
   readonly block: OpenBlock;
-  /** From then on, all is left to the records, whose scan can pause and has time limits. */
-  readonly endMs: number;
+  /** Once it is true, all is left to the records, whose scan can pause and has time limits. */
+  readonly isOver: () => boolean;
 }
 
 /** Without `test`, each value that has the clue is unsure. */
@@ -117,9 +117,36 @@ function markFolded({ text }: Leaf, page: Page, marks: Uint8Array): Uint8Array {
   return marks;
 }
 
+/** With more words that have a fragment, all pages are read. */
+const WORDS_OF_FRAGMENT_MAX = 16;
+
+/** The pages that may have the leaf, as `Places` has them. */
+function pagesWith(block: OpenBlock, { layout }: Column, leaf: Leaf): number {
+  if (leaf.kind === 'word') return block.placesOf(leaf.hash).pages;
+  const { vocabulary } = block.contents;
+  if (!layout.isInVocabulary || vocabulary === null) return -1;
+  return (
+    block.pagesOfFragments.get(leaf.text) ?? lookUp(block, leaf, block.page(vocabulary), vocabulary.entries)
+  );
+}
+
+function lookUp(block: OpenBlock, fragment: Leaf, vocabulary: Page, entries: number): number {
+  const found = spread(entriesWith(fragment, vocabulary, entries), entries);
+  let pages = 0;
+  for (
+    let at = found.indexOf(YES), words = 0;
+    at >= 0 && pages !== -1;
+    at = found.indexOf(YES, at + 1), words += 1
+  )
+    for (const { hash } of wordsOf(vocabulary.textOf(at)))
+      pages |= words < WORDS_OF_FRAGMENT_MAX ? block.placesOf(hash).pages : -1;
+  block.pagesOfFragments.set(fragment.text, pages);
+  return pages;
+}
+
 /** Fills in the verdict of each entry of a page. */
 function siftPage(
-  { block, endMs }: Sifting,
+  { block, isOver }: Sifting,
   column: Column,
   layout: PageLayout,
   probe: Probe,
@@ -128,11 +155,12 @@ function siftPage(
   const { isMasked } = column.layout;
   const candidates = byLeaves(probe.clue, (leaf) => {
     if (isMasked && mayBeMasked(block, leaf)) return YES;
-    if (leaf.kind === 'word' && (block.placesOf(leaf.hash).pages & pageBit(layout.number)) === 0) return NO;
-    return entriesWith(leaf, column.page(layout), layout.entries);
+    if ((pagesWith(block, column, leaf) & pageBit(layout.number)) === 0) return NO;
+    return isOver() ? YES : entriesWith(leaf, block.page(layout), layout.entries);
   });
   if (candidates === NO) return;
-  const page = column.page(layout);
+  if (isOver()) return void table.fill(UNSURE);
+  const page = block.page(layout);
   const { test, cost, holdsIfMasked } = probe;
   for (let entry = 0, steps = 0; entry < layout.entries; entry += 1) {
     if (typeof candidates !== 'number' && candidates[entry] === NO) continue;
@@ -145,7 +173,7 @@ function siftPage(
     else if (!hasMask) table[entry] = NO;
     steps += text.length * cost;
     if (steps < STEPS_IN_A_ROW) continue;
-    if (performance.now() > endMs) return void table.fill(UNSURE, entry + 1, layout.entries);
+    if (isOver()) return void table.fill(UNSURE, entry + 1, layout.entries);
     steps = 0;
   }
 }
@@ -164,8 +192,7 @@ function tableOf(sifting: Sifting, column: Column, probe: Probe, isOfField: bool
   let first = FIRST_ENTRY;
   for (const page of pages) {
     const own = table.subarray(first, first + page.entries);
-    if (performance.now() > sifting.endMs) own.fill(UNSURE);
-    else siftPage(sifting, column, page, probe, own);
+    siftPage(sifting, column, page, probe, own);
     first += page.entries;
   }
   return table;
@@ -206,7 +233,6 @@ export function siftColumns(
   const words = columns.length === 0 ? [] : wordsIn(probe.clue);
   let verdicts: Uint8Array | null = null;
   for (const column of columns) {
-    if (performance.now() > sifting.endMs) return UNSURE;
     const table = tableOf(sifting, column, probe, isOfField);
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
@@ -225,6 +251,7 @@ export function siftColumns(
       if (!tables.has(holding)) tables.set(holding, resolved(table, holding));
       const own = tables.get(holding) ?? null;
       if (own === null) continue;
+      if (codes === null && sifting.isOver()) return UNSURE;
       verdicts ??= forRows(rows);
       codes ??= column.codes;
       addRows(verdicts, codes, own, starts[part] as number, starts[part + 1] ?? rows);

@@ -46,6 +46,12 @@ export function opposite(verdicts: Verdicts): Verdicts {
   return verdicts;
 }
 
+/** Sets each YES to NO. */
+export function dropSure(verdicts: Uint8Array): void {
+  const words = wordsOf(verdicts);
+  for (let at = 0; at < words.length; at += 1) (words[at] as number) &= ONES & ~((words[at] as number) >>> 1);
+}
+
 /** AND or OR of the verdicts of some items. It asks no further once the result is decided. */
 export function joined<Item>(
   isAll: boolean,

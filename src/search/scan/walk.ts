@@ -9,13 +9,13 @@ import { DamagedBlock } from '../blocks/sections.ts';
 import type { Span } from '../blocks/spans.ts';
 import type { Entry } from '../fields/entry.ts';
 import { readingOf } from '../fields/reading.ts';
-import { paced } from '../query/pace.ts';
+import { allowanceOf, paced } from '../query/pace.ts';
 import type { Query } from '../query/query.ts';
 import { both, forRows, NO, spread, UNSURE, YES } from '../query/verdicts.ts';
 import { AHEAD_MS_MAX, type Order, type Range } from '../types.ts';
 import type { PartitionReader } from './reader.ts';
 import { Records } from './records.ts';
-import { isWithin, keepPeriod, Wanted } from './wanted.ts';
+import { dropOutside, isWithin, Wanted } from './wanted.ts';
 
 export interface Sink {
   /** Takes a match. Returns false if the step should end after it. */
@@ -56,8 +56,10 @@ const HELD_BYTES_MAX = 2048 * KiB;
 /** In a block, a step covers records of about this size, times its stride. Wanted records this near are read together. */
 const STRIDE_BYTES = 128 * KiB;
 const STRIDE_MAX = 16;
-/** A step ends after this long in the columns, or in its batches. */
+/** A step ends after this long in its batches. */
 const STEP_MS = 100;
+/** To scan a block instead takes about as long. */
+const SIFTING_MS = 300;
 
 /** Bounds the batches in memory. More than one step runs, since a read from a bucket is slow. */
 const steps = new WorkQueue(3);
@@ -170,12 +172,12 @@ export class Walk {
   #wantedOf(block: OpenBlock, sink: Sink): Wanted | null {
     const { query, order, range } = this.#parts;
     const { from, rows, records } = block.head;
-    const sifted = query.sift({ block, endMs: performance.now() + STEP_MS });
+    const sifted = query.sift({ block, isOver: allowanceOf(SIFTING_MS) });
     if (sifted === NO) return null;
     const verdicts = spread(sifted, rows)
       .fill(NO, 0, Math.max(0, this.#low - from))
       .fill(NO, this.#high - from);
-    if (!isWithin(block.head, order)) keepPeriod(verdicts, block, order);
+    if (!isWithin(block.head, order)) dropOutside(block, order, (low, high) => verdicts.fill(NO, low, high));
     // Only the log knows which of these records still exist.
     const doubtful = records < rows ? rows : range.partition.gapsBelow - from;
     if (doubtful > 0) both(verdicts, forRows(rows, YES).fill(UNSURE, 0, doubtful));

@@ -1,16 +1,29 @@
 // The records of one block that a walk has to read, and which of them are near enough to be read together.
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
-import { NO, UNSURE } from '../query/verdicts.ts';
+import { UNSURE } from '../query/verdicts.ts';
 import type { Period } from '../types.ts';
 
-export const isWithin = ({ minMs, maxMs }: Block, { sinceMs, untilMs }: Period): boolean =>
-  minMs >= sinceMs && maxMs < untilMs;
+export const isWithin = (
+  { minMs, maxMs }: Pick<Block, 'minMs' | 'maxMs'>,
+  { sinceMs, untilMs }: Period,
+): boolean => minMs >= sinceMs && maxMs < untilMs;
 
-/** Sets the verdicts of the records outside of the period to NO. */
-export function keepPeriod(verdicts: Uint8Array, { timesMs }: OpenBlock, { sinceMs, untilMs }: Period): void {
-  for (let row = 0; row < timesMs.length; row += 1)
-    if ((timesMs[row] as number) < sinceMs || (timesMs[row] as number) >= untilMs) verdicts[row] = NO;
+/** Calls `drop` with the rows [from, to) whose times are outside of the period. */
+export function dropOutside(
+  block: OpenBlock,
+  period: Period,
+  drop: (from: number, to: number) => void,
+): void {
+  const { sinceMs, untilMs } = period;
+  for (const part of block.timedParts) {
+    if (isWithin(part, period)) continue;
+    if (part.maxMs < sinceMs || part.minMs >= untilMs) drop(part.from, part.to);
+    else
+      part.timesMs().forEach((timeMs, at) => {
+        if (timeMs < sinceMs || timeMs >= untilMs) drop(part.from + at, part.from + at + 1);
+      });
+  }
 }
 
 export class Wanted {
@@ -36,12 +49,12 @@ export class Wanted {
     this.#bits = bits;
   }
 
-  narrow({ timesMs }: OpenBlock, { sinceMs, untilMs }: Period): void {
+  narrow(block: OpenBlock, { sinceMs, untilMs }: Period): void {
     this.period = { sinceMs, untilMs };
     const bits = this.#bits;
-    for (let row = 0; row < timesMs.length; row += 1)
-      if ((timesMs[row] as number) < sinceMs || (timesMs[row] as number) >= untilMs)
-        (bits[row >>> 5] as number) &= ~(1 << (row & 31));
+    dropOutside(block, this.period, (from, to) => {
+      for (let row = from; row < to; row += 1) (bits[row >>> 5] as number) &= ~(1 << (row & 31));
+    });
   }
 
   has(offset: number): boolean {

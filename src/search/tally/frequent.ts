@@ -4,7 +4,7 @@ import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import type { GoalOf, Tally } from '../types.ts';
 import { quantityReaderOf } from './measure.ts';
-import { codedOf, knownRows, settle, split, valueAt } from './rows.ts';
+import { codedOf, keepKnown, keysOf, RowCounter, valueAt } from './rows.ts';
 import { compareTexts, copyOf, shortened, type Tallying } from './tallying.ts';
 
 /** With more different values of a field, the rarer half is forgotten. */
@@ -66,15 +66,14 @@ export class FrequentValues implements Tallying {
 
   takeRows(block: OpenBlock, verdicts: Uint8Array): void {
     const field = codedOf(block, this.#goal.field);
-    const known = knownRows(verdicts, [field]);
-    if (known === null) return;
-    const { counts, examples } = split(known, field.codes, field.values.length);
-    for (const [set, count] of counts.entries()) {
-      const value = valueAt(field, examples[set] as number);
+    keepKnown(verdicts, field);
+    const counter = new RowCounter(verdicts, keysOf(verdicts, [field]));
+    counter.count(0, verdicts.length, (row, count) => {
+      const value = valueAt(field, row);
       if (value !== null) this.#counter.add(shortened(value), count);
-    }
-    this.#matches += known.rows.length;
-    settle(known, verdicts);
+      this.#matches += count;
+    });
+    counter.settle();
   }
 
   shrink(): void {

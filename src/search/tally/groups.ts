@@ -3,19 +3,10 @@
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import type { Quantity } from '../query/quantities.ts';
+import { UNSURE, YES } from '../query/verdicts.ts';
 import type { GoalOf, Timing } from '../types.ts';
 import { Measure, PRECISIONS, quantityReaderOf } from './measure.ts';
-import {
-  boundsOf,
-  type Coded,
-  codedOf,
-  knownRows,
-  type Sets,
-  settle,
-  split,
-  splitByTime,
-  valueAt,
-} from './rows.ts';
+import { codedOf, forEachRun, keepKnown, keysOf, RowCounter, valueAt } from './rows.ts';
 import { compareTexts, copyOf, shortened } from './tallying.ts';
 
 export type Plan = Pick<GoalOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'> & {
@@ -48,8 +39,8 @@ const STEPS_MS = [
 const BYTES = { group: 400, character: 4, cell: 100, measure: 400, number: 60 } as const;
 /** Arrays put a record into a group for each combination of their elements. */
 const GROUPS_OF_RECORD_MAX = 100;
-/** A block is taken in one go. One with more is read record by record, between which the tally can shrink. */
-const CELLS_OF_BLOCK_MAX = 10_000;
+/** A block is taken in one go, until the groups have grown so much. The rest is read record by record, and then they can shrink. */
+const BLOCK_GROWTH_BYTES_MAX = 4 * 1024 * 1024;
 
 const measuresOf = ({ measures = {} }: Cell) => Object.entries(measures) as [Quantity['kind'], Measure][];
 
@@ -206,43 +197,40 @@ export class Groups {
     const { by, field } = this.#plan;
     const fields = by.map((name) => codedOf(block, name));
     const measured = field === null ? null : codedOf(block, field);
-    const known = knownRows(verdicts, measured === null ? fields : [...fields, measured]);
-    if (known === null) return;
     const { minMs, maxMs } = block.head;
+    const bucketOf = (timeMs: number): number => this.#bucketOf(timeMs);
     // Buckets only widen, so times that share one now can stand for each other.
-    const timesMs = this.#bucketOf(minMs) === this.#bucketOf(maxMs) ? null : block.timesMs;
-    for (const timeMs of timesMs === null ? [minMs] : boundsOf(known.rows, timesMs)) this.#cover(timeMs);
-    const ofGroups = fields.reduce((sets, { codes, values }) => split(sets, codes, values.length), known);
-    const ofCells =
-      timesMs === null
-        ? split(ofGroups, null, 1)
-        : splitByTime(ofGroups, timesMs, (timeMs) => this.#bucketOf(timeMs));
-    if (ofCells.counts.length > CELLS_OF_BLOCK_MAX) return;
-    const groups = ofGroups.examples.map((row) =>
-      this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && shortened(value))),
-    );
-    const cells = ofCells.examples.map((row, set) =>
-      this.#count(
-        groups[ofCells.parents[set] as number] as Group,
-        timesMs?.[row] ?? minMs,
-        ofCells.counts[set] as number,
-      ),
-    );
-    if (measured !== null) this.#measureRows(ofCells, cells, measured);
-    this.matches += known.rows.length;
-    settle(known, verdicts);
-  }
-
-  #measureRows(ofCells: Sets, cells: readonly Cell[], { codes, values }: Coded): void {
-    if (codes === null) return;
-    const quantities = values.map((value) => (typeof value === 'string' ? this.#quantityOf(value) : null));
-    const { counts, parents, examples } = split(ofCells, codes, values.length);
-    for (let set = 0; set < counts.length; set += 1) {
-      const quantity = quantities[codes[examples[set] as number] as number];
-      if (!quantity) continue;
-      this.#measured[quantity.kind] += counts[set] as number;
-      this.#measure(cells[parents[set] as number] as Cell, quantity, counts[set] as number);
-    }
+    const parts = bucketOf(minMs) === bucketOf(maxMs) ? null : block.timedParts;
+    for (const one of measured === null ? fields : [...fields, measured]) keepKnown(verdicts, one);
+    const ofGroups = keysOf(verdicts, fields);
+    const all = measured === null ? ofGroups : keysOf(verdicts, [measured], ofGroups);
+    const counter = new RowCounter(verdicts, all);
+    const groups = new Map<number, Group>();
+    const quantities = measured?.values.map((value) => (value ? this.#quantityOf(value) : null));
+    const maxBytes = this.#groupBytes + BLOCK_GROWTH_BYTES_MAX;
+    const takeRun = (from: number, to: number, timeMs: number): void => {
+      const left = new Set<number>();
+      counter.count(from, to, (row, count) => {
+        if (this.#groupBytes > maxBytes) return void left.add(all.keys[row] as number);
+        const key = ofGroups.keys[row] as number;
+        const group =
+          groups.get(key) ??
+          this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && shortened(value)));
+        groups.set(key, group);
+        this.matches += count;
+        this.#cover(timeMs);
+        const cell = this.#count(group, timeMs, count);
+        const quantity = quantities?.[measured?.codes?.[row] ?? 0];
+        if (!quantity) return;
+        this.#measured[quantity.kind] += count;
+        this.#measure(cell, quantity, count);
+      });
+      for (let row = from; left.size > 0 && row < to; row += 1)
+        if (verdicts[row] === YES && left.has(all.keys[row] as number)) verdicts[row] = UNSURE;
+    };
+    if (parts === null) takeRun(0, verdicts.length, minMs);
+    else forEachRun(parts, verdicts, bucketOf, takeRun);
+    counter.settle();
   }
 
   /** The largest first, by the plan's `sort`. Those without a measured value come last. */

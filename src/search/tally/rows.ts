@@ -1,7 +1,8 @@
-// Counts the rows of a block by the values of fields, without a look at any single one: each field splits the sets of rows further.
+// Counts the rows of a block by the values of some fields, in one pass over their codes.
 import type { OpenBlock } from '../blocks/block.ts';
 import { MISSING, UNKNOWN } from '../columns/layout.ts';
-import { NO } from '../query/verdicts.ts';
+import type { TimedPart } from '../columns/times.ts';
+import { dropSure, UNSURE, YES } from '../query/verdicts.ts';
 
 /** A field in a block. */
 export interface Coded {
@@ -14,8 +15,8 @@ export interface Coded {
 }
 
 const CODES_MAX = 2 ** 16;
-/** For more combinations, a Map takes less time than an array. */
-const TABLE_SIZE_MAX = 2 ** 18;
+/** With more combinations of codes, only those that occur get a key. */
+const KEYS_MAX = 2 ** 18;
 
 /** Throws DamagedBlock. */
 export function codedOf(block: OpenBlock, field: string): Coded {
@@ -38,102 +39,131 @@ export function codedOf(block: OpenBlock, field: string): Coded {
   return { codes, values, isComplete: false };
 }
 
-/** Some rows, in sets. */
-export interface Sets {
-  readonly rows: Uint16Array;
-  /** For each of `rows`, its set. Null if there is only one. */
-  readonly ids: Uint16Array | null;
-  /** For each set: its size, the set that it was split from, and one of its rows. */
-  readonly counts: readonly number[];
-  readonly parents: readonly number[];
-  readonly examples: readonly number[];
-}
-
-/** One set of the rows with YES whose values of these fields are known. Null if there are none. */
-export function knownRows(verdicts: Uint8Array, fields: readonly Coded[]): Sets | null {
-  const all = new Uint16Array(verdicts.length);
-  let count = 0;
-  for (let row = 0; row < verdicts.length; row += 1) {
-    all[count] = row;
-    // Without a branch, which could not be predicted.
-    count += (verdicts[row] as number) >>> 1;
-  }
-  let rows = all.subarray(0, count);
-  for (const field of fields) if (!field.isComplete) rows = withValues(rows, field);
-  const sets = { rows, ids: null, counts: [rows.length], parents: [0], examples: [rows[0] as number] };
-  return rows.length === 0 ? null : sets;
-}
-
-function withValues(rows: Uint16Array, { codes, values }: Coded): Uint16Array<ArrayBuffer> {
-  const kept = new Uint16Array(rows.length);
-  let count = 0;
-  for (let at = 0; at < rows.length; at += 1)
-    if (values[codes?.[rows[at] as number] ?? MISSING] !== undefined) kept[count++] = rows[at] as number;
-  return kept.subarray(0, count);
-}
-
-/** Splits each set by the codes of its rows, which are below `size`. */
-export function split(sets: Sets, codes: Uint16Array | null, size: number): Sets {
-  if (codes === null) return { ...sets, parents: sets.counts.map((_, id) => id) };
-  const { rows, ids: olds } = sets;
-  const ids = new Uint16Array(rows.length);
-  const [counts, parents, examples]: [number[], number[], number[]] = [[], [], []];
-  const table =
-    sets.counts.length * size <= TABLE_SIZE_MAX ? new Uint16Array(sets.counts.length * size) : null;
-  const map = new Map<number, number>();
-  for (let at = 0; at < rows.length; at += 1) {
-    const row = rows[at] as number;
-    const old = olds === null ? 0 : (olds[at] as number);
-    const key = old * size + (codes[row] as number);
-    let id = (table === null ? (map.get(key) ?? 0) : (table[key] as number)) - 1;
-    if (id < 0) {
-      id = counts.push(0) - 1;
-      parents.push(old);
-      examples.push(row);
-      if (table === null) map.set(key, id + 1);
-      else table[key] = id + 1;
-    }
-    ids[at] = id;
-    (counts[id] as number)++;
-  }
-  return { rows, ids, counts, parents, examples };
-}
-
 export const valueAt = ({ codes, values }: Coded, row: number): string | null =>
   values[codes?.[row] ?? MISSING] ?? null;
 
-/** The lowest and the highest time of these rows. */
-export function boundsOf(rows: Uint16Array, timesMs: Float64Array): [number, number] {
-  let minMs = Number.POSITIVE_INFINITY;
-  let maxMs = 0;
-  for (let at = 0; at < rows.length; at += 1) {
-    const timeMs = timesMs[rows[at] as number] as number;
-    if (timeMs < minMs) minMs = timeMs;
-    if (timeMs > maxMs) maxMs = timeMs;
-  }
-  return [minMs, maxMs];
+/** Rows with the same values have the same key, which is below `size`. */
+export interface Keys {
+  readonly keys: Uint16Array | Int32Array;
+  readonly size: number;
 }
 
-/** Splits each set by the bucket of its rows' times. `bucketOf` never falls as the time rises. */
-export function splitByTime(sets: Sets, timesMs: Float64Array, bucketOf: (timeMs: number) => number): Sets {
-  const { rows } = sets;
-  const codes = new Uint16Array(timesMs.length);
+/** Leaves the rows whose value is not known to the scan. */
+export function keepKnown(verdicts: Uint8Array, { codes, values, isComplete }: Coded): void {
+  if (isComplete || codes === null) return;
+  const masks = Uint8Array.from(values, (value) => (value === undefined ? UNSURE : YES));
+  for (let row = 0; row < codes.length; row += 1)
+    (verdicts[row] as number) &= masks[codes[row] as number] as number;
+}
+
+/** Only the rows with YES get a key. `start` has those of other fields. */
+export function keysOf(verdicts: Uint8Array, fields: readonly Coded[], start: Keys | null = null): Keys {
+  let result = start;
+  for (const { codes, values } of fields) {
+    if (codes === null) continue;
+    const own = { keys: codes, size: values.length };
+    result =
+      result === null
+        ? own
+        : result.size * own.size > KEYS_MAX
+          ? numbered(verdicts, result, own)
+          : multiplied(result, own);
+  }
+  return result ?? { keys: new Uint16Array(verdicts.length), size: 1 };
+}
+
+function multiplied({ keys: highs, size: highSize }: Keys, { keys: lows, size }: Keys): Keys {
+  const keys = new Int32Array(lows.length);
+  for (let row = 0; row < keys.length; row += 1)
+    keys[row] = (highs[row] as number) * size + (lows[row] as number);
+  return { keys, size: highSize * size };
+}
+
+function numbered(verdicts: Uint8Array, { keys: highs }: Keys, { keys: lows, size }: Keys): Keys {
+  const keys = new Int32Array(lows.length);
   const numbers = new Map<number, number>();
-  let last = Number.NaN;
-  for (let at = 0, code = 0; at < rows.length; at += 1) {
-    const row = rows[at] as number;
-    const bucket = bucketOf(timesMs[row] as number);
-    if (bucket !== last) {
-      code = numbers.get(bucket) ?? numbers.size;
-      numbers.set(bucket, code);
-      last = bucket;
-    }
-    codes[row] = code;
+  for (let row = 0; row < keys.length; row += 1) {
+    if (verdicts[row] !== YES) continue;
+    const pair = (highs[row] as number) * size + (lows[row] as number);
+    const known = numbers.get(pair);
+    keys[row] = known ?? numbers.size;
+    if (known === undefined) numbers.set(pair, numbers.size);
   }
-  return split(sets, codes, numbers.size);
+  return { keys, size: Math.max(1, numbers.size) };
 }
 
-/** Marks the rows as answered. */
-export function settle({ rows }: Sets, verdicts: Uint8Array): void {
-  for (let at = 0; at < rows.length; at += 1) verdicts[rows[at] as number] = NO;
+export class RowCounter {
+  readonly #verdicts: Uint8Array;
+  readonly #keys: Keys['keys'];
+  /** By key. All are 0 between two calls. */
+  readonly #counts: Int32Array;
+
+  constructor(verdicts: Uint8Array, { keys, size }: Keys) {
+    this.#verdicts = verdicts;
+    this.#keys = keys;
+    this.#counts = new Int32Array(size);
+  }
+
+  /** Calls `add` for each key of the rows with YES in [from, to), with the first such row and their number. */
+  count(from: number, to: number, add: (row: number, count: number) => void): void {
+    const [keys, counts] = [this.#keys, this.#counts];
+    for (const row of firstRows(this.#verdicts, keys, counts, from, to)) {
+      const key = keys[row] as number;
+      add(row, counts[key] as number);
+      counts[key] = 0;
+    }
+  }
+
+  /** Marks all rows with YES as answered. */
+  settle(): void {
+    dropSure(this.#verdicts);
+  }
+}
+
+function firstRows(
+  verdicts: Uint8Array,
+  keys: Keys['keys'],
+  counts: Int32Array,
+  from: number,
+  to: number,
+): number[] {
+  const rows: number[] = [];
+  for (let row = from; row < to; row += 1) {
+    const key = keys[row] as number;
+    const before = counts[key] as number;
+    // No branch on the verdict, which could not be predicted.
+    const isSure = (verdicts[row] as number) >>> 1;
+    counts[key] = before + isSure;
+    if (before < isSure) rows.push(row);
+  }
+  return rows;
+}
+
+/**
+ * Cuts the rows into runs whose rows with YES share a bucket, and calls `take` with each and a time in that bucket. `bucketOf` never
+ * falls as the time rises, and `take` may join buckets.
+ */
+export function forEachRun(
+  parts: readonly TimedPart[],
+  verdicts: Uint8Array,
+  bucketOf: (timeMs: number) => number,
+  take: (from: number, to: number, timeMs: number) => void,
+): void {
+  let [from, runMs] = [0, parts[0]?.minMs ?? 0];
+  let bucket = bucketOf(runMs);
+  const reach = (row: number, timeMs: number): void => {
+    if (bucketOf(timeMs) === bucket) return;
+    take(from, row, runMs);
+    from = row;
+    runMs = timeMs;
+    bucket = bucketOf(timeMs);
+  };
+  for (const part of parts)
+    if (bucketOf(part.minMs) === bucketOf(part.maxMs)) reach(part.from, part.minMs);
+    else if (verdicts.subarray(part.from, part.to).includes(YES)) {
+      const timesMs = part.timesMs();
+      for (let row = part.from; row < part.to; row += 1)
+        if (verdicts[row] === YES) reach(row, timesMs[row - part.from] as number);
+    }
+  take(from, verdicts.length, runMs);
 }

@@ -41,7 +41,7 @@ const piece = fc.oneof(
 async function check(text: string, value: Buffer): Promise<void> {
   // With a small budget the values are masked or unknown.
   using one = await indexed([{ value }], value.length % 2 === 0 ? {} : { budgetBytesMin: 1000 });
-  assert.ok(one.block.timesMs.every((timeMs) => Number.isSafeInteger(timeMs) && timeMs >= 0));
+  assert.ok(Number.isSafeInteger(one.block.head.minMs) && one.block.head.minMs >= 0);
   try {
     one.check(queryOf(text), text);
   } catch (error) {

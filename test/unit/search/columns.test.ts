@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { decodeTimes, encodeTimes } from '../../../src/search/columns/codes.ts';
+import { decodeTimes, encodeTimes } from '../../../src/search/columns/times.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
+import { forRows, NO, YES } from '../../../src/search/query/verdicts.ts';
+import { Statistics } from '../../../src/search/tally/statistics.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { jsonText } from '../../support/json-fields.ts';
 import { indexed } from '../../support/search-block.ts';
@@ -92,7 +94,10 @@ describe('a block agrees with its records', () => {
 
   it('when a query has no time left', async () => {
     using one = await indexed(inputsOf(['{"a":"one"}', '{"a":"two"}']));
-    assert.deepEqual([one.check(queryOf('NOT /o.e/'), '', 0), one.check(queryOf('a:/o.e/'))], [2, 0]);
+    assert.deepEqual(
+      [one.check(queryOf('NOT /o.e/'), '', () => true), one.check(queryOf('a:/o.e/'))],
+      [2, 0],
+    );
   });
 
   it('on times', () =>
@@ -104,7 +109,7 @@ describe('a block agrees with its records', () => {
 });
 
 describe('among thousands of different messages', () => {
-  const LINES = 6000;
+  const LINES = 4000;
   const wordOf = (n) => hex(n, 6).replace(/\d/g, (digit) => 'ghijklmnop'[digit]);
   const eventOf = (n) => ({
     level: n % 50 === 0 ? 'error' : 'info',
@@ -137,6 +142,7 @@ describe('among thousands of different messages', () => {
         'ms:>990',
         'level:error AND pod:="web-6d9f7b-10"',
         '*omplet*',
+        `*${wordOf(7).slice(1)}*`,
         'ms:*',
         wordOf(7),
       ])
@@ -147,6 +153,38 @@ describe('among thousands of different messages', () => {
       }
       for (const field of ['ms', 'pod', 'level', 'absent']) assert.equal(one.checkField(field), 0, field);
     });
+});
+
+it('groups from the columns are those of the records, also if a block has too many to take at once', async () => {
+  const lineOf = (n) =>
+    JSON.stringify({ time: START_MS + ((n * 7919) % 5000), a: n % 601, b: n % 599, ms: n % 7 });
+  const lines = Array.from({ length: 12_000 }, (_, n) => lineOf(n));
+  using one = await indexed(inputsOf(lines), { budgetBytesMin: 1e7, partBytes: 20_000 });
+  for (const [by, isTakenWhole] of [
+    [['ms'], true],
+    [['a', 'b'], false],
+  ]) {
+    const goal = {
+      by,
+      field: 'ms',
+      percents: [50],
+      sort: 'max',
+      limit: 50,
+      timing: { buckets: 7, span: [] },
+    };
+    const [mixed, naive] = [new Statistics(goal), new Statistics(goal)];
+    const verdicts = forRows(lines.length, YES);
+    mixed.takeRows(one.block, verdicts);
+    assert.deepEqual(
+      [verdicts.includes(NO), verdicts.every((verdict) => verdict === NO)],
+      [true, isTakenWhole],
+    );
+    for (const [row, entry] of one.entries.entries()) {
+      naive.take(entry);
+      if (verdicts[row] !== NO) mixed.take(entry);
+    }
+    assert.deepEqual(mixed.result(), naive.result());
+  }
 });
 
 it('the index of random values takes a small share of their size', async () => {

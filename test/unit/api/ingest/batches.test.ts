@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { Batches, encode } from '../../../../src/api/ingest/batches.ts';
-import { compressedBatch, isCompressed, plainBatch, recordsOf, ZSTD_LEVELS } from '../../../../src/batch/index.ts';
+import {
+  compressedBatch,
+  isCompressed,
+  plainBatch,
+  recordsOf,
+  ZSTD_LEVELS,
+} from '../../../../src/batch/index.ts';
 
 /** Each of the values fills a batch. `plain` gets those batches. */
 function encoded(values: readonly Buffer[], plain: Buffer[], onSize: (sizeBytes: number) => void) {

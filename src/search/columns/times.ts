@@ -1,0 +1,98 @@
+// The times of a block's records. Each part has its bounds, so a search decodes only the parts that reach across an edge of its buckets
+// or its period.
+import type { Section, SectionReader, SectionWriter } from '../blocks/sections.ts';
+
+export interface TimesLayout {
+  /** Of each part: its lowest and highest time, and where its steps begin. */
+  readonly bounds: Section;
+  readonly steps: Section;
+}
+
+/** The rows [from, to). */
+export interface TimedPart {
+  readonly from: number;
+  readonly to: number;
+  readonly minMs: number;
+  readonly maxMs: number;
+  /** Counted from the row `from`. */
+  timesMs(): Float64Array;
+}
+
+const STEP_BYTES_MAX = 8;
+const NUMBER_BYTES = 8;
+const BOUNDS_BYTES = 3 * NUMBER_BYTES;
+
+/** The steps between the times as varints. The first byte of each has the sign in its lowest bit. */
+export function encodeTimes(timesMs: readonly number[]): Uint8Array {
+  const bytes = new Uint8Array(STEP_BYTES_MAX * timesMs.length);
+  let at = 0;
+  for (let row = 0, lastMs = 0; row < timesMs.length; row += 1) {
+    const stepMs = (timesMs[row] as number) - lastMs;
+    lastMs = timesMs[row] as number;
+    let left = Math.floor(Math.abs(stepMs) / 0x40);
+    bytes[at] = ((Math.abs(stepMs) - 0x40 * left) << 1) | (stepMs < 0 ? 1 : 0);
+    for (; left > 0; left = Math.floor(left / 0x80)) {
+      (bytes[at++] as number) |= 0x80;
+      bytes[at] = left % 0x80;
+    }
+    at += 1;
+  }
+  return bytes.subarray(0, at);
+}
+
+export function decodeTimes(bytes: Uint8Array, rows: number): Float64Array {
+  const timesMs = new Float64Array(rows);
+  for (let row = 0, at = 0, lastMs = 0; row < rows; row += 1) {
+    const first = bytes[at++] as number;
+    let stepMs = (first & 0x7f) >>> 1;
+    for (let byte = first, factor = 0x40; byte >= 0x80; factor *= 0x80) {
+      byte = bytes[at++] as number;
+      stepMs += (byte & 0x7f) * factor;
+    }
+    lastMs += first & 1 ? -stepMs : stepMs;
+    timesMs[row] = lastMs;
+  }
+  return timesMs;
+}
+
+/** `starts` has the first row of each part. */
+export function writeTimes(
+  timesMs: readonly number[],
+  starts: readonly number[],
+  sections: SectionWriter,
+): TimesLayout {
+  const bounds = Buffer.alloc(BOUNDS_BYTES * starts.length);
+  let stepsAt = 0;
+  const steps = starts.map((from, part) => {
+    const own = timesMs.slice(from, starts[part + 1]);
+    const minMs = own.reduce((least, one) => Math.min(least, one), Number.MAX_SAFE_INTEGER);
+    const maxMs = own.reduce((most, one) => Math.max(most, one), 0);
+    for (const [at, number] of [minMs, maxMs, stepsAt].entries())
+      bounds.writeDoubleLE(number, BOUNDS_BYTES * part + NUMBER_BYTES * at);
+    const bytes = encodeTimes(own);
+    stepsAt += bytes.length;
+    return bytes;
+  });
+  return { bounds: sections.add(bounds, 'plain'), steps: sections.add(Buffer.concat(steps), 'codes') };
+}
+
+/** Throws DamagedBlock, which `timesMs` never does. */
+export function readTimes(
+  layout: TimesLayout,
+  starts: readonly number[],
+  rows: number,
+  file: SectionReader,
+): TimedPart[] {
+  const [bounds, steps] = [file.read(layout.bounds), file.read(layout.steps)];
+  return starts.map((from, part) => {
+    const to = starts[part + 1] ?? rows;
+    const at = BOUNDS_BYTES * part;
+    return {
+      from,
+      to,
+      minMs: bounds.readDoubleLE(at),
+      maxMs: bounds.readDoubleLE(at + NUMBER_BYTES),
+      timesMs: () => decodeTimes(steps.subarray(bounds.readDoubleLE(at + 2 * NUMBER_BYTES)), to - from),
+    };
+  });
+}
