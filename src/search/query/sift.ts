@@ -162,8 +162,8 @@ function siftPage(
   if (isOver()) return void table.fill(UNSURE);
   const page = block.page(layout);
   const { test, cost, holdsIfMasked } = probe;
-  for (let entry = 0, steps = 0; entry < layout.entries; entry += 1) {
-    if (typeof candidates !== 'number' && candidates[entry] === NO) continue;
+  const marks = spread(candidates, layout.entries);
+  for (let entry = marks.indexOf(YES), steps = 0; entry >= 0; entry = marks.indexOf(YES, entry + 1)) {
     const hasMask = isMasked && page.isMasked(entry);
     table[entry] = hasMask ? IF_MASKED : UNSURE;
     if (test === null || (hasMask && !holdsIfMasked)) continue;
@@ -221,6 +221,34 @@ function resolved(table: Uint8Array, holding: number): Uint8Array | null {
   return any === NO ? null : result;
 }
 
+/** The rows [from, to), and those of IF_MASKED and IF_UNKNOWN that hold in them. */
+interface Stretch {
+  readonly from: number;
+  to: number;
+  readonly holding: number;
+}
+
+function stretchesOf(block: OpenBlock, clue: Clue): Stretch[] {
+  const words = wordsIn(clue);
+  const masked = hiddenIn(
+    block,
+    words.filter(({ hasDigit }) => hasDigit),
+  );
+  const unknown = hiddenIn(block, words);
+  const starts = block.contents.parts;
+  const stretches: Stretch[] = [];
+  starts.forEach((from, part) => {
+    const to = starts[part + 1] ?? block.head.rows;
+    const holding =
+      (masked?.includes(part) === false ? 0 : IF_MASKED) |
+      (unknown?.includes(part) === false ? 0 : IF_UNKNOWN);
+    const last = stretches.at(-1);
+    if (last?.holding === holding) last.to = to;
+    else stretches.push({ from, to, holding });
+  });
+  return stretches;
+}
+
 /** Whether one of these columns has a matching value. `isOfField` is false for a term that is searched in all fields. */
 export function siftColumns(
   sifting: Sifting,
@@ -228,33 +256,24 @@ export function siftColumns(
   probe: Probe,
   isOfField: boolean,
 ): Verdicts {
-  const { block } = sifting;
-  const { rows } = block.head;
-  const words = columns.length === 0 ? [] : wordsIn(probe.clue);
+  const { block, isOver } = sifting;
+  let stretches: Stretch[] | null = null;
   let verdicts: Uint8Array | null = null;
   for (const column of columns) {
     const table = tableOf(sifting, column, probe, isOfField);
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
-    const masked = hiddenIn(
-      block,
-      words.filter(({ hasDigit }) => hasDigit),
-    );
-    const unknown = hiddenIn(block, words);
     const tables = new Map<number, Uint8Array | null>();
     let codes: Uint16Array | null = null;
-    const starts = block.contents.parts;
-    for (let part = 0; part < starts.length; part += 1) {
-      const holding =
-        (masked?.includes(part) === false ? 0 : IF_MASKED) |
-        (unknown?.includes(part) === false ? 0 : IF_UNKNOWN);
+    stretches ??= stretchesOf(block, probe.clue);
+    for (const { from, to, holding } of stretches) {
       if (!tables.has(holding)) tables.set(holding, resolved(table, holding));
       const own = tables.get(holding) ?? null;
       if (own === null) continue;
-      if (codes === null && sifting.isOver()) return UNSURE;
-      verdicts ??= forRows(rows);
+      if (codes === null && isOver()) return UNSURE;
+      verdicts ??= forRows(block.head.rows);
       codes ??= column.codes;
-      addRows(verdicts, codes, own, starts[part] as number, starts[part + 1] ?? rows);
+      addRows(verdicts, codes, own, from, to);
     }
   }
   return verdicts ?? NO;
