@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorCodeIn } from '../../../src/kafka/errors.ts';
+import { canRefuse, refusalOf } from '../../../src/kafka/request-sizes.ts';
+import { decodeHeader, decodeRequest, decodeResponse, requestSteps } from '../../../src/kafka/wire/codec.ts';
+import { APIS, apiNameOf } from '../../../src/kafka/wire/schema.ts';
+import { atOnce } from '../../../src/lib/turns.ts';
+import { encodeSample, samples } from '../../support/kafka-messages.ts';
+import { Random, SEED } from '../../support/random.ts';
+
+const REQUESTS = samples()
+  .filter(({ direction }) => direction === 'request')
+  .map((sample) => decodeHeader(encodeSample(sample).subarray(4)))
+  .map((header) => ({ header, api: APIS[apiNameOf(header.key)!] }));
+
+function outcomeOf(decode: () => object): unknown {
+  try {
+    return decode();
+  } catch (error) {
+    return (error as Error).name;
+  }
+}
+
+test('decoding in steps gives the same as decoding at once, also for a damaged request', () => {
+  const random = new Random(SEED);
+  for (const { header, api } of REQUESTS) {
+    const damaged = Buffer.from(header.body);
+    damaged[random.below(damaged.length || 1)] = random.below(256);
+    for (const body of [header.body, damaged])
+      assert.deepEqual(
+        outcomeOf(() => atOnce(requestSteps(api, { ...header, body }))),
+        outcomeOf(() => decodeRequest(api, { ...header, body })),
+      );
+  }
+});
+
+test('a refusal is a valid response, wherever the request is cut off', () => {
+  const random = new Random(SEED);
+  for (const { header, api } of REQUESTS.filter((one) => canRefuse(one.header))) {
+    const refused = (length: number) => {
+      const chunks = refusalOf({ ...header, body: header.body.subarray(0, length) }, 'too large');
+      return chunks && decodeResponse(api, header.version, Buffer.concat(chunks).subarray(4)).response;
+    };
+    refused(random.below(header.body.length + 1));
+    const whole = refused(header.body.length);
+    assert.ok(whole === null || errorCodeIn(whole) !== 0, `${header.key} in version ${header.version}`);
+  }
+});
