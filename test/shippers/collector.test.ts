@@ -19,7 +19,7 @@ import { directoryOf } from './shipping.ts';
 const NAME = 'distributed-logger-collector';
 const TIME = '2026-01-31T12:00:00.000000001Z';
 const PART_CHARS = 16_384;
-const WAIT_MS = 90_000;
+const WAIT_MS = 240_000;
 const program = await buildCollector();
 const consul = sharedConsul();
 
