@@ -108,8 +108,8 @@ test('the limit of pending bytes is raised to that of a body, with a warning', (
 test('warns if full queues need more memory than is available', () => {
   assert.equal(memoryWarning(configured({}), 512 * MiB), null, "the chart's default");
   const kafka = configured({ DLOG_KAFKA_PORT: '9092' });
-  assert.equal(memoryWarning(kafka, 292 * MiB), null);
-  assert.notEqual(memoryWarning(kafka, 291 * MiB), null);
+  assert.equal(memoryWarning(kafka, 308 * MiB), null);
+  assert.notEqual(memoryWarning(kafka, 307 * MiB), null);
   const large = configured({ DLOG_MAX_PENDING_BYTES: String(512 * MiB) });
   assert.match(memoryWarning(large, 512 * MiB) ?? '', /about \d+ bytes of memory, but only 536870912/);
   assert.equal(memoryWarning(large, Number.POSITIVE_INFINITY), null);
