@@ -12,8 +12,8 @@ import { Loggers } from '../../support/loggers.ts';
 
 const consul = sharedConsul();
 const TOPIC = 'lines';
-/** Enough for a block of the index. */
-const LINES = 6000;
+/** Each of their batches is enough for a block of the index, also the last one. */
+const LINES = 6900;
 const QUERY = 'level:error AND service:checkout';
 const SERVICES = ['checkout', 'checkout-v2', 'cart'];
 

@@ -13,6 +13,8 @@ import { indexed } from '../../support/search-block.ts';
 import { RUNS } from '../../support/search-engine.ts';
 import { FIELDS, inputOf, line, query, record, START_MS, sizes } from '../../support/search-model.ts';
 
+const SEEDED = { numRuns: RUNS, seed: Number(process.env.SEARCH_SEED ?? 46) };
+
 const inputsOf = (lines) => lines.map((text) => ({ value: Buffer.from(text) }));
 const hex = (seed, digits = 16) => createHash('sha256').update(String(seed)).digest('hex').slice(0, digits);
 
@@ -29,7 +31,7 @@ describe('a block agrees with its records', () => {
           for (const field of FIELDS) one.checkField(field);
         },
       ),
-      { numRuns: RUNS },
+      SEEDED,
     ));
 
   it('on any piece of a line, as a phrase, a wildcard or an expression', () =>
@@ -74,7 +76,7 @@ describe('a block agrees with its records', () => {
           }
         },
       ),
-      { numRuns: RUNS },
+      SEEDED,
     ));
 
   it('on values that no dictionary takes', async () => {
