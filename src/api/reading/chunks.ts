@@ -3,7 +3,7 @@
 // A reader holds one chunk at a time, and chunks become small when many are unsent. Batches are held only while a chunk is written, by a
 // few readers at a time, and in a cache for those that take several chunks.
 import type { ServerResponse } from 'node:http';
-import { baseOffsetOf } from '../../batch/index.ts';
+import { baseOffsetOf, countRecords } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { WorkQueue } from '../../lib/turns.ts';
 import type { PartitionLog } from '../../service/index.ts';
@@ -70,8 +70,14 @@ export class Chunks {
 
   /** Where a page of at most `limit` rows ends that begins at a committed offset among gaps. It has at least one row. */
   async endOfPage(topic: PartitionLog, from: number, limit: number): Promise<number> {
-    const limits = { maxRecords: limit, maxBytes: this.#bounds.readChunkBytes };
-    return (await this.#queueFor(topic, from, this.#plainReads).run(() => topic.read(from, limits))).next;
+    const maxBytes = this.#bounds.readChunkBytes;
+    return this.#queueFor(topic, from, this.#plainReads).run(async () => {
+      if (!hasLargeBatches(topic)) return (await topic.read(from, { maxRecords: limit, maxBytes })).next;
+      // Reading one can take longer than a client waits. It is kept for the rows, and for that client's next attempt.
+      const span = this.#takeBegun(topic, from) ?? (await read(topic, from, from + limit, maxBytes));
+      this.#keep(span);
+      return Math.min(span.below, countRecords(span.batches, from, limit).next);
+    });
   }
 
   /**
@@ -119,8 +125,7 @@ export class Chunks {
 
   #queueFor(topic: PartitionLog, offset: number, local: WorkQueue): WorkQueue {
     const isInBucket = offset < topic.localFirst && offset >= topic.offsets.first;
-    if ((topic.settings.maxMessageBytes ?? 0) > USUAL_BATCH_BYTES)
-      return isInBucket ? this.#largeBucketReads : this.#largeReads;
+    if (hasLargeBatches(topic)) return isInBucket ? this.#largeBucketReads : this.#largeReads;
     return isInBucket ? this.#bucketReads : local;
   }
 
@@ -172,6 +177,9 @@ export class Chunks {
     this.#begunBytes -= span.sizeBytes;
   }
 }
+
+const hasLargeBatches = ({ settings }: PartitionLog): boolean =>
+  (settings.maxMessageBytes ?? 0) > USUAL_BATCH_BYTES;
 
 async function read(topic: PartitionLog, from: number, below: number, maxBytes: number): Promise<Span> {
   const { batches, next } = await topic.read(from, { maxRecords: below - from, maxBytes });

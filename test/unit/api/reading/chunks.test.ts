@@ -69,3 +69,13 @@ test('readers that wait for a bucket hold up no reader of the volume', async (t)
     [0, 0, 0, 0, 1],
   );
 });
+
+test('in a topic with large batches, the end of a page and its rows take one read, also for a second attempt', async (t) => {
+  const [topic, chunks] = [await topicOf(t, 2), new Chunks(BOUNDS)];
+  const settings = { ...topic.settings, maxMessageBytes: 2 ** 24 };
+  Object.defineProperty(topic, 'settings', { value: settings });
+  const read = t.mock.method(topic, 'read');
+  assert.deepEqual([await chunks.endOfPage(topic, 0, 1), await chunks.endOfPage(topic, 0, 1)], [1, 1]);
+  await chunks.lines(topic, at(0), 1);
+  assert.equal(read.mock.callCount(), 1);
+});
