@@ -393,8 +393,8 @@ describe('statistics', () => {
             ...records.flatMap(({ entry }) => entry.names),
           ]);
           const having = (one) => records.filter(({ entry }) => readerOf(one)(entry).length > 0).length;
-          // In a query, msg also stands for the message of other records, and v for body.v.
-          const isPlain = (one) => one !== 'msg' && one !== 'v';
+          // In a query, msg and log also stand for the message of other records, and v for body.v.
+          const isPlain = (one) => !['msg', 'log', 'v'].includes(one);
           const comparable = (one) => isPlain(one) && having(one) > 0;
           assert.deepEqual(
             Object.fromEntries(
