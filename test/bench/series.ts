@@ -35,6 +35,8 @@ export const SERIES: Readonly<Record<string, Series>> = {
       'failover --runs 1 --peer kafka --signal SIGKILL',
     ],
     search: ['search --seconds 5'],
+    arrival: ['arrival'],
+    growth: ['growth'],
     compaction: ['compaction --mebibytes 1024 --keys 1000000'],
     bucket: ['bucket --mebibytes 512'],
     'kafka-tools': ['kafka'],

@@ -8,7 +8,7 @@ const SERVICES = ['checkout', 'search', 'cart', 'gateway', 'billing', 'mailer', 
 const PATHS = ['/cart', '/orders', '/products', '/session', '/invoices', '/health'];
 const STACK =
   'Error: upstream timed out\n    at send (app/client.js:41:11)\n    at handle (app/route.js:17:5)';
-const FIRST_MS = 1_790_000_000_000;
+export const FIRST_MS = 1_790_000_000_000;
 const CHUNK_CHARS = 250_000;
 /** The trace id that is searched is the last one up to this line. */
 const TRACED_LINE = 199_999;

@@ -7,6 +7,7 @@ import { quantiles } from '../numbers.ts';
 import { Rig } from '../rig.ts';
 import { measured, peakMiB, untilQuiet, WARMUP_SECONDS } from '../usage.ts';
 import { type LineSet, RARE_WORD, type Written } from './lines.ts';
+import { type LogqlFigures, logql } from './logql.ts';
 import {
   type Ask,
   allTimed,
@@ -22,6 +23,7 @@ import {
 } from './work.ts';
 
 export interface OwnFigures extends Figures {
+  readonly logql: LogqlFigures;
   readonly indexBytes: number;
   readonly peakMiB: number;
   readonly p99Ms: { readonly alone: number; readonly beside: number };
@@ -88,7 +90,7 @@ export function asks(api: string, { instance }: LineSet, traceId: string): Recor
 export async function oneLogger(
   path: string,
   set: LineSet,
-  { traceId }: Written,
+  written: Written,
   seconds: number,
 ): Promise<OwnFigures> {
   await using rig = await Rig.start({ members: 1, environment: { DLOG_TOPICS: TOPIC } });
@@ -108,13 +110,14 @@ export async function oneLogger(
     storedMs,
     ...globSync(`${dataDir}/search/*/*/*`).map((file) => statSync(file).mtimeMs),
   );
-  const all = asks(api, set, traceId);
+  const all = asks(api, set, written.traceId);
   const works = await allTimed(all, pid);
   // Each search takes the questions in turn, so that the load has all kinds of them.
   const questions = Object.values(all);
   let asked = 0;
   return {
     works,
+    logql: await logql(api, TOPIC, written, pid),
     ingestSeconds: (indexedMs - fromMs) / 1000,
     ingestProcessorSeconds: usage.cores.servers * usage.seconds,
     diskBytes: diskBytesOf(dataDir),

@@ -6,6 +6,7 @@ import type { Report } from '../reports.ts';
 import { type Row, shown } from '../table.ts';
 import { LINE_SETS, type LineSet, type Written, writeLines } from './lines.ts';
 import { type OwnFigures, oneLogger } from './loggers.ts';
+import { LOGQL_WORKS, type LogqlFigures } from './logql.ts';
 import { victoriaLogs } from './victoria-logs.ts';
 import { type Figures, WORKS, type Work } from './work.ts';
 
@@ -67,6 +68,12 @@ export function searchReport({ runs }: SearchResult): Report {
     rows: [
       ...Object.entries(WORKS).map(([work, name]) =>
         both(`${name}, ms`, ({ works }) => works[work as Work].ms),
+      ),
+      ...Object.entries(LOGQL_WORKS).map(([work, name]) =>
+        row(`${name}: LogQL's time over that of /search`, ({ own }) => {
+          const { logql, search: direct } = own.logql[work as keyof LogqlFigures];
+          return [logql.ms / direct.ms];
+        }),
       ),
       both('ingest, until all is indexed, s', ({ ingestSeconds }) => ingestSeconds),
       both('on disk, share of the lines', ({ diskBytes }, { sizeBytes }) => diskBytes / sizeBytes),

@@ -3,6 +3,7 @@ import { APPEND_CASES } from './appends.ts';
 import { GROUP_CASES } from './groups.ts';
 import { INGEST_CASES } from './ingest.ts';
 import { LARGE_CASES } from './large.ts';
+import { LOKI_CASES } from './loki.ts';
 import { OTHER_CASES } from './others.ts';
 import { READ_CASES } from './reads.ts';
 import { SEARCH_CASES } from './search.ts';
@@ -13,6 +14,7 @@ export const CASES: readonly WorstCase[] = [
   ...INGEST_CASES,
   ...READ_CASES,
   ...SEARCH_CASES,
+  ...LOKI_CASES,
   ...LARGE_CASES,
   ...OTHER_CASES,
   ...GROUP_CASES,

@@ -17,7 +17,7 @@ const LINES_OF = {
 };
 type Kind = keyof typeof LINES_OF;
 
-const stored = (target: Target, kind: Kind): Promise<string> =>
+export const stored = (target: Target, kind: Kind): Promise<string> =>
   target.once(`search-${kind}`, async () => {
     const path = `/api/v1/topics/search-${kind}`;
     await target.json('PUT', path);
@@ -56,6 +56,18 @@ export const SEARCH_CASES: readonly WorstCase[] = [
   })),
   searching('counts', 'random', '/search/counts', (scale) => ({ buckets: scale * 100 })),
   searching('values', 'random', '/search/values', (scale) => ({ field: 'service', limit: scale * 100 })),
+  searching('stats', 'random', '/search/stats', (scale) => ({
+    field: 'ts',
+    by: 'service',
+    limit: scale * 100,
+    buckets: 100,
+  })),
+  searching('list', 'random', '/search/fields', (scale) => ({ limit: scale * 100, values: 100 })),
+  searching('context', 'escapes', '/search/context', (scale) => ({
+    offset: 4,
+    before: scale * 50,
+    after: scale * 50,
+  })),
   {
     ...searching('stalled-events', 'escapes', '/search', () => ({ since: 0 }), {
       headers: { accept: EVENTS },
