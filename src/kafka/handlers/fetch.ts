@@ -12,7 +12,7 @@ import { LoggerError } from '../../errors.ts';
 import { linked } from '../../lib/linked.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { PartitionLog, TopicOffset } from '../../service/index.ts';
-import { batchBytesOf } from '../batch-rules.ts';
+import { batchBytesOf } from '../batch-limits.ts';
 import { errorCodeOf, KAFKA_ERRORS } from '../errors.ts';
 import type { ReadAhead } from '../read-ahead.ts';
 import type { Handlers, KafkaContext, KafkaNode } from '../types.ts';

@@ -30,7 +30,7 @@ import {
   type RecordError,
   recordErrorsOf,
   sizeRefusal,
-} from '../batch-rules.ts';
+} from '../batch-limits.ts';
 import { errorCodeOf, errorNameOf, KAFKA_ERRORS, Refusal } from '../errors.ts';
 import { refuseTransaction } from '../transactions.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
