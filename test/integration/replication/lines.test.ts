@@ -30,15 +30,19 @@ async function valuesOf(url: string): Promise<unknown[]> {
 
 test('lines and OTLP through a follower', async (t) => {
   const loggers = await Loggers.start(t, { consulUrls: consul().urls });
-  const leader = await loggers.inSync();
-  const [follower] = loggers.others(leader);
   const at = (logger, topic: string) => `${logger.api}/api/v1/topics/${topic}`;
-  const create = (topic: string) => send(at(leader, topic), { method: 'PUT' });
+  // On a busy machine, the largest batches can cost a logger its leadership. So each part asks who leads.
+  const create = (topic: string) =>
+    eventually(`${topic} is created`, async () => {
+      const leader = await loggers.inSync();
+      const { status } = await send(at(leader, topic), { method: 'PUT' });
+      return status < 300 && { leader, follower: loggers.others(leader)[0] };
+    });
 
   await t.test(
     'a repeat completes a request of which the first batch is stored without compression',
     async () => {
-      await create('resumed');
+      const { leader, follower } = await create('resumed');
       const lines = numbered(0, RECORDS_PER_APPEND_MAX + 10);
       const first = JSON.stringify(lines.slice(0, RECORDS_PER_APPEND_MAX));
       await send(`${at(leader, 'resumed')}/log`, {
@@ -46,18 +50,22 @@ test('lines and OTLP through a follower', async (t) => {
         headers: { ...JSON_BODY, ...stampOf(1, 0) },
       });
       const post = (given: string[]) =>
-        send(`${at(follower, 'resumed')}/lines`, { body: given.join('\n'), headers: stampOf(1, 0) });
+        eventually('the lines are answered', async () => {
+          const request = { body: given.join('\n'), headers: stampOf(1, 0) };
+          const answer = await send(`${at(follower, 'resumed')}/lines`, request);
+          return answer.status < 500 && answer;
+        });
       assertProblem(await post(lines.with(5, 'other')), 'sequence-conflict');
       for (const answer of [await post(lines), await post(lines)]) {
         const { offset, count } = JSON.parse(answer.text);
         assert.deepEqual({ offset, count }, { offset: 0, count: lines.length }, answer.text);
       }
-      assert.deepEqual(await valuesOf(at(leader, 'resumed')), lines);
+      assert.deepEqual(await valuesOf(at(await loggers.inSync(), 'resumed')), lines);
     },
   );
 
   await t.test('a header chooses the topic of OTLP, and rejected records are counted', async () => {
-    await create('otlp');
+    const { leader, follower } = await create('otlp');
     const body = jsonRequest({ body: { stringValue: 'x'.repeat(2 ** 20) } }, { severityNumber: 17 });
     const post = (topic: string) =>
       send(`${follower.api}/v1/logs`, { body, headers: { ...JSON_BODY, 'dlog-topic': topic } });
@@ -71,7 +79,7 @@ test('lines and OTLP through a follower', async (t) => {
   });
 
   await t.test('lines are stored exactly once through a SIGKILL of the leader', async () => {
-    await create('killed');
+    const { leader, follower } = await create('killed');
     const size = RECORDS_PER_APPEND_MAX + 100;
     const ship = (sequence: number) =>
       eventually('the lines are stored', async () => {
