@@ -73,6 +73,9 @@ export const LOKI_CASES: readonly WorstCase[] = [
   })),
   asking('values', ['label/{name}/values', 'labels', 'detected_labels'], '400', () => ({})),
   asking('series', ['series'], '400', () => ({ 'match[]': ALL })),
-  asking('volume', ['index/volume', 'index/stats'], '400', (scale) => ({ query: ALL, limit: `${scale * 100}` })),
+  asking('volume', ['index/volume', 'index/stats'], '400', (scale) => ({
+    query: ALL,
+    limit: `${scale * 100}`,
+  })),
   asking('fields', ['detected_fields', 'detected_field/{name}/values'], '200', () => ({ query: ALL })),
 ];
