@@ -113,10 +113,10 @@ export class Walk {
     const isIndexed = block !== null && this.#sift(block, sink);
     if (isIndexed && this.#leaves(block)) return;
     const wanted = this.#wanted;
+    // Now, since the indexer may fill the gap while the scan waits for its turn.
+    const span = block ?? index.gapAt(offset);
     const scan =
-      wanted === null
-        ? () => this.#scanGap(this.#clipped(block ?? index.gapAt(offset)), sink)
-        : () => this.#scanBlock(wanted, sink);
+      wanted === null ? () => this.#scanGap(this.#clipped(span), sink) : () => this.#scanBlock(wanted, sink);
     try {
       await paced(() => steps.run(scan));
     } catch (error) {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { recordsOf } from '../../../src/batch/index.ts';
@@ -189,6 +190,25 @@ describe('the index', () => {
       );
     assert.equal(mock.callCount(), 20);
   });
+
+  for (const isBackward of [true, false])
+    it(`may arrive while a search waits for its turn, ${isBackward ? 'backward' : 'forward'}`, async () => {
+      const [topic, slow] = [hundredBatches(), hundredBatches()];
+      const request = { query: '', goal: rows(1000), isBackward };
+      const { promise: isOpen, resolve: open } = Promise.withResolvers();
+      const { read } = slow;
+      slow.read = (...place) => isOpen.then(() => read(...place));
+      using busy = loggerOf(slow);
+      using logger = loggerOf(topic);
+      // These take all turns of the thread.
+      const others = Array.from({ length: 4 }, () => busy.search(request));
+      await setImmediate();
+      const waiting = logger.search(request);
+      await setImmediate();
+      await logger.index();
+      open();
+      for (const { hits } of await Promise.all([waiting, ...others])) assert.equal(hits.length, 1000);
+    });
 
   it('has new records at once, and joins their small blocks', async () => {
     const topic = new ModelTopic(1);
