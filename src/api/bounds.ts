@@ -40,6 +40,8 @@ export const BOUNDS = {
   /** Pipelined requests of one connection: appends in progress, and requests that wait. With more waiting, it is closed. */
   maxPipelinedAppends: 100,
   maxWaitingRequests: 1_000,
+  /** Connections that may go on to their next request in one turn of the event loop: as many as it accepts. See turnstile.ts. */
+  connectionsPerTurn: 64,
   tlsHandshakeTimeoutMs: 10 * seconds,
   /** Request line and header fields. Also bounds the length of a URL. */
   maxHeaderBytes: 16 * KiB,

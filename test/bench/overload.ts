@@ -60,7 +60,10 @@ export async function overload(options: OverloadOptions): Promise<OverloadResult
   await using rig = await Rig.start({ environment, sources });
   const { api, pid } = await rig.leader();
   const storm = new Storm(api, new Payload(RUN, 0, sizeBytes));
-  const taken = await storm.closed(Math.min(CAPACITY_CLIENTS, pendingMax), capacitySeconds);
+  const clients = Math.min(CAPACITY_CLIENTS, pendingMax);
+  // Loggers that V8 has not optimized yet would understate the capacity.
+  await storm.closed(clients, capacitySeconds);
+  const taken = await storm.closed(clients, capacitySeconds);
   const capacityPerSecond = Math.round(taken / capacitySeconds);
   const leaderRssMiB: number[] = [];
   const everyMs = (seconds * 1000) / RSS_SAMPLES;
@@ -117,13 +120,14 @@ class Storm {
   /** Sends from clients that wait for each response. Resolves with the number of accepted records. */
   async closed(clients: number, seconds: number): Promise<number> {
     const endMs = performance.now() + seconds * 1000;
+    const before = this.accepted.size;
     const client = async (): Promise<void> => {
       while (performance.now() < endMs) await this.#one();
     };
     await Promise.all(Array.from({ length: clients }, client));
     this.tookMs = [];
     this.offered = 0;
-    return this.accepted.size;
+    return this.accepted.size - before;
   }
 
   /**

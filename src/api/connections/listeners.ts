@@ -7,7 +7,7 @@ import { platform } from 'node:os';
 import type { FastifyInstance } from 'fastify';
 
 /** Other systems do not spread connections with SO_REUSEPORT, or do not have it. */
-const LISTENERS = platform() === 'linux' ? 32 : 1;
+const LISTENERS = platform() === 'linux' ? 64 : 1;
 
 /** The kernel spreads connections randomly, so each socket may get this much more than its share. */
 const UNEVEN = 4;

@@ -5,16 +5,18 @@ import type { Socket } from 'node:net';
 import { loopShare } from '../../lib/loop-share.ts';
 import { BATCHES_PER_PRODUCER } from '../../limits.ts';
 import type { Bounds } from '../bounds.ts';
+import { Turnstile } from './turnstile.ts';
 
-type PacingBounds = Pick<Bounds, 'maxPipelinedAppends' | 'maxWaitingRequests'>;
+type PacingBounds = Pick<Bounds, 'maxPipelinedAppends' | 'maxWaitingRequests' | 'connectionsPerTurn'>;
 
 /** Passes each request to `route` when it is its turn. */
 export function paced(route: RequestListener, bounds: PacingBounds): RequestListener {
   const pacers = new WeakMap<Socket, Pacer>();
+  const turnstile = new Turnstile(bounds.connectionsPerTurn);
   return (request, response) => {
     let pacer = pacers.get(request.socket);
     if (pacer === undefined) {
-      pacer = new Pacer(request.socket, route, bounds);
+      pacer = new Pacer(request.socket, route, bounds, turnstile);
       pacers.set(request.socket, pacer);
     }
     pacer.add(request, response);
@@ -26,12 +28,14 @@ class Pacer {
   readonly #socket: Socket;
   readonly #route: RequestListener;
   readonly #bounds: PacingBounds;
+  readonly #turnstile: Turnstile;
   #active = 0;
   readonly #waiting: Parameters<RequestListener>[] = [];
   #awaitsTurn = false;
   #isPaused = false;
 
-  constructor(socket: Socket, route: RequestListener, bounds: PacingBounds) {
+  constructor(socket: Socket, route: RequestListener, bounds: PacingBounds, turnstile: Turnstile) {
+    this.#turnstile = turnstile;
     this.#socket = socket;
     this.#route = route;
     this.#bounds = bounds;
@@ -73,22 +77,33 @@ class Pacer {
 
   readonly #onAnswered = (): void => {
     this.#active -= 1;
-    if (!this.#awaitsTurn && this.#waiting.length > 0) this.#continueLater();
+    if (this.#awaitsTurn) return;
+    if (this.#waiting.length > 0) this.#continueLater();
+    else if (this.#active === 0 && !this.#turnstile.pass()) {
+      this.#awaitTurn();
+      this.#turnstile.wait(this.#continue);
+    }
   };
 
   #continueLater(): void {
+    this.#awaitTurn();
+    void loopShare.turn().then(this.#continue);
+  }
+
+  #awaitTurn(): void {
     this.#awaitsTurn = true;
     this.#pauseOrResume();
-    void loopShare.turn().then(() => {
-      this.#awaitsTurn = false;
-      if (this.#socket.destroyed) return;
-      for (let next = this.#waiting[0]; next && this.#mayBegin(next[0]); next = this.#waiting[0]) {
-        this.#waiting.shift();
-        this.#begin(...next);
-      }
-      this.#pauseOrResume();
-    });
   }
+
+  readonly #continue = (): void => {
+    this.#awaitsTurn = false;
+    if (this.#socket.destroyed) return;
+    for (let next = this.#waiting[0]; next && this.#mayBegin(next[0]); next = this.#waiting[0]) {
+      this.#waiting.shift();
+      this.#begin(...next);
+    }
+    this.#pauseOrResume();
+  };
 
   /** What Node has read already, at most 64 KiB, is still parsed. */
   #pauseOrResume(): void {

@@ -48,6 +48,34 @@ test('pipelined requests are served one per turn of the event loop', async (t) =
   assert.ok(most <= 2, `${most} in one turn`);
 });
 
+test('busy connections take turns, and each is served', async (t) => {
+  const api = await startApi(t, { bounds: { connectionsPerTurn: 2 } });
+  const sockets = Array.from({ length: 40 }, () => connect(api.port, '127.0.0.1'));
+  const ask = async (socket, times) => {
+    for (let count = 0; count < times; count += 1) {
+      socket.write(STATUS.replace('GET', 'HEAD'));
+      await once(socket, 'data');
+    }
+  };
+  await Promise.all(sockets.map((socket) => ask(socket, 1)));
+  const status = api.service.cluster.status();
+  const turns: number[] = [];
+  let inThisTurn = 0;
+  api.service.cluster.status = () => {
+    inThisTurn += 1;
+    if (inThisTurn === 1)
+      setImmediate(() => {
+        turns.push(inThisTurn);
+        inThisTurn = 0;
+      });
+    return status;
+  };
+  await Promise.all(sockets.map((socket) => ask(socket, 6)));
+  for (const socket of sockets) socket.destroy();
+  // Idle connections are not held, so the first requests come together.
+  assert.ok(turns.length >= 50 && Math.max(...turns.slice(-40)) <= 8, `requests by turn: ${turns}`);
+});
+
 test('a connection with too many waiting requests is closed', async (t) => {
   const api = await startApi(t, { bounds: { maxWaitingRequests: 5 } });
   const socket = connect(api.port, '127.0.0.1').on('error', () => {});
