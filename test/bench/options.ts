@@ -25,7 +25,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   idle        [--seconds N] [--members N]                    memory and processor of idle loggers
   ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
-  worst-case  [--only NAME,…]             loop stalls and memory for the costliest request of each route and API
+  worst-case  [--only NAME,…] [--bucket]  loop stalls and memory for the costliest request of each route and API
   machine                                                    the processor, and the time of an fsync
   compare     [--runs N] [--only NAME,…]  in turn with a release (client-1024, client-100, ndjson, overload, idle, ready),
                                           with NATS (nats-latency, nats-throughput), or without groups (groups)
@@ -49,6 +49,7 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h', default: false },
   json: { type: 'boolean', default: false },
   write: { type: 'boolean', default: false },
+  bucket: { type: 'boolean', default: false },
   signal: { type: 'string', default: 'SIGKILL' },
   only: { type: 'string' },
   peer: { type: 'string' },
@@ -112,11 +113,12 @@ export const asked = {
   flags,
   json: values.json === true,
   write: values.write === true,
+  bucket: values.bucket === true,
   signal: String(values.signal),
   only: values.only?.toString(),
 };
 
-type Flag = Exclude<keyof typeof OPTIONS, 'help' | 'json' | 'write' | 'signal' | 'only' | 'peer' | 'release'>;
+type Flag = Exclude<keyof typeof OPTIONS, 'help' | 'json' | 'write' | 'bucket' | 'signal' | 'only' | 'peer' | 'release'>;
 
 /** The integer given with `--NAME`, or its default, which can differ between benchmarks. */
 export function whole(name: Flag, [low, high]: readonly [number, number], fallback = ''): number {

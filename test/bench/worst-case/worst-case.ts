@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { APIS } from '../../../src/kafka/wire/schema.ts';
+import { S3Server } from '../../support/s3-server.ts';
 import { round } from '../numbers.ts';
 import { Rig } from '../rig.ts';
 import { CASES } from './cases.ts';
@@ -19,6 +20,8 @@ const CROWD = 10;
 /** Longer than the printer takes for its longest line. */
 const SILENCE_MS = 100;
 const POLL_MS = 10;
+/** Uploads run beside every case that appends. Records soon leave the volume, so many cases read theirs from the bucket. */
+const WITH_BUCKET = { DLOG_BUCKET_BACKUP_MS: '2000', DLOG_RETENTION_BYTES: String(128 * 1024 * 1024) };
 
 interface Run extends Maxima {
   /** How many requests had each outcome. */
@@ -38,15 +41,20 @@ interface Row {
 export interface WorstCaseOptions {
   /** Names of cases, or their beginnings; null for all. */
   readonly only: readonly string[] | null;
+  /** Whether the loggers save their records in an S3 server. */
+  readonly hasBucket: boolean;
   readonly print: (line: string) => void;
 }
 
-export async function worstCase({ only, print }: WorstCaseOptions) {
+export async function worstCase({ only, hasBucket, print }: WorstCaseOptions) {
   const unknown = only?.find((start) => !CASES.some(({ name }) => name.startsWith(start)));
   if (unknown !== undefined) throw new Error(`--only takes ${CASES.map(({ name }) => name).join(', ')}`);
   const chosen = CASES.filter(({ name }) => only?.some((start) => name.startsWith(start)) ?? true);
   const nodeArguments = ['--import', import.meta.resolve('./child.ts')];
-  await using rig = await Rig.start({ kafka: true, nodeArguments });
+  await using servers = new AsyncDisposableStack();
+  const s3 = hasBucket ? servers.adopt(await S3Server.start(), (server) => server.close()) : null;
+  const environment = s3 === null ? {} : { ...s3.environment, ...WITH_BUCKET, DLOG_BUCKET_URL: s3.newUrl() };
+  await using rig = await Rig.start({ kafka: true, nodeArguments, environment });
   const target = new Target();
   target.leader = await rig.leader();
   const uncovered = await withoutCase(target);
