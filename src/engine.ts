@@ -1,6 +1,7 @@
 // Options of V8 for programs that handle many record batches.
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
 /** For programs that handle many records. Call it before anything else. */
 export function tuneEngine(): void {
@@ -11,23 +12,27 @@ export function tuneEngine(): void {
   setFlagsFromString('--no-flush-bytecode');
 }
 
+const MiB = 1024 * 1024;
 const USUAL_GROWTH_PERCENT = 100;
 const CROWDED_GROWTH_PERCENT = 20;
-const CROWDED_BUFFERS_BYTES = 64 * 1024 * 1024;
-/** Two thirds of the chart's limit. */
-const CROWDED_RESIDENT_BYTES = 340 * 1024 * 1024;
+const CROWDED_BUFFERS_BYTES = 64 * MiB;
+/** Parts of the planned memory, above which idle threads shrink, garbage is collected earlier, and it is collected at once. */
+const SHORT_PART = 0.5;
+const CROWDED_PART = 0.6;
+const TIGHT_PART = 0.7;
+/** Less is not worth a pause. */
+const GARBAGE_MIN_BYTES = 16 * MiB;
+/** Between two forced collections, as a multiple of the duration of the first. */
+const PAUSE_FACTOR = 3;
 
-/**
- * Decides how much garbage may gather between two full collections. Buffers count, and as much again as full queues hold would not fit
- * a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread.
- */
-function isCrowded(): boolean {
-  if (getHeapStatistics().external_memory >= CROWDED_BUFFERS_BYTES) return true;
+let plannedBytes = Number.POSITIVE_INFINITY;
+
+function residentPart(): number {
   try {
-    return process.memoryUsage.rss() >= CROWDED_RESIDENT_BYTES;
+    return process.memoryUsage.rss() / plannedBytes;
   } catch {
     // It opens a file, and connections may have taken all descriptors.
-    return true;
+    return CROWDED_PART;
   }
 }
 
@@ -38,13 +43,63 @@ function growHeapBy(percent: number): void {
   growthPercent = percent;
 }
 
+let collector: NodeJS.GCFunction | undefined;
+
+function collect(options?: NodeJS.GCOptions): void {
+  if (collector === undefined) setFlagsFromString('--expose-gc');
+  collector ??= runInNewContext('gc') as NodeJS.GCFunction;
+  if (options) collector(options);
+  else collector();
+}
+
+/**
+ * Keeps garbage within the memory that the logger plans with, of which V8 knows nothing. Buffers count as heap, and as much again as full queues hold would not
+ * fit a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread. Near the limit, a
+ * collection in the background is too slow: it keeps all that is allocated while it runs.
+ */
+export function limitGarbage(memoryBytes: number): void {
+  plannedBytes = memoryBytes;
+  /** The least of heap and buffers since the last forced collection. */
+  let leastBytes = Number.POSITIVE_INFINITY;
+  let notBeforeMs = 0;
+  const adapt = (): void => {
+    const { used_heap_size: heapBytes, external_memory: buffersBytes } = getHeapStatistics();
+    const part = residentPart();
+    const isCrowded = buffersBytes >= CROWDED_BUFFERS_BYTES || part >= CROWDED_PART;
+    growHeapBy(isCrowded ? CROWDED_GROWTH_PERCENT : USUAL_GROWTH_PERCENT);
+    leastBytes = Math.min(leastBytes, heapBytes + buffersBytes);
+    const hasGrown = heapBytes + buffersBytes >= leastBytes + GARBAGE_MIN_BYTES;
+    const startMs = performance.now();
+    if (part < TIGHT_PART || !hasGrown || startMs < notBeforeMs) return;
+    collect();
+    leastBytes = Number.POSITIVE_INFINITY;
+    notBeforeMs = performance.now() + PAUSE_FACTOR * (performance.now() - startMs);
+  };
+  new PerformanceObserver(adapt).observe({ type: 'gc' });
+}
+
+/** Whether idle threads should `shrinkHeap`. */
+export const isMemoryShort = (): boolean => residentPart() >= SHORT_PART;
+
+let shrunkBytes = 0;
+
+/** Returns the garbage of this thread to the system. V8 does so only after many idle seconds, in which another may need the memory. */
+export function shrinkHeap(): void {
+  const sizeBytes = (): number => {
+    const { total_heap_size: heapBytes, external_memory: buffersBytes } = getHeapStatistics();
+    return heapBytes + buffersBytes;
+  };
+  shrunkBytes = Math.min(shrunkBytes, sizeBytes());
+  if (sizeBytes() < shrunkBytes + GARBAGE_MIN_BYTES) return;
+  collect({ type: 'major', flavor: 'last-resort' });
+  shrunkBytes = sizeBytes();
+}
+
 /** For loggers, whose heap is small and mostly short-lived. In a client, all waiting records stay alive. */
 export function tuneCollector(): void {
   // By default V8 collects a small heap each time it has grown by 8 MB, which is less than the young generation may use. Growth
   // trades memory for collections: 250 exceeds the chart's limit under overload, and 70 collects six times as often in a long read.
   growHeapBy(USUAL_GROWTH_PERCENT);
-  const adapt = (): void => growHeapBy(isCrowded() ? CROWDED_GROWTH_PERCENT : USUAL_GROWTH_PERCENT);
-  new PerformanceObserver(adapt).observe({ type: 'gc' });
   // Parallel collection of the young generation waits for threads that get no CPU time.
   setFlagsFromString('--no-parallel-scavenge');
   // V8 also collects the young generation when its buffers reach a multiple of this size. With the default of 32, they

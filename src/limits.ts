@@ -30,6 +30,9 @@ export const BATCH_MAX_SIZE_BYTES =
 
 /** A topic's `max.message.bytes` is honoured up to this size of a batch as it is sent. */
 export const MESSAGE_MAX_BYTES = 20 * MiB;
+/** Whether a topic's batches may be so large that its readers must take turns. */
+export const hasLargeBatches = (settings: { readonly maxMessageBytes: number | null }): boolean =>
+  (settings.maxMessageBytes ?? 0) > 4 * MiB;
 /** What the records of a compressed batch may expand to. Every reader but Kafka's clients holds them in memory. */
 export const EXPANDED_MAX_BYTES = 32 * MiB;
 /** More than a batch of Kafka's default size can hold without compression. */
@@ -61,15 +64,29 @@ export const SEGMENT_MIN_BYTES = MiB;
 const SEGMENTS_MIN = 4;
 /** Memory of a logger without records: Node with its heap, as measured (docs/reference/performance.md). */
 const BASE_MEMORY_BYTES = 128 * MiB;
+/** The chart's limit of memory, and the default of DLOG_MAX_PENDING_BYTES, which it is made for. */
+const USUAL_MEMORY_BYTES = 512 * MiB;
+const USUAL_PENDING_BYTES = 64 * MiB;
+/** An append is in memory as a body, as a batch, and as garbage. */
+const COPIES = 3;
+/** Node, the heaps of its threads with full tables, and the log's own buffers. */
+const UNBUDGETED_BYTES = 256 * MiB;
+const BUDGET_MIN_BYTES = 48 * MiB;
 
-/** What the responses to Kafka's clients hold of the log, over all connections. Two of the largest batches fit. */
-export const KAFKA_RESPONSES_BYTES = 48 * MiB;
+/** The memory that a logger plans with. `limitBytes` is that of its container, or Infinity. Far more than it needs would only fill caches. */
+export function plannedMemoryOf(maxPendingBytes: number, limitBytes: number): number {
+  const neededBytes = USUAL_MEMORY_BYTES + COPIES * Math.max(0, maxPendingBytes - USUAL_PENDING_BYTES);
+  return Number.isFinite(limitBytes) ? Math.min(limitBytes, 2 * neededBytes) : neededBytes;
+}
+
+/** The size of the budget for records in flight: see lib/memory-budget.ts. The rest is for their copies and for garbage. */
+export const budgetOf = (plannedBytes: number): number =>
+  Math.max(BUDGET_MIN_BYTES, Math.floor(((plannedBytes - UNBUDGETED_BYTES) * 3) / 8));
+export const USUAL_BUDGET_BYTES = budgetOf(USUAL_MEMORY_BYTES);
 
 interface ConfiguredLimits {
   readonly bodyLimitBytes: number;
   readonly maxPendingBytes: number;
-  /** 0 if Kafka's clients are not served. */
-  readonly kafkaPort: number;
 }
 
 /** Raises the limit of pending bytes to that of a body, because a larger body would get 503 however often it is sent. */
@@ -85,13 +102,9 @@ export function adjustLimits<T extends ConfiguredLimits>(given: T): { config: T;
 }
 
 /** A warning if the configured limits may need more memory than there is; otherwise null. */
-export function memoryWarning(
-  { maxPendingBytes, kafkaPort }: ConfiguredLimits,
-  availableBytes: number,
-): string | null {
-  const kafkaBytes = kafkaPort === 0 ? 0 : KAFKA_RESPONSES_BYTES;
-  // Each pending append is in memory twice, as a body and as a batch.
-  const neededBytes = BASE_MEMORY_BYTES + RECENT_BYTES + kafkaBytes + 2 * maxPendingBytes;
+export function memoryWarning({ maxPendingBytes }: ConfiguredLimits, availableBytes: number): string | null {
+  // Each pending append is in memory twice, as a body and as a batch. Readers make room for them.
+  const neededBytes = BASE_MEMORY_BYTES + RECENT_BYTES + 2 * maxPendingBytes;
   if (neededBytes <= availableBytes) return null;
   return `DLOG_MAX_PENDING_BYTES is ${maxPendingBytes}: full queues need about ${neededBytes} bytes of memory, but only ${availableBytes} are available`;
 }

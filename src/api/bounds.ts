@@ -75,12 +75,9 @@ export const BOUNDS = {
   /** What a read, and an event stream, takes from the log at a time. */
   readChunkBytes: 256 * KiB,
   liveChunkBytes: 64 * KiB,
-  /** Rows that are sent at a time: enough for an ordinary read from the log, and fewer while `unsentChunksBytes` wait for clients. */
+  /** Rows that are sent at a time: enough for an ordinary read from the log, and fewer while many wait for clients. */
   rowChunkBytes: 384 * KiB,
   crowdedChunkBytes: 16 * KiB,
-  unsentChunksBytes: 16 * 1024 * KiB,
-  /** Batches that are kept for the next chunk of their rows. Others are read again. */
-  begunBatchesBytes: 24 * 1024 * KiB,
   /** Readers that are further behind than this share this rate, until no append has arrived for this long: see catch-up.ts. */
   catchUpLagBytes: 16 * 1024 * KiB,
   catchUpBytesPerMs: 32_000,

@@ -141,7 +141,7 @@ function contextOf(options: ApiOptions): ApiContext {
     forwarder: new Forwarder(options.leaderTrust ?? (() => null)),
     onOversized: (format, count) => metrics.onOversized?.(format, count),
     catchUp: new CatchUpThrottle(service.admission, bounds),
-    chunks: new Chunks(bounds),
+    chunks: new Chunks(bounds, service.memory),
     liveReaders: new Readers(limits.readers, 'live readers', (count) => metrics.onReaders(count)),
     plainReads: new Readers(bounds.maxReads, 'reads'),
     backups: options.backups,

@@ -3,6 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { crc32c } from '@node-rs/crc32';
+import { releasable } from '../lib/buffers.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../limits.ts';
 import {
@@ -119,7 +120,7 @@ export async function plainBatches(batches: readonly Buffer[], maxBytes: number)
     const parts = hasCompressed(buffer) ? Array.from(batchesOf(buffer), ({ bytes }) => bytes) : [buffer];
     for (const bytes of parts) {
       if (size >= maxBytes) return plain;
-      const batch = isCompressed(bytes) ? await plainBatch(bytes) : bytes;
+      const batch = isCompressed(bytes) ? releasable(await plainBatch(bytes)) : bytes;
       plain.push(batch);
       size += batch.length;
     }

@@ -56,7 +56,11 @@ export class Bucket implements OldRecords {
   constructor(parts: BucketParts, ending: AbortSignal) {
     this.#parts = parts;
     // A sweep deletes the first copy of a backup before the second, so only a wrong content is certainly damage.
-    this.#reader = new Reader(parts.stores, (damage) => damage.isMissing || this.#repair.note(damage));
+    this.#reader = new Reader(
+      parts.stores,
+      (damage) => damage.isMissing || this.#repair.note(damage),
+      parts.memory,
+    );
     this.#repair = new Repair(parts, this.#reader);
     this.#saver = new Saver(parts, this.#reader, ending, (damage) => this.#repair.note(damage));
     this.#probe = new Probe(parts);

@@ -1,5 +1,6 @@
 // What the bucket needs of a logger. The simulation passes its own.
 import type { Clock } from '../lib/clock.ts';
+import type { MemoryBudget } from '../lib/memory-budget.ts';
 import type { Command, DurableLog, LogOffset } from '../log/index.ts';
 import type { Stores } from './store.ts';
 
@@ -15,6 +16,7 @@ export interface BucketSettings {
 export interface BucketParts {
   readonly settings: BucketSettings;
   readonly stores: Stores;
+  readonly memory?: MemoryBudget;
   readonly log: Pick<
     DurableLog,
     'tables' | 'cut' | 'partitions' | 'read' | 'bytesFrom' | 'full' | 'epochs' | 'end' | 'isTight' | 'layout'

@@ -1,6 +1,7 @@
 // Reads the partitions of a backup, through a cache. It fetches ahead for a reader that goes forward.
 import { batchSizeAt } from '../batch/batch.ts';
 import { isMerged, unmerged } from '../batch/merged.ts';
+import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
 import { WorkQueue } from '../lib/turns.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
 import { type Backup, readBackup, type SavedPartition } from './backup.ts';
@@ -17,7 +18,6 @@ import {
 import { Objects } from './objects.ts';
 import { type Damage, type Stores, unavailable } from './store.ts';
 
-const CACHE_BYTES = 32 * 1024 * 1024;
 /** What an entry of the cache costs at least. */
 const ENTRY_BYTES = 4096;
 const AHEAD_BYTES = 4 * 1024 * 1024;
@@ -37,7 +37,7 @@ export class Reader {
   readonly #stores: Stores;
   /** Least recently used first. */
   readonly #cache = new Map<string, { readonly size: number; readonly bytes: Promise<Buffer> }>();
-  #cachedBytes = 0;
+  readonly #memory: Account;
   readonly #queue = new WorkQueue(FETCHES_AT_ONCE);
   #fetches = 0;
   /** Where the blocks that were read lately end. */
@@ -49,7 +49,9 @@ export class Reader {
   readonly #onDamage: ((damage: Damage) => void) | undefined;
 
   /** `onDamage` is called for a backup of which only the second copy can be read. */
-  constructor(stores: Stores, onDamage?: (damage: Damage) => void) {
+  constructor(stores: Stores, onDamage?: (damage: Damage) => void, memory = new MemoryBudget()) {
+    this.#memory = memory.of('blocks');
+    this.#memory.onExceeded(() => this.#trim());
     this.#onDamage = onDamage;
     this.#stores = stores;
   }
@@ -161,18 +163,23 @@ export class Reader {
     }
     const entry = { size: Math.max(extent.size, ENTRY_BYTES), bytes: this.#fetch(extent, objects) };
     this.#cache.set(name, entry);
-    this.#cachedBytes += entry.size;
+    this.#memory.add(entry.size);
     entry.bytes.catch(() => this.#forget(name));
-    for (const oldest of this.#cache.keys()) {
-      if (this.#cachedBytes <= CACHE_BYTES) break;
-      this.#forget(oldest);
-    }
+    this.#trim();
     return entry.bytes;
   }
 
+  #trim(): void {
+    for (const oldest of this.#cache.keys()) {
+      if (this.#memory.hasRoom()) break;
+      this.#forget(oldest);
+    }
+  }
+
   #forget(name: string): void {
-    this.#cachedBytes -= this.#cache.get(name)?.size ?? 0;
+    const size = this.#cache.get(name)?.size ?? 0;
     this.#cache.delete(name);
+    this.#memory.leave(size);
   }
 
   async #fetch(extent: Extent, objects: Objects): Promise<Buffer> {

@@ -102,7 +102,7 @@ export class Saver {
     for (;;) {
       this.#attempts += 1;
       const stamp = newStamp(epoch, this.#attempts, random());
-      const uploads = new Uploads(stores(url), state.folder, stamp);
+      const uploads = new Uploads(stores(url), state.folder, stamp, this.#parts.memory);
       let step: Pick<Backup, 'offset' | 'partitions'>;
       try {
         tables ??= await uploads.tables(await cut.tables());

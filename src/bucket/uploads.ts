@@ -1,6 +1,7 @@
 // Writes the objects of one backup, a few at a time. A call returns the extents as soon as its upload has begun, so they may be
 // read or named only after `finished`.
 import { crc32c } from '@node-rs/crc32';
+import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import { type Block, firstTimeOf, writeBlock } from './blocks.ts';
 import { areExtents, type Extent, summaryOf } from './extents.ts';
@@ -9,7 +10,6 @@ import type { Bytes } from './objects.ts';
 import type { Store } from './store.ts';
 
 const RUNNING_MAX = 8;
-const RUNNING_MAX_BYTES = 16 * 1024 * 1024;
 const COPY_STEP_BYTES = 2 * 1024 * 1024;
 
 export class Uploads {
@@ -17,11 +17,12 @@ export class Uploads {
   readonly #folder: string;
   readonly #stamp: string;
   readonly #running = new Set<Promise<void>>();
-  #runningBytes = 0;
+  readonly #memory: Account;
   readonly #keys: string[] = [];
   #failure: { readonly error: unknown } | null = null;
 
-  constructor(store: Store, folder: string, stamp: string) {
+  constructor(store: Store, folder: string, stamp: string, memory = new MemoryBudget()) {
+    this.#memory = memory.of('uploads');
     this.#store = store;
     this.#folder = folder;
     this.#stamp = stamp;
@@ -99,7 +100,10 @@ export class Uploads {
   }
 
   async #put(key: string, bytes: Buffer): Promise<void> {
-    while (this.#running.size >= RUNNING_MAX || this.#runningBytes >= RUNNING_MAX_BYTES)
+    while (
+      this.#running.size >= RUNNING_MAX ||
+      (this.#running.size > 0 && !this.#memory.hasRoom(bytes.length))
+    )
       await Promise.race(this.#running);
     if (this.#failure) throw this.#failure.error;
     const upload = this.#store
@@ -109,10 +113,10 @@ export class Uploads {
       })
       .finally(() => {
         this.#running.delete(upload);
-        this.#runningBytes -= bytes.length;
+        this.#memory.leave(bytes.length);
       });
     this.#running.add(upload);
-    this.#runningBytes += bytes.length;
+    this.#memory.add(bytes.length);
   }
 }
 

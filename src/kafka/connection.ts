@@ -6,6 +6,7 @@
 // While no request can be accepted, the connection is not read, and TCP slows the client down.
 import type { Socket } from 'node:net';
 import { messageOf } from '../errors.ts';
+import { writeAndRelease } from '../lib/buffers.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import { readSocket } from '../lib/socket-reads.ts';
 import { WINDOW_BYTES } from '../limits.ts';
@@ -282,10 +283,7 @@ export class Connection {
     for (let next = this.#answers[0]; next?.chunks !== undefined; next = this.#answers[0]) {
       this.#answers.shift();
       this.#requestBytes -= next.requestBytes;
-      for (const chunk of next.chunks ?? []) {
-        this.#options.onBytes('out', chunk.length);
-        this.#socket.write(chunk);
-      }
+      if (next.chunks !== null) this.#options.onBytes('out', writeAndRelease(this.#socket, next.chunks));
     }
     this.#socket.uncork();
     if (this.#socket.writableNeedDrain) this.#sendingSinceMs ??= performance.now();

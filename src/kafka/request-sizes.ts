@@ -1,6 +1,7 @@
 // What a request may take of memory, and the answer to one that is too large. All requests share one budget with the appends over HTTP
 // (DLOG_MAX_PENDING_BYTES). A request waits for its share before its bytes are read, and keeps it until it is answered.
 import { atOnce } from '../lib/turns.ts';
+import { WINDOW_BYTES } from '../limits.ts';
 import { KAFKA_ERRORS } from './errors.ts';
 import { MalformedMessage } from './wire/bytes.ts';
 import { encodeResponse, type RequestHeader, requestSteps } from './wire/codec.ts';
@@ -24,13 +25,22 @@ const COPIES = 3;
 const OBJECTS_FACTOR = 64;
 const OBJECTS_MAX_BYTES = 16 * MiB;
 
+/**
+ * A Produce request above the window of a follower counts twice, because its batches are read from the file again while it waits. But
+ * only up to this part of the budget: a share of nearly all would never find room beside small appends.
+ */
+const LARGE_PART = 0.625;
+
 /** A Produce request has a batch for each partition, and is not copied. */
 export const maxBytesOf = (key: number, budgetBytes: number): number =>
   key === APIS.Produce.key ? budgetBytes : Math.max(MiB, Math.floor(budgetBytes / (COPIES + 1)));
 
 /** A request's share of the budget; null if it needs none. */
 export function shareOf({ key, sizeBytes }: FrameHead, budgetBytes: number): number | null {
-  if (key === APIS.Produce.key) return sizeBytes;
+  if (key === APIS.Produce.key)
+    return sizeBytes <= WINDOW_BYTES
+      ? sizeBytes
+      : Math.max(sizeBytes, Math.min(2 * sizeBytes, Math.floor(LARGE_PART * budgetBytes)));
   if (sizeBytes <= (key === APIS.Fetch.key ? FREE_FETCH_BYTES : FREE_BYTES)) return null;
   return Math.min(budgetBytes, COPIES * sizeBytes + Math.min(OBJECTS_FACTOR * sizeBytes, OBJECTS_MAX_BYTES));
 }

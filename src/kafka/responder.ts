@@ -2,12 +2,12 @@
 // Large requests and long responses are handled in steps, and a response counts as memory until the client has taken it.
 import { sizeOf } from '../groups/index.ts';
 import { loopShare } from '../lib/loop-share.ts';
+import type { Account } from '../lib/memory-budget.ts';
 import { inTurns, type WorkQueue } from '../lib/turns.ts';
 import { errorCodeIn, errorIn, errorNameOf, KAFKA_ERRORS, REFUSALS, Refusal } from './errors.ts';
 import { offeredApis } from './handlers/metadata.ts';
 import { ProduceOrder } from './produce-order.ts';
 import { refusalOf } from './request-sizes.ts';
-import type { ResponseMemory } from './response-memory.ts';
 import type { Session } from './sasl.ts';
 import type { Handler, Handlers, KafkaContext } from './types.ts';
 import { TooManyElements } from './wire/bytes.ts';
@@ -42,7 +42,7 @@ export interface ResponderOptions {
     KafkaContext,
     'version' | 'clientId' | 'clientHost' | 'clientSoftware' | 'signal' | 'order' | 'permissions' | 'hold'
   >;
-  readonly memory: ResponseMemory;
+  readonly memory: Account;
   /** Shared by all connections: a long response takes several times its size until it is encoded. */
   readonly longResponses: WorkQueue;
   readonly onRequest: (sample: { api: ApiName; error: string }) => void;

@@ -3,15 +3,14 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { LoggerError } from '../errors.ts';
+import type { Account } from '../lib/memory-budget.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import { WorkQueue } from '../lib/turns.ts';
-import { KAFKA_RESPONSES_BYTES } from '../limits.ts';
 import type { Tokens } from '../security/index.ts';
 import type { AppendGate, AppendTicket } from '../service/index.ts';
 import { Connection, type ConnectionOptions, type ConnectionTimeouts } from './connection.ts';
 import { type KafkaPeer, nodeIdOf, nodesOf, type Side } from './nodes.ts';
 import { ReadAhead } from './read-ahead.ts';
-import { ResponseMemory } from './response-memory.ts';
 import { Session } from './sasl.ts';
 import type { CloseReason, Handlers, KafkaContext } from './types.ts';
 
@@ -23,7 +22,6 @@ export const BOUNDS = {
   backlog: 1_024,
   /** For the TLS handshake, and for both it and the login. */
   loginTimeoutMs: 15_000,
-  responseBytes: KAFKA_RESPONSES_BYTES,
   /** For a client to read its response while others wait for that memory. */
   crowdedReaderTimeoutMs: 10_000,
   timeoutCheckMs: 1_000,
@@ -81,7 +79,7 @@ export class KafkaServer {
   readonly #readAhead = new ReadAhead();
   readonly #searches = new WorkQueue(SEARCHES_AT_ONCE);
   readonly #servers: Server[] = [];
-  readonly #memory: ResponseMemory;
+  readonly #memory: Account;
   readonly #longResponses = new WorkQueue(LONG_RESPONSES_AT_ONCE);
   /** Keyed by the addresses of both ends, which the sockets before and after a TLS handshake share. */
   readonly #clients = new Map<string, Client>();
@@ -95,7 +93,7 @@ export class KafkaServer {
     this.#options = options;
     this.#bounds = { ...BOUNDS, ...options.bounds };
     this.#log = new RateLimitedLog(options.log);
-    this.#memory = new ResponseMemory(this.#bounds.responseBytes);
+    this.#memory = options.service.memory.of('responses');
     this.#timer = setInterval(() => this.#closeOverdue(), this.#bounds.timeoutCheckMs).unref();
   }
 
@@ -176,7 +174,9 @@ export class KafkaServer {
 
   #closeOverdue(): void {
     const { timeouts, crowdedReaderTimeoutMs, loginTimeoutMs } = this.#bounds;
-    const present = this.#memory.isFull ? { ...timeouts, 'slow-reader': crowdedReaderTimeoutMs } : timeouts;
+    const present = this.#memory.isAwaited
+      ? { ...timeouts, 'slow-reader': crowdedReaderTimeoutMs }
+      : timeouts;
     for (const connection of this.#connections) connection.closeIfOverdue(present);
     const nowMs = performance.now();
     for (const client of this.#withoutLogin())

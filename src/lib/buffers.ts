@@ -1,3 +1,5 @@
+import type { Writable } from 'node:stream';
+
 /** Smaller buffers die young, and V8 frees them soon enough. */
 const FREED_MIN_BYTES = 16 * 1024;
 
@@ -7,4 +9,39 @@ const FREED_MIN_BYTES = 16 * 1024;
  */
 export function free({ buffer, length }: Buffer): void {
   if (length >= FREED_MIN_BYTES && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
+}
+
+// A buffer of megabytes is promoted almost at once, and several become garbage during each full collection. So its last user frees it.
+// That user cannot know whether others share it, as they do the log's recent batches: only its maker can.
+
+const RELEASED_MIN_BYTES = 2 * 1024 * 1024;
+const unshared = new WeakSet<ArrayBufferLike>();
+
+/** Allows `release` for a new buffer. Whoever gets it must pass it to one user only, or as a copy. */
+export function releasable(bytes: Buffer): Buffer {
+  if (bytes.length >= RELEASED_MIN_BYTES) unshared.add(bytes.buffer);
+  return bytes;
+}
+
+/** Undoes `releasable`, for bytes that get several users after all. */
+export const share = ({ buffer }: Buffer): void => void unshared.delete(buffer);
+
+export const isReleasable = ({ buffer }: Buffer): boolean => unshared.has(buffer);
+
+/** Frees the large buffer that `view` is a part of, if it is `releasable`. All its views are empty afterwards. */
+export function release({ buffer }: Buffer): void {
+  if (unshared.delete(buffer)) (buffer as ArrayBuffer).transfer(0);
+}
+
+/** Writes the parts, and releases them once all are sent: several may be views of one buffer. Returns their size. */
+export function writeAndRelease(socket: Pick<Writable, 'write'>, parts: readonly Buffer[]): number {
+  const last = parts.some(isReleasable) ? parts.findLastIndex(({ length }) => length > 0) : -1;
+  let sizeBytes = 0;
+  for (let at = 0; at < parts.length; at += 1) {
+    const part = parts[at] as Buffer;
+    sizeBytes += part.length;
+    if (at === last) socket.write(part, (error) => error || parts.forEach(release));
+    else if (part.length > 0) socket.write(part);
+  }
+  return sizeBytes;
 }

@@ -19,7 +19,7 @@ const PROBLEM_MS = 10_000;
 const OLD_BACKUPS = 2;
 const OLD_MIN_MS = 60_000;
 
-type Context = Pick<LoggerContext, 'config' | 'out' | 'opened'>;
+type Context = Pick<LoggerContext, 'config' | 'out' | 'opened' | 'memory'>;
 
 /** What exists before the logger joins its cluster. */
 export interface Connected extends Reached {
@@ -95,7 +95,7 @@ export function keepBucket(
 }
 
 function startBucket(
-  { config, out }: Context,
+  { config, out, memory }: Context,
   connected: Connected,
   { storage, defaultTopic, wantedBelow }: BucketWiring,
 ): Bucket {
@@ -113,6 +113,7 @@ function startBucket(
       wantedBelow,
       settings,
       stores,
+      memory,
       random: () => randomBytes(6).toString('hex'),
       note: (text) => out.info({ event: 'bucket' }, text),
     },

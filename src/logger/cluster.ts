@@ -16,6 +16,7 @@ import {
 } from '../leadership/index.ts';
 import { type KafkaAddresses, reachableHost } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
+import type { MemoryBudget } from '../lib/memory-budget.ts';
 import { asSettingError, EXIT_SOFTWARE } from '../lib/program.ts';
 import type { StartGrace } from '../lib/start-grace.ts';
 import { createTransport, type HeartbeatThread, type WireTransport } from '../peers/index.ts';
@@ -45,6 +46,7 @@ export interface LoggerContext {
   readonly opened: DataDirectory;
   readonly metrics: Metrics;
   readonly recent: RecentStats;
+  readonly memory: MemoryBudget;
   readonly material: Material;
   readonly grace: StartGrace;
   readonly health: HealthWatch;

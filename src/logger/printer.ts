@@ -15,6 +15,7 @@ import {
   storedRecordsOf,
 } from '../batch/index.ts';
 import { messageOf } from '../errors.ts';
+import { release } from '../lib/buffers.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import { printableJson } from '../lib/text.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
@@ -186,6 +187,7 @@ export class Printer {
       const stored = log.readRecent(from, limits) ?? (await log.read(from, limits));
       const batches = await plainBatches(stored, READ_BYTES);
       const printed = await this.#printAll(batches, from, Math.min(below, from + most));
+      [...stored, ...batches].forEach(release);
       if (this.#next <= from) throw new Error(`no record at log offset ${from} below commit`);
       this.#lines += printed;
       onPrinted(printed);

@@ -6,14 +6,23 @@ import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/inde
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
+import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
 import { realClock } from '../lib/clock.ts';
 import { jsonLog } from '../lib/json-log.ts';
+import { MemoryBudget } from '../lib/memory-budget.ts';
 import { createInstruments, type Instruments } from '../lib/metrics.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { StartGrace } from '../lib/start-grace.ts';
-import { adjustLimits, memoryWarning, retentionWarnings, segmentSizeOf } from '../limits.ts';
+import {
+  adjustLimits,
+  budgetOf,
+  memoryWarning,
+  plannedMemoryOf,
+  retentionWarnings,
+  segmentSizeOf,
+} from '../limits.ts';
 import { FORMAT } from '../log/index.ts';
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
@@ -58,11 +67,10 @@ export async function startLogger(
     process.exit(exitCode);
   };
   for (const warning of [...unknownVariables(environment), ...warnings]) out.warn(warning);
-  const memory = memoryWarning(config, Math.min(process.constrainedMemory() || Infinity, totalmem()));
-  if (memory !== null) out.warn(memory);
+  const memory = planMemory(config, out);
   await using building = new AsyncDisposableStack();
   building.defer(() => stdout.flushSync());
-  const stop = await build({ config, out, stdout, die, thread }, building);
+  const stop = await build({ config, out, stdout, die, thread, memory }, building);
   const built = building.move();
   return {
     async stop(reason) {
@@ -73,9 +81,28 @@ export async function startLogger(
   };
 }
 
+/** Fits the budget and the garbage collector to the container's limit. */
+function planMemory(config: LoggerContext['config'], out: LoggerContext['out']): MemoryBudget {
+  // Without a limit, Node reports 0 or 2⁶⁴.
+  const reportedBytes = process.constrainedMemory() || Infinity;
+  const limitBytes = reportedBytes <= totalmem() ? reportedBytes : Infinity;
+  const warning = memoryWarning(config, Math.min(limitBytes, totalmem()));
+  if (warning !== null) out.warn(warning);
+  const plannedBytes = plannedMemoryOf(config.maxPendingBytes, limitBytes);
+  limitGarbage(plannedBytes);
+  return new MemoryBudget(budgetOf(plannedBytes));
+}
+
 /** Returns the function that ends leadership in an orderly way. Call it before the parts are closed. */
 async function build(
-  { config, out, stdout, die, thread }: Pick<LoggerContext, 'config' | 'out' | 'stdout' | 'die' | 'thread'>,
+  {
+    config,
+    out,
+    stdout,
+    die,
+    thread,
+    memory,
+  }: Pick<LoggerContext, 'config' | 'out' | 'stdout' | 'die' | 'thread' | 'memory'>,
   stack: AsyncDisposableStack,
 ): Promise<() => Promise<void>> {
   const instruments = createInstruments({ version: VERSION, node: process.version });
@@ -111,6 +138,7 @@ async function build(
     opened,
     metrics,
     recent,
+    memory,
     material,
     grace,
     health,
@@ -220,7 +248,7 @@ function storageOf(
 
 /** The service behind the APIs, and the printer that follows the same log. */
 function serviceOf(
-  { config, out, stdout, opened, metrics, recent, health }: LoggerContext,
+  { config, out, stdout, opened, metrics, recent, health, memory }: LoggerContext,
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
   { format, defaultTopic, profiles }: Agreements,
@@ -248,6 +276,7 @@ function serviceOf(
     clock: realClock,
     calls: transport.calls,
     limits: config,
+    memory,
     newTopicId: randomTopicId,
     defaultPartitions: () => profiles.defaultPartitions(config.defaultPartitions),
     autoCreateTopics: config.autoCreateTopics,

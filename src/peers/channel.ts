@@ -1,6 +1,7 @@
 // A connection as a sequence of frames. It ends once, with a reason. `ended` is called in a separate tick, never from within a call of the
 // owner, whose state may be incomplete at that moment.
 import type { Socket } from 'node:net';
+import { writeAndRelease } from '../lib/buffers.ts';
 import { readSocket } from '../lib/socket-reads.ts';
 import { encodeFrame, type Frame, FrameReader, MalformedFrame } from './frames.ts';
 import { remoteAddressOf } from './sockets.ts';
@@ -78,11 +79,7 @@ export class Channel {
         this.socket.uncork();
       });
     }
-    let bytes = 0;
-    for (const part of parts) {
-      bytes += part.length;
-      if (part.length > 0) this.socket.write(part);
-    }
+    const bytes = writeAndRelease(this.socket, parts);
     this.sentMs = performance.now();
     this.count('out', 1, bytes);
     if (this.socket.writableLength > this.#bufferBytesMax)

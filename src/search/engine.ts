@@ -1,5 +1,6 @@
 // The searches in progress and the indexer. It runs in the search thread. A search works only while the logger asks for its next slice,
 // so one whose client is slow or gone costs nothing.
+import { shrinkHeap } from '../engine.ts';
 import { LoggerError } from '../errors.ts';
 import { Indexer } from './blocks/indexer.ts';
 import { Indexes, type IndexOptions } from './blocks/indexes.ts';
@@ -104,6 +105,10 @@ export class Engine implements EngineCalls {
 
   async close(id: number): Promise<void> {
     this.#searches.delete(id);
+  }
+
+  async shrink(): Promise<void> {
+    if (this.#searches.size === 0 && !this.indexer.isWorking) shrinkHeap();
   }
 
   async keepUp(upkeep: Upkeep): Promise<IndexState> {

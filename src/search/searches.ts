@@ -3,7 +3,10 @@
 import { existsSync } from 'node:fs';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
+import { isMemoryShort } from '../engine.ts';
 import { LoggerError, messageOf } from '../errors.ts';
+import { isReleasable } from '../lib/buffers.ts';
+import { hasLargeBatches } from '../limits.ts';
 import type { LoggerService, PartitionLog } from '../service/index.ts';
 import { Calls } from './calls.ts';
 import type { EngineCalls, IndexState, Order, PartitionState, ReadBatches, Slice, Tally } from './types.ts';
@@ -35,7 +38,6 @@ const TIMING = {
   /** After the thread has ended, only a search starts it sooner. */
   restartMs: 60_000,
 };
-const COPIED_MAX_BYTES = 4 * 1024 * 1024;
 const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 96, maxYoungGenerationSizeMb: 12 };
 const NO_INDEX: IndexState = { sizeBytes: 0, lag: 0, isIndexing: false, problem: null };
 
@@ -61,6 +63,7 @@ export const stateOf = (partition: PartitionLog): PartitionState => ({
   commit: partition.offsets.commit,
   gapsBelow: partition.gapsBelow,
   reading: readingSettingsOf(partition),
+  hasLargeBatches: hasLargeBatches(partition.settings),
 });
 
 export class Searches {
@@ -173,9 +176,8 @@ export class Searches {
       if (!(error instanceof LoggerError) || error.code !== 'offset-gone') throw error;
       throw new LoggerError('offset-gone', error.message, { extra: { first: partition.offsets.first } });
     });
-    // Only the default topic's batches are shared with the log. One may have megabytes.
-    const [only] = batches.length === 1 && topic !== this.#options.service.topics.default ? batches : [];
-    if (only && only.length > COPIED_MAX_BYTES && only.length === only.buffer.byteLength) return only;
+    const [only] = batches;
+    if (only && batches.length === 1 && isReleasable(only)) return only;
     // A copy with its own memory, which moves to the thread. The log may share these buffers with other readers.
     const bytes = Buffer.allocUnsafeSlow(batches.reduce((sum, { length }) => sum + length, 0));
     let at = 0;
@@ -193,6 +195,7 @@ export class Searches {
     thread.unansweredTicks += 1;
     if (thread.unansweredTicks > this.#timing.hungTicks) this.#end(thread, 'it did not answer');
     if (thread.unansweredTicks > 1) return;
+    if (isMemoryShort()) thread.calls.call('shrink').catch(() => {});
     const partitions = service.topics.all.flatMap((topic) => topic.partitions.map(stateOf));
     // A logger that catches up has no time for more.
     const wanted = service.cluster.isFarBehind ? [] : [...this.#wanted.keys()];

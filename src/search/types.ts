@@ -27,6 +27,7 @@ export interface PartitionState {
   readonly gapsBelow: number;
   /** Null if the topic has none of these settings. */
   readonly reading: ReadingSettings | null;
+  readonly hasLargeBatches: boolean;
 }
 
 /** As `PartitionLog.readBatches`, in one buffer. */
@@ -183,4 +184,6 @@ export interface EngineCalls {
   close(id: number): Promise<void>;
   /** Starts what is due, and does not wait for it. */
   keepUp(upkeep: Upkeep): Promise<IndexState>;
+  /** Frees the garbage of earlier work, unless more is in progress. */
+  shrink(): Promise<void>;
 }

@@ -2,6 +2,7 @@
 
 import { LoggerError } from '../errors.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
+import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
 import type { AppendGate, AppendRefusal, AppendTicket } from './types.ts';
 
 export interface AdmissionLimits {
@@ -21,18 +22,19 @@ export interface AdmissionLimits {
 export class Admission implements AppendGate {
   readonly #limits: AdmissionLimits;
   readonly #clock: Pick<Clock, 'now'>;
-  /** The sums over all tickets in use, never above the limits. */
+  readonly #memory: Account;
+  /** The tickets in use. Neither they nor their bytes exceed the limits. */
   #requests = 0;
-  #bytes = 0;
   #admittedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(limits: AdmissionLimits, clock: Pick<Clock, 'now'> = realClock) {
+  constructor(limits: AdmissionLimits, clock: Pick<Clock, 'now'> = realClock, memory = new MemoryBudget()) {
+    this.#memory = memory.of('appends');
     this.#clock = clock;
     this.#limits = limits;
   }
 
   get pending(): { readonly requests: number; readonly bytes: number } {
-    return { requests: this.#requests, bytes: this.#bytes };
+    return { requests: this.#requests, bytes: this.#memory.heldBytes };
   }
 
   get idleMs(): number {
@@ -41,7 +43,7 @@ export class Admission implements AppendGate {
 
   refusal(sizeBytes: number): AppendRefusal | null {
     if (this.#requests >= this.#limits.maxPendingRequests) return 'too-many-requests';
-    return this.#bytes + sizeBytes > this.#limits.maxPendingBytes ? 'overloaded' : null;
+    return this.#memory.heldBytes + sizeBytes > this.#limits.maxPendingBytes ? 'overloaded' : null;
   }
 
   enter(sizeBytes: number): AppendTicket {
@@ -67,10 +69,11 @@ export class Admission implements AppendGate {
 
   /** Returns `newBytes`. Throws overloaded and changes nothing if they do not fit. */
   #exchange(oldBytes: number, newBytes: number): number {
-    const bytes = this.#bytes - oldBytes + newBytes;
+    const bytes = this.#memory.heldBytes - oldBytes + newBytes;
     if (newBytes > oldBytes && bytes > this.#limits.maxPendingBytes)
-      throw new LoggerError('overloaded', `${this.#bytes} bytes of appends are waiting`);
-    this.#bytes = bytes;
+      throw new LoggerError('overloaded', `${this.#memory.heldBytes} bytes of appends are waiting`);
+    if (newBytes > oldBytes) this.#memory.add(newBytes - oldBytes);
+    else this.#memory.leave(oldBytes - newBytes);
     return newBytes;
   }
 }

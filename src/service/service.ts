@@ -1,5 +1,6 @@
 // Assembles LoggerService on top of the log and replication. Time, randomness and the rest of the logger come in as parts,
 // so the simulation runs this code too.
+import { MemoryBudget } from '../lib/memory-budget.ts';
 import { Admission, type AdmissionLimits } from './admission.ts';
 import type { AppendsParts } from './appends.ts';
 import { ClusterAccess, type ClusterParts } from './cluster.ts';
@@ -12,6 +13,7 @@ import { TopicWaiters } from './waiters.ts';
 
 export type ServiceParts = Omit<ServedTopicsParts & ClusterParts, 'waiters'> & {
   readonly limits: AdmissionLimits & AppendsParts['limits'];
+  readonly memory?: MemoryBudget;
 };
 
 export class Service implements LoggerService {
@@ -19,16 +21,18 @@ export class Service implements LoggerService {
   readonly groups: GroupAccess;
   readonly cluster: ClusterAccess;
   readonly admission: Admission;
+  readonly memory: MemoryBudget;
   readonly #waiters: TopicWaiters;
 
   constructor(parts: ServiceParts) {
-    const { log, replicated, limits, clock } = parts;
+    const { log, replicated, limits, clock, memory = new MemoryBudget() } = parts;
     const waiters = new TopicWaiters(log.tables, clock);
     replicated.onCommit((commit) => waiters.committed(commit));
     this.#waiters = waiters;
     this.topics = new ServedTopics({ ...parts, waiters });
     this.cluster = new ClusterAccess({ ...parts, waiters }, this.topics.default);
-    this.admission = new Admission(limits, clock);
+    this.memory = memory;
+    this.admission = new Admission(limits, clock, memory);
     this.groups = new GroupAccess(
       groupsOfLeader({ ...parts, topics: groupTopicsOf(this.topics, replicated) }, clock),
       this.topics,

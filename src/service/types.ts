@@ -1,4 +1,5 @@
 // The interface that both front doors call: the topics, the consumer groups and the cluster.
+
 import type { ProducerStamp, TimeRange } from '../batch/index.ts';
 import type {
   AppendResult,
@@ -10,6 +11,7 @@ import type {
   Status,
 } from '../contract/index.ts';
 import type { Coordinator } from '../groups/index.ts';
+import type { MemoryBudget } from '../lib/memory-budget.ts';
 import type {
   ActiveProducer,
   LogOffset,
@@ -327,4 +329,6 @@ export interface LoggerService {
   readonly cluster: Cluster;
   /** Every append must hold a ticket of this gate until it is answered. */
   readonly admission: AppendGate;
+  /** Appends and readers share it. */
+  readonly memory: MemoryBudget;
 }

@@ -196,7 +196,8 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
     }),
   growth: () => growth(whole('megabytes', [10, 100_000], '1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),
-  'worst-case': () => worstCase({ only: asked.only?.split(',') ?? null, hasBucket: asked.bucket, print: log }),
+  'worst-case': () =>
+    worstCase({ only: asked.only?.split(',') ?? null, hasBucket: asked.bucket, print: log }),
   compare: runComparisons,
   machine: async () => machine(),
 };

@@ -118,7 +118,10 @@ export const asked = {
   only: values.only?.toString(),
 };
 
-type Flag = Exclude<keyof typeof OPTIONS, 'help' | 'json' | 'write' | 'bucket' | 'signal' | 'only' | 'peer' | 'release'>;
+type Flag = Exclude<
+  keyof typeof OPTIONS,
+  'help' | 'json' | 'write' | 'bucket' | 'signal' | 'only' | 'peer' | 'release'
+>;
 
 /** The integer given with `--NAME`, or its default, which can differ between benchmarks. */
 export function whole(name: Flag, [low, high]: readonly [number, number], fallback = ''): number {

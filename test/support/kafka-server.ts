@@ -8,6 +8,7 @@ import { kafkaHandlers } from '../../src/kafka/serve.ts';
 import { BOUNDS, type KafkaOptions, KafkaServer } from '../../src/kafka/server.ts';
 import type { AdminSource } from '../../src/kafka/settings.ts';
 import type { CloseReason, Handlers } from '../../src/kafka/types.ts';
+import { MemoryBudget } from '../../src/lib/memory-budget.ts';
 import { NO_SETTINGS } from '../../src/log/index.ts';
 import type { LoggerService } from '../../src/service/index.ts';
 
@@ -54,6 +55,8 @@ export interface TestServerOptions extends Partial<Omit<KafkaOptions, 'handlers'
   readonly handlers?: Partial<Handlers>;
   /** Replaces that of the service. */
   readonly coordinator?: LoggerService['groups']['coordinator'];
+  /** Replaces the budget of memory. Responses get half. */
+  readonly budgetBytes?: number;
   readonly side?: 'inside' | 'outside';
 }
 
@@ -82,6 +85,7 @@ function oneTopic(): LoggerService {
     },
     cluster: { caughtUp: async () => {} },
     groups: { coordinator: unexpected },
+    memory: new MemoryBudget(),
   } as unknown as LoggerService;
 }
 
@@ -89,7 +93,17 @@ export async function kafkaServer(
   t: { after(end: () => unknown): void },
   options: TestServerOptions = {},
 ): Promise<TestServer> {
-  const { handlers, side = 'inside', bounds, service = oneTopic(), coordinator, limits, ...others } = options;
+  const {
+    handlers,
+    side = 'inside',
+    bounds,
+    service = oneTopic(),
+    coordinator,
+    limits,
+    budgetBytes,
+    ...others
+  } = options;
+  if (budgetBytes) Object.assign(service, { memory: new MemoryBudget(budgetBytes) });
   if (coordinator) Object.assign(service.groups, { coordinator });
   const seen = {
     closed: [] as CloseReason[],

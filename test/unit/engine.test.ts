@@ -21,13 +21,46 @@ test('V8 knows every option that it is given', () => {
   assert.deepEqual({ stdout, stderr, status }, { stdout: 'started\n', stderr: '', status: 0 });
 });
 
+/** Runs `work` in a new process after 40 MiB of buffers have become old garbage. Returns whether they were freed. */
+function freesGarbage(before: string, work: string): string {
+  const program = `
+    import * as engine from ${JSON.stringify(ENGINE)};
+    import { setTimeout as sleep } from 'node:timers/promises';
+    const young = async () => { gc({ type: 'minor' }); await sleep(10); };
+    ${before};
+    await young();
+    let buffers = [Buffer.alloc(40 * 2 ** 20)];
+    const garbage = new WeakRef(buffers[0].buffer);
+    await sleep(0);
+    gc({ type: 'minor' }); gc({ type: 'minor' });
+    buffers = null;
+    ${work};
+    console.log(garbage.deref() === undefined ? 'freed' : 'kept');
+  `;
+  // Without incremental marking, V8 starts no collection of its own for so little.
+  const args = ['--expose-gc', '--no-incremental-marking', '--input-type=module', '--eval', program];
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 });
+  return (stdout + stderr).trim();
+}
+
+test('garbage is collected at once only near the limit', () => {
+  const freed = [1, 2 ** 40].map((bytes) =>
+    freesGarbage(`engine.limitGarbage(${bytes})`, 'await young(); await young()'),
+  );
+  assert.deepEqual(freed, ['freed', 'kept']);
+});
+
+test('an idle thread can return its garbage', () => {
+  assert.equal(freesGarbage('', 'engine.shrinkHeap()'), 'freed');
+});
+
 const MiB = 1024 * 1024;
 const [USUAL, EARLY] = ['--heap-growing-percent=100', '--heap-growing-percent=20'];
 
 /** Tunes a fake V8. The result ends a collection with these sizes, and returns the options that were set after it. */
 async function tunedCollector(t: TestContext) {
   // The query gives each test its own copy of the module, which remembers the last option.
-  const { tuneCollector } = await import(`${ENGINE}?${encodeURIComponent(t.name)}`);
+  const { tuneCollector, limitGarbage } = await import(`${ENGINE}?${encodeURIComponent(t.name)}`);
   const options: string[] = [];
   let collected = (): void => assert.fail('collections are not observed');
   t.mock.method(v8, 'setFlagsFromString', (option: string) => options.push(option));
@@ -48,19 +81,20 @@ async function tunedCollector(t: TestContext) {
     syncBuiltinESMExports();
   });
   tuneCollector();
+  limitGarbage(500 * MiB);
   assert.ok(options.includes(USUAL));
   return (rss: () => number, buffersBytes = 0): string[] => {
     options.length = 0;
     resident.mock.mockImplementation(rss);
-    heap.mock.mockImplementation(() => ({ external_memory: buffersBytes }) as v8.HeapInfo);
+    heap.mock.mockImplementation(() => ({ used_heap_size: 0, external_memory: buffersBytes }) as v8.HeapInfo);
     collected();
     return [...options];
   };
 }
 
-test('garbage is collected earlier while the process has 340 MiB or more', async (t) => {
+test('garbage is collected earlier while the process has 60 % of its memory or more', async (t) => {
   const collect = await tunedCollector(t);
-  const sizes = [340 * MiB - 1, 340 * MiB, 500 * MiB, 340 * MiB - 1, 100 * MiB];
+  const sizes = [300 * MiB - 1, 300 * MiB, 500 * MiB, 300 * MiB - 1, 100 * MiB];
   assert.deepEqual(
     sizes.map((bytes) => collect(() => bytes)),
     [[], [EARLY], [], [USUAL], []],

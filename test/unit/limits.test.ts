@@ -9,9 +9,11 @@ import {
   adjustLimits,
   BATCH_MAX_SIZE_BYTES,
   BODY_MAX_BYTES,
+  budgetOf,
   INBOX_MAX_BYTES,
   memoryWarning,
   PAYLOAD_BYTES_MAX,
+  plannedMemoryOf,
   RECORDS_PER_APPEND_MAX,
   retentionWarnings,
   SEND_BUFFER_BYTES_MAX,
@@ -107,12 +109,19 @@ test('the limit of pending bytes is raised to that of a body, with a warning', (
 
 test('warns if full queues need more memory than is available', () => {
   assert.equal(memoryWarning(configured({}), 512 * MiB), null, "the chart's default");
-  const kafka = configured({ DLOG_KAFKA_PORT: '9092' });
-  assert.equal(memoryWarning(kafka, 308 * MiB), null);
-  assert.notEqual(memoryWarning(kafka, 307 * MiB), null);
+  assert.equal(memoryWarning(configured({}), 260 * MiB), null);
+  assert.notEqual(memoryWarning(configured({}), 259 * MiB), null);
   const large = configured({ DLOG_MAX_PENDING_BYTES: String(512 * MiB) });
   assert.match(memoryWarning(large, 512 * MiB) ?? '', /about \d+ bytes of memory, but only 536870912/);
   assert.equal(memoryWarning(large, Number.POSITIVE_INFINITY), null);
+});
+
+test("the budget follows the container's limit, or without one the pending appends", () => {
+  const budgetMiB = (pendingMiB: number, limitMiB: number): number =>
+    budgetOf(plannedMemoryOf(pendingMiB * MiB, limitMiB * MiB)) / MiB;
+  const byLimit = [128, 512, 768, 1024, 65_536, Infinity].map((limitMiB) => budgetMiB(64, limitMiB));
+  assert.deepEqual(byLimit, [48, 96, 192, 288, 288, 96]);
+  assert.deepEqual([budgetMiB(4, Infinity), budgetMiB(1024, Infinity)], [96, 1176]);
 });
 
 test('reduces the segment size to fit the retention, with a warning', () => {

@@ -1,24 +1,21 @@
-// Makes the chunks that readers send, within a fixed amount of memory however many readers there are and however slow they are.
+// Makes the chunks that readers send, within the budget of memory however many readers there are and however slow they are.
 //
 // A reader holds one chunk at a time, and chunks become small when many are unsent. Batches are held only while a chunk is written, by a
 // few readers at a time, and in a cache for those that take several chunks.
 import type { ServerResponse } from 'node:http';
 import { baseOffsetOf, countRecords } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
+import { release } from '../../lib/buffers.ts';
+import { type Account, MemoryBudget } from '../../lib/memory-budget.ts';
 import { WorkQueue } from '../../lib/turns.ts';
+import { hasLargeBatches } from '../../limits.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import type { Bounds } from '../bounds.ts';
 import { type Chunk, chunkOf, LINES, type Position, type RowFormat, SERVER_SENT_EVENTS } from './rows.ts';
 
 type ChunkBounds = Pick<
   Bounds,
-  | 'maxReadRecords'
-  | 'readChunkBytes'
-  | 'liveChunkBytes'
-  | 'rowChunkBytes'
-  | 'crowdedChunkBytes'
-  | 'unsentChunksBytes'
-  | 'begunBatchesBytes'
+  'maxReadRecords' | 'readChunkBytes' | 'liveChunkBytes' | 'rowChunkBytes' | 'crowdedChunkBytes'
 >;
 
 /** Consecutive records of a partition, without compression. */
@@ -32,7 +29,6 @@ interface Span {
 
 /** Reads from the log at a time, for each kind of reader. */
 const READS_MAX = 4;
-const USUAL_BATCH_BYTES = 4 * 1024 * 1024;
 /** Live readers are at a handful of offsets at a time. */
 const LIVE_CHUNKS_MAX = 16;
 const SPANS_MAX = 256;
@@ -53,13 +49,15 @@ export class Chunks {
   readonly #live = new Map<string, Promise<Chunk>>();
   /** Spans in which a chunk has ended, with the timers that drop them. The least recently used comes first. */
   readonly #begun = new Map<Span, NodeJS.Timeout>();
-  #begunBytes = 0;
+  readonly #begunMemory: Account;
   /** How many responses hold each chunk. */
   readonly #unsent = new Map<Chunk, number>();
-  #unsentBytes = 0;
+  readonly #unsentMemory: Account;
 
-  constructor(bounds: ChunkBounds) {
+  constructor(bounds: ChunkBounds, memory = new MemoryBudget()) {
     this.#bounds = bounds;
+    this.#begunMemory = memory.of('spans');
+    this.#unsentMemory = memory.of('chunks');
   }
 
   /** Lines for the committed records from `from` on and below `below`. Rejects as `PartitionLog.read`. */
@@ -72,9 +70,10 @@ export class Chunks {
   async endOfPage(topic: PartitionLog, from: number, limit: number): Promise<number> {
     const maxBytes = this.#bounds.readChunkBytes;
     return this.#queueFor(topic, from, this.#plainReads).run(async () => {
-      if (!hasLargeBatches(topic)) return (await topic.read(from, { maxRecords: limit, maxBytes })).next;
+      if (!hasLargeBatches(topic.settings))
+        return (await topic.read(from, { maxRecords: limit, maxBytes })).next;
       // Reading one can take longer than a client waits. It is kept for the rows, and for that client's next attempt.
-      const span = this.#takeBegun(topic, from) ?? (await read(topic, from, from + limit, maxBytes));
+      const span = this.#takeBegun(topic, from) ?? (await this.#read(topic, from, from + limit, maxBytes));
       this.#keep(span);
       return Math.min(span.below, countRecords(span.batches, from, limit).next);
     });
@@ -109,12 +108,12 @@ export class Chunks {
   hold(chunk: Chunk): () => void {
     const holders = this.#unsent.get(chunk) ?? 0;
     this.#unsent.set(chunk, holders + 1);
-    if (holders === 0) this.#unsentBytes += chunk.bytes.length;
+    if (holders === 0) this.#unsentMemory.add(chunk.bytes.length);
     return () => {
       const others = (this.#unsent.get(chunk) as number) - 1;
       if (others > 0) return void this.#unsent.set(chunk, others);
       this.#unsent.delete(chunk);
-      this.#unsentBytes -= chunk.bytes.length;
+      this.#unsentMemory.leave(chunk.bytes.length);
     };
   }
 
@@ -125,7 +124,7 @@ export class Chunks {
 
   #queueFor(topic: PartitionLog, offset: number, local: WorkQueue): WorkQueue {
     const isInBucket = offset < topic.localFirst && offset >= topic.offsets.first;
-    if (hasLargeBatches(topic)) return isInBucket ? this.#largeBucketReads : this.#largeReads;
+    if (hasLargeBatches(topic.settings)) return isInBucket ? this.#largeBucketReads : this.#largeReads;
     return isInBucket ? this.#bucketReads : local;
   }
 
@@ -136,15 +135,16 @@ export class Chunks {
     format: RowFormat,
     readBytes: number,
   ): Promise<Chunk> {
-    const { unsentChunksBytes, crowdedChunkBytes, rowChunkBytes } = this.#bounds;
-    const maxBytes = this.#unsentBytes < unsentChunksBytes ? rowChunkBytes : crowdedChunkBytes;
+    const { crowdedChunkBytes, rowChunkBytes } = this.#bounds;
+    const maxBytes = this.#unsentMemory.hasRoom() ? rowChunkBytes : crowdedChunkBytes;
     const span =
       this.#takeBegun(topic, from.offset) ??
-      (await read(topic, from.offset, below, Math.min(readBytes, maxBytes)));
+      (await this.#read(topic, from.offset, below, Math.min(readBytes, maxBytes)));
     const chunk = chunkOf(span.batches, from, Math.min(below, span.below), format, maxBytes);
     if (chunk.bytes.length === 0 && chunk.next.offset === from.offset)
       throw new LoggerError('internal', `a read from ${from.offset} found no record`);
     if (chunk.next.offset < span.below) this.#keep(span);
+    else span.batches.forEach(release);
     return chunk;
   }
 
@@ -154,32 +154,43 @@ export class Chunks {
     if (offset < offsets.first || offset >= offsets.commit) return null;
     for (const span of this.#begun.keys())
       if (span.partition === partition && span.from <= offset && offset < span.below) {
-        this.#drop(span);
+        this.#remove(span);
         return span;
       }
     return null;
   }
 
-  /** Two spans are kept whatever their size. Otherwise two readers of large records would read them again for every chunk. */
-  #keep(span: Span): void {
+  #read(topic: PartitionLog, from: number, below: number, maxBytes: number): Promise<Span> {
+    // The new span would displace them anyway.
+    if (hasLargeBatches(topic.settings)) this.#makeRoom(0);
+    return read(topic, from, below, maxBytes);
+  }
+
+  /** For one more span. Two are kept whatever their size. Otherwise two readers of large records would read them again for every chunk. */
+  #makeRoom(sizeBytes: number): void {
     for (const oldest of this.#begun.keys()) {
-      const fits = this.#begunBytes + span.sizeBytes <= this.#bounds.begunBatchesBytes;
-      if (this.#begun.size < (fits ? SPANS_MAX : 2)) break;
+      if (this.#begun.size < (this.#begunMemory.hasRoom(sizeBytes) ? SPANS_MAX : 2)) break;
       this.#drop(oldest);
     }
+  }
+
+  #keep(span: Span): void {
+    this.#makeRoom(span.sizeBytes);
     this.#begun.set(span, setTimeout(() => this.#drop(span), SPAN_KEEP_MS).unref());
-    this.#begunBytes += span.sizeBytes;
+    this.#begunMemory.add(span.sizeBytes);
   }
 
   #drop(span: Span): void {
+    this.#remove(span);
+    span.batches.forEach(release);
+  }
+
+  #remove(span: Span): void {
     clearTimeout(this.#begun.get(span));
     this.#begun.delete(span);
-    this.#begunBytes -= span.sizeBytes;
+    this.#begunMemory.leave(span.sizeBytes);
   }
 }
-
-const hasLargeBatches = ({ settings }: PartitionLog): boolean =>
-  (settings.maxMessageBytes ?? 0) > USUAL_BATCH_BYTES;
 
 async function read(topic: PartitionLog, from: number, below: number, maxBytes: number): Promise<Span> {
   const { batches, next } = await topic.read(from, { maxRecords: below - from, maxBytes });

@@ -4,6 +4,7 @@ import { batchesOf } from '../../batch/batch.ts';
 import { isMerged, offsetSince } from '../../batch/merged.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
+import { releasable } from '../../lib/buffers.ts';
 import { LogDamagedError } from '../failures.ts';
 import type { OldRecords } from '../format/bucket-state.ts';
 import { decodePack } from '../format/pack-batch.ts';
@@ -75,7 +76,7 @@ export class PartitionReader {
         ? batchesFrom(await this.#batchesIn(pack), offset, limits.maxBytes)
         : await this.saved(partition, (bucket, id) => bucket.read(id, span, limits.maxBytes));
       // The bytes are shared, and a caller may change what it gets.
-      if (found.length > 0) return [Buffer.from(found)];
+      if (found.length > 0) return [releasable(Buffer.from(found))];
       from = span.to;
       if (isPacked) at += 1;
     }

@@ -3,6 +3,7 @@
 // written ones are packed together (written-batches.ts).
 
 import { binarySearch } from '../../lib/binary-search.ts';
+import { share } from '../../lib/buffers.ts';
 import { type Entry, isBeyond, type Limits, WrittenBatches } from './written-batches.ts';
 
 /** This many written batches stay unpacked: most are read once more, for a follower, and then never again. */
@@ -36,6 +37,7 @@ export class RecentBatches {
   }
 
   push(entry: Entry): void {
+    share(entry.bytes);
     this.#entries.push(entry);
     this.#sizeBytes += entry.bytes.length;
     this.#unwrittenBytes += entry.bytes.length;

@@ -13,6 +13,7 @@ import {
   readLong,
 } from '../../batch/batch.ts';
 import type { BatchHeader } from '../../batch/index.ts';
+import { releasable } from '../../lib/buffers.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import type { DiskFile } from '../disk/disk.ts';
 import { LogDamagedError } from '../failures.ts';
@@ -141,7 +142,7 @@ export class ChunkReader {
 
   /** Reads exactly these bytes, or fewer at the end of the file, without keeping more in memory. */
   async copy(at: number, length: number): Promise<Buffer> {
-    const bytes = Buffer.allocUnsafe(length);
+    const bytes = releasable(Buffer.allocUnsafe(length));
     return bytes.subarray(0, await this.#file.read(bytes, at));
   }
 
@@ -157,7 +158,7 @@ export class ChunkReader {
   async #fill(at: number, wanted: number): Promise<void> {
     const target = Buffer.allocUnsafe(Math.min(Math.max(wanted, this.#chunkSizeBytes), this.limit - at));
     const count = await this.#file.read(target, at);
-    this.#chunk = target.subarray(0, count);
+    this.#chunk = releasable(target).subarray(0, count);
     this.#chunkAt = at;
   }
 

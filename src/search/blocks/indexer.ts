@@ -4,6 +4,7 @@
 // of small blocks is later indexed again as one.
 import { batchesOf } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
+import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { inTurns } from '../../lib/turns.ts';
 import { readingOf } from '../fields/reading.ts';
@@ -42,6 +43,10 @@ export class Indexer {
 
   get state(): IndexState {
     return { ...this.#state, sizeBytes: this.#indexes.sizeBytes };
+  }
+
+  get isWorking(): boolean {
+    return this.#working !== null;
   }
 
   /** Resolves when nothing more is due. Does not reject. */
@@ -145,7 +150,8 @@ export class Indexer {
       isFull: 0,
     };
     while (known.to < end && !known.isFull) {
-      for (const { header, bytes } of batchesOf(await reader.read(known.to, READ_BYTES))) {
+      const read = await reader.read(known.to, READ_BYTES);
+      for (const { header, bytes } of batchesOf(read)) {
         if (known.to >= end || known.isFull) break;
         using records = await Records.of(bytes, header, readingOf(reading));
         const batchEnd = Math.min(end, header.baseOffset + header.lastOffsetDelta + 1);
@@ -159,6 +165,7 @@ export class Indexer {
         known.lastLogMs = header.maxTimestampMs;
         known.batchBytesMax = Math.max(known.batchBytesMax, bytes.length);
       }
+      release(read);
     }
     if (!known.isFull && writer.plainBytes < minBytes) {
       this.#dueAt.set(index, from + (end - from) * Math.min(8, Math.max(1.1, minBytes / writer.plainBytes)));

@@ -1,5 +1,6 @@
 // Reads the stored batches of one partition from the logger, and counts the bytes.
 import { LoggerError } from '../../errors.ts';
+import { releasable } from '../../lib/buffers.ts';
 import type { PartitionState, ReadBatches } from '../types.ts';
 
 export class PartitionReader {
@@ -18,6 +19,6 @@ export class PartitionReader {
     const { buffer, byteOffset, length } = await this.#read(topicId, index, offset, maxBytes);
     if (length === 0) throw new LoggerError('not-ready', `this logger does not have offset ${offset} now`);
     this.readBytes += length;
-    return Buffer.from(buffer, byteOffset, length);
+    return releasable(Buffer.from(buffer, byteOffset, length));
   }
 }

@@ -3,6 +3,7 @@
 import { zstdDecompressSync } from 'node:zlib';
 import { FIELD, LOG_APPEND_TIME, writeLong } from '../../batch/batch.ts';
 import { CODEC, CODEC_MASK, decompress } from '../../batch/compression.ts';
+import { Expansions } from '../../batch/expansion.ts';
 import {
   type BatchHeader,
   HEADER_SIZE_BYTES,
@@ -51,12 +52,17 @@ function declaredBytes(frame: Buffer): number | null {
   return (descriptor & 0xc3) === 0x80 && frame.length >= at + 4 ? frame.readUInt32LE(at) : null;
 }
 
+const decompressing = new Expansions(2);
+
 /** Zstd is decompressed in this thread, at its low priority. A chunk that holds the whole result saves a copy. */
 function plainOf(stored: Buffer): Buffer | Promise<Buffer> {
   const codec = stored.readUInt16BE(FIELD.attributes) & CODEC_MASK;
   const body = stored.subarray(HEADER_SIZE_BYTES);
   if (codec === CODEC.none) return body;
-  if (codec !== CODEC.zstd) return decompress(codec, body, BATCH_MAX_SIZE_BYTES);
+  if (codec !== CODEC.zstd)
+    return decompressing.run(BATCH_MAX_SIZE_BYTES, (maxBytes, chunkBytes) =>
+      decompress(codec, body, maxBytes, 'log', chunkBytes),
+    );
   const chunkSize = Math.min(CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + (declaredBytes(body) ?? 8 * body.length));
   return zstdDecompressSync(body, { chunkSize, maxOutputLength: BATCH_MAX_SIZE_BYTES });
 }

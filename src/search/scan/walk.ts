@@ -2,6 +2,7 @@
 // leaves, and elsewhere all. Each record that is read is tested again.
 import { type BatchHeader, batchesOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
+import { release } from '../../lib/buffers.ts';
 import { WorkQueue } from '../../lib/turns.ts';
 import { type Block, OpenBlock } from '../blocks/block.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
@@ -63,8 +64,13 @@ const SIFTING_MS = 300;
 
 /** Bounds the batches in memory. More than one step runs, since a read from a bucket is slow. */
 const steps = new WorkQueue(3);
+const largeSteps = new WorkQueue(1);
 
 const endOf = ({ baseOffset, lastOffsetDelta }: BatchHeader): number => baseOffset + lastOffsetDelta + 1;
+
+function releaseAll(batches: readonly Stored[]): void {
+  for (const { bytes } of batches) release(bytes);
+}
 
 export class Walk {
   readonly #parts: WalkParts;
@@ -118,7 +124,7 @@ export class Walk {
     const scan =
       wanted === null ? () => this.#scanGap(this.#clipped(span), sink) : () => this.#scanBlock(wanted, sink);
     try {
-      await paced(() => steps.run(scan));
+      await paced(() => (this.#parts.range.partition.hasLargeBatches ? largeSteps : steps).run(scan));
     } catch (error) {
       const first =
         error instanceof LoggerError && error.code === 'offset-gone' ? Number(error.extra.first) : 0;
@@ -236,7 +242,10 @@ export class Walk {
     for (let at = from, maxBytes = expectedBytes; at < to; maxBytes = Math.max(maxBytes, sizeBytes)) {
       const read = [...batchesOf(await this.#parts.reader.read(at, Math.min(maxBytes, heldBytesMax)))];
       const useful = this.#isBackward ? read.filter(({ header }) => header.baseOffset < to) : read;
-      if (sizeBytes > heldBytesMax && useful.length > 0) [batches, sizeBytes, from] = [[], 0, at];
+      if (sizeBytes > heldBytesMax && useful.length > 0) {
+        releaseAll(batches);
+        [batches, sizeBytes, from] = [[], 0, at];
+      }
       for (const batch of useful) {
         batches.push(batch);
         sizeBytes += batch.bytes.length;
@@ -250,6 +259,7 @@ export class Walk {
 
   /** Goes through the batches as far as they lie in `within`. False if it ended early. */
   async #scan(read: Read, within: Span, wanted: Wanted | null, sink: Sink, endMs: number): Promise<boolean> {
+    using _ = { [Symbol.dispose]: () => releaseAll(read.batches) };
     for (const { header, bytes } of read.batches) {
       const low = Math.max(within.from, this.#low, header.baseOffset);
       const high = Math.min(within.to, this.#high, endOf(header));

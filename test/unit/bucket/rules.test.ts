@@ -7,6 +7,7 @@ import { encodeBackup, readBackup } from '../../../src/bucket/backup.ts';
 import { folderOf, Reader } from '../../../src/bucket/index.ts';
 import { newStamp, pinKey, stampOf } from '../../../src/bucket/keys.ts';
 import { horizonOf, sweep } from '../../../src/bucket/sweep.ts';
+import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
 import { DEFAULT_PLACE } from '../../../src/log/index.ts';
 import { leaderIn, URL, valuesIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
@@ -200,6 +201,20 @@ test('a reader asks again after a failure, and not for what it has', async () =>
   await read();
   bucket.before = assert.fail;
   await read();
+});
+
+test('the cache of a reader gives way to appends', async () => {
+  const bucket = hookedBucket();
+  const leader = await leaderIn(bucket);
+  leader.append('x'.repeat(10_000));
+  const pointer = { url: URL, backup: (await leader.save()).key };
+  const memory = new MemoryBudget(60_000);
+  await new Reader(bucket.stores, undefined, memory).read(pointer, 'default-0', { from: 0, to: 1 }, 1);
+  const isCached = [40_000, 20_000].map((sizeBytes) => {
+    memory.of('appends').add(sizeBytes);
+    return memory.of('blocks').heldBytes > 0;
+  });
+  assert.deepEqual(isCached, [true, false]);
 });
 
 test('after a day, a small block leaves its shared object, and keeps its time', async () => {

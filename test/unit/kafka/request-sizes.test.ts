@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCodeIn } from '../../../src/kafka/errors.ts';
-import { canRefuse, refusalOf } from '../../../src/kafka/request-sizes.ts';
+import { canRefuse, refusalOf, shareOf } from '../../../src/kafka/request-sizes.ts';
 import { decodeHeader, decodeRequest, decodeResponse, requestSteps } from '../../../src/kafka/wire/codec.ts';
 import { APIS, apiNameOf } from '../../../src/kafka/wire/schema.ts';
 import { atOnce } from '../../../src/lib/turns.ts';
@@ -45,4 +45,11 @@ test('a refusal is a valid response, wherever the request is cut off', () => {
     const whole = refused(header.body.length);
     assert.ok(whole === null || errorCodeIn(whole) !== 0, `${header.key} in version ${header.version}`);
   }
+});
+
+test('a large Produce request counts twice, but never so much that only an idle logger would take it', () => {
+  const sharesMiB = [8, 9, 20, 30, 64].map(
+    (sizeMiB) => shareOf({ key: 0, version: 9, sizeBytes: sizeMiB * 2 ** 20 }, 2 ** 26) / 2 ** 20,
+  );
+  assert.deepEqual(sharesMiB, [8, 18, 40, 40, 64]);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { Writable } from 'node:stream';
 import { test } from 'node:test';
-import { free } from '../../../src/lib/buffers.ts';
+import { free, releasable, release, writeAndRelease } from '../../../src/lib/buffers.ts';
 
 test('a large buffer is empty once it is freed', () => {
   const buffer = Buffer.alloc(100_000);
@@ -12,4 +13,24 @@ test('a part of a buffer is not freed, because other parts may be in use', () =>
   const whole = Buffer.alloc(100_000);
   free(whole.subarray(1));
   assert.equal(whole.length, 100_000);
+});
+
+test('a large buffer is released through any view, but only if its maker allows it', () => {
+  const [own, shared] = [releasable(Buffer.alloc(2 ** 21)), Buffer.alloc(2 ** 21)];
+  const small = releasable(Buffer.from('in the pool'));
+  for (const view of [own.subarray(1, 2), own, shared, small]) release(view);
+  assert.deepEqual([own.length, shared.length, small.length], [0, 2 ** 21, 11]);
+});
+
+test('a buffer is released only after the last of its views is written', () => {
+  const buffer = releasable(Buffer.alloc(2 ** 21));
+  const pending: (() => void)[] = [];
+  const socket = new Writable({ write: (_chunk, _encoding, done) => void pending.push(done) });
+  const parts = [buffer.subarray(0, 5), buffer.subarray(5), Buffer.alloc(0)];
+  assert.equal(writeAndRelease(socket, parts), 2 ** 21);
+  const sizes = [0, 1].map((at) => {
+    pending[at]?.();
+    return buffer.length;
+  });
+  assert.deepEqual(sizes, [2 ** 21, 0]);
 });

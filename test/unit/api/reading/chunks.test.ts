@@ -1,10 +1,13 @@
 // The memory of readers, by the sizes of their chunks and the number of reads from the log.
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BOUNDS } from '../../../../src/api/bounds.ts';
 import { Chunks } from '../../../../src/api/reading/chunks.ts';
 import type { Position } from '../../../../src/api/reading/rows.ts';
+import { releasable } from '../../../../src/lib/buffers.ts';
+import { MemoryBudget } from '../../../../src/lib/memory-budget.ts';
 import { loneLogger } from '../../../support/test-logger.ts';
 
 const KiB = 1024;
@@ -26,7 +29,7 @@ test('a batch is read once for all chunks of its rows', async (t) => {
 });
 
 test('batches beyond the limit are dropped and read again for their next chunk, but two are kept', async (t) => {
-  const [topic, chunks] = [await topicOf(t, 3), new Chunks({ ...BOUNDS, begunBatchesBytes: 1500 * KiB })];
+  const [topic, chunks] = [await topicOf(t, 3), new Chunks(BOUNDS, new MemoryBudget(6000 * KiB))];
   const read = t.mock.method(topic, 'read');
   const { next } = await chunks.lines(topic, at(0), 1);
   const second = await chunks.lines(topic, at(1), 2);
@@ -37,8 +40,26 @@ test('batches beyond the limit are dropped and read again for their next chunk, 
   assert.equal(read.mock.callCount(), 4);
 });
 
+test('a large batch is freed after its last chunk, and not before', async (t) => {
+  const [logger, chunks] = [await loneLogger(t), new Chunks(BOUNDS)];
+  const value = 'x'.repeat(5 * 1024 * KiB);
+  logger.fill(value);
+  const topic = logger.partition;
+  const { batches, ...rest } = await topic.read(0, { maxRecords: 1, maxBytes: 1 });
+  const batch = releasable(Buffer.concat(batches));
+  t.mock.method(topic, 'read', async () => ({ ...rest, batches: [batch] }));
+  const parts: Buffer[] = [];
+  for (let next = at(0); next.offset === 0; ) {
+    const chunk = await chunks.lines(topic, next, 1);
+    parts.push(chunk.bytes);
+    ({ next } = chunk);
+  }
+  assert.ok(JSON.parse(String(Buffer.concat(parts))).value === value);
+  assert.equal(batch.length, 0);
+});
+
 test('chunks are small while too many bytes are unsent', async (t) => {
-  const [topic, chunks] = [await topicOf(t, 1), new Chunks({ ...BOUNDS, unsentChunksBytes: 500 * KiB })];
+  const [topic, chunks] = [await topicOf(t, 1), new Chunks(BOUNDS, new MemoryBudget(3000 * KiB))];
   const sizeKiB = async () => Math.round((await chunks.lines(topic, at(0), 1)).bytes.length / KiB);
   const release = chunks.hold(await chunks.lines(topic, at(0), 1));
   assert.equal(await sizeKiB(), 32);

@@ -140,8 +140,8 @@ describe('Fetch', () => {
   });
 
   test('while others wait for the memory that its response holds, a slow reader is closed soon', async (t) => {
-    const bounds = { responseBytes: 1, crowdedReaderTimeoutMs: 50 };
-    const { connect, kafka, closed } = await servedLog(t, { bounds });
+    const bounds = { crowdedReaderTimeoutMs: 50 };
+    const { connect, kafka, closed } = await servedLog(t, { bounds, budgetBytes: 2 });
     await fill(kafka, 'a'.repeat(32 * 1024 * 1024), 'b');
     const [slow, other] = [await connect(), await connect()];
     slow.socket.pause();
@@ -155,8 +155,8 @@ describe('Fetch', () => {
   });
 
   test('a response counts with the size of its batch, however little the client asked for', async (t) => {
-    const bounds = { responseBytes: 1_000_000, crowdedReaderTimeoutMs: 50 };
-    const { connect, kafka, closed } = await servedLog(t, { bounds });
+    const bounds = { crowdedReaderTimeoutMs: 50 };
+    const { connect, kafka, closed } = await servedLog(t, { bounds, budgetBytes: 2_000_000 });
     await fill(kafka, 'a'.repeat(2 ** 25), 'b');
     const [slow, other] = [await connect(), await connect()];
     slow.socket.pause();

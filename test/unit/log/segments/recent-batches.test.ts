@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { releasable, release } from '../../../../src/lib/buffers.ts';
 import { RecentBatches } from '../../../../src/log/segments/recent-batches.ts';
 import { Segment } from '../../../../src/log/segments/segments.ts';
 import type { Entry } from '../../../../src/log/segments/written-batches.ts';
@@ -215,4 +216,12 @@ test('many small batches do not accumulate beyond the limit', () => {
   const kept = model.recent.collect(model.end - 10, NO_LIMIT);
   assert.equal(kept?.length, 10);
   assert.equal(model.recent.base, model.end - 10);
+});
+
+test('no reader can release a batch that is kept for others', () => {
+  const recent = new RecentBatches(BOUND_BYTES);
+  const bytes = releasable(Buffer.alloc(2 ** 21));
+  recent.push({ base: 0, end: 1, timestampMs: 0, bytes, segment: new Segment(0, null), position: 0 });
+  recent.collect(0, NO_LIMIT)?.forEach(release);
+  assert.equal(recent.collect(0, NO_LIMIT)?.[0]?.length, 2 ** 21);
 });
