@@ -2,6 +2,7 @@
 // each pack that the tables at the cut still name. So the bucket holds exactly what the log held at the cut, however compaction
 // continues meanwhile.
 import { batchSizeAt, topicOf } from '../batch/batch.ts';
+import { free, isReleasable, release } from '../lib/buffers.ts';
 import { type Cut, type CutPartition, decodePack, type Log } from '../log/index.ts';
 import type { Backup, SavedPartition } from './backup.ts';
 import { type Block, Blocks, baseAt, spanAt } from './blocks.ts';
@@ -60,35 +61,50 @@ export async function savePartitions(parts: SaveParts): Promise<Pick<Backup, 'of
     return { partition, next, gathered: new Blocks(), extents: within(extents, partition.start, Infinity) };
   });
   const gather = gatherer(all);
+  // These wait too long for the young generation.
+  const held: Buffer[] = [];
+  const freeIfUploaded = (): void => {
+    if (all.some(({ gathered }) => gathered.list.length > 0)) return;
+    for (const buffer of held.splice(0)) (isReleasable(buffer) ? release : free)(buffer);
+  };
   let gatheredBytes = 0;
   let offset = parent.offset;
   for (let leftBytes = stepBytes; offset < cut.offset && leftBytes > 0; ) {
     assertWanted();
     const maxBytes = Math.min(READ_BYTES, Math.ceil(leftBytes));
-    for (const buffer of await log.read(offset, { maxBytes, below: cut.offset })) {
-      offset = gather(buffer);
-      gatheredBytes += buffer.length;
-      leftBytes -= buffer.length;
-    }
+    const buffer = unshared(await log.read(offset, { maxBytes, below: cut.offset }));
+    held.push(buffer);
+    offset = gather(buffer, offset);
+    gatheredBytes += buffer.length;
+    leftBytes -= buffer.length;
     for (const saving of all) if (saving.gathered.size >= OBJECT_BYTES) await upload([saving], uploads);
+    freeIfUploaded();
     if (gatheredBytes < GATHERED_MAX_BYTES) continue;
     gatheredBytes = 0;
     await upload(all, uploads);
+    freeIfUploaded();
     await tidyAll(all, parts);
   }
   await upload(all, uploads);
+  freeIfUploaded();
   await tidyAll(all, parts);
   return { offset, partitions: all.map(offset < cut.offset ? soFar : savedOf) };
 }
 
-/** The function takes whole batches of the log, and returns the log offset after them. */
-function gatherer(all: readonly Saving[]): (buffer: Buffer) => number {
+/** As one buffer that may be freed. */
+function unshared(read: readonly Buffer[]): Buffer {
+  const [first] = read;
+  return first && read.length === 1 && isReleasable(first) ? first : Buffer.concat(read);
+}
+
+/** The function takes whole batches of the log from an offset on, and returns the log offset after them. */
+function gatherer(all: readonly Saving[]): (buffer: Buffer, offset: number) => number {
   const byNumber = new Map(all.map((saving) => [saving.partition.number, saving]));
   const packs = new Map(
     all.flatMap((saving) => saving.partition.packs.map(({ logOffset }) => [logOffset, saving] as const)),
   );
-  return (buffer) => {
-    let end = 0;
+  return (buffer, offset) => {
+    let end = offset;
     for (let at = 0; at < buffer.length; at += batchSizeAt(buffer, at)) {
       const base = baseAt(buffer, at);
       const span = spanAt(buffer, at);

@@ -12,7 +12,7 @@ export interface Range {
  */
 export interface Store {
   readonly url: string;
-  /** Resolves once the bucket has the object and has confirmed its checksum. Nobody sees a part of it. */
+  /** Resolves once the bucket has the object and has confirmed its checksum. Nobody sees a part of it. After that, `bytes` may be reused. */
   put(key: string, bytes: Buffer): Promise<void>;
   /** Null if there is no such object. A range that ends beyond the object gives fewer bytes. */
   get(key: string, range?: Range): Promise<Buffer | null>;

@@ -6,6 +6,7 @@ import { inTurns, type Steps } from '../lib/turns.ts';
 import { type Block, firstTimeOf, writeBlock } from './blocks.ts';
 import { areExtents, type Extent, summaryOf } from './extents.ts';
 import { partitionFolder, sharedFolder } from './keys.ts';
+import { giveBack, takeBuffer } from './object-buffers.ts';
 import type { Bytes } from './objects.ts';
 import type { Store } from './store.ts';
 
@@ -34,21 +35,22 @@ export class Uploads {
     const { bytes, extents } = await inTurns(layOut(key, blocks));
     const [first, second] = extents as [Extent, Extent?];
     if (second === undefined) {
-      await this.#put(key, bytes.subarray(0, first.size));
+      await this.#put(key, bytes.subarray(0, first.size), giveBack);
       return first;
     }
     const summary = summaryOf(extents);
     const at = summary.batchBytes;
     const size = bytes.write(listText(extents), at);
-    await this.#put(key, bytes.subarray(0, at + size));
-    return { ...summary, depth: 1, key, at, size, crc: crc32c(bytes.subarray(at, at + size)) };
+    const crc = crc32c(bytes.subarray(at, at + size));
+    await this.#put(key, bytes.subarray(0, at + size), giveBack);
+    return { ...summary, depth: 1, key, at, size, crc };
   }
 
   /** An object with small blocks of any partitions. Returns an extent for each. */
   async shared(blocks: readonly Block[]): Promise<Extent[]> {
     const key = this.#key(sharedFolder(this.#folder), 'log');
     const { bytes, extents } = await inTurns(layOut(key, blocks));
-    await this.#put(key, bytes.subarray(0, summaryOf(extents).batchBytes));
+    await this.#put(key, bytes.subarray(0, summaryOf(extents).batchBytes), giveBack);
     return extents;
   }
 
@@ -99,24 +101,23 @@ export class Uploads {
     return { key, at: 0, size: bytes.length, crc: crc32c(bytes) };
   }
 
-  async #put(key: string, bytes: Buffer): Promise<void> {
-    while (
-      this.#running.size >= RUNNING_MAX ||
-      (this.#running.size > 0 && !this.#memory.hasRoom(bytes.length))
-    )
+  async #put(key: string, bytes: Buffer, onStored?: (bytes: Buffer) => void): Promise<void> {
+    const sizeBytes = bytes.length;
+    while (this.#running.size >= RUNNING_MAX || (this.#running.size > 0 && !this.#memory.hasRoom(sizeBytes)))
       await Promise.race(this.#running);
     if (this.#failure) throw this.#failure.error;
     const upload = this.#store
       .put(key, bytes)
+      .then(() => onStored?.(bytes))
       .catch((error: unknown) => {
         this.#failure ??= { error };
       })
       .finally(() => {
         this.#running.delete(upload);
-        this.#memory.leave(bytes.length);
+        this.#memory.leave(sizeBytes);
       });
     this.#running.add(upload);
-    this.#memory.add(bytes.length);
+    this.#memory.add(sizeBytes);
   }
 }
 
@@ -130,9 +131,7 @@ const EXTENT_MAX_BYTES = 256;
 
 /** The buffer has room for the list of the extents. */
 function* layOut(key: string, blocks: readonly Block[]): Steps<{ bytes: Buffer; extents: Extent[] }> {
-  const bytes = Buffer.allocUnsafe(
-    blocks.reduce((sum, { size }) => sum + size + EXTENT_MAX_BYTES + key.length, 0),
-  );
+  const bytes = takeBuffer(blocks.reduce((sum, { size }) => sum + size + EXTENT_MAX_BYTES + key.length, 0));
   const extents: Extent[] = [];
   let at = 0;
   for (const block of blocks) {

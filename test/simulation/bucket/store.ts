@@ -31,8 +31,10 @@ export class SimulatedBucket {
       });
     return {
       url,
-      put: (key, bytes) =>
-        this.#request(owner, () => store.put(key, bytes).then(() => this.onPut(key, owner))),
+      put: (key, bytes) => {
+        const sent = Buffer.from(bytes);
+        return this.#request(owner, () => store.put(key, sent).then(() => this.onPut(key, owner)));
+      },
       get: (key, range) => this.#request(owner, () => store.get(key, range)),
       remove: (key) => this.#request(owner, () => store.remove(key)),
       async *list(folder) {
