@@ -4,6 +4,7 @@ import { Producer } from '../../src/client/index.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { S3Server } from '../support/s3-server.ts';
+import { metricAt } from './cleaning.ts';
 import { Rig } from './rig.ts';
 import { measured, peakMiB, processorSeconds } from './usage.ts';
 
@@ -82,6 +83,7 @@ async function withBucket(batches: number, environment: Record<string, string>, 
   const s3Seconds = processorSeconds(s3Pid) - before;
   const uploadedBytes = batches * BATCH * RECORD_BYTES - (await unsavedBytes());
   await allSaved();
+  const appendPeakMiB = highestMiB(rig);
   const records = batches * BATCH;
   const readSeconds = await read(leader, 0, records);
   const [from, until] = await Promise.all(
@@ -92,7 +94,7 @@ async function withBucket(batches: number, environment: Record<string, string>, 
   await untilIndexed(leader);
   const byTime = await search(leader, `q=&limit=1&since=${from.timestamp}&until=${until.timestamp + 1}`);
   const byWord = await search(leader, `q=${NEEDLE}`);
-  const sizes = rig.loggers.all.map((logger) => metric(logger, 'log_size_bytes'));
+  const sizes = rig.loggers.all.map(({ api }) => metricAt(api, 'log_size_bytes'));
   const volumeBytes = Math.max(...(await Promise.all(sizes)));
   return {
     append: appended,
@@ -102,21 +104,15 @@ async function withBucket(batches: number, environment: Record<string, string>, 
     byTime,
     byWord,
     volumeBytes,
+    appendPeakMiB,
     peakMiB: highestMiB(rig),
   };
 }
 
-const metric = async ({ api }: LoggerProcess, name: string): Promise<number> =>
-  Number(
-    new RegExp(`^distributed_logger_${name} (.*)`, 'm').exec(
-      await (await fetch(`${api}/metrics`)).text(),
-    )?.[1],
-  );
-
 async function untilIndexed(logger: LoggerProcess): Promise<void> {
   let last = { sizeBytes: 0, sinceMs: performance.now() };
   const isQuiet = async (): Promise<boolean> => {
-    const sizeBytes = await metric(logger, 'search_index_bytes');
+    const sizeBytes = await metricAt(logger.api, 'search_index_bytes');
     if (sizeBytes !== last.sizeBytes) last = { sizeBytes, sinceMs: performance.now() };
     return sizeBytes > 0 && performance.now() - last.sinceMs > INDEX_QUIET_MS;
   };

@@ -7,9 +7,9 @@ import { type Checked, LOAD_PRODUCERS_MAX, LOAD_RECORD_BYTES_MIN } from '../../s
 import { RELEASES, release } from '../support/releases.ts';
 import { bucket } from './bucket.ts';
 import { catchUp } from './catch-up.ts';
-import { compaction, packing } from './cleaning.ts';
+import { compaction, merging, packing } from './cleaning.ts';
 import { BESIDE_RELEASES, besidePeers, COMPARISONS, type CompareResult, compare, inTurn } from './compare.ts';
-import { failover } from './failover.ts';
+import { busyFailover, failover } from './failover.ts';
 import { fanout } from './fanout.ts';
 import { http } from './http.ts';
 import { idle } from './idle.ts';
@@ -107,7 +107,8 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   failover: () => {
     const peer = peerAmong({ nats: natsFailover, kafka: kafkaFailover });
     if (peer && asked.signal === 'SIGSTOP') usage('--peer goes with SIGKILL and SIGTERM');
-    return (peer ?? failover)({
+    if (peer && asked.busy) usage('--peer does not go with --busy');
+    return (peer ?? (asked.busy ? busyFailover : failover))({
       signal: SIGNALS.find((name) => name === asked.signal) ?? usage(`unknown signal: ${asked.signal}`),
       runs: whole('runs', [1, 1000], '20'),
       pauseMs: whole('pause-ms', [0, 10_000]),
@@ -167,6 +168,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       mebibytes: whole('mebibytes', [1, 65_536]),
       keys: whole('keys', [1, 100_000_000], '1000000'),
     }),
+  merging: () => merging({ mebibytes: whole('mebibytes', [1, 65_536]) }),
   kafka: () =>
     kafka({
       runs: whole('runs', [1, 100], '5'),
@@ -248,6 +250,7 @@ const name = asked.words.join(' ');
 if (asked.flags.peer && !WORKS_OF_PEERS.includes(name))
   usage(`--peer goes with ${WORKS_OF_PEERS.join(', ')}`);
 if (asked.flags.release && name === 'failover') usage('--release does not go with failover');
+if (asked.busy && name !== 'failover') usage('--busy goes with failover');
 if (asked.write && name !== 'figures') usage('--write goes with figures');
 if (Object.hasOwn(SERIES, name)) await several(SERIES[name] as Series);
 else if (name !== '' && !Object.hasOwn(WORKS, name)) usage(`unknown work: ${name}`);

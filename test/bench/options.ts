@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 const USAGE = `usage: npm run bench -- WORK [--json] [flags]
 
   failover    [--signal SIGKILL|SIGTERM|SIGSTOP] [--runs N] [--pause-ms MS] [--peer nats|kafka]
+              [--busy]                                       beside searches, compaction and uploads
   throughput  [--size BYTES] [--seconds N] [--members N] [--producers N] [--peer nats|nats.js]   as fast as it goes
   latency     [--size BYTES] [--seconds N] [--members N] [--peer nats]   one record in flight
   rate        [--size BYTES] [--seconds N] [--rate N]        records at a fixed rate
@@ -18,6 +19,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
   compaction  [--mebibytes N] [--keys N]                     memory, and the delay of appends, during compaction
+  merging     [--mebibytes N]                                the same while small batches are merged
   kafka       [--runs N] [--only NAME,…]  Kafka's tools and kcat, against the loggers and against Kafka
   bucket      [--mebibytes N]                                a log of ten times the volume, in an S3 server
   recovery    [--mebibytes N]                                start with a long log
@@ -48,6 +50,7 @@ const EXIT_USAGE = 64;
 const OPTIONS = {
   help: { type: 'boolean', short: 'h', default: false },
   json: { type: 'boolean', default: false },
+  busy: { type: 'boolean', default: false },
   write: { type: 'boolean', default: false },
   bucket: { type: 'boolean', default: false },
   signal: { type: 'string', default: 'SIGKILL' },
@@ -112,6 +115,7 @@ export const asked = {
   /** The flags with a value that were given, except `--only`. */
   flags,
   json: values.json === true,
+  busy: values.busy === true,
   write: values.write === true,
   bucket: values.bucket === true,
   signal: String(values.signal),
@@ -120,7 +124,7 @@ export const asked = {
 
 type Flag = Exclude<
   keyof typeof OPTIONS,
-  'help' | 'json' | 'write' | 'bucket' | 'signal' | 'only' | 'peer' | 'release'
+  'help' | 'json' | 'write' | 'bucket' | 'busy' | 'signal' | 'only' | 'peer' | 'release'
 >;
 
 /** The integer given with `--NAME`, or its default, which can differ between benchmarks. */

@@ -1,7 +1,7 @@
 // What each work shows of its result. The terminal, the page and the comparisons all take their figures from here.
 import type { BucketResult } from './bucket.ts';
 import type { CatchUpResult } from './catch-up.ts';
-import type { compaction as compact, packing } from './cleaning.ts';
+import type { compaction as compact, merging as merge, packing, Rewritten } from './cleaning.ts';
 import type { CompareResult } from './compare.ts';
 import type { FailoverResult } from './failover.ts';
 import type { FanoutResult } from './fanout.ts';
@@ -67,13 +67,16 @@ const load = (title: string, result: LoadResult): Report =>
   });
 
 const failover = (result: Gaps & Partial<FailoverResult>): Report => ({
-  title: `Longest gap between two acknowledgements when the leader gets ${result.signal}`,
+  title: `Longest gap between two acknowledgements when the leader gets ${result.signal}${result.beside ? ' during searches, compaction and uploads' : ''}`,
   rows: [
     {
       runs: result.runs,
       'median gap, ms': result.medianMs,
       'longest gap, ms': result.maxMs,
       'requests that the client repeated': result.failedRequests && total(result.failedRequests),
+      searches: result.beside?.searches,
+      'rewritten, MiB': result.beside?.rewrittenMiB,
+      'uploaded, MiB': result.beside?.uploadedMiB,
     },
   ],
   method: 'Each run ends the leader once.',
@@ -156,13 +159,23 @@ const overload = (result: OverloadResult): Report =>
     lost: result.lost,
   });
 
+const rewritten = (result: Rewritten): Row => ({
+  'time, s': result.seconds,
+  "leader's peak memory, MiB": result.leaderPeakMiB,
+  ...times(result.idle, 'other appends before, '),
+  ...times(result.during, 'other appends meanwhile, '),
+});
+
 const compaction = (result: ResultOf<typeof compact>): Report =>
   oneRun(`Compaction of ${exact(result.mebibytes)} MiB with ${exact(result.keys)} keys`, {
-    'time, s': result.seconds,
     'records removed': result.removedRecords,
-    "leader's peak memory, MiB": result.leaderPeakMiB,
-    ...times(result.idle, 'other appends before, '),
-    ...times(result.during, 'other appends meanwhile, '),
+    ...rewritten(result),
+  });
+
+const merging = (result: ResultOf<typeof merge>): Report =>
+  oneRun(`Merging of ${exact(result.mebibytes)} MiB of small batches`, {
+    'saved, MiB': result.savedMiB,
+    ...rewritten(result),
   });
 
 function bucket({ mebibytes, plain, saved, restoreSeconds }: BucketResult): Report {
@@ -186,7 +199,8 @@ function bucket({ mebibytes, plain, saved, restoreSeconds }: BucketResult): Repo
     row('uploaded during the appends, MiB', undefined, saved.uploadedBytes / MiB),
     row('processor time of loggers and client, s', plain.append.cpuSeconds, saved.append.cpuSeconds),
     row('reading from offset 0 over HTTP, MiB/s', rate(plain.readSeconds), rate(saved.readSeconds)),
-    row('peak memory of a logger, MiB', plain.peakMiB, saved.peakMiB),
+    row('peak memory of a logger during the appends, MiB', plain.peakMiB, saved.appendPeakMiB),
+    row('the same after reading and searching all, MiB', undefined, saved.peakMiB),
     ...Object.entries({ 'for a rare word': saved.byWord, 'in 1 % of the time': saved.byTime }).flatMap(
       ([what, { seconds, readBytes }]) => [
         row(`search ${what}, ms`, undefined, seconds * 1000),
@@ -273,6 +287,7 @@ const REPORTS = {
       'times that each byte is written': result.writeAmplification,
     }),
   compaction,
+  merging,
   kafka,
   bucket,
   recovery,

@@ -48,6 +48,8 @@ export const SERIES: Readonly<Record<string, Series>> = {
     'nats-node': ['throughput --warmup 2 --seconds 3 --peer nats.js'],
     client: ['compare --runs 3 --only client-1024,client-100'],
     packing: ['packing --mebibytes 128'],
+    merging: ['merging --mebibytes 128'],
+    'busy-takeover': ['failover --runs 10 --busy'],
     idle: ['idle --seconds 5'],
     'worst-cases': ['worst-case'],
   },

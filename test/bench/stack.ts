@@ -30,15 +30,16 @@ export class Stack {
   readonly #loggers = new Map<string, LoggerProcess>();
   readonly #errors: string[] = [];
 
-  static async start(args: readonly string[]): Promise<Stack> {
-    const stack = new Stack(args);
+  static async start(args: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<Stack> {
+    const stack = new Stack(args, environment);
     await stack.#until('the stack is ready', () => stack.#loggers.size > 0, START_DEADLINE_MS);
     return stack;
   }
 
-  private constructor(args: readonly string[]) {
+  private constructor(args: readonly string[], environment: NodeJS.ProcessEnv) {
     this.#child = spawn(process.execPath, [MAIN, '--json', '--rate', '0', '--base-port', '0', ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...environment },
     });
     createInterface({ input: this.#child.stdout! }).on('line', (line) => this.#onEvent(JSON.parse(line)));
     createInterface({ input: this.#child.stderr! }).on('line', (line) => this.#errors.push(line));
@@ -61,9 +62,13 @@ export class Stack {
   }
 
   pidOf(id: string): number {
+    return this.loggerOf(id).pid;
+  }
+
+  loggerOf(id: string): LoggerProcess {
     const logger = this.#loggers.get(id);
     if (!logger) throw new Error(`no logger ${id}`);
-    return logger.pid;
+    return logger;
   }
 
   async statuses(): Promise<(Status | null)[]> {
