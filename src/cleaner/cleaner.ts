@@ -2,6 +2,7 @@
 // so a new leader continues where the old one stopped. Its kinds of work run side by side (logger/storage.ts).
 
 import { LoggerError } from '../errors.ts';
+import { type Clock, realClock } from '../lib/clock.ts';
 import { isPassing } from '../lib/runner.ts';
 import { grouped } from '../lib/text.ts';
 import { hasOwnRetention } from '../log/index.ts';
@@ -70,7 +71,7 @@ export class Cleaner {
   #unmergedBytes = 0;
   #isMerging = false;
 
-  constructor(parts: CleanerParts) {
+  constructor(parts: CleanerParts, clock: Pick<Clock, 'now' | 'after'> = realClock) {
     this.#parts = parts;
     this.#packer = new Packer(parts);
     this.#expiry = new Expiry(parts);
@@ -78,7 +79,7 @@ export class Cleaner {
     this.#reclaimer = new Reclaimer(parts, this.#packer);
     this.#compactor = new Compactor(parts, this.#packer);
     this.#merger = new Merger(parts, this.#packer);
-    this.#pacer = new Pacer(parts, this.#packer);
+    this.#pacer = new Pacer(parts, this.#packer, clock);
   }
 
   get figures(): CleanerFigures {
@@ -92,6 +93,11 @@ export class Cleaner {
       compactions: this.#compactor.passes,
       compactedRecords: this.#compactor.removedRecords,
     };
+  }
+
+  /** Call it for each append of a client. It sets the pace of rewrites. */
+  noteAppend(sizeBytes: number): void {
+    this.#pacer.appendedBytes += sizeBytes;
   }
 
   /** The error for an append to a partition that keeps its records by its own settings, if there is no room for more. */

@@ -67,13 +67,15 @@ export class Merger {
       await appends.command({ format: FORMAT.merged }, BEGIN_PACKS);
     // The log's retention may have deleted records without a command. Expiry must first say so, or the table would ignore the pack.
     if (log.partition(place).first > log.partition(place).committed.start) return;
-    while (this.#unmergedFrom(place) < until && pace.mayWrite())
+    while (this.#unmergedFrom(place) < until && pace.mayWrite()) {
       await this.#packer.pack(partition, {
         from: this.#unmergedFrom(place),
         until,
         isSmall: !pace.isPressed(),
         merging: new Merging(sizes.mergedBytes, pace.share()),
       });
+      await pace.rest();
+    }
   }
 
   /** Only memory knows that a topic gets lines, so one that has been merged counts as such. */

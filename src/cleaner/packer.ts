@@ -47,6 +47,8 @@ export class Packer {
   #packBytes: number;
   /** Bytes of the batches in all packs that this process has committed. */
   writtenBytes = 0;
+  /** Bytes of the batches that it has read for packs. */
+  inputBytes = 0;
   /** By how much merging has made them smaller. */
   savedBytes = 0;
 
@@ -95,6 +97,7 @@ export class Packer {
       replaced,
       order,
     );
+    this.inputBytes += draft.inputBytes;
     if (order.merging) keep(draft, await order.merging.finish());
     const { from, to, batches, sizeBytes } = draft;
     // Packs must follow each other, so records where they were appended are copied even if all stay.

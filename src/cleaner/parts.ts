@@ -20,6 +20,8 @@ export interface CleanerSizes {
   readonly compactionLagMs: number;
   /** How long a rewrite that is in no hurry works in one turn of the event loop. An append takes about five turns. */
   readonly gentleTurnMs: number;
+  /** After each step, such a rewrite rests this many times as long as the step took, if clients are appending. */
+  readonly restFactor: number;
   /** The size of a merged batch before compression. A reader of one record decompresses all of it, and larger ones gain little. */
   readonly mergedBytes: number;
   /** Less than this of a partition is not worth a pack. */
@@ -35,6 +37,7 @@ export const DEFAULT_SIZES: CleanerSizes = {
   keysMax: 1_500_000,
   compactionLagMs: 10_000,
   gentleTurnMs: 0.25,
+  restFactor: 3,
   mergedBytes: 256 * KiB,
   mergeMinBytes: 256 * KiB,
 };

@@ -18,6 +18,9 @@ import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, readCommitted } from './parts.ts';
 
+/** A read checks its batches in one turn of the event loop. */
+const GENTLE_READ_BYTES = 256 * 1024;
+
 export interface Plan {
   /** The records from here to below `until` have not been compacted yet. */
   readonly dirtyFrom: TopicOffset;
@@ -82,6 +85,7 @@ export class Pass {
         thin: (batch) => thinned(batch, keeps, pace.share()),
       });
       onRemoved(removed);
+      await pace.rest();
     }
     // Their time counts from now: a reader who has just seen an older value must still find the tombstone.
     const waiting = this.#plan.purgeBelow === 0 ? log.partition(place).committed.tombstones : null;
@@ -105,13 +109,15 @@ export class Pass {
     for (;;) {
       const from = Math.max(this.#notedBelow, this.#parts.log.partition(place).first);
       if (from >= until) return until;
-      const stored = await readCommitted(this.#parts, place, from, this.#packer.packBytes);
+      const maxBytes = Math.min(this.#packer.packBytes, pace.isPressed() ? Infinity : GENTLE_READ_BYTES);
+      const stored = await readCommitted(this.#parts, place, from, maxBytes);
       for (const { bytes } of batchesOf(stored)) {
         const plain = isCompressed(bytes) ? await plainBatch(bytes) : bytes;
         const end = await inTurns(noting(plain, this.#plan, this.#keys), pace.share());
         if (end !== null) return end;
       }
       this.#notedBelow = endOffsetOf(stored);
+      await pace.rest(stored.length);
     }
   }
 }

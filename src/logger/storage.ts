@@ -53,8 +53,15 @@ export class Storage {
   constructor(parts: StorageParts, ending: AbortSignal) {
     const { log, replicated, clock, report, sizes = DEFAULT_SIZES } = parts;
     this.#parts = parts;
-    this.appends = new Appends({ ...parts, lackOfRoom: (...append) => this.cleaner.lackOfRoom(...append) });
-    this.cleaner = new Cleaner({ log, replicated, appends: this.appends, sizes });
+    this.appends = new Appends({
+      ...parts,
+      lackOfRoom: (...append) => this.cleaner.lackOfRoom(...append),
+      onAppended: (records, bytes) => {
+        this.cleaner.noteAppend(bytes);
+        parts.onAppended(records, bytes);
+      },
+    });
+    this.cleaner = new Cleaner({ log, replicated, appends: this.appends, sizes }, clock);
     this.runner = new Runner(clock, ending, (job, error) => {
       // A warning names the bucket's problems.
       if (!(error instanceof LoggerError && error.code.startsWith('bucket-')))

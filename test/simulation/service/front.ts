@@ -79,6 +79,7 @@ export class Front {
           keysMax: 16,
           compactionLagMs: 200,
           gentleTurnMs: Infinity,
+          restFactor: 0,
           mergedBytes: 1500,
           mergeMinBytes: 600,
         },
