@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Backup } from '../../../src/bucket/backup.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
+import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
 import { leaderIn, valuesIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 
@@ -52,4 +53,16 @@ test('the bytes of a rejected upload stay as they are, because it may still happ
   leader.append('large'.padEnd(3 * MiB));
   await assert.rejects(leader.save(), /no answer/);
   await leader.save();
+});
+
+test('an object that is too large to be reused is freed, and leaves the budget', async () => {
+  let sent: Buffer | undefined;
+  const { memory, leader } = await leaderWith((bytes) => {
+    sent = bytes;
+  });
+  leader.parts.memory = new MemoryBudget();
+  leader.append('large'.padEnd(11 * MiB));
+  await leader.log.sync();
+  assert.deepEqual(await valuesIn(memory, await leader.save()), ['large']);
+  assert.deepEqual([sent.length, leader.parts.memory.of('uploads').heldBytes], [0, 0]);
 });
