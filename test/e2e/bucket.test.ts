@@ -2,17 +2,16 @@
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
 import { eventually } from '../support/cluster.ts';
+import { BUCKET_SECRET, S3_HOST } from '../support/kube-bucket.ts';
 import { CHART, defaults, RECOVERY_MS, RELEASE, type Row, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
-import { ACCESS_KEY, S3Server, SECRET_KEY } from '../support/s3-server.ts';
+import { S3Server } from '../support/s3-server.ts';
 
-/** An address of this machine that pods can reach. The lab has one. */
-const HOST = process.env.S3_HOST ?? (process.env.LAB ? '10.200.0.1' : '');
 /** Too long for the test, so that only an order or a stop makes a backup. */
 const BACKUP_MS = 3_600_000;
 const RECORDS = 500;
 
-describe('a cluster with a bucket', { skip: HOST === '' && 'S3_HOST is not set' }, () => {
+describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not set' }, () => {
   let s3: S3Server;
   let stack: Stack;
   let url: string;
@@ -26,11 +25,9 @@ describe('a cluster with a bucket', { skip: HOST === '' && 'S3_HOST is not set' 
   });
 
   before(async () => {
-    s3 = await S3Server.start(HOST);
+    s3 = await S3Server.start(S3_HOST);
     url = s3.newUrl();
-    const stringData = { AWS_ACCESS_KEY_ID: ACCESS_KEY, AWS_SECRET_ACCESS_KEY: SECRET_KEY };
-    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bucket' }, stringData };
-    stack = await Stack.install(values(), { prepare: (namespace) => namespace.apply(secret) });
+    stack = await Stack.install(values(), { prepare: (namespace) => namespace.apply(BUCKET_SECRET) });
   });
   after(async () => {
     await stack?.[Symbol.asyncDispose]();

@@ -1,18 +1,15 @@
 // Tests the collector in a namespace of its own, with TLS and tokens. A pod on each node writes numbered lines while the leader
 // and a collector are killed, another collector is replaced and a file is rotated. The tests run in order and share one cluster.
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
-import { parse } from 'yaml';
 import { OWN_LINES } from '../../scripts/dashboard/rows.ts';
-import { buildCollector } from '../../scripts/tools/index.ts';
-import { eventually, isReady, Namespace, run } from '../support/cluster.ts';
+import { eventually, isReady, Namespace } from '../support/cluster.ts';
+import { loadCollectorImage } from '../support/kube-images.ts';
 import { signalContainer } from '../support/kube-kill.ts';
 import { KubeSecrets, tlsSecret } from '../support/kube-secrets.ts';
 import { RESTRICTED, SecureStack, secureValues } from '../support/kube-secure-stack.ts';
-import { CHART, defaults, IMAGE, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
+import { defaults, IMAGE, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 
 const { LAB } = process.env;
@@ -50,19 +47,6 @@ const writerPod = (name: string, nodeName: string, mode = 'steady') => ({
     containers: [{ name: 'app', image: IMAGE, imagePullPolicy: 'IfNotPresent', args: ['-e', WRITER, mode] }],
   },
 });
-
-/** The lab has no registry, so it gets a Collector that is built here, under the name that the chart asks for. */
-async function loadCollectorImage(lab: string): Promise<void> {
-  const { repository, tag } = parse(await readFile(`${CHART}/values.yaml`, 'utf8')).collector.image;
-  const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-image-'));
-  try {
-    const file = join(directory, 'Dockerfile');
-    await writeFile(file, 'FROM scratch\nCOPY otelcol /\nUSER 10001\nENTRYPOINT ["/otelcol"]\n');
-    await run(lab, ['image', `${repository}:${tag}`, dirname(await buildCollector()), file]);
-  } finally {
-    await rm(directory, { recursive: true });
-  }
-}
 
 describe('the collector on a cluster', () => {
   let stack: Stack;

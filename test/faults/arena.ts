@@ -8,6 +8,7 @@ import {
   API_PORT,
   CONSUL,
   IMAGE,
+  type InstallOptions,
   LOGGERS,
   type LoggerPod,
   RECOVERY_MS,
@@ -78,10 +79,10 @@ export class Arena implements AsyncDisposable {
     this.nodes = nodes;
   }
 
-  static async open(values: object = {}): Promise<Arena> {
+  static async open(values: object = {}, options: InstallOptions = {}): Promise<Arena> {
     const names = await run('kubectl', ['get', 'nodes', '--output', 'name']);
     const nodes = names.split('\n').flatMap((line) => (line === '' ? [] : [line.replace(/^node\//, '')]));
-    const stack = await Stack.install({ ...VALUES, ...values });
+    const stack = await Stack.install({ ...VALUES, ...values }, options);
     return new Arena(stack, nodes);
   }
 
@@ -286,13 +287,20 @@ export class Arena implements AsyncDisposable {
     return null;
   }
 
-  /** Compares the logs of all loggers record by record. Runs in one of their pods. */
-  async sameLogs(): Promise<void> {
+  /** Compares the logs of all loggers record by record, by default in the default topic. Runs in one of their pods. */
+  async sameLogs(topic?: string): Promise<void> {
     const pods = await this.loggers();
     const [first] = pods;
     assert.ok(first);
     const urls = pods.flatMap(({ address }) => ['--url', `http://${address}:${API_PORT}`]);
-    const args = ['dist/cli/main.js', 'verify', ...urls, '--timeout', '2m'];
+    const args = [
+      'dist/cli/main.js',
+      'verify',
+      ...urls,
+      '--timeout',
+      '2m',
+      ...(topic ? ['--topic', topic] : []),
+    ];
     console.log(
       await this.namespace.kubectl(['exec', first.name, '--', '/nodejs/bin/node', ...args], {
         timeoutMs: 300_000,

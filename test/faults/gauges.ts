@@ -4,15 +4,15 @@ import assert from 'node:assert/strict';
 import { API_PORT } from '../support/kube-stack.ts';
 import type { Arena } from './arena.ts';
 
-const MEMORY = 'process_resident_memory_bytes';
-const FILES = 'process_open_fds';
+export const MEMORY = 'process_resident_memory_bytes';
+export const FILES = 'process_open_fds';
 /**
  * The log's index and the producer table grow with the log, but a leak would add far more in half an hour of
  * load.
  */
 const MEMORY_GROWTH_BYTES = 64 * 1024 * 1024;
 const FILES_GROWTH = 30;
-const BYTES_PER_MIB = 2 ** 20;
+export const BYTES_PER_MIB = 2 ** 20;
 
 interface Sample {
   readonly round: number;
@@ -73,9 +73,15 @@ export class Gauges {
 
 /** The difference between the medians of the last and the first third of the samples. */
 export function growth(row: readonly number[]): number {
-  const third = Math.max(1, Math.floor(row.length / 3));
+  const third = thirdOf(row);
   return median(row.slice(-third)) - median(row.slice(0, third));
 }
+
+/** `growth` as a share of the first third's median. Not finite if that is 0. */
+export const relativeGrowth = (row: readonly number[]): number =>
+  growth(row) / median(row.slice(0, thirdOf(row)));
+
+const thirdOf = (row: readonly number[]): number => Math.max(1, Math.floor(row.length / 3));
 
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);

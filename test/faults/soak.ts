@@ -2,6 +2,8 @@
 // load and its own history check, which bounds the memory for the check. Between rounds, every logger's
 // memory, open files and lag are sampled; they must not grow. At the end, all logs are compared record by
 // record.
+//
+// With `--steady` it runs soak/steady.ts instead: the chart's defaults under a steady load of every kind.
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,25 +16,30 @@ import { Gauges } from './gauges.ts';
 import { FAULTS } from './nemesis/index.ts';
 import { randomFault } from './random.ts';
 import { healStanding, runFault } from './run-fault.ts';
+import { steadySoak } from './soak/steady.ts';
 
 const MS_PER_MINUTE = 60_000;
 const SEEDS = 2 ** 31;
 const EXIT_SIGNAL = 130;
 
 const { values } = parseArgs({
-  options: { minutes: { type: 'string', default: '30' }, seed: { type: 'string' } },
+  options: { minutes: { type: 'string' }, seed: { type: 'string' }, steady: { type: 'boolean' } },
 });
-const minutes = Number(values.minutes);
+const minutes = Number(values.minutes ?? (values.steady ? 60 : 30));
 assert.ok(minutes > 0, `--minutes ${values.minutes}: expected a number above 0`);
 const random = new Random(
   values.seed === undefined ? Math.floor(Math.random() * SEEDS) : Number(values.seed),
 );
-const again = `npm run test:soak -- --minutes ${minutes} --seed ${random.seed}`;
+const again = `npm run test:soak -- ${values.steady ? '--steady ' : ''}--minutes ${minutes} --seed ${random.seed}`;
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const)
   process.once(signal, () => void healStanding().finally(() => process.exit(EXIT_SIGNAL)));
 
-test(`${minutes} minutes of faults by chance: ${again}`, async () => {
+if (values.steady)
+  test(`${minutes} minutes of steady load: ${again}`, () => steadySoak(minutes * MS_PER_MINUTE, random));
+else test(`${minutes} minutes of faults by chance: ${again}`, faultsByChance);
+
+async function faultsByChance(): Promise<void> {
   const faults = FAULTS.filter(({ needs, long }) => !long && (needs === 'kubectl' || process.env.LAB));
   const directory = await mkdtemp(join(tmpdir(), 'dlog-soak-'));
   await using arena = await Arena.open();
@@ -59,4 +66,4 @@ test(`${minutes} minutes of faults by chance: ${again}`, async () => {
   console.log(gauges.table());
   gauges.assertFlat();
   await arena.sameLogs();
-});
+}

@@ -1,0 +1,88 @@
+// Installs the chart for the steady soak: its defaults, with the collector, Kafka's port, a bucket, and a retention that fits the run.
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Namespace } from '../../support/cluster.ts';
+import { BUCKET_SECRET, S3_HOST } from '../../support/kube-bucket.ts';
+import { imageOf, loadCollectorImage } from '../../support/kube-images.ts';
+import { IMAGE, RELEASE } from '../../support/kube-stack.ts';
+import { S3Server } from '../../support/s3-server.ts';
+import { Arena } from '../arena.ts';
+import { TOPICS } from './records.ts';
+
+/** About a fifth of what the load appends, so that most readable records are only in the bucket. */
+const VOLUME_BYTES_PER_MS = 45;
+
+export interface Installed {
+  readonly arena: Arena;
+  countObjects(): Promise<number>;
+}
+
+/** `cleanup` gets everything that must be removed afterwards, also if this fails. */
+export async function install(
+  lab: string,
+  retentionMs: number,
+  cleanup: AsyncDisposableStack,
+): Promise<Installed> {
+  await loadCollectorImage(lab);
+  const s3 = cleanup.adopt(await S3Server.start(S3_HOST), (server) => server.close());
+  const url = s3.newUrl();
+  const hostPath = await mkdtemp(join(tmpdir(), 'dlog-soak-'));
+  cleanup.defer(() => rm(hostPath, { recursive: true, force: true, maxRetries: 5 }));
+  const values = {
+    // Each of these replaces the small resources of the other suites.
+    producer: {},
+    consul: {},
+    logger: {
+      topics: TOPICS,
+      retentionBytes: VOLUME_BYTES_PER_MS * retentionMs,
+      extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }],
+    },
+    kafka: { enabled: true },
+    collector: { enabled: true, hostPath },
+    bucket: {
+      url,
+      endpoint: s3.endpoint,
+      secretName: BUCKET_SECRET.metadata.name,
+      retentionMs,
+      historyMs: Math.round(retentionMs / 4),
+      backupMs: Math.round(retentionMs / 10),
+    },
+  };
+  const prepare = async (namespace: Namespace): Promise<void> => {
+    await namespace.apply(BUCKET_SECRET);
+    await checkSetup(namespace, s3.endpoint);
+  };
+  const arena = cleanup.use(await Arena.open(values, { prepare }));
+  // Deleting the namespace would leave the collector's ClusterRole.
+  cleanup.defer(async () => void (await arena.namespace.helm(['uninstall', RELEASE])));
+  return { arena, countObjects: async () => (await s3.keys(url)).length };
+}
+
+/** Helm would wait five minutes for a missing image, and not notice an S3 server that pods cannot reach. */
+async function checkSetup(namespace: Namespace, endpoint: string): Promise<void> {
+  const consul = await imageOf('consul');
+  const containers = [
+    { name: 's3', image: IMAGE, args: ['-e', 'fetch(process.argv[1]).then(() => process.exit())', endpoint] },
+    { name: 'consul', image: consul, command: ['consul', 'version'] },
+  ];
+  const spec = {
+    restartPolicy: 'Never',
+    containers: containers.map((one) => ({ ...one, imagePullPolicy: 'Never' })),
+  };
+  await namespace.kubectl(['wait', '--for=create', 'serviceaccount/default', '--timeout=60s']);
+  await namespace.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'setup' }, spec });
+  try {
+    await namespace.kubectl([
+      'wait',
+      'pod/setup',
+      '--for=jsonpath={.status.phase}=Succeeded',
+      '--timeout=60s',
+    ]);
+  } catch (cause) {
+    throw new Error(`the nodes need the images ${IMAGE} and ${consul}, and pods must reach ${endpoint}`, {
+      cause,
+    });
+  }
+  await namespace.kubectl(['delete', 'pod', 'setup']);
+}

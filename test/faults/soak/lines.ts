@@ -1,0 +1,140 @@
+// The steady soak's lines. Pods print numbered lines, and the collector ships them. A live search must find every one, and searches and
+// LogQL queries on any logger must find them again later.
+import assert from 'node:assert/strict';
+import { LogClient } from '../../../src/client/index.ts';
+import { IMAGE } from '../../support/kube-stack.ts';
+import { get, leftMs, pause, range, type Scene, totalOf } from './scene.ts';
+
+const TOPIC = 'pods';
+const LINES_PER_SECOND = 100;
+const SEARCH_PAUSE_MS = 2000;
+const SEARCHED_LINES = 50;
+/** Shares of the retention. Younger lines may not be on every logger yet. Most of the others have left the volumes. */
+const SEARCHED_AGE = { min: 0.1, max: 0.5 };
+
+/** It stays after its last line, because the kubelet deletes the file with the pod. */
+const WRITER = `
+const [pod, total] = process.argv.slice(1);
+let n = 0;
+setInterval(() => {
+  for (const due = Math.min(total, process.uptime() * ${LINES_PER_SECOND}); n < due; n++) {
+    const fields = { n, route: '/cart/' + (n % 7), ms: (n * 37) % 500, request: crypto.randomUUID() };
+    console.log(JSON.stringify({ level: n % 10 ? 'info' : 'error', msg: pod + ' line ' + n, ...fields }));
+  }
+}, 100);
+`;
+
+export const writerPod = (scene: Scene, name: string, nodeName: string) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name },
+  spec: {
+    nodeName,
+    terminationGracePeriodSeconds: 1,
+    containers: [
+      {
+        name: 'writer',
+        image: IMAGE,
+        imagePullPolicy: 'IfNotPresent',
+        args: ['-e', WRITER, name, String(totalOf(scene, LINES_PER_SECOND))],
+      },
+    ],
+  },
+});
+
+/** The numbers that have arrived. The collector may repeat lines, and reorder them when a file is rotated. */
+export class Arrivals {
+  /** The lowest number that is missing. */
+  next = 0;
+  readonly #early = new Set<number>();
+
+  add(number: number): void {
+    if (number >= this.next) this.#early.add(number);
+    while (this.#early.delete(this.next)) this.next += 1;
+  }
+
+  /** Whether a later number has arrived before `next`. */
+  get hasGap(): boolean {
+    return this.#early.size > 0;
+  }
+}
+
+const numberIn = (message: string): number => Number(message.split(' ')[2]);
+
+export async function followLines(scene: Scene, writers: ReadonlyMap<string, Arrivals>): Promise<string> {
+  const { leader, signal } = scene;
+  await using client = new LogClient({ target: leader, topic: TOPIC });
+  const total = totalOf(scene, LINES_PER_SECOND);
+  let found = 0;
+  for await (const { message } of client.followSearch({ query: 'container:=writer', since: '1h', signal })) {
+    const arrivals = writers.get(message.split(' ')[0] as string);
+    assert.ok(arrivals, `no pod wrote this: ${message}`);
+    arrivals.add(numberIn(message));
+    found += 1;
+    if (writers.values().every(({ next }) => next === total)) break;
+  }
+  signal.throwIfAborted();
+  return `${total * writers.size} lines arrived, and ${found - total * writers.size} repeats`;
+}
+
+/** Searches for one pod's lines. Also fails if they stop arriving, or if one stays away. */
+export async function searchLines(scene: Scene, pod: string, arrivals: Arrivals): Promise<string> {
+  const { retentionMs, random } = scene;
+  let marks: { atMs: number; next: number }[] = [];
+  let progress = { atMs: performance.now(), next: 0 };
+  let searches = 0;
+  while (leftMs(scene) > 0) {
+    const now = { atMs: performance.now(), next: arrivals.next };
+    if (now.next > progress.next) {
+      progress = now;
+      marks.push(now);
+    }
+    const problem = arrivals.hasGap ? 'is lost' : 'and all later ones do not arrive';
+    assert.ok(now.atMs - progress.atMs < retentionMs, `line ${now.next} of ${pod} ${problem}`);
+    marks = marks.filter(({ atMs }) => now.atMs - atMs < SEARCHED_AGE.max * retentionMs);
+    const settled = marks.filter(({ atMs }) => now.atMs - atMs > SEARCHED_AGE.min * retentionMs);
+    if (settled.length > 0) {
+      const { next } = random.pick(settled);
+      await (searches % 2 === 0 ? search : logql)(scene, pod, Math.max(0, next - SEARCHED_LINES), next);
+      searches += 1;
+    }
+    await pause(scene, SEARCH_PAUSE_MS);
+  }
+  assert.ok(searches > 1, `the lines of ${pod} were not searched`);
+  return `${searches} searches and LogQL queries found the lines of ${pod}`;
+}
+
+function assertFound(query: string, numbers: readonly number[], from: number, to: number): void {
+  const found = [...new Set(numbers)].sort((a, b) => a - b);
+  assert.deepEqual({ query, found }, { query, found: range(from, to) });
+}
+
+async function search(scene: Scene, pod: string, from: number, to: number): Promise<void> {
+  const { signal, random } = scene;
+  // The Service is for the case that the chosen logger is stopped meanwhile.
+  await using client = new LogClient({
+    target: [random.pick(await scene.loggers()), scene.leader],
+    topic: TOPIC,
+  });
+  const query = `pod:=${pod} n:[${from} TO ${to}}`;
+  const pages = await Array.fromAsync(client.search({ query, limit: Infinity, signal }));
+  const numbers = pages.flatMap(({ records }) => records.map(({ message }) => numberIn(message)));
+  assertFound(query, numbers, from, to);
+  const { matches } = await client.searchStats({ query: `pod:=${pod}`, by: ['route'], field: 'ms', signal });
+  assert.ok(matches >= to - from, `the statistics of ${pod} cover ${matches} lines`);
+}
+
+async function logql(scene: Scene, pod: string, from: number, to: number): Promise<void> {
+  const ask = async (route: string, parameters: Record<string, string>) => {
+    const path = `/loki/api/v1/${route}?${new URLSearchParams(parameters)}`;
+    const urlOf = async () => scene.random.pick(await scene.loggers()) + path;
+    return JSON.parse((await get(scene, urlOf, { 'x-scope-orgid': TOPIC })).text).data.result;
+  };
+  const seconds = `${Math.ceil(scene.retentionMs / 1000)}s`;
+  const query = `{pod="${pod}"} | json | n >= ${from} and n < ${to}`;
+  const streams = await ask('query_range', { query, since: seconds, limit: '5000' });
+  const numbers = streams.flatMap(({ values }) => values.map(([, line]) => JSON.parse(line).n));
+  assertFound(query, numbers, from, to);
+  const [count] = await ask('query', { query: `sum(count_over_time({pod="${pod}"}[${seconds}]))` });
+  assert.ok(Number(count?.value[1]) >= to - from, `LogQL counts ${count?.value[1]} lines of ${pod}`);
+}

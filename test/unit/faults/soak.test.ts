@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { Containers } from '../../faults/soak/containers.ts';
+import { assertLevel } from '../../faults/soak/levels.ts';
+import { Arrivals } from '../../faults/soak/lines.ts';
+
+describe('the levels of a soak', () => {
+  const LEVEL = { memory: 200, files: 50, index: 900, log: 30, objects: 100 };
+  const samplesOf = (name, valueAt) =>
+    Array.from({ length: 60 }, (_, at) => ({ ...LEVEL, [name]: valueAt(at) }));
+
+  test('a gauge may rise during the warm-up, rise and fall afterwards, and have single peaks', () => {
+    assertLevel(samplesOf('index', (at) => 50 * Math.min(at, 20)));
+    assertLevel(samplesOf('objects', (at) => 100 + 10 * (at % 7)));
+    assertLevel(samplesOf('memory', (at) => (at === 58 ? 400 : 200)));
+  });
+
+  test('each gauge fails if nothing is freed', () => {
+    for (const name of Object.keys(LEVEL))
+      assert.throws(() => assertLevel(samplesOf(name, (at) => 10 * at)), new RegExp(`not level: ${name};`));
+  });
+
+  test('a slow leak fails, also below a sawtooth', () => {
+    assert.throws(() => assertLevel(samplesOf('memory', (at) => 150 + 1.5 * at)), /not level: memory;/);
+    assert.throws(
+      () => assertLevel(samplesOf('objects', (at) => 5 * at + 10 * (at % 7))),
+      /not level: objects;/,
+    );
+  });
+
+  test('an unused gauge and too few samples prove nothing', () => {
+    assert.throws(() => assertLevel(samplesOf('index', () => 0)), /not level: index;/);
+    assert.throws(() => assertLevel([LEVEL, LEVEL]), /too few/);
+  });
+});
+
+describe('the containers of a soak', () => {
+  const pod = (id, ended?) => ({
+    metadata: { name: 'dlog-0' },
+    status: {
+      containerStatuses: [
+        {
+          containerID: `containerd://${id}`,
+          state: {},
+          lastState: ended
+            ? { terminated: { containerID: 'containerd://first', reason: ended, exitCode: 137 } }
+            : {},
+        },
+      ],
+    },
+  });
+  const watching = () => {
+    const containers = new Containers();
+    containers.check([pod('first')]);
+    return containers;
+  };
+
+  test('a restart and a replaced pod fail', () => {
+    assert.throws(() => watching().check([pod('second', 'Error')]), /dlog-0 ended: Error, exit code 137/);
+    assert.throws(() => watching().check([pod('second')]), /dlog-0 is gone/);
+  });
+
+  test('an expected end passes, unless memory ran out', () => {
+    const containers = watching();
+    containers.expectEnd('first');
+    containers.check([pod('second', 'Error')]);
+    assert.throws(() => containers.check([pod('second', 'OOMKilled')]), /OOMKilled/);
+  });
+});
+
+test('lines may arrive twice or late, but a missing one stays missing', () => {
+  const arrivals = new Arrivals();
+  for (const number of [0, 1, 1, 3, 0, 4]) arrivals.add(number);
+  assert.deepEqual([arrivals.next, arrivals.hasGap], [2, true]);
+  arrivals.add(2);
+  assert.deepEqual([arrivals.next, arrivals.hasGap], [5, false]);
+});
