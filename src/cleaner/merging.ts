@@ -1,10 +1,20 @@
 // Turns consecutive batches into merged ones (batch/merged.ts), wherever that makes them smaller.
 
-import { isCompressed, isMergeable, isMerged, mergedBatch, plainBatch } from '../batch/index.ts';
+import {
+  baseOffsetOf,
+  endOffsetOf,
+  isCompressed,
+  isMergeable,
+  isMerged,
+  mergedBatch,
+  plainBatch,
+} from '../batch/index.ts';
 import type { Share } from '../lib/turns.ts';
 
 /** Every read of a merged batch copies it on the event loop. */
 const PLAIN_MAX_BYTES = 8 * 1024 * 1024;
+/** A header counts its offsets in 31 bits, and compaction can leave larger gaps. */
+const OFFSETS_MAX = 2 ** 31 - 1;
 
 export class Merging {
   readonly #mergedBytes: number;
@@ -24,8 +34,9 @@ export class Merging {
   async add(batch: Buffer): Promise<Buffer[]> {
     if (this.#share.spent()) await this.#share.turn();
     const plain = await this.#plainOf(batch);
+    const offsets = endOffsetOf(batch) - baseOffsetOf(this.#stored[0] ?? batch);
     // A view would keep all that was read in memory.
-    if (plain === null) return [...(await this.finish()), Buffer.from(batch)];
+    if (plain === null || offsets > OFFSETS_MAX) return [...(await this.finish()), Buffer.from(batch)];
     this.#stored.push(batch);
     this.#plain.push(plain);
     this.#plainBytes += plain.length;

@@ -1,6 +1,6 @@
 // Copies records of a partition to the end of the log, one pack at a time. Reclaiming, compaction and merging all write through it.
 
-import { batchesOf, endOffsetOf, readHeader } from '../batch/index.ts';
+import { batchesOf, endOffsetOf, readHeader, thinned } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { Pack, PartitionPlace, TopicOffset } from '../log/index.ts';
 import type { Merging } from './merging.ts';
@@ -32,7 +32,7 @@ export interface PackOrder {
 }
 
 interface Draft {
-  readonly from: TopicOffset;
+  from: TopicOffset;
   to: TopicOffset;
   readonly batches: Buffer[];
   sizeBytes: number;
@@ -130,6 +130,7 @@ export class Packer {
     packs: readonly Pack[],
     order: PackOrder,
   ): Promise<Draft> {
+    const { start } = this.#parts.log.partition(place).committed;
     const draft: Draft = { from, to: from, batches: [], sizeBytes: 0, inputBytes: 0, isThinned: false };
     const limit =
       order.isSmall && this.#hasFewPacks ? Math.ceil(SMALL_SHARE * this.#packBytes) : this.#packBytes;
@@ -158,7 +159,12 @@ export class Packer {
       for (const { header, bytes } of batchesOf(stored)) {
         if (header.baseOffset >= below) return { ...draft, to: below };
         if (!takes(bytes.length)) return draft;
-        await add(draft, bytes, order);
+        // A pass may have paused inside what is now a merged batch. The bucket's copy must not outlive a part of it.
+        if (draft.to === from) draft.from = Math.max(start, Math.min(from, header.baseOffset));
+        // Only after a lost backup: the one that stands in ends inside this merged batch.
+        const overlaps = draft.to > from && header.baseOffset < draft.to;
+        const rest = overlaps ? await thinned(bytes, ({ offset }) => offset >= draft.to) : bytes;
+        await add(draft, rest as Buffer, order);
         draft.to = endOffsetOf(bytes);
       }
     }

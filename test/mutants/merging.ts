@@ -4,6 +4,7 @@ import { type Faults, mutantsOf, unit } from './faults.ts';
 const MERGED = 'src/batch/merged.ts';
 const MERGING = 'src/cleaner/merging.ts';
 const MERGER = 'src/cleaner/merger.ts';
+const PACKER = 'src/cleaner/packer.ts';
 const POLICY = 'src/cleaner/policy.ts';
 const EXPIRY = 'src/cleaner/expiry.ts';
 const BY_SIZE = 'src/cleaner/size-expiry.ts';
@@ -57,6 +58,14 @@ const READING: Faults = {
 };
 
 const CHOOSING: Faults = {
+  'a pack begins inside a merged batch': [PACKER, 'Math.min(from, header.baseOffset)', 'from', merger],
+  'a pack repeats the start of a merged batch': [
+    PACKER,
+    'header.baseOffset < draft.to',
+    'false',
+    unit('bucket/repair'),
+  ],
+  'a merged batch spans too many offsets': [MERGING, ' || offsets > OFFSETS_MAX', '', merger],
   "topics of Kafka's clients are merged unasked": [MERGER, '|| getsLines(topicId)', '|| true', merger],
   'compression.type is ignored': [MERGER, 'settings.merges !== null', 'false', merger],
   'records are merged before their commit': [

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { encodeBatch, recordsOf } from '../../../src/batch/index.ts';
 import { readBackup } from '../../../src/bucket/backup.ts';
 import { Bucket, findBackup, seedOf } from '../../../src/bucket/index.ts';
 import { copyKeyOf, folderOf } from '../../../src/bucket/keys.ts';
@@ -38,6 +39,7 @@ async function savedLog(count = 4) {
     memory,
     leader,
     backups,
+    cleaner,
     floor: () => log.tables.committed.packs.floor.offset,
     objectOf: (offset: number) => at(backups.at(-1).partitions[0].extents[offset].key),
     newest: async () => (await findBackup(memory.stores, URL)).backup,
@@ -200,6 +202,37 @@ test('an earlier backup does not stand in for a compacted partition, whose delet
   await round();
   assert.deepEqual((await saved.newest()).lost, [key]);
   await assert.rejects(bucket.read('default-0', { from: 0, to: 1 }, 1), { code: 'bucket-damaged' });
+});
+
+test('compaction repeats no record if the backup that stands in ends inside a merged batch', async () => {
+  const saved = await savedLog(0);
+  const { leader, cleaner } = saved;
+  const { log, clock } = leader;
+  const put = (keys: string): void => {
+    for (const key of keys) {
+      const record = { key: Buffer.from(key), value: Buffer.alloc(50_000) };
+      leader.appendBatch(encodeBatch([record], { timestampMs: clock.ms, producer: null }));
+    }
+    clock.ms += 60_000;
+  };
+  put('abc');
+  await leader.save();
+  put('defghia');
+  await cleaner.merge({ afterMs: 0, getsLines: () => true });
+  await leader.command({ newSegment: true });
+  const { key } = await leader.save();
+  saved.start();
+  await saved.drop();
+  const putBack = saved.spoil(key, copyKeyOf(key));
+  const { round } = saved.start();
+  await round();
+  await round();
+  assert.deepEqual((await saved.newest()).lost, [key]);
+  putBack();
+  await leader.command({ configure: { id: null, settings: [['cleanup.policy', 'compact']], replace: true } });
+  await cleaner.compact();
+  const batches = await log.partition(DEFAULT_PLACE).read(0, { maxBytes: 2 ** 20, below: log.end });
+  assert.equal(Array.from(recordsOf(batches), (record) => record.key).join(''), 'bcdefghia');
 });
 
 test('a logger whose bucket may be another one than that of the others does not begin anew there', async () => {

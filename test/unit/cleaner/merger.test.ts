@@ -9,8 +9,14 @@ import {
   endOffsetOf,
   isCompressed,
   plainBatch,
+  recordsOf,
+  stampBatch,
+  unmerged,
 } from '../../../src/batch/index.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
+import { Merging } from '../../../src/cleaner/merging.ts';
+import { LoggerError } from '../../../src/errors.ts';
+import { loopShare } from '../../../src/lib/loop-share.ts';
 import { DEFAULT_PLACE, FORMAT } from '../../../src/log/index.ts';
 import { cleanedLog } from '../../support/cleaned-log.ts';
 import { MINUTE_MS, NO_RETENTION, overtake } from '../../support/kept-log.ts';
@@ -172,6 +178,19 @@ test('among small batches, a large compressed one and a malformed one stay as th
   assert.deepEqual([partition.committed.mergedBelow, await odd()], [301, before]);
 });
 
+test('batches that compaction has left billions of offsets apart are not merged with each other', async () => {
+  const merging = new Merging(SIZES.mergedBytes, loopShare);
+  const batches = [0, 1, 2 ** 31, 2 ** 31 + 1, 2 ** 31 + 2].map((offset) => {
+    const batch = encodeBatch([{ value: Buffer.alloc(500) }], { timestampMs: 5, producer: null });
+    stampBatch(batch, offset, 1);
+    return batch;
+  });
+  const stored: Buffer[] = [];
+  for (const batch of batches) stored.push(...(await merging.add(batch)));
+  stored.push(...(await merging.finish()));
+  assert.deepEqual([stored.length, await unmerged(Buffer.concat(stored))], [3, Buffer.concat(batches)]);
+});
+
 test('a setting that forbids merging overtakes a pack', async () => {
   const { send, appends, configure, cleanLater, partition } = await linesLog();
   await send(100);
@@ -321,4 +340,33 @@ test('a time is found behind a block of the bucket whose end was merged', async 
   const partition = log.partition(DEFAULT_PLACE);
   assert.deepEqual([partition.committed.mergedBelow, partition.committed.packs], [700, []]);
   assert.equal(await partition.offsetAtTime(firstMs + 500_000), 500);
+});
+
+test('compaction that has paused inside what is now a merged batch in the bucket leaves no old value', async () => {
+  const { log, appendBatch, appends, configure, save, command, clean, cleaner, clock } = await savedLog();
+  await configure({ 'cleanup.policy': 'compact' });
+  for (let offset = 0; offset < 60; offset += 1) {
+    const record = { key: Buffer.from(String(offset >> 1)), value: Buffer.alloc(20_000) };
+    appendBatch(encodeBatch([record], { timestampMs: clock.ms, producer: null }));
+  }
+  clock.ms += MINUTE_MS;
+  const pause = () => Promise.reject(new LoggerError('disk-full'));
+  overtake(appends, 'pack', () => overtake(appends, 'pack', pause));
+  await assert.rejects(cleaner.compact(), { code: 'disk-full' });
+  await cleaner.merge({ ...LINES, afterMs: 0 });
+  await command({ newSegment: true });
+  await save();
+  clock.ms += 1000;
+  await clean({ maxAgeMs: 1 });
+  assert.deepEqual(log.partition(DEFAULT_PLACE).committed.packs, []);
+  await cleaner.compact();
+  const partition = log.partition(DEFAULT_PLACE);
+  const offsets: number[] = [];
+  for (let from = 0; from < 60; from = offsets.at(-1) + 1)
+    for (const { offset } of recordsOf(await partition.read(from, { maxBytes: 2 ** 20, below: log.end })))
+      offsets.push(offset);
+  assert.deepEqual(
+    offsets,
+    Array.from({ length: 30 }, (_, key) => 2 * key + 1),
+  );
 });
