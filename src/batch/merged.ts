@@ -222,6 +222,7 @@ function* originalsIn(merged: Buffer, content: Buffer): Generator<Original, void
   ) as Record<keyof Row, VarintReader>;
   const sequences: number[] = [];
   let end = baseOffsetOf(merged);
+  let records = 0;
   let logMs = readLong(merged, FIELD.baseTimestamp);
   for (let row = 0; row < rows; row += 1) {
     const kind = columns.kind.next();
@@ -229,6 +230,8 @@ function* originalsIn(merged: Buffer, content: Buffer): Generator<Original, void
     const offset = end + columns.gap.next();
     const count = columns.count.next();
     const span = count + columns.missing.next();
+    if (offset < end || count < 1 || span < count) throw malformed(merged);
+    records += count;
     const sequence = (sequences[kind] ?? 0) + columns.sequence.next();
     sequences[kind] = sequenceAfter(sequence, count);
     end = offset + span;
@@ -239,7 +242,13 @@ function* originalsIn(merged: Buffer, content: Buffer): Generator<Original, void
     const kindAt = kindsAt + kind * KIND_BYTES;
     yield { offset, span, count, logMs, baseMs, sequence, kindAt, from, to: reader.position };
   }
+  // Otherwise a reader would skip records, or never get past this batch.
+  const isWhole = end === baseOffsetOf(merged) + spanAt(merged, 0) && records === countOf(merged);
+  if (rows < 1 || !isWhole || reader.position !== content.length) throw malformed(merged);
 }
+
+const malformed = (merged: Buffer): RangeError =>
+  new RangeError(`the table of merged batch ${baseOffsetOf(merged)} does not match its header`);
 
 const sizeOf = ({ from, to }: Original): number => HEADER_SIZE_BYTES + to - from;
 

@@ -12,6 +12,7 @@ import { lines, otlp } from './targets/ingest.ts';
 import { json } from './targets/json.ts';
 import { kafka } from './targets/kafka.ts';
 import { logql, push } from './targets/loki.ts';
+import { merged } from './targets/merged.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
 import { fields, search } from './targets/search.ts';
@@ -23,6 +24,7 @@ export const TARGETS: readonly AnyTarget[] = [
   config,
   cli,
   files,
+  merged,
   http,
   json,
   lines,
