@@ -260,7 +260,7 @@ export const loggerSettings = {
     'DLOG_MERGE',
     'auto',
     ['auto', 'true', 'false'],
-    'Whether small batches are merged and compressed. The first merge raises the format level, so auto begins only on volumes that 0.4.0 or later has created',
+    'Whether small batches are merged and compressed. The first merge raises the format level, so auto begins only in a log that 0.4.0 or later has begun',
   ),
   mergeAfterMs: time(
     'DLOG_MERGE_AFTER_MS',

@@ -48,8 +48,7 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
   );
   if (parts.isNew) notes.set({ createdWithFormat: FORMAT_MAX });
   // Nobody rolls a new installation back to an earlier version.
-  const isRecent = (notes.value.createdWithFormat ?? 0) >= FORMAT.merged;
-  const merges = config.merge === 'auto' ? isRecent : config.merge === 'true';
+  const isRecent = (): boolean => (notes.value.createdWithFormat ?? 0) >= FORMAT.merged;
   const members = (): string[] => replicated.members.map((member) => member.id);
   const profiles = new MemberProfiles(id, members);
   let declares: string | undefined;
@@ -59,7 +58,7 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
       topicSetting: setting,
       partitions: config.defaultPartitions,
       keeps,
-      merges,
+      ...((isRecent() || config.merge === 'true') && { merges: config.merge !== 'false' }),
       ...(declares && { declares }),
       ...(defaultName && { defaultName }),
     };
@@ -92,6 +91,10 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     profiles.heard(peer, profile);
     format.heard(peer, profile.maxFormat);
     defaultTopic.heard(peer, profile);
+    // A new volume in an upgraded cluster is no new installation, also once all volumes have been replaced.
+    if (profile.merges !== undefined || !isRecent()) return;
+    notes.set({ createdWithFormat: undefined });
+    announce(notes.value.defaultName);
   });
   // Not at once: the driver is in the middle of a step.
   replicated.onRole(() => queueMicrotask(() => defaultTopic.update()));

@@ -10,8 +10,8 @@ export interface Notes {
   /** By id, the highest format level that each logger read when it was last connected. */
   readonly maxFormats: ReadonlyMap<string, number>;
   readonly defaultName: DefaultName | null;
-  /** The highest level of the version that created the data directory. Earlier versions do not write it, and remove it. */
-  readonly createdWithFormat?: number;
+  /** The highest level of the version that created the data directory. Absent once an earlier version has run in the cluster. */
+  readonly createdWithFormat?: number | undefined;
 }
 
 export class PeerNotes {

@@ -19,7 +19,7 @@ export interface Profile {
   readonly declares?: string;
   /** Its `DLOG_DEFAULT_PARTITIONS`. */
   readonly partitions?: number;
-  /** It consents to the first merge, which raises the format level. */
+  /** It consents to the first merge, which raises the format level. Absent if it does not because an earlier version has run. */
   readonly merges?: boolean;
   /** The variables by which it would delete records: see cleaner/policy.ts. */
   readonly keeps?: Readonly<Record<'maxBytes' | 'maxAgeMs' | 'bucketAgeMs' | 'historyMs', number>> & {

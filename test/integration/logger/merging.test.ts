@@ -1,4 +1,4 @@
-// Merging with real loggers: through a SIGKILL of the leader, on a logger that was wiped, after an upgrade from 0.3.0, and with a bucket.
+// Merging with real loggers: through a SIGKILL of the leader, on a logger that was wiped, beside 0.3.0, after an upgrade, and with a bucket.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -51,6 +51,16 @@ async function sendLines(logger: LoggerProcess): Promise<unknown[]> {
       ...(await Promise.all(Array.from({ length: 10 }, (_, at) => sendLine(logger, answers.length + at)))),
     );
   return answers;
+}
+
+async function appendLines(logger: LoggerProcess): Promise<void> {
+  for (let sent = 0; sent < LINES; sent += 100)
+    await succeed(
+      logger,
+      'POST',
+      '/log',
+      Array.from({ length: 100 }, (_, at) => lineOf(sent + at)),
+    );
 }
 
 async function withKafka<T>({ kafka }: LoggerProcess, use: (client: KafkaClient) => Promise<T>): Promise<T> {
@@ -127,6 +137,40 @@ test('small batches shrink on every logger, and readers and producers notice not
   assert.ok(batches.equals(await batchesAt(await loggers.inSync())));
 });
 
+test('merging begins neither beside a logger of 0.3.0, nor because the volumes were replaced since', async (t) => {
+  const loggers = await Loggers.make(t, { consulUrls: consul().urls, environment: AT_ONCE });
+  const [first, replaced, old] = loggers.all;
+  const ASKED = { DLOG_MERGE: 'true' };
+  const restart = async (logger: LoggerProcess, environment = {}) => {
+    await logger.terminate();
+    logger.start(undefined, environment);
+    await loggers.inSync();
+  };
+  const assertNotMerging = async () => {
+    await sleep(ROUNDS_MS);
+    for (const logger of loggers.all) assert.ok((await levelOf(logger)) < FORMAT.merged);
+  };
+  old.start((await release('052873f1')).logger);
+  for (const logger of [first, replaced]) logger.start(undefined, ASKED);
+  const elected = await loggers.inSync();
+  await succeed(elected, 'PATCH', `/topics/${loggers.cluster}`, { settings: { 'compression.type': 'zstd' } });
+  await appendLines(elected);
+  if (elected !== first) await succeed(elected, 'POST', '/leader/transfer', { to: first.id });
+  await eventually('a logger of this version leads', async () => (await loggers.inSync()) !== old);
+  await assertNotMerging();
+
+  await restart(old);
+  await replaced.terminate();
+  await replaced.wipe();
+  await restart(replaced);
+  // Now only the new volume can object.
+  await restart(old, ASKED);
+  await assertNotMerging();
+
+  await restart(replaced, ASKED);
+  await eventually('merging', async () => (await levelOf(first)) === FORMAT.merged);
+});
+
 test('after an upgrade, merging waits for DLOG_MERGE, and then reaches the bucket', async (t) => {
   const loggers = await Loggers.make(t, { consulUrls: consul().urls, count: 1, environment: AT_ONCE });
   const [logger] = loggers.all;
@@ -138,13 +182,7 @@ test('after an upgrade, merging waits for DLOG_MERGE, and then reaches the bucke
   await run((await release('052873f1')).logger);
   await succeed(logger, 'PATCH', `/topics/${loggers.cluster}`, { settings: { 'compression.type': 'zstd' } });
   await run();
-  for (let sent = 0; sent < LINES; sent += 100)
-    await succeed(
-      logger,
-      'POST',
-      '/log',
-      Array.from({ length: 100 }, (_, at) => lineOf(sent + at)),
-    );
+  await appendLines(logger);
   await sleep(ROUNDS_MS);
   assert.equal(await levelOf(logger), FORMAT.partitions);
   const s3 = await S3Server.start();
