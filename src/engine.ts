@@ -53,9 +53,9 @@ function collect(options?: NodeJS.GCOptions): void {
 }
 
 /**
- * Keeps garbage within the memory that the logger plans with, of which V8 knows nothing. Buffers count as heap, and as much again as full queues hold would not
- * fit a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread. Near the limit, a
- * collection in the background is too slow: it keeps all that is allocated while it runs.
+ * Keeps garbage within the logger's memory, of which V8 knows nothing. Buffers count as heap, and as much again as full queues hold
+ * would not fit a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread. Near the
+ * limit, a collection in the background is too slow: it keeps all that is allocated while it runs.
  */
 export function limitGarbage(memoryBytes: number): void {
   plannedBytes = memoryBytes;

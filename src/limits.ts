@@ -73,7 +73,7 @@ const COPIES = 3;
 const UNBUDGETED_BYTES = 256 * MiB;
 const BUDGET_MIN_BYTES = 48 * MiB;
 
-/** The memory that a logger plans with. `limitBytes` is that of its container, or Infinity. Far more than it needs would only fill caches. */
+/** `limitBytes` is that of the container, or Infinity. Far more than a logger needs would only fill its caches. */
 export function plannedMemoryOf(maxPendingBytes: number, limitBytes: number): number {
   const neededBytes = USUAL_MEMORY_BYTES + COPIES * Math.max(0, maxPendingBytes - USUAL_PENDING_BYTES);
   return Number.isFinite(limitBytes) ? Math.min(limitBytes, 2 * neededBytes) : neededBytes;

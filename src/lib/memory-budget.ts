@@ -1,7 +1,7 @@
 // One budget for the records that a logger holds on behalf of others. Each kind of holder has an account with a share of it. The shares add
 // up to more than the whole, so a kind gets all of its share only while the others leave room.
 //
-// No kind waits for another: each can always use a quarter of its share, and an empty account takes anything. Replication and elections
+// No kind can block another: each can always use a quarter of its share, and an empty account takes anything. Replication and elections
 // have no account. So the budget cannot deadlock, provided that a holder leaves its account before it enters the same one again.
 import { USUAL_BUDGET_BYTES } from '../limits.ts';
 
