@@ -6,24 +6,43 @@ import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 /** The folders whose files share a process. */
-const SHARED = /^test\/(unit\/[^/]+|unit|chart)(?=\/)/;
+const SHARED = /^test\/(unit\/[^/]+|unit|integration\/[^/]+|chart|compat)(?=\/)/;
 
 /** These measure the memory of their process. */
 const ALONE = ['test/unit/api/request/body.test.ts', 'test/unit/log/tables/producers.test.ts'];
 
-/** These start first, so that no core idles while one of them ends. */
+/**
+ * These start first, so that no core idles while one of them ends. Tests that only compute alternate with tests of clusters, which often
+ * wait. Fewer clusters then run at a time, and a running cluster takes processor time even while its test waits for a core.
+ */
 const LONGEST = [
-  'test/simulation/simulation.test.ts',
-  'test/chart',
+  'test/integration/replication',
+  'test/integration/logger',
   'test/unit/api',
+  'test/simulation/simulation.test.ts',
   'test/unit/peers',
+  'test/chart',
+  'test/integration/stack',
   'test/unit/cli',
-  'test/unit/log',
-  'test/fuzz/fuzz.test.ts',
+  'test/integration/security',
   'test/simulation/service.test.ts',
-  'test/unit/client',
+  'test/compat',
+  'test/fuzz/fuzz.test.ts',
+  'test/integration/bucket',
   'test/unit/search',
+  'test/integration/upgrade',
+  'test/integration/kafka',
+  'test/unit/log',
+  'test/integration/consul',
+  'test/simulation/bucket.test.ts',
+  'test/integration/client',
+  'test/unit/client',
+  'test/simulation/crash-steps.test.ts',
+  'test/integration/verify',
+  'test/unit/bucket',
   'test/unit/verify',
+  'test/integration/cli',
+  'test/unit/cleaner',
   'test/unit/kafka',
   'test/unit/leadership',
   'test/unit/consul',

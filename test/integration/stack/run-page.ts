@@ -23,6 +23,8 @@ const BLOCK_TIMEOUT_MS = 300_000;
 const USUAL_PORT = 8081;
 /** For a logger that the reader starts. */
 const READER_PORTS = { api: 8080, peer: 9090 };
+/** Other tests may have reserved a fifth of all ports, and a stack needs a dozen at fixed distances. */
+const PORT_ATTEMPTS = 500;
 /** Pages read the first records. */
 const LAST_OFFSET_READ = 5;
 
@@ -77,7 +79,8 @@ async function checkout(owner: Owner): Promise<string> {
 
 /** A base port for `npm start` whose other ports are free and reserved too. */
 async function basePort(): Promise<number> {
-  for (const port of await freePorts(20)) {
+  for (let attempt = 0; attempt < PORT_ATTEMPTS; attempt += 1) {
+    const [port = 0] = await freePorts(1);
     const flags = { nodes: 3, basePort: port, rate: 1, data: null, consul: null };
     const layout = await layoutOf(flags);
     const others = [
@@ -85,7 +88,8 @@ async function basePort(): Promise<number> {
       ...[layout.producerPort, layout.consulPort as number],
       ...Object.values(READER_PORTS).map((usual) => usual + port - USUAL_PORT),
     ].filter((other) => other !== port);
-    const isReserved = (await Promise.all(others.map(reserve))).every(Boolean);
+    let isReserved = true;
+    for (const other of others) isReserved &&= await reserve(other);
     if (isReserved && (await busyPorts(layout, flags)).length === 0) return port;
   }
   throw new Error('found no free ports for npm start');
