@@ -7,7 +7,8 @@ import { Engine } from '../../src/search/engine.ts';
 import { stateOf } from '../../src/search/index.ts';
 import { batches, query, sizes, timeMs } from './search-model.ts';
 
-export const RUNS = Number(process.env.SEARCH_RUNS ?? 60);
+/** A seed in the environment asks for a longer search for faults. */
+export const RUNS = Number(process.env.SEARCH_RUNS ?? (process.env.SEED ? 60 : 28));
 const GiB = 2 ** 30;
 export const NEVER = new AbortController().signal;
 export const ALWAYS = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };

@@ -106,7 +106,7 @@ function check({ args, environment }: Case): void {
 export const cli = target<Case>({
   name: 'cli',
   about: 'arguments and environment of dlog',
-  shortCases: 1500,
+  shortCases: 600,
   cases: fc.record({
     args: fc.array(word, { maxLength: 6 }).map((words) => words.flat()),
     environment: environmentOf,

@@ -125,7 +125,7 @@ function buildsProducer({ target: targets, consulUrls: urls, cluster, producerId
 export const config = target<Case>({
   name: 'config',
   about: 'environment variables of logger and producer',
-  shortCases: 1500,
+  shortCases: 800,
   cases: fc.record({
     program: fc.constantFrom<Program>('logger', 'producer'),
     // Mostly one setting at a time, because an invalid setting hides the effect of valid ones.

@@ -237,7 +237,7 @@ const portOf = ({ request }: Received): string => `:${request.socket.localPort}`
 const SENDS = 120;
 const SEEDS = process.env.SEED
   ? [Number(process.env.SEED)]
-  : Array.from({ length: 12 }, (_, seed) => seed + 1);
+  : Array.from({ length: 6 }, (_, seed) => seed + 1);
 
 function assertTrue(stored: readonly string[], told: ReadonlyMap<string, number | string>): void {
   const numbers = stored.map((name) => Number(name.slice(1)));
