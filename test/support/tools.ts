@@ -60,7 +60,16 @@ export async function renderText(options: RenderOptions = {}): Promise<string> {
 export const render = async (options: RenderOptions = {}): Promise<Manifest[]> =>
   manifests(await renderText(options));
 
-export function manifests(text: string): Manifest[] {
+/** Parsing takes as long as Helm, and most objects are the same in most outputs. By their text. */
+const parsed = new Map<string, Manifest[]>();
+
+export const manifests = (text: string): Manifest[] =>
+  text.split(/^---$/m).flatMap((part) => {
+    if (!parsed.has(part)) parsed.set(part, parse(part));
+    return structuredClone(parsed.get(part) ?? []);
+  });
+
+function parse(text: string): Manifest[] {
   const documents = parseAllDocuments(text);
   const problems = documents.flatMap((document) => document.errors);
   if (problems.length > 0) throw new AggregateError(problems, 'this is not YAML');
