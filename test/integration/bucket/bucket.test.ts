@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { s3Stores } from '../../../src/bucket/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -133,10 +134,16 @@ after(async () => {
 
 test('the store reads ranges, and lists more than one page', async (t) => {
   const store = s3Stores(t.signal)(s3.newUrl());
-  const names = Array.from({ length: 1010 }, (_, at) => `${at}`);
-  for (let at = 0; at < names.length; at += 10)
-    await Promise.all(names.slice(at, at + 10).map((name) => store.put(`many/${name}`, Buffer.from(name))));
-  assert.deepEqual((await Array.fromAsync(store.list('many/'))).sort(), names.sort());
+  const names = Array.from({ length: 10 }, (_, at) => `${1000 + at}`);
+  await Promise.all(names.map((name) => store.put(`many/${name}`, Buffer.from(name))));
+  // The server's own pages have a thousand keys.
+  const { send } = S3Client.prototype;
+  const { mock } = t.mock.method(S3Client.prototype, 'send', function (command, options) {
+    if (command instanceof ListObjectsV2Command) command.input.MaxKeys = 4;
+    return send.call(this, command, options);
+  });
+  assert.deepEqual((await Array.fromAsync(store.list('many/'))).sort(), names);
+  assert.equal(mock.callCount(), 3);
   assert.deepEqual(await Array.fromAsync(store.list('')), ['many/']);
   assert.equal(String(await store.get('many/1002', { at: 2, size: 5 })), '02');
   assert.equal(String(await store.get('many/1002', { at: 9, size: 5 })), '');
