@@ -55,12 +55,13 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     bundled: true,
   },
   simulation: { files: 'test/simulation/*.test.ts', concurrency: 2 },
-  browser: { files: 'test/browser/*.test.ts', concurrency: 1, timeoutMs: 5 * MINUTE_MS },
+  browser: { files: 'test/browser/*.test.ts', concurrency: 1, timeoutMs: 5 * MINUTE_MS, bundled: true },
   shells: { files: 'test/shells/*.test.ts', concurrency: 1 },
   install: { files: 'test/install/*.test.ts', concurrency: 1, timeoutMs: 15 * MINUTE_MS },
   kafka: {
     files: 'test/kafka/*.test.ts',
     concurrency: 1,
+    bundled: true,
     // Kafka's own client, librdkafka, on which most others are built, and Streams, which uses the most of a broker.
     short: {
       files: 'test/kafka/{clients,definitions,streams}.test.ts',
@@ -69,7 +70,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     },
   },
   shippers: { files: 'test/shippers/*.test.ts', concurrency: 1, bundled: true },
-  monitoring: { files: 'test/monitoring/*.test.ts', concurrency: 1 },
+  monitoring: { files: 'test/monitoring/*.test.ts', concurrency: 1, bundled: true },
   skaffold: { files: 'test/skaffold/*.test.ts', concurrency: 1, timeoutMs: 20 * MINUTE_MS },
   e2e: { files: 'test/e2e/**/*.test.ts', concurrency: 1, timeoutMs: 20 * MINUTE_MS },
 };

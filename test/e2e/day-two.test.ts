@@ -9,6 +9,7 @@ import {
   API_PORT,
   CONSUL,
   IMAGE,
+  LOGGERS,
   NAME,
   RECOVERY_MS,
   RELEASE,
@@ -96,6 +97,8 @@ describe('day two', () => {
     const before = await processes();
     const audit = { name: 'audit', partitions: 3, settings: { 'retention.ms': -1 } };
     await stack.upgrade(['--set-json', `logger.topics=${JSON.stringify(['plain', audit])}`]);
+    // A change of a pod makes its kubelet update the mounts at once.
+    await kubectl('annotate', 'pods', `--selector=${LOGGERS}`, 'example.com/nudge=1');
     const topic = await eventually('the topic exists', MOUNT_UPDATE_MS, async () => {
       const { name } = await stack.agreedLeader();
       const { topics } = JSON.parse(await stack.namespace.httpGet(name, API_PORT, '/api/v1/topics'));
