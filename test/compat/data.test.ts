@@ -54,7 +54,7 @@ async function assertServes(t: TestContext, { api }: LoggerProcess, written: Con
 async function unpacked(t: TestContext, format: number, environment: Record<string, string>) {
   // Each test has the same cluster name, so each needs a Consul.
   const consulUrls = (await testConsul(t)).urls;
-  const nodeArguments = ['--import', new URL('../support/wrong-clock.ts', import.meta.url).href];
+  const nodeArguments = ['--import', new URL('../support/wrong-clock.js', import.meta.url).href];
   const clocks = await mkdtemp(join(tmpdir(), 'distributed-logger-clocks-'));
   t.after(() => rm(clocks, { recursive: true }));
   const options = {

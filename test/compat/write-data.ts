@@ -178,7 +178,7 @@ const loggers = await Loggers.start(owner, {
   count: 1,
   kafka: true,
   main: (await release(name)).logger,
-  nodeArguments: ['--import', new URL('../support/wrong-clock.ts', import.meta.url).href],
+  nodeArguments: ['--import', new URL('../support/wrong-clock.js', import.meta.url).href],
   environment: { DLOG_CLUSTER: CLUSTER, DLOG_SEGMENT_SIZE_BYTES: String(MiB), TEST_CLOCKS: clocks },
 });
 const [logger] = loggers.all as [LoggerProcess];

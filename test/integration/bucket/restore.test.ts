@@ -14,7 +14,7 @@ import { Loggers } from '../../support/loggers.ts';
 import { S3Server } from '../../support/s3-server.ts';
 
 const consul = sharedConsul();
-const WRONG_CLOCK = new URL('../../support/wrong-clock.ts', import.meta.url).href;
+const WRONG_CLOCK = new URL('../../support/wrong-clock.js', import.meta.url).href;
 const DAY_MS = 24 * 3600 * 1000;
 
 const ends: (() => Promise<void>)[] = [];
@@ -102,7 +102,11 @@ step('a cluster without a backup begins empty, and dlog backup saves it at once'
   assert.equal(made.code, 0, made.errors);
   const exported = await dlog('bucket', 'export', made.output.trim());
   assert.match(exported.output, /"first"/, exported.errors);
-  assert.equal(await backUp(leader), made.output.trim(), 'nothing is new');
+  // A new leader may still be writing commands of its own.
+  await eventually('nothing is new', async () => {
+    const last = await backUp(leader);
+    return (await backUp(leader)) === last;
+  });
   const metrics = await (await fetch(`${leader.api}/metrics`)).text();
   assert.match(metrics, /^distributed_logger_bucket_requests_total\{operation="put"\} [1-9]/m);
   assert.match(metrics, /^distributed_logger_bucket_bytes_total\{direction="upload"\} [1-9]/m);

@@ -120,6 +120,7 @@ test('a cluster is searched', { timeout: 180_000 }, async (t) => {
     for (const file of indexFiles(leader)) writeFileSync(file, 'damaged'.repeat(100));
     await leader.terminate();
     leader.start();
+    await loggers.inSync();
     assert.deepEqual((await found(leader.api, { order: 'oldest' })).messages, matches(0, LINES + 120));
   });
 });

@@ -14,7 +14,7 @@ import { Loggers } from '../../support/loggers.ts';
 import { RELEASES, release } from '../../support/releases.ts';
 
 const consul = sharedConsul();
-const WRONG_CLOCK = fileURLToPath(new URL('../../support/wrong-clock.ts', import.meta.url));
+const WRONG_CLOCK = fileURLToPath(new URL('../../support/wrong-clock.js', import.meta.url));
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 const LEAP_MS = 8 * DAY_MS;

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { eventually } from '../../support/eventually.ts';
+import { programFile } from '../../support/programs.ts';
 
-const MAIN = fileURLToPath(new URL('../../../src/stack/main.ts', import.meta.url));
+const MAIN = programFile('stack');
 
 test('keys and the status line work on a terminal, which is clean at the end', async (t) => {
   const command = `stty cols 70 rows 24; exec '${process.execPath}' '${MAIN}' --base-port 0 --rate 50`;
@@ -34,7 +34,10 @@ test('keys and the status line work on a terminal, which is clean at the end', a
   child.stdin.write('?');
   await shows(/q quit[\s\S]+k kill the leader/);
   child.stdin.write('k');
-  await shows(new RegExp(`leads in epoch ${Number(epoch) + 1}`));
+  // On a busy machine, an election may take more than one epoch.
+  await eventually('a later epoch is shown', () =>
+    [...output.matchAll(/leads in epoch (\d+)/g)].some(([, later]) => Number(later) > Number(epoch)),
+  );
   child.stdin.write('q');
   await shows(/all processes have ended\r\n/);
   assert.deepEqual(await exited, [0, null]);

@@ -133,13 +133,14 @@ it('a search by time that runs out of time says that it is partial', async () =>
 });
 
 it('context has the lines of the source from top to bottom, and says if time ran out', async () => {
-  const path = 'topics/shop-db/search/context?offset=1';
+  // By default, context gets only a few seconds.
+  const path = 'topics/shop-db/search/context?offset=1&timeout=30s';
   assert.partialDeepStrictEqual(await search(path), {
     messages: ['Query timed out', '\tat run', 'retried'],
     end: { source: [{ name: 'service', value: 'db' }], complete: true },
   });
   assert.deepEqual((await search(`${path}&same=&before=0&after=1`)).messages, ['\tat run', 'miss']);
-  assert.partialDeepStrictEqual(await search(`${path}&timeout=0`), {
+  assert.partialDeepStrictEqual(await search(path.replace('30s', '0')), {
     messages: ['\tat run'],
     end: { complete: false },
   });

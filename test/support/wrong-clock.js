@@ -1,5 +1,6 @@
 // Preloaded into each thread of a logger (`--import`) to shift its time of day. The file named after the
 // logger's id in the folder TEST_CLOCKS holds the shift in milliseconds; without the file, the time is right.
+// It is JavaScript, because each thread would load a compiler to strip the types.
 import { readFileSync } from 'node:fs';
 
 const LOOK_MS = 50;
@@ -17,11 +18,11 @@ Date.now = () => {
   return nowMs + wrongMs;
 };
 
-function read(): number {
+function read() {
   try {
     return Number(readFileSync(file, 'utf8'));
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0;
+    if (error.code === 'ENOENT') return 0;
     throw error;
   }
 }
