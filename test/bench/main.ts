@@ -27,6 +27,7 @@ import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
 import { built } from './rig.ts';
 import { arrival } from './search/arrival.ts';
+import { capacity } from './search/capacity.ts';
 import { growth } from './search/growth.ts';
 import { LINE_SETS } from './search/lines.ts';
 import { search } from './search/search.ts';
@@ -196,6 +197,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       megabytes: whole('megabytes', [10, 100_000], '1000'),
       seconds: whole('seconds', SECONDS, '20'),
     }),
+  capacity: () => capacity(only(Object.keys(LINE_SETS)), whole('megabytes', [10, 100_000], '300')),
   growth: () => growth(whole('megabytes', [10, 100_000], '1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),
   'worst-case': () =>

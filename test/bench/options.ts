@@ -15,6 +15,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   partitions  [--partitions N] [--size BYTES] [--seconds N]  many partitions against one
   sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
   search      [--megabytes N] [--seconds N] [--only pino,pods]   log lines, beside VictoriaLogs
+  capacity    [--megabytes N] [--only pino,pods]             lines a second that three loggers store and index
   growth      [--megabytes N]                                searches in these lines, and in ten times as many
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
@@ -42,7 +43,7 @@ The first seconds of each work are not counted: 3, or --warmup.
 --peer measures another product in place of the loggers. It is downloaded on first use.
 --release f669eaa|f2165e4|052873f1 measures that release's loggers, except in failover, and in throughput also its client.
 BASELINE=…/checkout makes compare use another built checkout in place of the releases.
-BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build, except in failover.
+BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build.
 figures, details, scale and compare pass other flags on to their works: --seconds 1 gives a quick trial.
 `;
 const EXIT_USAGE = 64;

@@ -16,6 +16,7 @@ import type { PartitionsResult } from './partitions.ts';
 import type { ReadyResult } from './ready.ts';
 import type { RecoveryResult } from './recovery.ts';
 import { arrivalReport } from './search/arrival.ts';
+import { capacityReport } from './search/capacity.ts';
 import { growthReport } from './search/growth.ts';
 import { searchReport } from './search/search.ts';
 import type { SparseResult } from './sparse.ts';
@@ -297,6 +298,7 @@ const REPORTS = {
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
   search: searchReport,
+  capacity: capacityReport,
   growth: growthReport,
   arrival: arrivalReport,
   'worst-case': worstCases,

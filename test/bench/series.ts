@@ -22,6 +22,7 @@ const each = (command: string, values: readonly (number | string)[]): string[] =
 
 export const SERIES: Readonly<Record<string, Series>> = {
   figures: {
+    capacity: ['capacity --megabytes 200'],
     machine: ['machine'],
     appends: [
       ...each('throughput --seconds 5 --size', [1024, 100]),

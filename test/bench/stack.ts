@@ -1,12 +1,11 @@
-// Runs `npm start -- --json` as a child process, as users start the product, and reads its events and its
-// loggers' status.
+// Runs `dlog start --json` of the shipped build as a child process, and reads its events and its loggers' status.
 import { type ChildProcess, spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { Status } from '../../src/contract/index.ts';
+import { built } from './rig.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/stack/main.ts', import.meta.url));
 const START_DEADLINE_MS = 120_000;
 const SYNC_DEADLINE_MS = 60_000;
 const STATUS_DEADLINE_MS = 1000;
@@ -37,7 +36,8 @@ export class Stack {
   }
 
   private constructor(args: readonly string[], environment: NodeJS.ProcessEnv) {
-    this.#child = spawn(process.execPath, [MAIN, '--json', '--rate', '0', '--base-port', '0', ...args], {
+    const main = join(built(), '../../stack/main.js');
+    this.#child = spawn(process.execPath, [main, '--json', '--rate', '0', '--base-port', '0', ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...environment },
     });
