@@ -1,10 +1,16 @@
 // The engine of the search thread on model topics, and random histories of their index.
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { mock } from 'node:test';
+import { Script } from 'node:vm';
 import fc from 'fast-check';
 import { SearchRun } from '../../src/api/search/run.ts';
+import { LoggerError } from '../../src/errors.ts';
+import { WorkQueue } from '../../src/lib/turns.ts';
 import { Engine } from '../../src/search/engine.ts';
 import { stateOf } from '../../src/search/index.ts';
+import { limited } from '../../src/search/query/pace.ts';
+import { Records } from '../../src/search/scan/records.ts';
 import { batches, query, sizes, timeMs } from './search-model.ts';
 
 /** A seed in the environment asks for a longer search for faults. */
@@ -119,18 +125,130 @@ export async function live({ batches: all, events }, topic, logger) {
     topic.append(left.splice(0, count));
     await logger.index();
   }
-  for (const [event, at] of events) {
-    const partition = topic.partitions[at % topic.partitions.length];
-    if (event === 'index') await logger.index();
-    else if (event === 'tier') await tier(partition, at, logger);
-    else if (event === 'append') topic.append(left.splice(0, 8));
-    else if (event === 'restart') logger.restart();
-    else if (event === 'compact') partition.compact();
-    else if (event === 'retain')
-      partition.offsets.first = Math.min(partition.offsets.commit, partition.offsets.first + (at % 20));
-    else damage(logger.files(), event, at);
-  }
+  for (const [event, at] of events) await happen(event, at, { topic, logger, left });
   return left;
+}
+
+async function happen(event, at, { topic, logger, left }) {
+  const partition = topic.partitions[at % topic.partitions.length];
+  if (event === 'index') await logger.index();
+  else if (event === 'tier') await tier(partition, at, logger);
+  else if (event === 'append') topic.append(left.splice(0, 8));
+  else if (event === 'restart') logger.restart();
+  else if (event === 'compact') partition.compact();
+  else if (event === 'retain')
+    partition.offsets.first = Math.min(partition.offsets.commit, partition.offsets.first + (at % 20));
+  else if (event === 'grow')
+    // A small block for each batch, until they are joined.
+    for (const batch of left.splice(0, 6)) {
+      topic.append([{ ...batch, partition: at }]);
+      await logger.index();
+    }
+  else if (event === 'pattern') {
+    const { given } = partition.settings;
+    given['search.pattern'] = given['search.pattern'] ? '' : String.raw`(?<service>\w+)`;
+    await logger.index();
+  } else if (event === 'drop') await logger.index([]);
+  else damage(logger.files(), event, at);
+}
+
+/** Each event comes with the number of waits that the search passes before it. */
+export const disturbances = fc.array(
+  fc.tuple(
+    fc.constantFrom(
+      ...['index', 'index', 'index', 'grow', 'flip', 'delete', 'retain', 'compact', 'pattern', 'drop'],
+      ...['postpone', 'postpone'],
+    ),
+    fc.nat(5000),
+    fc.nat(4),
+  ),
+  { minLength: 2, maxLength: 6 },
+);
+
+function replaced(owner, name, replacementOf): Disposable {
+  const original = owner[name];
+  owner[name] = replacementOf(original);
+  return { [Symbol.dispose]: () => Object.assign(owner, { [name]: original }) };
+}
+
+/** What a match throws when its short time limit has passed. */
+function postponement() {
+  const timeout = mock.method(Script.prototype, 'runInContext', () => {
+    throw Object.assign(new Error('timed out'), { code: 'ERR_SCRIPT_EXECUTION_TIMEOUT' });
+  });
+  try {
+    limited(() => true, Number.POSITIVE_INFINITY)({ values: ['x'], jsonLines: [] });
+  } catch (error) {
+    return error;
+  } finally {
+    timeout.mock.restore();
+  }
+}
+
+/**
+ * Searches while the events happen, each when the search waits for a turn or a read. Resolves with null if the search has failed
+ * because its topic was deleted. Afterwards the topic is back, without a pattern.
+ */
+export async function searchDisturbed(request, events, world) {
+  const { topic, logger } = world;
+  const pending = [...events];
+  let [waits, isDeleted, happening, postponed] = [0, false, null, null];
+  let matchesLeft = Number.POSITIVE_INFINITY;
+  const wait = async () => {
+    // The indexer's reads are no waits of the search.
+    if (happening !== null || pending.length === 0 || waits++ < pending[0][2]) return;
+    const [event, at] = pending.shift();
+    waits = 0;
+    isDeleted ||= event === 'drop';
+    if (event === 'postpone') {
+      matchesLeft = at % 5;
+      return;
+    }
+    happening = Promise.resolve().then(() => happen(event, at, world));
+    await happening;
+    happening = null;
+  };
+  using stack = new DisposableStack();
+  stack.use(
+    replaced(
+      WorkQueue.prototype,
+      'run',
+      (run) =>
+        async function (job) {
+          await wait();
+          return run.call(this, job);
+        },
+    ),
+  );
+  stack.use(
+    replaced(topic, 'read', (read) => async (id, index, offset, maxBytes) => {
+      // Not while an index is opened, which the indexer would wait for.
+      if (maxBytes > 1) await wait();
+      if (isDeleted) throw new LoggerError('unknown-topic');
+      return read(id, index, offset, maxBytes);
+    }),
+  );
+  stack.use(
+    replaced(
+      Records.prototype,
+      'mayMatch',
+      (mayMatch) =>
+        function (...asked) {
+          if (postponed?.pace.isInSlowLane || matchesLeft-- !== 0) return mayMatch.apply(this, asked);
+          postponed = postponement();
+          throw postponed;
+        },
+    ),
+  );
+  try {
+    return await logger.search(request);
+  } catch (error) {
+    if (isDeleted && error.code === 'unknown-topic') return null;
+    throw error;
+  } finally {
+    await happening;
+    for (const { settings } of topic.partitions) settings.given = {};
+  }
 }
 
 export const rows = (limit) => ({ kind: 'rows', limit, withFields: false });

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { batchesOf } from '../../batch/index.ts';
+import { LoggerError } from '../../errors.ts';
 import type { PartitionReader } from '../scan/reader.ts';
 import type { PartitionState } from '../types.ts';
 import { INDEX_VERSION } from './block.ts';
@@ -127,6 +128,12 @@ function keepOnly(directory: string, stays: (name: string) => boolean): string[]
 async function belongsTo(index: PartitionIndex, reader: PartitionReader): Promise<boolean> {
   const last = index.blocks.at(-1);
   if (last === undefined) return true;
-  const [batch] = batchesOf(await reader.read(last.to - 1, 1));
-  return batch?.header.maxTimestampMs === last.lastLogMs;
+  try {
+    const [batch] = batchesOf(await reader.read(last.to - 1, 1));
+    return batch?.header.maxTimestampMs === last.lastLogMs;
+  } catch (error) {
+    // Retention has deleted all indexed records meanwhile.
+    if (error instanceof LoggerError && error.code === 'offset-gone') return false;
+    throw error;
+  }
 }

@@ -10,15 +10,18 @@ import { LoggerError } from '../../../src/errors.ts';
 import { readerOf } from '../../../src/search/fields/entry.ts';
 import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { Records } from '../../../src/search/scan/records.ts';
+import { SEED } from '../../support/random.ts';
 import {
   ALWAYS,
   damage,
+  disturbances,
   history,
   live,
   loggerOf,
   NEVER,
   RUNS,
   rows,
+  searchDisturbed,
   searched,
   searches,
 } from '../../support/search-engine.ts';
@@ -128,6 +131,81 @@ describe('compared with a naive scan', () => {
         },
       ),
       { numRuns: RUNS },
+    ));
+});
+
+describe('while the index and the log change', () => {
+  const idOf = ({ partition, offset }) => `${partition}/${offset}`;
+
+  // `matches` are those at the start. One with `isGone` was deleted during the search, which may have it or not.
+  function checkRows({ hits, isComplete }, matches, { isBackward, goal }) {
+    const found = hits.map(({ lane: partition, offset }) => idOf({ partition, offset }));
+    if (goal.kind === 'rows-by-time') matches.sort((a, b) => a.entry.timeMs - b.entry.timeMs);
+    if (isBackward) matches.reverse();
+    const due = matches.filter((one) => !one.isGone || found.includes(idOf(one))).map(idOf);
+    assert.deepEqual(found, isComplete ? due : due.slice(0, goal.limit));
+    assert.ok(isComplete || found.length === goal.limit);
+  }
+
+  function checkTally({ buckets, stepMs, values, isComplete }, matches, { goal }) {
+    const keysOf = ({ entry }) =>
+      goal.kind === 'values'
+        ? [...new Set(readerOf(goal.field)(entry))]
+        : `${entry.timeMs - (entry.timeMs % stepMs)} ${entry.level ?? 'none'}`;
+    const found = new Map(
+      values?.map(({ value, count }) => [value, count]) ??
+        buckets.flatMap(({ time, counts }) =>
+          Object.entries(counts).map(([level, count]) => [`${time} ${level}`, count]),
+        ),
+    );
+    const most = tallied(matches.flatMap(keysOf));
+    const least = tallied(matches.filter(({ isGone }) => !isGone).flatMap(keysOf));
+    for (const key of [...found.keys(), ...Object.keys(most)]) {
+      const [low, count, high] = [least[key] ?? 0, found.get(key) ?? 0, most[key] ?? 0];
+      assert.ok(low <= count && count <= high, `${count} of "${key}", expected ${low} to ${high}`);
+    }
+    assert.ok(isComplete);
+  }
+
+  const ofRows = fc.record({
+    isBackward: fc.boolean(),
+    goal: fc.record({
+      kind: fc.constantFrom('rows', 'rows-by-time'),
+      limit: fc.constantFrom(7, 1000, 1000),
+      after: fc.constant(null),
+    }),
+  });
+  const ofTally = fc.record({
+    goal: fc.oneof(
+      fc.constant({ kind: 'counts', buckets: 5, span: [] }),
+      fc.constantFrom(...FIELDS).map((field) => ({ kind: 'values', field, limit: 1000 })),
+    ),
+  });
+  const asked = fc.record({
+    request: fc.oneof(searched, fc.constant({ query: '', ...ALWAYS })),
+    wanted: fc.oneof(ofRows, ofTally),
+    lost: fc.array(fc.nat(100), { maxLength: 3 }),
+    events: disturbances,
+  });
+
+  it('rows, counts and values have each match of a naive scan once', () =>
+    fc.assert(
+      fc.asyncProperty(history, fc.array(asked, { minLength: 6, maxLength: 6 }), async (past, all) => {
+        const topic = new ModelTopic(past.partitions);
+        using logger = loggerOf(topic, { sizes: past.sizes, sliceMs: -1 });
+        const left = await live(past, topic, logger);
+        for (const { request, wanted, lost, events } of all) {
+          // Gaps for the indexer to fill.
+          for (const at of lost) damage(logger.files(), 'delete', at);
+          if (lost.length > 0) logger.restart();
+          const matches = topic.scan(request);
+          const end = await searchDisturbed({ ...request, ...wanted }, events, { topic, logger, left });
+          const kept = new Set(topic.partitions.flatMap(({ records }) => records).map(idOf));
+          for (const match of matches) match.isGone = !kept.has(idOf(match));
+          if (end !== null) ('isBackward' in wanted ? checkRows : checkTally)(end, matches, wanted);
+        }
+      }),
+      { numRuns: RUNS / 4, seed: SEED },
     ));
 });
 
@@ -309,6 +387,19 @@ describe('the index', () => {
     topic.partition(0).offsets.first = 995;
     await logger.restart().index();
     assert.equal(logger.files().length, 1);
+  });
+
+  it('may lose its last record to retention while a search opens it', async () => {
+    const topic = hundredBatches();
+    using logger = loggerOf(topic);
+    await logger.index();
+    hundredBatches(topic);
+    const { read } = topic;
+    topic.read = (...place) => {
+      topic.partition(0).offsets.first = 1500;
+      return read(...place);
+    };
+    assert.partialDeepStrictEqual(await logger.restart().search(COUNTS), { matches: 500, isComplete: true });
   });
 
   it('goes with its topic', async () => {
