@@ -31,10 +31,10 @@ const FLAGS = { read: 'r', write: 'r+', create: 'w+' } as const satisfies Record
 /** The kernel's limit of buffers in one writev (IOV_MAX). */
 const WRITEV_BUFFERS_MAX = 1024;
 /**
- * Writes up to this size are synchronous: the kernel copies them into the page cache in about ten microseconds, while a
- * round trip to the thread pool takes five times as long on a busy machine.
+ * Writes up to this size are synchronous: the kernel copies them into the page cache in at most some 200 microseconds. On a
+ * busy machine a round trip to the thread pool takes as much processor time, and delays the fsync.
  */
-const WRITE_DIRECTLY_BYTES_MAX = 32 * 1024;
+const WRITE_DIRECTLY_BYTES_MAX = 256 * 1024;
 
 /** Gets the duration of each fdatasync. */
 type OnSync = (seconds: number) => void;
