@@ -357,12 +357,13 @@ export class DurableLog implements SharedLog {
   }
 
   async #close(): Promise<void> {
-    const { writer, mark, lock, state, fatal } = this.#parts;
+    const { writer, reader, mark, lock, state, fatal } = this.#parts;
     try {
       await state.close();
       if (!fatal.error) await this.#settleEpochs();
       await writer.close(new LoggerError('shutting-down', 'the log is closed'));
     } finally {
+      await reader.close();
       await mark.close();
       await lock.release();
     }

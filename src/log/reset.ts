@@ -26,6 +26,7 @@ export function reset(parts: LogParts, request: ResetRequest): Promise<void> {
     }
     await files.close();
     reader.isResetting = true;
+    await reader.closeIdleFiles();
     await replaceLog(disk, directory, request, (values) => mark.save(values));
     // The request has replaced a fence.
     await format.storeIfRoom();

@@ -86,7 +86,7 @@ function removeWhile(
   mayGo: (segment: Segment, end: number) => boolean,
   first = 0,
 ): Promise<void> {
-  const { content, files, mark, writer } = parts;
+  const { content, files, mark, reader, writer } = parts;
   const { segments } = content;
   return writer.turn(async () => {
     let removed = 0;
@@ -108,6 +108,7 @@ function removeWhile(
       // a lost segment.
       await mark.save(writer.markNow());
       await mark.save(writer.markNow());
+      await reader.closeIdleFiles();
       await files.remove(oldest);
       removed += 1;
     }

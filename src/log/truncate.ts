@@ -21,7 +21,7 @@ export async function truncate(parts: LogParts, end: number): Promise<void> {
 }
 
 async function truncateInTurn(parts: LogParts, end: number): Promise<void> {
-  const { content, files, mark, writer } = parts;
+  const { content, files, mark, reader, writer } = parts;
   assertMayEndAt(content, writer.commit, end);
   if (end === content.end) return;
   const last = await locate(parts, end);
@@ -31,6 +31,7 @@ async function truncateInTurn(parts: LogParts, end: number): Promise<void> {
   if (mark.values.synced > end) await mark.save({ ...mark.values, synced: end });
   content.truncate(end, last);
   writer.followTruncation();
+  await reader.closeIdleFiles();
   for (const segment of removed.toReversed()) await files.remove(segment);
   await files.truncate(last.segment);
   if (epochs.length !== content.epochs.length) await storeEpochs(parts, epochs);

@@ -9,7 +9,7 @@ import { readWhole, segmentFile } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
 import { DEFAULT_TOPIC } from '../format/commands.ts';
 import type { Content } from '../segments/content.ts';
-import { type LogReader, offsetGone, wholeBytes } from '../segments/reader.ts';
+import { APPROACH_BYTES, type LogReader, offsetGone, wholeBytes } from '../segments/reader.ts';
 import type { ChunkReader } from '../segments/scan.ts';
 import type { Segment } from '../segments/segments.ts';
 import { type Run, TopicRuns } from '../segments/topic-runs.ts';
@@ -22,7 +22,6 @@ const RUNS_CACHE_MAX = 4;
 const RUNS_PER_READ_MAX = 1024;
 /** Runs that are read at the same time. */
 const READS_AT_ONCE = 32;
-const APPROACH_BYTES = 16 * 1024;
 
 export class UnpackedReader {
   readonly #disk: Disk;
@@ -166,7 +165,9 @@ export class UnpackedReader {
   #stored(segment: Segment, runs: readonly Run[], from: LogOffset, limits: ReadLimits): Promise<Buffer[]> {
     const { maxBytes, below } = limits;
     const [first, ...others] = runs as [Run, ...Run[]];
-    return this.#reader.withFile(segment, APPROACH_BYTES, async (reader) => {
+    return this.#reader.withFile(segment, maxBytes + APPROACH_BYTES, async (reader) => {
+      // The read that finds the first batch also brings the rest of its run.
+      reader.aheadLimit = first.position + first.sizeBytes;
       const isStart = from === first.logOffset;
       const { position, header } = isStart
         ? { position: first.position, header: await reader.header(first.position) }
@@ -196,7 +197,7 @@ export class UnpackedReader {
     const batches: Buffer[] = [];
     for (let at = 0; at < parts.length; at += READS_AT_ONCE) {
       const group = parts.slice(at, at + READS_AT_ONCE).map(async ({ position, sizeBytes, logOffset }) => {
-        const bytes = await reader.copy(position, sizeBytes);
+        const bytes = await reader.part(position, sizeBytes);
         return bytes.subarray(0, wholeBytes(bytes, logOffset, below, epochs, `position ${position}`));
       });
       batches.push(...(await Promise.all(group)));

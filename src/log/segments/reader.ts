@@ -1,4 +1,4 @@
-// Reads from segment files what is no longer in memory. Each read opens the file itself, so rolls, truncations and
+// Reads from segment files what is no longer in memory. Each read has the open file to itself, so rolls, truncations and
 // deletions need not wait for readers. A read that overlaps with a removal starts over. The index is only a hint: the
 // bytes it points to are checked, and a wrong index only costs a walk through the segment.
 
@@ -11,7 +11,7 @@ import {
 } from '../../batch/batch.ts';
 import type { BatchHeader } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
-import { type Disk, isMissing, isUnreadable } from '../disk/disk.ts';
+import { type Disk, type DiskFile, isMissing, isUnreadable } from '../disk/disk.ts';
 import { readWhole, segmentFile } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
 import type { EpochEntry, LogOffset, ReadLimits } from '../types.ts';
@@ -22,8 +22,10 @@ import { type IndexEntry, OffsetIndex, type Segment } from './segments.ts';
 
 /** Indexes of sealed segments kept in memory, each of at most 2 MiB. */
 const INDEX_CACHE_MAX = 8;
+/** Files that stay open for the next read. Opening and closing would each take a round trip to a thread, as the read does. */
+const IDLE_FILES_MAX = 8;
 /** Bytes read in addition, to get from an index entry to the wanted batch. */
-const APPROACH_BYTES = 16 * 1024;
+export const APPROACH_BYTES = 16 * 1024;
 /** Bytes per read when walking from header to header. */
 const WALK_CHUNK_BYTES = 64 * 1024;
 /** A read starts over when a truncation overlaps with it. Truncations are rare. */
@@ -45,6 +47,9 @@ export class LogReader {
   isResetting = false;
   /** Least recently used first. */
   readonly #indexes = new Map<Segment, OffsetIndex>();
+  /** Least recently used first. */
+  readonly #idleFiles: { readonly segment: Segment; readonly file: DiskFile }[] = [];
+  #isClosed = false;
 
   /** `onDamage` is called for the first damage found. */
   constructor(disk: Disk, directory: string, content: Content, onDamage: (error: Error) => void) {
@@ -158,12 +163,30 @@ export class LogReader {
     chunkBytes: number,
     use: (reader: ChunkReader) => Promise<T>,
   ): Promise<T> {
-    const file = await this.#disk.open(`${this.#directory}/${segmentFile(segment.base, 'log')}`, 'read');
+    const idle = this.#idleFiles;
+    const at = idle.findLastIndex((one) => one.segment === segment);
+    const file =
+      (at < 0 ? undefined : idle.splice(at, 1)[0]?.file) ??
+      (await this.#disk.open(`${this.#directory}/${segmentFile(segment.base, 'log')}`, 'read'));
+    let surplus: DiskFile | undefined = file;
     try {
-      return await use(new ChunkReader(file, segment.writtenBytes, chunkBytes));
+      const result = await use(new ChunkReader(file, segment.writtenBytes, chunkBytes));
+      if (!this.#isClosed && !this.isResetting && this.#content.segments.list.includes(segment))
+        surplus = idle.push({ segment, file }) > IDLE_FILES_MAX ? idle.shift()?.file : undefined;
+      return result;
     } finally {
-      await file.close();
+      if (surplus) await surplus.close();
     }
+  }
+
+  /** Call it when segments have left the log: a removed file takes its space for as long as it is open. */
+  async closeIdleFiles(): Promise<void> {
+    await Promise.all(this.#idleFiles.splice(0).map(({ file }) => file.close()));
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.closeIdleFiles();
   }
 
   #readError(error: unknown): unknown {

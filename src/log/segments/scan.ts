@@ -119,11 +119,16 @@ export async function sizeWithoutZeros(reader: ChunkReader, position: number): P
 // Buffered reading of a segment file, mostly forwards. Each refill allocates a new buffer that is never changed
 // afterwards, so views of it can be returned to callers.
 
+/** A part is a view of the chunk only if it is this much of it. */
+const KEPT_MIN_SHARE = 0.75;
+
 export class ChunkReader {
   readonly #file: DiskFile;
   readonly #chunkSizeBytes: number;
   /** Reads stop at this position. */
   readonly limit: number;
+  /** Beyond this position, only the bytes that are asked for are read. */
+  aheadLimit = Number.POSITIVE_INFINITY;
   #chunk: Buffer = Buffer.alloc(0);
   #chunkAt = 0;
 
@@ -140,8 +145,11 @@ export class ChunkReader {
     return this.#chunk.subarray(at - this.#chunkAt, at - this.#chunkAt + wanted);
   }
 
-  /** Reads exactly these bytes, or fewer at the end of the file, without keeping more in memory. */
-  async copy(at: number, length: number): Promise<Buffer> {
+  /** Returns these bytes, or fewer at the end of the file. Unlike a result of `bytes`, they keep few others in memory. */
+  async part(at: number, length: number): Promise<Buffer> {
+    const from = at - this.#chunkAt;
+    if (from >= 0 && from + length <= this.#chunk.length && length >= KEPT_MIN_SHARE * this.#chunk.length)
+      return this.#chunk.subarray(from, from + length);
     const bytes = releasable(Buffer.allocUnsafe(length));
     return bytes.subarray(0, await this.#file.read(bytes, at));
   }
@@ -156,7 +164,8 @@ export class ChunkReader {
   }
 
   async #fill(at: number, wanted: number): Promise<void> {
-    const target = Buffer.allocUnsafe(Math.min(Math.max(wanted, this.#chunkSizeBytes), this.limit - at));
+    const aheadBytes = Math.min(this.#chunkSizeBytes, this.aheadLimit - at);
+    const target = Buffer.allocUnsafe(Math.min(Math.max(wanted, aheadBytes), this.limit - at));
     const count = await this.#file.read(target, at);
     this.#chunk = releasable(target).subarray(0, count);
     this.#chunkAt = at;

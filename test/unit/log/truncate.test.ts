@@ -25,14 +25,16 @@ async function reopened(disk: MemoryDisk) {
   return opened.log;
 }
 
-/** Asserts that two logs look the same in every respect. */
-async function assertSame(log: Log, other: Log): Promise<void> {
-  assertBytes(await readAll(log), await readAll(other));
+/** Asserts that two logs look the same in every respect. The first one is read before the other is opened, which may follow a crash. */
+async function assertSame(log: Log, openOther: () => Log | Promise<Log>): Promise<void> {
+  const [bytes, snapshot] = [await readAll(log), await log.snapshotAt(log.end)];
+  const other = await openOther();
+  assertBytes(bytes, await readAll(other));
   assert.deepEqual(log.position, other.position);
   assert.deepEqual(log.epochs, other.epochs);
   assert.equal(log.sizeBytes, other.sizeBytes);
   assert.equal(log.lastTimestampMs, other.lastTimestampMs);
-  assert.deepEqual(await log.snapshotAt(log.end), await other.snapshotAt(other.end));
+  assert.deepEqual(snapshot, await other.snapshotAt(other.end));
 }
 
 for (const synced of [true, false]) {
@@ -49,7 +51,7 @@ for (const synced of [true, false]) {
       assertBytes(await readAll(log), Buffer.concat(batches.slice(0, keep)));
       assert.equal(log.lastTimestampMs, keep);
 
-      await assertSame(log, await reopened(disk));
+      await assertSame(log, () => reopened(disk));
     });
   }
 }
@@ -74,7 +76,7 @@ test('batches appended after a truncation replace the removed ones, in every seg
       `${name} leads astray`,
     );
   }
-  await assertSame(log, await reopened(disk));
+  await assertSame(log, () => reopened(disk));
 });
 
 test('records are removed before epoch entries, newest segment first, each step durable', async () => {
@@ -159,7 +161,7 @@ test('the producer table is restored for any new end', async () => {
     const never = await freshLog({ segmentSizeBytes: 512 * 1024 });
     appendAsProducers(never.log, keep);
     await never.log.sync();
-    await assertSame(log, never.log);
+    await assertSame(log, () => never.log);
     for (const id of [1n, 2n])
       assert.deepEqual(
         log.partition(DEFAULT_PLACE).producer(id),
@@ -168,7 +170,7 @@ test('the producer table is restored for any new end', async () => {
       );
     appendAsProducers(log, 10);
     appendAsProducers(never.log, 10);
-    await assertSame(log, never.log);
+    await assertSame(log, () => never.log);
     disk.kill();
   }
 });
@@ -256,15 +258,19 @@ test('a read that overlaps with a truncation starts over', async () => {
   );
 });
 
-test('a read does not return records that were truncated meanwhile', async () => {
+test('a read does not return records that were truncated meanwhile', async (t) => {
   const { log, disk } = await freshLog();
   const old = appendMany(log, 20, 3000);
   await log.sync();
-  const held = hold(disk, 'close', '.log');
+  const file = await disk.open('/data/log/00000000000000000000.log', 'read');
+  const readBytes = file.read.bind(file);
+  t.mock.method(disk, 'open').mock.mockImplementationOnce(async () => file);
+  t.mock.method(file, 'read').mock.mockImplementationOnce(async (target, at) => {
+    const sizeBytes = await readBytes(target, at);
+    await log.truncate(5);
+    return sizeBytes;
+  });
   const read = log.read(3, { maxBytes: 20_000, below: 20 });
-  await held.arrived;
-  await log.truncate(5);
-  held.release();
   assertBytes(await read, old.slice(3, 5));
 });
 

@@ -101,9 +101,9 @@ test('unwritten batches are read from memory', async () => {
 
 test('recent batches are read without the disk', async () => {
   const { log, disk } = await longLog();
-  const opens = count(disk, 'open');
+  const reads = count(disk, 'read');
   assert.deepEqual(offsetsOf(await log.read(39, { maxBytes: 1e6, below: 40 })), [39]);
-  assert.equal(opens(), 0);
+  assert.equal(reads(), 0);
 });
 
 test('a read at the end returns nothing; a read beyond it or below the first offset fails', async () => {
@@ -127,6 +127,36 @@ test('a segment that is deleted during a read is reported as gone, not as damage
   open.release();
   await assert.rejects(read, { code: 'offset-gone' });
 });
+
+test('reads of a segment share an open file, and only a few files stay open', async () => {
+  const { log, disk } = await freshLog({ recentBytes: 0 });
+  appendMany(log, 120, 6000);
+  await log.sync();
+  const [opens, closes] = [count(disk, 'open', '.log'), count(disk, 'close', '.log')];
+  await readAll(log);
+  assert.deepEqual([log.segmentCount, opens(), closes()], [12, 12, 4]);
+});
+
+const ENDINGS = {
+  retention: (log) => log.deleteBelow(20),
+  truncation: (log) => log.truncate(5),
+  closing: (log) => log.close(),
+};
+
+for (const [name, end] of Object.entries(ENDINGS))
+  test(`${name} leaves no file of a read open, whether that read has ended or not`, async () => {
+    const { log, disk } = await longLog();
+    const [opens, closes] = [count(disk, 'open', '10.log'), count(disk, 'close', '10.log')];
+    const limits = { maxBytes: 1, below: 40 };
+    const held = hold(disk, 'read', '10.log');
+    const slow = log.read(12, limits).catch(() => {});
+    await held.arrived;
+    await log.read(12, limits);
+    await end(log);
+    held.release();
+    await slow;
+    assert.deepEqual([opens(), closes()], [2, 2]);
+  });
 
 test('damaged bytes are not returned', async () => {
   const { log, disk } = await longLog();

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { batchesOf, contentCrc, endOffsetOf, recordsOf, stampBatch } from '../../../../src/batch/index.ts';
 import type { DurableLog } from '../../../../src/log/index.ts';
 import { encodeCommands, type OpenOptions, type Topic } from '../../../../src/log/index.ts';
-import { freshLog, hold, nextBatch, openOn } from '../../../support/log-fixture.ts';
+import { count, freshLog, hold, nextBatch, openOn } from '../../../support/log-fixture.ts';
 
 function command(log: DurableLog, one: Parameters<typeof encodeCommands>[0][number]): void {
   const batch = encodeCommands([one], log.lastTimestampMs);
@@ -47,6 +47,20 @@ test("a topic's reader does not read the records of others", async () => {
   }
   await assert.rejects(log.partition({ number: 0, createdAt: -1 }).read(0, { maxBytes: 1, below: log.end }));
   assert.deepEqual(await valuesOf(log, rare), RARE);
+});
+
+test('batches in a row take one read from the file, which ends with them', async () => {
+  const { log, disk } = await freshLog({ recentBytes: 0, segmentSizeBytes: 2 ** 21 });
+  command(log, { create: { name: 'rare', number: 1, id: 'id' } });
+  for (const topic of [1, 1, 1, 1, 0, 0, 0, 0])
+    log.append([nextBatch(log, { topic, values: ['a', 'x'.repeat(100_000)] })]);
+  await log.sync();
+  const partition = log.partition(log.tables.atEnd.named('rare') as Topic);
+  for (const offset of [0, 4, 6]) {
+    const reads = count(disk, 'read');
+    const [batches] = await partition.read(offset, { maxBytes: 1e6, below: log.end });
+    assert.deepEqual([reads(), endOffsetOf(batches), batches.buffer.byteLength], [1, 8, batches.length]);
+  }
 });
 
 test('the runs of a segment are rebuilt if their file is missing or damaged', async () => {
