@@ -1,8 +1,9 @@
 // Readers that catch up on a long log, all at once and at the leader: half of them by event streams, half by
 // pages of 100,000 rows. Measures how long the leader's event loop is blocked meanwhile (by the logger's own
-// metric), how long appends take, and whether it keeps leading.
+// metric), how long a probe and appends take, and whether it keeps leading.
 
 import { once } from 'node:events';
+import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { Producer } from '../../src/client/index.ts';
@@ -33,6 +34,8 @@ export interface CatchUpResult {
   readonly loopDelay: LoopDelay;
   /** The same leader while idle, for comparison. */
   readonly idleLoopDelay: LoopDelay;
+  /** The longest wait for /livez. */
+  readonly probeMaxMs: number;
   /** Latency of appends without and with the readers. */
   readonly appends?: { readonly alone: Quantiles; readonly withReaders: Quantiles };
   readonly usage: Usage;
@@ -48,6 +51,7 @@ const QUEUE = { maxQueuedRecords: 100_000, maxQueuedBytes: 16 * 1024 * 1024 };
 const READ_DEADLINE_MS = 600_000;
 const IDLE_MS = 5000;
 const APPEND_SECONDS = 20;
+const PROBE_PAUSE_MS = 20;
 
 export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
   const { records, sizeBytes, readers, ratePerSecond = 0, sources = false } = options;
@@ -75,6 +79,7 @@ export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
   const alone = await append(APPEND_SECONDS);
   const allRead = new AbortController();
   const withReaders = append(READ_DEADLINE_MS / 1000, allRead.signal);
+  const probing = longestProbeMs(api, allRead.signal);
   const end = records;
   const reading = new Worker(new URL('./catch-up-thread.ts', import.meta.url), {
     workerData: { api, end, readers },
@@ -92,10 +97,24 @@ export async function catchUp(options: CatchUpOptions): Promise<CatchUpResult> {
     readPerSecond: Math.round((end * readers) / seconds),
     loopDelay: await loopDelay(api),
     idleLoopDelay,
+    probeMaxMs: await probing,
     usage,
     ...(ratePerSecond > 0 && { appends: { alone, withReaders: await withReaders } }),
     leaderChanges: ((await (await rig.leader()).status())?.epoch ?? Number.NaN) - (epoch ?? Number.NaN),
   };
+}
+
+/** Each probe has a new connection, as those of the kubelet do. */
+async function longestProbeMs(api: string, signal: AbortSignal): Promise<number> {
+  let maxMs = 0;
+  while (!signal.aborted) {
+    const startMs = performance.now();
+    const [response] = await once(get(`${api}/livez`, { agent: false }), 'response');
+    await once(response.resume(), 'end');
+    maxMs = Math.max(maxMs, performance.now() - startMs);
+    await sleep(PROBE_PAUSE_MS);
+  }
+  return round(maxMs, 1);
 }
 
 /** The delay since the previous call. */

@@ -89,6 +89,7 @@ const catchUp = (result: CatchUpResult): Report =>
     'time, s': result.seconds,
     "longest delay of the leader's event loop, ms": result.loopDelay.maxMs,
     'the same when idle, ms': result.idleLoopDelay.maxMs,
+    'longest wait for /livez, ms': result.probeMaxMs,
     ...(result.appends && {
       ...times(result.appends.alone, 'appends alone, '),
       ...times(result.appends.withReaders, 'appends beside the readers, '),

@@ -6,6 +6,7 @@ import type { ServerResponse } from 'node:http';
 import { baseOffsetOf, countRecords } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
+import { loopShare } from '../../lib/loop-share.ts';
 import { type Account, MemoryBudget } from '../../lib/memory-budget.ts';
 import { WorkQueue } from '../../lib/turns.ts';
 import { hasLargeBatches } from '../../limits.ts';
@@ -137,9 +138,10 @@ export class Chunks {
   ): Promise<Chunk> {
     const { crowdedChunkBytes, rowChunkBytes } = this.#bounds;
     const maxBytes = this.#unsentMemory.hasRoom() ? rowChunkBytes : crowdedChunkBytes;
-    const span =
-      this.#takeBegun(topic, from.offset) ??
-      (await this.#read(topic, from.offset, below, Math.min(readBytes, maxBytes)));
+    const begun = this.#takeBegun(topic, from.offset);
+    const span = begun ?? (await this.#read(topic, from.offset, below, Math.min(readBytes, maxBytes)));
+    // Several reads may end in one turn of the event loop.
+    if (begun === null && loopShare.spent()) await loopShare.turn();
     const chunk = chunkOf(span.batches, from, Math.min(below, span.below), format, maxBytes);
     if (chunk.bytes.length === 0 && chunk.next.offset === from.offset)
       throw new LoggerError('internal', `a read from ${from.offset} found no record`);

@@ -1,5 +1,4 @@
 // The memory of readers, by the sizes of their chunks and the number of reads from the log.
-
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -7,6 +6,7 @@ import { BOUNDS } from '../../../../src/api/bounds.ts';
 import { Chunks } from '../../../../src/api/reading/chunks.ts';
 import type { Position } from '../../../../src/api/reading/rows.ts';
 import { releasable } from '../../../../src/lib/buffers.ts';
+import { loopShare } from '../../../../src/lib/loop-share.ts';
 import { MemoryBudget } from '../../../../src/lib/memory-budget.ts';
 import { loneLogger } from '../../../support/test-logger.ts';
 
@@ -73,6 +73,19 @@ test('only a few readers read from the log at a time', async (t) => {
   for (let reader = 0; reader < 100; reader += 1) void chunks.lines(topic, at(0), 1);
   for (let turn = 0; turn < 100; turn += 1) await nextTurn();
   assert.equal(read.mock.callCount(), 4);
+});
+
+test('rows wait for a later turn of the event loop if its share was spent during their read', async (t) => {
+  const [topic, chunks] = [await topicOf(t, 1), new Chunks(BOUNDS)];
+  const found = await topic.read(0, { maxRecords: 1, maxBytes: 1 });
+  const read = t.mock.method(topic, 'read', async () => found);
+  const turn = Promise.withResolvers();
+  t.mock.method(loopShare, 'spent', () => read.mock.callCount() > 0);
+  t.mock.method(loopShare, 'turn', () => turn.promise);
+  const chunk = chunks.lines(topic, at(0), 1);
+  assert.equal(await Promise.race([chunk.then(() => 'written'), nextTurn('waiting')]), 'waiting');
+  turn.resolve();
+  assert.equal((await chunk).from, 0);
 });
 
 test('readers that wait for a bucket hold up no reader of the volume', async (t) => {
