@@ -259,11 +259,6 @@ const WRONG_POSITION: Faults = {
     '() => tablesAt(parts, end)',
     '() => tablesAt(parts, last.segment.base)',
   ],
-  "a truncation misses a producer's batch right at its end": [
-    PRODUCERS,
-    '.offset >= offset;',
-    '.offset > offset;',
-  ],
   'a truncation keeps the runs of its segment': [
     'src/log/segments/content.ts',
     'runs?.truncate(position, end);',

@@ -148,6 +148,12 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     replace: 'if (!epochEntry) return false;',
     killedBy: { tests: ['test/unit/logger/driver/status.test.ts'] },
   },
+  "a truncation misses a producer's batch right at its end": {
+    file: 'src/log/tables/producers.ts',
+    find: '.offset >= offset;',
+    replace: '.offset > offset;',
+    killedBy: { tests: ['test/unit/log/tables/producers.test.ts'] },
+  },
   'a damaged batch of a peer is appended': {
     file: 'src/logger/driver/log-runner.ts',
     find: 'if (problem === null) continue;',
