@@ -34,15 +34,16 @@ RUN for program in logger producer cli; do \
 ENTRYPOINT ["node", "--watch-path=/app/src", "--watch-preserve-output"]
 CMD ["dist/logger/main.js"]
 
-# The root file system of the product: Node and the libraries that it loads. Node has its own TLS library, certificate
-# authorities and time zones. Vulnerability scanners find the Debian packages of these libraries in dpkg's status file.
+# The root file system of the product: Node, its allocator, and the libraries that they load. Node has its own TLS library,
+# certificate authorities and time zones. Vulnerability scanners find the Debian packages of these libraries in dpkg's status file.
 FROM node:24-slim AS runtime
 WORKDIR /runtime
+RUN apt-get update && apt-get install --yes --no-install-recommends libjemalloc2
 COPY --from=modules /app/node_modules/@node-rs /addons
 RUN install -D /usr/local/bin/node nodejs/bin/node \
-    && libraries=$(ldd nodejs/bin/node /addons/*-gnu/*.node | grep -oP '/\S+(?= \()' | sort -u) \
+    && libraries=$(LD_PRELOAD=libjemalloc.so.2 ldd nodejs/bin/node /addons/*-gnu/*.node | grep -oP '/\S+(?= \()' | sort -u) \
     && cp --parents --dereference $libraries /etc/os-release /etc/debian_version . \
-    && packages='libc6 libgcc-s1 libstdc++6' \
+    && packages='libc6 libgcc-s1 libjemalloc2 libstdc++6' \
     && mkdir -p var/lib/dpkg && dpkg --status $packages > var/lib/dpkg/status \
     && for package in $packages; do cp --parents "/usr/share/doc/$package/copyright" . || exit; done \
     && find /usr/local -maxdepth 1 -name LICENSE -exec cp {} nodejs ';' \
@@ -60,11 +61,10 @@ LABEL org.opencontainers.image.title="distributed-logger" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
-# Some megabytes less than glibc's own, eight for each processor: a logger has some ten threads, which seldom allocate at once.
-ENV NODE_ENV=production MALLOC_ARENA_MAX=2
-# glibc raises both thresholds when it frees a large block (mallopt(3)), and then keeps the memory of large requests for good.
-# Fixed ones return it. The usual batches of up to 1 MiB stay below the first, and so need no system call.
-ENV MALLOC_MMAP_THRESHOLD_=2097152 MALLOC_TRIM_THRESHOLD_=16777216
+# glibc returns only the end of its heap, so a burst of requests would keep some 100 MiB for good. jemalloc returns freed memory
+# within a second, and blocks of 2 MiB or more at once. Two arenas suffice: a logger's threads seldom allocate at the same time.
+ENV NODE_ENV=production LD_PRELOAD=libjemalloc.so.2
+ENV MALLOC_CONF=narenas:2,background_thread:true,dirty_decay_ms:1000,oversize_threshold:2097152
 # A young generation of at most 16 MiB. V8's default depends on the memory that it sees, and reaches 128 MiB.
 ENV NODE_OPTIONS=--max-semi-space-size=8
 WORKDIR /app

@@ -1,7 +1,7 @@
 // The cluster under test: logger processes and a real Consul on this machine, with data in a temporary
 // directory. The loggers run the shipped build, because Node needs extra memory to compile the sources. Their
 // output goes to files, like a container's.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,15 +26,22 @@ export interface RigOptions {
 const NODE_ARGUMENTS = (process.env.BENCH_NODE_ARGUMENTS ?? '').split(' ').filter((text) => text !== '');
 
 /** The variables that a checkout's image sets, such as limits of V8. Those of this process take precedence. */
-function imageEnvironment(checkout: string): Record<string, string> {
+export function imageEnvironment(checkout: string): Record<string, string> {
   const dockerfile = readFileSync(join(checkout, 'Dockerfile'), 'utf8');
   const settings = dockerfile.match(/(?<=^ENV .*)\b[A-Z_]+=\S+/gm) ?? [];
-  return Object.fromEntries(
+  const environment = Object.fromEntries(
     settings.map((setting) => {
       const [name = '', ...value] = setting.split('=');
       return [name, process.env[name] ?? value.join('=')];
     }),
   );
+  const { LD_PRELOAD, ...others } = environment;
+  // The loader goes on without a library that it cannot find, after a message.
+  if (!spawnSync('/bin/sh', ['-c', ':'], { env: { LD_PRELOAD } }).stderr.length) return environment;
+  process.stderr.write(
+    `The image's allocator ${LD_PRELOAD} is not installed: the loggers will need more memory.\n`,
+  );
+  return others;
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Status } from '../../src/contract/index.ts';
-import { built } from './rig.ts';
+import { built, imageEnvironment } from './rig.ts';
 
 const START_DEADLINE_MS = 120_000;
 const SYNC_DEADLINE_MS = 60_000;
@@ -39,7 +39,7 @@ export class Stack {
     const main = join(built(), '../../stack/main.js');
     this.#child = spawn(process.execPath, [main, '--json', '--rate', '0', '--base-port', '0', ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...environment },
+      env: { ...process.env, ...imageEnvironment(join(built(), '../../..')), ...environment },
     });
     createInterface({ input: this.#child.stdout! }).on('line', (line) => this.#onEvent(JSON.parse(line)));
     createInterface({ input: this.#child.stderr! }).on('line', (line) => this.#errors.push(line));

@@ -105,6 +105,14 @@ describe('the stack on a cluster', () => {
     console.log(`${leader.name} prints: ${printed.findLast((line) => line.includes('Received Message'))}`);
   });
 
+  // Without its library the loader only prints a warning, and so does jemalloc for a setting that it does not know.
+  step("the loggers use the image's allocator", async () => {
+    const { name } = await stack.agreedLeader();
+    const script = "fs.readFileSync('/proc/1/maps', 'utf8')";
+    assert.match(await stack.namespace.kubectl(['exec', name, '--', 'node', '-p', script]), /libjemalloc/);
+    assert.doesNotMatch(await stack.namespace.kubectl(['logs', name]), /<jemalloc>/);
+  });
+
   step('helm test passes', async () => {
     console.log(await stack.namespace.helm(['test', RELEASE, '--logs', '--timeout', '3m']));
     const [major = 0, minor = 0] =
