@@ -133,13 +133,15 @@ export class Cleaner {
   /** Frees space for as long as that pays. */
   reclaim(retention: Retention): Promise<void> {
     const { log } = this.#parts;
-    const isOverSize = retention.maxBytes > 0 && log.sizeBytes > retention.maxBytes;
-    const mayWait = !log.isTight && !isOverSize && log.tables.committed.bucket === null;
+    const isPressed = (): boolean =>
+      log.isTight || (retention.maxBytes > 0 && log.sizeBytes > retention.maxBytes);
+    const mayWait = !isPressed() && log.tables.committed.bucket === null;
     return this.#work(async () => {
       // It would copy records that are about to be merged.
       if (this.#isMerging && mayWait) return;
+      const pace = this.#pacer.round({ isPressed, unsavedMaxBytes: Infinity });
       // Expiry comes first each time, or records that are due would be copied.
-      while (this.#isOnDuty && (await this.#reclaimer.step(await this.#expiry.run(retention))));
+      while (this.#isOnDuty && (await this.#reclaimer.step(await this.#expiry.run(retention), pace)));
     });
   }
 

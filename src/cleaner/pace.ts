@@ -1,5 +1,5 @@
-// How fast compaction and merging rewrite records. While there is space they are gentle: short turns of the event loop, small packs,
-// and rests between them, because other appends wait behind both.
+// How fast compaction, merging and reclaiming rewrite records. While there is space they are gentle: short turns of the event loop,
+// small packs, and rests between them, because other appends wait behind both.
 
 import type { Clock } from '../lib/clock.ts';
 import { LoopShare, loopShare } from '../lib/loop-share.ts';

@@ -3,6 +3,7 @@
 import { LoggerError } from '../errors.ts';
 import { binarySearch } from '../lib/binary-search.ts';
 import { FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../log/index.ts';
+import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
 import type { Due } from './policy.ts';
@@ -119,7 +120,7 @@ export class Reclaimer {
   }
 
   /** Frees one segment with wanted records, or all up to the first of those. Resolves with false if there is nothing to do now. */
-  async step(due: Due): Promise<boolean> {
+  async step(due: Due, pace: Pace): Promise<boolean> {
     const { log, replicated, appends } = this.#parts;
     // As of the look at the segments: what was not committed then may be truncated during the step, and replaced.
     const { commit } = replicated;
@@ -143,7 +144,7 @@ export class Reclaimer {
     }
     // The partitions must be those that existed there.
     if (firstKept.base > commit) return false;
-    await this.#deleteBelow(firstKept);
+    await this.#deleteBelow(firstKept, pace);
     return log.tables.committed.packs.floor.offset > floor;
   }
 
@@ -193,7 +194,7 @@ export class Reclaimer {
     return log.tables.committed.packs.floor.offset > floor.offset;
   }
 
-  async #deleteBelow(firstKept: SegmentSpan): Promise<void> {
+  async #deleteBelow(firstKept: SegmentSpan, pace: Pace): Promise<void> {
     const partitions = partitionsOf(this.#parts);
     const ends: TopicOffset[] = [];
     for (const { place } of partitions) ends[place.number] = firstKept.startOf(place);
@@ -202,8 +203,8 @@ export class Reclaimer {
     for (const partition of partitions) {
       const end = ends[partition.place.number] as TopicOffset;
       if (this.#firstBelow(partition, offset, end) === null) continue;
-      if (!(await this.#isSmall(partition))) await this.#move(partition, offset, end);
-      else small.push(this.#move(partition, offset, end));
+      if (!(await this.#isSmall(partition))) await this.#move(partition, offset, end, pace);
+      else small.push(this.#move(partition, offset, end, pace));
       // Awaited below, but it may fail before that.
       small.at(-1)?.catch(() => {});
       if (small.length === PARTITIONS_AT_ONCE) await Promise.all(small.splice(0));
@@ -225,7 +226,7 @@ export class Reclaimer {
   }
 
   /** Each pack is filled with the records that follow, so a quiet partition is not copied once for every segment, unless space is short. */
-  async #move(partition: Partition, offset: LogOffset, end: TopicOffset): Promise<void> {
+  async #move(partition: Partition, offset: LogOffset, end: TopicOffset, pace: Pace): Promise<void> {
     const { log } = this.#parts;
     const { place } = partition;
     for (;;) {
@@ -233,9 +234,11 @@ export class Reclaimer {
       if (from === null) return;
       const needed = Math.max(end, from + 1, log.partition(place).committed.start + 1);
       const until = Math.min(log.isTight ? needed : Infinity, log.tables.commitOf(place.number));
-      const to = await this.#packer.pack(partition, { from, until, isSmall: this.#isMerged && !log.isTight });
+      const isSmall = !log.isTight && (this.#isMerged || !pace.isPressed());
+      const to = await this.#packer.pack(partition, { from, until, isSmall });
       // A deleted partition has no packs and no records, and would be moved for ever.
       if (to <= from) throw new SupersededError();
+      await pace.rest();
     }
   }
 }

@@ -1,14 +1,32 @@
-// When compaction and merging rest, on a clock where each pack takes the same time.
+// When compaction, merging and reclaiming rest, on a clock where each pack takes the same time.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
-import { keptLog, MINUTE_MS } from '../../support/kept-log.ts';
+import { keptLog, MINUTE_MS, NO_RETENTION } from '../../support/kept-log.ts';
 
-const SIZES = { ...DEFAULT_SIZES, packBytes: 8192, mergedBytes: 2048, mergeMinBytes: 1024 };
+const SIZES = {
+  ...DEFAULT_SIZES,
+  packBytes: 8192,
+  mergedBytes: 2048,
+  mergeMinBytes: 1024,
+  reclaimMinBytes: 1,
+};
 const PACK_MS = 10;
 const KEYS = Array.from({ length: 200 }, (_, at) => `key-${at % 150}`);
 
+/** An expired topic makes it pay to move the records of the default one. */
+const reclaiming = (maxBytes: number) => [
+  { 'retention.ms': '-1' },
+  async (cleaner, kept) => {
+    await kept.create(1, { 'retention.ms': '1' });
+    await kept.put(KEYS, { topic: 1, valueBytes: 1500 });
+    kept.clock.nowMs += MINUTE_MS;
+    await cleaner.reclaim({ ...NO_RETENTION, maxBytes });
+  },
+];
+
 const WORKS = {
+  reclaiming: reclaiming(0),
   compaction: [{ 'cleanup.policy': 'compact' }, (cleaner) => cleaner.compact()],
   merging: [{ 'compression.type': 'zstd' }, (cleaner) => cleaner.merge({ afterMs: 1 })],
 };
@@ -34,7 +52,7 @@ async function rewrite([settings, work], appendedBytes: number, { isTight = fals
     return appends.pack(...given);
   };
   const cleaner = new Cleaner({ log, replicated, appends: { ...appends, pack }, sizes: SIZES }, clock);
-  await work(cleaner);
+  await work(cleaner, kept);
   assert.ok(seen.packs > 0);
   return seen;
 }
@@ -52,3 +70,7 @@ for (const [name, work] of Object.entries(WORKS)) {
     assert.deepEqual((await rewrite(work, 10, { isTight: true })).restsMs, []);
   });
 }
+
+test('reclaiming does not rest while the log is above its size', async () => {
+  assert.deepEqual((await rewrite(reclaiming(100_000), 10)).restsMs, []);
+});
