@@ -52,7 +52,7 @@ export class Engine implements EngineCalls {
         query,
         range,
         reader,
-        index: await this.#indexes.of(range.partition, reader),
+        index: await this.#indexes.forSearch(range.partition, reader),
       });
     }
     const readers = partitions.map(({ reader }) => reader);

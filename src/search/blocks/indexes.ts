@@ -58,6 +58,17 @@ export class Indexes {
     return opening;
   }
 
+  /** Empty while the index cannot be checked because its last record is in a bucket that fails. A search may not need that bucket. */
+  async forSearch(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
+    try {
+      return await this.of(partition, reader);
+    } catch (error) {
+      if (!(error instanceof LoggerError) || !['bucket-unavailable', 'bucket-damaged'].includes(error.code))
+        throw error;
+      return new PartitionIndex(`${this.#root}/${nameOf(partition)}`);
+    }
+  }
+
   async #open(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
     const name = nameOf(partition);
     const index = new PartitionIndex(`${this.#root}/${name}`);

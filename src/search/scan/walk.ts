@@ -222,15 +222,17 @@ export class Walk {
   async #scanGap(gap: Span, sink: Sink): Promise<void> {
     const { index, range } = this.#parts;
     const { from, to } = gap;
+    const { localFirst } = range.partition;
+    // The volume alone first: its matches may be enough, and a bucket may fail.
     const asked = this.#isBackward
-      ? { from: Math.max(from, to - this.#spanOffsets), to }
+      ? { from: Math.max(from, to - this.#spanOffsets, to > localFirst ? localFirst : 0), to }
       : { from, to: from + 1 };
     const read = await this.#read(asked, READ_BYTES, 1);
     const covered = to - Math.min(read.from, read.batches.at(-1)?.header.baseOffset ?? to);
     this.#spanOffsets = Math.ceil(covered * Math.min(8, READ_BYTES / (read.sizeBytes + 1)));
     await this.#scan(read, gap, null, sink, performance.now() + STEP_MS);
     const [low, high] = this.#isBackward ? [this.#high, to] : [from, this.#low];
-    index.fetched.add(low, Math.min(high, range.partition.localFirst));
+    index.fetched.add(low, Math.min(high, localFirst));
   }
 
   /** The log is only read forward. So to stay within its share of the memory, a backward read drops what it has read first. */

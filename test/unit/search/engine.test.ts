@@ -480,6 +480,33 @@ describe('records that are only in a bucket', () => {
     assert.deepEqual([mock.callCount(), logger.engine.indexer.state.problem], [1, null]);
   });
 
+  for (const code of ['bucket-unavailable', 'bucket-damaged'])
+    it(`do not hide the records on the volume after a restart, with ${code}`, async () => {
+      const topic = hundredBatches();
+      using logger = loggerOf(topic);
+      await logger.index();
+      const files = logger.files();
+      topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: 'fresh' }] }]);
+      const partition = tiered(topic, 1000).partition(0);
+      const { read } = partition;
+      partition.read = (offset, maxBytes) =>
+        offset < 1000 ? Promise.reject(new LoggerError(code)) : read(offset, maxBytes);
+      logger.restart();
+
+      const { hits } = await logger.search({ query: 'fresh', goal: rows(1) });
+      assert.deepEqual(
+        hits.map(({ offset }) => offset),
+        [1000],
+      );
+      // An index that could not be checked against the log rules nothing out.
+      await assert.rejects(logger.search({ query: 'absent', goal: rows(1) }), { code });
+
+      partition.read = read;
+      const { readBytes } = await logger.search({ query: 'absent', goal: rows(1) });
+      assert.ok(readBytes < 2 * 900, `${readBytes} bytes`);
+      assert.deepEqual(logger.files(), files);
+    });
+
   for (const isBackward of [true, false])
     it(`are read once by searches ${isBackward ? 'backward' : 'forward'}`, async () => {
       using logger = loggerOf(tiered(hundredBatches(), 900));
