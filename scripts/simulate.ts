@@ -1,11 +1,14 @@
-// npm run simulate -- --seed N --steps M [--seeds COUNT] [--minutes M] [--log model] [--service | --packs | --bucket | --all] [--trace]
-// [--bail]: replays one seed or runs many.
+// `npm run simulate`: replays one seed or runs many.
 import { parseArgs } from 'node:util';
 import type { ScheduleName } from '../test/simulation/schedules.ts';
 import { type RunOptions, simulate } from '../test/simulation/simulation.ts';
 
+const USAGE = `npm run simulate -- [--seed N] [--steps N] [--seeds COUNT | --minutes N] [--schedule NAME] [--log model]
+                    [--service | --packs | --bucket | --all] [--trace] [--bail]`;
+
 const { values } = parseArgs({
   options: {
+    help: { type: 'boolean', short: 'h', default: false },
     seed: { type: 'string' },
     seeds: { type: 'string', default: '1' },
     steps: { type: 'string', default: '20000' },
@@ -20,6 +23,10 @@ const { values } = parseArgs({
     trace: { type: 'boolean', default: false },
   },
 });
+if (values.help) {
+  console.log(USAGE);
+  process.exit(0);
+}
 
 type Mode = Pick<RunOptions, 'log' | 'service' | 'packs' | 'bucket'>;
 

@@ -65,10 +65,14 @@ export class Checker {
   latestMs = (): number => Number.POSITIVE_INFINITY;
   /** Retention may not delete younger records; 0 if it works by size. */
   keptMs = 0;
+  /** The true time at which each batch of commands was committed, by its base. */
+  readonly commandsMs = new Map<number, number>();
+  readonly #trueMs: () => number;
   #ackedEnd = 0;
 
-  constructor(holders: () => readonly Holder[]) {
+  constructor(holders: () => readonly Holder[], trueMs: () => number) {
     this.#holders = holders;
+    this.#trueMs = trueMs;
   }
 
   get end(): number {
@@ -85,6 +89,7 @@ export class Checker {
   /** For a log that is restored from a backup of `original`, which ends at `offset`. */
   restore(original: Checker, offset: number): void {
     for (const batch of original.ledger.batchesFrom(0)) if (batch.end <= offset) this.ledger.add(batch);
+    for (const [base, atMs] of original.commandsMs) if (base < offset) this.commandsMs.set(base, atMs);
     for (const [crc, values] of original.sent) this.sent.set(crc, values);
     // No member has these batches until the first leader commits.
     this.rebuiltEpoch = 0;
@@ -135,6 +140,7 @@ export class Checker {
       throw new Violation(`${show(batch)} was stamped ${batch.timestampMs}, by a clock that is ahead`);
     if (this.refused.has(batch.crc)) throw new Violation(`${show(batch)} was refused, and is committed`);
     this.ledger.add(batch);
+    if (batch.commands.length > 0) this.commandsMs.set(batch.base, this.#trueMs());
   }
 
   /** Retention by age must not follow a clock that is ahead. */

@@ -67,7 +67,10 @@ export class Cluster {
     this.world = new World(options.seed);
     this.network = new Network(this.world);
     this.consul = new SimulatedConsul(this.world);
-    this.checker = new Checker(() => this.machines);
+    this.checker = new Checker(
+      () => this.machines,
+      () => START_MS + this.world.now,
+    );
     this.consul.onChange = (value) => {
       const former = this.checker.register;
       this.checker.register = value;

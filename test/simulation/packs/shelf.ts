@@ -140,6 +140,8 @@ export class Shelf {
 
   #run(command: Command, { base, timestampMs }: Batch): void {
     const { create, configure, delete: deleted, startAt, pack, compacted, deleteBelow, bucket } = command;
+    // A delayed clock reading can set log time back between a decision and its stamp.
+    const nowMs = Math.max(timestampMs, this.#checker.commandsMs.get(base) ?? 0);
     if (bucket || command.leaveBucket) this.#noteBucket(bucket, base);
     if (create) this.#create(create, base);
     for (const [number, row] of this.#rows) {
@@ -152,11 +154,11 @@ export class Shelf {
       this.#isGuarded ||= isOwn(row) || startAt !== undefined || deleteBelow !== undefined;
       if (deleteBelow && row.createdAt < deleteBelow.offset)
         row.droppedBelow = Math.max(row.droppedBelow, deleteBelow.ends[number] ?? 0);
-      if (startAt?.number === number) this.#startAt(row, startAt, timestampMs);
-      if (pack?.number === number && compacts(row)) thin(row, pack, timestampMs);
+      if (startAt?.number === number) this.#startAt(row, startAt, nowMs);
+      if (pack?.number === number && compacts(row)) thin(row, pack, timestampMs, nowMs);
       // A pass does not write again what it leaves unchanged.
       if (compacted?.number === number && compacts(row))
-        thin(row, { from: 0, to: compacted.below }, timestampMs);
+        thin(row, { from: 0, to: compacted.below }, timestampMs, nowMs);
     }
   }
 
@@ -215,7 +217,7 @@ function newRow(name: string, id: string, index: number, createdAt: number, sett
 }
 
 /** A pack of a compacted partition may lack replaced records that are old enough, and tombstones that have been alone for long enough. */
-function thin(row: Row, { from, to }: { from: number; to: number }, nowMs: number): void {
+function thin(row: Row, { from, to }: { from: number; to: number }, stampMs: number, nowMs: number): void {
   const { records } = row;
   const last = new Map(records.map(({ key }, offset) => [key, offset]));
   const keptMs = numberIn(row, 'delete.retention.ms') ?? 86_400_000;
@@ -225,7 +227,7 @@ function thin(row: Row, { from, to }: { from: number; to: number }, nowMs: numbe
     if (record.key === null) continue;
     if (last.get(record.key)! > offset && nowMs - record.timeMs >= lagMs) record.mayBeGone = true;
     if (record.value !== null) continue;
-    record.aloneMs ??= nowMs;
+    record.aloneMs ??= stampMs;
     if (nowMs - record.aloneMs >= keptMs && offset < records.length - 1) record.mayBeGone = true;
   }
 }
