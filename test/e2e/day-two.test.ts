@@ -184,10 +184,12 @@ describe('day two', () => {
       await runBlock(stack.namespace, claim.replace(/^ *dataSource:.*\n/m, ''));
       await copy(BACKUP, `data-${NAME}-0`);
       await runBlock(stack.namespace, identity);
-      await runBlock(
-        stack.namespace,
-        start.replace(`${API_PORT}:`, `${port}:`).replace(`1:${API_PORT}`, `1:${port}`),
-      );
+      // In one pass: a second could match digits that the first put in.
+      const localPort = new RegExp(`(?<= )${API_PORT}(?=:)|(?<=127\\.0\\.0\\.1:)${API_PORT}`, 'g');
+      await runBlock(stack.namespace, start.replace(localPort, `${port}`));
+      // The block ends with `kill`, so its status does not tell.
+      const replicas = await kubectl('get', stack.loggerSet, '--output=jsonpath={.spec.replicas}');
+      assert.equal(replicas, '3', 'the register was not rebuilt');
       const log = await eventually('three members take new records', RECOVERY_MS, async () => {
         const { name } = await stack.agreedLeader();
         assert.equal((await stack.status(name)).members.length, 3);
