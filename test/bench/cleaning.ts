@@ -169,6 +169,12 @@ async function rewrite(rig: Rig, { batches, recordsOf, settings, isDone }: Rewri
   const startMs = performance.now();
   const untilDone = async (): Promise<void> => {
     while (!(await isDone((name) => metricAt(api, name)))) await sleep(POLL_MS);
+    // Freeing the old segments moves the records once more.
+    for (let packedBytes = -1; ; await sleep(POLL_MS)) {
+      const before = packedBytes;
+      packedBytes = await metricAt(api, 'packed_bytes_total');
+      if (packedBytes === before) return;
+    }
   };
   const during = await probedUntil(untilDone());
   const seconds = round((performance.now() - startMs) / 1000);

@@ -31,7 +31,7 @@ import { capacity } from './search/capacity.ts';
 import { growth } from './search/growth.ts';
 import { LINE_SETS } from './search/lines.ts';
 import { search } from './search/search.ts';
-import { EXIT_MISSED, runSeries, runWork, SERIES, type Series, TOUR, withFlags } from './series.ts';
+import { EXIT_MISSED, OFF_PAGE, runSeries, runWork, SERIES, type Series, TOUR, withFlags } from './series.ts';
 import { sparse } from './sparse.ts';
 import { aligned } from './table.ts';
 import { throughput } from './throughput.ts';
@@ -227,9 +227,10 @@ async function once(work: keyof Results): Promise<void> {
 }
 
 async function several(series: Series): Promise<void> {
-  const sections = only(Object.keys(series)).map((name) => [
+  const known = series === SERIES.figures ? { ...series, ...OFF_PAGE } : series;
+  const sections = only(Object.keys(known), Object.keys(series)).map((name) => [
     name,
-    series[name]?.map((command) => withFlags(command, asked.flags)),
+    known[name]?.map((command) => withFlags(command, asked.flags)),
   ]);
   built();
   const failed = await runSeries(Object.fromEntries(sections), {
@@ -240,7 +241,9 @@ async function several(series: Series): Promise<void> {
     },
     print: asked.json ? log : console.log,
     async write(section) {
-      if (asked.write) await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
+      if (!asked.write) return;
+      if (Object.hasOwn(OFF_PAGE, section.name)) log(`The page has no section ${section.name}.`);
+      else await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
     },
   });
   if (failed.length === 0) return;

@@ -37,7 +37,7 @@ type ResultOf<Run extends (...options: never[]) => unknown> = Awaited<ReturnType
 type LoadResult = Omit<NatsLoadResult, 'megabytesPerSecond'> & Partial<NatsLoadResult>;
 
 const MiB = 1024 * 1024;
-const ONE_RUN = 'One run.';
+export const ONE_RUN = 'One run.';
 
 const exact = (count: number): string => count.toLocaleString('en');
 const ratio = (one: number, other: number): number => round(one / other, 2);
@@ -164,21 +164,22 @@ const overload = (result: OverloadResult): Report =>
 const rewritten = (result: Rewritten): Row => ({
   'time, s': result.seconds,
   "leader's peak memory, MiB": result.leaderPeakMiB,
-  ...times(result.idle, 'other appends before, '),
-  ...times(result.during, 'other appends meanwhile, '),
+  'p99 of other appends before, ms': result.idle.p99Ms,
+  'meanwhile, ms': result.during.p99Ms,
+  ratio: result.p99Ratio,
 });
 
 const compaction = (result: ResultOf<typeof compact>): Report =>
-  oneRun(`Compaction of ${exact(result.mebibytes)} MiB with ${exact(result.keys)} keys`, {
-    'records removed': result.removedRecords,
-    ...rewritten(result),
-  });
+  oneRun(
+    `Compaction of ${exact(result.mebibytes)} MiB with ${exact(result.keys)} keys removes ${exact(result.removedRecords)} records`,
+    rewritten(result),
+  );
 
 const merging = (result: ResultOf<typeof merge>): Report =>
-  oneRun(`Merging of ${exact(result.mebibytes)} MiB of small batches`, {
-    'saved, MiB': result.savedMiB,
-    ...rewritten(result),
-  });
+  oneRun(
+    `Merging of ${exact(result.mebibytes)} MiB of small batches saves ${result.savedMiB} MiB`,
+    rewritten(result),
+  );
 
 function bucket({ mebibytes, plain, saved, restoreSeconds }: BucketResult): Report {
   const row = (figure: string, without: number | undefined, withBucket: number): Row => ({

@@ -5,20 +5,36 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { messageOf } from '../../src/errors.ts';
+import { median } from './numbers.ts';
 import type { Section } from './page.ts';
-import { reportOf } from './reports.ts';
-import { aligned, markdown, type Row } from './table.ts';
+import { ONE_RUN, type Report, reportOf } from './reports.ts';
+import { aligned, type Bars, barChart, markdown, type Row } from './table.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const WORK_TIMEOUT_MS = 1_800_000;
 /** The work has its result, but a figure misses its goal. */
 export const EXIT_MISSED = 2;
 
-/** Commands by the name of their section. */
+/** Commands by the name of their section. One that is repeated gives the medians of its runs. */
 export type Series = Readonly<Record<string, readonly string[]>>;
 
 const each = (command: string, values: readonly (number | string)[]): string[] =>
   values.map((value) => `${command} ${value}`);
+const five = (...commands: readonly string[]): string[] => Array(5).fill(commands).flat();
+
+const TAKEOVERS = {
+  'loggers, SIGTERM': 'failover --runs 10 --signal SIGTERM',
+  'NATS, SIGTERM': 'failover --runs 3 --signal SIGTERM --peer nats',
+  'loggers, SIGKILL': 'failover --runs 10 --signal SIGKILL',
+  'busy loggers, SIGKILL': 'failover --runs 10 --signal SIGKILL --busy',
+  'NATS, SIGKILL': 'failover --runs 3 --signal SIGKILL --peer nats',
+  'Kafka, SIGKILL': 'failover --runs 1 --signal SIGKILL --peer kafka',
+};
+
+/** The sections that the page shows as a chart. */
+const CHARTS: Readonly<Record<string, Bars>> = {
+  'peers-takeover': { names: Object.keys(TAKEOVERS), column: 'median gap, ms', aside: 'longest gap, ms' },
+};
 
 export const SERIES: Readonly<Record<string, Series>> = {
   figures: {
@@ -29,30 +45,25 @@ export const SERIES: Readonly<Record<string, Series>> = {
       'rate --warmup 10 --seconds 5',
       'http --seconds 5',
     ],
-    takeover: each('failover --runs 10 --signal', ['SIGTERM', 'SIGKILL']),
+    'peers-takeover': Object.values(TAKEOVERS),
     'nats-latency': ['compare --only nats-latency'],
-    'peers-takeover': [
-      ...each('failover --runs 3 --peer nats --signal', ['SIGTERM', 'SIGKILL']),
-      'failover --runs 1 --peer kafka --signal SIGKILL',
-    ],
     search: ['search --seconds 4'],
     arrival: ['arrival --megabytes 50'],
-    compaction: ['compaction --mebibytes 1024 --keys 1000000'],
-    bucket: ['bucket --mebibytes 512'],
+    cleaning: five('compaction --mebibytes 64 --keys 50000', 'merging --mebibytes 24'),
+    bucket: five('bucket --mebibytes 200'),
     'kafka-tools': ['kafka'],
   },
   // The page has only a sentence or a row about each of these.
   details: {
     groups: ['compare --only groups'],
-    overload: ['compare --only overload'],
+    overload: five('overload --seconds 8'),
+    'catch-up': five('catch-up --records 200000 --readers 8'),
     'nats-throughput': ['compare --runs 3 --only nats-throughput'],
     'nats-node': ['throughput --warmup 2 --seconds 3 --peer nats.js'],
     client: ['compare --runs 3 --only client-1024,client-100'],
     packing: ['packing --mebibytes 128'],
-    merging: ['merging --mebibytes 128'],
-    'busy-takeover': ['failover --runs 10 --busy'],
     idle: ['idle --seconds 5'],
-    'worst-cases': ['worst-case'],
+    'worst-cases': ['worst-case --bucket'],
   },
   scale: {
     'by-records': each('length --seconds 1 --records', [100_000, 1_000_000, 10_000_000]),
@@ -62,6 +73,13 @@ export const SERIES: Readonly<Record<string, Series>> = {
     'by-groups': each('topics --rate 200 --warmup 5 --seconds 4 --topics 100 --groups', [1, 10, 100]),
     'by-readers': each('fanout --seconds 5 --readers', [1, 10, 100]),
   },
+};
+
+/** What `figures --only` also takes. The page has no place for these. */
+export const OFF_PAGE: Series = {
+  ...SERIES.details,
+  takeover: each('failover --runs 10 --signal', ['SIGTERM', 'SIGKILL']),
+  compaction: ['compaction --mebibytes 1024 --keys 1000000'],
 };
 
 /** What `npm run bench` measures when no work is named. */
@@ -96,26 +114,43 @@ export async function runSeries(series: Series, { measure, print, write }: Serie
   const failed: string[] = [];
   for (const [name, commands] of Object.entries(series)) {
     const startMs = performance.now();
-    const { shared, labels } = factored(commands);
-    const rows: Row[] = [];
-    const methods = new Set<string>();
-    for (const [at, command] of commands.entries())
+    const reports = new Map<string, Report[]>(commands.map((command) => [command, []]));
+    for (const command of commands)
       try {
-        const report = reportOf(await measure(command));
-        rows.push(...report.rows.map((row) => ({ command: labels[at], ...row })));
-        methods.add(report.method);
+        reports.get(command)?.push(reportOf(await measure(command)));
       } catch (error) {
         print(messageOf(error));
         if (!failed.includes(name)) failed.push(name);
       }
+    const { shared, labels } = factored([...reports.keys()]);
+    const runs = [...reports.values()];
+    const rows = runs.flatMap((some, at) => mediansOf(some).map((row) => ({ command: labels[at], ...row })));
+    const methods = new Set(runs.flatMap((some) => some.map(({ method }) => methodOf(method, some.length))));
     const caption = [`Command: \`npm run bench -- ${shared}\`.`, ...methods].join(' ');
     const seconds = Math.round((performance.now() - startMs) / 1000);
     print(`\n${name} (${seconds} s)\n\n${aligned(rows)}\n\n${caption}`.replaceAll('`', ''));
+    if (failed.includes(name)) continue;
     const quoted = rows.map((row) => ({ ...row, command: row.command && `\`${row.command}\`` }));
-    if (!failed.includes(name)) await write({ name, table: `${markdown(quoted)}\n\n${caption}` });
+    const bars = CHARTS[name];
+    await write({ name, table: bars ? barChart(rows, bars) : `${markdown(quoted)}\n\n${caption}` });
   }
   return failed;
 }
+
+/** The rows of one command, with the median of each figure over its runs. */
+function mediansOf(runs: readonly Report[]): Row[] {
+  return (runs[0]?.rows ?? []).map((row, at) =>
+    Object.fromEntries(
+      Object.entries(row).map(([column, cell]) => [
+        column,
+        typeof cell === 'number' ? median(runs.map(({ rows }) => Number(rows[at]?.[column]))) : cell,
+      ]),
+    ),
+  );
+}
+
+const methodOf = (method: string, runs: number): string =>
+  runs === 1 ? method : method.replace(ONE_RUN, `Medians of ${runs} runs.`);
 
 /** Splits commands into the beginning that they share, and the rest of each. */
 function factored(commands: readonly string[]): { shared: string; labels: string[] } {

@@ -1,4 +1,4 @@
-// Lays out rows of figures: aligned for a terminal, or as Markdown for the page.
+// Lays out rows of figures: aligned for a terminal, or as Markdown or a chart for the page.
 
 /** Numbers are shown with three significant digits. A cell without a value is empty. */
 export type Cell = string | number | undefined;
@@ -40,4 +40,31 @@ export function markdown(rows: readonly Row[]): string {
 
 export function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
   return [head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
+}
+
+export interface Bars {
+  /** One for each row. */
+  readonly names: readonly string[];
+  /** The figure that gives a bar its length, and one that is only written beside it. */
+  readonly column: string;
+  readonly aside: string;
+}
+
+/** For Mermaid. The figures are in the labels, because a short bar cannot be read from the axis. */
+export function barChart(rows: readonly Row[], { names, column, aside }: Bars): string {
+  const labels = rows.map((row, at) => `"${names[at]}: ${shown(row[column])} (${shown(row[aside])})"`);
+  const lengths = rows.map((row) => Math.round(Number(row[column])));
+  return [
+    '```mermaid',
+    '---',
+    'config:',
+    '  xyChart: { height: 260 }',
+    '  themeVariables: { xyChart: { plotColorPalette: "#3b7dd8" } }',
+    '---',
+    'xychart-beta horizontal',
+    `  x-axis [${labels.join(', ')}]`,
+    `  y-axis "${column} (${aside})" 0 --> ${Math.max(...lengths)}`,
+    `  bar [${lengths.join(', ')}]`,
+    '```',
+  ].join('\n');
 }

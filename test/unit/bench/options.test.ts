@@ -28,3 +28,14 @@ for (const [args, problem] of [
     assert.deepEqual({ status, stdout }, { status: 64, stdout: '' });
     assert.ok(stderr.startsWith(`${problem}\n\nusage: npm run bench`), stderr);
   });
+
+test('figures --only takes every name that 052873f1 took', () => {
+  const released =
+    'machine appends takeover nats-latency groups overload nats-throughput nats-node peers-takeover client ' +
+    'search packing compaction bucket idle worst-cases kafka-tools';
+  const taken = /^--only takes (.*)/.exec(bench('figures', '--only', 'nonsense').stderr)?.[1].split(', ');
+  assert.deepEqual(
+    released.split(' ').filter((name) => !taken?.includes(name)),
+    [],
+  );
+});

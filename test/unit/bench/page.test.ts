@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PAGE, withSections } from '../../bench/page.ts';
 import { runSeries, SERIES, withFlags } from '../../bench/series.ts';
-import { aligned, markdown } from '../../bench/table.ts';
+import { aligned, barChart, markdown } from '../../bench/table.ts';
 
 const ROWS = [
   { name: 'first', 'records/s': 94_049, 'p50, ms': 0.88512, empty: undefined },
@@ -47,6 +47,38 @@ test('a section gives its commands and the number of runs', async () => {
     '| `--size 100` | 100 |',
     '',
     'Command: `npm run bench -- ready --seconds 1 …`. One run.',
+  ]);
+});
+
+test('a repeated command gives one row, with the medians of its runs', async () => {
+  const figures = [30, 1, 10, 3, 20, 2];
+  const written = [];
+  await runSeries(
+    { some: Array(3).fill(['ready --size 1', 'ready --size 2']).flat() },
+    {
+      measure: async () => ({ work: 'ready', medianMs: figures.shift() }),
+      print: () => {},
+      write: async ({ table }) => void written.push(...table.split('\n').slice(2)),
+    },
+  );
+  assert.deepEqual(written, [
+    '| `--size 1` | 20 |',
+    '| `--size 2` | 2 |',
+    '',
+    'Command: `npm run bench -- ready …`. Medians of 3 runs.',
+  ]);
+});
+
+test('a chart has a bar for each row, on an axis from 0, and its figures in the label', () => {
+  const rows = [
+    { p50: 25.4, max: 31 },
+    { p50: 9240, max: 9900 },
+  ];
+  const lines = barChart(rows, { names: ['quick', 'slow'], column: 'p50', aside: 'max' }).split('\n');
+  assert.deepEqual(lines.slice(-4, -1), [
+    '  x-axis ["quick: 25.4 (31)", "slow: 9,240 (9,900)"]',
+    '  y-axis "p50 (max)" 0 --> 9240',
+    '  bar [25, 9240]',
   ]);
 });
 
