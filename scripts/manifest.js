@@ -9,7 +9,7 @@ const ORIGINAL = '.cache/package.original.json';
 const read = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
 function trim() {
-  const { devDependencies, ...manifest } = read(MANIFEST);
+  const { devDependencies, bundleDependencies, ...manifest } = read(MANIFEST);
   // A pack that was interrupted has left the trimmed manifest, and the original.
   if (devDependencies === undefined) return;
   mkdirSync('.cache', { recursive: true });

@@ -1,8 +1,8 @@
 // Builds the package when npm installs it from git. npm also runs this script in a checkout, at `npm ci` and `npx dlog`, where
 // nothing needs a build. It is JavaScript because it may run before Node 24 is installed.
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { existsSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
 
 const NPMS_CLONE = /[\\/]tmp[\\/]git-clone\w+$/;
 /** Settings of the user's installation, which the one in the clone must not inherit. */
@@ -22,14 +22,13 @@ if (NPMS_CLONE.test(clone) && !existsSync('dist')) {
 
 /**
  * With --global, npm 11.19 prepares a clone by installing it globally: #prepareDir in pacote's lib/git.js inherits the flag. So
- * the clone gets no dependencies, and the directory that npm has made for the package, with its dependencies, is replaced by a
- * link to the clone, which npm then deletes.
+ * the clone gets no dependencies, and the directory that npm has made for the package is replaced by a link to the clone, which
+ * npm then deletes. Dependencies that npm unpacked meanwhile would be lost, or land in the clone. Hence `bundleDependencies` in
+ * package.json: npm finishes a package that bundles anything before it unpacks the others (arborist's reify.js).
  */
 function undoGlobalLink() {
   const place = join(process.env.npm_config_prefix ?? '', 'lib/node_modules/distributed-logger');
   if (!existsSync(place) || realpathSync(place) !== clone) return;
   unlinkSync(place);
   mkdirSync(place);
-  const [, ...dependencies] = npm('ls', '--omit=dev', '--all', '--parseable').trim().split('\n');
-  for (const path of dependencies) cpSync(path, join(place, relative(clone, path)), { recursive: true });
 }

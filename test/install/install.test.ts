@@ -95,6 +95,8 @@ for (const { source, place, node } of CASES)
       const where = place === 'global' ? ['--global', `--prefix=${machine.prefix}`] : [];
       if (place === 'project') await writeFile(join(machine.project, 'package.json'), '{}');
       await machine.run('npm', 'install', '--prefer-offline', '--no-audit', ...where, SOURCES[source]);
+      // This fails if a dependency is missing.
+      await machine.run('npm', 'ls', '--all', ...where);
       modules =
         place === 'global' ? join(machine.prefix, 'lib/node_modules') : join(machine.project, 'node_modules');
       dlog = place === 'global' ? join(machine.prefix, 'bin/dlog') : join(modules, '.bin/dlog');
