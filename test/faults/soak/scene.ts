@@ -7,6 +7,8 @@ const TICK_MS = 100;
 const RANGE_MAX = 1000;
 const REQUEST_TIMEOUT_MS = 10_000;
 const RETRY_MS = 250;
+/** A group's read gets it, with 504, from a leader that could not confirm its leadership. */
+const UNCONFIRMED = '"code":"outcome-unknown"';
 
 export interface Scene {
   /** The URL of the leader Service. */
@@ -69,7 +71,7 @@ export async function get(
       }))
       .catch(() => null);
     if (answer?.status === 200) return answer;
-    if (answer !== null && answer.status !== 503)
+    if (answer !== null && answer.status !== 503 && !answer.text.includes(UNCONFIRMED))
       throw new Error(`GET ${url}: ${answer.status}: ${answer.text}`);
   }
 }
