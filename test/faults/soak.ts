@@ -3,7 +3,8 @@
 // memory, open files and lag are sampled; they must not grow. At the end, all logs are compared record by
 // record.
 //
-// With `--steady` it runs soak/steady.ts instead: the chart's defaults under a steady load of every kind.
+// With `--steady` it runs soak/steady.ts instead: the chart's defaults under a steady load of every kind. With
+// `--worst-cases` it runs soak/worst-cases.ts: the costliest requests under the chart's memory limit.
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,13 +18,19 @@ import { FAULTS } from './nemesis/index.ts';
 import { randomFault } from './random.ts';
 import { healStanding, runFault } from './run-fault.ts';
 import { steadySoak } from './soak/steady.ts';
+import { worstCases } from './soak/worst-cases.ts';
 
 const MS_PER_MINUTE = 60_000;
 const SEEDS = 2 ** 31;
 const EXIT_SIGNAL = 130;
 
 const { values } = parseArgs({
-  options: { minutes: { type: 'string' }, seed: { type: 'string' }, steady: { type: 'boolean' } },
+  options: {
+    minutes: { type: 'string' },
+    seed: { type: 'string' },
+    steady: { type: 'boolean' },
+    'worst-cases': { type: 'boolean' },
+  },
 });
 const minutes = Number(values.minutes ?? (values.steady ? 60 : 30));
 assert.ok(minutes > 0, `--minutes ${values.minutes}: expected a number above 0`);
@@ -35,7 +42,8 @@ const again = `npm run test:soak -- ${values.steady ? '--steady ' : ''}--minutes
 for (const signal of ['SIGTERM', 'SIGINT'] as const)
   process.once(signal, () => void healStanding().finally(() => process.exit(EXIT_SIGNAL)));
 
-if (values.steady)
+if (values['worst-cases']) test('the worst cases: npm run test:soak -- --worst-cases', worstCases);
+else if (values.steady)
   test(`${minutes} minutes of steady load: ${again}`, () => steadySoak(minutes * MS_PER_MINUTE, random));
 else test(`${minutes} minutes of faults by chance: ${again}`, faultsByChance);
 

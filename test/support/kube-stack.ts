@@ -13,6 +13,7 @@ export const NAME = 'dlog-distributed-logger';
 export const LOGGERS = 'app.kubernetes.io/component=logger';
 export const CONSUL = 'app.kubernetes.io/component=consul';
 export const API_PORT = 8080;
+export const KAFKA_PORT = 9092;
 const CONSUL_PORT = 8500;
 const PAGE_RECORDS = 1000;
 export const CHART = 'charts/distributed-logger';

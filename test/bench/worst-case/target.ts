@@ -1,6 +1,6 @@
 // What a worst case is, and the means to send one to the leader. Answers are counted, not kept.
 import { type OutgoingHttpHeaders, request } from 'node:http';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { errorCodeIn, errorNameOf } from '../../../src/kafka/errors.ts';
 import { decodeResponse, encodeRequest } from '../../../src/kafka/wire/codec.ts';
@@ -42,9 +42,14 @@ const DEADLINE_MS = 120_000;
 /** Larger responses are not decoded: they hold records. */
 const DECODED_MAX_BYTES = 900 * 1024;
 
+function connectTo(url: string): Socket {
+  const { hostname, port } = new URL(url);
+  return connect(Number(port), hostname);
+}
+
 export class Target {
   /** Set before each run. */
-  leader!: LoggerProcess;
+  leader!: Pick<LoggerProcess, 'api' | 'kafka'>;
   /** The end of the log when the printer was last waited for. */
   settledEnd: number | null = null;
   readonly #fixtures = new Map<string, Promise<unknown>>();
@@ -92,7 +97,7 @@ export class Target {
   /** Sends bytes that end with a request with `Connection: close`. The outcome is the first status. */
   rawHttp(bytes: Buffer | string): Send {
     return async () => {
-      const socket = connect(Number(new URL(this.leader.api).port), '127.0.0.1');
+      const socket = connectTo(this.leader.api);
       socket.setTimeout(DEADLINE_MS, () => socket.destroy()).write(bytes);
       return /^HTTP\/1\.1 (\d+)/.exec(await text(socket).catch(() => ''))?.[1] ?? 'closed';
     };
@@ -117,7 +122,7 @@ export class Target {
   rawKafka(bytes: Buffer, responses: number, outcomeOf: (last: Buffer) => string): Send {
     return () =>
       new Promise((resolve) => {
-        const socket = connect(Number(this.leader.kafka.split(':')[1]), '127.0.0.1');
+        const socket = connectTo(`kafka://${this.leader.kafka}`);
         const frames = new FrameReader();
         let left = responses;
         socket.on('data', (chunk: Buffer) => {
@@ -133,6 +138,45 @@ export class Target {
         socket.setTimeout(DEADLINE_MS, () => socket.destroy()).write(bytes);
       });
   }
+}
+
+const CROWD = 10;
+
+export interface Runs<Run> {
+  readonly usual: Run;
+  readonly tenfold: Run | null;
+  readonly crowd: Run;
+}
+
+/** Gives `run` the case at its usual size, at ten times that, and for many clients. `sendAll` resolves with the count of each outcome. */
+export async function runsOf<Run>(
+  one: WorstCase,
+  target: Target,
+  run: (sendAll: () => Promise<Record<string, number>>) => Promise<Run>,
+): Promise<Runs<Run>> {
+  const at = async (scale: number, clients: number): Promise<Run> => {
+    const send = await one.prepare(target, scale);
+    return run(async () => {
+      const outcomes: Record<string, number> = {};
+      for (const outcome of await Promise.all(many(clients, send)))
+        outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+      return outcomes;
+    });
+  };
+  const usual = await at(1, 1);
+  const tenfold = one.hasOneSize ? null : await at(10, 1);
+  const crowd = await at(1, one.crowd ?? CROWD);
+  await one.cleanUp?.(target);
+  return { usual, tenfold, crowd };
+}
+
+/** What is wrong with the answers. */
+export function wrongAnswers(one: WorstCase, runs: Runs<{ readonly outcomes: object }>): string[] {
+  const all = [runs.usual, runs.tenfold, runs.crowd].flatMap((run) => Object.keys(run?.outcomes ?? {}));
+  return [
+    ...(all.includes('500') || all.includes('UNKNOWN_SERVER_ERROR') ? ['internal error'] : []),
+    ...(Object.keys(runs.usual.outcomes).join().includes(one.expects) ? [] : [`expected ${one.expects}`]),
+  ];
 }
 
 /** `count` values, made from their index. */

@@ -11,12 +11,11 @@ import { round } from '../numbers.ts';
 import { Rig } from '../rig.ts';
 import { CASES } from './cases.ts';
 import type { Maxima } from './child.ts';
-import { many, type Send, Target, type WorstCase } from './target.ts';
+import { type Runs, runsOf, Target, type WorstCase, wrongAnswers } from './target.ts';
 
 /** For one request. The turns of a crowd are shown, but have no goal: each of its requests adds to them. */
 const STALL_GOAL_MS = 50;
 const MEMORY_GOAL_MIB = 400;
-const CROWD = 10;
 /** Longer than the printer takes for its longest line. */
 const SILENCE_MS = 100;
 const POLL_MS = 10;
@@ -28,11 +27,8 @@ interface Run extends Maxima {
   readonly outcomes: Readonly<Record<string, number>>;
 }
 
-interface Row {
+interface Row extends Runs<Run> {
   readonly name: string;
-  readonly usual: Run;
-  readonly tenfold: Run | null;
-  readonly crowd: Run;
   readonly misses: readonly string[];
   /** With its preparation. */
   readonly seconds: number;
@@ -83,41 +79,29 @@ async function withoutCase(target: Target): Promise<string[]> {
 
 async function runCase(one: WorstCase, rig: Rig, target: Target): Promise<Row> {
   const startMs = performance.now();
-  const run = async (scale: number, clients: number): Promise<Run> => {
-    const send = await one.prepare(target, scale);
+  const runs = await runsOf(one, target, async (sendAll): Promise<Run> => {
     await settle(rig, target);
-    return measure(rig, target, send, clients);
-  };
-  const usual = await run(1, 1);
-  const tenfold = one.hasOneSize ? null : await run(10, 1);
-  const crowd = await run(1, one.crowd ?? CROWD);
-  await one.cleanUp?.(target);
-  const single = tenfold === null ? [usual] : [usual, tenfold];
-  const all = [...single, crowd];
-  const misses = Object.entries({
-    stall: single.some(({ stallCpuMs }) => stallCpuMs > STALL_GOAL_MS),
-    memory: all.some(({ peakMiB }) => peakMiB >= MEMORY_GOAL_MIB),
-    'internal error': all.some(({ outcomes }) => '500' in outcomes || 'UNKNOWN_SERVER_ERROR' in outcomes),
-    [`expected ${one.expects}`]: !Object.keys(usual.outcomes).join().includes(one.expects),
-  }).flatMap(([miss, isMissed]) => (isMissed ? [miss] : []));
+    await maximaOf(rig);
+    const outcomes = await sendAll();
+    await settle(rig, target);
+    return { ...(await maximaOf(rig)), outcomes };
+  });
+  const single = runs.tenfold === null ? [runs.usual] : [runs.usual, runs.tenfold];
+  const misses = [
+    ...(single.some(({ stallCpuMs }) => stallCpuMs > STALL_GOAL_MS) ? ['stall'] : []),
+    ...([...single, runs.crowd].some(({ peakMiB }) => peakMiB >= MEMORY_GOAL_MIB) ? ['memory'] : []),
+    ...wrongAnswers(one, runs),
+  ];
   const seconds = round((performance.now() - startMs) / 1000);
-  return { name: one.name, usual, tenfold, crowd, misses, seconds };
-}
-
-async function measure(rig: Rig, target: Target, send: Send, clients: number): Promise<Run> {
-  await maximaOf(rig);
-  const outcomes: Record<string, number> = {};
-  for (const outcome of await Promise.all(many(clients, send)))
-    outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
-  await settle(rig, target);
-  return { ...(await maximaOf(rig)), outcomes };
+  return { name: one.name, ...runs, misses, seconds };
 }
 
 /** Waits for the followers and the printer, whose work belongs to the request that caused it, and aims at the leader. */
 async function settle(rig: Rig, target: Target): Promise<void> {
-  target.leader = await rig.leader();
-  const { id, dataDir } = target.leader;
-  const end = (await target.leader.status())?.members.find((member) => member.id === id)?.end ?? null;
+  const leader = await rig.leader();
+  target.leader = leader;
+  const { id, dataDir } = leader;
+  const end = (await leader.status())?.members.find((member) => member.id === id)?.end ?? null;
   if (end !== null && end === target.settledEnd) return;
   target.settledEnd = end;
   for (let printedBytes = -1, silentMs = 0; silentMs < SILENCE_MS; await sleep(POLL_MS)) {

@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { CLIENTS, type KafkaClient, type Producing, produce } from '../../kafka/client.ts';
+import { KAFKA_PORT } from '../../support/kube-stack.ts';
 import { Arena } from '../arena.ts';
 import { longestGap } from '../measure.ts';
 import { consulLeadsBeside } from '../nemesis/nodes.ts';
@@ -11,7 +12,6 @@ import { medianAndLongest } from '../page.ts';
 import { report } from './rows.ts';
 
 const TOPIC = 'numbers';
-const KAFKA_PORT = 9092;
 const PAUSE_MS = 100;
 /** More than a run takes. */
 const RECORDS = 100_000;

@@ -1,4 +1,4 @@
-// Installs the chart for the steady soak: its defaults, with the collector, Kafka's port, a bucket, and a retention that fits the run.
+// Installs the chart for a soak: its defaults, with the collector, Kafka's port, a bucket, and the run's own retention.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,10 +8,6 @@ import { imageOf, loadCollectorImage } from '../../support/kube-images.ts';
 import { IMAGE, RELEASE } from '../../support/kube-stack.ts';
 import { S3Server } from '../../support/s3-server.ts';
 import { Arena } from '../arena.ts';
-import { TOPICS } from './records.ts';
-
-/** About a fifth of what the load appends, so that most readable records are only in the bucket. */
-const VOLUME_BYTES_PER_MS = 45;
 
 export interface Installed {
   readonly arena: Arena;
@@ -21,7 +17,7 @@ export interface Installed {
 /** `cleanup` gets everything that must be removed afterwards, also if this fails. */
 export async function install(
   lab: string,
-  retentionMs: number,
+  { logger, bucket }: { readonly logger: object; readonly bucket: object },
   cleanup: AsyncDisposableStack,
 ): Promise<Installed> {
   await loadCollectorImage(lab);
@@ -34,8 +30,7 @@ export async function install(
     producer: {},
     consul: {},
     logger: {
-      topics: TOPICS,
-      retentionBytes: VOLUME_BYTES_PER_MS * retentionMs,
+      ...logger,
       extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }],
     },
     kafka: { enabled: true },
@@ -44,9 +39,7 @@ export async function install(
       url,
       endpoint: s3.endpoint,
       secretName: BUCKET_SECRET.metadata.name,
-      retentionMs,
-      historyMs: Math.round(retentionMs / 4),
-      backupMs: Math.round(retentionMs / 10),
+      ...bucket,
     },
   };
   const prepare = async (namespace: Namespace): Promise<void> => {

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../../src/client/index.ts';
 import { eventually } from '../../support/cluster.ts';
-import { API_PORT, NAME } from '../../support/kube-stack.ts';
+import { API_PORT, KAFKA_PORT, NAME } from '../../support/kube-stack.ts';
 import type { Random } from '../../support/random.ts';
 import type { Arena } from '../arena.ts';
 import { BYTES_PER_MIB, MEMORY, valueIn } from '../gauges.ts';
@@ -25,12 +25,13 @@ const MINUTES_MIN = 8;
 const RETENTION_SHARE = 1 / 5;
 /** Of the retention. The group then reads from the bucket. */
 const LATE_GROUP_SHARE = 0.4;
+/** About a fifth of what the load appends, so that most readable records are only in the bucket. */
+const VOLUME_BYTES_PER_MS = 45;
 const SAMPLES = 60;
 const FAILOVERS_MIN = 6;
 const FAILOVER_EVERY_MS = 3 * MS_PER_MINUTE;
 /** For the readers to finish after the load, and for the topics to appear before it. */
 const GRACE_MS = 3 * MS_PER_MINUTE;
-const KAFKA_PORT = 9092;
 const COLUMN_CHARS = 12;
 
 interface Soak extends Installed {
@@ -45,7 +46,11 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
   assert.ok(durationMs >= MINUTES_MIN * MS_PER_MINUTE, `--steady needs at least ${MINUTES_MIN} minutes`);
   const retentionMs = Math.round(durationMs * RETENTION_SHARE);
   await using cleanup = new AsyncDisposableStack();
-  const installed = await install(LAB, retentionMs, cleanup);
+  const values = {
+    logger: { topics: TOPICS, retentionBytes: VOLUME_BYTES_PER_MS * retentionMs },
+    bucket: { retentionMs, historyMs: Math.round(retentionMs / 4), backupMs: Math.round(retentionMs / 10) },
+  };
+  const installed = await install(LAB, values, cleanup);
   const { arena } = installed;
   const over = new AbortController();
   try {

@@ -1,0 +1,99 @@
+// `npm run test:soak -- --worst-cases`: the cases of `npm run bench -- worst-case --bucket` in a row, against the chart with its default
+// resources. The benchmark sees only resident memory. A container's limit also counts the buffers of its sockets and unwritten pages.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import type { Status } from '../../../src/contract/index.ts';
+import { CASES } from '../../bench/worst-case/cases.ts';
+import { runsOf, Target, wrongAnswers } from '../../bench/worst-case/target.ts';
+import { eventually } from '../../support/cluster.ts';
+import { API_PORT, KAFKA_PORT, RECOVERY_MS } from '../../support/kube-stack.ts';
+import type { Arena, Placed } from '../arena.ts';
+import { Containers } from './containers.ts';
+import { install } from './install.ts';
+
+const STATUS_MS = 5000;
+const NAME_CHARS = 32;
+const LIMIT_BYTES = 512 * 2 ** 20;
+const VALUES = {
+  logger: { retentionBytes: 128 * 2 ** 20, persistence: { size: '8Gi' } },
+  bucket: { backupMs: 2000 },
+};
+
+export async function worstCases(): Promise<void> {
+  const { LAB } = process.env;
+  assert.ok(LAB, '--worst-cases needs LAB: see CONTRIBUTING.md');
+  await using cleanup = new AsyncDisposableStack();
+  const { arena } = await install(LAB, VALUES, cleanup);
+  try {
+    await arena.recovered();
+    arena.machine.weighPods();
+    await assertLimited(arena);
+    await sendCases(arena);
+  } catch (error) {
+    await arena.namespace.diagnose();
+    throw error;
+  }
+}
+
+/** Asks the kernel, not the pod's spec: a node without the memory controller would kill nothing. */
+async function assertLimited(arena: Arena): Promise<void> {
+  for (const { name } of await arena.loggers()) {
+    const limit = await arena.namespace.kubectl([
+      'exec',
+      name,
+      '--',
+      'node',
+      '-p',
+      'process.constrainedMemory()',
+    ]);
+    assert.equal(Number(limit), LIMIT_BYTES, `the memory limit of ${name}`);
+  }
+}
+
+async function sendCases(arena: Arena): Promise<void> {
+  const containers = new Containers();
+  const loggers = await arena.loggers();
+  const pids = await Promise.all(loggers.map(({ name }) => arena.pid(name, 'logger')));
+  const target = new Target();
+  const aim = async (): Promise<number> => {
+    const { address, epoch } = await settledLeader(loggers);
+    target.leader = { api: `http://${address}:${API_PORT}`, kafka: `${address}:${KAFKA_PORT}` };
+    return epoch;
+  };
+  await aim();
+  const wrong: string[] = [];
+  let mostMiB = 0;
+  for (const one of CASES) {
+    const runs = await runsOf(one, target, async (sendAll) => {
+      await aim();
+      const outcomes = await sendAll();
+      return { outcomes, epoch: await aim() };
+    }).finally(async () => containers.check(await arena.namespace.pods('')));
+    const peakMiB = Math.max(...pids.map(takePeakMiB));
+    mostMiB = Math.max(mostMiB, peakMiB);
+    const problems = wrongAnswers(one, runs).map((problem) => `${one.name}: ${problem}`);
+    wrong.push(...problems);
+    console.log(one.name.padEnd(NAME_CHARS), `${peakMiB} MiB, epoch ${runs.crowd.epoch}`, ...problems);
+  }
+  console.log(`${CASES.length} cases, at most ${mostMiB} MiB; no container ran out of memory, or ended`);
+  assert.deepEqual(wrong, []);
+}
+
+/** Waits until every follower has what the leader has. */
+const settledLeader = (loggers: readonly Placed[]): Promise<{ address: string; epoch: number }> =>
+  eventually('the followers have caught up', RECOVERY_MS, async () => {
+    for (const { address } of loggers) {
+      const signal = AbortSignal.timeout(STATUS_MS);
+      const answer = await fetch(`http://${address}:${API_PORT}/api/v1/status`, { signal });
+      const { role, epoch, members } = (await answer.json()) as Status;
+      if (role === 'leader' && members.every(({ lag }) => lag === 0)) return { address, epoch };
+    }
+    return undefined;
+  });
+
+/** The peak of the resident memory since the last call. Writing 5 to clear_refs resets it: see proc(5). */
+function takePeakMiB(pid: number): number {
+  const peakKiB = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+  writeFileSync(`/proc/${pid}/clear_refs`, '5');
+  return Math.round(peakKiB / 1024);
+}
