@@ -10,7 +10,16 @@ export type {
   TopicChange,
   TopicInfo,
 } from '../contract/index.ts';
-export type { Level, SearchCounts, SearchFields, SearchStats, SearchValues } from '../contract/search.ts';
+export type {
+  Level,
+  SearchCounts,
+  SearchFields,
+  SearchHint,
+  SearchPattern,
+  SearchPatterns,
+  SearchStats,
+  SearchValues,
+} from '../contract/search.ts';
 export type { Outcome } from '../errors.ts';
 export type { ReadRecord, ReadResult } from './answers.ts';
 export type { RecordToSend, Sendable } from './batch-builder.ts';
@@ -33,4 +42,10 @@ export type {
 } from './search.ts';
 export type { Acknowledgement } from './send-queue.ts';
 export type { ClientOptions, ConsulOptions, Dial, Retry } from './settings.ts';
-export type { CountsOptions, FieldsOptions, StatsOptions, ValuesOptions } from './statistics.ts';
+export type {
+  CountsOptions,
+  FieldsOptions,
+  PatternsOptions,
+  StatsOptions,
+  ValuesOptions,
+} from './statistics.ts';

@@ -10,7 +10,13 @@ import type {
   TopicInfo,
 } from '../contract/index.ts';
 import { BACKUP_WAIT_MS, type BackupMade } from '../contract/index.ts';
-import type { SearchCounts, SearchFields, SearchStats, SearchValues } from '../contract/search.ts';
+import type {
+  SearchCounts,
+  SearchFields,
+  SearchPatterns,
+  SearchStats,
+  SearchValues,
+} from '../contract/search.ts';
 import { badField, isObject, listOf, object, optional, text, whole } from '../lib/shapes.ts';
 import { objectOf, type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall } from './attempt.ts';
@@ -34,6 +40,8 @@ import {
   type FieldsOptions,
   fieldsOf,
   frequentValues,
+  type PatternsOptions,
+  patternsOf,
   type StatsOptions,
   statsOf,
   type ValuesOptions,
@@ -209,6 +217,11 @@ export class LogClient implements AsyncDisposable {
   /** Returns the fields of the matches of a query, with their most frequent values. */
   searchFields(options: FieldsOptions = {}): Promise<SearchFields> {
     return fieldsOf(this.connection, options);
+  }
+
+  /** Groups the matches of a query by their message without its varying parts. */
+  searchPatterns(options: PatternsOptions = {}): Promise<SearchPatterns> {
+    return patternsOf(this.connection, options);
   }
 
   /** Counts the matches of a query over time, by level or another field. */

@@ -5,6 +5,7 @@ import type {
   ContextEnd,
   Level,
   SearchEnd,
+  SearchHint,
   SearchOrder,
   SearchProgress,
   SearchRow,
@@ -83,6 +84,8 @@ export interface SearchPage {
   readonly follow: string;
   /** By time only: the logger ran out of time, so matches may be missing before and between these. */
   readonly partial?: true;
+  /** Only if the whole search has no match and the query looks mistaken: the likely reasons. */
+  readonly hints?: readonly SearchHint[];
 }
 
 export interface ContextOptions
@@ -269,6 +272,7 @@ export async function* searchPages(
       cursor: end.cursor,
       follow: firstFollow ?? end.follow,
       ...(end.partial && { partial: true }),
+      ...(end.hints && { hints: end.hints }),
     };
     // Its cursor has not moved.
     if (end.partial && records.length === 0) return;

@@ -1,5 +1,11 @@
 // Numbers about the matches of a query. Each is one request, which any logger answers.
-import type { SearchCounts, SearchFields, SearchStats, SearchValues } from '../contract/search.ts';
+import type {
+  SearchCounts,
+  SearchFields,
+  SearchPatterns,
+  SearchStats,
+  SearchValues,
+} from '../contract/search.ts';
 import { flag, whole } from '../lib/shapes.ts';
 import { objectOf } from './answers.ts';
 import type { Call } from './attempt.ts';
@@ -49,8 +55,26 @@ export interface FieldsOptions extends TallyOptions {
   readonly sample?: number | undefined;
 }
 
+export interface PatternsOptions extends TallyOptions {
+  /** Of patterns; 50 by default. */
+  readonly limit?: number | undefined;
+  /** Of each trend, at most; 30 by default. */
+  readonly buckets?: number | undefined;
+  /**
+   * Marks the patterns that are new or far more frequent than in the period that ends at `since`, and puts them first. That period is
+   * as long as the searched one with `previous`, or else has this length, such as `1h`.
+   */
+  readonly compare?: string | undefined;
+}
+
 /** The list that each answer must have. */
-const LISTS = { counts: 'buckets', values: 'values', stats: 'groups', fields: 'fields' } as const;
+const LISTS = {
+  counts: 'buckets',
+  values: 'values',
+  stats: 'groups',
+  fields: 'fields',
+  patterns: 'patterns',
+} as const;
 /** Fits the loggers' limit of 10,000 values, if they are all control characters. */
 const MAX_TALLY_BYTES = 20 * 1024 * 1024;
 
@@ -93,4 +117,9 @@ export function statsOf(connection: Connection, options: StatsOptions): Promise<
 export function fieldsOf(connection: Connection, options: FieldsOptions): Promise<SearchFields> {
   const { limit, values, sample } = options;
   return tally(connection, 'fields', options, { limit, values, sample });
+}
+
+export function patternsOf(connection: Connection, options: PatternsOptions): Promise<SearchPatterns> {
+  const { limit, buckets, compare } = options;
+  return tally(connection, 'patterns', options, { limit, buckets, compare });
 }

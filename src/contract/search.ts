@@ -26,6 +26,8 @@ export const SEARCH_PARAMETERS = {
   fields: { default: 100, max: 1_000 },
   fieldValues: { default: 5, max: 100 },
   context: { default: 10, max: 500 },
+  patterns: { default: 50, max: 1_000 },
+  trend: { default: 30, max: 1_000 },
 } as const;
 
 const time = { ...INT64, description: 'Milliseconds since 1970' } as const;
@@ -80,6 +82,22 @@ export interface SearchProgress extends ValueOf<typeof SEARCH_PROGRESS> {}
 
 const FAILURE = object({ code: text, detail: text });
 
+export const SEARCH_HINT = object(
+  {
+    code: { ...text, description: '`unknown-field`, `foreign-syntax` or `incomparable-unit`' },
+    detail: { ...text, description: 'A sentence for people. It may quote the query and the records' },
+    query: { ...text, description: 'A corrected query to try' },
+  },
+  ['query'],
+);
+export interface SearchHint extends ValueOf<typeof SEARCH_HINT> {}
+
+const hints = {
+  type: 'array',
+  description: 'Only if nothing matches and the query looks mistaken: the likely reasons',
+  items: SEARCH_HINT,
+} as const;
+
 export const SEARCH_END = object(
   {
     complete: { ...flag, description: 'True if there are no further matches' },
@@ -100,9 +118,10 @@ export const SEARCH_END = object(
       description: 'With `sort=time`: true if time ran out, so that matches may be missing before the cursor',
     },
     error: FAILURE,
+    hints,
     ...SEARCH_PROGRESS.properties,
   },
-  ['partial', 'error'],
+  ['partial', 'error', 'hints'],
 );
 export interface SearchEnd extends ValueOf<typeof SEARCH_END> {}
 
@@ -139,6 +158,7 @@ const exact = {
 const summary = {
   matches: { ...count, description: 'Records that match' },
   complete: { ...flag, description: 'False if time ran out: the numbers then cover only the newest records' },
+  hints,
   ...SEARCH_PROGRESS.properties,
 } as const;
 
@@ -174,7 +194,7 @@ export const SEARCH_COUNTS = object(
     exact,
     ...summary,
   },
-  ['series', 'exact'],
+  ['series', 'exact', 'hints'],
 );
 export interface SearchCounts extends ValueOf<typeof SEARCH_COUNTS> {}
 
@@ -184,7 +204,7 @@ const values = {
   items: object({ value: text, count: positive }),
 } as const;
 
-export const SEARCH_VALUES = object({ values, exact, ...summary });
+export const SEARCH_VALUES = object({ values, exact, ...summary }, ['hints']);
 export interface SearchValues extends ValueOf<typeof SEARCH_VALUES> {}
 
 const measures = {
@@ -227,27 +247,80 @@ export const SEARCH_STATS = object(
     percentileError: { ...number, description: 'The largest relative error of a percentile; 0 if exact' },
     ...summary,
   },
-  ['stepMs'],
+  ['stepMs', 'hints'],
 );
 export interface SearchStats extends ValueOf<typeof SEARCH_STATS> {}
 
-export const SEARCH_FIELDS = object({
-  fields: {
-    type: 'array',
-    description: 'The most frequent first',
-    items: object({
-      name: text,
-      count: { ...positive, description: 'Records that have it' },
-      type: { enum: ['text', 'number', 'duration', 'size'], description: 'That of most of its values' },
-      distinct: { ...count, description: 'Different values; a lower bound unless `exact`' },
-      exact,
-      values,
-    }),
+export const SEARCH_FIELDS = object(
+  {
+    fields: {
+      type: 'array',
+      description: 'The most frequent first',
+      items: object({
+        name: text,
+        count: { ...positive, description: 'Records that have it' },
+        type: { enum: ['text', 'number', 'duration', 'size'], description: 'That of most of its values' },
+        distinct: { ...count, description: 'Different values; a lower bound unless `exact`' },
+        exact,
+        values,
+      }),
+    },
+    exact: { ...flag, description: 'False if there were too many different names: some fields are left out' },
+    ...summary,
   },
-  exact: { ...flag, description: 'False if there were too many different names: some fields are left out' },
-  ...summary,
-});
+  ['hints'],
+);
 export interface SearchFields extends ValueOf<typeof SEARCH_FIELDS> {}
+
+export const SEARCH_PATTERN = object(
+  {
+    pattern: { ...text, description: 'The start of the message, with `<_>` for each part that varies' },
+    query: { ...text, description: 'One term that selects exactly the records with this pattern' },
+    count: positive,
+    level: { enum: LEVELS, description: 'The highest among its records. Omitted if none has a level' },
+    trend: { type: 'array', description: 'Its records in each bucket, from `startTime` on', items: count },
+    example: object(
+      {
+        topic: SEARCH_ROW.properties.topic,
+        partition: count,
+        offset: count,
+        time,
+        line: { ...text, description: 'The start of the line as the program wrote it' },
+        source: { type: 'object', additionalProperties: text, description: 'As in a row' },
+      },
+      ['topic', 'source'],
+    ),
+    before: { ...count, description: 'With `compare`: its records in the earlier period' },
+    change: {
+      enum: ['new', 'rising'],
+      description: 'With `compare`: the earlier period has none of its records, or a far lower rate',
+    },
+  },
+  ['level', 'before', 'change'],
+);
+export interface SearchPattern extends ValueOf<typeof SEARCH_PATTERN> {}
+
+export const SEARCH_PATTERNS = object(
+  {
+    patterns: {
+      type: 'array',
+      description:
+        'The most frequent first. With `compare`, the new and then the rising ones come before all others',
+      items: SEARCH_PATTERN,
+    },
+    patternCount: { ...count, description: 'Patterns before `limit`; a lower bound unless `exact`' },
+    startTime: { ...time, description: 'The start of the first bucket of each `trend`' },
+    stepMs,
+    compared: {
+      ...object({ since: time, until: time, matches: count }),
+      description: 'With `compare`: the earlier period',
+    },
+    exact,
+    ...summary,
+  },
+  ['compared', 'hints'],
+);
+export interface SearchPatterns extends ValueOf<typeof SEARCH_PATTERNS> {}
 
 /** The names of these schemas in the OpenAPI document. */
 export const SEARCH_SCHEMAS = {
@@ -259,6 +332,9 @@ export const SEARCH_SCHEMAS = {
   SearchValues: SEARCH_VALUES,
   SearchStats: SEARCH_STATS,
   SearchFields: SEARCH_FIELDS,
+  SearchPattern: SEARCH_PATTERN,
+  SearchPatterns: SEARCH_PATTERNS,
+  SearchHint: SEARCH_HINT,
   ContextEnd: CONTEXT_END,
   ContextLine: CONTEXT_LINE,
 };
