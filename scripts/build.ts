@@ -25,7 +25,7 @@ const { metafile } = await build({
     'src/cli/main.ts',
     'src/stack/main.ts',
     'src/peers/heartbeat-thread.ts',
-    'src/search/search-thread.ts',
+    'src/search/thread/search-thread.ts',
     'src/load/pacer-thread.ts',
   ],
   outdir,

@@ -33,9 +33,29 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { 'errors.ts': [], 'limits.ts': [], 'engine.ts': [], 'version.ts': [] },
 ];
 
-/** Inside src/log, a folder imports only later ones. Its top files come first, except for these two, which all may import. */
-const LOG_ROWS = ['recovery', 'partitions', 'segments', 'tables', 'format', 'disk'];
-const LOG_SHARED = ['log/types.ts', 'log/failures.ts'];
+/** Inside these parts, a folder imports only later ones. The top files come first, except for those in SHARED, which all may import. */
+const ROWS: Readonly<Record<string, readonly string[]>> = {
+  log: ['recovery', 'partitions', 'segments', 'tables', 'format', 'disk'],
+  search: [
+    'host',
+    'thread',
+    'logql',
+    'aggregate',
+    'scan',
+    'query',
+    'blocks',
+    'records',
+    'fields',
+    'protocol',
+  ],
+};
+const SHARED = [
+  'log/types.ts',
+  'log/failures.ts',
+  'search/expression.ts',
+  'search/viewed.ts',
+  'search/words.ts',
+];
 
 /** The relative imports of each file, as paths from src. */
 export type Imports = ReadonlyMap<string, readonly string[]>;
@@ -52,12 +72,14 @@ export function readImports(directory: string): Imports {
 
 const partOf = (file: string): string => file.split('/')[0] ?? '';
 const layerOf = (file: string): number => LAYERS.findIndex((layer) => Object.hasOwn(layer, partOf(file)));
-const rowOf = (file: string): number => LOG_ROWS.indexOf(file.split('/')[1] ?? '');
+const rowOf = (file: string): number => ROWS[partOf(file)]?.indexOf(file.split('/')[1] ?? '') ?? -1;
 
 function importProblem(file: string, target: string): string | null {
   const part = partOf(target);
-  if (part === 'log' && partOf(file) === 'log' && !LOG_SHARED.includes(target) && rowOf(target) < rowOf(file))
-    return `${file} imports ${target}, which is in an earlier row of src/log`;
+  if (part === partOf(file) && !SHARED.includes(target) && rowOf(target) < rowOf(file))
+    return `${file} imports ${target}, which is in an earlier row of src/${part}`;
+  if (part === 'service' && partOf(file) === 'search' && !file.startsWith('search/host/'))
+    return `${file} imports ${target}, but only search/host knows the service`;
   if (part === partOf(file) || target === '../package.json') return null;
   if (layerOf(target) <= layerOf(file)) return `${file} imports ${target}, which is not in a lower layer`;
   const entries = LAYERS[layerOf(target)]?.[part] ?? [];

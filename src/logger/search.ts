@@ -34,7 +34,7 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
   };
   const searches = new Searches({ service, directory: `${dataDir}/search`, log: out, onLinesTopic });
   transport.calls.serve('lines-topics', async (request) => {
-    for (const id of request?.ids ?? []) searches.getsLines(id);
+    for (const id of request?.ids ?? []) searches.indexTopic(id);
     return {};
   });
   stack.defer(async () => {

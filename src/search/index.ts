@@ -1,4 +1,8 @@
 // Finds records by their content. docs/internals/search.md explains the design. Only these files are loaded outside of the search thread.
+
+export { type OpenSearch, Searches, stateOf } from './host/searches.ts';
+export { parseLabels, parseLogql } from './logql/parse.ts';
+export { UNITS } from './logql/units.ts';
 export {
   type Cursor,
   type CursorScope,
@@ -6,27 +10,24 @@ export {
   encodeCursor,
   type Positions,
   topicTagOf,
-} from './cursor.ts';
-export { parseLabels, parseLogql } from './logql/parse.ts';
+} from './protocol/cursor.ts';
 export {
   type Answers,
   type Labels,
   type LogQuery,
+  type LogqlRequest,
   type Metric,
-  type Question,
   reachMsOf,
   SERIES_MAX,
   type Steps,
-} from './logql/tree.ts';
-export { UNITS } from './logql/units.ts';
-export { type OpenSearch, Searches, stateOf } from './searches.ts';
+} from './protocol/logql.ts';
 export {
   AHEAD_MS_MAX,
-  type Goal,
-  type GoalOf,
   type Hit,
-  type Order,
+  type Output,
+  type OutputOf,
   type Period,
   type Range,
+  type SearchRequest,
   type Slice,
-} from './types.ts';
+} from './protocol/types.ts';

@@ -14,7 +14,7 @@ const lowers = new Uint16Array(UNITS);
 function learn(code: number): number {
   const character = String.fromCharCode(code);
   const lower = character.toLowerCase().replace('ς', 'σ');
-  // Folding keeps the length, and makes no ASCII of other characters (the Kelvin sign): scan/records.ts looks for ASCII in raw bytes.
+  // Folding keeps the length, and makes no ASCII of other characters (the Kelvin sign): records/records.ts looks for ASCII in raw bytes.
   const folds = lower.length === 1 && (code < ASCII || lower.charCodeAt(0) >= ASCII);
   lowers[code] = folds ? lower.charCodeAt(0) : code;
   const isSingle = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]/u.test(character);

@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { encodeBatch, readHeader } from '../../src/batch/index.ts';
 import { atOnce } from '../../src/lib/turns.ts';
+import { codedOf } from '../../src/search/aggregate/rows.ts';
 import { OpenBlock, readBlock } from '../../src/search/blocks/block.ts';
 import { BlockWriter, SIZES } from '../../src/search/blocks/block-writer.ts';
 import { readerOf } from '../../src/search/fields/entry.ts';
 import { USUAL_READING } from '../../src/search/fields/reading.ts';
-import { NO, spread, UNSURE, YES } from '../../src/search/query/verdicts.ts';
-import { Records } from '../../src/search/scan/records.ts';
-import { codedOf } from '../../src/search/tally/rows.ts';
+import { NO, spread, UNSURE, YES } from '../../src/search/query/match-mask.ts';
+import { Records } from '../../src/search/records/records.ts';
 import { START_MS } from './search-model.ts';
 
 /** `inputs` are those of `encodeBatch`. */
@@ -39,17 +39,17 @@ export async function indexed(inputs, sizes = {}) {
     block,
     entries,
     /** Neither the index nor the needles contradict the query. Returns the number of records that the index is unsure of. */
-    check({ matches, outlook, sift }, text = '', isOver = () => false) {
-      const verdicts = spread(sift({ block, isOver }), inputs.length);
+    check({ matches, prefilter, filterBlock }, text = '', isOver = () => false) {
+      const mask = spread(filterBlock({ block, isOver }), inputs.length);
       for (const [row, entry] of entries.entries()) {
         const isMatch = matches(entry);
         if (
-          ![isMatch ? YES : NO, UNSURE].includes(verdicts[row]) ||
-          (isMatch && !records.mayMatch(row, outlook))
+          ![isMatch ? YES : NO, UNSURE].includes(mask[row]) ||
+          (isMatch && !records.mayMatch(row, prefilter))
         )
-          assert.fail(`${text} is ${isMatch} for ${inputs[row].value}, but has the verdict ${verdicts[row]}`);
+          assert.fail(`${text} is ${isMatch} for ${inputs[row].value}, but has the verdict ${mask[row]}`);
       }
-      return verdicts.filter((verdict) => verdict === UNSURE).length;
+      return mask.filter((verdict) => verdict === UNSURE).length;
     },
     /** Each value of the field that the index knows is right. Returns the number of records for which it knows none. */
     checkField(field) {

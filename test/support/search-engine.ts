@@ -7,10 +7,10 @@ import fc from 'fast-check';
 import { SearchRun } from '../../src/api/search/run.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { WorkQueue } from '../../src/lib/turns.ts';
-import { Engine } from '../../src/search/engine.ts';
 import { stateOf } from '../../src/search/index.ts';
 import { limited } from '../../src/search/query/pace.ts';
-import { Records } from '../../src/search/scan/records.ts';
+import { Records } from '../../src/search/records/records.ts';
+import { Engine } from '../../src/search/thread/engine.ts';
 import { batches, query, sizes, timeMs } from './search-model.ts';
 
 /** A seed in the environment asks for a longer search for faults. */
@@ -40,16 +40,16 @@ export function loggerOf(given, options = {}) {
     restart: () => Object.assign(logger, { engine: start() }),
     files: () => globSync(`${directory}/*/*/*`).sort(),
     index: (partitions = topics.flatMap((topic) => topic.partitions)) =>
-      logger.engine.indexer.keepUp({
+      logger.engine.indexer.updateIndex({
         partitions: partitions.map(stateOf),
         wanted: topics.map(({ topicId }) => topicId),
       }),
-    async open(order) {
+    async open(request) {
       const [{ engine }, id] = [logger, ++lastId];
-      await engine.open(id, order);
+      await engine.open(id, request);
       return {
         next: (isLate) => engine.next(id, isLate),
-        tally: () => engine.tally(id),
+        aggregation: () => engine.aggregation(id),
         [Symbol.dispose]: () => engine.close(id),
       };
     },
@@ -63,7 +63,7 @@ export function loggerOf(given, options = {}) {
       const hits = [];
       while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
       const { progress, cursor, follow, isComplete } = run;
-      return { hits, ...progress, cursor, follow, isComplete, ...(await run.tally()) };
+      return { hits, ...progress, cursor, follow, isComplete, ...(await run.aggregation()) };
     },
     [Symbol.dispose]: () => rmSync(directory, { recursive: true }),
   };
@@ -114,7 +114,7 @@ export const searches = fc.array(searched, { minLength: 8, maxLength: 8 });
 async function tier(partition, at, logger) {
   damage(logger.files(), 'delete', at);
   partition.bucketBelow = at % (partition.offsets.commit + 1);
-  await logger.restart().search({ query: '', goal: rows(1 + (at % 90)), isBackward: at % 2 === 0 });
+  await logger.restart().search({ query: '', output: rows(1 + (at % 90)), isBackward: at % 2 === 0 });
   await logger.index();
 }
 

@@ -95,7 +95,7 @@ async function storeBody(
     stored.length === 0
       ? { offset: log.offsets.commit, count: 0, epoch: service.cluster.epoch }
       : await store(log, stored);
-  searches.getsLines(log.topicId);
+  searches.indexTopic(log.topicId);
   if (oversized > 0) onOversized(format, oversized);
   return { answer: answer(result, oversized, recordBytes), count: result.count };
 }

@@ -9,12 +9,12 @@ import {
   SERIES_MAX,
   type Steps,
 } from '../../search/index.ts';
-import { type Asking, periodOf, streamsJsonOf } from './asking.ts';
 import { HOUR_MS, LOKI_MAX, msOf, nowNs, type Parameters } from './parameters.ts';
+import { type LokiQueries, periodOf, streamsJsonOf } from './queries.ts';
 
 export interface Call {
   readonly given: Parameters;
-  readonly asking: Asking;
+  readonly queries: LokiQueries;
   /** From the path. */
   readonly name: string;
   /** The client wants metadata and parsed labels beside each entry, and not among the labels of its stream. */
@@ -30,20 +30,20 @@ const DEFAULT_LIMIT = 100;
 const SAMPLED_LINES = 1000;
 
 const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
-const warningsOf = ({ warnings }: Asking) =>
+const warningsOf = ({ warnings }: LokiQueries) =>
   warnings.length > 0 ? { warnings: [...new Set(warnings)] } : {};
-const success = (data: unknown, asking: Asking): object => ({
+const success = (data: unknown, queries: LokiQueries): object => ({
   status: 'success',
   data,
-  ...warningsOf(asking),
+  ...warningsOf(queries),
 });
 
 /** Grafana reads the members in this order. */
-function resultOf({ asking, isCategorized }: Call, { resultType, json }: Answers['samples']): string {
+function resultOf({ queries, isCategorized }: Call, { resultType, json }: Answers['samples']): string {
   const encodingFlags = isCategorized ? [CATEGORIZE] : undefined;
   const head = JSON.stringify({
     status: 'success',
-    ...warningsOf(asking),
+    ...warningsOf(queries),
     data: { resultType, encodingFlags },
   });
   return `${head.slice(0, -'}}'.length)},"result":${json},"stats":{}}}`;
@@ -56,7 +56,7 @@ async function samples(call: Call, metric: Metric, steps: Steps, isInstant: bool
   };
   return resultOf(
     call,
-    await call.asking.answer<'samples'>({ kind: 'samples', metric, steps, isInstant }, period),
+    await call.queries.answer<'samples'>({ kind: 'samples', metric, steps, isInstant }, period),
   );
 }
 
@@ -72,11 +72,11 @@ export const query: Answerer = async (call) => {
 };
 
 export const queryRange: Answerer = async (call) => {
-  const { given, asking, isCategorized } = call;
+  const { given, queries, isCategorized } = call;
   const [log, span] = [given.query(), given.span()];
   if (log.kind !== 'log') return await samples(call, log, given.steps(span), false);
   if (given.text('interval') !== undefined) throw invalid('the parameter interval is not supported');
-  const hits = await asking.entries(
+  const hits = await queries.entries(
     { kind: 'entries', log, ...span, limit: given.count('limit', DEFAULT_LIMIT), isCategorized },
     given.choice('direction', ['backward', 'forward']) === 'backward',
   );
@@ -84,31 +84,31 @@ export const queryRange: Answerer = async (call) => {
 };
 
 async function streamsOf(
-  { given, asking }: Call,
+  { given, queries }: Call,
   log: LogQuery,
   by: readonly string[] | null,
   mayEndEarly = true,
 ) {
   const period = periodOf(given.span(LABELS_MS));
-  return (await asking.answer<'streams'>({ kind: 'streams', log, by }, period, mayEndEarly)).streams;
+  return (await queries.answer<'streams'>({ kind: 'streams', log, by }, period, mayEndEarly)).streams;
 }
 
 /** From the newest lines. */
-const sampleOf = ({ given, asking }: Call, log: LogQuery, lines: number, valuesOf: string | null = null) =>
-  asking.answer<'fields'>({ kind: 'fields', log, lines, valuesOf }, periodOf(given.span(LABELS_MS)), true);
+const sampleOf = ({ given, queries }: Call, log: LogQuery, lines: number, valuesOf: string | null = null) =>
+  queries.answer<'fields'>({ kind: 'fields', log, lines, valuesOf }, periodOf(given.span(LABELS_MS)), true);
 
-export const labels: Answerer = async ({ given, asking }) => {
-  const { names } = await asking.answer<'names'>(
+export const labels: Answerer = async ({ given, queries }) => {
+  const { names } = await queries.answer<'names'>(
     { kind: 'names', log: given.log() },
     periodOf(given.span(LABELS_MS)),
     true,
   );
-  return success(names, asking);
+  return success(names, queries);
 };
 
 export const labelValues: Answerer = async (call) => {
   const streams = await streamsOf(call, call.given.log(), [call.name]);
-  return success(streams.flatMap(({ labels }) => labels.map(([, value]) => value)).sort(), call.asking);
+  return success(streams.flatMap(({ labels }) => labels.map(([, value]) => value)).sort(), call.queries);
 };
 
 export const series: Answerer = async (call) => {
@@ -123,7 +123,7 @@ export const series: Answerer = async (call) => {
   }
   return success(
     [...found.keys()].sort().map((key) => Object.fromEntries(found.get(key) ?? [])),
-    call.asking,
+    call.queries,
   );
 };
 
@@ -143,7 +143,7 @@ export const stats: Answerer = async (call) => {
 };
 
 export const volume: Answerer = async (call) => {
-  const { given, asking } = call;
+  const { given, queries } = call;
   const [log, limit] = [given.log(), given.count('limit', DEFAULT_LIMIT)];
   const isByName = given.choice('aggregateBy', ['series', 'labels']) === 'labels';
   const targets = given.all('targetLabels').flatMap((list) => list.split(','));
@@ -164,7 +164,7 @@ export const volume: Answerer = async (call) => {
       metric: Object.fromEntries(JSON.parse(key) as Labels),
       value: [msOf(given.span().endNs) / 1000, String(Math.round(count * meanLineBytes))],
     }));
-  return success({ resultType: 'vector', result }, asking);
+  return success({ resultType: 'vector', result }, queries);
 };
 
 export const detectedLabels: Answerer = async (call) => {
@@ -203,4 +203,4 @@ export const drilldownLimits: Answerer = async () => ({
   pattern_ingester_enabled: false,
 });
 
-export const patterns: Answerer = async ({ asking }) => success([], asking);
+export const patterns: Answerer = async ({ queries }) => success([], queries);

@@ -10,11 +10,11 @@ import { Readers } from '../reading/readers.ts';
 import { essence } from '../request/parameters.ts';
 import { handshakeOf, TAIL_ROUTE } from '../stream/route.ts';
 import { type Answerer, CATEGORIZE } from './answers.ts';
-import { Asking, tenantScopeOf } from './asking.ts';
 import { PUSH, READS, TAIL } from './operations.ts';
 import { Parameters, tenantOf } from './parameters.ts';
 import { PushWriter } from './push.ts';
 import { readJsonPush } from './push-json.ts';
+import { LokiQueries, tenantScopeOf } from './queries.ts';
 
 const NO_CONTENT = { status: 204, headers: {}, body: Buffer.alloc(0) };
 
@@ -63,8 +63,8 @@ async function read(
   const { name = '' } = request.params as { readonly name?: string };
   const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
   const body = await context.turns.run(() => {
-    const asking = new Asking(context, scope, context.searchReaders.enter(reply.raw), startMs);
-    return answer({ given, asking, name, isCategorized });
+    const queries = new LokiQueries(context, scope, context.searchReaders.enter(reply.raw), startMs);
+    return answer({ given, queries, name, isCategorized });
   });
   const text = typeof body === 'string' ? `${body}\n` : jsonOf(body);
   return reply.type(JSON_TYPE).header('cache-control', 'no-store').send(Buffer.from(text));

@@ -8,8 +8,8 @@ import type { Hit, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf } from '../problems.ts';
 import { nowOf, type Scope, stateOf } from '../search/scope.ts';
-import { Asking, type Entries, periodOf, streamsJsonOf, tenantScopeOf } from './asking.ts';
 import { Parameters } from './parameters.ts';
+import { type Entries, LokiQueries, periodOf, streamsJsonOf, tenantScopeOf } from './queries.ts';
 
 const DEFAULT_LIMIT = 100;
 /** There may be four times as many tails as searches, and all their clients may stall. */
@@ -46,7 +46,7 @@ export async function tail(
 ): Promise<void> {
   const given = await Parameters.of(request, reply);
   const log = given.log(given.text('query') ?? '');
-  const question = {
+  const logqlRequest = {
     kind: 'entries',
     log,
     startNs: given.span().startNs,
@@ -55,18 +55,18 @@ export async function tail(
   } as const;
   const scope = await tenantScopeOf(request, context);
   const left = context.searchFollowers.enter(reply.raw);
-  const asking = new Asking(context, scope, left);
+  const queries = new LokiQueries(context, scope, left);
   const positions = nowOf(scope);
   const limit = given.count('limit', DEFAULT_LIMIT);
   const newest = await turns.run(() =>
-    asking.entries({ ...question, limit }, true, positions, NEWEST_CHARS_MAX),
+    queries.entries({ ...logqlRequest, limit }, true, positions, NEWEST_CHARS_MAX),
   );
   const ws = await accept(request, head);
   // `ws` has sent the answer. This tells the metrics, which count the request when the tail ends.
   reply.hijack().raw.writeHead(101);
-  void new Tail(ws, asking, left, context).run(
+  void new Tail(ws, queries, left, context).run(
     newest.reverse(),
-    { ...question, limit: null },
+    { ...logqlRequest, limit: null },
     scope,
     positions,
   );
@@ -74,19 +74,19 @@ export async function tail(
 
 class Tail {
   readonly #ws: WebSocket;
-  readonly #asking: Asking;
+  readonly #queries: LokiQueries;
   readonly #left: AbortSignal;
   readonly #context: ApiContext;
 
-  constructor(ws: WebSocket, asking: Asking, left: AbortSignal, context: ApiContext) {
+  constructor(ws: WebSocket, queries: LokiQueries, left: AbortSignal, context: ApiContext) {
     this.#ws = ws;
-    this.#asking = asking;
+    this.#queries = queries;
     this.#left = left;
     this.#context = context;
   }
 
   /** Does not reject. `newest` is emptied. */
-  async run(newest: Hit[], question: Entries, scope: Scope, from: Positions): Promise<void> {
+  async run(newest: Hit[], logqlRequest: Entries, scope: Scope, from: Positions): Promise<void> {
     const [ws, left, { bounds }] = [this.#ws, this.#left, this.#context];
     ws.on('error', () => ws.terminate());
     ws.on('ping', (data) => ws.bufferedAmount < UNSENT_PONGS_MAX_BYTES && ws.pong(data));
@@ -100,8 +100,8 @@ class Tail {
         for (const topic of scope.topics) topic.partition(0).requireCurrentCommit();
         if (stateOf(scope) === searched) continue;
         searched = stateOf(scope);
-        using run = await this.#asking.begin(question, periodOf(question), false, positions);
-        while (!run.isDone) await this.#send(await this.#asking.slice(run));
+        using run = await this.#queries.begin(logqlRequest, periodOf(logqlRequest), false, positions);
+        while (!run.isDone) await this.#send(await this.#queries.slice(run));
         positions = run.positions;
       }
       end();

@@ -29,10 +29,15 @@ const FORMAT = [
   parameter('query', 'fields', 'Add the fields of each record to its row', FLAG),
   parameter('query', 'highlight', 'Add to each row which of its texts the query matches', FLAG),
 ];
-const TALLY_TIMEOUT = parameter('query', 'timeout', 'When to answer with the numbers of the newest records', {
-  ...WAIT,
-  default: '30s',
-});
+const AGGREGATION_TIMEOUT = parameter(
+  'query',
+  'timeout',
+  'When to answer with the numbers of the newest records',
+  {
+    ...WAIT,
+    default: '30s',
+  },
+);
 const COMMON = [
   parameter(
     'query',
@@ -108,7 +113,7 @@ export const COUNTS: Operation = {
       'With `by`: maximum number of values',
       whole(1, SEARCH_PARAMETERS.series.max),
     ),
-    TALLY_TIMEOUT,
+    AGGREGATION_TIMEOUT,
   ],
   responses: { '200': json('The counts', SEARCH_COUNTS) },
   errors: ERRORS,
@@ -122,7 +127,7 @@ export const VALUES: Operation = {
     { ...parameter('query', 'field', 'The name of the field, such as service', TEXT), required: true },
     ...COMMON,
     parameter('query', 'limit', 'Maximum number of values', numberOf(SEARCH_PARAMETERS.values)),
-    TALLY_TIMEOUT,
+    AGGREGATION_TIMEOUT,
   ],
   responses: { '200': json('The values', SEARCH_VALUES) },
   errors: ERRORS,
@@ -152,7 +157,7 @@ export const STATS: Operation = {
       'Also divide each group into at most so many buckets of time',
       whole(1, SEARCH_PARAMETERS.buckets.max),
     ),
-    TALLY_TIMEOUT,
+    AGGREGATION_TIMEOUT,
   ],
   responses: { '200': json('The groups', SEARCH_STATS) },
   errors: ERRORS,
@@ -177,7 +182,7 @@ export const FIELDS: Operation = {
       'Look at only so many of the newest matches',
       whole(1, Number.MAX_SAFE_INTEGER),
     ),
-    TALLY_TIMEOUT,
+    AGGREGATION_TIMEOUT,
   ],
   responses: { '200': json('The fields', SEARCH_FIELDS) },
   errors: ERRORS,

@@ -7,8 +7,8 @@ import {
   type Cursor,
   type CursorScope,
   decodeCursor,
-  type Goal,
-  type GoalOf,
+  type Output,
+  type OutputOf,
   type Period,
   type Positions,
 } from '../../search/index.ts';
@@ -23,9 +23,9 @@ import {
 import { partitionIndexOf } from '../request/topics.ts';
 import { listOf } from './scope.ts';
 
-export interface SearchRequest extends Period {
+export interface ParsedSearch extends Period {
   readonly query: string;
-  readonly goal: Goal;
+  readonly output: Output;
   readonly isBackward: boolean;
   /** Those of a cursor; null at the beginning. */
   readonly positions: Positions | null;
@@ -34,14 +34,14 @@ export interface SearchRequest extends Period {
   readonly timeoutMs: number;
 }
 
-export interface RowsRequest extends SearchRequest {
+export interface RowsRequest extends ParsedSearch {
   readonly isLive: boolean;
   readonly hasSince: boolean;
   readonly withProgress: boolean;
 }
 
-export interface ContextRequest extends SearchRequest {
-  readonly goal: GoalOf<'context'>;
+export interface ContextRequest extends ParsedSearch {
+  readonly output: OutputOf<'context'>;
   readonly partition: number;
 }
 
@@ -118,7 +118,7 @@ function requireFewPoints(limit: number, name: string, each: number): void {
 }
 
 /** A search of the whole period, the newest records first. */
-const commonOf = (query: Query<(typeof COMMON)[number]>, maxMs: number): Omit<SearchRequest, 'goal'> => ({
+const commonOf = (query: Query<(typeof COMMON)[number]>, maxMs: number): Omit<ParsedSearch, 'output'> => ({
   query: query.q ?? '',
   ...periodOf(query, Date.now()),
   isBackward: true,
@@ -158,7 +158,7 @@ export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs
   const rows = { limit, ...formatOf(query) };
   return {
     ...commonOf(query, maxMs),
-    goal: isByTime
+    output: isByTime
       ? { kind: 'rows-by-time', after: cursor?.byTime?.after ?? null, ...rows }
       : { kind: 'rows', ...rows },
     isLive,
@@ -186,7 +186,7 @@ export function contextRequestOf(request: FastifyRequest, maxMs: number): Contex
     ...commonOf(query, maxMs),
     ...(query.timeout === undefined && { timeoutMs: Math.min(maxMs, CONTEXT_MS) }),
     partition: partitionIndexOf(request),
-    goal: {
+    output: {
       kind: 'context',
       offset: wholeNumber('offset', query.offset, [0, Number.MAX_SAFE_INTEGER - 1], 'invalid-offset'),
       before: numberOf('before', query.before, SEARCH_PARAMETERS.context, 0),
@@ -206,28 +206,28 @@ function timingOf(query: Query<'since' | 'until' | 'buckets'>, { sinceMs, untilM
   return { buckets: numberOf('buckets', query.buckets, SEARCH_PARAMETERS.buckets), span };
 }
 
-export function countsRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+export function countsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
   const query = parametersOf(request, [...COMMON, 'buckets', 'by', 'limit']);
   const common = commonOf(query, maxMs);
   const timing = timingOf(query, common);
   if (query.by === undefined && query.limit === undefined)
-    return { ...common, goal: { kind: 'counts', ...timing } };
+    return { ...common, output: { kind: 'counts', ...timing } };
   const [field, other] = fieldsOf('by', query.by);
   if (field === undefined || other !== undefined)
     throw invalid('by must be the name of one field, such as service');
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.series);
   requireFewPoints(limit, 'buckets', timing.buckets);
-  return { ...common, goal: { kind: 'counts', by: { field, limit }, ...timing } };
+  return { ...common, output: { kind: 'counts', by: { field, limit }, ...timing } };
 }
 
-export function valuesRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+export function valuesRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
   const query = parametersOf(request, [...COMMON, 'field', 'limit']);
   const field = fieldOf('field', query.field);
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.values);
-  return { ...commonOf(query, maxMs), goal: { kind: 'values', field, limit } };
+  return { ...commonOf(query, maxMs), output: { kind: 'values', field, limit } };
 }
 
-export function fieldsRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+export function fieldsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
   const query = parametersOf(request, [...COMMON, 'limit', 'values', 'sample']);
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.fields);
   const values = numberOf('values', query.values, SEARCH_PARAMETERS.fieldValues, 0);
@@ -236,7 +236,7 @@ export function fieldsRequestOf(request: FastifyRequest, maxMs: number): SearchR
     default: Number.POSITIVE_INFINITY,
     max: Number.MAX_SAFE_INTEGER,
   });
-  return { ...commonOf(query, maxMs), goal: { kind: 'fields', limit, values, sample } };
+  return { ...commonOf(query, maxMs), output: { kind: 'fields', limit, values, sample } };
 }
 
 const percentIn = (text: string): number | null =>
@@ -250,7 +250,7 @@ function percentsOf(text = DEFAULT_PERCENTS): number[] {
   );
 }
 
-function sortOf(text = 'count'): GoalOf<'stats'>['sort'] {
+function sortOf(text = 'count'): OutputOf<'stats'>['sort'] {
   const sort = STATISTICS.find((one) => one === text) ?? (text[0] === 'p' ? percentIn(text.slice(1)) : null);
   if (sort !== null) return sort;
   throw invalid(
@@ -258,7 +258,7 @@ function sortOf(text = 'count'): GoalOf<'stats'>['sort'] {
   );
 }
 
-export function statsRequestOf(request: FastifyRequest, maxMs: number): SearchRequest {
+export function statsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
   const query = parametersOf(request, [...COMMON, 'field', 'by', 'percentiles', 'sort', 'limit', 'buckets']);
   const common = commonOf(query, maxMs);
   const field = query.field === undefined ? null : fieldOf('field', query.field);
@@ -269,5 +269,5 @@ export function statsRequestOf(request: FastifyRequest, maxMs: number): SearchRe
   const by = fieldsOf('by', query.by);
   const timing = query.buckets === undefined ? null : timingOf(query, common);
   requireFewPoints(by.length === 0 ? 1 : limit, 'buckets', timing?.buckets ?? 1);
-  return { ...common, goal: { kind: 'stats', by, field, percents, sort, limit, timing } };
+  return { ...common, output: { kind: 'stats', by, field, percents, sort, limit, timing } };
 }

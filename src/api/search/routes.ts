@@ -18,9 +18,9 @@ import {
   contextRequestOf,
   countsRequestOf,
   fieldsRequestOf,
+  type ParsedSearch,
   type RowsRequest,
   rowsRequestOf,
-  type SearchRequest,
   statsRequestOf,
   valuesRequestOf,
 } from './request.ts';
@@ -37,23 +37,23 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
     });
   for (const [path, operation] of withTopics('/search/context', CONTEXT))
     app.get(path, { config: { operation } }, (request, reply) => sendContext(request, reply, context));
-  const tallies = [
+  const aggregations = [
     ['/search/counts', COUNTS, countsRequestOf],
     ['/search/values', VALUES, valuesRequestOf],
     ['/search/stats', STATS, statsRequestOf],
     ['/search/fields', FIELDS, fieldsRequestOf],
   ] as const;
-  for (const [route, described, requestOf] of tallies)
+  for (const [route, described, requestOf] of aggregations)
     for (const [path, operation] of withTopics(route, described))
       app.get(path, { config: { operation } }, async (request, reply) => {
         const wanted = requestOf(request, bounds.searchMs);
-        return await tally(await scopeOf(request, service), wanted, reply, context);
+        return await aggregation(await scopeOf(request, service), wanted, reply, context);
       });
 }
 
-async function tally(
+async function aggregation(
   scope: Scope,
-  wanted: SearchRequest,
+  wanted: ParsedSearch,
   reply: FastifyReply,
   context: ApiContext,
 ): Promise<object> {
@@ -66,7 +66,7 @@ async function tally(
   throwIfRevoked(inTime);
   const { progress, isComplete: complete } = run;
   reply.header('cache-control', 'no-store');
-  return { ...(await run.tally()), complete, ...progress };
+  return { ...(await run.aggregation()), complete, ...progress };
 }
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
@@ -138,7 +138,7 @@ async function sendRows(
       signal = run.hasMoved ? inTime : left
     ) {
       // Without an index, a search by time may have to read everything before it is sure of a row.
-      isLate = wanted.goal.kind === 'rows-by-time' && !run.hasMoved && performance.now() >= lateMs;
+      isLate = wanted.output.kind === 'rows-by-time' && !run.hasMoved && performance.now() >= lateMs;
       if (!(await sendHits(run.slice(signal, isLate), AS_LINES, response, left, context)))
         return void response.destroy();
       if (!wanted.withProgress || performance.now() < reportMs) continue;
@@ -175,7 +175,9 @@ async function sendContext(request: FastifyRequest, reply: FastifyReply, context
   const [topic, other] = scope.topics;
   if (topic === undefined || other !== undefined)
     throw new LoggerError('invalid-request', 'topic must be the one topic of the record');
-  await (await partitionIn(topic, wanted.partition, context.service)).requireReached(wanted.goal.offset + 1);
+  await (await partitionIn(topic, wanted.partition, context.service)).requireReached(
+    wanted.output.offset + 1,
+  );
   const left = context.searchReaders.enter(reply.raw);
   using run = await SearchRun.begin(context.searches, scope, wanted);
   const lateMs = performance.now() + wanted.timeoutMs;
@@ -186,7 +188,7 @@ async function sendContext(request: FastifyRequest, reply: FastifyReply, context
     while (!run.isDone && !left.aborted)
       if (!(await sendHits(run.slice(left, performance.now() >= lateMs), AS_LINES, response, left, context)))
         return void response.destroy();
-    if (run.isDone) end = (await run.tally()) as ContextEnd;
+    if (run.isDone) end = (await run.aggregation()) as ContextEnd;
   } catch (error) {
     end = { ...end, ...errorOf(failureOf(error, context)) };
   }

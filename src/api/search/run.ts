@@ -6,21 +6,21 @@ import {
   encodeCursor,
   type Hit,
   type OpenSearch,
-  type Order,
   type Positions,
   type Range,
   type Searches,
+  type SearchRequest,
   type Slice,
   stateOf,
   topicTagOf,
 } from '../../search/index.ts';
 import type { ServedTopic } from '../../service/index.ts';
-import type { SearchRequest } from './request.ts';
+import type { ParsedSearch } from './request.ts';
 import type { Scope } from './scope.ts';
 
 export class SearchRun implements Disposable {
   readonly #scope: Scope;
-  readonly #order: Order;
+  readonly #request: SearchRequest;
   readonly #open: OpenSearch;
   /** By range. In a search by time they stay at its end. */
   #positions: number[];
@@ -32,31 +32,32 @@ export class SearchRun implements Disposable {
   static async begin(
     searches: Pick<Searches, 'open'>,
     scope: Scope,
-    request: SearchRequest,
+    parsed: ParsedSearch,
   ): Promise<SearchRun> {
-    const { query, goal, isBackward, sinceMs, untilMs } = request;
+    const { query, output, isBackward, sinceMs, untilMs } = parsed;
     const ranges: Range[] = [];
     for (const topic of scope.topics) {
       const named = {
         topicTag: topicTagOf(topic.topicId),
         topic: 'patterns' in scope ? topic.name : undefined,
       };
-      for (const range of await rangesOf(topic, named.topicTag, request)) ranges.push({ ...range, ...named });
+      for (const range of await rangesOf(topic, named.topicTag, parsed)) ranges.push({ ...range, ...named });
     }
     ranges.sort((one, other) => one.topicTag - other.topicTag);
-    const order = { query, goal, isBackward, sinceMs, untilMs, ranges };
-    return new SearchRun(scope, order, await searches.open(order));
+    const request = { query, output, isBackward, sinceMs, untilMs, ranges };
+    return new SearchRun(scope, request, await searches.open(request));
   }
 
-  private constructor(scope: Scope, order: Order, open: OpenSearch) {
-    const { goal, isBackward, ranges } = order;
+  private constructor(scope: Scope, request: SearchRequest, open: OpenSearch) {
+    const { output, isBackward, ranges } = request;
     this.#scope = scope;
-    this.#order = order;
+    this.#request = request;
     this.#open = open;
     this.#positions = ranges.map(({ low, high }) =>
-      isBackward || goal.kind === 'rows-by-time' ? high : low,
+      isBackward || output.kind === 'rows-by-time' ? high : low,
     );
-    if (goal.kind === 'rows-by-time') this.#byTime = { after: goal.after, left: Number.POSITIVE_INFINITY };
+    if (output.kind === 'rows-by-time')
+      this.#byTime = { after: output.after, left: Number.POSITIVE_INFINITY };
   }
 
   [Symbol.dispose](): void {
@@ -76,9 +77,9 @@ export class SearchRun implements Disposable {
 
   /** True once a search from `cursor` would not be this one again. */
   get hasMoved(): boolean {
-    const { goal } = this.#order;
-    return goal.kind === 'rows-by-time'
-      ? `${this.#byTime?.after}` !== `${goal.after}`
+    const { output } = this.#request;
+    return output.kind === 'rows-by-time'
+      ? `${this.#byTime?.after}` !== `${output.after}`
       : this.progress.searched > 0;
   }
 
@@ -88,9 +89,9 @@ export class SearchRun implements Disposable {
 
   #byTopic(offsets: readonly number[]): Positions {
     const positions = new Map<number, number[]>();
-    for (const [lane, { topicTag, partition }] of this.#order.ranges.entries()) {
+    for (const [rangeIndex, { topicTag, partition }] of this.#request.ranges.entries()) {
       const ofTopic = positions.get(topicTag) ?? [];
-      ofTopic[partition.index] = offsets[lane] as number;
+      ofTopic[partition.index] = offsets[rangeIndex] as number;
       positions.set(topicTag, ofTopic);
     }
     return positions;
@@ -98,39 +99,39 @@ export class SearchRun implements Disposable {
 
   get progress(): SearchProgress {
     let [left, total] = [0, 0];
-    for (const [lane, { low, high }] of this.#order.ranges.entries()) {
-      const position = this.#positions[lane] as number;
+    for (const [rangeIndex, { low, high }] of this.#request.ranges.entries()) {
+      const position = this.#positions[rangeIndex] as number;
       total += Math.max(0, high - low);
-      left += Math.max(0, this.#order.isBackward ? position - low : high - position);
+      left += Math.max(0, this.#request.isBackward ? position - low : high - position);
     }
     return { searched: Math.max(0, total - (this.#byTime?.left ?? left)), total, readBytes: this.#readBytes };
   }
 
   /** After the last hit that was taken; in a search by time, after the last slice. */
   get cursor(): string {
-    return encodeCursor(this.#scope, { ...this.#order, positions: this.positions, byTime: this.#byTime });
+    return encodeCursor(this.#scope, { ...this.#request, positions: this.positions, byTime: this.#byTime });
   }
 
   /** For the records that this search has not covered because they are newer. */
   get follow(): string {
     const offsets =
-      this.#order.isBackward && this.#byTime === undefined
-        ? this.#order.ranges.map(({ partition }) => partition.commit)
+      this.#request.isBackward && this.#byTime === undefined
+        ? this.#request.ranges.map(({ partition }) => partition.commit)
         : this.#positions;
     return encodeCursor(this.#scope, {
-      ...this.#order,
+      ...this.#request,
       isBackward: false,
       positions: this.#byTopic(offsets),
     });
   }
 
-  /** The hits of the next slice. There are none if `signal` aborts first: the search must end then. For `isLate`, see `Work.next`. */
+  /** The hits of the next slice. There are none if `signal` aborts first: the search must end then. For `isLate`, see `Collector.next`. */
   async *slice(signal: AbortSignal, isLate = false): AsyncGenerator<Hit, void> {
     const slice = await unlessAborted(this.#open.next(isLate), signal);
     if (slice === null) return;
     for (const hit of slice.hits) {
       if (slice.positions !== undefined)
-        this.#positions[hit.lane] = hit.offset + (this.#order.isBackward ? 0 : 1);
+        this.#positions[hit.rangeIndex] = hit.offset + (this.#request.isBackward ? 0 : 1);
       yield hit;
     }
     this.#positions = [...(slice.positions ?? this.#positions)];
@@ -139,8 +140,8 @@ export class SearchRun implements Disposable {
     this.#isDone = slice.isDone;
   }
 
-  tally(): ReturnType<OpenSearch['tally']> {
-    return this.#open.tally();
+  aggregation(): ReturnType<OpenSearch['aggregation']> {
+    return this.#open.aggregation();
   }
 }
 
@@ -148,12 +149,12 @@ export class SearchRun implements Disposable {
 async function rangesOf(
   topic: ServedTopic,
   topicTag: number,
-  { goal, isBackward, sinceMs, positions: all, partition: only }: SearchRequest,
+  { output, isBackward, sinceMs, positions: all, partition: only }: ParsedSearch,
 ): Promise<Pick<Range, 'partition' | 'low' | 'high'>[]> {
   const positions = all === null ? null : (all.get(topicTag) ?? []);
   for (const [index, offset] of positions?.entries() ?? [])
     await topic.partitions[index]?.requireReached(offset);
-  const isUpperEnd = isBackward || goal.kind === 'rows-by-time';
+  const isUpperEnd = isBackward || output.kind === 'rows-by-time';
   const lows = isBackward
     ? []
     : isUpperEnd || positions === null

@@ -1,15 +1,15 @@
 // Makes a block of records: sorts their fields into columns, and keeps the whole within its share of their size.
 import type { Steps } from '../../lib/turns.ts';
-import { CodesWriter } from '../columns/codes.ts';
-import { ColumnWriter, Hidden } from '../columns/column-writer.ts';
-import { framesOf } from '../columns/frames.ts';
-import { type ColumnLayout, type Role, UNKNOWN } from '../columns/layout.ts';
-import { writeTimes } from '../columns/times.ts';
 import type { Entry } from '../fields/entry.ts';
 import { type Name, Skimmed } from '../fields/skim.ts';
-import type { Records } from '../scan/records.ts';
+import type { Records } from '../records/records.ts';
 import { type Contents, encodeHead, HEAD_BYTES, type Head, hashOfName } from './block.ts';
+import { CodesWriter } from './codes.ts';
+import { ColumnWriter, Hidden } from './column-writer.ts';
+import { framesOf } from './frames.ts';
+import { type ColumnLayout, type Role, UNKNOWN } from './layout.ts';
 import { SectionWriter } from './sections.ts';
+import { writeTimes } from './times.ts';
 import { PARTS } from './word-table.ts';
 
 const KiB = 1024;

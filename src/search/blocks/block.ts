@@ -1,12 +1,13 @@
 // What the index knows of a range of offsets. It is one file, of which only the head stays in memory. A record's row is its offset
 // counted from the block's first.
-import { mapped, readPlanes } from '../columns/codes.ts';
-import { Column, Page } from '../columns/column.ts';
-import type { ColumnLayout, EntriesLayout } from '../columns/layout.ts';
-import { readTimes, type TimedPart, type TimesLayout } from '../columns/times.ts';
+
 import { namesFor } from '../fields/entry.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
+import { mapped, readPlanes } from './codes.ts';
+import { Column, Page } from './column.ts';
+import type { ColumnLayout, EntriesLayout } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
+import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { type Places, placesOf } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
@@ -98,7 +99,7 @@ export class OpenBlock implements Disposable {
   readonly #places = new Map<number, Places>();
   readonly #trigrams: Partial<Record<'maskedTrigrams' | 'unknownTrigrams', Uint8Array>> = {};
   readonly #pages = new Map<EntriesLayout, Page>();
-  /** For query/sift.ts. */
+  /** For query/filter-block.ts. */
   readonly pagesOfFragments = new Map<string, number>();
   #contents: Contents | null = null;
   #columns: Column[] | null = null;

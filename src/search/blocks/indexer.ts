@@ -8,9 +8,9 @@ import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { inTurns } from '../../lib/turns.ts';
 import { readingOf } from '../fields/reading.ts';
-import { PartitionReader } from '../scan/reader.ts';
-import { Records } from '../scan/records.ts';
-import type { IndexState, PartitionState, ReadBatches, Upkeep } from '../types.ts';
+import type { IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
+import { PartitionReader } from '../records/reader.ts';
+import { Records } from '../records/records.ts';
 import type { Block } from './block.ts';
 import { BlockWriter, SIZES, type Sizes } from './block-writer.ts';
 import type { Indexes } from './indexes.ts';
@@ -31,7 +31,7 @@ export class Indexer {
   readonly #sizes: Sizes;
   /** The commit at which the last records of a partition may be enough for a block. They are not read again before that. */
   readonly #dueAt = new WeakMap<PartitionIndex, number>();
-  #latest: Upkeep | null = null;
+  #latest: IndexUpdate | null = null;
   #working: Promise<void> | null = null;
   #state = { lag: 0, isIndexing: false, problem: null as string | null };
 
@@ -50,8 +50,8 @@ export class Indexer {
   }
 
   /** Resolves when nothing more is due. Does not reject. */
-  keepUp(upkeep: Upkeep): Promise<void> {
-    this.#latest = upkeep;
+  updateIndex(update: IndexUpdate): Promise<void> {
+    this.#latest = update;
     this.#working ??= this.#work().finally(() => {
       this.#working = null;
     });
@@ -59,8 +59,8 @@ export class Indexer {
   }
 
   async #work(): Promise<void> {
-    for (let done: Upkeep | null = null; this.#latest !== done || this.#state.isIndexing; ) {
-      done = this.#latest as Upkeep;
+    for (let done: IndexUpdate | null = null; this.#latest !== done || this.#state.isIndexing; ) {
+      done = this.#latest as IndexUpdate;
       const kept = new Set(this.#indexes.prune(done.partitions));
       const state = { lag: 0, isIndexing: false, problem: null as string | null };
       for (const partition of done.partitions) {

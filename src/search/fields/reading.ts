@@ -1,6 +1,6 @@
 // How the lines of a topic are read, as far as its settings decide that.
 import { Expression } from '../expression.ts';
-import type { ReadingSettings } from '../types.ts';
+import type { ReadingSettings } from '../protocol/types.ts';
 import type { Groups } from './times.ts';
 
 export interface Reading {

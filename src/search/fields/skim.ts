@@ -240,7 +240,7 @@ function addEscaped({ bytes, to, entry }: Line, name: Name, open: number, plainT
   while (at < to && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
   if (at >= to) return INVALID;
   const text = bytes.toString('utf8', open + 1, at);
-  // A line with the second needs a frame in the index: see columns/frames.ts.
+  // A line with the second needs a frame in the index: see blocks/frames.ts.
   if (UNUSUAL.test(text)) return INVALID;
   entry.names.push(name.text);
   entry.values.push(unquoted(text, -1, text.length));

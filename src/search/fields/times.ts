@@ -1,6 +1,6 @@
 // How programs write a time, and what is assumed where they leave out the year, the date or the zone.
 import { dateMs, epochMs } from '../../lib/moments.ts';
-import { AHEAD_MS_MAX } from '../types.ts';
+import { AHEAD_MS_MAX } from '../protocol/types.ts';
 import { ZONE, zonedMs } from './zones.ts';
 
 /** What is known besides the text. */

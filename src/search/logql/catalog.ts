@@ -1,16 +1,16 @@
 // What there is to ask about: the names of labels, the streams, and the fields of the newest lines.
 import { labelNameOf } from '../../contract/loki.ts';
+import { copyOf, shortened } from '../aggregate/aggregator.ts';
+import { keepKnown } from '../aggregate/rows.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
-import { MISSING } from '../columns/layout.ts';
-import { dropSure, YES } from '../query/verdicts.ts';
-import { keepKnown } from '../tally/rows.ts';
-import { copyOf, shortened } from '../tally/tallying.ts';
-import type { Period } from '../types.ts';
+import { MISSING } from '../blocks/layout.ts';
+import type { Answers, DetectedField, Path } from '../protocol/logql.ts';
+import type { Period } from '../protocol/types.ts';
+import { dropSure, YES } from '../query/match-mask.ts';
 import { jsonLabelOf, logfmtFieldsOf, visitJson } from './parsers.ts';
 import type { Plan } from './plan.ts';
 import { isRecognized, type Row, SERVICE, streamLabelOf, streamSourceOf } from './row.ts';
 import { type Collector, gather, refuseToShrink, type Scans, type Sliced } from './scans.ts';
-import type { Answers, DetectedField, Path } from './tree.ts';
 import { UNITS } from './units.ts';
 
 /** What each takes of V8's heap, roughly. */
@@ -38,20 +38,20 @@ class Names implements Collector {
     return true;
   };
 
-  takeRows(block: OpenBlock, verdicts: Uint8Array): void {
+  takeRows(block: OpenBlock, mask: Uint8Array): void {
     for (const column of block.columns)
       if (column.layout.role === 'rest')
-        keepKnown(verdicts, { codes: column.codes, values: column.values, isComplete: false });
-    if (!verdicts.includes(YES)) return;
+        keepKnown(mask, { codes: column.codes, values: column.values, isComplete: false });
+    if (!mask.includes(YES)) return;
     const isNew = (name: string | null): boolean => name !== null && !this.names.has(name);
     const found = block.columns
       .filter(({ layout }) => isField(layout) && isNew(streamLabelOf(layout.name)))
       .filter(({ codes, values }) =>
-        codes.some((code, row) => code !== MISSING && verdicts[row] === YES && values[code] !== ''),
+        codes.some((code, row) => code !== MISSING && mask[row] === YES && values[code] !== ''),
       );
     this.names.add(SERVICE);
     for (const { layout } of found) this.#add(layout.name);
-    dropSure(verdicts);
+    dropSure(mask);
   }
 }
 

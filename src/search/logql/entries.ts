@@ -1,16 +1,16 @@
 // The rows of a log query, as the entries of Loki's answers.
 import { hash } from 'node:crypto';
 import type { Entry } from '../fields/entry.ts';
+import type { LogqlRequest } from '../protocol/logql.ts';
+import type { Collector, Hit, SearchRequest, Slice, SortKey } from '../protocol/types.ts';
 import { TimeSearch } from '../scan/by-time.ts';
 import type { HitMaker } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
 import type { WalkParts } from '../scan/walk.ts';
-import type { Hit, Mark, Order, Slice, Work } from '../types.ts';
 import { planOf } from './plan.ts';
 import { nanosInMs, nanosOf, type Origin, type Row } from './row.ts';
-import type { Question } from './tree.ts';
 
-type Entries = Extract<Question, { kind: 'entries' }>;
+type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 
 const NO_BATCH = new Uint8Array(0);
 const NANOS_PER_MS = 1_000_000n;
@@ -39,13 +39,13 @@ class NanoSearch extends TimeSearch {
 }
 
 /** A sender repeats a request whose answer it did not get. This drops the repeats, and finds as many rows again in their place. */
-class DistinctRows implements Work {
-  readonly #begin: (limit: number, after: Mark | null) => Work;
+class DistinctRows implements Collector {
+  readonly #begin: (limit: number, after: SortKey | null) => Collector;
   readonly #seen = new Set<string>();
-  #search: Work;
+  #search: Collector;
   #left: number;
 
-  constructor(begin: (limit: number, after: Mark | null) => Work, limit: number) {
+  constructor(begin: (limit: number, after: SortKey | null) => Collector, limit: number) {
     this.#begin = begin;
     this.#search = begin(limit, null);
     this.#left = limit;
@@ -65,8 +65,12 @@ class DistinctRows implements Work {
 }
 
 /** Throws LoggerError: invalid-query. */
-export function entriesWork(all: readonly WalkParts[], order: Order, question: Entries): Work {
-  const { log, limit, startNs, endNs, isCategorized } = question;
+export function entriesCollector(
+  all: readonly WalkParts[],
+  request: SearchRequest,
+  logqlRequest: Entries,
+): Collector {
+  const { log, limit, startNs, endNs, isCategorized } = logqlRequest;
   const isInPeriod = ({ entry }: Row): boolean =>
     nanosOf(entry) >= startNs && (endNs === null || nanosOf(entry) < endNs);
   const isInWholeMs = startNs % NANOS_PER_MS === 0n && (endNs ?? 0n) % NANOS_PER_MS === 0n;
@@ -76,7 +80,7 @@ export function entriesWork(all: readonly WalkParts[], order: Order, question: E
     const row = plan.rowOf(entry);
     const members = membersOf(row, isCategorized);
     const hit = {
-      lane: order.ranges.indexOf(range),
+      rangeIndex: request.ranges.indexOf(range),
       offset: records.offsetAt(place),
       batch: NO_BATCH,
       members,
@@ -90,9 +94,9 @@ export function entriesWork(all: readonly WalkParts[], order: Order, question: E
     return hit;
   };
   if (limit === null) return new RowSearch(partitions, false, Number.POSITIVE_INFINITY, hitOf);
-  const goal = { kind: 'rows-by-time', withFields: false, withHighlights: false } as const;
+  const output = { kind: 'rows-by-time', withFields: false, withHighlights: false } as const;
   return new DistinctRows(
-    (left, after) => new NanoSearch(partitions, order, { ...goal, limit: left, after }, hitOf),
+    (left, after) => new NanoSearch(partitions, request, { ...output, limit: left, after }, hitOf),
     limit,
   );
 }

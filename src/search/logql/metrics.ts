@@ -1,16 +1,17 @@
 // Evaluates a metric query: aggregations and operators over the series of its ranges.
-import { grouped, held, isAdditive, rangeSeries, type Series } from './ranges.ts';
-import { type Scans, type Sliced, tooLarge } from './scans.ts';
-import { COMPARISONS } from './stages.ts';
+
 import {
   type Comparison,
   type Labels,
+  type LogqlRequest,
   type Metric,
   type Operator,
-  type Question,
   SERIES_MAX,
   type Steps,
-} from './tree.ts';
+} from '../protocol/logql.ts';
+import { grouped, held, isAdditive, rangeSeries, type Series } from './ranges.ts';
+import { type Scans, type Sliced, tooLarge } from './scans.ts';
+import { COMPARISONS } from './stages.ts';
 
 type Value = number | Series[];
 type Aggregation = Extract<Metric, { kind: 'aggregation' }>;
@@ -162,7 +163,7 @@ const textOf = (value: number): string =>
 /** The members `resultType` and `result`. Rejects with LoggerError: invalid-query, query-too-large. */
 export async function* samplesOf(
   scans: Scans,
-  { metric, steps, isInstant }: Extract<Question, { kind: 'samples' }>,
+  { metric, steps, isInstant }: Extract<LogqlRequest, { kind: 'samples' }>,
 ): Sliced<{ resultType: string; json: string }> {
   const value = yield* evaluate(scans, metric, steps);
   const sampleOf = ([step, number]: readonly [number, number]) => [

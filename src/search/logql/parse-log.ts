@@ -1,6 +1,7 @@
 // Parses selectors and the stages of a pipeline. What the subset lacks is refused by its name.
+
+import type { LabelFilter, Matcher, Path, Stage, Template, Unit } from '../protocol/logql.ts';
 import { refusal, type Token, type Tokens, unsupported } from './tokens.ts';
-import type { LabelFilter, Matcher, Path, Stage, Template, Unit } from './tree.ts';
 import { UNITS } from './units.ts';
 
 const TEXT_OPERATORS = ['=', '!=', '=~', '!~'] as const;

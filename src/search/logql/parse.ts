@@ -1,7 +1,6 @@
 // Parses LogQL by recursive descent, with one function for each rule. It runs on the event loop: tokens.ts bounds its work, and expressions
 // are compiled later, in the search thread.
-import { selectorOf, stagesOf } from './parse-log.ts';
-import { refusal, Tokens, unsupported } from './tokens.ts';
+
 import {
   AGGREGATIONS,
   type Grouping,
@@ -10,7 +9,9 @@ import {
   type Operator,
   RANGE_FUNCTIONS,
   type RangeQuery,
-} from './tree.ts';
+} from '../protocol/logql.ts';
+import { selectorOf, stagesOf } from './parse-log.ts';
+import { refusal, Tokens, unsupported } from './tokens.ts';
 import { UNITS } from './units.ts';
 
 /** The loosest first. */

@@ -4,9 +4,9 @@ import { Expression } from '../expression.ts';
 import { withoutColours } from '../fields/colours.ts';
 import { addJsonFields, closingQuote, type Fields, unquoted } from '../fields/json.ts';
 import { addLogfmtFields } from '../fields/logfmt.ts';
+import type { Path, Stage } from '../protocol/logql.ts';
 import type { Row } from './row.ts';
 import { refusal } from './tokens.ts';
-import type { Path, Stage } from './tree.ts';
 
 export type Parser = (row: Row) => void;
 type Picks = Extract<Stage, { kind: 'json' | 'logfmt' }>['picks'];

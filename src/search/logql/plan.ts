@@ -3,6 +3,7 @@
 import { RE2JS } from 're2js';
 import type { Entry } from '../fields/entry.ts';
 import { timeOf } from '../fields/times.ts';
+import type { LabelFilter, LogQuery, Matcher, Stage } from '../protocol/logql.ts';
 import { compileAll, type Query } from '../query/query.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
 import {
@@ -16,7 +17,6 @@ import {
   streamSourceOf,
 } from './row.ts';
 import { COMPARISONS, Compiler, literalsOf, type Step } from './stages.ts';
-import type { LabelFilter, LogQuery, Matcher, Stage } from './tree.ts';
 import { UNITS } from './units.ts';
 
 export interface Plan {

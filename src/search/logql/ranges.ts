@@ -1,9 +1,9 @@
 // The functions over a range of time, such as rate. The sample at t covers the lines in (t − range, t].
 import { LoggerError } from '../../errors.ts';
+import type { Grouping, Labels, RangeQuery, Steps } from '../protocol/logql.ts';
 import { planOf } from './plan.ts';
 import { ERROR, ERROR_DETAILS, type Row, sorted, sourceOf } from './row.ts';
 import { type Cell, gather, type Scans, type Sliced } from './scans.ts';
-import type { Grouping, Labels, RangeQuery, Steps } from './tree.ts';
 
 export interface Series {
   readonly labels: Labels;

@@ -4,7 +4,7 @@ import { labelNameOf } from '../../contract/loki.ts';
 import type { Entry } from '../fields/entry.ts';
 import { addJsonFields, type Fields } from '../fields/json.ts';
 import { PUSHED_LABEL, PUSHED_METADATA, SHIPPED_LABELS } from '../fields/labels.ts';
-import type { Labels } from './tree.ts';
+import type { Labels } from '../protocol/logql.ts';
 
 export const [SERVICE, LEVEL, ERROR, ERROR_DETAILS] = [
   'service_name',

@@ -1,16 +1,16 @@
 // Runs the walks of one question, one after the other, and counts or measures the rows of a query by labels and buckets of time.
 import { LoggerError } from '../../errors.ts';
+import { type Aggregator, copyOf, newestFirst, shortened } from '../aggregate/aggregator.ts';
+import { Groups } from '../aggregate/groups.ts';
+import type { Labels } from '../protocol/logql.ts';
+import type { Period } from '../protocol/types.ts';
 import type { WalkParts } from '../scan/walk.ts';
-import { Groups } from '../tally/groups.ts';
-import { copyOf, newestFirst, shortened, type Tallying } from '../tally/tallying.ts';
-import type { Period } from '../types.ts';
 import type { Plan } from './plan.ts';
 import { type Row, type Source, sorted } from './row.ts';
-import type { Labels } from './tree.ts';
 
 /** Work that yields whenever its slice of time is over. */
 export type Sliced<Result> = AsyncGenerator<void, Result, void>;
-export type Collector = Omit<Tallying, 'result'>;
+export type Collector = Omit<Aggregator, 'result'>;
 
 export const tooLarge = (what: string): LoggerError =>
   new LoggerError(
@@ -43,9 +43,9 @@ export class Scans {
   }
 
   async *run({ query }: Plan, period: Period, collector: Collector): Sliced<void> {
-    const order = { ...period, isBackward: true };
-    const partitions = this.#partitions.map((parts) => ({ ...parts, query, order }));
-    const work = newestFirst(partitions, collector as Tallying, () =>
+    const request = { ...period, isBackward: true };
+    const partitions = this.#partitions.map((parts) => ({ ...parts, query, request }));
+    const work = newestFirst(partitions, collector as Aggregator, () =>
       Math.max(0, this.#roomBytes() - this.#heldBytes),
     );
     while (!(await work.next(this.isOver, false)).isDone && !this.isLate) yield;

@@ -1,11 +1,11 @@
 // Runs the stages of a pipeline on a row.
 import { LoggerError } from '../../errors.ts';
 import { withoutColours } from '../fields/colours.ts';
+import type { Comparison, LabelFilter, Matcher, Stage, Template } from '../protocol/logql.ts';
 import { INSTRUCTIONS_MAX, valueTestOf } from '../query/values.ts';
 import { jsonParser, logfmtParser, type Parser, patternParser, regexpParser } from './parsers.ts';
 import { ERROR, ERROR_DETAILS, type Row } from './row.ts';
 import { refusal } from './tokens.ts';
-import type { Comparison, LabelFilter, Matcher, Stage, Template } from './tree.ts';
 import { UNITS } from './units.ts';
 
 /** False if the row is filtered out. */

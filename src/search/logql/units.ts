@@ -1,5 +1,5 @@
 // Numbers, durations and sizes as LogQL writes them, in queries and in the values of labels. Each reader returns null for other text.
-import type { Unit } from './tree.ts';
+import type { Unit } from '../protocol/logql.ts';
 
 const CHARS_MAX = 64;
 const NANOS: Readonly<Record<string, number>> = {

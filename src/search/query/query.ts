@@ -1,27 +1,35 @@
 // A query, ready to be run: on a parsed record, and on what the index knows of a block.
 import { LEVELS } from '../../contract/search.ts';
 import { isField } from '../blocks/block.ts';
-import type { Column } from '../columns/column.ts';
-import type { Role } from '../columns/layout.ts';
+import type { Column } from '../blocks/column.ts';
+import type { Role } from '../blocks/layout.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { mayBeTime } from '../fields/roles.ts';
+import { allOf, anyOf, MAYBE, type Prefilter } from '../records/prefilter.ts';
 import { fold, type Word } from '../words.ts';
-import { allLeaves, fragmentsOf, NO_CLUE } from './clues.ts';
-import { allOf, anyOf, MAYBE, type Outlook } from './outlook.ts';
+import {
+  type BlockFilter,
+  filterColumns,
+  filterLines,
+  filterPresent,
+  filterRare,
+  hasWords,
+  type Probe,
+} from './filter-block.ts';
+import { allLeaves, fragmentsOf, NO_TERMS } from './index-terms.ts';
+import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from './match-mask.ts';
 import { limited } from './pace.ts';
 import { pastedOf } from './pasted.ts';
-import { hasWords, type Probe, type Sifting, siftColumns, siftLines, siftPresent, siftRare } from './sift.ts';
 import { invalidQuery, parseQuery, type Syntax, type Term } from './syntax.ts';
 import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
-import { both, either, joined, NO, opposite, UNSURE, type Verdicts, YES } from './verdicts.ts';
 
 export interface Query {
   /** Call it within `paced`, unless the record is small. */
   matches(entry: Entry): boolean;
   /** What the bytes of a record tell. */
-  readonly outlook: Outlook;
+  readonly prefilter: Prefilter;
   /** What the index tells. Throws DamagedBlock. */
-  sift(sifting: Sifting): Verdicts;
+  filterBlock(filter: BlockFilter): MatchMask;
 }
 
 interface Part extends Query {
@@ -56,9 +64,9 @@ export function queryOf(text: string): WholeQuery {
 /** Throws LoggerError: invalid-query. */
 export function compileAll(syntax: Syntax, text: string): WholeQuery {
   const spent = { instructions: 0 };
-  const { matches, outlook, sift } = compile(syntax, spent);
+  const { matches, prefilter, filterBlock } = compile(syntax, spent);
   const cost = spent.instructions + text.length / TEXT_CHARS_PER_STEP;
-  return { matches: limited(matches, cost), outlook, sift, syntax };
+  return { matches: limited(matches, cost), prefilter, filterBlock, syntax };
 }
 
 function compile(syntax: Syntax, spent: { instructions: number }): Part {
@@ -71,28 +79,30 @@ function compile(syntax: Syntax, spent: { instructions: number }): Part {
       const words = isAll ? operands.flatMap((operand) => operand.words) : [];
       return {
         matches: (entry) => operands[quantifier]((operand) => operand.matches(entry)),
-        outlook: (isAll ? allOf : anyOf)(operands.map(({ outlook }) => outlook)),
-        sift: (sifting) =>
-          hasWords(sifting.block, words) ? joined(isAll, operands, ({ sift }) => sift(sifting)) : NO,
+        prefilter: (isAll ? allOf : anyOf)(operands.map(({ prefilter }) => prefilter)),
+        filterBlock: (filter) =>
+          hasWords(filter.block, words)
+            ? joined(isAll, operands, ({ filterBlock }) => filterBlock(filter))
+            : NO,
         words,
       };
     }
     case 'not': {
-      const { matches, outlook, sift } = compile(syntax.operand, spent);
+      const { matches, prefilter, filterBlock } = compile(syntax.operand, spent);
       return {
         matches: (entry) => !matches(entry),
-        outlook: typeof outlook === 'boolean' ? !outlook : MAYBE,
-        sift: (sifting) => opposite(sift(sifting)),
+        prefilter: typeof prefilter === 'boolean' ? !prefilter : MAYBE,
+        filterBlock: (filter) => opposite(filterBlock(filter)),
         words: [],
       };
     }
     case 'check': {
-      const { outlook, sift, words } = compile(syntax.like, { instructions: 0 });
+      const { prefilter, filterBlock, words } = compile(syntax.like, { instructions: 0 });
       spent.instructions += syntax.cost;
       return {
         matches: syntax.matches,
-        outlook: allOf([outlook, MAYBE]),
-        sift: (sifting) => both(sift(sifting), UNSURE),
+        prefilter: allOf([prefilter, MAYBE]),
+        filterBlock: (filter) => both(filterBlock(filter), UNSURE),
         words,
       };
     }
@@ -111,24 +121,24 @@ const isStar = (term: Term): boolean => term.kind === 'wildcard' && term.parts.j
 
 const probeOf = (value: ValueTest): Probe => ({
   ...value,
-  clue: value.words.length > 0 ? allLeaves(value.words) : fragmentsOf(value.needles),
+  indexTerms: value.words.length > 0 ? allLeaves(value.words) : fragmentsOf(value.needles),
 });
 
 function inAnyField(term: Term, value: ValueTest): Part {
-  if (isStar(term)) return { matches: () => true, outlook: true, sift: () => YES, words: [] };
+  if (isStar(term)) return { matches: () => true, prefilter: true, filterBlock: () => YES, words: [] };
   // The word error also finds pino's level 50.
   const named = LEVELS.find((level) => term.kind === 'text' && level === fold(term.text));
   const { words, lines } = value;
   const probe = probeOf(value);
-  const ofLevel = { clue: NO_CLUE, test: (level: string) => level === named, cost: 0 };
-  const siftValues = (sifting: Sifting): Verdicts => {
+  const ofLevel = { indexTerms: NO_TERMS, test: (level: string) => level === named, cost: 0 };
+  const filterValues = (filter: BlockFilter): MatchMask => {
     // It stands for a filter on the whole line, which no single value decides.
-    if (term.kind === 'test') return siftLines(sifting, probe.clue, 'all');
-    const columns = sifting.block.columns.filter(({ layout }) => SEARCHED_ROLES.includes(layout.role));
-    const verdicts = siftColumns(sifting, columns, probe, false);
-    return lines === undefined || verdicts === YES
-      ? verdicts
-      : either(verdicts, siftLines(sifting, probe.clue, lines));
+    if (term.kind === 'test') return filterLines(filter, probe.indexTerms, 'all');
+    const columns = filter.block.columns.filter(({ layout }) => SEARCHED_ROLES.includes(layout.role));
+    const mask = filterColumns(filter, columns, probe, false);
+    return lines === undefined || mask === YES
+      ? mask
+      : either(mask, filterLines(filter, probe.indexTerms, lines));
   };
   return {
     matches: ({ level, values, timeField, textLines, jsonLines }) =>
@@ -136,13 +146,13 @@ function inAnyField(term: Term, value: ValueTest): Part {
       values.some((one, field) => field !== timeField && value.test(one)) ||
       (lines !== undefined && textLines.some(value.test)) ||
       (lines === 'all' && jsonLines.some(value.test)),
-    outlook: named === undefined ? value.needles : MAYBE,
-    sift(sifting) {
-      const { block } = sifting;
+    prefilter: named === undefined ? value.needles : MAYBE,
+    filterBlock(filter) {
+      const { block } = filter;
       // The index has the names of levels as words too.
-      const verdicts = siftRare(block, words) ?? siftValues(sifting);
-      if (named === undefined || !hasWords(block, words)) return verdicts;
-      return either(verdicts, siftColumns(sifting, block.columnsOf('level'), ofLevel, true));
+      const mask = filterRare(block, words) ?? filterValues(filter);
+      if (named === undefined || !hasWords(block, words)) return mask;
+      return either(mask, filterColumns(filter, block.columnsOf('level'), ofLevel, true));
     },
     words,
   };
@@ -160,12 +170,9 @@ function inField(field: string, term: Term, value: ValueTest): Part {
       layout.role === 'rest' || (isField(layout) && isChild(layout.name));
     return {
       matches: (entry) => matches(entry) || entry.names.some(isChild),
-      outlook: MAYBE,
-      sift: (sifting) =>
-        siftPresent(sifting, [
-          ...sifting.block.columnsOf(field),
-          ...sifting.block.columns.filter(mayBeChild),
-        ]),
+      prefilter: MAYBE,
+      filterBlock: (filter) =>
+        filterPresent(filter, [...filter.block.columnsOf(field), ...filter.block.columns.filter(mayBeChild)]),
       words: [],
     };
   }
@@ -173,9 +180,9 @@ function inField(field: string, term: Term, value: ValueTest): Part {
   const probe = probeOf(value);
   return {
     matches,
-    outlook: field === 'level' ? MAYBE : value.needles,
-    sift: (sifting) =>
-      siftRare(sifting.block, words) ?? siftColumns(sifting, sifting.block.columnsOf(field), probe, true),
+    prefilter: field === 'level' ? MAYBE : value.needles,
+    filterBlock: (filter) =>
+      filterRare(filter.block, words) ?? filterColumns(filter, filter.block.columnsOf(field), probe, true),
     words,
   };
 }
@@ -188,10 +195,10 @@ function inFields(isNamed: (name: string) => boolean, value: ValueTest): Part {
     layout.role === 'rest' || (isField(layout) && isNamed(layout.name));
   return {
     matches: ({ names, values }) => names.some((name, at) => isNamed(name) && test(values[at] as string)),
-    outlook: needles,
-    sift: (sifting) =>
-      siftRare(sifting.block, words) ??
-      siftColumns(sifting, sifting.block.columns.filter(mayBeNamed), probe, true),
+    prefilter: needles,
+    filterBlock: (filter) =>
+      filterRare(filter.block, words) ??
+      filterColumns(filter, filter.block.columns.filter(mayBeNamed), probe, true),
     words,
   };
 }

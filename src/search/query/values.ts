@@ -5,8 +5,8 @@ import { messageOf } from '../../errors.ts';
 import { expandedChars } from '../../lib/patterns.ts';
 import { Expression } from '../expression.ts';
 import { levelOf, numberedLevelOf } from '../fields/levels.ts';
+import { allOf, anyOf, MAYBE, needleOf, type Prefilter } from '../records/prefilter.ts';
 import { fold, hasPhrase, isLetterAt, type Word, wordsOf } from '../words.ts';
-import { allOf, anyOf, MAYBE, needleOf, type Outlook } from './outlook.ts';
 import { NUMBER } from './quantities.ts';
 import { between, networkTest, scaleOf } from './ranges.ts';
 import { invalidQuery, type Term } from './syntax.ts';
@@ -20,7 +20,7 @@ export interface ValueTest {
   /** A value passes if it passes with U+FFFD in place of some of its words, as the index may have it. */
   readonly holdsIfMasked?: boolean;
   /** For the record of a matching value. Never a boolean. */
-  readonly needles: Outlook;
+  readonly needles: Prefilter;
   /** A term without a field also tests these lines as they were written. */
   readonly lines?: 'text' | 'all';
   /** Instructions of re2js that each character may take. */
@@ -188,15 +188,15 @@ function compiled(source: string, position: number): Expression {
 }
 
 /** The literals that re2js finds necessary for a match. */
-interface Prefilter {
+interface Re2Prefilter {
   readonly type: number;
   readonly str: string;
-  readonly subs: readonly Prefilter[];
+  readonly subs: readonly Re2Prefilter[];
 }
 
 const PREFILTER = { exact: 1, and: 2, or: 3 } as const;
 
-function needlesOf(prefilter: Prefilter | null, ignoresCase: boolean): Outlook {
+function needlesOf(prefilter: Re2Prefilter | null, ignoresCase: boolean): Prefilter {
   // Without case, k and s also match the Kelvin sign and the long s.
   if (prefilter?.type === PREFILTER.exact)
     return needleOf(ignoresCase ? prefilter.str.replace(/[ks]/gi, '\n') : prefilter.str, false);

@@ -6,15 +6,15 @@ import { binarySearch } from '../../lib/binary-search.ts';
 import type { Entry } from '../fields/entry.ts';
 import {
   AHEAD_MS_MAX,
-  type GoalOf,
+  type Collector,
   type Hit,
-  type Mark,
-  type Order,
+  type OutputOf,
+  type SearchRequest,
   type Slice,
-  type Work,
-} from '../types.ts';
+  type SortKey,
+} from '../protocol/types.ts';
+import type { Records } from '../records/records.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
-import type { Records } from './records.ts';
 import { type Sink, Walk, type WalkParts } from './walk.ts';
 
 /** The unread offsets [from, to) of a partition: a block of the index, or a gap without index. */
@@ -30,21 +30,21 @@ interface Piece {
 }
 
 interface Match {
-  readonly mark: Mark;
+  readonly sortKey: SortKey;
   readonly hit: Hit;
 }
 
-export class TimeSearch implements Work {
+export class TimeSearch implements Collector {
   readonly #partitions: readonly WalkParts[];
-  readonly #order: Order;
+  readonly #request: SearchRequest;
   readonly #hitOf: HitMaker;
   /** 1 for the oldest first, -1 for the newest. */
   readonly #sign: number;
   #left: number;
   /** All matches up to this mark are sent. */
-  #after: Mark | null;
+  #after: SortKey | null;
   /** The first match that this pass has dropped. It keeps none beyond it. */
-  #dropped: Mark | null = null;
+  #dropped: SortKey | null = null;
   /** The times between those two marks. The walks share this object, and skip by it. */
   readonly #window = { isBackward: false, sinceMs: 0, untilMs: 0 };
   /** The most promising one last. */
@@ -53,13 +53,18 @@ export class TimeSearch implements Work {
   readonly #kept: Match[] = [];
   #keptBytes = 0;
 
-  constructor(partitions: readonly WalkParts[], order: Order, goal: GoalOf<'rows-by-time'>, hitOf: HitMaker) {
+  constructor(
+    partitions: readonly WalkParts[],
+    request: SearchRequest,
+    output: OutputOf<'rows-by-time'>,
+    hitOf: HitMaker,
+  ) {
     this.#partitions = partitions;
-    this.#order = order;
+    this.#request = request;
     this.#hitOf = hitOf;
-    this.#sign = order.isBackward ? -1 : 1;
-    this.#left = goal.limit;
-    this.#after = goal.after;
+    this.#sign = request.isBackward ? -1 : 1;
+    this.#left = output.limit;
+    this.#after = output.after;
     this.#beginPass();
   }
 
@@ -84,7 +89,7 @@ export class TimeSearch implements Work {
     return this.#left === 0 || (this.#pieces.length + this.#kept.length === 0 && this.#dropped === null);
   }
 
-  #precedes(one: Mark, other: Mark): boolean {
+  #precedes(one: SortKey, other: SortKey): boolean {
     const at = one.findIndex((number, place) => number !== other[place]);
     return at >= 0 && this.#sign * ((one[at] as number) - (other[at] as number)) < 0;
   }
@@ -98,7 +103,7 @@ export class TimeSearch implements Work {
   }
 
   #narrow(): void {
-    const { isBackward, sinceMs, untilMs } = this.#order;
+    const { isBackward, sinceMs, untilMs } = this.#request;
     const [low, high] = isBackward ? [this.#dropped, this.#after] : [this.#after, this.#dropped];
     this.#window.isBackward = isBackward;
     this.#window.sinceMs = Math.max(sinceMs, low?.[0] ?? 0);
@@ -147,10 +152,10 @@ export class TimeSearch implements Work {
     const { kind, parts, from, to } = piece;
     const walk =
       piece.walk ??
-      new Walk({ ...parts, order: this.#window, range: { ...parts.range, low: from, high: to } });
+      new Walk({ ...parts, request: this.#window, range: { ...parts.range, low: from, high: to } });
     await walk.step(this.#sinkOf(parts));
     if (walk.isDone) return;
-    if (!this.#order.isBackward) return this.#add({ ...piece, walk, from: walk.position });
+    if (!this.#request.isBackward) return this.#add({ ...piece, walk, from: walk.position });
     const boundMs = Math.min(piece.boundMs, walk.frontierMs + AHEAD_MS_MAX);
     this.#add({ kind, parts, from, to: walk.position, boundMs, walk });
   }
@@ -159,17 +164,17 @@ export class TimeSearch implements Work {
     return {
       take: (entry, records, place) => {
         const { topicTag, partition } = range;
-        const mark: Mark = [
+        const sortKey: SortKey = [
           entry.timeMs,
           this.tieOf(entry, records),
           topicTag,
           partition.index,
           records.offsetAt(place),
         ];
-        if (this.#after !== null && !this.#precedes(this.#after, mark)) return true;
-        if (this.#dropped !== null && !this.#precedes(mark, this.#dropped)) return true;
+        if (this.#after !== null && !this.#precedes(this.#after, sortKey)) return true;
+        if (this.#dropped !== null && !this.#precedes(sortKey, this.#dropped)) return true;
         const wasWide = this.#dropped === null;
-        this.#keep({ mark, hit: this.#hitOf(range, entry, records, place) });
+        this.#keep({ sortKey, hit: this.#hitOf(range, entry, records, place) });
         // After the first drop, a new step can skip most records of the block by their indexed times.
         return !wasWide || this.#dropped === null;
       },
@@ -178,13 +183,15 @@ export class TimeSearch implements Work {
 
   #keep(match: Match): void {
     const kept = this.#kept;
-    const place = binarySearch(kept.length, (at) => this.#precedes(match.mark, (kept[at] as Match).mark));
+    const place = binarySearch(kept.length, (at) =>
+      this.#precedes(match.sortKey, (kept[at] as Match).sortKey),
+    );
     kept.splice(place, 0, match);
     this.#keptBytes += sizeOf(match.hit);
     while (kept.length > this.#left || (kept.length > 1 && this.#keptBytes > WAITING_BYTES_MAX)) {
-      const { mark, hit } = kept.pop() as Match;
+      const { sortKey, hit } = kept.pop() as Match;
       this.#keptBytes -= sizeOf(hit);
-      this.#dropped = mark;
+      this.#dropped = sortKey;
       this.#narrow();
     }
   }
@@ -194,14 +201,14 @@ export class TimeSearch implements Work {
     const kept = this.#kept;
     const next = this.#pieces.at(-1);
     const isUnsure = (at: number): boolean =>
-      !all && next !== undefined && this.#sign * ((kept[at] as Match).mark[0] - next.boundMs) >= 0;
+      !all && next !== undefined && this.#sign * ((kept[at] as Match).sortKey[0] - next.boundMs) >= 0;
     const released = kept.splice(0, binarySearch(kept.length, isUnsure));
     for (const { hit } of released) this.#keptBytes -= sizeOf(hit);
     this.#left -= released.length;
-    this.#after = released.at(-1)?.mark ?? this.#after;
+    this.#after = released.at(-1)?.sortKey ?? this.#after;
     // Without a match, the cursor still moves up to the next piece. Not in a gap: a search from that cursor would read all of it again.
     if (this.#dropped === null && next !== undefined && next.kind !== 'gap') {
-      const edge: Mark = [next.boundMs + (this.#order.isBackward ? 1 : 0), 0, 0, 0, 0];
+      const edge: SortKey = [next.boundMs + (this.#request.isBackward ? 1 : 0), 0, 0, 0, 0];
       if (this.#after === null || this.#precedes(this.#after, edge)) this.#after = edge;
     }
     this.#narrow();

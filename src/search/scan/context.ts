@@ -4,10 +4,10 @@
 // name the source, where the index helps, and then reads on from each. It collects offsets first, and then reads their rows.
 import { LoggerError } from '../../errors.ts';
 import type { Entry } from '../fields/entry.ts';
-import { forRows, YES } from '../query/verdicts.ts';
-import type { GoalOf, Hit, Slice, Tally, Work } from '../types.ts';
+import type { Aggregation, Collector, Hit, OutputOf, Slice } from '../protocol/types.ts';
+import { forRows, YES } from '../query/match-mask.ts';
+import type { Records } from '../records/records.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
-import type { Records } from './records.ts';
 import { queryFor, type Source, type SourceReader, sourceReaderOf } from './source.ts';
 import { Walk, type WalkParts } from './walk.ts';
 
@@ -17,17 +17,17 @@ const TRACE_MS_MAX = 10_000;
 /** Without an index, to parse this many records between two rows costs less than to read their batch again. */
 const NEAR_OFFSETS = 200;
 
-const EVERY_LINE: WalkParts['query'] = { matches: () => true, outlook: true, sift: () => YES };
+const EVERY_LINE: WalkParts['query'] = { matches: () => true, prefilter: true, filterBlock: () => YES };
 
 /** Where there is an index, it leaves only these offsets. */
 function linesAt(offsets: readonly number[]): WalkParts['query'] {
-  const sift: WalkParts['query']['sift'] = ({ block: { head } }) => {
-    const verdicts = forRows(head.rows);
+  const filterBlock: WalkParts['query']['filterBlock'] = ({ block: { head } }) => {
+    const mask = forRows(head.rows);
     for (const offset of offsets)
-      if (offset >= head.from && offset < head.from + head.rows) verdicts[offset - head.from] = YES;
-    return verdicts;
+      if (offset >= head.from && offset < head.from + head.rows) mask[offset - head.from] = YES;
+    return mask;
   };
-  return { ...EVERY_LINE, sift };
+  return { ...EVERY_LINE, filterBlock };
 }
 
 /** A line that continues no other. */
@@ -43,9 +43,9 @@ type Visit = (entry: Entry, records: Records, place: number) => boolean;
 /** Pauses after each step of a walk. */
 type Steps<Result = void> = AsyncGenerator<void, Result, void>;
 
-export class ContextSearch implements Work {
+export class ContextSearch implements Collector {
   readonly #parts: WalkParts;
-  readonly #goal: GoalOf<'context'>;
+  readonly #output: OutputOf<'context'>;
   readonly #hitOf: HitMaker;
   readonly #sourceOf: SourceReader;
   #source: Source = [];
@@ -60,23 +60,27 @@ export class ContextSearch implements Work {
   #unsent: number[] | null = null;
 
   /** Rejects with offset-gone. */
-  static async around(parts: WalkParts, goal: GoalOf<'context'>, hitOf: HitMaker): Promise<ContextSearch> {
-    const search = new ContextSearch(parts, goal, hitOf);
+  static async around(
+    parts: WalkParts,
+    output: OutputOf<'context'>,
+    hitOf: HitMaker,
+  ): Promise<ContextSearch> {
+    const search = new ContextSearch(parts, output, hitOf);
     await search.#begin();
     return search;
   }
 
-  private constructor(parts: WalkParts, goal: GoalOf<'context'>, hitOf: HitMaker) {
+  private constructor(parts: WalkParts, output: OutputOf<'context'>, hitOf: HitMaker) {
     this.#parts = parts;
-    this.#goal = goal;
+    this.#output = output;
     this.#hitOf = hitOf;
-    this.#headOffset = goal.offset;
-    this.#sourceOf = sourceReaderOf(goal.same);
+    this.#headOffset = output.offset;
+    this.#sourceOf = sourceReaderOf(output.same);
   }
 
   /** Finds the source: that of the record, or of the line that it continues. */
   async #begin(): Promise<void> {
-    const { offset } = this.#goal;
+    const { offset } = this.#output;
     let logMs: number | null = null;
     const steps = this.#walk(
       offset - TRACE_OFFSETS_MAX,
@@ -110,9 +114,9 @@ export class ContextSearch implements Work {
   }
 
   #walkOf(low: number, high: number, isBackward: boolean, query: WalkParts['query']): Walk {
-    const { range, order } = this.#parts;
+    const { range, request } = this.#parts;
     const clipped = { ...range, low: Math.max(low, range.low), high: Math.min(high, range.high) };
-    return new Walk({ ...this.#parts, order: { ...order, isBackward }, query, range: clipped });
+    return new Walk({ ...this.#parts, request: { ...request, isBackward }, query, range: clipped });
   }
 
   async *#walk(
@@ -184,7 +188,7 @@ export class ContextSearch implements Work {
   }
 
   async *#lookBack(query: WalkParts['query']): Steps {
-    const { offset, before } = this.#goal;
+    const { offset, before } = this.#output;
     if (before === 0) return;
     yield* this.#events([0, offset], true, query, (offsets) => {
       this.#before.push(...offsets.filter((one) => one < offset).reverse());
@@ -193,7 +197,7 @@ export class ContextSearch implements Work {
   }
 
   async *#lookAhead(query: WalkParts['query']): Steps {
-    const { offset, after } = this.#goal;
+    const { offset, after } = this.#output;
     if (after === 0) return;
     yield* this.#events([this.#headOffset, this.#parts.range.high], false, query, (offsets) => {
       this.#after.push(...offsets.filter((one) => one > offset));
@@ -207,7 +211,7 @@ export class ContextSearch implements Work {
       if (!(await steps.next()).done) this.#looking.push(steps);
       if (isOver()) return { hits: [], isDone: false };
     }
-    const { offset, before, after } = this.#goal;
+    const { offset, before, after } = this.#output;
     this.#unsent ??= [...this.#before.slice(0, before).reverse(), offset, ...this.#after.slice(0, after)];
     const hits = await this.#read(this.#unsent);
     return { hits, isDone: this.#unsent.length === 0 };
@@ -235,7 +239,7 @@ export class ContextSearch implements Work {
     return hits;
   }
 
-  tally(): Tally {
+  aggregation(): Aggregation {
     const source = this.#source.map(({ name, value }) => ({ name, value: value.toWellFormed() }));
     return { source, complete: this.#looking.length === 0 };
   }

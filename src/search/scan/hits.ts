@@ -1,8 +1,8 @@
 // Makes a match into what the logger needs to write its row.
 import type { Entry } from '../fields/entry.ts';
-import type { Hit, Order, Range, RowFormat } from '../types.ts';
+import type { Hit, Range, RowFormat, SearchRequest } from '../protocol/types.ts';
+import type { Records } from '../records/records.ts';
 import { type Highlighter, highlightsOf } from './highlights.ts';
-import type { Records } from './records.ts';
 
 /** For all matches of one search that wait for their turn. */
 export const WAITING_BYTES_MAX = 4 * 1024 * 1024;
@@ -15,8 +15,11 @@ export type HitMaker = (range: Range, entry: Entry, records: Records, place: num
 
 export const sizeOf = ({ batch, members }: Hit): number => HIT_BYTES + batch.length + members.length;
 
-export function hitMakerOf({ ranges, query }: Order, { withFields, withHighlights }: RowFormat): HitMaker {
-  const lanes = new Map(ranges.map((range, lane) => [range, lane]));
+export function hitMakerOf(
+  { ranges, query }: SearchRequest,
+  { withFields, withHighlights }: RowFormat,
+): HitMaker {
+  const rangeIndexes = new Map(ranges.map((range, rangeIndex) => [range, rangeIndex]));
   const highlighterOf = withHighlights ? highlightsOf(query) : null;
   return (range, entry, records, place) => {
     const highlight = highlighterOf?.(entry);
@@ -34,8 +37,8 @@ export function hitMakerOf({ ranges, query }: Order, { withFields, withHighlight
     const members = json
       .slice(1, -1)
       .replace(/[\u007f-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
-    const lane = lanes.get(range) as number;
-    return { lane, offset: records.offsetAt(place), batch: records.batchAt(place), members };
+    const rangeIndex = rangeIndexes.get(range) as number;
+    return { rangeIndex, offset: records.offsetAt(place), batch: records.batchAt(place), members };
   };
 }
 

@@ -1,10 +1,10 @@
 // Merges the matches of all partitions by log time, then topic, partition and offset. That order is the same on every logger.
-import type { Hit, Slice, Work } from '../types.ts';
+import type { Collector, Hit, Slice } from '../protocol/types.ts';
 import { HIT_BYTES, type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import { Walk, type WalkParts } from './walk.ts';
 
 /** For the matches of one partition that wait for their turn. */
-const LANE_BYTES_MAX = 1024 * 1024;
+const RANGE_BYTES_MAX = 1024 * 1024;
 /** There may be four times as many event streams as other searches, and all their clients may stall. */
 const LIVE_WAITING_BYTES_MAX = WAITING_BYTES_MAX / 4;
 
@@ -15,21 +15,21 @@ interface Match {
   readonly hit: Hit | null;
 }
 
-interface Lane {
+interface RangeWalk {
   readonly parts: WalkParts;
   readonly walk: Walk;
   /** The next one last. */
   waiting: Match[];
 }
 
-export class RowSearch implements Work {
-  readonly #lanes: readonly Lane[];
+export class RowSearch implements Collector {
+  readonly #ranges: readonly RangeWalk[];
   readonly #isBackward: boolean;
   readonly #hitOf: HitMaker;
   #left: number;
 
   constructor(partitions: readonly WalkParts[], isBackward: boolean, limit: number, hitOf: HitMaker) {
-    this.#lanes = partitions.map((parts) => ({ parts, walk: new Walk(parts), waiting: [] }));
+    this.#ranges = partitions.map((parts) => ({ parts, walk: new Walk(parts), waiting: [] }));
     this.#isBackward = isBackward;
     this.#hitOf = hitOf;
     this.#left = limit;
@@ -38,23 +38,23 @@ export class RowSearch implements Work {
   async next(isOver: () => boolean): Promise<Omit<Slice, 'readBytes'>> {
     const hits: Hit[] = [];
     let [sizeBytes, hasFilled] = [0, false];
-    for (let lane = this.#first(); lane !== null; lane = this.#first()) {
-      const match = lane.waiting.at(-1);
+    for (let range = this.#first(); range !== null; range = this.#first()) {
+      const match = range.waiting.at(-1);
       if (match === undefined) {
         if (hasFilled && isOver()) break;
-        await this.#fill(lane);
+        await this.#fill(range);
         hasFilled = true;
       } else {
-        const hit = match.hit ?? (await this.#readAgain(lane, match.offset));
-        lane.waiting.pop();
+        const hit = match.hit ?? (await this.#readAgain(range, match.offset));
+        range.waiting.pop();
         if (hit === null) continue;
         hits.push(hit);
         sizeBytes += sizeOf(hit);
         this.#left -= 1;
       }
-      if (sizeBytes >= LANE_BYTES_MAX) break;
+      if (sizeBytes >= RANGE_BYTES_MAX) break;
     }
-    const positions = this.#lanes.map(({ walk, waiting }) => {
+    const positions = this.#ranges.map(({ walk, waiting }) => {
       const match = waiting.at(-1);
       return match === undefined ? walk.position : match.offset + (this.#isBackward ? 1 : 0);
     });
@@ -62,42 +62,42 @@ export class RowSearch implements Work {
   }
 
   /** The lane whose next match may come first. */
-  #first(): Lane | null {
-    let [first, firstMs] = [null as Lane | null, 0];
-    for (const lane of this.#left > 0 ? this.#lanes : []) {
-      const match = lane.waiting.at(-1);
-      if (match === undefined && lane.walk.isDone) continue;
-      const logMs = match?.logMs ?? lane.walk.frontierMs;
+  #first(): RangeWalk | null {
+    let [first, firstMs] = [null as RangeWalk | null, 0];
+    for (const range of this.#left > 0 ? this.#ranges : []) {
+      const match = range.waiting.at(-1);
+      if (match === undefined && range.walk.isDone) continue;
+      const logMs = match?.logMs ?? range.walk.frontierMs;
       if (first === null || (this.#isBackward ? logMs >= firstMs : logMs < firstMs))
-        [first, firstMs] = [lane, logMs];
+        [first, firstMs] = [range, logMs];
     }
     return first;
   }
 
-  async #fill(lane: Lane): Promise<void> {
+  async #fill(range: RangeWalk): Promise<void> {
     const allBytes = Number.isFinite(this.#left) ? WAITING_BYTES_MAX : LIVE_WAITING_BYTES_MAX;
-    const maxBytes = Math.min(LANE_BYTES_MAX, allBytes / this.#lanes.length);
+    const maxBytes = Math.min(RANGE_BYTES_MAX, allBytes / this.#ranges.length);
     const matches: Match[] = [];
     let sizeBytes = 0;
-    await lane.walk.step({
+    await range.walk.step({
       take: (entry, records, place) => {
-        const isLarge = this.#lanes.length > 1 && records.sizeAt(place) > maxBytes;
-        const hit = isLarge ? null : this.#hitOf(lane.parts.range, entry, records, place);
+        const isLarge = this.#ranges.length > 1 && records.sizeAt(place) > maxBytes;
+        const hit = isLarge ? null : this.#hitOf(range.parts.range, entry, records, place);
         matches.push({ offset: records.offsetAt(place), logMs: records.logMs, hit });
         sizeBytes += hit === null ? HIT_BYTES : sizeOf(hit);
         return sizeBytes < maxBytes && matches.length < this.#left;
       },
     });
-    lane.waiting = matches.reverse();
+    range.waiting = matches.reverse();
   }
 
   /** Null if the record was deleted meanwhile. */
-  async #readAgain(lane: Lane, offset: number): Promise<Hit | null> {
+  async #readAgain(range: RangeWalk, offset: number): Promise<Hit | null> {
     let hit: Hit | null = null;
-    const walk = new Walk({ ...lane.parts, range: { ...lane.parts.range, low: offset, high: offset + 1 } });
+    const walk = new Walk({ ...range.parts, range: { ...range.parts.range, low: offset, high: offset + 1 } });
     await walk.step({
       take: (entry, records, place) => {
-        hit = this.#hitOf(lane.parts.range, entry, records, place);
+        hit = this.#hitOf(range.parts.range, entry, records, place);
         return true;
       },
     });

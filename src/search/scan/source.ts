@@ -1,7 +1,7 @@
 // What wrote a line: its container, its file, or its service on a host.
 import { type Entry, readerOf } from '../fields/entry.ts';
+import { both, UNSURE } from '../query/match-mask.ts';
 import { queryOf } from '../query/query.ts';
-import { both, UNSURE } from '../query/verdicts.ts';
 import type { WalkParts } from './walk.ts';
 
 export type Source = readonly { readonly name: string; readonly value: string }[];
@@ -81,9 +81,13 @@ export function queryFor(source: Source, read: SourceReader): WalkParts['query']
     .filter(({ name, value }) => /^[a-z][\w.]{0,99}$/i.test(name) && value.length <= LOOKED_UP_CHARS_MAX)
     .slice(0, 8)
     .map(({ name, value }) => `${name}:"${value.replace(/["\\]/g, '\\$&')}"`);
-  const { outlook, sift } = queryOf(terms.join(' AND '));
+  const { prefilter, filterBlock } = queryOf(terms.join(' AND '));
   const isSame = (other: Source): boolean =>
     other.length === source.length &&
     source.every(({ name, value }, at) => other[at]?.name === name && other[at].value === value);
-  return { outlook, sift: (sifting) => both(sift(sifting), UNSURE), matches: (entry) => isSame(read(entry)) };
+  return {
+    prefilter,
+    filterBlock: (filter) => both(filterBlock(filter), UNSURE),
+    matches: (entry) => isSame(read(entry)),
+  };
 }

@@ -10,12 +10,12 @@ import { DamagedBlock } from '../blocks/sections.ts';
 import type { Span } from '../blocks/spans.ts';
 import type { Entry } from '../fields/entry.ts';
 import { readingOf } from '../fields/reading.ts';
+import { AHEAD_MS_MAX, type Range, type SearchRequest } from '../protocol/types.ts';
+import { both, forRows, NO, spread, UNSURE, YES } from '../query/match-mask.ts';
 import { allowanceOf, paced } from '../query/pace.ts';
 import type { Query } from '../query/query.ts';
-import { both, forRows, NO, spread, UNSURE, YES } from '../query/verdicts.ts';
-import { AHEAD_MS_MAX, type Order, type Range } from '../types.ts';
-import type { PartitionReader } from './reader.ts';
-import { Records } from './records.ts';
+import type { PartitionReader } from '../records/reader.ts';
+import { Records } from '../records/records.ts';
 import { dropOutside, isWithin, Wanted } from './wanted.ts';
 
 export interface Sink {
@@ -25,13 +25,13 @@ export interface Sink {
    * Takes those of the rows with YES that it can answer from the columns, and sets their verdicts to NO. The others come to `take`.
    * If it throws DamagedBlock, it must have taken none.
    */
-  takeRows?(block: OpenBlock, verdicts: Uint8Array): void;
+  takeRows?(block: OpenBlock, mask: Uint8Array): void;
 }
 
 export interface WalkParts {
   /** The period may narrow during a walk. */
-  readonly order: Pick<Order, 'sinceMs' | 'untilMs' | 'isBackward'>;
-  readonly query: Pick<Query, 'matches' | 'outlook' | 'sift'>;
+  readonly request: Pick<SearchRequest, 'sinceMs' | 'untilMs' | 'isBackward'>;
+  readonly query: Pick<Query, 'matches' | 'prefilter' | 'filterBlock'>;
   readonly range: Range;
   readonly index: PartitionIndex;
   readonly reader: PartitionReader;
@@ -60,7 +60,7 @@ const STRIDE_MAX = 16;
 /** A step ends after this long in its batches. */
 const STEP_MS = 100;
 /** To scan a block instead takes about as long. */
-const SIFTING_MS = 300;
+const FILTER_MS = 300;
 
 /** Bounds the batches in memory. More than one step runs, since a read from a bucket is slow. */
 const steps = new WorkQueue(3);
@@ -89,7 +89,7 @@ export class Walk {
 
   constructor(parts: WalkParts) {
     this.#parts = parts;
-    this.#isBackward = parts.order.isBackward;
+    this.#isBackward = parts.request.isBackward;
     this.#low = parts.range.low;
     this.#high = parts.range.high;
     this.frontierMs = this.#isBackward ? Number.MAX_SAFE_INTEGER : 0;
@@ -107,8 +107,8 @@ export class Walk {
 
   /** Always advances. */
   async step(sink: Sink): Promise<void> {
-    const { order, index } = this.#parts;
-    if (this.#isBackward && this.frontierMs < order.sinceMs - AHEAD_MS_MAX) {
+    const { request, index } = this.#parts;
+    if (this.#isBackward && this.frontierMs < request.sinceMs - AHEAD_MS_MAX) {
       this.#high = this.#low;
       return;
     }
@@ -116,7 +116,7 @@ export class Walk {
     if (this.#wanted !== null && (offset < this.#wanted.block.from || offset >= this.#wanted.block.to))
       this.#wanted = null;
     const block = this.#wanted?.block ?? index.blockAt(offset);
-    const isIndexed = block !== null && this.#sift(block, sink);
+    const isIndexed = block !== null && this.#filterBlock(block, sink);
     if (isIndexed && this.#leaves(block)) return;
     const wanted = this.#wanted;
     // Now, since the indexer may fill the gap while the scan waits for its turn.
@@ -152,10 +152,10 @@ export class Walk {
   }
 
   /** Brings `#wanted` up to date, which stays null if nothing is. False if the block turns out to be damaged before that. */
-  #sift(head: Block, sink: Sink): boolean {
-    const { order, index } = this.#parts;
+  #filterBlock(head: Block, sink: Sink): boolean {
+    const { request, index } = this.#parts;
     const wanted = this.#wanted;
-    if (head.maxMs < order.sinceMs || head.minMs >= order.untilMs) {
+    if (head.maxMs < request.sinceMs || head.minMs >= request.untilMs) {
       this.#wanted = null;
       return true;
     }
@@ -163,10 +163,10 @@ export class Walk {
     try {
       if (wanted === null) this.#wanted = this.#wantedOf(block, sink);
       else if (
-        !isWithin(head, order) &&
-        (order.sinceMs !== wanted.period.sinceMs || order.untilMs !== wanted.period.untilMs)
+        !isWithin(head, request) &&
+        (request.sinceMs !== wanted.period.sinceMs || request.untilMs !== wanted.period.untilMs)
       )
-        wanted.narrow(block, order);
+        wanted.narrow(block, request);
       return true;
     } catch (error) {
       if (!(error instanceof DamagedBlock)) throw error;
@@ -176,19 +176,19 @@ export class Walk {
   }
 
   #wantedOf(block: OpenBlock, sink: Sink): Wanted | null {
-    const { query, order, range } = this.#parts;
+    const { query, request, range } = this.#parts;
     const { from, rows, records } = block.head;
-    const sifted = query.sift({ block, isOver: allowanceOf(SIFTING_MS) });
-    if (sifted === NO) return null;
-    const verdicts = spread(sifted, rows)
+    const filtered = query.filterBlock({ block, isOver: allowanceOf(FILTER_MS) });
+    if (filtered === NO) return null;
+    const mask = spread(filtered, rows)
       .fill(NO, 0, Math.max(0, this.#low - from))
       .fill(NO, this.#high - from);
-    if (!isWithin(block.head, order)) dropOutside(block, order, (low, high) => verdicts.fill(NO, low, high));
+    if (!isWithin(block.head, request)) dropOutside(block, request, (low, high) => mask.fill(NO, low, high));
     // Only the log knows which of these records still exist.
     const doubtful = records < rows ? rows : range.partition.gapsBelow - from;
-    if (doubtful > 0) both(verdicts, forRows(rows, YES).fill(UNSURE, 0, doubtful));
-    if (verdicts.includes(YES)) sink.takeRows?.(block, verdicts);
-    return new Wanted(block.head, verdicts, order);
+    if (doubtful > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, doubtful));
+    if (mask.includes(YES)) sink.takeRows?.(block, mask);
+    return new Wanted(block.head, mask, request);
   }
 
   async #scanBlock(wanted: Wanted, sink: Sink): Promise<void> {
@@ -281,17 +281,18 @@ export class Walk {
 
   /** False if it ended early. */
   #scanRecords(records: Records, low: number, high: number, wanted: Wanted | null, sink: Sink): boolean {
-    const { query, order } = this.#parts;
-    const outlook = wanted?.hasUnsure === false || query.outlook;
+    const { query, request } = this.#parts;
+    const prefilter = wanted?.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;
     const from = records.placeOf(wanted?.firstIn(low, high, false) ?? low);
     const to = records.placeOf((wanted?.firstIn(low, high, true) ?? high - 1) + 1);
     for (let done = 0; done < to - from; done += 1) {
       const place = this.#isBackward ? to - 1 - done : from + done;
       const offset = records.offsetAt(place);
-      if (wanted?.has(offset) === false || !records.mayMatch(place, outlook)) continue;
+      if (wanted?.has(offset) === false || !records.mayMatch(place, prefilter)) continue;
       const entry = records.entryAt(place);
-      const isMatch = entry.timeMs >= order.sinceMs && entry.timeMs < order.untilMs && query.matches(entry);
+      const isMatch =
+        entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs && query.matches(entry);
       // At once, since a scan that is postponed begins again with the first record that is left.
       this.#pass(offset, offset + 1);
       if ((isMatch && !sink.take(entry, records, place)) || performance.now() > endMs) return false;

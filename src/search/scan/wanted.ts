@@ -1,8 +1,8 @@
 // The records of one block that a walk has to read, and which of them are near enough to be read together.
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
-import { UNSURE } from '../query/verdicts.ts';
-import type { Period } from '../types.ts';
+import type { Period } from '../protocol/types.ts';
+import { UNSURE } from '../query/match-mask.ts';
 
 export const isWithin = (
   { minMs, maxMs }: Pick<Block, 'minMs' | 'maxMs'>,
@@ -35,16 +35,16 @@ export class Wanted {
   /** A bit for each row, since a search may have a thousand walks. */
   readonly #bits: Int32Array;
 
-  constructor(block: Block, verdicts: Uint8Array, { sinceMs, untilMs }: Period) {
+  constructor(block: Block, mask: Uint8Array, { sinceMs, untilMs }: Period) {
     this.block = block;
     this.period = { sinceMs, untilMs };
-    this.hasUnsure = verdicts.includes(UNSURE);
+    this.hasUnsure = mask.includes(UNSURE);
     const bits = new Int32Array(Math.ceil(block.rows / 32));
-    const words = new Int32Array(verdicts.buffer);
+    const words = new Int32Array(mask.buffer);
     for (let at = 0; at < words.length; at += 1) {
       if (words[at] === 0) continue;
-      for (let row = 4 * at; row < 4 * at + 4 && row < verdicts.length; row += 1)
-        (bits[row >>> 5] as number) |= ((verdicts[row] as number) & 1) << (row & 31);
+      for (let row = 4 * at; row < 4 * at + 4 && row < mask.length; row += 1)
+        (bits[row >>> 5] as number) |= ((mask[row] as number) & 1) << (row & 31);
     }
     this.#bits = bits;
   }

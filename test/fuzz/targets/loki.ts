@@ -10,7 +10,7 @@ import { entryOf } from '../../../src/search/fields/entry.ts';
 import { parseLogql } from '../../../src/search/index.ts';
 import { planOf } from '../../../src/search/logql/plan.ts';
 import { nanosOf } from '../../../src/search/logql/row.ts';
-import type { LogQuery, Metric } from '../../../src/search/logql/tree.ts';
+import type { LogQuery, Metric } from '../../../src/search/protocol/logql.ts';
 import { field } from '../../support/ingest.ts';
 import { logQuery, metricQuery, record } from '../../support/logql-model.ts';
 import { NOON_MS, nanos, protobufEntry, snappy } from '../../support/loki.ts';

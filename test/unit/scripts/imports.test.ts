@@ -36,6 +36,19 @@ test('inside the log, refuses an import of an earlier row', () => {
   );
 });
 
+test('inside search, refuses an import of an earlier row, and of the service outside host', () => {
+  assert.deepEqual(
+    problems({
+      'search/blocks/a.ts': ['search/fields/b.ts', 'search/words.ts', 'search/scan/c.ts', 'service/index.ts'],
+      'search/host/d.ts': ['service/index.ts'],
+    }),
+    [
+      'search/blocks/a.ts imports search/scan/c.ts, which is in an earlier row of src/search',
+      'search/blocks/a.ts imports service/index.ts, but only search/host knows the service',
+    ],
+  );
+});
+
 test('refuses a part that is in no layer', () => {
   assert.deepEqual(problems({ 'new/index.ts': [] }), ['new/index.ts is in no layer']);
 });

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { decodeTimes, encodeTimes } from '../../../src/search/columns/times.ts';
+import { Statistics } from '../../../src/search/aggregate/statistics.ts';
+import { decodeTimes, encodeTimes } from '../../../src/search/blocks/times.ts';
+import { forRows, NO, YES } from '../../../src/search/query/match-mask.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
-import { forRows, NO, YES } from '../../../src/search/query/verdicts.ts';
-import { Statistics } from '../../../src/search/tally/statistics.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { jsonText } from '../../support/json-fields.ts';
 import { indexed } from '../../support/search-block.ts';
@@ -166,7 +166,7 @@ it('groups from the columns are those of the records, also if a block has too ma
     [['ms'], true],
     [['a', 'b'], false],
   ]) {
-    const goal = {
+    const output = {
       by,
       field: 'ms',
       percents: [50],
@@ -174,16 +174,13 @@ it('groups from the columns are those of the records, also if a block has too ma
       limit: 50,
       timing: { buckets: 7, span: [] },
     };
-    const [mixed, naive] = [new Statistics(goal), new Statistics(goal)];
-    const verdicts = forRows(lines.length, YES);
-    mixed.takeRows(one.block, verdicts);
-    assert.deepEqual(
-      [verdicts.includes(NO), verdicts.every((verdict) => verdict === NO)],
-      [true, isTakenWhole],
-    );
+    const [mixed, naive] = [new Statistics(output), new Statistics(output)];
+    const mask = forRows(lines.length, YES);
+    mixed.takeRows(one.block, mask);
+    assert.deepEqual([mask.includes(NO), mask.every((verdict) => verdict === NO)], [true, isTakenWhole]);
     for (const [row, entry] of one.entries.entries()) {
       naive.take(entry);
-      if (verdicts[row] !== NO) mixed.take(entry);
+      if (mask[row] !== NO) mixed.take(entry);
     }
     assert.deepEqual(mixed.result(), naive.result());
   }

@@ -9,7 +9,7 @@ import { recordsOf } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { readerOf } from '../../../src/search/fields/entry.ts';
 import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
-import { Records } from '../../../src/search/scan/records.ts';
+import { Records } from '../../../src/search/records/records.ts';
 import { SEED } from '../../support/random.ts';
 import {
   ALWAYS,
@@ -27,13 +27,13 @@ import {
 } from '../../support/search-engine.ts';
 import { FIELDS, ModelTopic, START_MS } from '../../support/search-model.ts';
 
-const seen = ({ lane: partition, offset, batch }) => {
+const seen = ({ rangeIndex: partition, offset, batch }) => {
   const [record] = recordsOf([Buffer.from(batch)]);
   assert.equal(record.offset, offset);
   return [partition, offset, record.value?.toString() ?? null];
 };
 const expected = ({ partition, offset, value }) => [partition, offset, value];
-const tallied = (list) =>
+const aggregating = (list) =>
   Object.fromEntries(
     Object.entries(Object.groupBy(list, (one) => one)).map(([name, all]) => [name, all.length]),
   );
@@ -56,7 +56,7 @@ describe('compared with a naive scan', () => {
             for (let page = 0, from = { isBackward }; from !== null; page += 1) {
               const end = await (page % 3 === 1 ? bare : indexed).search({
                 ...request,
-                goal: rows(limit + page),
+                output: rows(limit + page),
                 ...from,
               });
               found.push(...end.hits.map(seen));
@@ -79,12 +79,12 @@ describe('compared with a naive scan', () => {
         const topic = new ModelTopic(past.partitions);
         using logger = loggerOf(topic, { sizes: past.sizes });
         const later = await live(past, topic, logger);
-        const before = await logger.search({ ...request, goal: rows(1000) });
+        const before = await logger.search({ ...request, output: rows(1000) });
         topic.append(later);
         await logger.index();
         const after = await logger.search({
           ...request,
-          goal: rows(1000),
+          output: rows(1000),
           ...decodeCursor(topic, before.follow),
         });
         assert.deepEqual(
@@ -110,22 +110,22 @@ describe('compared with a naive scan', () => {
             const entries = topic.scan(request).map(({ entry }) => entry);
             const { buckets, stepMs, matches } = await logger.search({
               ...request,
-              goal: { kind: 'counts', buckets: most, span: [] },
+              output: { kind: 'counts', buckets: most, span: [] },
             });
             assert.equal(matches, entries.length, request.query);
             assert.ok(buckets.length <= most);
             for (const { time, counts } of buckets) {
               const inside = entries.filter((entry) => entry.timeMs >= time && entry.timeMs < time + stepMs);
-              assert.deepEqual(counts, tallied(inside.map(({ level }) => level ?? 'none')));
+              assert.deepEqual(counts, aggregating(inside.map(({ level }) => level ?? 'none')));
             }
             const { values } = await logger.search({
               ...request,
-              goal: { kind: 'values', field, limit: 1000 },
+              output: { kind: 'values', field, limit: 1000 },
             });
             const counted = Object.fromEntries(values.map(({ value, count }) => [value, count]));
             assert.deepEqual(
               counted,
-              tallied(entries.flatMap((entry) => [...new Set(readerOf(field)(entry))])),
+              aggregating(entries.flatMap((entry) => [...new Set(readerOf(field)(entry))])),
             );
           }
         },
@@ -138,19 +138,19 @@ describe('while the index and the log change', () => {
   const idOf = ({ partition, offset }) => `${partition}/${offset}`;
 
   // `matches` are those at the start. One with `isGone` was deleted during the search, which may have it or not.
-  function checkRows({ hits, isComplete }, matches, { isBackward, goal }) {
-    const found = hits.map(({ lane: partition, offset }) => idOf({ partition, offset }));
-    if (goal.kind === 'rows-by-time') matches.sort((a, b) => a.entry.timeMs - b.entry.timeMs);
+  function checkRows({ hits, isComplete }, matches, { isBackward, output }) {
+    const found = hits.map(({ rangeIndex: partition, offset }) => idOf({ partition, offset }));
+    if (output.kind === 'rows-by-time') matches.sort((a, b) => a.entry.timeMs - b.entry.timeMs);
     if (isBackward) matches.reverse();
     const due = matches.filter((one) => !one.isGone || found.includes(idOf(one))).map(idOf);
-    assert.deepEqual(found, isComplete ? due : due.slice(0, goal.limit));
-    assert.ok(isComplete || found.length === goal.limit);
+    assert.deepEqual(found, isComplete ? due : due.slice(0, output.limit));
+    assert.ok(isComplete || found.length === output.limit);
   }
 
-  function checkTally({ buckets, stepMs, values, isComplete }, matches, { goal }) {
+  function checkAggregation({ buckets, stepMs, values, isComplete }, matches, { output }) {
     const keysOf = ({ entry }) =>
-      goal.kind === 'values'
-        ? [...new Set(readerOf(goal.field)(entry))]
+      output.kind === 'values'
+        ? [...new Set(readerOf(output.field)(entry))]
         : `${entry.timeMs - (entry.timeMs % stepMs)} ${entry.level ?? 'none'}`;
     const found = new Map(
       values?.map(({ value, count }) => [value, count]) ??
@@ -158,8 +158,8 @@ describe('while the index and the log change', () => {
           Object.entries(counts).map(([level, count]) => [`${time} ${level}`, count]),
         ),
     );
-    const most = tallied(matches.flatMap(keysOf));
-    const least = tallied(matches.filter(({ isGone }) => !isGone).flatMap(keysOf));
+    const most = aggregating(matches.flatMap(keysOf));
+    const least = aggregating(matches.filter(({ isGone }) => !isGone).flatMap(keysOf));
     for (const key of [...found.keys(), ...Object.keys(most)]) {
       const [low, count, high] = [least[key] ?? 0, found.get(key) ?? 0, most[key] ?? 0];
       assert.ok(low <= count && count <= high, `${count} of "${key}", expected ${low} to ${high}`);
@@ -169,21 +169,21 @@ describe('while the index and the log change', () => {
 
   const ofRows = fc.record({
     isBackward: fc.boolean(),
-    goal: fc.record({
+    output: fc.record({
       kind: fc.constantFrom('rows', 'rows-by-time'),
       limit: fc.constantFrom(7, 1000, 1000),
       after: fc.constant(null),
     }),
   });
-  const ofTally = fc.record({
-    goal: fc.oneof(
+  const ofAggregation = fc.record({
+    output: fc.oneof(
       fc.constant({ kind: 'counts', buckets: 5, span: [] }),
       fc.constantFrom(...FIELDS).map((field) => ({ kind: 'values', field, limit: 1000 })),
     ),
   });
   const asked = fc.record({
     request: fc.oneof(searched, fc.constant({ query: '', ...ALWAYS })),
-    wanted: fc.oneof(ofRows, ofTally),
+    wanted: fc.oneof(ofRows, ofAggregation),
     lost: fc.array(fc.nat(100), { maxLength: 3 }),
     events: disturbances,
   });
@@ -202,7 +202,7 @@ describe('while the index and the log change', () => {
           const end = await searchDisturbed({ ...request, ...wanted }, events, { topic, logger, left });
           const kept = new Set(topic.partitions.flatMap(({ records }) => records).map(idOf));
           for (const match of matches) match.isGone = !kept.has(idOf(match));
-          if (end !== null) ('isBackward' in wanted ? checkRows : checkTally)(end, matches, wanted);
+          if (end !== null) ('isBackward' in wanted ? checkRows : checkAggregation)(end, matches, wanted);
         }
       }),
       { numRuns: RUNS / 4, seed: SEED },
@@ -231,7 +231,7 @@ function hundredBatches(topic = new ModelTopic(1), word = 'id') {
 
 describe('the index', () => {
   const BATCH_BYTES = 900;
-  const COUNTS = { query: 'service:cart', goal: { kind: 'counts', buckets: 7, span: [] } };
+  const COUNTS = { query: 'service:cart', output: { kind: 'counts', buckets: 7, span: [] } };
 
   it('spares the blocks without a word, a level or a time', async () => {
     using logger = loggerOf(hundredBatches());
@@ -241,7 +241,7 @@ describe('the index', () => {
       { query: 'level:error', untilMs: START_MS + 5000 },
       { query: 'request', sinceMs: START_MS + 99_900 },
     ]) {
-      const { hits, readBytes } = await logger.search({ ...request, goal: rows(100) });
+      const { hits, readBytes } = await logger.search({ ...request, output: rows(100) });
       assert.equal(hits.length, 1);
       assert.ok(readBytes < 7 * BATCH_BYTES, `${readBytes} bytes for ${request.query}`);
     }
@@ -263,7 +263,7 @@ describe('the index', () => {
     const { mock } = t.mock.method(Records, 'of');
     for (const isBackward of [true, false])
       assert.equal(
-        (await logger.search({ query: 'level:error', goal: rows(100), isBackward })).hits.length,
+        (await logger.search({ query: 'level:error', output: rows(100), isBackward })).hits.length,
         10,
       );
     assert.equal(mock.callCount(), 20);
@@ -272,7 +272,7 @@ describe('the index', () => {
   for (const isBackward of [true, false])
     it(`may arrive while a search waits for its turn, ${isBackward ? 'backward' : 'forward'}`, async () => {
       const [topic, slow] = [hundredBatches(), hundredBatches()];
-      const request = { query: '', goal: rows(1000), isBackward };
+      const request = { query: '', output: rows(1000), isBackward };
       const { promise: isOpen, resolve: open } = Promise.withResolvers();
       const { read } = slow;
       slow.read = (...place) => isOpen.then(() => read(...place));
@@ -320,7 +320,7 @@ describe('the index', () => {
       matches: 66,
       readBytes: 0,
     });
-    const { hits } = await logger.search({ query: 'n:1', goal: rows(3) });
+    const { hits } = await logger.search({ query: 'n:1', output: rows(3) });
     assert.deepEqual(
       hits.map(({ offset }) => offset),
       [65_999, 64_999, 63_999],
@@ -339,7 +339,7 @@ describe('the index', () => {
       writeFileSync(path, whole.with(at, whole[at] ^ 4));
       const found = await logger
         .restart()
-        .search({ query: 'NOT b2', goal: { kind: 'values', field: 'ms', limit: 9 } });
+        .search({ query: 'NOT b2', output: { kind: 'values', field: 'ms', limit: 9 } });
       assert.deepEqual(found.values, [{ value: '1', count: 2 }], `byte ${at}`);
     }
   });
@@ -350,7 +350,7 @@ describe('the index', () => {
     await logger.index();
     Object.assign(topic.partition(0), { batches: [], offsets: { first: 0, commit: 0 } });
     hundredBatches(topic, 'other');
-    assert.equal((await logger.restart().search({ query: 'other500', goal: rows(1) })).hits.length, 1);
+    assert.equal((await logger.restart().search({ query: 'other500', output: rows(1) })).hits.length, 1);
   });
 
   it('of another log is not used if that is compacted, either', async () => {
@@ -359,7 +359,7 @@ describe('the index', () => {
     await logger.index();
     Object.assign(topic.partition(0), { batches: [], offsets: { first: 0, commit: 0 } });
     hundredBatches(hundredBatches(topic, 'other')).partition(0).compact();
-    assert.equal((await logger.restart().search({ query: 'other500', goal: rows(1) })).hits.length, 1);
+    assert.equal((await logger.restart().search({ query: 'other500', output: rows(1) })).hits.length, 1);
   });
 
   it("is not used after a change of the topic's pattern, and is written again", async () => {
@@ -371,8 +371,8 @@ describe('the index', () => {
     const former = logger.files();
     topic.partition(0).settings.given['search.pattern'] = String.raw`^job (?<level>\w) (?<ms>\d+)`;
     const counts = async () => [
-      (await logger.search({ query: 'level:error', goal: rows(100) })).hits.length,
-      (await logger.search({ query: 'ms:12', goal: rows(100) })).hits.length,
+      (await logger.search({ query: 'level:error', output: rows(100) })).hits.length,
+      (await logger.search({ query: 'ms:12', output: rows(100) })).hits.length,
     ];
     assert.deepEqual(await counts(), [60, 50]);
     await logger.index();
@@ -430,7 +430,7 @@ describe('the index', () => {
       (
         await logger.search({
           ...COUNTS,
-          goal: rows(1),
+          output: rows(1),
           query: 'level:error',
           positions: new Map([[topicTagOf('model'), [1000]]]),
         })
@@ -461,7 +461,7 @@ describe('records that are only in a bucket', () => {
     using logger = loggerOf(topic);
     await logger.index();
     assert.equal(topic.lowest, 900);
-    await logger.search({ query: 'id855', goal: rows(1) });
+    await logger.search({ query: 'id855', output: rows(1) });
     const { lowest } = topic;
     await logger.index();
     assert.equal(topic.lowest, lowest);
@@ -471,7 +471,7 @@ describe('records that are only in a bucket', () => {
   it('are not asked for again and again while the bucket is away', async (t) => {
     const topic = tiered(hundredBatches(), 1000);
     using logger = loggerOf(topic);
-    await logger.search({ query: 'id555', goal: rows(1) });
+    await logger.search({ query: 'id555', output: rows(1) });
     const { mock } = t.mock.method(topic.partition(0), 'read', () =>
       Promise.reject(new LoggerError('bucket-unavailable')),
     );
@@ -493,16 +493,16 @@ describe('records that are only in a bucket', () => {
         offset < 1000 ? Promise.reject(new LoggerError(code)) : read(offset, maxBytes);
       logger.restart();
 
-      const { hits } = await logger.search({ query: 'fresh', goal: rows(1) });
+      const { hits } = await logger.search({ query: 'fresh', output: rows(1) });
       assert.deepEqual(
         hits.map(({ offset }) => offset),
         [1000],
       );
       // An index that could not be checked against the log rules nothing out.
-      await assert.rejects(logger.search({ query: 'absent', goal: rows(1) }), { code });
+      await assert.rejects(logger.search({ query: 'absent', output: rows(1) }), { code });
 
       partition.read = read;
-      const { readBytes } = await logger.search({ query: 'absent', goal: rows(1) });
+      const { readBytes } = await logger.search({ query: 'absent', output: rows(1) });
       assert.ok(readBytes < 2 * 900, `${readBytes} bytes`);
       assert.deepEqual(logger.files(), files);
     });
@@ -510,7 +510,7 @@ describe('records that are only in a bucket', () => {
   for (const isBackward of [true, false])
     it(`are read once by searches ${isBackward ? 'backward' : 'forward'}`, async () => {
       using logger = loggerOf(tiered(hundredBatches(), 900));
-      const request = { query: 'id555', goal: rows(100), isBackward };
+      const request = { query: 'id555', output: rows(100), isBackward };
       await logger.search(request);
       await logger.index();
       const { hits, readBytes } = await logger.search(request);
@@ -533,7 +533,7 @@ describe('records that are only in a bucket', () => {
       using logger = loggerOf(topic);
       const { hits, searched, total } = await logger.search({
         query: '',
-        goal: rows(9),
+        output: rows(9),
         sinceMs,
         isBackward,
       });
@@ -551,7 +551,7 @@ it('an event stream whose client stalls keeps about 1 MiB of matches', async (t)
   const { mock } = t.mock.method(Records.prototype, 'batchAt');
   const request = {
     query: '',
-    goal: rows(Number.POSITIVE_INFINITY),
+    output: rows(Number.POSITIVE_INFINITY),
     isBackward: false,
     positions: null,
     ...ALWAYS,
@@ -567,9 +567,9 @@ it('matches that are too large to wait for their turn come in order too', async 
   const records = [{ value: `big ${'x'.repeat(1_100_000)} beyond` }, { value: 'big small' }];
   topic.append([0, 1, 0].map((partition) => ({ partition, laterMs: 1, codec: 'zstd', records })));
   using logger = loggerOf(topic);
-  const { hits } = await logger.search({ query: 'big', goal: rows(10), isBackward: false });
+  const { hits } = await logger.search({ query: 'big', output: rows(10), isBackward: false });
   assert.deepEqual(
-    hits.map(({ lane: partition, offset }) => `${partition}/${offset}`),
+    hits.map(({ rangeIndex: partition, offset }) => `${partition}/${offset}`),
     ['0/0', '0/1', '1/0', '1/1', '0/2', '0/3'],
   );
   assert.equal(seen(hits[2])[2], records[0].value);

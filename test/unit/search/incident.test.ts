@@ -66,7 +66,7 @@ describe('rows of several topics', () => {
           for (const request of requests) {
             const found = [];
             for (let page = 0, from = { isBackward }; from !== null; page += 1) {
-              const wanted = { ...request, ...from, goal: rowsOf(isByTime, limit + page, from) };
+              const wanted = { ...request, ...from, output: rowsOf(isByTime, limit + page, from) };
               const end = await (page % 4 === 1
                 ? bare.search(wanted)
                 : page % 2 === 0
@@ -90,15 +90,15 @@ describe('rows of several topics', () => {
       fc.asyncProperty(pasts, searched, fc.boolean(), async (past, request, isBackward) => {
         using all = await twoTopics(past);
         const { logger } = all;
-        const first = await logger.search({ ...request, isBackward, goal: rowsOf(true, 3) });
+        const first = await logger.search({ ...request, isBackward, output: rowsOf(true, 3) });
         all.later();
         const from = decodeCursor(logger.scope, first.cursor);
-        const rest = await logger.search({ ...request, ...from, goal: rowsOf(true, 1000, from) });
+        const rest = await logger.search({ ...request, ...from, output: rowsOf(true, 1000, from) });
         assert.equal(rest.follow, first.follow);
         const after = await logger.search({
           ...request,
           ...decodeCursor(logger.scope, rest.follow),
-          goal: rowsOf(false, 1000),
+          output: rowsOf(false, 1000),
         });
         assert.deepEqual(
           [first, rest, after].flatMap(({ hits }) => hits.map(idOf)).sort(),
@@ -135,14 +135,14 @@ describe('the order by time', () => {
     const late = Array.from({ length: 900 }, (_, n) => timed(n - 3_600_000));
     using logger = loggerOf(topicOf([...fresh, ...late], 20));
     await logger.index();
-    const found = await logger.search({ query: '', goal: rowsOf(true, 3) });
+    const found = await logger.search({ query: '', output: rowsOf(true, 3) });
     assert.deepEqual(offsetsOf(found), [99, 98, 97]);
     assert.ok(found.readBytes < 8000, `${found.readBytes} bytes`);
   });
 
   it('without an index is sure of no row before the end, and gives the best so far when it is late', async () => {
     using logger = loggerOf(topicOf(Array.from({ length: 1000 }, (_, n) => timed(-n))), { sliceMs: -1 });
-    const request = { query: '', ...ALWAYS, isBackward: false, positions: null, goal: rowsOf(true, 3) };
+    const request = { query: '', ...ALWAYS, isBackward: false, positions: null, output: rowsOf(true, 3) };
     using run = await SearchRun.begin(logger, logger.scope, request);
     assert.deepEqual([await Array.fromAsync(run.slice(NEVER)), run.hasMoved], [[], false]);
     const best = offsetsOf({ hits: await Array.fromAsync(run.slice(NEVER, true)) });
@@ -158,7 +158,7 @@ describe('the order by time', () => {
         4,
       ),
     );
-    const found = await logger.search({ query: '', goal: rowsOf(true, 100), isBackward: false });
+    const found = await logger.search({ query: '', output: rowsOf(true, 100), isBackward: false });
     assert.deepEqual(
       offsetsOf(found).map((offset) => times[offset]),
       times.toSorted((a, b) => a - b),
@@ -170,7 +170,7 @@ describe('the order by time', () => {
 describe('context', () => {
   const around = (offset, before, after, same = null) => ({
     query: '',
-    goal: { kind: 'context', offset, before, after, same },
+    output: { kind: 'context', offset, before, after, same },
   });
 
   it('is that of a naive scan', () =>
@@ -320,12 +320,12 @@ describe('statistics', () => {
           using all = await twoTopics(past);
           for (const [request, by, isMeasured, most] of requests) {
             const timing = most === 0 ? null : { buckets: most, span: [] };
-            const goal = stats({
+            const output = stats({
               by,
               timing,
               ...(isMeasured && { field: 'n', percents: [0, 50, 99.9], sort: 'max' }),
             });
-            const found = await all.logger.search({ ...request, goal });
+            const found = await all.logger.search({ ...request, output });
             const expected = Map.groupBy(all.scan(request), (one) =>
               JSON.stringify(by.map((name) => firstOf(name, one))),
             );
@@ -368,8 +368,8 @@ describe('statistics', () => {
             )
               .sort((a, b) => b.count - a.count || (a.value < b.value ? -1 : 1))
               .slice(0, limit);
-          const goal = { kind: 'counts', by: { field: name, limit: 2 }, buckets: 5, span: [] };
-          const { series, buckets, stepMs } = await all.logger.search({ ...request, goal });
+          const output = { kind: 'counts', by: { field: name, limit: 2 }, buckets: 5, span: [] };
+          const { series, buckets, stepMs } = await all.logger.search({ ...request, output });
           assert.deepEqual(
             series.map((value) => records.filter((one) => firstOf(name, one) === value).length),
             topOf(name, 2).map(({ count }) => count),
@@ -384,7 +384,7 @@ describe('statistics', () => {
           }
           const { fields } = await all.logger.search({
             ...request,
-            goal: { kind: 'fields', limit: 100, values: 3, sample: 1e9 },
+            output: { kind: 'fields', limit: 100, values: 3, sample: 1e9 },
           });
           const names = new Set([
             'level',
@@ -426,7 +426,7 @@ describe('statistics', () => {
       ['size', 'bytes', { measured: 2, min: 1024, max: 1_000_000 }],
       ['duration_ms', 'ms', { measured: 4, avg: 260 }],
     ])
-      assert.partialDeepStrictEqual(await logger.search({ query: '', goal: stats({ field }) }), {
+      assert.partialDeepStrictEqual(await logger.search({ query: '', output: stats({ field }) }), {
         unit,
         groups: [{ count: 4, ...numbers }],
       });
@@ -434,8 +434,8 @@ describe('statistics', () => {
 
   it('count a record in the group of each element of an array, and any text as a value', async () => {
     using logger = loggerOf(topicOf(['{"tag":["__proto__","b","b"]}', '{"tag":"__proto__"}']));
-    const goal = { kind: 'counts', by: { field: 'tag', limit: 5 }, buckets: 1, span: [] };
-    const { buckets, matches } = await logger.search({ query: '', goal });
+    const output = { kind: 'counts', by: { field: 'tag', limit: 5 }, buckets: 1, span: [] };
+    const { buckets, matches } = await logger.search({ query: '', output });
     assert.deepEqual([JSON.stringify(buckets[0].counts), matches], ['{"__proto__":2,"b":1}', 2]);
   });
 });

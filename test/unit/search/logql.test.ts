@@ -4,9 +4,9 @@ import { mock, test } from 'node:test';
 import fc from 'fast-check';
 import { BOUNDS } from '../../../src/api/bounds.ts';
 import * as answers from '../../../src/api/loki/answers.ts';
-import { Asking } from '../../../src/api/loki/asking.ts';
 import { Parameters } from '../../../src/api/loki/parameters.ts';
-import { Records } from '../../../src/search/scan/records.ts';
+import { LokiQueries } from '../../../src/api/loki/queries.ts';
+import { Records } from '../../../src/search/records/records.ts';
 import { keyOf, logQuery, metricQuery, PipelineError, record, selector } from '../../support/logql-model.ts';
 import { NOON_MS, nanos } from '../../support/loki.ts';
 import { SEED } from '../../support/random.ts';
@@ -28,12 +28,12 @@ const askerOf =
   (logger) =>
   async (answer, parameters, name = '') => {
     const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
-    const asking = new Asking(
+    const queries = new LokiQueries(
       { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000 } },
       logger.scope,
       NEVER,
     );
-    const body = await answer({ given: await Parameters.of({ url }), asking, name, isCategorized: true });
+    const body = await answer({ given: await Parameters.of({ url }), queries, name, isCategorized: true });
     return typeof body === 'string' ? JSON.parse(body) : body;
   };
 

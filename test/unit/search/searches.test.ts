@@ -13,19 +13,19 @@ it('a thread that ends fails its searches, and the next search starts another', 
   t.after(remove);
   const topic = service.topics.default;
   await appendTo(topic.partition(0), [{ value: Buffer.from('one') }], null);
-  const order = {
+  const request = {
     query: 'one',
-    goal: { kind: 'rows', limit: 1, withFields: false },
+    output: { kind: 'rows', limit: 1, withFields: false },
     isBackward: true,
     sinceMs: 0,
     untilMs: Number.POSITIVE_INFINITY,
     ranges: [{ partition: stateOf(topic.partition(0)), low: 0, high: 1 }],
   };
   const started = new Promise((resolve) => process.once('worker', resolve));
-  using first = await searches.open(order);
+  using first = await searches.open(request);
   await (await started).terminate();
   await assert.rejects(first.next(), { code: 'search-failed' });
-  using second = await searches.open(order);
+  using second = await searches.open(request);
   assert.equal((await second.next()).hits.length, 1);
 });
 
@@ -40,8 +40,15 @@ it('a thread that does not answer is ended', async (t) => {
     null,
   );
   const ranges = [{ partition: stateOf(topic.partition(0)), low: 0, high: 1 }];
-  const goal = { kind: 'rows', limit: 1, withFields: false };
-  const order = { query: '/[0-4].{990}\\s/', goal, isBackward: true, sinceMs: 0, untilMs: 2 ** 50, ranges };
-  using search = await searches.open(order);
+  const output = { kind: 'rows', limit: 1, withFields: false };
+  const request = {
+    query: '/[0-4].{990}\\s/',
+    output,
+    isBackward: true,
+    sinceMs: 0,
+    untilMs: 2 ** 50,
+    ranges,
+  };
+  using search = await searches.open(request);
   await assert.rejects(search.next(), { code: 'search-failed', message: /did not answer/ });
 });

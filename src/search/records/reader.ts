@@ -1,7 +1,7 @@
 // Reads the stored batches of one partition from the logger, and counts the bytes.
 import { LoggerError } from '../../errors.ts';
 import { releasable } from '../../lib/buffers.ts';
-import type { PartitionState, ReadBatches } from '../types.ts';
+import type { PartitionState, ReadBatches } from '../protocol/types.ts';
 
 export class PartitionReader {
   readonly #read: ReadBatches;

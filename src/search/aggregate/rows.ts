@@ -1,8 +1,8 @@
 // Counts the rows of a block by the values of some fields, in one pass over their codes.
 import type { OpenBlock } from '../blocks/block.ts';
-import { MISSING, UNKNOWN } from '../columns/layout.ts';
-import type { TimedPart } from '../columns/times.ts';
-import { dropSure, UNSURE, YES } from '../query/verdicts.ts';
+import { MISSING, UNKNOWN } from '../blocks/layout.ts';
+import type { TimedPart } from '../blocks/times.ts';
+import { dropSure, UNSURE, YES } from '../query/match-mask.ts';
 
 /** A field in a block. */
 export interface Coded {
@@ -49,15 +49,15 @@ export interface Keys {
 }
 
 /** Leaves the rows whose value is not known to the scan. */
-export function keepKnown(verdicts: Uint8Array, { codes, values, isComplete }: Coded): void {
+export function keepKnown(mask: Uint8Array, { codes, values, isComplete }: Coded): void {
   if (isComplete || codes === null) return;
   const masks = Uint8Array.from(values, (value) => (value === undefined ? UNSURE : YES));
   for (let row = 0; row < codes.length; row += 1)
-    (verdicts[row] as number) &= masks[codes[row] as number] as number;
+    (mask[row] as number) &= masks[codes[row] as number] as number;
 }
 
 /** Only the rows with YES get a key. `start` has those of other fields. */
-export function keysOf(verdicts: Uint8Array, fields: readonly Coded[], start: Keys | null = null): Keys {
+export function keysOf(mask: Uint8Array, fields: readonly Coded[], start: Keys | null = null): Keys {
   let result = start;
   for (const { codes, values } of fields) {
     if (codes === null) continue;
@@ -66,10 +66,10 @@ export function keysOf(verdicts: Uint8Array, fields: readonly Coded[], start: Ke
       result === null
         ? own
         : result.size * own.size > KEYS_MAX
-          ? numbered(verdicts, result, own)
+          ? numbered(mask, result, own)
           : multiplied(result, own);
   }
-  return result ?? { keys: new Uint16Array(verdicts.length), size: 1 };
+  return result ?? { keys: new Uint16Array(mask.length), size: 1 };
 }
 
 function multiplied({ keys: highs, size: highSize }: Keys, { keys: lows, size }: Keys): Keys {
@@ -79,11 +79,11 @@ function multiplied({ keys: highs, size: highSize }: Keys, { keys: lows, size }:
   return { keys, size: highSize * size };
 }
 
-function numbered(verdicts: Uint8Array, { keys: highs }: Keys, { keys: lows, size }: Keys): Keys {
+function numbered(mask: Uint8Array, { keys: highs }: Keys, { keys: lows, size }: Keys): Keys {
   const keys = new Int32Array(lows.length);
   const numbers = new Map<number, number>();
   for (let row = 0; row < keys.length; row += 1) {
-    if (verdicts[row] !== YES) continue;
+    if (mask[row] !== YES) continue;
     const pair = (highs[row] as number) * size + (lows[row] as number);
     const known = numbers.get(pair);
     keys[row] = known ?? numbers.size;
@@ -93,13 +93,13 @@ function numbered(verdicts: Uint8Array, { keys: highs }: Keys, { keys: lows, siz
 }
 
 export class RowCounter {
-  readonly #verdicts: Uint8Array;
+  readonly #mask: Uint8Array;
   readonly #keys: Keys['keys'];
   /** By key. All are 0 between two calls. */
   readonly #counts: Int32Array;
 
-  constructor(verdicts: Uint8Array, { keys, size }: Keys) {
-    this.#verdicts = verdicts;
+  constructor(mask: Uint8Array, { keys, size }: Keys) {
+    this.#mask = mask;
     this.#keys = keys;
     this.#counts = new Int32Array(size);
   }
@@ -107,7 +107,7 @@ export class RowCounter {
   /** Calls `add` for each key of the rows with YES in [from, to), with the first such row and their number. */
   count(from: number, to: number, add: (row: number, count: number) => void): void {
     const [keys, counts] = [this.#keys, this.#counts];
-    for (const row of firstRows(this.#verdicts, keys, counts, from, to)) {
+    for (const row of firstRows(this.#mask, keys, counts, from, to)) {
       const key = keys[row] as number;
       add(row, counts[key] as number);
       counts[key] = 0;
@@ -116,12 +116,12 @@ export class RowCounter {
 
   /** Marks all rows with YES as answered. */
   settle(): void {
-    dropSure(this.#verdicts);
+    dropSure(this.#mask);
   }
 }
 
 function firstRows(
-  verdicts: Uint8Array,
+  mask: Uint8Array,
   keys: Keys['keys'],
   counts: Int32Array,
   from: number,
@@ -132,7 +132,7 @@ function firstRows(
     const key = keys[row] as number;
     const before = counts[key] as number;
     // No branch on the verdict, which could not be predicted.
-    const isSure = (verdicts[row] as number) >>> 1;
+    const isSure = (mask[row] as number) >>> 1;
     counts[key] = before + isSure;
     if (before < isSure) rows.push(row);
   }
@@ -145,7 +145,7 @@ function firstRows(
  */
 export function forEachRun(
   parts: readonly TimedPart[],
-  verdicts: Uint8Array,
+  mask: Uint8Array,
   bucketOf: (timeMs: number) => number,
   take: (from: number, to: number, timeMs: number) => void,
 ): void {
@@ -160,10 +160,10 @@ export function forEachRun(
   };
   for (const part of parts)
     if (bucketOf(part.minMs) === bucketOf(part.maxMs)) reach(part.from, part.minMs);
-    else if (verdicts.subarray(part.from, part.to).includes(YES)) {
+    else if (mask.subarray(part.from, part.to).includes(YES)) {
       const timesMs = part.timesMs();
       for (let row = part.from; row < part.to; row += 1)
-        if (verdicts[row] === YES) reach(row, timesMs[row - part.from] as number);
+        if (mask[row] === YES) reach(row, timesMs[row - part.from] as number);
     }
-  take(from, verdicts.length, runMs);
+  take(from, mask.length, runMs);
 }

@@ -2,10 +2,10 @@
 import type { SearchFields, SearchValues } from '../../contract/search.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
-import type { GoalOf, Tally } from '../types.ts';
+import type { Aggregation, OutputOf } from '../protocol/types.ts';
+import { type Aggregator, compareTexts, copyOf, shortened } from './aggregator.ts';
 import { quantityReaderOf } from './measure.ts';
 import { codedOf, keepKnown, keysOf, RowCounter, valueAt } from './rows.ts';
-import { compareTexts, copyOf, shortened, type Tallying } from './tallying.ts';
 
 /** With more different values of a field, the rarer half is forgotten. */
 const VALUES_MAX = 10_000;
@@ -43,15 +43,15 @@ class Counter {
   }
 }
 
-export class FrequentValues implements Tallying {
-  readonly #goal: GoalOf<'values'>;
+export class FrequentValues implements Aggregator {
+  readonly #output: OutputOf<'values'>;
   readonly #read: (entry: Entry) => readonly string[];
   readonly #counter = new Counter();
   #matches = 0;
 
-  constructor(goal: GoalOf<'values'>) {
-    this.#goal = goal;
-    this.#read = readerOf(goal.field);
+  constructor(output: OutputOf<'values'>) {
+    this.#output = output;
+    this.#read = readerOf(output.field);
   }
 
   get sizeBytes(): number {
@@ -64,11 +64,11 @@ export class FrequentValues implements Tallying {
     return true;
   }
 
-  takeRows(block: OpenBlock, verdicts: Uint8Array): void {
-    const field = codedOf(block, this.#goal.field);
-    keepKnown(verdicts, field);
-    const counter = new RowCounter(verdicts, keysOf(verdicts, [field]));
-    counter.count(0, verdicts.length, (row, count) => {
+  takeRows(block: OpenBlock, mask: Uint8Array): void {
+    const field = codedOf(block, this.#output.field);
+    keepKnown(mask, field);
+    const counter = new RowCounter(mask, keysOf(mask, [field]));
+    counter.count(0, mask.length, (row, count) => {
       const value = valueAt(field, row);
       if (value !== null) this.#counter.add(shortened(value), count);
       this.#matches += count;
@@ -80,9 +80,9 @@ export class FrequentValues implements Tallying {
     this.#counter.halve();
   }
 
-  result(): Tally {
+  result(): Aggregation {
     return {
-      values: this.#counter.top(this.#goal.limit),
+      values: this.#counter.top(this.#output.limit),
       exact: this.#counter.isExact,
       matches: this.#matches,
     };
@@ -111,16 +111,16 @@ function valuesByName(entry: Entry): Map<string, Set<string>> {
   return found;
 }
 
-export class FieldList implements Tallying {
-  readonly #goal: GoalOf<'fields'>;
+export class FieldList implements Aggregator {
+  readonly #output: OutputOf<'fields'>;
   #fields = new Map<string, Field>();
   #nameBytes = 0;
   #valueBytes = 0;
   #matches = 0;
   #isExact = true;
 
-  constructor(goal: GoalOf<'fields'>) {
-    this.#goal = goal;
+  constructor(output: OutputOf<'fields'>) {
+    this.#output = output;
   }
 
   get sizeBytes(): number {
@@ -128,7 +128,7 @@ export class FieldList implements Tallying {
   }
 
   get isFull(): boolean {
-    return this.#matches >= this.#goal.sample;
+    return this.#matches >= this.#output.sample;
   }
 
   take(entry: Entry): boolean {
@@ -180,16 +180,16 @@ export class FieldList implements Tallying {
     this.#valueBytes = fields.reduce((sum, { counter }) => sum + counter.sizeBytes, 0);
   }
 
-  result(): Tally {
+  result(): Aggregation {
     const fields = this.#ranked()
-      .slice(0, this.#goal.limit)
+      .slice(0, this.#output.limit)
       .map(({ name, count, types, counter }) => ({
         name,
         count,
         type: (Object.keys(types) as Type[]).reduce((best, one) => (types[one] > types[best] ? one : best)),
         distinct: counter.size,
         exact: counter.isExact,
-        values: counter.top(this.#goal.values),
+        values: counter.top(this.#output.values),
       }));
     return { fields, exact: this.#isExact, matches: this.#matches };
   }

@@ -1,11 +1,11 @@
-// What the index says of the records of a block. The bits are chosen so that AND and OR of verdicts are those of their bits.
+// Which records of a block match, according to the index. The bits are chosen so that AND and OR of verdicts are those of their bits.
 export const NO = 0;
-/** Only the record tells. */
+/** The record must be read to decide. */
 export const UNSURE = 1;
 export const YES = 3;
 
 /** One for all rows, or one for each. The operations below may change and return an array that they are given. */
-export type Verdicts = typeof NO | typeof UNSURE | typeof YES | Uint8Array;
+export type MatchMask = typeof NO | typeof UNSURE | typeof YES | Uint8Array;
 
 const ONES = 0x01010101;
 
@@ -13,42 +13,42 @@ const ONES = 0x01010101;
 export const forRows = (rows: number, verdict: number = NO): Uint8Array =>
   new Uint8Array(new ArrayBuffer(4 * Math.ceil(rows / 4)), 0, rows).fill(verdict);
 
-export const spread = (verdicts: Verdicts, rows: number): Uint8Array =>
-  typeof verdicts === 'number' ? forRows(rows, verdicts) : verdicts;
+export const spread = (mask: MatchMask, rows: number): Uint8Array =>
+  typeof mask === 'number' ? forRows(rows, mask) : mask;
 
 const wordsOf = ({ buffer }: Uint8Array): Int32Array => new Int32Array(buffer);
 
-export function both(one: Verdicts, other: Verdicts): Verdicts {
+export function both(one: MatchMask, other: MatchMask): MatchMask {
   if (typeof one === 'number')
-    return typeof other === 'number' ? ((one & other) as Verdicts) : both(other, one);
+    return typeof other === 'number' ? ((one & other) as MatchMask) : both(other, one);
   if (other === NO || other === YES) return other === NO ? NO : one;
   const [words, others] = [wordsOf(one), wordsOf(spread(other, one.length))];
   for (let at = 0; at < words.length; at += 1) (words[at] as number) &= others[at] as number;
   return one;
 }
 
-export function either(one: Verdicts, other: Verdicts): Verdicts {
+export function either(one: MatchMask, other: MatchMask): MatchMask {
   if (typeof one === 'number')
-    return typeof other === 'number' ? ((one | other) as Verdicts) : either(other, one);
+    return typeof other === 'number' ? ((one | other) as MatchMask) : either(other, one);
   if (other === NO || other === YES) return other === YES ? YES : one;
   const [words, others] = [wordsOf(one), wordsOf(spread(other, one.length))];
   for (let at = 0; at < words.length; at += 1) (words[at] as number) |= others[at] as number;
   return one;
 }
 
-export function opposite(verdicts: Verdicts): Verdicts {
-  if (typeof verdicts === 'number') return verdicts === UNSURE ? UNSURE : verdicts === NO ? YES : NO;
-  const words = wordsOf(verdicts);
+export function opposite(mask: MatchMask): MatchMask {
+  if (typeof mask === 'number') return mask === UNSURE ? UNSURE : mask === NO ? YES : NO;
+  const words = wordsOf(mask);
   for (let at = 0; at < words.length; at += 1) {
     const flipped = ~(words[at] as number);
     words[at] = ((flipped >>> 1) & ONES) | ((flipped & ONES) << 1);
   }
-  return verdicts;
+  return mask;
 }
 
 /** Sets each YES to NO. */
-export function dropSure(verdicts: Uint8Array): void {
-  const words = wordsOf(verdicts);
+export function dropSure(mask: Uint8Array): void {
+  const words = wordsOf(mask);
   for (let at = 0; at < words.length; at += 1) (words[at] as number) &= ONES & ~((words[at] as number) >>> 1);
 }
 
@@ -56,11 +56,11 @@ export function dropSure(verdicts: Uint8Array): void {
 export function joined<Item>(
   isAll: boolean,
   items: readonly Item[],
-  sift: (item: Item) => Verdicts,
-): Verdicts {
-  let result: Verdicts = isAll ? YES : NO;
+  filterBlock: (item: Item) => MatchMask,
+): MatchMask {
+  let result: MatchMask = isAll ? YES : NO;
   for (const item of items) {
-    result = (isAll ? both : either)(result, sift(item));
+    result = (isAll ? both : either)(result, filterBlock(item));
     if (result === (isAll ? NO : YES)) break;
   }
   return result;

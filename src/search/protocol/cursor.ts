@@ -4,8 +4,8 @@
 // `_TAG` stands before the positions of each. A search by time adds `.` and the numbers of its mark.
 import { hash } from 'node:crypto';
 import { crc32c } from '@node-rs/crc32';
-import { LoggerError } from '../errors.ts';
-import type { Mark, Period } from './types.ts';
+import { LoggerError } from '../../errors.ts';
+import type { Period, SortKey } from './types.ts';
 
 /** By the tag of a topic, and by partition: the next offset, or backward the one above it. Those that are missing have not begun. */
 export type Positions = ReadonlyMap<number, readonly number[]>;
@@ -16,7 +16,7 @@ export interface Cursor extends Period {
   /** In a search by time they do not move: they are the commits at its start. */
   readonly positions: Positions;
   /** Only in a search by time. */
-  readonly byTime?: { readonly after: Mark | null } | undefined;
+  readonly byTime?: { readonly after: SortKey | null } | undefined;
 }
 
 /** What a cursor is good for: one topic, or the topics that the parameter `topic` selects. */
@@ -58,7 +58,7 @@ export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
 
 /** Throws LoggerError: invalid-request. */
 export function decodeCursor(scope: CursorScope, text: string): Cursor {
-  const [, order = '', check, rest = '', start = '', topics = '', mark] = CURSOR.exec(text) ?? [];
+  const [, order = '', check, rest = '', start = '', topics = '', sortKey] = CURSOR.exec(text) ?? [];
   if (check !== checkOf(scope, order + rest) || !numbersIn(rest).every(Number.isSafeInteger))
     throw new LoggerError('invalid-request', 'the cursor is damaged, or is not from a search of this topic');
   const [sinceMs = 0, until = OPEN, ...offsets] = numbersIn(start);
@@ -66,12 +66,12 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
     'topicId' in scope
       ? [[topicTagOf(scope.topicId), ...offsets]]
       : topics.split('_').slice(1).map(numbersIn);
-  const after = mark === undefined || mark === '.' ? null : (numbersIn(mark) as unknown as Mark);
+  const after = sortKey === undefined || sortKey === '.' ? null : (numbersIn(sortKey) as unknown as SortKey);
   return {
     isBackward: order === 'n',
     sinceMs,
     untilMs: until === OPEN ? Number.POSITIVE_INFINITY : until - 1,
     positions: new Map(tagged.map(([tag = 0, ...positions]) => [tag, positions])),
-    byTime: mark === undefined ? undefined : { after },
+    byTime: sortKey === undefined ? undefined : { after },
   };
 }

@@ -1,19 +1,19 @@
 // Tallies that outgrow their memory stay within it, and say what they have lost.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { FieldList } from '../../../src/search/aggregate/frequent.ts';
+import { Counts, Statistics } from '../../../src/search/aggregate/statistics.ts';
 import { entryOf } from '../../../src/search/fields/entry.ts';
-import { FieldList } from '../../../src/search/tally/frequent.ts';
-import { Counts, Statistics } from '../../../src/search/tally/statistics.ts';
 
 const LINES = 5000;
 const STATS = { by: [], field: 'n', percents: [50, 99], sort: 'max', limit: 1, timing: null };
 
-function tallied(tallying, objectOf, maxBytes = 100_000) {
+function aggregating(aggregator, objectOf, maxBytes = 100_000) {
   for (let n = 1; n <= LINES; n += 1) {
-    tallying.take(entryOf(JSON.stringify(objectOf(n)), n));
-    while (tallying.sizeBytes > maxBytes) tallying.shrink();
+    aggregator.take(entryOf(JSON.stringify(objectOf(n)), n));
+    while (aggregator.sizeBytes > maxBytes) aggregator.shrink();
   }
-  return tallying.result();
+  return aggregator.result();
 }
 
 it('too many different numbers are rounded, by no more than the answer says', () => {
@@ -22,7 +22,7 @@ it('too many different numbers are rounded, by no more than the answer says', ()
     [200_000, 0.005],
     [30_000, 0.056],
   ]) {
-    const { groups, exact, percentileError } = tallied(
+    const { groups, exact, percentileError } = aggregating(
       new Statistics(STATS),
       (n) => ({ n: 7 * n }),
       maxBytes,
@@ -35,7 +35,7 @@ it('too many different numbers are rounded, by no more than the answer says', ()
 });
 
 it('of too many groups, those that sort first stay', () => {
-  const found = tallied(new Statistics({ ...STATS, by: ['id'] }), (id) => ({
+  const found = aggregating(new Statistics({ ...STATS, by: ['id'] }), (id) => ({
     id,
     n: id === 9 ? 2 : 1,
   }));
@@ -45,7 +45,7 @@ it('of too many groups, those that sort first stay', () => {
 it('forgotten values are still counted as other', () => {
   const counts = new Counts({ by: { field: 'id', limit: 1 }, buckets: 1, span: [] });
   assert.partialDeepStrictEqual(
-    tallied(counts, (n) => ({ id: n % 2 === 0 ? 'even' : n })),
+    aggregating(counts, (n) => ({ id: n % 2 === 0 ? 'even' : n })),
     {
       exact: false,
       buckets: [{ counts: { even: LINES / 2 }, other: LINES / 2 }],
@@ -54,11 +54,11 @@ it('forgotten values are still counted as other', () => {
 });
 
 it('a sum beyond the largest number is still a number', () => {
-  assert.equal(tallied(new Statistics(STATS), () => ({ n: 1e308 })).groups[0].sum, Number.MAX_VALUE);
+  assert.equal(aggregating(new Statistics(STATS), () => ({ n: 1e308 })).groups[0].sum, Number.MAX_VALUE);
 });
 
 it('a field with few values stays exact beside ids, and beside names that differ in each line', () => {
-  const goal = { limit: 2, values: 1, sample: LINES };
+  const output = { limit: 2, values: 1, sample: LINES };
   const status = {
     name: 'code',
     count: LINES,
@@ -67,11 +67,11 @@ it('a field with few values stays exact beside ids, and beside names that differ
     exact: true,
     values: [{ value: '0', count: LINES / 2 }],
   };
-  const withIds = tallied(new FieldList(goal), (n) => ({ code: n % 2, id: `x${n}` }));
+  const withIds = aggregating(new FieldList(output), (n) => ({ code: n % 2, id: `x${n}` }));
   assert.partialDeepStrictEqual(withIds, {
     exact: true,
     fields: [status, { count: LINES, type: 'text', exact: false }],
   });
-  const withNames = tallied(new FieldList(goal), (n) => ({ code: n % 2, [`x${n}`]: 1 }));
+  const withNames = aggregating(new FieldList(output), (n) => ({ code: n % 2, [`x${n}`]: 1 }));
   assert.partialDeepStrictEqual(withNames, { exact: false, fields: [status] });
 });

@@ -1,5 +1,5 @@
 // How a column is stored: a dictionary of values in pages, and a code for each record.
-import type { Section } from '../blocks/sections.ts';
+import type { Section } from './sections.ts';
 
 /** The codes that stand for no entry of the dictionary. Of an unknown value, the index has only the words and trigrams. */
 export const MISSING = 0;

@@ -2,14 +2,14 @@
 // two views of this. To stay within its memory it rounds the measured numbers, or forgets the lower half of the groups.
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
+import type { OutputOf, Timing } from '../protocol/types.ts';
+import { UNSURE, YES } from '../query/match-mask.ts';
 import type { Quantity } from '../query/quantities.ts';
-import { UNSURE, YES } from '../query/verdicts.ts';
-import type { GoalOf, Timing } from '../types.ts';
+import { compareTexts, copyOf, shortened } from './aggregator.ts';
 import { Measure, PRECISIONS, quantityReaderOf } from './measure.ts';
 import { codedOf, forEachRun, keepKnown, keysOf, RowCounter, valueAt } from './rows.ts';
-import { compareTexts, copyOf, shortened } from './tallying.ts';
 
-export type Plan = Pick<GoalOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'> & {
+export type Plan = Pick<OutputOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'> & {
   /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
   readonly bucketOf?: (timeMs: number) => number;
 };
@@ -193,7 +193,7 @@ export class Groups {
     return combinations;
   }
 
-  takeRows(block: OpenBlock, verdicts: Uint8Array): void {
+  takeRows(block: OpenBlock, mask: Uint8Array): void {
     const { by, field } = this.#plan;
     const fields = by.map((name) => codedOf(block, name));
     const measured = field === null ? null : codedOf(block, field);
@@ -201,10 +201,10 @@ export class Groups {
     const bucketOf = (timeMs: number): number => this.#bucketOf(timeMs);
     // Buckets only widen, so times that share one now can stand for each other.
     const parts = bucketOf(minMs) === bucketOf(maxMs) ? null : block.timedParts;
-    for (const one of measured === null ? fields : [...fields, measured]) keepKnown(verdicts, one);
-    const ofGroups = keysOf(verdicts, fields);
-    const all = measured === null ? ofGroups : keysOf(verdicts, [measured], ofGroups);
-    const counter = new RowCounter(verdicts, all);
+    for (const one of measured === null ? fields : [...fields, measured]) keepKnown(mask, one);
+    const ofGroups = keysOf(mask, fields);
+    const all = measured === null ? ofGroups : keysOf(mask, [measured], ofGroups);
+    const counter = new RowCounter(mask, all);
     const groups = new Map<number, Group>();
     const quantities = measured?.values.map((value) => (value ? this.#quantityOf(value) : null));
     const maxBytes = this.#groupBytes + BLOCK_GROWTH_BYTES_MAX;
@@ -226,10 +226,10 @@ export class Groups {
         this.#measure(cell, quantity, count);
       });
       for (let row = from; left.size > 0 && row < to; row += 1)
-        if (verdicts[row] === YES && left.has(all.keys[row] as number)) verdicts[row] = UNSURE;
+        if (mask[row] === YES && left.has(all.keys[row] as number)) mask[row] = UNSURE;
     };
-    if (parts === null) takeRun(0, verdicts.length, minMs);
-    else forEachRun(parts, verdicts, bucketOf, takeRun);
+    if (parts === null) takeRun(0, mask.length, minMs);
+    else forEachRun(parts, mask, bucketOf, takeRun);
     counter.settle();
   }
 

@@ -1,6 +1,6 @@
 // Calls between the logger and its search thread, in both directions. A LoggerError keeps its code on the way.
 import type { MessagePort } from 'node:worker_threads';
-import { type ErrorCode, LoggerError, messageOf } from '../errors.ts';
+import { type ErrorCode, LoggerError, messageOf } from '../../errors.ts';
 
 type Message =
   | { readonly id: number; readonly method: string; readonly parameters: unknown[] }

@@ -1,12 +1,13 @@
 // Collects the values of one column. They stay as they are while they repeat, or are numbers. Otherwise their words with digits are masked,
 // and if they still vary too much, the rare ones become unknown. The words that a dictionary loses so are hidden: see `Hidden`.
-import type { SectionWriter } from '../blocks/sections.ts';
-import { TrigramWriter } from '../blocks/trigrams.ts';
-import { pagePlace, WordTableWriter } from '../blocks/word-table.ts';
+
 import { Viewed } from '../viewed.ts';
 import { WordCursor } from '../words.ts';
 import { Dictionary } from './dictionary.ts';
 import { END, type EntriesLayout, FIRST_ENTRY, MASK, type PageLayout, type Role, UNKNOWN } from './layout.ts';
+import type { SectionWriter } from './sections.ts';
+import { TrigramWriter } from './trigrams.ts';
+import { pagePlace, WordTableWriter } from './word-table.ts';
 
 const VALUE_BYTES_MAX = 8 * 1024;
 const UNSLICED_CHARS_MAX = 12;

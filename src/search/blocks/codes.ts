@@ -1,6 +1,7 @@
 // Stores the codes of a block's columns. Zstd's entropy coding leaves a few bits of each.
-import type { Section, SectionReader, SectionWriter } from '../blocks/sections.ts';
+
 import type { CodesLayout } from './layout.ts';
+import type { Section, SectionReader, SectionWriter } from './sections.ts';
 
 const BASES_MAX = 16;
 /** A base has so many rows for each of its codes. Otherwise the map is about as large as the codes that it replaces. */

@@ -1,9 +1,9 @@
 // The entry point of the search thread.
 import { constants, setPriority } from 'node:os';
 import { type MessagePort, workerData } from 'node:worker_threads';
-import { Calls } from './calls.ts';
+import { Calls } from '../protocol/calls.ts';
+import type { ReadBatches } from '../protocol/types.ts';
 import { Engine } from './engine.ts';
-import type { ReadBatches } from './types.ts';
 
 const { port, directory } = workerData as { port: MessagePort; directory: string };
 

@@ -1,6 +1,7 @@
 // What the index can look for in place of a term: words that a matching text has, or fragments of words.
+
+import type { Prefilter } from '../records/prefilter.ts';
 import type { Word } from '../words.ts';
-import type { Outlook } from './outlook.ts';
 
 /** ASCII letters and digits in lower case. */
 export interface Fragment {
@@ -9,23 +10,23 @@ export interface Fragment {
 }
 
 export type Leaf = Word | Fragment;
-export type Clue = Leaf | { readonly kind: 'all' | 'any'; readonly parts: readonly Clue[] };
+export type IndexTerms = Leaf | { readonly kind: 'all' | 'any'; readonly parts: readonly IndexTerms[] };
 
 /** Any text may match. */
-export const NO_CLUE: Clue = { kind: 'all', parts: [] };
+export const NO_TERMS: IndexTerms = { kind: 'all', parts: [] };
 
 const FRAGMENTS = /[a-z\d]{3,}/g;
 /** Each takes a pass over the dictionaries. */
 const LEAVES_MAX = 4;
 
 /** The longest ones. */
-export const allLeaves = (leaves: readonly Leaf[]): Clue => ({
+export const allLeaves = (leaves: readonly Leaf[]): IndexTerms => ({
   kind: 'all',
   parts: leaves.toSorted((a, b) => b.text.length - a.text.length).slice(0, LEAVES_MAX),
 });
 
-export function fragmentsOf(needles: Outlook): Clue {
-  if (typeof needles === 'boolean') return NO_CLUE;
+export function fragmentsOf(needles: Prefilter): IndexTerms {
+  if (typeof needles === 'boolean') return NO_TERMS;
   if (needles.kind !== 'needle') return { kind: needles.kind, parts: needles.parts.map(fragmentsOf) };
   return allLeaves((needles.text.match(FRAGMENTS) ?? []).map((text) => ({ kind: 'fragment', text })));
 }

@@ -1,6 +1,6 @@
 // The times of a block's records. Each part has its bounds, so a search decodes only the parts that reach across an edge of its buckets
 // or its period.
-import type { Section, SectionReader, SectionWriter } from '../blocks/sections.ts';
+import type { Section, SectionReader, SectionWriter } from './sections.ts';
 
 export interface TimesLayout {
   /** Of each part: its lowest and highest time, and where its steps begin. */

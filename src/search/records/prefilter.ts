@@ -1,4 +1,4 @@
-// What can be said about records before they are parsed: they match, they do not, or they may if their bytes contain certain texts.
+// A test of records before they are parsed: all match, none does, or only those can match whose bytes contain certain texts.
 
 /** Printable ASCII in lower case, which the bytes of a matching record contain in some case. */
 export interface Needle {
@@ -8,42 +8,43 @@ export interface Needle {
   readonly endsWord: boolean;
 }
 
-export type Outlook = boolean | Needle | { readonly kind: 'all' | 'any'; readonly parts: readonly Outlook[] };
+export type Prefilter =
+  boolean | Needle | { readonly kind: 'all' | 'any'; readonly parts: readonly Prefilter[] };
 
-/** Only parsing tells. */
-export const MAYBE: Outlook = { kind: 'all', parts: [] };
+/** Each record must be parsed to decide. */
+export const MAYBE: Prefilter = { kind: 'all', parts: [] };
 
-export function allOf(outlooks: readonly Outlook[]): Outlook {
-  if (outlooks.includes(false)) return false;
-  const parts = outlooks.filter((one) => one !== true);
+export function allOf(prefilters: readonly Prefilter[]): Prefilter {
+  if (prefilters.includes(false)) return false;
+  const parts = prefilters.filter((one) => one !== true);
   return parts.length > 1 ? { kind: 'all', parts } : (parts[0] ?? true);
 }
 
-const isNeedle = (outlook: Outlook): outlook is Needle =>
-  typeof outlook === 'object' && outlook.kind === 'needle';
+const isNeedle = (prefilter: Prefilter): prefilter is Needle =>
+  typeof prefilter === 'object' && prefilter.kind === 'needle';
 
 /** Bytes with `user:bob` have `bob`, so one pass over them serves for both. */
-const implies = (one: Outlook, other: Outlook): boolean =>
+const implies = (one: Prefilter, other: Prefilter): boolean =>
   isNeedle(one) &&
   isNeedle(other) &&
   one.text.length > other.text.length &&
   one.text.endsWith(other.text) &&
   (one.endsWord || !other.endsWord);
 
-export function anyOf(outlooks: readonly Outlook[]): Outlook {
-  if (outlooks.includes(true)) return true;
-  if (outlooks.includes(MAYBE)) return MAYBE;
-  const parts = outlooks.filter((one) => one !== false && !outlooks.some((other) => implies(one, other)));
+export function anyOf(prefilters: readonly Prefilter[]): Prefilter {
+  if (prefilters.includes(true)) return true;
+  if (prefilters.includes(MAYBE)) return MAYBE;
+  const parts = prefilters.filter((one) => one !== false && !prefilters.some((other) => implies(one, other)));
   return parts.length > 1 ? { kind: 'any', parts } : (parts[0] ?? false);
 }
 
-/** Characters that no usual JSON encoder escapes. scan/records.ts handles records that escape them anyway. */
+/** Characters that no usual JSON encoder escapes. records/records.ts handles records that escape them anyway. */
 const PLAIN_RUN = /[ !#$%()*,\-.0-9:;?@A-Z[\]^_a-z{|}~]+/g;
 const NEEDLE_CHARS_MIN = 2;
 const NEEDLE_CHARS_MAX = 64;
 
 /** For records with a value that contains `literal`. With `endsWord`, no word continues after it. */
-export function needleOf(literal: string, endsWord: boolean): Outlook {
+export function needleOf(literal: string, endsWord: boolean): Prefilter {
   let best = { text: '', end: 0 };
   for (const { 0: run, index } of literal.matchAll(PLAIN_RUN)) {
     const text = run.slice(0, NEEDLE_CHARS_MAX);

@@ -1,8 +1,8 @@
 // The answers of /search/counts and /search/stats, from grouped matches.
 import { LEVELS, type SearchStats } from '../../contract/search.ts';
-import type { GoalOf, Tally } from '../types.ts';
+import type { Aggregation, OutputOf } from '../protocol/types.ts';
+import type { Aggregator } from './aggregator.ts';
 import { type Cell, type Group, Groups, totalOf } from './groups.ts';
-import type { Tallying } from './tallying.ts';
 
 const countIn = (groups: readonly Group[], bucket: number): number =>
   groups.reduce((sum, { cells }) => sum + (cells.get(bucket)?.count ?? 0), 0);
@@ -10,15 +10,15 @@ const countIn = (groups: readonly Group[], bucket: number): number =>
 const withoutZeros = (counts: readonly (readonly [string, number])[]): Record<string, number> =>
   Object.fromEntries(counts.filter(([, count]) => count > 0));
 
-export class Counts extends Groups implements Tallying {
-  readonly #by: GoalOf<'counts'>['by'];
+export class Counts extends Groups implements Aggregator {
+  readonly #by: OutputOf<'counts'>['by'];
 
-  constructor({ by, ...timing }: GoalOf<'counts'>) {
+  constructor({ by, ...timing }: OutputOf<'counts'>) {
     super({ by: [by?.field ?? 'level'], field: null, sort: 'count', timing });
     this.#by = by;
   }
 
-  result(): Tally {
+  result(): Aggregation {
     const { stepMs, matches, isExact: exact } = this;
     const ranked = this.ranked();
     const groupsOf = (value: string | null): Group[] => ranked.filter(({ by }) => by[0] === value);
@@ -45,16 +45,16 @@ export class Counts extends Groups implements Tallying {
 
 const UNITS = { number: null, duration: 'ms', size: 'bytes' } as const;
 
-export class Statistics extends Groups implements Tallying {
-  readonly #goal: GoalOf<'stats'>;
+export class Statistics extends Groups implements Aggregator {
+  readonly #output: OutputOf<'stats'>;
 
-  constructor(goal: GoalOf<'stats'>) {
-    super(goal);
-    this.#goal = goal;
+  constructor(output: OutputOf<'stats'>) {
+    super(output);
+    this.#output = output;
   }
 
-  result(): Tally {
-    const { limit, timing } = this.#goal;
+  result(): Aggregation {
+    const { limit, timing } = this.#output;
     const { stepMs, buckets } = this;
     const ranked = this.ranked();
     const groups = ranked.slice(0, limit).map((group) => ({
@@ -79,7 +79,7 @@ export class Statistics extends Groups implements Tallying {
   }
 
   #numbersOf({ count, measures }: Cell = { count: 0 }): Omit<SearchStats['groups'][number], 'by'> {
-    const { field, percents } = this.#goal;
+    const { field, percents } = this.#output;
     const measure = measures?.[this.kind];
     if (measure === undefined) return field === null ? { count } : { count, measured: 0 };
     const percentiles = Object.fromEntries(

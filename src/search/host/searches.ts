@@ -3,13 +3,21 @@
 import { existsSync } from 'node:fs';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
-import { isMemoryShort } from '../engine.ts';
-import { LoggerError, messageOf } from '../errors.ts';
-import { isReleasable } from '../lib/buffers.ts';
-import { hasLargeBatches } from '../limits.ts';
-import type { LoggerService, PartitionLog } from '../service/index.ts';
-import { Calls } from './calls.ts';
-import type { EngineCalls, IndexState, Order, PartitionState, ReadBatches, Slice, Tally } from './types.ts';
+import { isMemoryShort } from '../../engine.ts';
+import { LoggerError, messageOf } from '../../errors.ts';
+import { isReleasable } from '../../lib/buffers.ts';
+import { hasLargeBatches } from '../../limits.ts';
+import type { LoggerService, PartitionLog } from '../../service/index.ts';
+import { Calls } from '../protocol/calls.ts';
+import type {
+  Aggregation,
+  EngineCalls,
+  IndexState,
+  PartitionState,
+  ReadBatches,
+  SearchRequest,
+  Slice,
+} from '../protocol/types.ts';
 
 export interface SearchesOptions {
   readonly service: Pick<LoggerService, 'topics' | 'cluster'>;
@@ -24,9 +32,9 @@ export interface SearchesOptions {
 
 /** One search in the thread. All calls reject with search-failed if the thread ends. */
 export interface OpenSearch extends Disposable {
-  /** See `Work.next`. */
+  /** See `Collector.next`. */
   next(isLate?: boolean): Promise<Slice>;
-  tally(): Promise<Tally>;
+  aggregation(): Promise<Aggregation>;
 }
 
 const TIMING = {
@@ -91,7 +99,7 @@ export class Searches {
   }
 
   /** From now on, the records of the topic with this id are indexed as they arrive. */
-  getsLines(topicId: string): void {
+  indexTopic(topicId: string): void {
     if (this.#wanted.get(topicId) === Number.POSITIVE_INFINITY || this.#isClosed) return;
     if (this.#options.service.topics.find({ id: topicId }) === undefined) return;
     this.#wanted.set(topicId, Number.POSITIVE_INFINITY);
@@ -104,20 +112,20 @@ export class Searches {
   }
 
   /** Rejects with LoggerError: invalid-query, search-failed, shutting-down. */
-  async open(order: Order): Promise<OpenSearch> {
+  async open(request: SearchRequest): Promise<OpenSearch> {
     if (this.#isClosed) throw new LoggerError('shutting-down');
     const thread = this.#thread ?? this.#start();
     const { calls } = thread;
     this.#lastId += 1;
     const id = this.#lastId;
-    await calls.call('open', id, order);
+    await calls.call('open', id, request);
     thread.hasStarted = true;
     const untilMs = performance.now() + this.#timing.searchedMs;
-    for (const { partition } of order.ranges)
+    for (const { partition } of request.ranges)
       this.#wanted.set(partition.topicId, Math.max(this.#wanted.get(partition.topicId) ?? 0, untilMs));
     return {
       next: (isLate) => calls.call('next', id, isLate),
-      tally: () => calls.call('tally', id),
+      aggregation: () => calls.call('aggregation', id),
       [Symbol.dispose]: () => void calls.call('close', id).catch(() => {}),
     };
   }
@@ -136,7 +144,9 @@ export class Searches {
   #start(): Thread {
     const { port1, port2: port } = new MessageChannel();
     // Node runs either the TypeScript sources or the built JavaScript.
-    const file = import.meta.url.endsWith('.ts') ? './search-thread.ts' : '../search/search-thread.js';
+    const file = import.meta.url.endsWith('.ts')
+      ? '../thread/search-thread.ts'
+      : '../search/thread/search-thread.js';
     const worker = new Worker(new URL(file, import.meta.url), {
       workerData: { port, directory: this.#options.directory },
       transferList: [port],
@@ -199,7 +209,7 @@ export class Searches {
     const partitions = service.topics.all.flatMap((topic) => topic.partitions.map(stateOf));
     // A logger that catches up has no time for more.
     const wanted = service.cluster.isFarBehind ? [] : [...this.#wanted.keys()];
-    thread.calls.call('keepUp', { partitions, wanted }).then(
+    thread.calls.call('updateIndex', { partitions, wanted }).then(
       (index) => {
         thread.hasStarted = true;
         thread.unansweredTicks = 0;

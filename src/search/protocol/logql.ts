@@ -127,7 +127,7 @@ export interface Steps {
 /** Sorted by name, without empty values. */
 export type Labels = readonly (readonly [name: string, value: string])[];
 
-export type Question =
+export type LogqlRequest =
   /** Each hit's `members` are the JSON of its stream, a line break, and the JSON of its entry. */
   | {
       readonly kind: 'entries';

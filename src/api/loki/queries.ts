@@ -1,14 +1,14 @@
 // Puts the questions of one request to the search thread, within the limits of a search.
 import type { FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
-import type { Answers, Hit, Period, Positions, Question } from '../../search/index.ts';
+import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
 import { SearchRun } from '../search/run.ts';
 import type { Scope } from '../search/scope.ts';
 import { msOf, NANOS_PER_MS, type Span, tenantOf } from './parameters.ts';
 
-export type Entries = Extract<Question, { kind: 'entries' }>;
+export type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 
 /** The entries of an answer are held until it is whole, because its status comes first. */
 const ENTRIES_CHARS_MAX = 4 * 1024 * 1024;
@@ -36,7 +36,7 @@ export function streamsJsonOf(hits: readonly Pick<Hit, 'members'>[]): string {
   return `[${streams.join()}]`;
 }
 
-export class Asking {
+export class LokiQueries {
   readonly #context: ApiContext;
   readonly #scope: Scope;
   readonly #left: AbortSignal;
@@ -52,14 +52,14 @@ export class Asking {
   }
 
   begin(
-    question: Question,
+    logqlRequest: LogqlRequest,
     period: Period,
     isBackward = true,
     positions: Positions | null = null,
   ): Promise<SearchRun> {
     const request = {
       query: '',
-      goal: { kind: 'logql', question },
+      output: { kind: 'logql', logqlRequest },
       ...period,
       isBackward,
       positions,
@@ -91,28 +91,28 @@ export class Asking {
 
   /** Samples are whole, or there are none: a partial count would silence an alert. Lists of labels and fields may end early. */
   async answer<Kind extends keyof Answers>(
-    question: Extract<Question, { kind: Kind }>,
+    logqlRequest: Extract<LogqlRequest, { kind: Kind }>,
     period: Period,
     mayEndEarly = false,
   ): Promise<Answers[Kind]> {
-    using run = await this.begin(question, period);
+    using run = await this.begin(logqlRequest, period);
     await this.slice(run);
     while (!run.isDone && !this.#isLate) await this.slice(run);
     if (!run.isDone && !mayEndEarly) throw this.#timeout();
     if (!run.isDone)
       this.warnings.push('The time limit was reached: this list covers only the newest lines.');
     while (!run.isDone) await this.slice(run, true);
-    return (await run.tally()) as Answers[Kind];
+    return (await run.aggregation()) as Answers[Kind];
   }
 
   /** The first ones in the order. They may be fewer than the limit, with a warning. */
   async entries(
-    question: Entries,
+    logqlRequest: Entries,
     isBackward: boolean,
     positions: Positions | null = null,
     maxChars = ENTRIES_CHARS_MAX,
   ): Promise<Hit[]> {
-    using run = await this.begin(question, periodOf(question), isBackward, positions);
+    using run = await this.begin(logqlRequest, periodOf(logqlRequest), isBackward, positions);
     const hits: Hit[] = [];
     let chars = 0;
     do {

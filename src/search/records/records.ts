@@ -18,8 +18,8 @@ import { type Entry, entryOf, skimmedEntryOf } from '../fields/entry.ts';
 import { addHeader, recognizeHeaders } from '../fields/labels.ts';
 import type { Reading } from '../fields/reading.ts';
 import type { Skimmed } from '../fields/skim.ts';
-import type { Needle, Outlook } from '../query/outlook.ts';
-import { AHEAD_MS_MAX } from '../types.ts';
+import { AHEAD_MS_MAX } from '../protocol/types.ts';
+import type { Needle, Prefilter } from './prefilter.ts';
 
 /** Of a longer key or value, only this much is searched. */
 const SEARCHED_BYTES_MAX = 1024 * 1024;
@@ -235,11 +235,11 @@ export class Records implements Disposable {
   }
 
   /** False only if the record cannot match. */
-  mayMatch(place: number, outlook: Outlook): boolean {
-    if (typeof outlook === 'boolean') return outlook;
-    if (outlook.kind === 'needle') return this.#mayHave(place, outlook);
-    const decisive = outlook.kind === 'any';
-    for (const part of outlook.parts) if (this.mayMatch(place, part) === decisive) return decisive;
+  mayMatch(place: number, prefilter: Prefilter): boolean {
+    if (typeof prefilter === 'boolean') return prefilter;
+    if (prefilter.kind === 'needle') return this.#mayHave(place, prefilter);
+    const decisive = prefilter.kind === 'any';
+    for (const part of prefilter.parts) if (this.mayMatch(place, part) === decisive) return decisive;
     return !decisive;
   }
 

@@ -1,37 +1,38 @@
 // What counts, statistics and lists of values share: the walk through all partitions.
-import { type Sink, Walk, type WalkParts } from '../scan/walk.ts';
-import type { Tally, Work } from '../types.ts';
 
-export interface Tallying extends Sink {
+import type { Aggregation, Collector } from '../protocol/types.ts';
+import { type Sink, Walk, type WalkParts } from '../scan/walk.ts';
+
+export interface Aggregator extends Sink {
   /** About how much of the heap it holds. */
   readonly sizeBytes: number;
   /** True once it wants no more matches. */
   readonly isFull?: boolean;
   /** Forgets a part of what it holds, and marks its result as inexact. */
   shrink(): void;
-  result(): Tally;
+  result(): Aggregation;
 }
 
-/** If time runs out, the tally is that of the newest records of all partitions. `roomBytes` falls while more searches are open. */
+/** If time runs out, the aggregation is that of the newest records of all partitions. `roomBytes` falls while more searches are open. */
 export function newestFirst(
   partitions: readonly WalkParts[],
-  tallying: Tallying,
+  aggregator: Aggregator,
   roomBytes: () => number,
-): Work {
+): Collector {
   const walks = partitions.map((parts) => new Walk(parts));
   const newest = (): Walk | null =>
-    (tallying.isFull ? [] : walks).reduce<Walk | null>(
+    (aggregator.isFull ? [] : walks).reduce<Walk | null>(
       (best, walk) => (!walk.isDone && walk.frontierMs >= (best?.frontierMs ?? 0) ? walk : best),
       null,
     );
   let maxBytes = 0;
   const bounded = <Answer>(answer: Answer): Answer => {
-    while (tallying.sizeBytes > maxBytes) tallying.shrink();
+    while (aggregator.sizeBytes > maxBytes) aggregator.shrink();
     return answer;
   };
   const sink: Sink = {
-    take: (entry, records, place) => bounded(tallying.take(entry, records, place)),
-    takeRows: (block, verdicts) => bounded(tallying.takeRows?.(block, verdicts)),
+    take: (entry, records, place) => bounded(aggregator.take(entry, records, place)),
+    takeRows: (block, mask) => bounded(aggregator.takeRows?.(block, mask)),
   };
   return {
     async next(isOver) {
@@ -40,7 +41,7 @@ export function newestFirst(
       while (newest() !== null && !isOver());
       return { hits: [], positions: walks.map(({ position }) => position), isDone: newest() === null };
     },
-    tally: () => tallying.result(),
+    aggregation: () => aggregator.result(),
   };
 }
 

@@ -1,4 +1,4 @@
-// What the logger's side of a search and its thread exchange.
+// The data that crosses between the event loop and the search thread.
 import type {
   ContextEnd,
   SearchCounts,
@@ -6,8 +6,8 @@ import type {
   SearchStats,
   SearchValues,
   STATISTICS,
-} from '../contract/search.ts';
-import type { Answers, Question } from './logql/tree.ts';
+} from '../../contract/search.ts';
+import type { Answers, LogqlRequest } from './logql.ts';
 
 /** The settings of a topic that decide how its lines are read. */
 export interface ReadingSettings {
@@ -51,7 +51,7 @@ export interface Period {
 export const AHEAD_MS_MAX = 24 * 60 * 60_000;
 
 /** A record's place in the order by time. These are compared in turn, so equal times keep the stored order. */
-export type Mark = readonly [
+export type SortKey = readonly [
   timeMs: number,
   logMs: number,
   topicTag: number,
@@ -70,9 +70,9 @@ export interface Timing {
   readonly span: readonly number[];
 }
 
-export type Goal =
+export type Output =
   | ({ readonly kind: 'rows'; readonly limit: number } & RowFormat)
-  | ({ readonly kind: 'rows-by-time'; readonly limit: number; readonly after: Mark | null } & RowFormat)
+  | ({ readonly kind: 'rows-by-time'; readonly limit: number; readonly after: SortKey | null } & RowFormat)
   | ({
       readonly kind: 'context';
       readonly offset: number;
@@ -84,7 +84,7 @@ export type Goal =
   /** Without `by`, by level. */
   | ({ readonly kind: 'counts'; readonly by?: { readonly field: string; readonly limit: number } } & Timing)
   /** It brings its own queries. */
-  | { readonly kind: 'logql'; readonly question: Question }
+  | { readonly kind: 'logql'; readonly logqlRequest: LogqlRequest }
   | { readonly kind: 'values'; readonly field: string; readonly limit: number }
   | { readonly kind: 'fields'; readonly limit: number; readonly values: number; readonly sample: number }
   | {
@@ -98,7 +98,7 @@ export type Goal =
       readonly timing: Timing | null;
     };
 
-export type GoalOf<Kind extends Goal['kind']> = Extract<Goal, { kind: Kind }>;
+export type OutputOf<Kind extends Output['kind']> = Extract<Output, { kind: Kind }>;
 
 /** The offsets [low, high) of one partition. */
 export interface Range {
@@ -111,17 +111,17 @@ export interface Range {
   readonly high: number;
 }
 
-export interface Order extends Period {
+export interface SearchRequest extends Period {
   readonly query: string;
-  readonly goal: Goal;
+  readonly output: Output;
   readonly isBackward: boolean;
   /** By `topicTag`, and then by partition. */
   readonly ranges: readonly Range[];
 }
 
 export interface Hit {
-  /** The place of its partition in `Order.ranges`. */
-  readonly lane: number;
+  /** The place of its partition in `SearchRequest.ranges`. */
+  readonly rangeIndex: number;
   readonly offset: number;
   /** A batch of this record alone, without compression. */
   readonly batch: Uint8Array;
@@ -135,14 +135,14 @@ export interface Slice {
   /** In stored order: where each range continues after these hits. Backward, the offsets below are left. */
   readonly positions?: readonly number[];
   /** In the order by time: the mark to continue after, and about how many offsets are left. 0 only if no match is. */
-  readonly byTime?: { readonly after: Mark | null; readonly left: number };
+  readonly byTime?: { readonly after: SortKey | null; readonly left: number };
   readonly readBytes: number;
   /** True if nothing is left, or the limit is reached. */
   readonly isDone: boolean;
 }
 
 type Bare<Answer> = Omit<Answer, 'complete' | 'searched' | 'total' | 'readBytes'>;
-export type Tally =
+export type Aggregation =
   | Bare<SearchCounts>
   | Bare<SearchValues>
   | Bare<SearchStats>
@@ -150,15 +150,15 @@ export type Tally =
   | ContextEnd
   | Answers[keyof Answers];
 
-/** One goal, in the thread. */
-export interface Work {
+/** Produces one output, in the thread. */
+export interface Collector {
   /** Works until `isOver`, and always advances. With `isLate`, it stops looking and gives the rows that it has. */
   next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>>;
   /** Of what has been searched so far. */
-  tally?(): Tally;
+  aggregation?(): Aggregation;
 }
 
-export interface Upkeep {
+export interface IndexUpdate {
   /** All that exist. The indexes of others are deleted. */
   readonly partitions: readonly PartitionState[];
   /** The ids of the topics whose new records are indexed. */
@@ -177,13 +177,13 @@ export interface IndexState {
 /** The calls that the thread answers. */
 export interface EngineCalls {
   /** Rejects with invalid-query. */
-  open(id: number, order: Order): Promise<void>;
+  open(id: number, order: SearchRequest): Promise<void>;
   next(id: number, isLate?: boolean): Promise<Slice>;
   /** Of what has been searched so far. */
-  tally(id: number): Promise<Tally>;
+  aggregation(id: number): Promise<Aggregation>;
   close(id: number): Promise<void>;
   /** Starts what is due, and does not wait for it. */
-  keepUp(upkeep: Upkeep): Promise<IndexState>;
+  updateIndex(update: IndexUpdate): Promise<IndexState>;
   /** Frees the garbage of earlier work, unless more is in progress. */
   shrink(): Promise<void>;
 }

@@ -1,26 +1,26 @@
 // Answers one term for all records of a block. It tests each entry of the dictionaries once, and gives its verdict to the rows with
 // that code. Where a value is masked or unknown, the hidden words and trigrams may still rule it out.
 import type { OpenBlock } from '../blocks/block.ts';
+import type { Column, Page } from '../blocks/column.ts';
+import { FIRST_ENTRY, type PageLayout, UNKNOWN } from '../blocks/layout.ts';
 import { mayContain } from '../blocks/trigrams.ts';
 import { pageBit } from '../blocks/word-table.ts';
-import type { Column, Page } from '../columns/column.ts';
-import { FIRST_ENTRY, type PageLayout, UNKNOWN } from '../columns/layout.ts';
 import { ASCII_LETTERS, fold, hasPhrase, type Word, wordsOf } from '../words.ts';
-import { afterEscapes, type Clue, type Leaf } from './clues.ts';
+import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
+import { both, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from './pace.ts';
 import type { ValueTest } from './values.ts';
-import { both, forRows, joined, NO, spread, UNSURE, type Verdicts, YES } from './verdicts.ts';
 
 /** One query on one block. */
-export interface Sifting {
+export interface BlockFilter {
   readonly block: OpenBlock;
-  /** Once it is true, all is left to the records, whose scan can pause and has time limits. */
+  /** After this deadline, skip the index and scan the records: a scan can pause and has time limits. */
   readonly isOver: () => boolean;
 }
 
-/** Without `test`, each value that has the clue is unsure. */
+/** Without `test`, each value that has the index terms is unsure. */
 export type Probe = Pick<ValueTest, 'cost' | 'holdsIfMasked'> & {
-  readonly clue: Clue;
+  readonly indexTerms: IndexTerms;
   readonly test: ValueTest['test'] | null;
 };
 
@@ -28,7 +28,7 @@ export type Probe = Pick<ValueTest, 'cost' | 'holdsIfMasked'> & {
 const FEW_PARTS = 3;
 /** Between two looks at the clock. */
 const STEPS_IN_A_ROW = 100_000;
-/** Beside the verdicts: unsure only in the parts where the clue's words are masked, or in those where all are hidden. */
+/** Beside the verdicts: unsure only in the parts where the wanted words are masked, or in those where all are hidden. */
 const IF_MASKED = 4;
 const IF_UNKNOWN = 8;
 
@@ -51,17 +51,17 @@ export const hasWords = (block: OpenBlock, words: readonly Word[]): boolean =>
   });
 
 /** For records with all these words, if one is in no dictionary and in few parts, as an id is. Otherwise null. */
-export function siftRare(block: OpenBlock, words: readonly Word[]): Verdicts | null {
+export function filterRare(block: OpenBlock, words: readonly Word[]): MatchMask | null {
   const parts = hiddenIn(
     block,
     words.filter(({ hash }) => block.placesOf(hash).pages === 0),
   );
   if (parts === null || parts.length > FEW_PARTS) return null;
   if (parts.length === 0) return NO;
-  const verdicts = forRows(block.head.rows);
+  const mask = forRows(block.head.rows);
   const starts = block.contents.parts;
-  for (const part of parts) verdicts.fill(UNSURE, starts[part], starts[part + 1]);
-  return verdicts;
+  for (const part of parts) mask.fill(UNSURE, starts[part], starts[part + 1]);
+  return mask;
 }
 
 function mayBeMasked(block: OpenBlock, leaf: Leaf): boolean {
@@ -74,12 +74,18 @@ function mayBeUnknown(block: OpenBlock, leaf: Leaf): boolean {
   return mayBeMasked(block, leaf) || mayContain(block.trigrams('unknownTrigrams'), leaf.text);
 }
 
-const byLeaves = (clue: Clue, sift: (leaf: Leaf) => Verdicts): Verdicts =>
-  'parts' in clue ? joined(clue.kind === 'all', clue.parts, (part) => byLeaves(part, sift)) : sift(clue);
+const byLeaves = (indexTerms: IndexTerms, filterBlock: (leaf: Leaf) => MatchMask): MatchMask =>
+  'parts' in indexTerms
+    ? joined(indexTerms.kind === 'all', indexTerms.parts, (part) => byLeaves(part, filterBlock))
+    : filterBlock(indexTerms);
 
 /** Those that every match has. */
-const wordsIn = (clue: Clue): Word[] =>
-  clue.kind === 'word' ? [clue] : clue.kind === 'all' ? clue.parts.flatMap(wordsIn) : [];
+const wordsIn = (indexTerms: IndexTerms): Word[] =>
+  indexTerms.kind === 'word'
+    ? [indexTerms]
+    : indexTerms.kind === 'all'
+      ? indexTerms.parts.flatMap(wordsIn)
+      : [];
 
 const patterns = new WeakMap<Leaf, RegExp | null>();
 
@@ -91,7 +97,7 @@ function patternOf(leaf: Leaf): RegExp | null {
 }
 
 /** By entry: YES if it may have the leaf. */
-function entriesWith(leaf: Leaf, page: Page, entries: number): Verdicts {
+function entriesWith(leaf: Leaf, page: Page, entries: number): MatchMask {
   const marks = forRows(entries);
   const pattern = patternOf(leaf);
   if (pattern === null) return markFolded(leaf, page, marks);
@@ -145,15 +151,15 @@ function lookUp(block: OpenBlock, fragment: Leaf, vocabulary: Page, entries: num
 }
 
 /** Fills in the verdict of each entry of a page. */
-function siftPage(
-  { block, isOver }: Sifting,
+function filterPage(
+  { block, isOver }: BlockFilter,
   column: Column,
   layout: PageLayout,
   probe: Probe,
   table: Uint8Array,
 ): void {
   const { isMasked } = column.layout;
-  const candidates = byLeaves(probe.clue, (leaf) => {
+  const candidates = byLeaves(probe.indexTerms, (leaf) => {
     if (isMasked && mayBeMasked(block, leaf)) return YES;
     if ((pagesWith(block, column, leaf) & pageBit(layout.number)) === 0) return NO;
     return isOver() ? YES : entriesWith(leaf, block.page(layout), layout.entries);
@@ -179,34 +185,28 @@ function siftPage(
 }
 
 /** By code. */
-function tableOf(sifting: Sifting, column: Column, probe: Probe, isOfField: boolean): Uint8Array {
+function tableOf(filter: BlockFilter, column: Column, probe: Probe, isOfField: boolean): Uint8Array {
   const { role, hasUnknown, pages } = column.layout;
   const table = new Uint8Array(column.size);
   // A field of the rest may decide what another means, as `log` does.
   if (role === 'time' || (role === 'rest' && isOfField)) table[UNKNOWN] = UNSURE;
   else if (
     hasUnknown &&
-    byLeaves(probe.clue, (leaf) => (mayBeUnknown(sifting.block, leaf) ? YES : NO)) !== NO
+    byLeaves(probe.indexTerms, (leaf) => (mayBeUnknown(filter.block, leaf) ? YES : NO)) !== NO
   )
     table[UNKNOWN] = IF_UNKNOWN;
   let first = FIRST_ENTRY;
   for (const page of pages) {
     const own = table.subarray(first, first + page.entries);
-    siftPage(sifting, column, page, probe, own);
+    filterPage(filter, column, page, probe, own);
     first += page.entries;
   }
   return table;
 }
 
 /** Adds the verdicts of the rows [from, to). */
-function addRows(
-  verdicts: Uint8Array,
-  codes: Uint16Array,
-  table: Uint8Array,
-  from: number,
-  to: number,
-): void {
-  for (let row = from; row < to; row += 1) (verdicts[row] as number) |= table[codes[row] as number] as number;
+function addRows(mask: Uint8Array, codes: Uint16Array, table: Uint8Array, from: number, to: number): void {
+  for (let row = from; row < to; row += 1) (mask[row] as number) |= table[codes[row] as number] as number;
 }
 
 /** The table for rows in which these of IF_MASKED and IF_UNKNOWN hold. Null if it has only NO. */
@@ -228,8 +228,8 @@ interface Stretch {
   readonly holding: number;
 }
 
-function stretchesOf(block: OpenBlock, clue: Clue): Stretch[] {
-  const words = wordsIn(clue);
+function stretchesOf(block: OpenBlock, indexTerms: IndexTerms): Stretch[] {
+  const words = wordsIn(indexTerms);
   const masked = hiddenIn(
     block,
     words.filter(({ hasDigit }) => hasDigit),
@@ -250,67 +250,68 @@ function stretchesOf(block: OpenBlock, clue: Clue): Stretch[] {
 }
 
 /** Whether one of these columns has a matching value. `isOfField` is false for a term that is searched in all fields. */
-export function siftColumns(
-  sifting: Sifting,
+export function filterColumns(
+  filter: BlockFilter,
   columns: readonly Column[],
   probe: Probe,
   isOfField: boolean,
-): Verdicts {
-  const { block, isOver } = sifting;
+): MatchMask {
+  const { block, isOver } = filter;
   let stretches: Stretch[] | null = null;
-  let verdicts: Uint8Array | null = null;
+  let mask: Uint8Array | null = null;
   for (const column of columns) {
-    const table = tableOf(sifting, column, probe, isOfField);
+    const table = tableOf(filter, column, probe, isOfField);
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
     const tables = new Map<number, Uint8Array | null>();
     let codes: Uint16Array | null = null;
-    stretches ??= stretchesOf(block, probe.clue);
+    stretches ??= stretchesOf(block, probe.indexTerms);
     for (const { from, to, holding } of stretches) {
       if (!tables.has(holding)) tables.set(holding, resolved(table, holding));
       const own = tables.get(holding) ?? null;
       if (own === null) continue;
       if (codes === null && isOver()) return UNSURE;
-      verdicts ??= forRows(block.head.rows);
+      mask ??= forRows(block.head.rows);
       codes ??= column.codes;
-      addRows(verdicts, codes, own, from, to);
+      addRows(mask, codes, own, from, to);
     }
   }
-  return verdicts ?? NO;
+  return mask ?? NO;
 }
 
 /** Whether one of these columns has a value. */
-export function siftPresent({ block }: Sifting, columns: readonly Column[]): Verdicts {
+export function filterPresent({ block }: BlockFilter, columns: readonly Column[]): MatchMask {
   if (columns.length === 0) return NO;
-  const verdicts = forRows(block.head.rows);
+  const mask = forRows(block.head.rows);
   for (const { size, layout, codes } of columns) {
     const table = new Uint8Array(size).fill(layout.role === 'rest' ? UNSURE : YES, UNKNOWN);
-    addRows(verdicts, codes, table, 0, codes.length);
+    addRows(mask, codes, table, 0, codes.length);
   }
-  return verdicts;
+  return mask;
 }
 
 /** `unwrap` removes these. */
 const REMOVED_NAMES = 'log msg message';
 
-/** Never YES: it only finds the records whose fields and frames together have the clue. */
-export function siftLines(sifting: Sifting, clue: Clue, lines: 'text' | 'all'): Verdicts {
-  const { block } = sifting;
+/** Never YES: it only finds the records whose fields and frames together have the index terms. */
+export function filterLines(filter: BlockFilter, indexTerms: IndexTerms, lines: 'text' | 'all'): MatchMask {
+  const { block } = filter;
   const frames = block.columns.filter(({ layout }) => layout.role === 'frame');
   if (lines === 'text' && frames.length === 0) return NO;
   const columns = block.columns.filter(
     ({ layout }) => layout.role !== 'time' && layout.role !== 'recognized',
   );
-  const rowsWith = (leaf: Leaf): Verdicts =>
-    siftColumns(sifting, columns, { clue: leaf, test: null, cost: 0 }, false);
-  if (lines === 'text') return both(both(siftPresent(sifting, frames), UNSURE), byLeaves(clue, rowsWith));
+  const rowsWith = (leaf: Leaf): MatchMask =>
+    filterColumns(filter, columns, { indexTerms: leaf, test: null, cost: 0 }, false);
+  if (lines === 'text')
+    return both(both(filterPresent(filter, frames), UNSURE), byLeaves(indexTerms, rowsWith));
   const names = fold(`${REMOVED_NAMES} ${block.columns.map(({ layout }) => layout.name).join(' ')}`);
   const ofTimes = block.contents.timeCharacters.toLowerCase();
-  const inJson = (leaf: Leaf): Verdicts => {
+  const inJson = (leaf: Leaf): MatchMask => {
     if (leaf.kind === 'word') return rowsWith(leaf);
     const text = afterEscapes(leaf.text);
     const isOutsideValues = names.includes(text) || [...text].every((one) => ofTimes.includes(one));
     return isOutsideValues ? UNSURE : rowsWith({ kind: 'fragment', text });
   };
-  return both(UNSURE, byLeaves(clue, inJson));
+  return both(UNSURE, byLeaves(indexTerms, inJson));
 }

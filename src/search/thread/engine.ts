@@ -1,0 +1,129 @@
+// The searches in progress and the indexer. It runs in the search thread. A search works only while the logger asks for its next slice,
+// so one whose client is slow or gone costs nothing.
+import { shrinkHeap } from '../../engine.ts';
+import { LoggerError } from '../../errors.ts';
+import { newestFirst } from '../aggregate/aggregator.ts';
+import { FieldList, FrequentValues } from '../aggregate/frequent.ts';
+import { Counts, Statistics } from '../aggregate/statistics.ts';
+import { Indexer } from '../blocks/indexer.ts';
+import { Indexes, type IndexOptions } from '../blocks/indexes.ts';
+import { logqlCollector } from '../logql/collector.ts';
+import type {
+  Aggregation,
+  Collector,
+  EngineCalls,
+  IndexState,
+  IndexUpdate,
+  ReadBatches,
+  SearchRequest,
+  Slice,
+} from '../protocol/types.ts';
+import { queryOf } from '../query/query.ts';
+import { PartitionReader } from '../records/reader.ts';
+import { TimeSearch } from '../scan/by-time.ts';
+import { ContextSearch } from '../scan/context.ts';
+import { hitMakerOf } from '../scan/hits.ts';
+import { RowSearch } from '../scan/rows.ts';
+import type { WalkParts } from '../scan/walk.ts';
+
+const SLICE_MS = 50;
+/** The heap that one aggregation may fill, and that all of them share. */
+const AGGREGATION_BYTES_MAX = 12 * 1024 * 1024;
+const AGGREGATIONS_BYTES_MAX = 32 * 1024 * 1024;
+
+interface Search {
+  readonly collector: Collector;
+  readonly readers: readonly PartitionReader[];
+}
+
+export class Engine implements EngineCalls {
+  readonly #read: ReadBatches;
+  readonly #indexes: Indexes;
+  readonly #searches = new Map<number, Search>();
+  readonly #sliceMs: number;
+  readonly indexer: Indexer;
+
+  /** `sliceMs` is for tests. */
+  constructor(read: ReadBatches, options: IndexOptions & { readonly sliceMs?: number }) {
+    this.#sliceMs = options.sliceMs ?? SLICE_MS;
+    this.#read = read;
+    this.#indexes = new Indexes(options);
+    this.indexer = new Indexer(this.#indexes, read, options.sizes);
+  }
+
+  async open(id: number, request: SearchRequest): Promise<void> {
+    const query = queryOf(request.query);
+    const partitions: WalkParts[] = [];
+    for (const range of request.ranges) {
+      const reader = new PartitionReader(this.#read, range.partition);
+      partitions.push({
+        request,
+        query,
+        range,
+        reader,
+        index: await this.#indexes.forSearch(range.partition, reader),
+      });
+    }
+    const readers = partitions.map(({ reader }) => reader);
+    this.#searches.set(id, { collector: await this.#collectorOf(request, partitions), readers });
+  }
+
+  async #collectorOf(request: SearchRequest, partitions: readonly WalkParts[]): Promise<Collector> {
+    const { output } = request;
+    switch (output.kind) {
+      case 'rows':
+        return new RowSearch(partitions, request.isBackward, output.limit, hitMakerOf(request, output));
+      case 'rows-by-time':
+        return new TimeSearch(partitions, request, output, hitMakerOf(request, output));
+      case 'context':
+        return await ContextSearch.around(partitions[0] as WalkParts, output, hitMakerOf(request, output));
+      case 'counts':
+        return newestFirst(partitions, new Counts(output), this.#aggregationBytes);
+      case 'stats':
+        return newestFirst(partitions, new Statistics(output), this.#aggregationBytes);
+      case 'values':
+        return newestFirst(partitions, new FrequentValues(output), this.#aggregationBytes);
+      case 'logql':
+        return logqlCollector(partitions, request, output.logqlRequest, this.#aggregationBytes);
+      case 'fields':
+        return newestFirst(partitions, new FieldList(output), this.#aggregationBytes);
+    }
+  }
+
+  readonly #aggregationBytes = (): number => {
+    const aggregations = [...this.#searches.values()].filter(
+      ({ collector }) => collector.aggregation !== undefined,
+    );
+    return Math.min(AGGREGATION_BYTES_MAX, AGGREGATIONS_BYTES_MAX / aggregations.length);
+  };
+
+  #search(id: number): Search {
+    const search = this.#searches.get(id);
+    if (search === undefined) throw new LoggerError('search-failed', 'the search is not open');
+    return search;
+  }
+
+  async next(id: number, isLate = false): Promise<Slice> {
+    const { collector, readers } = this.#search(id);
+    const endMs = performance.now() + this.#sliceMs;
+    const slice = await collector.next(() => performance.now() > endMs, isLate);
+    return { ...slice, readBytes: readers.reduce((sum, reader) => sum + reader.readBytes, 0) };
+  }
+
+  async aggregation(id: number): Promise<Aggregation> {
+    return this.#search(id).collector.aggregation?.() as Aggregation;
+  }
+
+  async close(id: number): Promise<void> {
+    this.#searches.delete(id);
+  }
+
+  async shrink(): Promise<void> {
+    if (this.#searches.size === 0 && !this.indexer.isWorking) shrinkHeap();
+  }
+
+  async updateIndex(update: IndexUpdate): Promise<IndexState> {
+    void this.indexer.updateIndex(update);
+    return this.indexer.state;
+  }
+}
