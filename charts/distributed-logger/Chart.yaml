@@ -2,8 +2,8 @@ apiVersion: v2
 name: distributed-logger
 description: A small replicated log with a leader elected through Consul
 type: application
-version: 0.4.0
-appVersion: 0.4.0
+version: 0.5.0
+appVersion: 0.5.0
 kubeVersion: ">=1.27.0-0"
 keywords: [log, leader-election, replication, consul]
 annotations:
@@ -13,7 +13,7 @@ annotations:
   # As values.yaml has them; a test compares them.
   artifacthub.io/images: |
     - name: distributed-logger
-      image: distributed-logger:0.4.0
+      image: distributed-logger:0.5.0
     - name: consul
       image: hashicorp/consul:1.22.7
   artifacthub.io/links: |

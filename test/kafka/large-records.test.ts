@@ -13,7 +13,7 @@ import { batchOf, gzipped } from '../support/kafka-batches.ts';
 import { KafkaClient } from '../support/kafka-client.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { release } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 
 const consul = sharedConsul();
@@ -35,9 +35,9 @@ test('the largest records', async (t) => {
   t.after(() => s3.close());
   const [first, second, older] = loggers.all as [LoggerProcess, LoggerProcess, LoggerProcess];
   for (const logger of loggers.all)
-    logger.start(logger === older ? (await release(RELEASES.at(-1)!)).logger : undefined);
+    logger.start(logger === older ? (await release('052873f1')).logger : undefined);
   await using client = new LogClient({ target: loggers.apis, topic });
-  /** The last release refuses all this while it leads, and on a busy machine it may take over at any time. */
+  /** 0.3.0 refuses all this while it leads, and on a busy machine it may take over at any time. */
   const asNewer = async (work: () => Promise<unknown>, attempts = 3): Promise<unknown> => {
     if ((await loggers.inSync()) === older) await client.transfer();
     return work().catch((error) => (attempts > 1 ? asNewer(work, attempts - 1) : Promise.reject(error)));

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   annotations:
-    checksum/pod: 3551947c6a1fb2269586249579816563558325c93508b4520a5011b24b56808b
+    checksum/pod: 9b3a38095920f6cd04296259b0b72569d1e57a4fad73a64adbccf1e1d38f69e9
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.4.0
+          image: distributed-logger:0.5.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:
