@@ -311,10 +311,11 @@ export const SEARCH_PATTERNS = object(
     patternCount: { ...count, description: 'Patterns before `limit`; a lower bound unless `exact`' },
     startTime: { ...time, description: 'The start of the first bucket of each `trend`' },
     stepMs,
-    compared: {
-      ...object({ since: time, until: time, matches: count }),
-      description: 'With `compare`: the earlier period',
-    },
+    compared: object({
+      since: { ...time, description: 'With `compare`: the start of the earlier period' },
+      until: time,
+      matches: count,
+    }),
     exact,
     ...summary,
   },

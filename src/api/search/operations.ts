@@ -7,6 +7,7 @@ import {
   SEARCH_LINE,
   SEARCH_ORDERS,
   SEARCH_PARAMETERS,
+  SEARCH_PATTERNS,
   SEARCH_SORTS,
   SEARCH_STATS,
   SEARCH_VALUES,
@@ -185,6 +186,26 @@ export const FIELDS: Operation = {
     AGGREGATION_TIMEOUT,
   ],
   responses: { '200': json('The fields', SEARCH_FIELDS) },
+  errors: ERRORS,
+};
+
+export const PATTERNS: Operation = {
+  operationId: 'searchPatterns',
+  summary: 'Group the matches of a query by their message without its varying parts',
+  ...READING,
+  parameters: [
+    ...COMMON,
+    parameter('query', 'limit', 'Maximum number of patterns', numberOf(SEARCH_PARAMETERS.patterns)),
+    parameter('query', 'buckets', 'Maximum number of buckets of a trend', numberOf(SEARCH_PARAMETERS.trend)),
+    parameter(
+      'query',
+      'compare',
+      'Mark what is new or rising against the period that ends at `since`: `previous` for one of equal length, or a length such as 1h',
+      TEXT,
+    ),
+    AGGREGATION_TIMEOUT,
+  ],
+  responses: { '200': json('The patterns', SEARCH_PATTERNS) },
   errors: ERRORS,
 };
 

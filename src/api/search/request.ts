@@ -2,6 +2,7 @@
 import type { FastifyRequest } from 'fastify';
 import { SEARCH_ORDERS, SEARCH_PARAMETERS, SEARCH_SORTS, STATISTICS } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
+import { parseDurationMs } from '../../lib/duration.ts';
 import { parseMoment } from '../../lib/moments.ts';
 import {
   type Cursor,
@@ -237,6 +238,38 @@ export function fieldsRequestOf(request: FastifyRequest, maxMs: number): ParsedS
     max: Number.MAX_SAFE_INTEGER,
   });
   return { ...commonOf(query, maxMs), output: { kind: 'fields', limit, values, sample } };
+}
+
+/** The period that ends where the searched one begins. */
+function comparedOf(
+  { since, compare }: Query<'since' | 'compare'>,
+  { sinceMs, untilMs }: Period,
+): OutputOf<'patterns'>['compared'] {
+  if (compare === undefined) return null;
+  const lengthMs = Math.min(untilMs, Date.now()) - sinceMs;
+  if (since === undefined || sinceMs === 0 || lengthMs <= 0)
+    throw invalid('compare needs a period that has begun: give since, such as 15m');
+  const earlierMs = Math.round((compare === 'previous' ? lengthMs : parseDurationMs(compare)) ?? 0);
+  if (earlierMs <= 0)
+    throw invalid(`compare is ${JSON.stringify(compare)}: expected previous, or a duration such as 1h`);
+  const fromMs = Math.max(0, sinceMs - earlierMs);
+  return { sinceMs: fromMs, untilMs: sinceMs, lengthRatio: lengthMs / (sinceMs - fromMs) };
+}
+
+export function patternsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
+  const query = parametersOf(request, [...COMMON, 'limit', 'buckets', 'compare']);
+  const common = commonOf(query, maxMs);
+  const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.patterns);
+  // Without `buckets`, any limit is allowed: the trends get coarser.
+  const usual = Math.min(SEARCH_PARAMETERS.trend.default, Math.floor(POINTS_MAX / limit));
+  const timing = timingOf({ buckets: String(usual), ...query }, common);
+  requireFewPoints(limit, 'buckets', timing.buckets);
+  const compared = comparedOf(query, common);
+  return {
+    ...common,
+    sinceMs: compared?.sinceMs ?? common.sinceMs,
+    output: { kind: 'patterns', limit, timing, compared },
+  };
 }
 
 const percentIn = (text: string): number | null =>

@@ -13,12 +13,13 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
-import { CONTEXT, COUNTS, FIELDS, SEARCH, STATS, VALUES } from './operations.ts';
+import { CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
 import {
   contextRequestOf,
   countsRequestOf,
   fieldsRequestOf,
   type ParsedSearch,
+  patternsRequestOf,
   type RowsRequest,
   rowsRequestOf,
   statsRequestOf,
@@ -42,6 +43,7 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
     ['/search/values', VALUES, valuesRequestOf],
     ['/search/stats', STATS, statsRequestOf],
     ['/search/fields', FIELDS, fieldsRequestOf],
+    ['/search/patterns', PATTERNS, patternsRequestOf],
   ] as const;
   for (const [route, described, requestOf] of aggregations)
     for (const [path, operation] of withTopics(route, described))

@@ -31,7 +31,7 @@ export function newestFirst(
     return answer;
   };
   const sink: Sink = {
-    take: (entry, records, place) => bounded(aggregator.take(entry, records, place)),
+    take: (entry, records, place, range) => bounded(aggregator.take(entry, records, place, range)),
     takeRows: (block, mask) => bounded(aggregator.takeRows?.(block, mask)),
   };
   return {

@@ -42,6 +42,14 @@ const GROUPS_OF_RECORD_MAX = 100;
 /** A block is taken in one go, until the groups have grown so much. The rest is read record by record, and then they can shrink. */
 const BLOCK_GROWTH_BYTES_MAX = 4 * 1024 * 1024;
 
+/** The narrowest round width, from `fromMs` on, with which so many buckets cover both times. */
+export function stepMsOf(minMs: number, maxMs: number, buckets: number, fromMs: number): number {
+  let stepMs = fromMs;
+  while (Math.floor(maxMs / stepMs) - Math.floor(minMs / stepMs) >= buckets)
+    stepMs = STEPS_MS.find((ms) => ms > stepMs) ?? 2 * stepMs;
+  return stepMs;
+}
+
 const measuresOf = ({ measures = {} }: Cell) => Object.entries(measures) as [Quantity['kind'], Measure][];
 
 function measureIn(cell: Cell, kind: Quantity['kind']): Measure {
@@ -128,8 +136,7 @@ export class Groups {
     this.#maxMs = Math.max(this.#maxMs, timeMs);
     const fineMs = this.stepMs;
     const { buckets }: Pick<Timing, 'buckets'> = this.#plan.timing ?? { buckets: 1 };
-    while (this.#bucketOf(this.#maxMs) - this.#bucketOf(this.#minMs) >= buckets)
-      this.stepMs = STEPS_MS.find((ms) => ms > this.stepMs) ?? 2 * this.stepMs;
+    this.stepMs = stepMsOf(this.#minMs, this.#maxMs, buckets, fineMs);
     if (this.stepMs === fineMs) return;
     for (const group of [this.forgotten, ...this.#groups.values()]) {
       const fine = group.cells;

@@ -3,6 +3,7 @@ import type {
   ContextEnd,
   SearchCounts,
   SearchFields,
+  SearchPatterns,
   SearchStats,
   SearchValues,
   STATISTICS,
@@ -88,6 +89,13 @@ export type Output =
   | { readonly kind: 'values'; readonly field: string; readonly limit: number }
   | { readonly kind: 'fields'; readonly limit: number; readonly values: number; readonly sample: number }
   | {
+      readonly kind: 'patterns';
+      readonly limit: number;
+      readonly timing: Timing;
+      /** The earlier period, which the search covers too. `lengthRatio` is the length of the later one divided by its own. */
+      readonly compared: (Period & { readonly lengthRatio: number }) | null;
+    }
+  | {
       readonly kind: 'stats';
       readonly by: readonly string[];
       readonly field: string | null;
@@ -147,6 +155,7 @@ export type Aggregation =
   | Bare<SearchValues>
   | Bare<SearchStats>
   | Bare<SearchFields>
+  | Bare<SearchPatterns>
   | ContextEnd
   | Answers[keyof Answers];
 

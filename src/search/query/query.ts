@@ -20,6 +20,7 @@ import { allLeaves, fragmentsOf, NO_TERMS } from './index-terms.ts';
 import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from './match-mask.ts';
 import { limited } from './pace.ts';
 import { pastedOf } from './pasted.ts';
+import { PATTERN_FIELD, withPattern } from './patterns.ts';
 import { invalidQuery, parseQuery, type Syntax, type Term } from './syntax.ts';
 import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
 
@@ -107,6 +108,7 @@ function compile(syntax: Syntax, spent: { instructions: number }): Part {
       };
     }
     default: {
+      if (syntax.kind === 'text' && syntax.field === PATTERN_FIELD) return withPattern(syntax.text);
       const value = valueTestOf(syntax);
       spent.instructions += value.cost;
       if (spent.instructions > INSTRUCTIONS_MAX)

@@ -20,7 +20,7 @@ import { dropOutside, isWithin, Wanted } from './wanted.ts';
 
 export interface Sink {
   /** Takes a match. Returns false if the step should end after it. */
-  take(entry: Entry, records: Records, place: number): boolean;
+  take(entry: Entry, records: Records, place: number, range: Range): boolean;
   /**
    * Takes those of the rows with YES that it can answer from the columns, and sets their verdicts to NO. The others come to `take`.
    * If it throws DamagedBlock, it must have taken none.
@@ -281,7 +281,7 @@ export class Walk {
 
   /** False if it ended early. */
   #scanRecords(records: Records, low: number, high: number, wanted: Wanted | null, sink: Sink): boolean {
-    const { query, request } = this.#parts;
+    const { query, request, range } = this.#parts;
     const prefilter = wanted?.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;
     const from = records.placeOf(wanted?.firstIn(low, high, false) ?? low);
@@ -295,7 +295,7 @@ export class Walk {
         entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs && query.matches(entry);
       // At once, since a scan that is postponed begins again with the first record that is left.
       this.#pass(offset, offset + 1);
-      if ((isMatch && !sink.take(entry, records, place)) || performance.now() > endMs) return false;
+      if ((isMatch && !sink.take(entry, records, place, range)) || performance.now() > endMs) return false;
     }
     return true;
   }

@@ -4,6 +4,7 @@ import { shrinkHeap } from '../../engine.ts';
 import { LoggerError } from '../../errors.ts';
 import { newestFirst } from '../aggregate/aggregator.ts';
 import { FieldList, FrequentValues } from '../aggregate/frequent.ts';
+import { patternsCollector } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
 import { Indexer } from '../blocks/indexer.ts';
 import { Indexes, type IndexOptions } from '../blocks/indexes.ts';
@@ -83,6 +84,8 @@ export class Engine implements EngineCalls {
         return newestFirst(partitions, new Statistics(output), this.#aggregationBytes);
       case 'values':
         return newestFirst(partitions, new FrequentValues(output), this.#aggregationBytes);
+      case 'patterns':
+        return patternsCollector(partitions, output, this.#aggregationBytes);
       case 'logql':
         return logqlCollector(partitions, request, output.logqlRequest, this.#aggregationBytes);
       case 'fields':

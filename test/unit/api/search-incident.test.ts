@@ -196,3 +196,45 @@ it('wrong parameters are named', async () => {
     assert.match(assertProblem(await get(path), 'invalid-request').detail, detail);
   assertProblem(await get('search?topic=shop-db,unknown'), 'unknown-topic');
 });
+
+describe('patterns', () => {
+  it('name their example and what has changed, and their query finds their lines', async () => {
+    const since = NOON_MS + 2000;
+    const found = await json(
+      `search/patterns?topic=shop-*&since=${since}&until=${since + 2000}&compare=previous&buckets=2`,
+    );
+    assert.deepEqual(found.compared, { since: NOON_MS, until: since, matches: 3 });
+    assert.deepEqual(found.patterns[0], {
+      pattern: 'answered',
+      query: '_pattern:"answered"',
+      count: 1,
+      level: 'info',
+      trend: [0, 1],
+      example: {
+        topic: 'shop-web',
+        partition: 0,
+        offset: 0,
+        time: NOON_MS + 3000,
+        line: lineOf(3, 'web', 'answered', { trace: 't1', took: '2s' }),
+      },
+      before: 0,
+      change: 'new',
+    });
+    const { messages } = await search(`search?topic=shop-*&q=${encodeURIComponent(found.patterns[0].query)}`);
+    assert.deepEqual(messages, ['answered']);
+    assert.equal(
+      (await json(`search/patterns?since=${since}&compare=1h&limit=1000`)).compared.since,
+      since - 3_600_000,
+    );
+  });
+
+  it('refuse a comparison without a period, and too many points', async () => {
+    for (const wrong of [
+      'compare=previous',
+      'since=1h&compare=yes',
+      'since=1h&compare=0s',
+      'limit=1000&buckets=11',
+    ])
+      assertProblem(await get(`search/patterns?${wrong}`), 'invalid-request');
+  });
+});

@@ -1,0 +1,304 @@
+// Counts the matches by pattern and over time, and compares them with an earlier period. In a block, it reads one record of each pattern
+// as its example, and takes the others from the index. When its memory is full, it joins families for good, which keeps their counts
+// exact. Only if that does not help, it forgets the rarer half of the patterns.
+import { LEVELS, type Level, type SearchPattern } from '../../contract/search.ts';
+import type { OpenBlock } from '../blocks/block.ts';
+import type { Entry } from '../fields/entry.ts';
+import { MASK } from '../fields/mask.ts';
+import type { Aggregation, Collector, OutputOf, Range } from '../protocol/types.ts';
+import { NO, UNSURE, YES } from '../query/match-mask.ts';
+import { ANY_WORD, fitsWords, PATTERNS, type PatternReader, patternQueryOf } from '../query/patterns.ts';
+import type { Records } from '../records/records.ts';
+import type { WalkParts } from '../scan/walk.ts';
+import { type Aggregator, compareTexts, copyOf, newestFirst } from './aggregator.ts';
+import { familiesOf, type Words } from './families.ts';
+import { stepMsOf } from './groups.ts';
+import { codedOf, forEachRun, keepKnown, valueAt } from './rows.ts';
+
+export type PatternsPlan = Pick<OutputOf<'patterns'>, 'limit' | 'timing' | 'compared'> & {
+  /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
+  readonly bucketOf?: (timeMs: number) => number;
+  readonly reader?: PatternReader;
+};
+
+/** The records of one pattern or family. */
+interface Tally {
+  count: number;
+  /** In the earlier period. */
+  before: number;
+  /** By the bucket's number. */
+  cells: Map<number, number>;
+  /** A record with the highest level, and the place of that level in LEVELS. Null until such a record was read. */
+  example: SearchPattern['example'] | null;
+  exampleRank: number;
+}
+
+export interface RankedPattern extends Tally {
+  /** With ANY_WORD where a family varies. */
+  readonly text: string;
+  readonly pattern: string;
+  readonly level: Level | undefined;
+}
+
+/** What each takes of V8's heap, roughly. */
+const BYTES = { tally: 600, character: 2, cell: 40 } as const;
+const EXAMPLE_CHARS_MAX = 1024;
+/** Beyond this growth within one block, the rest is read record by record, and then the patterns can shrink. */
+const BLOCK_GROWTH_BYTES_MAX = 4 * 1024 * 1024;
+/** Each new pattern is compared with all families that are joined for good. */
+const JOINED_MAX = 200;
+/** A pattern is rising if it has so many times the records that its earlier rate predicts, and at least so many more. */
+const RISING = { factor: 3, more: 10 } as const;
+const CHANGES = ['new', 'rising', undefined] as const;
+
+const rankOf = (level: string | null): number => (LEVELS as readonly (string | null)[]).indexOf(level);
+const newTally = (): Tally => ({ count: 0, before: 0, cells: new Map(), example: null, exampleRank: -2 });
+const exampleBytes = ({ example }: Tally): number =>
+  example === null ? 0 : BYTES.character * JSON.stringify(example).length;
+
+function sumOf(tallies: readonly Tally[]): Tally {
+  if (tallies.length === 1) return tallies[0] as Tally;
+  const sum = newTally();
+  for (const { count, before, cells, example, exampleRank } of tallies) {
+    sum.count += count;
+    sum.before += before;
+    for (const [bucket, more] of cells) sum.cells.set(bucket, (sum.cells.get(bucket) ?? 0) + more);
+    if (exampleRank > sum.exampleRank) Object.assign(sum, { example, exampleRank });
+  }
+  return sum;
+}
+
+export class Patterns implements Aggregator {
+  readonly #plan: PatternsPlan;
+  readonly #reader: PatternReader;
+  /** Earlier records are those of the earlier period. */
+  readonly #sinceMs: number;
+  #tallies = new Map<string, Tally>();
+  readonly #joined: { readonly words: Words; readonly tally: Tally }[] = [];
+  #stepMs = 1;
+  #minMs = Number.POSITIVE_INFINITY;
+  #maxMs = Number.NEGATIVE_INFINITY;
+  #matches = 0;
+  #matchesBefore = 0;
+  /** A pattern that was forgotten and found again may lack so many records of the earlier period. */
+  #lostBeforeMax = 0;
+  isExact = true;
+  sizeBytes = 0;
+
+  constructor(plan: PatternsPlan) {
+    this.#plan = plan;
+    this.#reader = plan.reader ?? PATTERNS;
+    this.#sinceMs = plan.compared?.untilMs ?? Number.NEGATIVE_INFINITY;
+    for (const timeMs of plan.timing.span) this.#cover(timeMs);
+  }
+
+  readonly #bucketOf = (timeMs: number): number =>
+    timeMs < this.#sinceMs
+      ? Number.NEGATIVE_INFINITY
+      : (this.#plan.bucketOf?.(timeMs) ?? Math.floor(timeMs / this.#stepMs));
+
+  get #all(): Tally[] {
+    return [...this.#tallies.values(), ...this.#joined.map(({ tally }) => tally)];
+  }
+
+  /** Widens the buckets until they reach this time too. */
+  #cover(timeMs: number): void {
+    if (this.#plan.bucketOf !== undefined || (timeMs >= this.#minMs && timeMs <= this.#maxMs)) return;
+    this.#minMs = Math.min(this.#minMs, timeMs);
+    this.#maxMs = Math.max(this.#maxMs, timeMs);
+    const fineMs = this.#stepMs;
+    this.#stepMs = stepMsOf(this.#minMs, this.#maxMs, this.#plan.timing.buckets, fineMs);
+    if (this.#stepMs === fineMs) return;
+    for (const tally of this.#all) {
+      const cells = new Map<number, number>();
+      for (const [number, count] of tally.cells) {
+        const bucket = Math.floor((number * fineMs) / this.#stepMs);
+        cells.set(bucket, (cells.get(bucket) ?? 0) + count);
+      }
+      this.sizeBytes -= BYTES.cell * (tally.cells.size - cells.size);
+      tally.cells = cells;
+    }
+  }
+
+  #tallyOf(pattern: string): Tally {
+    const known = this.#tallies.get(pattern);
+    if (known !== undefined) return known;
+    const words = this.#joined.length === 0 ? [] : pattern.split(' ');
+    const family = this.#joined.find((one) => fitsWords(one.words, words));
+    if (family !== undefined) return family.tally;
+    const tally = newTally();
+    this.#tallies.set(copyOf(pattern), tally);
+    this.sizeBytes += BYTES.tally + BYTES.character * pattern.length;
+    return tally;
+  }
+
+  #count(tally: Tally, timeMs: number, count: number): void {
+    if (timeMs < this.#sinceMs) {
+      tally.before += count;
+      this.#matchesBefore += count;
+      return;
+    }
+    this.#cover(timeMs);
+    const bucket = this.#bucketOf(timeMs);
+    if (!tally.cells.has(bucket)) this.sizeBytes += BYTES.cell;
+    tally.cells.set(bucket, (tally.cells.get(bucket) ?? 0) + count);
+    tally.count += count;
+    this.#matches += count;
+  }
+
+  take(entry: Entry, records: Records, place: number, range: Range): boolean {
+    const tally = this.#tallyOf(this.#reader.ofEntry(entry));
+    this.#count(tally, entry.timeMs, 1);
+    if (entry.timeMs < this.#sinceMs || rankOf(entry.level) <= tally.exampleRank) return true;
+    this.sizeBytes -= exampleBytes(tally);
+    tally.exampleRank = rankOf(entry.level);
+    tally.example = {
+      ...(range.topic !== undefined && { topic: range.topic }),
+      partition: range.partition.index,
+      offset: records.offsetAt(place),
+      time: entry.timeMs,
+      line: copyOf(entry.text.slice(0, EXAMPLE_CHARS_MAX)),
+    };
+    this.sizeBytes += exampleBytes(tally);
+    return true;
+  }
+
+  takeRows(block: OpenBlock, mask: Uint8Array): void {
+    const patternAt = this.#reader.ofBlock(block);
+    const levels = codedOf(block, 'level');
+    const parts = block.timedParts;
+    const maxBytes = this.sizeBytes + BLOCK_GROWTH_BYTES_MAX;
+    const tallies = new Map<string, Tally>();
+    /** The highest level among the rows that are left to become examples. */
+    const askedRanks = new Map<Tally, number>();
+    keepKnown(mask, levels);
+    forEachRun(parts, mask, this.#bucketOf, (from, to, timeMs) => {
+      const counts = new Map<Tally, number>();
+      for (let row = to - 1; row >= from; row -= 1) {
+        if (mask[row] !== YES) continue;
+        mask[row] = UNSURE;
+        const pattern = patternAt(row);
+        if (pattern === undefined || this.sizeBytes > maxBytes) continue;
+        if (!tallies.has(pattern)) tallies.set(pattern, this.#tallyOf(pattern));
+        const tally = tallies.get(pattern) as Tally;
+        const rank = rankOf(valueAt(levels, row));
+        if (timeMs >= this.#sinceMs && rank > (askedRanks.get(tally) ?? tally.exampleRank)) {
+          askedRanks.set(tally, rank);
+          continue;
+        }
+        counts.set(tally, (counts.get(tally) ?? 0) + 1);
+        mask[row] = NO;
+      }
+      for (const [tally, count] of counts) this.#count(tally, timeMs, count);
+    });
+  }
+
+  #families(): { words: Words; members: readonly string[]; tally: Tally }[] {
+    const taken = this.#joined.map(({ words }) => words);
+    return Array.from(familiesOf(this.#tallies.keys(), taken), ({ words, members }) => ({
+      words: members.length === 1 ? [] : words,
+      members,
+      tally: sumOf(members.map((member) => this.#tallies.get(member) as Tally)),
+    }));
+  }
+
+  shrink(): void {
+    const { sizeBytes } = this;
+    const families = this.#families().filter(({ members }) => members.length > 1);
+    families.sort((a, b) => b.members.length - a.members.length);
+    for (const { words, members, tally } of families.slice(0, JOINED_MAX - this.#joined.length)) {
+      for (const member of members) this.#tallies.delete(member);
+      this.#joined.push({ words, tally });
+    }
+    this.#weigh();
+    // A small gain would only lead here again.
+    if (this.sizeBytes < 0.75 * sizeBytes) return;
+    const kept = [...this.#tallies].sort(([, a], [, b]) => b.count - a.count || b.before - a.before);
+    const lost = kept.splice(kept.length >> 1).map(([, tally]) => tally);
+    if (lost.length === 0)
+      lost.push(...this.#joined.splice(this.#joined.length >> 1).map(({ tally }) => tally));
+    this.#lostBeforeMax += lost.reduce((most, { before }) => Math.max(most, before), 0);
+    this.#tallies = new Map(kept);
+    this.isExact = false;
+    this.#weigh();
+  }
+
+  #weigh(): void {
+    this.sizeBytes = 0;
+    for (const pattern of this.#tallies.keys()) this.sizeBytes += BYTES.character * pattern.length;
+    for (const tally of this.#all)
+      this.sizeBytes += BYTES.tally + BYTES.cell * tally.cells.size + exampleBytes(tally);
+  }
+
+  /** The most frequent first. A pattern is left out until its example has been read. */
+  ranked(): RankedPattern[] {
+    return [...this.#families(), ...this.#joined.map((one) => ({ ...one, members: [] }))]
+      .filter(({ tally }) => tally.example !== null)
+      .map(({ words, members, tally }) => {
+        const text = members.length === 1 ? (members[0] as string) : words.join(' ');
+        return { ...tally, text, pattern: text.replaceAll(ANY_WORD, MASK), level: LEVELS[tally.exampleRank] };
+      })
+      .sort((a, b) => b.count - a.count || compareTexts(a.text, b.text));
+  }
+
+  #changeOf({ count, before }: Tally): SearchPattern['change'] {
+    const { compared } = this.#plan;
+    if (compared === null) return undefined;
+    const expected = (before + this.#lostBeforeMax) * compared.lengthRatio;
+    if (before + this.#lostBeforeMax === 0) return 'new';
+    return count >= RISING.factor * expected && count >= expected + RISING.more ? 'rising' : undefined;
+  }
+
+  /** Until the search is complete, each pattern would look new. */
+  result(isComplete = true): Aggregation {
+    const { limit, compared } = this.#plan;
+    const stepMs = this.#stepMs;
+    const isEmpty = this.#minMs > this.#maxMs;
+    const first = isEmpty ? 0 : Math.floor(this.#minMs / stepMs);
+    const length = isEmpty ? 0 : Math.floor(this.#maxMs / stepMs) - first + 1;
+    const ranked = this.ranked()
+      .map((one) => ({ ...one, change: isComplete ? this.#changeOf(one) : undefined }))
+      .sort((a, b) => CHANGES.indexOf(a.change) - CHANGES.indexOf(b.change));
+    const patterns = ranked
+      .slice(0, limit)
+      .map(({ text, pattern, count, level, cells, example, before, change }) => ({
+        pattern,
+        query: patternQueryOf(text),
+        count,
+        ...(level && { level }),
+        trend: Array.from({ length }, (_, at) => cells.get(first + at) ?? 0),
+        example: example as SearchPattern['example'],
+        ...(compared && { before }),
+        ...(change && { change }),
+      }));
+    return {
+      patterns,
+      patternCount: ranked.length,
+      startTime: first * stepMs,
+      stepMs,
+      ...(compared && {
+        compared: { since: compared.sinceMs, until: compared.untilMs, matches: this.#matchesBefore },
+      }),
+      exact: this.isExact,
+      matches: this.#matches,
+    };
+  }
+}
+
+export function patternsCollector(
+  partitions: readonly WalkParts[],
+  output: OutputOf<'patterns'>,
+  roomBytes: () => number,
+): Collector {
+  const patterns = new Patterns(output);
+  const collector = newestFirst(partitions, patterns, roomBytes);
+  let isDone = false;
+  return {
+    async next(isOver, isLate) {
+      const slice = await collector.next(isOver, isLate);
+      isDone = slice.isDone;
+      return slice;
+    },
+    aggregation: () => patterns.result(isDone),
+  };
+}

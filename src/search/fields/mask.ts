@@ -1,0 +1,88 @@
+// Masks the parts of a message that vary from line to line: numbers, ids, addresses, dates, paths and the values of pairs.
+//
+// The first step masks the words with a digit, exactly as the index does in a column that varies. All later steps see only its result.
+// So a message has the same mask whether it comes from its record or from the index.
+import { isLetterAt } from '../words.ts';
+
+/** Stands for a masked part, as in Loki's patterns. */
+export const MASK = '<_>';
+/** What `Page.textOf` gives for a word that the index has masked. */
+const M = '\ufffd';
+
+/** Only this much of a line is looked at, which bounds the backtracking of the rules. */
+const READ_CHARS_MAX = 2048;
+const MASKED_CHARS_MAX = 240;
+
+const DIGIT = /\d/g;
+
+function withoutDigits(line: string): string {
+  let masked = '';
+  let copied = 0;
+  for (DIGIT.lastIndex = 0; masked.length < READ_CHARS_MAX && DIGIT.test(line); DIGIT.lastIndex = copied) {
+    let [start, end] = [DIGIT.lastIndex - 1, DIGIT.lastIndex];
+    while (isLetterAt(line, start - 1)) start -= 1;
+    while (isLetterAt(line, end)) end += 1;
+    masked += line.slice(copied, start) + M;
+    copied = end;
+  }
+  return (masked + line.slice(copied, copied + READ_CHARS_MAX)).slice(0, READ_CHARS_MAX).toWellFormed();
+}
+
+const { raw } = String;
+const all = (source: string): RegExp => new RegExp(source, 'g');
+
+const QUOTED = raw`"(?:[^"\\]|\\.)*(?:"|\\?$)`;
+const IN_PATH = raw`[^\s"',;)\]]`;
+const SEGMENT = raw`[^\s"',;)\]/?]+/`;
+const CALENDAR = 'Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|[AP]M';
+
+/** Each keeps its first group, and masks the rest of its match. */
+const RULES = Object.values({
+  'control characters, and text that would pass for a mask': all(raw`()(?:[\0-\x08\n-\x1f\x7f]|<[_*]>)`),
+  "a value of JSON's": all(raw`("[^"\s]{1,128}": ?)(?:${QUOTED}|\[[^\]{}]*\]|[^\s,{}[\]]+)`),
+  // A quoted value with a space is prose, such as the err of klog.
+  'the value of a pair': all(raw`([\w${M}]=)(?:"[^"\s]*"|[^\s,;)\]}"]+)`),
+  'the query of a URL': all(raw`([\w/${M}]\?)[\w${M}]${IN_PATH}*`),
+  'a path below its first name': all(
+    raw`((?:://[^\s/]*|(?<![\w/.:${M}-]))/(?:api/)?(?:${M}/)*(?!api/|${M}/)${SEGMENT})${IN_PATH}+(?<!:)`,
+  ),
+  'a mail address': all(raw`()(?<![\w.+${M}-])[\w.+${M}-]+@[\w${M}-]+\.[\w.${M}-]*[\w${M}]`),
+  'a month or a day': all(raw`()\b(?:${CALENDAR})\b`),
+});
+
+/** Words joined by these are one name, as a UUID or a pod is. A part of it may have no digit by chance. */
+const NAME = all(raw`[\w+${M}-]{2,}`);
+/** A mask, hexadecimal digits, or the random suffix that Kubernetes gives to a pod. */
+const ID = new RegExp(raw`${M}|^[a-f]{7,}$|^[A-F]{7,}$|-[b-df-hj-np-tv-xz]{5}$`);
+const RANDOM_CHARS_MIN = 12;
+
+/** In a random text about half of the letters are capitals, and in camel case far fewer. */
+function isRandom(name: string): boolean {
+  if (name.length < RANDOM_CHARS_MIN) return false;
+  const capitals = name.replace(/[^A-Z]/g, '').length / name.length;
+  return capitals > 0.3 && /[a-z][A-Z]{2}|(?:[a-z][A-Z][a-z]?){3}/.test(name);
+}
+
+/** Neighbours are one mask, so a list or an IPv6 address of any length is. So is the padding of a number. */
+const NEIGHBOURS = all(raw`(?:(?<= ) +)?${M}(?:(?:[ .,:/]|(?<=:)[a-f]{1,4}(?=:))*${M}|:[a-f]{1,4}\b)*`);
+
+function maskedLine(line: string): string {
+  let text = withoutDigits(line).trimEnd();
+  for (const rule of RULES) text = text.replace(rule, `$1${M}`);
+  return text.replace(NAME, (name) => (ID.test(name) || isRandom(name) ? M : name)).replace(NEIGHBOURS, M);
+}
+
+/** Python names the error at the end of a stack trace, and the others at its start. */
+const PYTHON_TRACE = 'Traceback (most recent call last):';
+
+/** The start of the first line, with MASK for each varying part. Its pieces between the masks are in the message, in this order. */
+export function maskOf(message: string): string {
+  const text = message.trim();
+  const end = text.indexOf('\n');
+  let masked = maskedLine(end < 0 ? text : text.slice(0, end));
+  if (end >= 0 && masked === PYTHON_TRACE) masked += M + maskedLine(text.slice(text.lastIndexOf('\n') + 1));
+  masked = masked.replaceAll(M, MASK);
+  if (masked.length <= MASKED_CHARS_MAX) return masked;
+  const start = masked.slice(0, MASKED_CHARS_MAX).replace(/(?<=[ ,])[^ ,]*$|<_?$|[\ud800-\udbff]$/, '');
+  return start + MASK;
+}

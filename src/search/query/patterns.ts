@@ -1,0 +1,209 @@
+// The pattern of a record, from the record itself or from the index, and the term that selects by it. A pattern is the masked message. That
+// of a request also has its status, which the mask would hide: `GET /cart/<_> 502`, or `request completed (502)`.
+import type { OpenBlock } from '../blocks/block.ts';
+import type { Column } from '../blocks/column.ts';
+import { FIRST_ENTRY, MISSING, UNKNOWN } from '../blocks/layout.ts';
+import { type Entry, readerOf } from '../fields/entry.ts';
+import { maskOf } from '../fields/mask.ts';
+import { needleOf } from '../records/prefilter.ts';
+import type { BlockFilter } from './filter-block.ts';
+import { forRows, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
+
+export const PATTERN_FIELD = '_pattern';
+/** In a term, this word stands for any word of a pattern. No pattern has it. */
+export const ANY_WORD = '<*>';
+
+export const patternQueryOf = (pattern: string): string =>
+  `${PATTERN_FIELD}:"${pattern.replace(/["\\]/g, '\\$&')}"`;
+
+/** Something that a pattern is made of. Of several values, the lowest counts: the index does not know their order. */
+interface Ingredient {
+  readonly fields: readonly string[];
+  /** Null for a value that is not of this kind, and undefined if the index has masked what matters. */
+  readonly read: (value: string) => string | null | undefined;
+}
+
+const MESSAGE: Ingredient = { fields: ['message'], read: maskOf };
+const INGREDIENTS: readonly Ingredient[] = [
+  MESSAGE,
+  {
+    fields: `status status_code statusCode res.statusCode response_code DownstreamStatus http.status_code
+      http.response.status_code`.split(/\s+/),
+    read: (value) => (/^[1-5]\d\d$/.test(value) ? value : value === '\ufffd' ? undefined : null),
+  },
+  {
+    fields: ['method', 'RequestMethod', 'req.method', 'http.method', 'http.request.method'],
+    read: (value) => (/^[A-Z]{3,16}$/.test(value) ? value : null),
+  },
+  {
+    fields: ['path', 'RequestPath', 'req.url', 'uri', 'request_uri', 'url.path', 'x-envoy-origin-path'],
+    read: (value) => (value[0] === '/' ? maskOf(value.replace(/[?\s].*/s, '')) : null),
+  },
+];
+
+/** The place of the status. Without one, the later ingredients do not matter. */
+const STATUS = 1;
+
+/** The values of the ingredients: null for a missing one, and undefined for one that only the record has. */
+type Values = readonly (string | null | undefined)[];
+
+/** `line` is the mask of the whole line, which stands in for a missing message. Undefined if only the record tells. */
+function composed(values: Values, line: () => string | undefined): string | undefined {
+  const [message, status, ...request] = values;
+  if (message === undefined) return undefined;
+  if (values.length <= STATUS || status === null) return message ?? line();
+  if (status === undefined) return undefined;
+  const [method, path] = request;
+  const hasNoProse = message === null || message === '' || message[0] === '{';
+  if (hasNoProse || /"[A-Z]{3,16} \//.test(message)) {
+    if (request.includes(undefined)) return undefined;
+    if (method !== null && path !== null) return `${method} ${path} ${status}`;
+  }
+  const text = message ?? line();
+  return text === undefined ? undefined : `${text} (${status})`;
+}
+
+const lowerOf = (one: string | null, other: string | null): string | null =>
+  one === null || (other !== null && other < one) ? other : one;
+
+/** More different values of one ingredient in a block are left to the records. Four such numbers make one safe integer. */
+const VALUES_MAX = 2 ** 13;
+const [ABSENT, UNDECIDED, UNREAD] = [0, 1, -1];
+
+/** Numbers the values of an ingredient in a block. It reads an entry of a dictionary when a row first has it. */
+class IndexedIngredient {
+  readonly values: (string | null | undefined)[] = [null, undefined];
+  readonly #numbers = new Map<string, number>();
+  readonly #read: Ingredient['read'];
+  readonly #columns: readonly { codes: Uint16Array; numbers: Int16Array; textOf: (code: number) => string }[];
+
+  /** Throws DamagedBlock, which `numberAt` never does. */
+  constructor(block: OpenBlock, { fields, read }: Ingredient) {
+    this.#read = read;
+    this.#columns = [...new Set(fields.flatMap((field) => block.columnsOf(field)))].map((column) => {
+      const numbers = new Int16Array(column.size).fill(UNREAD);
+      numbers[MISSING] = ABSENT;
+      numbers[UNKNOWN] = UNDECIDED;
+      return { codes: column.codes, numbers, textOf: textsOf(block, column) };
+    });
+  }
+
+  numberAt(row: number): number {
+    let best = ABSENT;
+    for (const { codes, numbers, textOf } of this.#columns) {
+      const code = codes[row] as number;
+      if (numbers[code] === UNREAD) numbers[code] = this.#numberOf(this.#read(textOf(code)));
+      const number = numbers[code] as number;
+      if (number === UNDECIDED) return number;
+      if (number === ABSENT) continue;
+      if (best === ABSENT || (this.values[number] as string) < (this.values[best] as string)) best = number;
+    }
+    return best;
+  }
+
+  #numberOf(value: string | null | undefined): number {
+    if (typeof value !== 'string') return value === null ? ABSENT : UNDECIDED;
+    if (!this.#numbers.has(value) && this.values.length < VALUES_MAX)
+      this.#numbers.set(value, this.values.push(value) - 1);
+    return this.#numbers.get(value) ?? UNDECIDED;
+  }
+}
+
+function textsOf(block: OpenBlock, { layout }: Column): (code: number) => string {
+  const pages = layout.pages.map((one) => ({ entries: one.entries, page: block.page(one) }));
+  return (code) => {
+    let entry = code - FIRST_ENTRY;
+    for (const { entries, page } of pages) {
+      if (entry < entries) return page.textOf(entry);
+      entry -= entries;
+    }
+    return '';
+  };
+}
+
+/** By row. Undefined if only the record tells. */
+export type RowPatterns = (row: number) => string | undefined;
+
+export interface PatternReader {
+  ofEntry(entry: Entry): string;
+  /** Throws DamagedBlock, which its result never does. */
+  ofBlock(block: OpenBlock): RowPatterns;
+}
+
+/** A query may have several terms for patterns, and an aggregation follows them. */
+function remembered<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
+  const results = new WeakMap<Key, Result>();
+  return (key) => {
+    const result = results.get(key) ?? compute(key);
+    results.set(key, result);
+    return result;
+  };
+}
+
+function patternReaderOf(ingredients: readonly Ingredient[]): PatternReader {
+  const readers = ingredients.map(({ fields, read }) => {
+    const all = fields.map((field) => readerOf(field));
+    return (entry: Entry): string | null => {
+      let best: string | null = null;
+      for (const valuesOf of all)
+        for (const value of valuesOf(entry)) best = lowerOf(best, read(value) ?? null);
+      return best;
+    };
+  });
+  const ofEntry = (entry: Entry): string => {
+    const values: (string | null)[] = [];
+    for (const read of readers) values.push(values[STATUS] === null ? null : read(entry));
+    return composed(values, () => maskOf(entry.message)) as string;
+  };
+  const ofBlock = (block: OpenBlock): RowPatterns => {
+    const indexed = ingredients.map((one) => new IndexedIngredient(block, one));
+    const patterns = new Map<number, string | undefined>();
+    return (row) => {
+      let key = 0;
+      for (const one of indexed) key = key * VALUES_MAX + one.numberAt(row);
+      if (!patterns.has(key) && patterns.size < VALUES_MAX) {
+        const values = indexed.map((one) => one.values[one.numberAt(row)]);
+        patterns.set(
+          key,
+          composed(values, () => undefined),
+        );
+      }
+      return patterns.get(key);
+    };
+  };
+  return { ofEntry: remembered(ofEntry), ofBlock: remembered(ofBlock) };
+}
+
+export const PATTERNS = patternReaderOf(INGREDIENTS);
+/** Without the status of a request, so that the pieces of a pattern are in its lines, as Loki's filter for patterns needs. */
+export const MESSAGE_PATTERNS = patternReaderOf([MESSAGE]);
+
+/** Both are the words of a pattern. */
+export const fitsWords = (wanted: readonly string[], words: readonly string[]): boolean =>
+  wanted.length === words.length && wanted.every((word, at) => word === ANY_WORD || word === words[at]);
+
+const ROWS_PER_CLOCK_READ = 1024;
+
+/** The term `_pattern:"…"`. */
+export function withPattern(text: string) {
+  const wanted = text.split(' ');
+  const fits = (pattern: string): boolean =>
+    wanted.includes(ANY_WORD) ? fitsWords(wanted, pattern.split(' ')) : pattern === text;
+  const longestWord = text.split(/[^A-Za-z]+/).reduce((best, one) => (one.length > best.length ? one : best));
+  return {
+    matches: (entry: Entry): boolean => fits(PATTERNS.ofEntry(entry)),
+    prefilter: needleOf(longestWord, false),
+    filterBlock({ block, isOver }: BlockFilter): MatchMask {
+      const patternAt = PATTERNS.ofBlock(block);
+      const verdicts = new Map<string | undefined, number>([[undefined, UNSURE]]);
+      const mask = forRows(block.head.rows, UNSURE);
+      for (let row = 0; row < mask.length && !(row % ROWS_PER_CLOCK_READ === 0 && isOver()); row += 1) {
+        const pattern = patternAt(row);
+        if (!verdicts.has(pattern)) verdicts.set(pattern, fits(pattern as string) ? YES : NO);
+        mask[row] = verdicts.get(pattern) as number;
+      }
+      return mask;
+    },
+    words: [],
+  };
+}
