@@ -6,6 +6,20 @@ import { count, flag, INT64, object, positive, text, textOrNull, type ValueOf } 
 export const LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal'] as const;
 export type Level = (typeof LEVELS)[number];
 
+/** The fields that say who wrote a line. Its shipper gives them, and its content cannot change them. */
+export const SOURCE_NAMES = [
+  'cluster',
+  'namespace',
+  'workload',
+  'workload_kind',
+  'pod',
+  'container',
+  'node',
+  'stream',
+  'service',
+] as const;
+export type SourceName = (typeof SOURCE_NAMES)[number];
+
 export const SEARCH_ORDERS = ['newest', 'oldest'] as const;
 export type SearchOrder = (typeof SEARCH_ORDERS)[number];
 
@@ -39,6 +53,15 @@ const highlights = {
   items: { type: 'array', items: count, minItems: 2, maxItems: 2 },
 } as const;
 
+const envelope = {
+  ...flag,
+  description: "True if it is not the line's own content, but from a shipper's wrapping, the key or a header",
+} as const;
+const SOURCE = object(
+  Object.fromEntries(SOURCE_NAMES.map((name) => [name, text])) as Record<SourceName, typeof text>,
+  [...SOURCE_NAMES],
+);
+
 /** A row of /log, and what was recognized in its record. */
 export const SEARCH_ROW = object(
   {
@@ -52,11 +75,16 @@ export const SEARCH_ROW = object(
     level: { enum: LEVELS, description: 'Omitted if none was recognized, as is `service`' },
     service: text,
     message: { ...text, description: 'The start of the recognized message, or else of the whole line' },
+    source: { ...SOURCE, description: 'Who wrote the line, as far as its shipper says' },
+    line: {
+      ...text,
+      description: 'The whole line as its program wrote it. Omitted if that is the value of the record',
+    },
     highlights,
     fields: {
       type: 'array',
       description: 'With `fields=true`: the fields by the names that a query uses. A name may repeat',
-      items: object({ ...FIELD, highlights }, ['highlights']),
+      items: object({ ...FIELD, highlights, envelope }, ['highlights', 'envelope']),
     },
   },
   [
@@ -67,6 +95,8 @@ export const SEARCH_ROW = object(
     'topic',
     'level',
     'service',
+    'source',
+    'line',
     'highlights',
     'fields',
   ],
@@ -263,7 +293,8 @@ export const SEARCH_FIELDS = object(
         distinct: { ...count, description: 'Different values; a lower bound unless `exact`' },
         exact,
         values,
-      }),
+        envelope,
+      }, ['envelope']),
     },
     exact: { ...flag, description: 'False if there were too many different names: some fields are left out' },
     ...summary,
