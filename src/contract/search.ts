@@ -286,15 +286,18 @@ export const SEARCH_FIELDS = object(
     fields: {
       type: 'array',
       description: 'The most frequent first',
-      items: object({
-        name: text,
-        count: { ...positive, description: 'Records that have it' },
-        type: { enum: ['text', 'number', 'duration', 'size'], description: 'That of most of its values' },
-        distinct: { ...count, description: 'Different values; a lower bound unless `exact`' },
-        exact,
-        values,
-        envelope,
-      }, ['envelope']),
+      items: object(
+        {
+          name: text,
+          count: { ...positive, description: 'Records that have it' },
+          type: { enum: ['text', 'number', 'duration', 'size'], description: 'That of most of its values' },
+          distinct: { ...count, description: 'Different values; a lower bound unless `exact`' },
+          exact,
+          values,
+          envelope,
+        },
+        ['envelope'],
+      ),
     },
     exact: { ...flag, description: 'False if there were too many different names: some fields are left out' },
     ...summary,

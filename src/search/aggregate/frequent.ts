@@ -1,7 +1,7 @@
 // The most frequent values of one field, and of all fields.
 import type { SearchFields, SearchValues } from '../../contract/search.ts';
 import type { OpenBlock } from '../blocks/block.ts';
-import { type Entry, readerOf } from '../fields/entry.ts';
+import { type Entry, isEnvelope, readerOf } from '../fields/entry.ts';
 import type { Aggregation, OutputOf } from '../protocol/types.ts';
 import { type Aggregator, compareTexts, copyOf, shortened } from './aggregator.ts';
 import { quantityReaderOf } from './measure.ts';
@@ -98,15 +98,20 @@ interface Field {
   /** How many values were of each type. */
   readonly types: Record<Type, number>;
   count: number;
+  /** No line has it as its own content. */
+  isEnvelope: boolean;
 }
 
 /** These names mean what was recognized, as in a query. */
-const RECOGNIZED = ['level', 'service', 'message'].map((name) => ({ name, read: readerOf(name) }));
+const RECOGNIZED_IN_LINE = ['level', 'message'];
+const RECOGNIZED = [...RECOGNIZED_IN_LINE, 'service'].map((name) => ({ name, read: readerOf(name) }));
 
 function valuesByName(entry: Entry): Map<string, Set<string>> {
   const found = new Map<string, Set<string>>();
   for (const [at, name] of entry.names.entries())
     found.set(name, (found.get(name) ?? new Set<string>()).add(shortened(entry.values[at] as string)));
+  for (const [name, value] of Object.entries(entry.source?.names ?? {}))
+    found.set(name, new Set([value as string]));
   for (const { name, read } of RECOGNIZED) found.set(name, new Set(read(entry).map(shortened)));
   return found;
 }
@@ -133,11 +138,14 @@ export class FieldList implements Aggregator {
 
   take(entry: Entry): boolean {
     this.#matches += 1;
+    const own = new Set([...RECOGNIZED_IN_LINE, ...entry.names.filter((_, at) => !isEnvelope(entry, at))]);
+    if (entry.source?.names.service === undefined) own.add('service');
     for (const [name, values] of valuesByName(entry)) {
       if (values.size === 0) continue;
       const field = this.#fieldOf(name.toWellFormed());
       const { counter } = field;
       field.count += 1;
+      field.isEnvelope &&= !own.has(name);
       this.#valueBytes -= counter.sizeBytes;
       for (const value of values) {
         counter.add(value, 1);
@@ -153,7 +161,14 @@ export class FieldList implements Aggregator {
     if (known !== undefined) return known;
     const name = copyOf(given);
     const types = { text: 0, number: 0, duration: 0, size: 0 };
-    const field = { name, counter: new Counter(), quantityOf: quantityReaderOf(name), types, count: 0 };
+    const field = {
+      name,
+      counter: new Counter(),
+      quantityOf: quantityReaderOf(name),
+      types,
+      count: 0,
+      isEnvelope: true,
+    };
     // It may have been forgotten before.
     field.counter.isExact = this.#isExact;
     this.#fields.set(name, field);
@@ -183,13 +198,14 @@ export class FieldList implements Aggregator {
   result(): Aggregation {
     const fields = this.#ranked()
       .slice(0, this.#output.limit)
-      .map(({ name, count, types, counter }) => ({
+      .map(({ name, count, types, counter, isEnvelope: envelope }) => ({
         name,
         count,
         type: (Object.keys(types) as Type[]).reduce((best, one) => (types[one] > types[best] ? one : best)),
         distinct: counter.size,
         exact: counter.isExact,
         values: counter.top(this.#output.values),
+        ...(envelope && { envelope }),
       }));
     return { fields, exact: this.#isExact, matches: this.#matches };
   }

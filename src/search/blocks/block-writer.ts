@@ -3,12 +3,13 @@ import type { Steps } from '../../lib/turns.ts';
 import type { Entry } from '../fields/entry.ts';
 import { type Name, Skimmed } from '../fields/skim.ts';
 import type { Records } from '../records/records.ts';
-import { type Contents, encodeHead, HEAD_BYTES, type Head, hashOfName } from './block.ts';
-import { CodesWriter } from './codes.ts';
+import { type Contents, encodeHead, HEAD_BYTES, type Head, hashOfName, LINE_BYTES_MAX } from './block.ts';
+import { CodesWriter, planesOf } from './codes.ts';
 import { ColumnWriter, Hidden } from './column-writer.ts';
 import { framesOf } from './frames.ts';
 import { type ColumnLayout, type Role, UNKNOWN } from './layout.ts';
 import { SectionWriter } from './sections.ts';
+import { SourceWriter } from './source-writer.ts';
 import { writeTimes } from './times.ts';
 import { PARTS } from './word-table.ts';
 
@@ -59,6 +60,8 @@ export class BlockWriter {
     frame: new Map(),
     rest: new Map(),
   };
+  readonly #sources: SourceWriter;
+  readonly #lineBytes = new Uint16Array(ROWS_MAX);
   readonly #timesMs: number[] = [];
   readonly #timeCharacters = new Uint8Array(0x80);
   readonly #parts = [0];
@@ -74,6 +77,7 @@ export class BlockWriter {
   constructor(from: number, sizes: Sizes) {
     this.#from = from;
     this.#sizes = sizes;
+    this.#sources = new SourceWriter(this.#hidden, ROWS_MAX, sizes.columns);
   }
 
   hasRoomFor(offset: number): boolean {
@@ -81,6 +85,7 @@ export class BlockWriter {
       offset - this.#from < ROWS_MAX &&
       this.plainBytes < this.#sizes.blockBytes &&
       this.#cells < CELLS_MAX &&
+      !this.#sources.isFull &&
       !this.#hidden.words.isFull
     );
   }
@@ -103,7 +108,11 @@ export class BlockWriter {
     this.plainBytes += records.plainBytesAt(place);
     this.#minMs = Math.min(this.#minMs, entry.timeMs);
     this.#maxMs = Math.max(this.#maxMs, entry.timeMs);
+    this.#lineBytes[row] = Math.min(this.#skimmed.lineBytes, LINE_BYTES_MAX);
     this.#addFields(entry);
+    if (entry.source === null) return;
+    for (const [name, value] of this.#sources.add(entry.source, row))
+      this.#addToRest(name, Buffer.from(value));
   }
 
   #addFields(entry: Entry): void {
@@ -135,7 +144,8 @@ export class BlockWriter {
     }
     if (isMessageLost) this.#addToRest('message', Buffer.from(message));
     if (level !== null) this.#addText('level', 'recognized', level);
-    if (service !== null) this.#addText('service', 'recognized', service);
+    if (service !== null && entry.source?.names.service === undefined)
+      this.#addText('service', 'recognized', service);
     if (entry.textLines.length + entry.jsonLines.length > 0)
       for (const frame of framesOf(entry)) this.#addText('', 'frame', frame);
   }
@@ -247,6 +257,8 @@ export class BlockWriter {
     yield* this.#fit(budgetBytes);
     const contents: Contents = {
       columns: yield* this.#writeColumns(sections, rows),
+      sources: yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes),
+      lineBytes: planesOf(this.#lineBytes.subarray(0, rows), LINE_BYTES_MAX + 1, sections),
       vocabulary: hidden.writeVocabulary(sections, SHARES.vocabulary * budgetBytes),
       parts: this.#parts,
       times: writeTimes(this.#timesMs, this.#parts, sections),

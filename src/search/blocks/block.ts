@@ -2,16 +2,21 @@
 // counted from the block's first.
 
 import { namesFor } from '../fields/entry.ts';
+import { isReservedForPods, isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { mapped, readPlanes } from './codes.ts';
 import { Column, Page } from './column.ts';
-import type { ColumnLayout, EntriesLayout } from './layout.ts';
+import { type ColumnLayout, type EntriesLayout, MISSING } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
+import type { SourcesLayout } from './source-writer.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { type Places, placesOf } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 7;
+export const INDEX_VERSION = 8;
+
+/** Stands for a line of this size or more. */
+export const LINE_BYTES_MAX = 0xffff;
 
 const HEAD = [
   // The offsets [from, to). Those beyond the rows have no records.
@@ -49,6 +54,8 @@ export interface Block extends Head {
 /** The last section, as JSON. */
 export interface Contents {
   readonly columns: readonly ColumnLayout[];
+  readonly sources: SourcesLayout;
+  readonly lineBytes: readonly Section[];
   /** The first row of each part. */
   readonly parts: readonly number[];
   readonly times: TimesLayout;
@@ -103,6 +110,8 @@ export class OpenBlock implements Disposable {
   readonly pagesOfFragments = new Map<string, number>();
   #contents: Contents | null = null;
   #columns: Column[] | null = null;
+  #sourceColumns: Column[] | null = null;
+  #sourceNumbers: Uint16Array | null = null;
   #timedParts: TimedPart[] | null = null;
 
   constructor(head: Block) {
@@ -157,8 +166,39 @@ export class OpenBlock implements Disposable {
     return 'base' in codes ? mapped((this.columns[codes.base] as Column).codes, own) : own;
   }
 
+  /** By row, the size of `Entry.line` in UTF-8, up to LINE_BYTES_MAX. Each call reads them again. */
+  get lineBytes(): Uint16Array {
+    return readPlanes(this.contents.lineBytes, this.#file);
+  }
+
+  /** The fields of the sources. They are not among `columns`, since they repeat what those have. */
+  get sourceColumns(): readonly Column[] {
+    const { numbers, columns } = this.contents.sources;
+    const codesOf = (layout: ColumnLayout): Uint16Array => {
+      this.#sourceNumbers ??= readPlanes(numbers, this.#file);
+      return mapped(this.#sourceNumbers, this.#codesOf(layout));
+    };
+    this.#sourceColumns ??= columns.map((layout) => new Column(layout, this, () => codesOf(layout)));
+    return this.#sourceColumns;
+  }
+
   /** The columns with the values that `readerOf` gives for this field. */
   columnsOf(field: string): Column[] {
+    const inLines = this.#columnsInLines(field);
+    if (!isSourceField(field)) return inLines;
+    const ofSources = (name: string): Column[] =>
+      this.sourceColumns.filter(({ layout }) => layout.name === name);
+    const own = ofSources(field);
+    const reserving = [...own, ...(isReservedForPods(field) ? ofSources('pod') : [])];
+    // Where all records are pods' lines, their own fields need not be read.
+    const isReserved = (): boolean => reserving.some(({ codes }) => !codes.includes(MISSING));
+    const others =
+      inLines.length === 0 || isReserved() ? [] : inLines.map((column) => column.without(reserving));
+    // Of a source, only labels can be in the rest.
+    return [...own, ...others, ...(isSourceName(field) ? [] : this.#restWith([field]))];
+  }
+
+  #columnsInLines(field: string): Column[] {
     const { columns } = this;
     if (field === 'level' || field === 'service')
       return columns.filter(({ layout }) => layout.role === 'recognized' && layout.name === field);

@@ -51,17 +51,18 @@ export class CodesWriter {
     if (isConstant(codes)) return { constant: codes[0] ?? 0 };
     for (const base of isSmall ? [] : this.#bases.toReversed()) {
       const map = mapOf(base, codes);
-      if (map !== null) return { base: base.column, planes: this.#planesOf(map, size) };
+      if (map !== null) return { base: base.column, planes: planesOf(map, size, this.#sections) };
     }
     if (this.#bases.length < BASES_MAX && ROWS_PER_CODE_MIN * size <= codes.length)
       this.#bases.push({ column, codes, size });
-    return { planes: this.#planesOf(codes, size) };
+    return { planes: planesOf(codes, size, this.#sections) };
   }
+}
 
-  #planesOf(codes: Uint16Array, size: number): Section[] {
-    const planes = [new Uint8Array(codes), ...(size > 0x100 ? [highBytesOf(codes)] : [])];
-    return planes.map((plane) => this.#sections.add(plane, 'codes'));
-  }
+/** All codes are below `size`. */
+export function planesOf(codes: Uint16Array, size: number, sections: SectionWriter): Section[] {
+  const planes = [new Uint8Array(codes), ...(size > 0x100 ? [highBytesOf(codes)] : [])];
+  return planes.map((plane) => sections.add(plane, 'codes'));
 }
 
 export function readPlanes(planes: readonly Section[], file: SectionReader): Uint16Array {

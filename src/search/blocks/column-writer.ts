@@ -98,6 +98,10 @@ function encode(text: string): number {
   return text.length;
 }
 
+/** Whether `addText` keeps this value, while its dictionary has room. */
+export const fitsDictionary = (text: string): boolean =>
+  text.isWellFormed() && Buffer.byteLength(text) <= VALUE_BYTES_MAX;
+
 const beginsNumber = (byte: number): boolean => (byte >= 0x30 && byte <= 0x39) || byte === 0x2d;
 
 export class ColumnWriter {

@@ -16,7 +16,7 @@ export const MASK = 0xff;
  * A field has a column for each time that a record repeats it, and others for where it is the record's message or time.
  *
  * - `time` has no values and no words.
- * - `recognized` is the level or the service.
+ * - `recognized` is the level, the service, or a field of the source.
  * - `frame` is what a line has besides its values, such as the names of logfmt.
  * - `rest` marks the records with fields that got no column.
  */

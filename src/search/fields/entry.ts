@@ -1,18 +1,36 @@
-// A record as queries see it: its fields, and the level, service, message and time among them.
+// A record as queries see it: its fields, the level, service, message and time among them, and its source.
 //
 // A record may have layers: a shipper's wrapping or a prefix, the application's line in it, and data that the application quotes in its
-// message. Each layer adds its fields. For level and time, the application's line wins over both others.
+// message. Each layer adds its fields. The outermost wrapping that names a source gives it, and no layer within can change it. For the
+// level, the application's line wins over both others. So it does for the time, except over the time that a container's line was collected with.
 import type { Level } from '../../contract/search.ts';
 import { withoutColours } from './colours.ts';
 import { formatOf, type Match, type Prefix, prefixOf } from './formats.ts';
 import { addJsonFields, type Fields } from './json.ts';
-import { PUSHED_LABEL, PUSHED_METADATA, SHIPPED_LABELS } from './labels.ts';
+import { type Headers, PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
 import { addLogfmtFields, beginsWithPair } from './logfmt.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK, type Roles, rolesOf, SERVICE_CHARS_MAX } from './roles.ts';
 import { type Skimmed, skimJson } from './skim.ts';
+import {
+  EXTRACTED,
+  isSourceField,
+  isSourceName,
+  labelOfField,
+  reserves,
+  type Source,
+  valueIn,
+} from './source.ts';
 import { addGroups, type Head, headOf, levelOfGroups, timeOfGroups } from './text.ts';
-import type { Groups, Surroundings } from './times.ts';
+import { type Groups, type Surroundings, timeOf } from './times.ts';
+import {
+  type Envelope,
+  envelopeOf,
+  isOfShipper,
+  SHIPPED_LABELS,
+  sourceOfPrefix,
+  type Wrapping,
+} from './wrappings.ts';
 
 export interface Entry extends Fields {
   level: Level | null;
@@ -23,6 +41,13 @@ export interface Entry extends Fields {
   nanos: string | null;
   /** The record's value as it was written. Empty in a skimmed entry. */
   text: string;
+  source: Source | null;
+  /** The line as its program wrote it, without a shipper's wrapping or prefix. Not for a skimmed entry. */
+  line: string;
+  /** What the fields before `lineFrom` belong to. Those from `lineTo` on are the record's key and headers. */
+  wrapping: Wrapping | null;
+  lineFrom: number;
+  lineTo: number;
   /** The field that was recognized as the time, or -1. Words are not searched in it: it differs in each line, and would double the index. */
   timeField: number;
   /** The layers that are in no field as they were written, such as logfmt. The index has all their words. */
@@ -42,6 +67,11 @@ interface Context extends Surroundings {
   layers: number;
   /** The time is a container runtime's, which is the event's and has a zone. A shipper's says when it read the line, perhaps days later. */
   hasExactTime: boolean;
+  /** The time is the one that the line was collected with. The line's own may be that of anything that it speaks about. */
+  isTimeFixed: boolean;
+  /** The next layer may be the container runtime's, which the shipper has not parsed. */
+  expectsRuntime: boolean;
+  hasLine: boolean;
   /** The layers from here on are data in the application's message. */
   isQuoted: boolean;
 }
@@ -49,7 +79,7 @@ interface Context extends Surroundings {
 /** What a layer is: fields of which one is the message, fields alone, or a text that the caller must keep as the message. */
 type Layer = 'message' | 'fields' | 'text';
 
-const contextOf = (recordMs: number, reading: Reading): Context => ({
+const contextOf = (recordMs: number, reading: Reading, headers: Headers | null): Context => ({
   entry: {
     names: [],
     values: [],
@@ -59,6 +89,11 @@ const contextOf = (recordMs: number, reading: Reading): Context => ({
     timeMs: recordMs,
     nanos: null,
     text: '',
+    source: headers?.source ?? null,
+    line: '',
+    wrapping: null,
+    lineFrom: 0,
+    lineTo: 0,
     timeField: -1,
     textLines: [],
     jsonLines: [],
@@ -69,6 +104,9 @@ const contextOf = (recordMs: number, reading: Reading): Context => ({
   serviceRank: NO_RANK,
   layers: 0,
   hasExactTime: false,
+  isTimeFixed: false,
+  expectsRuntime: false,
+  hasLine: false,
   isQuoted: false,
 });
 
@@ -80,22 +118,55 @@ export function skimmedEntryOf(
   recordMs: number,
   skimmed: Skimmed,
   reading = USUAL_READING,
+  headers: Headers | null = null,
 ): Entry {
-  const context = contextOf(recordMs, reading);
-  if (!skimJson(bytes, from, to, context.entry, skimmed))
-    return entryOf(bytes.toString('utf8', from, to), recordMs, reading);
+  const context = contextOf(recordMs, reading, headers);
+  if (!skimJson(bytes, from, to, context.entry, skimmed)) {
+    const entry = entryOf(bytes.toString('utf8', from, to), recordMs, reading, headers);
+    skimmed.lineBytes = Buffer.byteLength(entry.line);
+    return entry;
+  }
   context.layers = 1;
-  recognize(0, context);
-  return context.entry;
+  recognizeJson(0, context, skimmed.shipped);
+  skimmed.lineBytes = context.hasLine ? Buffer.byteLength(context.entry.line) : to - from;
+  return finished(context.entry, headers);
 }
 
 /** `recordMs` is the time of the record, for lines without one. */
-export function entryOf(line: string, recordMs: number, reading = USUAL_READING): Entry {
-  const context = contextOf(recordMs, reading);
+export function entryOf(
+  line: string,
+  recordMs: number,
+  reading = USUAL_READING,
+  headers: Headers | null = null,
+): Entry {
+  const context = contextOf(recordMs, reading, headers);
   context.entry.text = line;
+  context.entry.line = line;
   const plain = withoutColours(line);
   if (addLayer(plain, context) === 'text') addMessage(plain, context.entry);
-  return context.entry;
+  return finished(context.entry, headers);
+}
+
+const NANOS_PER_MS_DIGITS = 6;
+
+/** Gives the source its names, and adds key and headers. The sender of a pushed entry decides its time and level. */
+function finished(entry: Entry, headers: Headers | null): Entry {
+  const { names, values, source } = entry;
+  entry.lineTo = names.length;
+  if (source !== null && reserves(source, 'service')) entry.service = source.names.service ?? null;
+  for (let field = 0; source !== null && field < names.length; field += 1) {
+    const name = names[field] as string;
+    if (!isSourceField(name) || !reserves(source, name)) continue;
+    if (field >= entry.lineFrom || values[field] !== valueIn(source, name)) names[field] = name + EXTRACTED;
+  }
+  if (headers === null) return entry;
+  names.push(...headers.names);
+  values.push(...headers.values);
+  if (headers.nanos === null) return entry;
+  entry.nanos = headers.nanos;
+  entry.timeMs = Number(headers.nanos.slice(0, -NANOS_PER_MS_DIGITS));
+  entry.level = headers.level ?? entry.level;
+  return entry;
 }
 
 function addMessage(text: string, entry: Entry): void {
@@ -111,14 +182,15 @@ function addLayer(line: string, context: Context): Layer {
   entry.message = line;
   if (addJsonFields(line, entry)) {
     entry.jsonLines.push(line);
-    return recognize(from, context);
+    return recognizeJson(from, context);
   }
   const own = context.isQuoted ? null : (context.reading.match?.(line) ?? null);
   const prefix = own === null && !context.isQuoted && context.layers < LAYERS_MAX ? prefixOf(line) : null;
   if (prefix !== null) return addPrefixed(line, prefix, context);
+  context.expectsRuntime = false;
   if (addLogfmtFields(line, entry) && own === null) {
     entry.textLines.push(line);
-    return recognize(from, context);
+    return recognize(rolesOf(entry, from, context), context);
   }
   if (context.isQuoted) return 'text';
   const isNearlyLogfmt = own === null && beginsWithPair(line);
@@ -136,6 +208,7 @@ function addLayer(line: string, context: Context): Layer {
 }
 
 function takeTime(timeMs: number, context: Context): void {
+  if (context.isTimeFixed) return;
   context.entry.timeMs = timeMs;
   context.nearMs = timeMs;
 }
@@ -167,11 +240,20 @@ function addPrefixed(line: string, { row, groups, end }: Match<Prefix>, context:
   if (timeMs !== null) {
     if (!context.hasExactTime) takeTime(timeMs, context);
     context.hasExactTime ||= row.hasExactTime === true;
-    entry.timeField = entry.names.push('time') - 1;
+    if (!context.isTimeFixed) entry.timeField = entry.names.length;
+    entry.names.push('time');
     entry.values.push(groups.time as string);
   }
   entry.level = levelOfGroups(groups) ?? entry.level;
   addGroups(groups, entry);
+  const source = entry.source === null ? sourceOfPrefix(groups) : null;
+  const isRuntime = context.expectsRuntime && row.hasExactTime === true;
+  if (source !== null || isRuntime) {
+    entry.source ??= source;
+    takeLine(line.slice(end), 'shipper', context);
+    context.isTimeFixed ||= isRuntime && timeMs !== null;
+  }
+  context.expectsRuntime = source?.names.container !== undefined;
   // Syslog's structured data.
   if (groups.msgid) addLogfmtFields(line.slice(0, end), entry);
   const { serviceRank } = context;
@@ -186,17 +268,59 @@ function addPrefixed(line: string, { row, groups, end }: Match<Prefix>, context:
   return layer === 'text' ? 'message' : layer;
 }
 
-function winsOverOuterTime({ level, timeField }: Roles, { entry, isQuoted }: Context): boolean {
+function winsOverOuterTime({ level, timeField }: Roles, { entry, isQuoted, isTimeFixed }: Context): boolean {
+  if (isTimeFixed) return false;
   if (entry.timeField < 0) return true;
   if (isQuoted) return entry.names[entry.timeField] === 'observedTime';
   // An object without a level may be a thing that has a date.
   return level !== null || !['created', 'date'].includes(entry.names[timeField] as string);
 }
 
-/** Takes the roles among the fields from `from` on, and reads on in their message. */
-function recognize(from: number, context: Context): Layer {
+/** All fields so far are a wrapping's. `line` is what it wraps, unless the shipper has kept only the fields of that. */
+function takeLine(line: string | undefined, wrapping: Wrapping, context: Context): void {
+  const { entry } = context;
+  entry.wrapping ??= wrapping;
+  entry.lineFrom = entry.names.length;
+  if (line === undefined) return;
+  entry.line = line.endsWith('\n') ? line.slice(0, line.endsWith('\r\n') ? -2 : -1) : line;
+  context.hasLine = true;
+}
+
+function takeEnvelope(
+  { isOtlp, source, lineField, timeField }: Envelope,
+  roles: Roles,
+  context: Context,
+): void {
+  const { entry } = context;
+  const isMerged = lineField < 0 || roles.messageField !== lineField;
+  takeLine(entry.values[lineField], isOtlp ? 'otlp' : isMerged ? 'merged' : 'shipper', context);
+  entry.source ??= source;
+  const { pod, container, stream } = entry.source?.names ?? {};
+  const isCollected = isOtlp ? entry.source !== null : (pod ?? container) !== undefined;
+  const timeMs = isCollected && timeField >= 0 ? timeOf(entry.values[timeField] as string, context) : null;
+  context.expectsRuntime = isCollected && timeMs === null && stream === undefined;
+  if (timeMs === null) return;
+  takeTime(timeMs, context);
+  entry.timeField = timeField;
+  context.isTimeFixed = true;
+}
+
+/** The same as `recognize`, for fields that may be a shipper's wrapping. */
+function recognizeJson(from: number, context: Context, shipped?: Fields): Layer {
   const { entry } = context;
   const roles = rolesOf(entry, from, context);
+  const mayWrap = !context.isQuoted && (entry.source === null || context.expectsRuntime);
+  const envelope = mayWrap ? envelopeOf(entry, from, shipped) : null;
+  context.expectsRuntime = false;
+  // Within a source, only Docker's own format is a wrapping.
+  if (envelope !== null && (entry.source === null || envelope.source?.names.stream !== undefined))
+    takeEnvelope(envelope, roles, context);
+  return recognize(roles, context);
+}
+
+/** Takes the roles among the fields of a layer, and reads on in their message. */
+function recognize(roles: Roles, context: Context): Layer {
+  const { entry } = context;
   const { level, timeField, messageField } = roles;
   // Quoted data only fills gaps, and only if it is a log line itself.
   const isLogLine = level !== null && messageField >= 0;
@@ -232,6 +356,7 @@ function unwrap({ messageField: field, level, isTransport }: Roles, context: Con
     entry.names.splice(field, 1);
     entry.values.splice(field, 1);
     if (entry.timeField > field) entry.timeField -= 1;
+    if (entry.lineFrom > field) entry.lineFrom -= 1;
   } else if (layer !== 'message') {
     entry.message = line;
     entry.values[field] = line;
@@ -239,16 +364,28 @@ function unwrap({ messageField: field, level, isTransport }: Roles, context: Con
   }
 }
 
-/** The names that a field of a query stands for. Labels, OTLP's attributes and the members of its body need no prefix. */
-export const namesFor = (field: string): readonly string[] => [
-  field,
-  `attributes.${field}`,
-  `resource.attributes.${field}`,
-  `body.${field}`,
-  PUSHED_LABEL + field,
-  PUSHED_METADATA + field,
-  ...(SHIPPED_LABELS.get(field) ?? []),
-];
+/** Whether this field is no content of the line, but its shipper's, or the record's key or a header. */
+export const isEnvelope = ({ names, wrapping, lineFrom, lineTo }: Entry, field: number): boolean =>
+  field >= lineTo || (wrapping !== null && field < lineFrom && isOfShipper(wrapping, names[field] as string));
+
+/**
+ * The names that a field of a query stands for, unless the source reserves it. Labels, OTLP's attributes and the members of its body need
+ * no prefix.
+ */
+export function namesFor(field: string): readonly string[] {
+  if (labelOfField(field) !== null) return [];
+  const own = field.endsWith(EXTRACTED) ? field.slice(0, -EXTRACTED.length) : '';
+  return [
+    field,
+    `attributes.${field}`,
+    `resource.attributes.${field}`,
+    `body.${field}`,
+    PUSHED_LABEL + field,
+    PUSHED_METADATA + field,
+    ...(SHIPPED_LABELS.get(field) ?? []),
+    ...(isSourceName(own) ? [`attributes.${own}`, `body.${own}`] : []),
+  ];
+}
 
 const messageOf = ({ message, values }: Entry): string[] => (values.includes(message) ? [message] : []);
 
@@ -258,16 +395,22 @@ export function readerOf(field: string): (entry: Entry) => readonly string[] {
   if (field === 'service') return ({ service }) => (service === null ? [] : [service]);
   if (field === 'message') return messageOf;
   const wanted = namesFor(field);
+  const shortest = Math.min(...wanted.map(({ length }) => length));
   const read = ({ names, values }: Entry): string[] => {
     const found: string[] = [];
     for (let at = 0; at < names.length; at += 1) {
       const name = names[at] as string;
-      // All but the first of the wanted names are longer.
-      if (name.length > field.length ? wanted.includes(name) : name === field)
-        found.push(values[at] as string);
+      if (name.length >= shortest && wanted.includes(name)) found.push(values[at] as string);
     }
     return found;
   };
+  if (isSourceField(field))
+    return (entry) => {
+      const { source } = entry;
+      if (source === null || !reserves(source, field)) return read(entry);
+      const value = valueIn(source, field);
+      return value === undefined ? [] : [value];
+    };
   if (field !== 'log' && field !== 'msg') return read;
   // People know these names from the raw line, but `unwrap` removes them.
   return (entry) => (entry.names.includes(field) ? read(entry) : [...read(entry), ...messageOf(entry)]);

@@ -1,74 +1,102 @@
-// Labels say where a line comes from. Senders of Loki's API put them in headers, and Kubernetes' shippers in the wrapping of the line.
+// What the sender of a pushed entry of Loki's API says about its line. The record has that in its headers.
 import { ENTRY_HEADERS } from '../../contract/loki.ts';
 import type { Level } from '../../contract/search.ts';
+import type { Fields } from './json.ts';
 import { levelOf, numberedLevelOf } from './levels.ts';
-import { SERVICE_CHARS_MAX } from './roles.ts';
+import { cachedSource, firstName, type Source, type SourceNames, sourceOf } from './source.ts';
+import { ownerAmong } from './wrappings.ts';
+
+export { SHIPPED_LABELS } from './wrappings.ts';
 
 /** What the names of these fields begin with. */
 export const PUSHED_LABEL = `headers.${ENTRY_HEADERS.label}`;
 export const PUSHED_METADATA = `headers.${ENTRY_HEADERS.metadata}`;
 
-/** By label, the fields of OpenTelemetry, Fluent Bit, Vector and Filebeat. */
-export const SHIPPED_LABELS: ReadonlyMap<string, readonly string[]> = new Map(
-  Object.entries({
-    namespace: 'k8s.namespace.name namespace_name pod_namespace namespace',
-    pod: 'k8s.pod.name pod_name pod.name',
-    container: 'k8s.container.name container_name container.name',
-    node: 'k8s.node.name host pod_node_name node.name',
-  }).map(([label, names]) => [
-    label,
-    names
-      .split(' ')
-      .map((name) => `${name.startsWith('k8s.') ? 'resource.attributes' : 'kubernetes'}.${name}`),
-  ]),
-);
+const fieldsFor = (prefixes: readonly string[], names: string): string[] =>
+  names.split(' ').flatMap((name) => prefixes.map((prefix) => prefix + name));
 
-const ranksOf = (prefixes: readonly string[], names: string): ReadonlyMap<string, number> =>
-  new Map(
-    names
-      .split(' ')
-      .flatMap((name) => prefixes.map((prefix) => prefix + name))
-      .map((name, rank) => [name, rank]),
-  );
+// In each list, an earlier name wins.
 
-/** An earlier name wins. */
-const SERVICES = ranksOf(
+const SERVICES = fieldsFor(
   [PUSHED_LABEL],
   'service_name service app application app_name name app_kubernetes_io_name container container_name k8s_container_name component workload job',
 );
-const LEVELS = ranksOf([PUSHED_LABEL, PUSHED_METADATA], 'detected_level level severity severity_text lvl');
-const NANOS_PER_MS_DIGITS = 6;
+const LEVELS = fieldsFor([PUSHED_LABEL, PUSHED_METADATA], 'detected_level level severity severity_text lvl');
+/** Collectors move labels with many values, such as the pod, to the metadata. So that counts too, after the labels. */
+const PLACES = Object.entries({
+  cluster: 'cluster k8s_cluster_name',
+  namespace: 'namespace k8s_namespace_name namespace_name',
+  workload: 'workload',
+  workload_kind: 'workload_kind',
+  pod: 'pod k8s_pod_name pod_name',
+  container: 'container k8s_container_name container_name',
+  node: 'node k8s_node_name node_name',
+  stream: 'stream',
+}).map(
+  ([name, labels]) =>
+    [name, [...fieldsFor([PUSHED_LABEL], labels), ...fieldsFor([PUSHED_METADATA], labels)]] as const,
+);
+const PLACE_FIELDS: ReadonlySet<string> = new Set(PLACES.flatMap(([, fields]) => fields));
+/** LogQL takes these two from the entry's service and level. */
+const RECOGNIZED = fieldsFor([PUSHED_LABEL], 'service_name detected_level');
 
-interface Labelled {
-  readonly names: string[];
-  readonly values: string[];
-  level: Level | null;
-  service: string | null;
-  timeMs: number;
-  nanos: string | null;
+/** The stream keeps the labels that were pushed, as in Loki. */
+function sourceOfLabels(given: ReadonlyMap<string, string>): Source {
+  const read = (fields: readonly string[]): string | undefined =>
+    firstName(...fields.map((field) => given.get(field)));
+  const names: SourceNames = Object.fromEntries(PLACES.map(([name, fields]) => [name, read(fields)]));
+  const labels = [...given].filter(
+    ([field]) => field.startsWith(PUSHED_LABEL) && !RECOGNIZED.includes(field),
+  );
+  return {
+    ...sourceOf({
+      names: { ...names, service: read(SERVICES) },
+      owner: ownerAmong((kind) => given.get(`${PUSHED_LABEL}k8s_${kind}_name`)),
+    }),
+    streamLabels: new Map(labels.map(([field, value]) => [field.slice(PUSHED_LABEL.length), value])),
+  };
 }
 
-/** Adds a header as a field. The time of a pushed entry is none: it differs in each line, and would double the index. */
-export function addHeader(entry: Labelled, name: string, value: string): void {
-  if (name === ENTRY_HEADERS.time && /^\d{1,19}$/.test(value)) entry.nanos = value;
-  else {
-    entry.names.push(`headers.${name}`);
-    entry.values.push(value);
+/** The key and the headers of a record, as fields. */
+export class Headers implements Fields {
+  readonly names: string[] = [];
+  readonly values: string[] = [];
+  /** The time of a pushed entry, in nanoseconds. It is no field: it differs in each line, and would double the index. */
+  nanos: string | null = null;
+
+  constructor(key: string | null) {
+    if (key === null) return;
+    this.names.push('key');
+    this.values.push(key);
   }
-}
 
-/** What the sender of a pushed entry says of its time, service and level wins over its line. The headers begin at the field `from`. */
-export function recognizeHeaders(entry: Labelled, from: number): void {
-  if (entry.nanos === null) return;
-  entry.timeMs = Number(entry.nanos.slice(0, -NANOS_PER_MS_DIGITS));
-  let [serviceRank, levelRank] = [SERVICES.size, LEVELS.size];
-  for (let field = from; field < entry.names.length; field += 1) {
-    const [name, value] = [entry.names[field] as string, entry.values[field] as string];
-    const asService = SERVICES.get(name) ?? serviceRank;
-    if (asService < serviceRank && value !== '' && value.length <= SERVICE_CHARS_MAX)
-      [entry.service, serviceRank] = [value, asService];
-    const asLevel = LEVELS.get(name) ?? levelRank;
-    const level = asLevel < levelRank ? (levelOf(value) ?? numberedLevelOf(value)) : null;
-    if (level !== null) [entry.level, levelRank] = [level, asLevel];
+  add(name: string, value: string): void {
+    if (name === ENTRY_HEADERS.time && /^\d{1,19}$/.test(value)) this.nanos = value;
+    else {
+      this.names.push(`headers.${name}`);
+      this.values.push(value);
+    }
+  }
+
+  /** Null unless the record was pushed, or has labels like one that was. */
+  get source(): Source | null {
+    const given: Fields = { names: [], values: [] };
+    for (const [at, name] of this.names.entries()) {
+      if (!name.startsWith(PUSHED_LABEL) && !PLACE_FIELDS.has(name)) continue;
+      given.names.push(name);
+      given.values.push(this.values[at] as string);
+    }
+    return this.nanos === null && given.names.length === 0 ? null : cachedSource(given, sourceOfLabels);
+  }
+
+  /** The level that the sender of a pushed entry gave it. */
+  get level(): Level | null {
+    let [best, bestRank] = [null as Level | null, LEVELS.length];
+    for (const [at, name] of this.names.entries()) {
+      const [rank, value] = [LEVELS.indexOf(name), this.values[at] as string];
+      const level = rank >= 0 && rank < bestRank ? (levelOf(value) ?? numberedLevelOf(value)) : null;
+      if (level !== null) [best, bestRank] = [level, rank];
+    }
+    return best;
   }
 }

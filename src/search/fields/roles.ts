@@ -8,10 +8,7 @@ import { type Surroundings, timeOf } from './times.ts';
 const NAMES = {
   level: `level levelname level_name log.level severity severityText severity_text lvl loglevel log_level logLevel Level LogLevel
     @l @level body.level body.severity body.levelname`,
-  service: `service service.name service_name serviceName resource.attributes.service.name app application app_name appname
-    kubernetes.labels.app.kubernetes.io/name kubernetes.pod_labels.app.kubernetes.io/name
-    resource.attributes.k8s.pod.label.app.kubernetes.io/name kubernetes.labels.app kubernetes.pod_labels.app
-    resource.attributes.k8s.pod.label.app name kubernetes.container_name resource.attributes.k8s.container.name container_name
+  service: `service service.name service_name serviceName app application app_name appname name container_name
     body.service _service _container_name CONTAINER_NAME SYSLOG_IDENTIFIER _SYSTEMD_UNIT`,
   message: `message msg Message MESSAGE @m @message _msg short_message RenderedMessage @mt MessageTemplate body event log
     body.message body.msg body.event body.log`,

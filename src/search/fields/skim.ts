@@ -3,6 +3,8 @@
 import { areSame, Viewed } from '../viewed.ts';
 import { type Fields, NAME_CHARS_MAX, unquoted } from './json.ts';
 import { ROLE_NAMES } from './roles.ts';
+import { isSourceField } from './source.ts';
+import { isShipped, WRAPPING_NAMES } from './wrappings.ts';
 
 /** Within these, a line stays within the bounds of json.ts. */
 const LINE_BYTES_MAX = 16 * 1024;
@@ -27,8 +29,8 @@ const ASCII = 0x80;
 const INVALID = -1;
 const LITERAL = /true|false|null/y;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a terminal's colours begin with ESC
-const UNUSUAL = /\u001b|\\u005c/i;
-const WITH_ROLE: ReadonlySet<string> = new Set(ROLE_NAMES);
+const UNUSUAL = /\u001b|\\u005c|\ufffd/i;
+const WITH_ROLE: ReadonlySet<string> = new Set([...ROLE_NAMES, ...WRAPPING_NAMES]);
 
 /** By byte: 1 if it stands for itself in a string, and is ASCII. */
 const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) =>
@@ -43,6 +45,7 @@ export class Name<Note = unknown> {
   readonly key: DataView;
   readonly keyBytes: number;
   readonly hasRole: boolean;
+  readonly isShipped: boolean;
   members: Map<string, Name<Note>> | null = null;
   first: Name<Note> | null = null;
   next: Name<Note> | null = null;
@@ -53,7 +56,8 @@ export class Name<Note = unknown> {
     this.text = text;
     this.key = new DataView(new Uint8Array(key).buffer);
     this.keyBytes = key.length;
-    this.hasRole = WITH_ROLE.has(text);
+    this.hasRole = WITH_ROLE.has(text) || isSourceField(text);
+    this.isShipped = isShipped(text);
   }
 }
 
@@ -64,6 +68,10 @@ export class Skimmed<Note = unknown> {
   readonly names: Name<Note>[] = [];
   readonly starts: number[] = [];
   readonly ends: number[] = [];
+  /** The fields that the line's source is made of. */
+  shipped: Fields = { names: [], values: [] };
+  /** The size of the line that `Entry.line` would be, in UTF-8. */
+  lineBytes = 0;
   /** The names that were seen, and their number. */
   root = new Name<Note>('', new Uint8Array(0));
   known = 0;
@@ -97,6 +105,7 @@ export function skimJson(
   skimmed.count = 0;
   if (bytes[from] !== OPEN_OBJECT || to - from > LINE_BYTES_MAX) return false;
   if (skimmed.known > NAMES_MAX) Object.assign(skimmed, new Skimmed());
+  if (skimmed.shipped.names.length > 0) skimmed.shipped = { names: [], values: [] };
   const isNew = skimmed.source.bytes !== bytes;
   if (isNew) skimmed.source = new Viewed(bytes);
   if (isNew || from < skimmed.windowAt || to > skimmed.windowAt + skimmed.window.length) {
@@ -129,7 +138,7 @@ function nameAt({ bytes, from, to, text, skimmed }: Line, start: number, parent:
     parent === skimmed.root ? own : [parent.text, own].join('.'),
     bytes.subarray(start, end + 1),
   );
-  if (name.text.length > NAME_CHARS_MAX) return null;
+  if (name.text.length > NAME_CHARS_MAX || own.includes('\ufffd')) return null;
   parent.members ??= new Map();
   parent.members.set(bytes.toString('latin1', start, end), name);
   skimmed.known += 1;
@@ -191,10 +200,15 @@ function skimValue(line: Line, at: number, name: Name, depth: number): number {
   return end + 1;
 }
 
+function addField({ names, values }: Fields, name: Name, value: string): void {
+  names.push(name.text);
+  values.push(value);
+}
+
 function addPlain({ entry, skimmed, text, from }: Line, name: Name, start: number, end: number): void {
+  if (name.isShipped) addField(skimmed.shipped, name, text.slice(start - from, end - from));
   if (name.hasRole) {
-    entry.names.push(name.text);
-    entry.values.push(text.slice(start - from, end - from));
+    addField(entry, name, text.slice(start - from, end - from));
     return;
   }
   const at = skimmed.count++;
@@ -235,14 +249,15 @@ function plainEnd({ bytes, view, to }: Line, start: number): number {
   return at;
 }
 
-function addEscaped({ bytes, to, entry }: Line, name: Name, open: number, plainTo: number): number {
+function addEscaped({ bytes, to, entry, skimmed }: Line, name: Name, open: number, plainTo: number): number {
   let at = plainTo;
   while (at < to && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
   if (at >= to) return INVALID;
   const text = bytes.toString('utf8', open + 1, at);
-  // A line with the second needs a frame in the index: see blocks/frames.ts.
+  // A line with the second needs a frame in the index: see blocks/frames.ts. The third may stand for bytes of another size.
   if (UNUSUAL.test(text)) return INVALID;
-  entry.names.push(name.text);
-  entry.values.push(unquoted(text, -1, text.length));
+  const value = unquoted(text, -1, text.length);
+  if (name.isShipped) addField(skimmed.shipped, name, value);
+  addField(entry, name, value);
   return at + 1;
 }

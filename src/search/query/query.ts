@@ -5,6 +5,7 @@ import type { Column } from '../blocks/column.ts';
 import type { Role } from '../blocks/layout.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { mayBeTime } from '../fields/roles.ts';
+import { isInRecord } from '../fields/source.ts';
 import { allOf, anyOf, MAYBE, type Prefilter } from '../records/prefilter.ts';
 import { fold, type Word } from '../words.ts';
 import {
@@ -182,7 +183,7 @@ function inField(field: string, term: Term, value: ValueTest): Part {
   const probe = probeOf(value);
   return {
     matches,
-    prefilter: field === 'level' ? MAYBE : value.needles,
+    prefilter: isInRecord(field) ? value.needles : MAYBE,
     filterBlock: (filter) =>
       filterRare(filter.block, words) ?? filterColumns(filter, filter.block.columnsOf(field), probe, true),
     words,

@@ -15,7 +15,7 @@ import {
 import { binarySearch } from '../../lib/binary-search.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { type Entry, entryOf, skimmedEntryOf } from '../fields/entry.ts';
-import { addHeader, recognizeHeaders } from '../fields/labels.ts';
+import { Headers } from '../fields/labels.ts';
 import type { Reading } from '../fields/reading.ts';
 import type { Skimmed } from '../fields/skim.ts';
 import { AHEAD_MS_MAX } from '../protocol/types.ts';
@@ -81,11 +81,6 @@ function startsOf(body: Buffer, count: number): Int32Array {
   }
   if (starts[count] !== body.length) throw new RangeError('the records do not fill their batch');
   return starts;
-}
-
-function addField({ names, values }: Entry, name: string, value: string): void {
-  names.push(name);
-  values.push(value);
 }
 
 /** Consecutive records as text, and which of them contain each needle. */
@@ -177,22 +172,25 @@ export class Records implements Disposable {
     const length = Math.max(0, reader.next());
     const from = reader.skip(length);
     const to = from + Math.min(length, SEARCHED_BYTES_MAX);
+    const headers = this.#headers(key);
     const entry =
       skimmed === undefined
-        ? entryOf(this.#body.toString('utf8', from, to), recordMs, this.#reading)
-        : skimmedEntryOf(this.#body, from, to, recordMs, skimmed, this.#reading);
-    if (key !== null) addField(entry, 'key', key);
-    const firstHeader = entry.names.length;
-    const end = reader.position + SEARCHED_BYTES_MAX;
-    for (
-      let left = Math.min(reader.next(), SEARCHED_HEADERS_MAX);
-      left > 0 && reader.position < end;
-      left -= 1
-    )
-      addHeader(entry, this.#text(reader) ?? '', this.#text(reader) ?? '');
-    recognizeHeaders(entry, firstHeader);
+        ? entryOf(this.#body.toString('utf8', from, to), recordMs, this.#reading, headers)
+        : skimmedEntryOf(this.#body, from, to, recordMs, skimmed, this.#reading, headers);
     if (entry.timeMs > latestMs) entry.timeMs = recordMs;
     return entry;
+  }
+
+  /** The reader must be after the value. Null if the record has neither a key nor headers. */
+  #headers(key: string | null): Headers | null {
+    const reader = this.#reader;
+    const end = reader.position + SEARCHED_BYTES_MAX;
+    let left = Math.min(reader.next(), SEARCHED_HEADERS_MAX);
+    if (key === null && left <= 0) return null;
+    const headers = new Headers(key);
+    for (; left > 0 && reader.position < end; left -= 1)
+      headers.add(this.#text(reader) ?? '', this.#text(reader) ?? '');
+    return headers;
   }
 
   #text(reader: VarintReader): string | null {

@@ -8,8 +8,8 @@ import type { Aggregation, Collector, Hit, OutputOf, Slice } from '../protocol/t
 import { forRows, YES } from '../query/match-mask.ts';
 import type { Records } from '../records/records.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
-import { queryFor, type Source, type SourceReader, sourceReaderOf } from './source.ts';
 import { Walk, type WalkParts } from './walk.ts';
+import { queryFor, type Writer, type WriterReader, writerReaderOf } from './writer.ts';
 
 /** A line is continued for at most so many offsets, by lines that were stored at most so much later. */
 const TRACE_OFFSETS_MAX = 1000;
@@ -47,8 +47,8 @@ export class ContextSearch implements Collector {
   readonly #parts: WalkParts;
   readonly #output: OutputOf<'context'>;
   readonly #hitOf: HitMaker;
-  readonly #sourceOf: SourceReader;
-  #source: Source = [];
+  readonly #sourceOf: WriterReader;
+  #source: Writer = [];
   /** Of the line that names the source: the record, or the line that it continues. */
   #headOffset: number;
   /** The offsets that were found, the nearest first. */
@@ -75,7 +75,7 @@ export class ContextSearch implements Collector {
     this.#output = output;
     this.#hitOf = hitOf;
     this.#headOffset = output.offset;
-    this.#sourceOf = sourceReaderOf(output.same);
+    this.#sourceOf = writerReaderOf(output.same);
   }
 
   /** Finds the source: that of the record, or of the line that it continues. */

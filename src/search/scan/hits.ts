@@ -1,5 +1,6 @@
 // Makes a match into what the logger needs to write its row.
-import type { Entry } from '../fields/entry.ts';
+import { type Entry, isEnvelope } from '../fields/entry.ts';
+import type { SourceNames } from '../fields/source.ts';
 import type { Hit, Range, RowFormat, SearchRequest } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
 import { type Highlighter, highlightsOf } from './highlights.ts';
@@ -31,6 +32,8 @@ export function hitMakerOf(
       level: entry.level ?? undefined,
       service: entry.service ?? undefined,
       message,
+      source: rowSourceOf(entry),
+      line: entry.line === entry.text ? undefined : entry.line.toWellFormed(),
       highlights: highlight?.(message, null),
       fields: withFields ? fieldsOf(entry, highlight) : undefined,
     });
@@ -42,14 +45,20 @@ export function hitMakerOf(
   };
 }
 
+/** The `source` of a row. */
+export const rowSourceOf = ({ source }: Entry): SourceNames | undefined =>
+  source === null || Object.keys(source.names).length === 0 ? undefined : source.names;
+
 /** Those that fit. Each repeats the names of its parents, so all may be far larger than their record. */
-function fieldsOf({ names, values, timeField }: Entry, highlight?: Highlighter): object[] {
+function fieldsOf(entry: Entry, highlight?: Highlighter): object[] {
+  const { names, values, timeField } = entry;
   let leftChars = FIELD_CHARS_MAX;
   return names.flatMap((name, field) => {
     const value = values[field] as string;
     if (name.length + value.length > leftChars) return [];
     leftChars -= name.length + value.length;
     const highlights = field === timeField ? undefined : highlight?.(value, name);
-    return { name: name.toWellFormed(), value: value.toWellFormed(), highlights };
+    const envelope = isEnvelope(entry, field) || undefined;
+    return { name: name.toWellFormed(), value: value.toWellFormed(), highlights, envelope };
   });
 }

@@ -64,7 +64,7 @@ describe('one event in the formats of libraries and shippers', () => {
     'pino in Docker in Fluent Bit': json({
       date: 1_800_000_000.5,
       log: json({ log: PINO }),
-      kubernetes: { container_name: 'main' },
+      kubernetes: { container_name: 'checkout' },
     }),
     'pino in Vector': json({ message: PINO, timestamp: '2026-02-01T00:00:00Z' }),
     'logfmt in Fluent Bit': json({

@@ -191,7 +191,7 @@ describe("a topic's pattern", () => {
   const line = `job 7 E ${NOON_MS / 1000} shop 12ms failed user=bob`;
 
   it('gives level, time, service, message and fields, also in a wrapping', () => {
-    for (const one of [line, json({ log: `${line}\n` }), `web-1  | ${line}`])
+    for (const one of [line, json({ log: `${line}\n` }), `shop-1  | ${line}`])
       assert.partialDeepStrictEqual(read(one, { pattern }), {
         ...{ level: 'error', timeMs: NOON_MS, service: 'shop', message: 'failed user=bob' },
         ...{ job: '7', ms: '12', user: 'bob', line },

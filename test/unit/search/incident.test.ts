@@ -390,7 +390,7 @@ describe('statistics', () => {
             'level',
             'service',
             'message',
-            ...records.flatMap(({ entry }) => entry.names),
+            ...records.flatMap(({ entry }) => [...entry.names, ...Object.keys(entry.source?.names ?? {})]),
           ]);
           const having = (one) => records.filter(({ entry }) => readerOf(one)(entry).length > 0).length;
           // In a query, msg and log also stand for the message of other records, and v for body.v.

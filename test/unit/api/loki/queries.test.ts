@@ -98,7 +98,7 @@ describe('lines', () => {
       'pod.label.app': 'web',
     }).map(([key, value]) => text(`k8s.${key}`, value));
     const logRecords = [
-      { timeUnixNano: nanos(6), body: { stringValue: line }, attributes: [text('log.iostream', 'stdout')] },
+      { timeUnixNano: nanos(5), body: { stringValue: line }, attributes: [text('log.iostream', 'stdout')] },
     ];
     const body = JSON.stringify({
       resourceLogs: [{ resource: { attributes }, scopeLogs: [{ logRecords }] }],

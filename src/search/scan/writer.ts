@@ -1,23 +1,20 @@
-// What wrote a line: its container, its file, or its service on a host.
+// Which lines form a context: those of one container if the source names it, or else those of a file, a stream, or a service on a host.
 import { type Entry, readerOf } from '../fields/entry.ts';
+import type { Source } from '../fields/source.ts';
+import { SHIPPED_LABELS } from '../fields/wrappings.ts';
 import { both, UNSURE } from '../query/match-mask.ts';
 import { queryOf } from '../query/query.ts';
 import type { WalkParts } from './walk.ts';
 
-export type Source = readonly { readonly name: string; readonly value: string }[];
+/** The fields that the lines of a context have in common. */
+export type Writer = readonly { readonly name: string; readonly value: string }[];
 
-/** What shippers add to each line: Fluent Bit, Vector, Filebeat, Docker and OpenTelemetry. */
+const OF_PODS = ['cluster', 'namespace', 'pod', 'container'] as const;
+/** What names a container or a file in a line that has no pod as its source, as in the line of a pushed entry. */
 const OF_SHIPPERS = [
-  'kubernetes.namespace_name',
-  'kubernetes.pod_namespace',
-  'kubernetes.namespace',
-  'kubernetes.pod_name',
-  'kubernetes.pod.name',
-  'kubernetes.container_name',
-  'kubernetes.container.name',
-  'k8s.namespace.name',
-  'k8s.pod.name',
-  'k8s.container.name',
+  ...['namespace', 'pod', 'container'].flatMap((name) =>
+    (SHIPPED_LABELS.get(name) ?? []).map((field) => field.replace('resource.attributes.', '')),
+  ),
   'container_id',
   'container_name',
   'container.id',
@@ -28,12 +25,11 @@ const OF_SHIPPERS = [
 const OF_VECTOR = ['host', 'file'];
 const OF_HOSTS = ['hostname', 'host.name'];
 const OF_PROGRAMS = ['service', 'service.instance.id', ...OF_HOSTS];
-/** Of kubectl logs and docker compose logs. Later in a line, these names are what the program speaks about. */
-const OF_PREFIXES = ['pod', 'container'];
+const NO_WRITER = ['level', 'severity', 'severity_text', 'lvl', 'stream'];
 /** Longer values are compared, but not looked up in the index. */
 const LOOKED_UP_CHARS_MAX = 128;
 
-function fieldReaderOf(names: readonly string[]): (entry: Entry) => Source {
+function fieldReaderOf(names: readonly string[]): (entry: Entry) => Writer {
   const readers = names.map((name) => ({ name, read: readerOf(name) }));
   return (entry) =>
     readers.flatMap(({ name, read }) =>
@@ -48,43 +44,47 @@ const ofVector = fieldReaderOf(OF_VECTOR);
 const ofHosts = fieldReaderOf(OF_HOSTS);
 const ofPrograms = fieldReaderOf(OF_PROGRAMS);
 
-export type SourceReader = (entry: Entry) => Source;
+export type WriterReader = (entry: Entry) => Writer;
 
 /** Whether only pairs in the message have this value, as in `calling service=payments`. */
 const isInSentence = ({ names, values, message }: Entry, value: string): boolean =>
   values.includes(message) && values.every((one, at) => one !== value || message.includes(`${names[at]}=`));
 
-/** A shipper's fields win, because they are also on the lines that a program writes as plain text. */
-function recognized(entry: Entry): Source {
+const ofSource = ({ names }: Source): Writer =>
+  OF_PODS.flatMap((name) => (names[name] === undefined ? [] : { name, value: names[name] }));
+
+/** Some senders make the level a label, which would leave an error without the lines before it. */
+const ofStream = ({ streamLabels }: Source): Writer =>
+  [...streamLabels].flatMap(([name, value]) => (NO_WRITER.includes(name) ? [] : { name, value }));
+
+/** What a shipper says wins, because it is also on the lines that a program writes as plain text. */
+function recognized(entry: Entry): Writer {
+  const { source } = entry;
+  if (source?.names.pod !== undefined) return ofSource(source);
   const shipped = ofShippers(entry);
   if (shipped.some(({ name }) => !name.startsWith('log.file.'))) return shipped;
   // Each host has a file of that name.
   if (shipped.length > 0) return [...ofHosts(entry), ...shipped];
   if (entry.names.includes('source_type') && entry.names.includes('file')) return ofVector(entry);
-  const [first = ''] = entry.names;
-  if (OF_PREFIXES.includes(first) && !isInSentence(entry, entry.values[0] as string)) {
-    const { names, values } = entry;
-    return names
-      .slice(0, first === 'pod' && names[1] === 'container' ? 2 : 1)
-      .map((name, at) => ({ name, value: values[at] as string }));
-  }
+  if (source?.names.container !== undefined) return ofSource(source);
+  if (source !== null && entry.nanos !== null && source.streamLabels.size > 0) return ofStream(source);
   return ofPrograms(entry).filter(({ value }) => !isInSentence(entry, value));
 }
 
 /** By these fields, or else by the usual ones. */
-export const sourceReaderOf = (names: readonly string[] | null): SourceReader =>
+export const writerReaderOf = (names: readonly string[] | null): WriterReader =>
   names === null ? recognized : fieldReaderOf(names);
 
-/** Matches the lines of this source. Its terms let the index rule out the others. */
-export function queryFor(source: Source, read: SourceReader): WalkParts['query'] {
-  const terms = source
+/** Matches the lines of this writer. Its terms let the index rule out the others. */
+export function queryFor(writer: Writer, read: WriterReader): WalkParts['query'] {
+  const terms = writer
     .filter(({ name, value }) => /^[a-z][\w.]{0,99}$/i.test(name) && value.length <= LOOKED_UP_CHARS_MAX)
     .slice(0, 8)
     .map(({ name, value }) => `${name}:"${value.replace(/["\\]/g, '\\$&')}"`);
   const { prefilter, filterBlock } = queryOf(terms.join(' AND '));
-  const isSame = (other: Source): boolean =>
-    other.length === source.length &&
-    source.every(({ name, value }, at) => other[at]?.name === name && other[at].value === value);
+  const isSame = (other: Writer): boolean =>
+    other.length === writer.length &&
+    writer.every(({ name, value }, at) => other[at]?.name === name && other[at].value === value);
   return {
     prefilter,
     filterBlock: (filter) => both(filterBlock(filter), UNSURE),

@@ -1,0 +1,159 @@
+// The source of a line: who wrote it, as its shipper says. The content of a line never changes it.
+//
+// This is the model alone. wrappings.ts and labels.ts translate each shipper's names to it.
+import { SOURCE_NAMES, type SourceName } from '../../contract/search.ts';
+import type { Fields } from './json.ts';
+import { SERVICE_CHARS_MAX } from './roles.ts';
+import { type Workload, workloadOf } from './workload.ts';
+
+export type SourceNames = { [Name in SourceName]?: string | undefined };
+
+/** Lines of one source mostly share this object. No value is empty. */
+export interface Source {
+  readonly names: Readonly<SourceNames>;
+  readonly podLabels: ReadonlyMap<string, string>;
+  /** The labels of its stream in LogQL, without `service_name` and `detected_level`. */
+  readonly streamLabels: ReadonlyMap<string, string>;
+}
+
+/** What a shipper says. */
+export interface Given {
+  readonly names: SourceNames;
+  readonly podLabels?: ReadonlyMap<string, string>;
+  readonly owner?: Workload | null;
+}
+
+/** The first value that is not empty, and is short enough to be a name. */
+export const firstName = (...values: (string | undefined)[]): string | undefined =>
+  values.find((value) => value && value.length <= SERVICE_CHARS_MAX);
+
+const NO_LABELS: ReadonlyMap<string, string> = new Map();
+
+/** Filebeat and Fluentd replace the dots in a label's name. */
+const labelReaderOf =
+  (podLabels: ReadonlyMap<string, string>) =>
+  (name: string): string | undefined =>
+    firstName(podLabels.get(name), podLabels.get(name.replaceAll('.', '_')));
+
+/** Those of Promtail's chart. Where it has no `instance`, that is Alloy's. */
+function usualLabelsOf(names: SourceNames, podLabels: ReadonlyMap<string, string>): Map<string, string> {
+  const { service: _, ...own } = names;
+  const { namespace, workload, pod, container, node } = names;
+  const label = labelReaderOf(podLabels);
+  const app = label('app.kubernetes.io/name') ?? label('app') ?? workload ?? pod;
+  const target = namespace && pod && container && `${namespace}/${pod}:${container}`;
+  const labels = {
+    ...own,
+    app,
+    job: namespace && app && `${namespace}/${app}`,
+    instance: label('app.kubernetes.io/instance') ?? label('instance') ?? target,
+    component: label('app.kubernetes.io/component') ?? label('component'),
+    node_name: node,
+  };
+  return new Map(Object.entries(labels).flatMap(([name, value]) => (value ? [[name, value]] : [])));
+}
+
+/** Adds what follows from the given names: the workload, the service, and the labels that Loki's usual collectors would send. */
+export function sourceOf({ names: given, podLabels = NO_LABELS, owner = null }: Given): Source {
+  const label = labelReaderOf(podLabels);
+  const derived = given.workload === undefined ? workloadOf(given.pod ?? '', owner, label) : null;
+  const workload = given.workload ?? derived?.name;
+  const all: SourceNames = {
+    ...given,
+    workload,
+    workload_kind: derived?.kind ?? given.workload_kind,
+    service: given.service ?? label('app.kubernetes.io/name') ?? label('app') ?? workload ?? given.container,
+  };
+  const names = Object.fromEntries(SOURCE_NAMES.flatMap((name) => (all[name] ? [[name, all[name]]] : [])));
+  return { names, podLabels, streamLabels: usualLabelsOf(names, podLabels) };
+}
+
+// The fields of a source.
+
+const POD_LABEL = 'k8s.pod.label.';
+/** No query of a user has this character. */
+const STREAM_LABEL = '\0label.';
+const NAMES: ReadonlySet<string> = new Set(SOURCE_NAMES);
+
+/** What a field of the line ends with if the source has taken its name. LogQL's parsers do the same. */
+export const EXTRACTED = '_extracted';
+
+/** The field that gives a label of the stream, and nothing else. */
+export const labelField = (name: string): string => STREAM_LABEL + name;
+
+export const labelOfField = (field: string): string | null =>
+  field.startsWith(STREAM_LABEL) ? field.slice(STREAM_LABEL.length) : null;
+
+export const streamLabelsOf = ({ source }: { source: Source | null }): ReadonlyMap<string, string> =>
+  source?.streamLabels ?? NO_LABELS;
+
+export const isSourceName = (field: string): field is SourceName => NAMES.has(field);
+
+export const isSourceField = (field: string): boolean =>
+  NAMES.has(field) || field.startsWith(POD_LABEL) || field.startsWith(STREAM_LABEL);
+
+const DERIVED_LABELS = ['workload_kind', 'job', 'instance'];
+
+/** Whether the bytes of a record contain each value of this field. Recognized and derived values are not there. */
+export const isInRecord = (field: string): boolean =>
+  field !== 'level' && field !== 'workload_kind' && !DERIVED_LABELS.includes(labelOfField(field) ?? '');
+
+export function valueIn({ names, podLabels, streamLabels }: Source, field: string): string | undefined {
+  if (isSourceName(field)) return names[field];
+  if (field.startsWith(POD_LABEL)) return podLabels.get(field.slice(POD_LABEL.length));
+  return streamLabels.get(labelOfField(field) ?? '');
+}
+
+export const fieldsOfSource = ({ names, podLabels, streamLabels }: Source): (readonly [string, string])[] => [
+  ...(Object.entries(names) as [string, string][]),
+  ...Array.from(podLabels, ([name, value]) => [POD_LABEL + name, value] as const),
+  ...Array.from(streamLabels, ([name, value]) => [labelField(name), value] as const),
+];
+
+/** On a pod's line, these mean the source even if it lacks them. A missing stream may still be in a runtime's prefix within the line. */
+export const isReservedForPods = (field: string): boolean => field !== 'stream' && isSourceField(field);
+
+/** Whether this field means the source, and not the line's own field of that name. */
+export const reserves = (source: Source, field: string): boolean =>
+  (source.names.pod !== undefined && isReservedForPods(field)) || valueIn(source, field) !== undefined;
+
+// To make a source takes longer than to parse its line, so they are cached by the fields that they were made of.
+
+interface Cached extends Fields {
+  readonly source: Source;
+}
+
+const CACHE_BYTES_MAX = 6 * 1024 * 1024;
+/** What each takes of V8's heap, roughly. */
+const BYTES = { source: 2000, field: 200, character: 4 } as const;
+
+const areEqual = (one: readonly string[], other: readonly string[]): boolean =>
+  one.length === other.length && one.every((text, at) => text === other[at]);
+
+const cache = new Map<string, Cached>();
+let cacheBytes = 0;
+let latest: Cached | undefined;
+
+/** The names of the fields must decide which `make` is used. Of a name that repeats, `make` gets the last value. */
+export function cachedSource(fields: Fields, make: (given: ReadonlyMap<string, string>) => Source): Source {
+  const fits = (one: Cached | undefined): one is Cached =>
+    one !== undefined && areEqual(one.values, fields.values) && areEqual(one.names, fields.names);
+  if (fits(latest)) return latest.source;
+  const known = cache.get(fields.values.join('\n'));
+  if (fits(known)) latest = known;
+  else {
+    // Copies, since a slice keeps its whole line in memory.
+    const { names, values } = structuredClone({ names: fields.names, values: fields.values });
+    const pairs = names.map((name, at) => [name, (values[at] as string).toWellFormed()] as const);
+    latest = { names, values, source: make(new Map(pairs.filter(([, value]) => value !== ''))) };
+    const chars = pairs.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
+    const sizeBytes = BYTES.source + BYTES.field * names.length + BYTES.character * chars;
+    if (cacheBytes + sizeBytes > CACHE_BYTES_MAX) {
+      cache.clear();
+      cacheBytes = 0;
+    }
+    cacheBytes += sizeBytes;
+    cache.set(values.join('\n'), latest);
+  }
+  return latest.source;
+}
