@@ -131,7 +131,7 @@ function inAnyField(term: Term, value: ValueTest): Part {
   if (isStar(term)) return { matches: () => true, prefilter: true, filterBlock: () => YES, words: [] };
   // The word error also finds pino's level 50.
   const named = LEVELS.find((level) => term.kind === 'text' && level === fold(term.text));
-  const { words, lines } = value;
+  const { words, lines, testLine = value.test } = value;
   const probe = probeOf(value);
   const ofLevel = { indexTerms: NO_TERMS, test: (level: string) => level === named, cost: 0 };
   const filterValues = (filter: BlockFilter): MatchMask => {
@@ -147,8 +147,8 @@ function inAnyField(term: Term, value: ValueTest): Part {
     matches: ({ level, values, timeField, textLines, jsonLines }) =>
       level === named ||
       values.some((one, field) => field !== timeField && value.test(one)) ||
-      (lines !== undefined && textLines.some(value.test)) ||
-      (lines === 'all' && jsonLines.some(value.test)),
+      (lines !== undefined && textLines.some(testLine)) ||
+      (lines === 'all' && jsonLines.some(testLine)),
     prefilter: named === undefined ? value.needles : MAYBE,
     filterBlock(filter) {
       const { block } = filter;

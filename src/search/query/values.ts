@@ -23,6 +23,8 @@ export interface ValueTest {
   readonly needles: Prefilter;
   /** A term without a field also tests these lines as they were written. */
   readonly lines?: 'text' | 'all';
+  /** In place of `test`, for those lines. */
+  readonly testLine?: (line: string) => boolean;
   /** Instructions of re2js that each character may take. */
   readonly cost: number;
 }
@@ -55,6 +57,7 @@ export function valueTestOf(term: Term): ValueTest {
         needles: MAYBE,
         ...(term.like && valueTestOf(term.like)),
         test: term.test,
+        testLine: term.test,
         holdsIfMasked: false,
         cost: term.cost,
       };
@@ -175,8 +178,19 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
     words: [],
     needles: needlesOf(prefilter, ignoresCase),
     lines: 'all',
+    testLine: (line) => reachesValue(line, test),
     cost: pattern.instructions + classCost,
   };
+}
+
+/** The name of a field with its punctuation: in JSON, also within another JSON's string, or in logfmt. */
+const FIELD_NAMES = /[{,] *\\*"[^"\\]{1,512}\\*" *: *| ?(?<![\w.@/-])[\w@][\w.@/-]{0,127}=/g;
+
+/** A name that matches by itself is blanked. So `/error/` does not find `"error":null`, and `/error":null/` does. */
+function reachesValue(line: string, test: (text: string) => boolean): boolean {
+  if (!test(line)) return false;
+  const blanked = line.replace(FIELD_NAMES, (name) => (test(name) ? '\0'.repeat(name.length) : name));
+  return blanked === line || test(blanked);
 }
 
 function compiled(source: string, position: number): Expression {

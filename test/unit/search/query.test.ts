@@ -198,3 +198,29 @@ describe('a wrong query is refused with its position', () => {
       assert.throws(() => queryOf(text), { code: 'invalid-query', message, extra: { position } }),
     );
 });
+
+describe('an expression without a field must reach into a value', () => {
+  const healthy = ['{"msg":"paid","error":null,"o":{"errors":0}}', 'msg=paid error=null errors=0'];
+  const wrapped = healthy.flatMap((line) => [
+    line,
+    JSON.stringify({ log: line, stream: 'stdout' }),
+    `2026-01-31T12:00:00.000000123Z stdout F ${line}`,
+  ]);
+  const finds = (text, line) => queryOf(text).matches(entryOf(line, 0));
+
+  it('and a name alone is no match, in any wrapping', () => {
+    for (const line of wrapped)
+      for (const text of ['/error/', '/ERR|refused/i', '/.*error.*/', '/\\berrors?\\W/', '/^.*error/']) {
+        assert.equal(finds(text, line), false, `${text} in ${line}`);
+        assert.equal(finds(`NOT ${text}`, line), true);
+      }
+  });
+
+  it('but may span names and values', () => {
+    for (const line of wrapped)
+      for (const text of ['/error\\W+null/', '/paid.*errors/', '/errors|msg\\W+paid/'])
+        assert.equal(finds(text, line), true, `${text} in ${line}`);
+    assert.equal(finds('/error/', '{"error":"an error"}'), true);
+    assert.equal(finds('/error=/', '{"url":"/cart?error=1"}'), true);
+  });
+});
