@@ -8,9 +8,10 @@ const SPECIAL = /[:()[\]{}"'“\\*?<>!|]|[=&]\s|==|(?:^|\s)[-+/=]|\b(?:and|or|no
 const QUOTED = /"(?:[^"\\]|\\.)*"/gs;
 const NAME = String.raw`(?:[\p{L}\p{N}_.@-]|\\.){1,512}`;
 const VALUE = String.raw`(?:=?${QUOTED.source}|[^\s()"]+)`;
-/** Conditions around the text, such as those that the page adds. */
+const GROUP = String.raw`\(${NAME}:=?${QUOTED.source}(?:${QUOTED.source}|[^()"])*\)`;
+/** Conditions around the text, such as those that the page and dlog add. */
 const FILTER_AFTER = new RegExp(
-  String.raw`\s(?:AND\s+((?:NOT\s+|-)?${NAME}:${VALUE})|(?<!(?:OR|NOT|or|not|\|\|)\s+)(-?(?:level|service):${VALUE}))$`,
+  String.raw`\s(?:AND\s+((?:NOT\s+|-)?(?:${NAME}:${VALUE}|${GROUP}))|(?<!(?:OR|NOT|or|not|\|\|)\s+)(-?(?:level|service):${VALUE}))$`,
   'su',
 );
 const FILTER_BEFORE = new RegExp(

@@ -49,18 +49,18 @@ const TEXT_CHARS_PER_STEP = 4;
 
 /** Throws LoggerError: invalid-query (extra: position). */
 export function queryOf(text: string): WholeQuery {
-  try {
-    const [syntax, pasted] = [parseQuery(text), pastedOf(text, true)];
-    return compileAll(pasted === null ? syntax : { kind: 'or', operands: [syntax, pasted] }, text);
-  } catch (refusal) {
+  // A valid query may be a pasted message too, and a wrong one may be only that.
+  for (const isValid of [true, false])
     try {
-      const pasted = pastedOf(text, false);
-      if (pasted !== null) return compileAll(pasted, text);
+      const own = isValid ? [parseQuery(text)] : [];
+      const pasted = pastedOf(text, isValid);
+      if (pasted !== null)
+        return compileAll(isValid ? { kind: 'or', operands: [...own, pasted] } : pasted, text);
+      if (isValid) return compileAll(own[0] as Syntax, text);
     } catch {
-      // The first refusal has the right position.
+      // Only the query as it is written can be refused, at the right position.
     }
-    throw refusal;
-  }
+  return compileAll(parseQuery(text), text);
 }
 
 /** Throws LoggerError: invalid-query. */

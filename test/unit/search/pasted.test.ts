@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import fc from 'fast-check';
 import { entryOf } from '../../../src/search/fields/entry.ts';
-import { queryOf } from '../../../src/search/query/query.ts';
+import { compileAll, queryOf } from '../../../src/search/query/query.ts';
+import { parseQuery } from '../../../src/search/query/syntax.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 
 const json = JSON.stringify;
@@ -90,4 +92,33 @@ it('what is meant as a query is not searched as text', () => {
       false,
       text,
     );
+});
+
+it('a pasted message still works within the filters of the page and dlog', () => {
+  const filters = 'AND (user:="bob" kind:="(a)" OR "deploy/cart") AND level:error';
+  const lineOf = (user) => json({ level: 'error', msg: 'init() failed: no db', user, kind: '(a)' });
+  assert.deepEqual(
+    ['bob', 'ann'].map((user) => finds(`(init() failed: no db) ${filters}`, lineOf(user))),
+    [true, false],
+  );
+});
+
+it('reading a query as pasted text never refuses one that is valid as it is', () => {
+  const piece = fc.constantFrom(
+    ...['level:[warn TO *]', 'level:{debug TO error}', 'level:>= warn', 'level:/err or/', 'service:[a TO b]'],
+    ...['service:a\\ b', 'service:(a OR b)', 'n:[1 TO 2]', 'AND', 'OR', 'NOT', 'no', 'db:', 'stock', '"a b"'],
+  );
+  fc.assert(
+    fc.property(fc.array(piece, { minLength: 1, maxLength: 5 }), (pieces) => {
+      const text = pieces.join(' ');
+      try {
+        compileAll(parseQuery(text), text);
+      } catch {
+        return;
+      }
+      assert.doesNotThrow(() => queryOf(text), text);
+    }),
+    { seed: 54, numRuns: 500 },
+  );
+  assert.ok(finds('level:[warn TO *]', 'level=error msg=x'));
 });
