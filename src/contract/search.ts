@@ -320,7 +320,7 @@ export const SEARCH_PATTERN = object(
         offset: count,
         time,
         line: { ...text, description: 'The start of the line as the program wrote it' },
-        source: { type: 'object', additionalProperties: text, description: 'As in a row' },
+        source: SEARCH_ROW.properties.source,
       },
       ['topic', 'source'],
     ),
@@ -334,6 +334,12 @@ export const SEARCH_PATTERN = object(
 );
 export interface SearchPattern extends ValueOf<typeof SEARCH_PATTERN> {}
 
+const COMPARED = object({
+  since: { ...time, description: 'With `compare`: the start of the earlier period' },
+  until: time,
+  matches: count,
+});
+
 export const SEARCH_PATTERNS = object(
   {
     patterns: {
@@ -345,11 +351,7 @@ export const SEARCH_PATTERNS = object(
     patternCount: { ...count, description: 'Patterns before `limit`; a lower bound unless `exact`' },
     startTime: { ...time, description: 'The start of the first bucket of each `trend`' },
     stepMs,
-    compared: object({
-      since: { ...time, description: 'With `compare`: the start of the earlier period' },
-      until: time,
-      matches: count,
-    }),
+    compared: COMPARED,
     exact,
     ...summary,
   },

@@ -9,6 +9,7 @@ import type { Aggregation, Collector, OutputOf, Range } from '../protocol/types.
 import { NO, UNSURE, YES } from '../query/match-mask.ts';
 import { ANY_WORD, fitsWords, PATTERNS, type PatternReader, patternQueryOf } from '../query/patterns.ts';
 import type { Records } from '../records/records.ts';
+import { rowSourceOf } from '../scan/hits.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { type Aggregator, compareTexts, copyOf, newestFirst } from './aggregator.ts';
 import { familiesOf, type Words } from './families.ts';
@@ -152,12 +153,14 @@ export class Patterns implements Aggregator {
     if (entry.timeMs < this.#sinceMs || rankOf(entry.level) <= tally.exampleRank) return true;
     this.sizeBytes -= exampleBytes(tally);
     tally.exampleRank = rankOf(entry.level);
+    const source = rowSourceOf(entry);
     tally.example = {
       ...(range.topic !== undefined && { topic: range.topic }),
       partition: range.partition.index,
       offset: records.offsetAt(place),
       time: entry.timeMs,
-      line: copyOf(entry.text.slice(0, EXAMPLE_CHARS_MAX)),
+      line: copyOf(entry.line.slice(0, EXAMPLE_CHARS_MAX)),
+      ...(source && { source: source as NonNullable<SearchPattern['example']['source']> }),
     };
     this.sizeBytes += exampleBytes(tally);
     return true;
