@@ -63,7 +63,9 @@ export function pastedOf(query: string, isValid: boolean): Syntax | null {
     if (found === null) break;
     filters.push(parseQuery(found[1] ?? found[2] ?? ''));
     const rest = text.slice(0, found.index) + text.slice(found.index + found[0].length);
-    text = rest.trim().replace(/^\((.*)\)$/s, '$1');
+    text = rest.trim();
+    // In `(text) AND (group)`, the first parenthesis does not belong to the last.
+    if (!FILTER_AFTER.test(text)) text = text.replace(/^\((.*)\)$/s, '$1');
   }
   if (!readsAsText(text, isValid)) return null;
   return {
