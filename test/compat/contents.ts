@@ -14,6 +14,7 @@ export const FORMATS: Readonly<Record<number, ReleaseName>> = {
   4: '052873f1',
   5: '052873f1',
   6: '052873f1',
+  7: 'd274a71d',
 };
 /** The default topic is named after it. */
 export const CLUSTER = 'kept';
@@ -21,7 +22,9 @@ export const CLUSTER = 'kept';
 export const RENAMED = 'main';
 /** The first format with a bucket. Its archive has the objects in `bucket/`, under their keys. */
 export const BUCKET_FORMAT = 6;
-export const BUCKET_URL = `s3://${BUCKET}/${CLUSTER}`;
+/** Each format has its own prefix, so that one server can hold all. */
+export const bucketUrlOf = (format: number): string =>
+  `s3://${BUCKET}/${CLUSTER}${format > BUCKET_FORMAT ? `-${format}` : ''}`;
 const MiB = 1024 * 1024;
 const MAX_ARCHIVE_BYTES = 64 * MiB;
 
@@ -30,7 +33,8 @@ export const settingsOf = (format: number): Record<string, string> => ({
   DLOG_CLUSTER: CLUSTER,
   ...(format >= 3 && { DLOG_KAFKA_TOPIC: RENAMED }),
   ...(format >= 5 && { DLOG_RETENTION_BYTES: String(8 * MiB) }),
-  ...(format >= BUCKET_FORMAT && { DLOG_BUCKET_URL: BUCKET_URL, DLOG_BUCKET_BACKUP_MS: '300' }),
+  ...(format >= BUCKET_FORMAT && { DLOG_BUCKET_URL: bucketUrlOf(format), DLOG_BUCKET_BACKUP_MS: '300' }),
+  ...(format >= 7 && { DLOG_MERGE: 'true', DLOG_MERGE_AFTER_MS: '0' }),
 });
 
 /** Answers by path below /api/v1. Each is a list, because a read has one row for each record. */

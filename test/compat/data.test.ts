@@ -11,7 +11,7 @@ import { S3Server } from '../support/s3-server.ts';
 import {
   appendAs,
   BUCKET_FORMAT,
-  BUCKET_URL,
+  bucketUrlOf,
   type Contents,
   contentsOf,
   FIRST_BATCH,
@@ -74,9 +74,9 @@ async function unpacked(t: TestContext, format: number, environment: Record<stri
   return { loggers, logger, directory, written };
 }
 
-for (const format of Object.keys(FORMATS)
-  .map(Number)
-  .filter((one) => one < BUCKET_FORMAT))
+const formats = Object.keys(FORMATS).map(Number);
+
+for (const format of formats.filter((one) => one < BUCKET_FORMAT))
   test(`a data directory of format ${format}`, async (t) => {
     const { loggers, logger, written } = await unpacked(t, format, settingsOf(format));
     const files = await readdir(logger.dataDir, { recursive: true });
@@ -87,7 +87,7 @@ for (const format of Object.keys(FORMATS)
     if (format >= 3) assert.equal((await logger.status())?.format?.level, format, 'the level has not risen');
   });
 
-describe(`format ${BUCKET_FORMAT}, with its bucket`, () => {
+describe('with its bucket', () => {
   let s3: S3Server;
   before(async () => {
     s3 = await S3Server.start();
@@ -95,8 +95,8 @@ describe(`format ${BUCKET_FORMAT}, with its bucket`, () => {
   after(() => s3?.close());
 
   /** Stores the archive's objects under a URL. */
-  async function upload(directory: string, url: string): Promise<string> {
-    const objects = join(directory, 'bucket', new URL(BUCKET_URL).pathname);
+  async function upload(directory: string, writtenUrl: string, url: string): Promise<string> {
+    const objects = join(directory, 'bucket', new URL(writtenUrl).pathname);
     for (const entry of await readdir(objects, { recursive: true, withFileTypes: true })) {
       const file = join(entry.parentPath, entry.name);
       if (entry.isFile()) await s3.write(`${basename(url)}/${relative(objects, file)}`, await readFile(file));
@@ -104,27 +104,29 @@ describe(`format ${BUCKET_FORMAT}, with its bucket`, () => {
     return url;
   }
 
-  it('opens as a data directory', async (t) => {
-    const { loggers, logger, directory, written } = await unpacked(t, BUCKET_FORMAT, s3.environment);
-    logger.start(undefined, {
-      ...settingsOf(BUCKET_FORMAT),
-      DLOG_BUCKET_URL: await upload(directory, BUCKET_URL),
+  for (const format of formats.filter((one) => one >= BUCKET_FORMAT)) {
+    it(`format ${format} opens as a data directory`, async (t) => {
+      const { loggers, logger, directory, written } = await unpacked(t, format, s3.environment);
+      logger.start(undefined, {
+        ...settingsOf(format),
+        DLOG_BUCKET_URL: await upload(directory, bucketUrlOf(format), bucketUrlOf(format)),
+      });
+      await loggers.inSync();
+      await assertServes(t, logger, written);
+      const { format: now, warnings } = (await logger.status()) ?? {};
+      assert.deepEqual(
+        [now?.level, warnings?.filter(({ code }) => code.startsWith('bucket-'))],
+        [format, []],
+      );
     });
-    await loggers.inSync();
-    await assertServes(t, logger, written);
-    const { format, warnings } = (await logger.status()) ?? {};
-    assert.deepEqual(
-      [format?.level, warnings?.filter(({ code }) => code.startsWith('bucket-'))],
-      [BUCKET_FORMAT, []],
-    );
-  });
 
-  it('is restored from a copy of its backup of version 1', async (t) => {
-    const { loggers, logger, directory, written } = await unpacked(t, BUCKET_FORMAT, s3.environment);
-    await logger.wipe();
-    const url = await upload(directory, s3.newUrl());
-    logger.start(undefined, { ...settingsOf(BUCKET_FORMAT), DLOG_BUCKET_URL: url, DLOG_RESTORE_FROM: url });
-    await loggers.inSync();
-    await assertServes(t, logger, written);
-  });
+    it(`format ${format} is restored from a copy of its backup of version 1`, async (t) => {
+      const { loggers, logger, directory, written } = await unpacked(t, format, s3.environment);
+      await logger.wipe();
+      const url = await upload(directory, bucketUrlOf(format), s3.newUrl());
+      logger.start(undefined, { ...settingsOf(format), DLOG_BUCKET_URL: url, DLOG_RESTORE_FROM: url });
+      await loggers.inSync();
+      await assertServes(t, logger, written);
+    });
+  }
 });

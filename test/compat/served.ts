@@ -5,6 +5,7 @@ import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers, type Owner } from '../support/loggers.ts';
 import { startProducer } from '../support/producer-process.ts';
+import { RELEASES, type ReleaseName } from '../support/releases.ts';
 import type { Version } from './versions.ts';
 
 export type Served = Record<'routes' | 'answers' | 'dlog' | 'metrics', string[]>;
@@ -140,6 +141,30 @@ const CALLS_SINCE_0_3: readonly Call[] = [
   ['DELETE /api/v1/groups/nobody'],
 ];
 
+const CALLS_SINCE_0_4: readonly Call[] = [
+  ['GET /api/v1/search?q=found&topic=*&sort=time&fields=true&highlight=true'],
+  ['GET /api/v1/search/context?offset=0&before=1&after=1'],
+  ['GET /api/v1/search/counts?q=found&by=level'],
+  ['GET /api/v1/search/fields?q=found'],
+  ['GET /api/v1/search/stats?q=found&by=level&buckets=2'],
+  ['POST /api/v1/backups'],
+  [
+    'POST /loki/api/v1/push',
+    { streams: [{ stream: { app: 'a' }, values: [['1000000000000000000', 'n=1']] }] },
+  ],
+  ['GET /loki/api/v1/query?query=vector(1)'],
+  ['GET /loki/api/v1/drilldown-limits'],
+  ...[
+    'query_range',
+    'labels',
+    'label/app/values',
+    'index/stats',
+    'index/volume',
+    'detected_labels',
+    'detected_fields',
+  ].map((route): Call => [`GET /loki/api/v1/${route}?query={app="a"}&start=999999999&end=1000000001`]),
+];
+
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
@@ -173,6 +198,7 @@ const COMMANDS = [
 ];
 
 const COMMANDS_SINCE_0_3 = ['topics describe orders', 'search found'];
+const COMMANDS_SINCE_0_4 = ['search found --count', 'stats found --by level', 'fields found'];
 
 async function dlogAnswers({ dlog }: Version, api: string, commands: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
@@ -219,7 +245,9 @@ export async function servedBy(
   consulUrls: readonly string[],
 ): Promise<Served | null> {
   const isRelease = version.name !== undefined;
-  const isBefore03 = version.name === 'f669eaa' || version.name === 'f2165e4';
+  const since = <Item>(name: ReleaseName, items: readonly Item[]): readonly Item[] =>
+    version.name === undefined || RELEASES.indexOf(version.name) >= RELEASES.indexOf(name) ? items : [];
+  const calls = [...CALLS, ...since('052873f1', CALLS_SINCE_0_3), ...since('d274a71d', CALLS_SINCE_0_4)];
   const loggers = await Loggers.start(owner, {
     consulUrls,
     count: 2,
@@ -231,12 +259,13 @@ export async function servedBy(
   const leader = await loggers.inSync();
   const [follower] = loggers.others(leader) as [LoggerProcess];
   const answers = await answerTo(follower.api, ['POST /api/v1/log', ['a']], 'POST at a follower');
-  for (const [at, call] of [...CALLS, ...(isBefore03 ? [] : CALLS_SINCE_0_3)].entries())
+  for (const [at, call] of calls.entries())
     answers.push(...(await answerTo(leader.api, call, `${at} ${call[0]}`)));
   const producer = await startProducer(owner, [leader.api], 1, version.producer);
   const dlog = await dlogAnswers(version, leader.api, [
     ...COMMANDS,
-    ...(isBefore03 ? [] : COMMANDS_SINCE_0_3),
+    ...since('052873f1', COMMANDS_SINCE_0_3),
+    ...since('d274a71d', COMMANDS_SINCE_0_4),
   ]);
   const scrape = async (url: string): Promise<string[]> => {
     const answer = await eventually(`${url} listens`, () => fetch(`${url}/metrics`).catch(() => null));

@@ -18,7 +18,7 @@ import { BUCKET, S3Server } from '../support/s3-server.ts';
 import {
   appendAs,
   BUCKET_FORMAT,
-  BUCKET_URL,
+  bucketUrlOf,
   CLUSTER,
   contentsOf,
   FIRST_BATCH,
@@ -34,6 +34,7 @@ const AGE_MS = 365 * 24 * 3600 * 1000;
 const ROUNDS = 7;
 const FILLER_BYTES = 400_000;
 const BUSY_ROUNDS = 26;
+const MERGED_BATCHES = 700;
 /** Compaction leaves the records of the last 10 s alone. */
 const COMPACTION_LAG_MS = 11_000;
 /** For the leader's background work, which runs once a second. */
@@ -154,8 +155,34 @@ async function addFormat6({ api }: LoggerProcess): Promise<void> {
   }
 }
 
+/** Small batches of several producers and of lines, merged in a pack. The lines also leave an index of that release. */
+async function addFormat7({ api }: LoggerProcess): Promise<void> {
+  const topic = `${api}/api/v1/topics/merged`;
+  await call(topic, 'PUT', { settings: { 'compression.type': 'zstd', 'retention.ms': -1 } });
+  for (let number = 0; number < MERGED_BATCHES; number++) {
+    const line = {
+      level: number % 100 === 0 ? 'error' : 'info',
+      msg: `line ${number} `.padEnd(440, 'done '),
+    };
+    if (number % 10 === 0) await call(`${topic}/lines`, 'POST', line);
+    else {
+      const record = {
+        key: `key ${number}`,
+        value: JSON.stringify(line),
+        headers: [{ key: 'a', value: 'b' }],
+      };
+      await appendAs(`${topic}/log`, 10 + (number % 10), Math.floor(number / 10), [record]);
+    }
+  }
+  await eventually('batches are merged', async () =>
+    /^distributed_logger_merge_saved_bytes_total [1-9]/m.test(await (await fetch(`${api}/metrics`)).text()),
+  );
+}
+
+const FORMAT_7_PATHS = [`/topics/merged/${ALL}`, '/topics/merged/producers/11'];
+
 async function download(server: S3Server, to: string): Promise<void> {
-  for (const Key of await server.keys(BUCKET_URL)) {
+  for (const Key of await server.keys(bucketUrlOf(format))) {
     const { Body } = await server.client.send(new GetObjectCommand({ Bucket: BUCKET, Key }));
     await mkdir(dirname(join(to, Key)), { recursive: true });
     await writeFile(join(to, Key), await Body!.transformToByteArray());
@@ -198,6 +225,7 @@ if (format >= 5) {
   await restart(format);
   await addFormat5(logger);
 }
+if (format >= 7) await addFormat7(logger);
 if (format >= 6) await addFormat6(logger);
 await sleep(SETTLE_MS);
 if (format >= 3)
@@ -209,6 +237,7 @@ const paths = [
   ...(format >= 2 ? FORMAT_2_PATHS : []),
   ...(format >= 4 ? FORMAT_4_PATHS : []),
   ...(format >= 5 ? FORMAT_5_PATHS : []),
+  ...(format >= 7 ? FORMAT_7_PATHS : []),
 ];
 const directory = dirname(logger.dataDir);
 await writeFile(join(directory, 'contents.json'), JSON.stringify(await contentsOf(logger.api, paths)));
