@@ -66,11 +66,17 @@ export interface FoundRecord extends ReadRecord {
   readonly level: Level | null;
   readonly service: string | null;
   readonly message: string;
+  /** Who wrote the line, according to its shipper. */
+  readonly source?: NonNullable<SearchRow['source']>;
+  /** The line as it was written. Omitted if that is `value`. */
+  readonly line?: string;
   readonly highlights?: Highlights;
   readonly fields?: readonly {
     readonly name: string;
     readonly value: string;
     readonly highlights?: Highlights;
+    /** The field is not from the line itself. */
+    readonly envelope?: boolean;
   }[];
 }
 
@@ -165,6 +171,8 @@ function foundOf(text: string, line: unknown): FoundRecord {
     level = null,
     service = null,
     message,
+    source,
+    line: written,
     highlights,
     fields,
   } = checked<SearchRow>(line, FOUND);
@@ -176,6 +184,8 @@ function foundOf(text: string, line: unknown): FoundRecord {
     level,
     service,
     message,
+    ...(isObject(source) && { source }),
+    ...(typeof written === 'string' && { line: written }),
     ...(highlights && { highlights }),
     ...(fields && { fields }),
   };
