@@ -3,6 +3,7 @@
 // never leave an old identity on a log that lost records.
 
 import { RECENT_BYTES, RESERVE_BYTES, SEGMENT_SIZE_BYTES, UNWRITTEN_MAX_BYTES } from '../limits.ts';
+import { comparePositions } from '../replica/index.ts';
 import { type Disk, vouched } from './disk/disk.ts';
 import { DiskSpace } from './disk/disk-space.ts';
 import {
@@ -24,20 +25,21 @@ import {
   loadState,
   NOTHING_PROMISED,
   saveState,
+  updateState,
 } from './disk/state-file.ts';
 import { DurableLog } from './durable-log.ts';
 import { Fatal, LogDamagedError } from './failures.ts';
 import { FormatFile, readFormat } from './format/format-file.ts';
 import { PartitionReader } from './partitions/partition-reader.ts';
 import { UnpackedReader } from './partitions/unpacked-reader.ts';
-import { type RecoveredLog, recover } from './recovery/recover.ts';
+import { type Doubt, type RecoveredLog, recover } from './recovery/recover.ts';
 import { Content } from './segments/content.ts';
 import { epochsCrc, formatEpochs, lastEpoch } from './segments/epochs.ts';
 import { LogReader } from './segments/reader.ts';
 import { RecentBatches } from './segments/recent-batches.ts';
 import { SegmentFiles } from './segments/segment-files.ts';
 import { Writer } from './segments/writer.ts';
-import type { StateFile } from './types.ts';
+import type { DurableState, StateFile } from './types.ts';
 
 export interface OpenOptions {
   readonly disk: Disk;
@@ -74,7 +76,7 @@ export interface Recovery {
   /** Set if the old log could not be trusted. The log is then new and empty, with a new uid. */
   readonly quarantine: Quarantine | null;
   readonly tornBytes: number;
-  /** What was odd about a tail that was removed, or null. An odd tail makes the log uncertain. */
+  /** What was wrong with a removed tail that may have held acknowledged records, or null. It makes the log uncertain. */
   readonly oddTail: string | null;
   readonly droppedEpochs: number;
   readonly resumedReset: boolean;
@@ -138,16 +140,14 @@ async function findLog({ disk, directory, randomUuid }: OpenOptions): Promise<Fo
     await createLog(disk, directory);
     const identity = { uid: randomUuid(), value: NOTHING_PROMISED };
     await saveState(disk, directory, identity);
-    return { identity, log: await recover(disk, path, noTail), created: true, quarantine: null };
+    return { identity, log: await recover(disk, path, noDoubt), created: true, quarantine: null };
   }
   try {
     if (state === 'missing' || state === 'damaged') throw new LogDamagedError(`the state file is ${state}`);
-    const { uid, value } = state;
     let identity = state;
-    // Store this before the tail is removed: afterwards nothing else shows that there was one.
-    const log = await recover(disk, path, async () => {
-      identity = { uid, value: { ...value, uncertain: true } };
-      await saveState(disk, directory, identity);
+    const log = await recover(disk, path, async (doubt) => {
+      identity = { uid: state.uid, value: withDoubt(state.value, doubt) };
+      if (identity.value !== state.value) await updateState(disk, directory, identity);
     });
     await assertPromised(log, state);
     return { identity, log, created: false, quarantine: null };
@@ -158,8 +158,21 @@ async function findLog({ disk, directory, randomUuid }: OpenOptions): Promise<Fo
   }
 }
 
-/** A new log has no tail. */
-const noTail = (): Promise<void> => Promise.reject(new Error('a new log has a tail'));
+/** A new log has acknowledged nothing. */
+const noDoubt = async (): Promise<void> => {};
+
+/** Makes the state uncertain (rule 2), with an upper bound that also covers what earlier starts have removed. */
+function withDoubt(state: DurableState, doubt: Doubt): DurableState {
+  // A log never has an epoch entry above its promise.
+  const epoch = doubt.hasBadSlot ? Math.max(doubt.epoch, state.promisedEpoch) : doubt.epoch;
+  if (!doubt.hasOddTail && epoch === doubt.epoch) return state;
+  const { upperBound: former, ...rest } = state;
+  if (!Number.isSafeInteger(doubt.maxEnd) || (state.uncertain && !former))
+    return { ...rest, uncertain: true };
+  const found = { epoch, end: doubt.maxEnd };
+  const upperBound = former && comparePositions(former, found) > 0 ? former : found;
+  return { ...rest, uncertain: true, upperBound };
+}
 
 /** A promise is stored before the log gets its epoch. If the log has a higher epoch, a promise was lost. */
 async function assertPromised({ epochs, mark }: RecoveredLog, { value }: Identity): Promise<void> {
@@ -188,7 +201,7 @@ async function startOver(
     await vouched(disk.syncDirectory(directory));
   }
   await createLog(disk, directory);
-  const log = await recover(disk, `${directory}/${LOG_DIRECTORY}`, noTail);
+  const log = await recover(disk, `${directory}/${LOG_DIRECTORY}`, noDoubt);
   return { identity, log, created: false, quarantine: { reason, folder, formerUid } };
 }
 

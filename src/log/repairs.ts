@@ -84,7 +84,8 @@ export function unquarantine(options: Stopped & { readonly id: string }): Promis
     };
     // In this order, the old uid never has the new log.
     if (hasLog) await move(LOG_DIRECTORY, `${REPLACED_PREFIX}${state.uid}`);
-    const value = { ...state.value, ...promiseFor(log, state), uncertain: true } as const;
+    const { upperBound: _ofReplacedLog, ...kept } = state.value;
+    const value = { ...kept, ...promiseFor(log, state), uncertain: true } as const;
     await saveState(disk, directory, { uid, value });
     await move(folder, LOG_DIRECTORY);
     const format = new FormatFile(disk, directory, await readFormat(disk, directory));

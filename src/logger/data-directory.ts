@@ -60,7 +60,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 export const quarantinesIn = async (directory: string): Promise<string[]> =>
   (await readdir(directory)).filter((name) => name.startsWith(QUARANTINE_PREFIX)).sort();
 
-function report({ log, recovered }: DataDirectory, directory: string, out: PinoLogger): void {
+function report({ log, state, recovered }: DataDirectory, directory: string, out: PinoLogger): void {
   const { created, quarantine, tornBytes, oddTail, droppedEpochs } = recovered;
   if (created) out.info(`New data directory ${directory}, uid ${log.uid}`);
   if (quarantine)
@@ -71,9 +71,14 @@ function report({ log, recovered }: DataDirectory, directory: string, out: PinoL
   if (oddTail !== null)
     out.warn(
       { event: 'uncertain' },
-      `Recovery truncated ${tornBytes} bytes of an odd tail (${oddTail}): this logger votes alone again once it has caught up with a leader`,
+      `Recovery truncated ${tornBytes} bytes of an odd tail (${oddTail}). They may have held acknowledged records, which only other members can bring back`,
     );
-  else if (tornBytes > 0 || droppedEpochs > 0)
+  else if (state.value.uncertain)
+    out.warn(
+      { event: 'uncertain' },
+      'This log may lack what it acknowledged, until it has caught up with a leader',
+    );
+  if (oddTail === null && (tornBytes > 0 || droppedEpochs > 0))
     out.warn(
       `Recovery truncated ${tornBytes} bytes that were never acknowledged, and ${droppedEpochs} epoch starts beyond the end`,
     );

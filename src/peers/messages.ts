@@ -28,6 +28,7 @@ const version = object({ epoch: whole, revision: whole });
 const memberSet = object({ members: listOf(member, MEMBERS_MAX), version });
 const shared = optional(object({ end: positive, crc: whole }));
 const epochEntry = object({ epoch: positive, start: whole });
+const uncertainty = { uncertain: optional(flag), upperBound: optional(position) };
 const stream = { epoch: positive, stream: whole };
 
 /** Epochs must increase, and their start offsets must not decrease. */
@@ -56,11 +57,11 @@ const SHAPES: Shapes = {
     empty: flag,
     lastSeen: listOf(text, MEMBERS_MAX),
     membersVersion: optional(version),
-    uncertain: optional(flag),
+    ...uncertainty,
     restoring: optional(flag),
   },
   promise: { claim, leader, electorate: optional(memberSet) },
-  promised: { claim, position, newerMembers: optional(version), uncertain: optional(flag) },
+  promised: { claim, position, newerMembers: optional(version), ...uncertainty },
   refused: { claim, promisedEpoch: whole },
   follow: {
     claim,

@@ -3,7 +3,7 @@
 import { isOutdated, missing } from './electorate.ts';
 import { leaderIsLost } from './failure-detector.ts';
 import { majorityOf } from './position.ts';
-import { identityOf, isMember, isOld, isQuorum, seedOf } from './predicates.ts';
+import { counts, identityOf, isMember, isOld, isQuorum, seedOf } from './predicates.ts';
 import { emit, type State } from './state.ts';
 import type { Member, RegisterValue } from './types.ts';
 
@@ -34,8 +34,11 @@ function whyNoMajority(s: State, members: readonly Member[]): string | null {
   const votes = members.flatMap((member) => s.lastAnswers.get(identityOf(s, member)) ?? []);
   if (absent.length === 0 || votes.length < needed || isQuorum(s, votes, members.length, 'majority'))
     return null;
-  const doubting = members.filter((member) => s.lastAnswers.get(identityOf(s, member))?.uncertain);
-  return `${idsOf(doubting)} may have lost records in a power failure and counts only with all members; missing: ${list}`;
+  const doubting = members.filter((member) => {
+    const vote = s.lastAnswers.get(identityOf(s, member));
+    return vote !== undefined && !counts(s, vote, votes);
+  });
+  return `${idsOf(doubting)} may have lost records in a power failure or by damage, and counts only with all members; missing: ${list}`;
 }
 
 function whyNoFirstStart(s: State): string | null {

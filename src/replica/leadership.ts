@@ -7,12 +7,20 @@ import { forgetLeader } from './failure-detector.ts';
 import { becomeCertain, change, durablePosition, isSettled, position, wantSync } from './journal.ts';
 import type { Promised } from './messages.ts';
 import { comparePositions, hasEpoch, sameClaim, UNKNOWN_VERSION } from './position.ts';
-import { identityOf, isQuorum, promisedEpoch, promiseHolds, seedOf, selfIdentity } from './predicates.ts';
+import {
+  identityOf,
+  isQuorum,
+  promisedEpoch,
+  promiseHolds,
+  seedOf,
+  selfIdentity,
+  uncertainty,
+} from './predicates.ts';
 import { raisePromise } from './promise.ts';
 import { endReceiver, openReceiver } from './receiver.ts';
 import { destroySessionLater } from './session.ts';
 import { type Candidate, emit, type Leadership, nextStream, note, type State } from './state.ts';
-import { endCandidacy, stepDown } from './step-down.ts';
+import { endCandidacy, hearsMajority, stepDown } from './step-down.ts';
 import type { LeaderEntry, Member, Position, RegisterValue } from './types.ts';
 
 /** The register names this replica. It asks all others to promise. */
@@ -86,13 +94,13 @@ const ownEntry = (s: State, { claim }: Leadership): LeaderEntry => ({
 });
 
 export function onPromised(s: State, link: number, promised: Promised): void {
-  const { claim, position: theirs, newerMembers, uncertain = false } = promised;
+  const { claim, position: theirs, newerMembers, uncertain } = promised;
   const { leading } = s;
   const peer = s.links.get(link)?.peer;
   if (!leading || !peer || !sameClaim(claim, leading.claim)) return;
-  if (!newerMembers) leading.promises.set(identityOf(s, peer), { position: theirs, uncertain });
+  if (!newerMembers) leading.promises.set(identityOf(s, peer), promised);
   leading.heardMs.set(peer.uid, s.nowMs);
-  reportLostRecords(s, leading, peer, theirs);
+  if (!uncertain) reportLostRecords(s, leading, peer, theirs);
   leading.followers.set(peer.uid, {
     uid: peer.uid,
     link,
@@ -107,8 +115,8 @@ export function onPromised(s: State, link: number, promised: Promised): void {
 }
 
 /**
- * An acknowledged position is on disk, and only another leader truncates it. A lower position therefore means that the volume
- * was replaced by an older copy.
+ * An acknowledged position is on disk, and only another leader truncates it. A lower position of a certain voter therefore
+ * means that the volume was replaced by an older copy.
  */
 function reportLostRecords(s: State, leading: Leadership, { id, uid }: Member, theirs: Position): void {
   const before = leading.acknowledged.get(uid);
@@ -140,7 +148,9 @@ export function advanceLeadership(s: State): void {
     leading.progress = progress;
     leading.movedMs = s.nowMs;
   }
-  if (s.nowMs - leading.movedMs > s.config.timings.leaderQuietMs) {
+  // A promise takes two syncs. Heartbeats show that the voters are storing it, so each sync gets the time of other steps.
+  const steps = leading.phase === 'promising' && hearsMajority(s, leading) ? 2 : 1;
+  if (s.nowMs - leading.movedMs > steps * s.config.timings.leaderQuietMs) {
     stepDown(s, leading.phase === 'adopting' ? 'adoption' : 'no-promises');
     return;
   }
@@ -150,13 +160,13 @@ export function advanceLeadership(s: State): void {
 }
 
 /**
- * Rule 2: needs a majority of the members in our register value, counting only certain voters, or all members. This replica
- * counts once its own promise is on disk.
+ * Rule 2: needs a majority of the members in our register value, in which uncertain voters may not count, or all members.
+ * This replica counts once its own promise is on disk.
  */
 function collectPromises(s: State, leading: Leadership): void {
   wantSync(s);
   if (!promiseHolds(s) || !isSettled(s)) return;
-  leading.promises.set(selfIdentity(s), { position: position(s), uncertain: s.uncertain });
+  leading.promises.set(selfIdentity(s), { position: position(s), ...uncertainty(s) });
   const { members } = leading;
   const given = members.filter((member) => leading.promises.has(identityOf(s, member)));
   const promises = given.map((member) => leading.promises.get(identityOf(s, member))!);

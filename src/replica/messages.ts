@@ -28,8 +28,10 @@ export interface PreVoteAnswer {
   readonly lastSeen: readonly string[];
   /** Of `lastSeen`. Older versions do not send it. */
   readonly membersVersion?: MembersVersion;
-  /** Rule 2: this voter counts only where all members answer. Absent from one that is certain of its log. */
+  /** Rule 2: this voter may have lost what it acknowledged. Absent from one that is certain of its log. */
   readonly uncertain?: boolean;
+  /** With `uncertain`: its position was at most this before the loss. Absent if unknown, and from older versions. */
+  readonly upperBound?: Position;
   /** This voter's log must begin with a backup, so only a logger that has the same order may start it. */
   readonly restoring?: boolean;
 }
@@ -59,6 +61,7 @@ export interface Promised {
   readonly newerMembers?: MembersVersion;
   /** As in `PreVoteAnswer`. */
   readonly uncertain?: boolean;
+  readonly upperBound?: Position;
 }
 
 /** The answer to any request of a claim that is not the promised one. It contains the higher epoch (rule 7). */

@@ -1,7 +1,15 @@
 // Conditions on the state that several files share. Nothing here changes the state or emits an effect.
-import { compareVersions, majorityOf, sameClaim, sameMembers } from './position.ts';
-import type { Follower, Leadership, State } from './state.ts';
-import type { Claim, Member, MemberSet, RegisterSnapshot, RegisterValue, Seed } from './types.ts';
+import { comparePositions, compareVersions, majorityOf, sameClaim, sameMembers } from './position.ts';
+import type { Follower, Leadership, State, VoterLog } from './state.ts';
+import type {
+  Claim,
+  DurableState,
+  Member,
+  MemberSet,
+  RegisterSnapshot,
+  RegisterValue,
+  Seed,
+} from './types.ts';
 
 /** The follower at the other end of a link, while this replica leads. */
 export function followerAt(s: State, link: number): Follower | undefined {
@@ -30,26 +38,32 @@ export const isPromiseStored = (s: State): boolean =>
 /** The current promise is on disk, so it holds after a restart. */
 export const promiseHolds = (s: State): boolean => isPromiseStored(s) || !s.config.rules.promiseStored;
 
-/** The field that marks an uncertain voter, in its messages and on its disk (rule 2). */
-export const uncertainty = ({ uncertain }: State): { readonly uncertain?: true } =>
-  uncertain ? { uncertain: true } : {};
+/** The fields that mark an uncertain voter, in its messages and on its disk (rule 2). Only recovery sets the bound. */
+export function uncertainty({ uncertain, durable }: State): Pick<DurableState, 'uncertain' | 'upperBound'> {
+  if (!uncertain) return {};
+  return durable.upperBound ? { uncertain, upperBound: durable.upperBound } : { uncertain };
+}
 
-/**
- * Rule 2: whether these votes or promises of `count` members are enough for a claim. An uncertain voter truncated a damaged tail after a
- * power failure, and may have lost records that it had acknowledged. Its acknowledgements count as before. But its promise
- * must not be the one by which a new leader learns of such a record, so it counts only together with all other members,
- * one of which has the record.
- */
+/** Rule 2: whether these votes or promises of `count` members are enough for a claim. */
 export function isQuorum(
   s: State,
-  votes: readonly { readonly uncertain?: boolean }[],
+  votes: readonly VoterLog[],
   count: number,
   quorum: 'majority' | 'all',
 ): boolean {
   if (votes.length === count) return true;
-  if (quorum === 'all') return false;
-  const counting = s.config.rules.certainCounted ? votes.filter(({ uncertain }) => !uncertain) : votes;
-  return counting.length >= majorityOf(count);
+  return quorum === 'majority' && votes.filter((vote) => counts(s, vote, votes)).length >= majorityOf(count);
+}
+
+/**
+ * An uncertain voter may have lost records that it had acknowledged, and a new leader must learn of them. So it counts only if
+ * one of the voters has a position as high as its own can have been: the leader adopts at least that one.
+ */
+export function counts(s: State, { uncertain, upperBound }: VoterLog, votes: readonly VoterLog[]): boolean {
+  const { certainCounted, boundReached } = s.config.rules;
+  if (!uncertain || !certainCounted) return true;
+  if (!upperBound) return false;
+  return !boundReached || votes.some(({ position }) => comparePositions(position, upperBound) >= 0);
 }
 
 /** These members, or newer ones, are on our disk. */

@@ -15,8 +15,10 @@ export interface Rules {
   readonly positionByEpoch: boolean;
   /** Rule 2: the leader adopts the highest position before its epoch starts. */
   readonly adoptHighest: boolean;
-  /** Rule 2: an uncertain voter counts only if all members promise. */
+  /** Rule 2: an uncertain voter does not count like a certain one. */
   readonly certainCounted: boolean;
+  /** Rule 2: an uncertain voter counts only if a voter's position reaches its upper bound, or all members promise. */
+  readonly boundReached: boolean;
   /** Rule 1: a process that restarts never resumes an epoch. */
   readonly noResumption: boolean;
   /** Rule 3: an epoch entry is stored only after all records below its start. */
@@ -61,6 +63,7 @@ export const ALL_RULES: Rules = {
   positionByEpoch: true,
   adoptHighest: true,
   certainCounted: true,
+  boundReached: true,
   noResumption: true,
   epochAfterLog: true,
   wholeLogShared: true,

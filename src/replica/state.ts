@@ -3,7 +3,7 @@
 // leader: leadership, members, transfer, commit, sender and session. replica.ts and failure-detector.ts update its times.
 // Nothing here is durable by itself: `durable` and `log` mirror what the driver reported.
 import type { Effect, Fault, ReplicaRole, StepDownReason } from './events.ts';
-import type { Batches, EpochEntryMessage, Heartbeat, PreVoteAnswer } from './messages.ts';
+import type { Batches, EpochEntryMessage, Heartbeat, PreVoteAnswer, Promised } from './messages.ts';
 import { UNKNOWN_VERSION } from './position.ts';
 import type { Rules } from './rules.ts';
 import type { Timings } from './timings.ts';
@@ -138,11 +138,8 @@ export interface Transfer {
   successor: { readonly claim: Claim; readonly entry: LeaderEntry } | null;
 }
 
-/** What a promise contains about the voter's log. */
-export interface GivenPromise {
-  readonly position: Position;
-  readonly uncertain: boolean;
-}
+/** What a vote or a promise contains about the voter's log. */
+export type VoterLog = Pick<Promised, 'position' | 'uncertain' | 'upperBound'>;
 
 export interface Confirmation {
   readonly request: number;
@@ -166,7 +163,7 @@ export interface Leadership {
   revision: number;
   /** Highest revision known to be written. If the register has a lower one, Consul was restored from a backup. */
   settledRevision: number;
-  readonly promises: Map<string, GivenPromise>;
+  readonly promises: Map<string, VoterLog>;
   readonly followers: Map<string, Follower>;
   /** For each follower that disconnected, by uid: the highest position that it had acknowledged in this epoch. */
   readonly acknowledged: Map<string, Position>;

@@ -30,14 +30,19 @@ const wasNamed = ({ transfer }: Leadership): boolean => transfer !== null && tra
 export function checkLeadership(s: State): void {
   const { leading } = s;
   if (leading?.phase !== 'serving') return;
-  const { leaderQuietMs, leaderStuckMs } = s.config.timings;
+  const { leaderStuckMs } = s.config.timings;
+  if (!hearsMajority(s, leading)) stepDown(s, 'quiet');
+  else if (s.log.end > s.commit && s.nowMs - leading.movedMs > leaderStuckMs) stepDown(s, 'stuck');
+}
+
+/** A majority has answered in this epoch within `leaderQuietMs`. */
+export function hearsMajority(s: State, leading: Leadership): boolean {
   let heard = 0;
   for (const member of leading.members) {
     const at = member.uid === s.config.self.uid ? s.nowMs : leading.heardMs.get(member.uid);
-    if (at !== undefined && s.nowMs - at <= leaderQuietMs) heard += 1;
+    if (at !== undefined && s.nowMs - at <= s.config.timings.leaderQuietMs) heard += 1;
   }
-  if (heard < majorityOf(leading.members.length)) stepDown(s, 'quiet');
-  else if (s.log.end > s.commit && s.nowMs - leading.movedMs > leaderStuckMs) stepDown(s, 'stuck');
+  return heard >= majorityOf(leading.members.length);
 }
 
 /** A peer answered in this epoch. */

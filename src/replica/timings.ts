@@ -6,7 +6,7 @@ export interface Timings {
   readonly heartbeatMs: number;
   /** A leader that was silent for this long is lost. */
   readonly suspectMs: number;
-  /** A leader steps down if no majority has answered for this long. Also limits how long promises are collected. */
+  /** A leader steps down if no majority has answered for this long. Also limits each sync that a new leader waits for. */
   readonly leaderQuietMs: number;
   /** A leader steps down if records wait and its commit has not moved for this long. */
   readonly leaderStuckMs: number;

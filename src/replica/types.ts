@@ -94,6 +94,8 @@ export interface DurableState {
   readonly membersVersion: MembersVersion;
   /** Rule 2: the log may lack records that this replica acknowledged. */
   readonly uncertain?: true;
+  /** With `uncertain`: the log's position was at most this before the loss. Absent if unknown. */
+  readonly upperBound?: Position;
 }
 
 /** The log as the core needs to know it. `first <= syncedEnd <= end`; epochs rise, and their starts never fall. */

@@ -6,10 +6,12 @@ const COMMIT = 'src/replica/commit.ts';
 const RECEIVER = 'src/replica/receiver.ts';
 const LEADERSHIP = 'src/replica/leadership.ts';
 const RECOVER = 'src/log/recovery/recover.ts';
+const TAIL = 'src/log/recovery/tail.ts';
 const OPEN = 'src/log/open-log.ts';
 
 const safety = unit('replica/safety');
 const stories = unit('replica/stories');
+const tail = unit('log/recovery/tail');
 const recovery = unit('log/recovery/recover');
 
 const FAULTS: Faults = {
@@ -27,9 +29,53 @@ const FAULTS: Faults = {
   ],
   'an odd tail is removed before the logger is uncertain': [
     RECOVER,
-    'if (oddTail !== null) await log.becomeUncertain();',
-    '',
+    'if (hasOddTail || hasBadSlot)',
+    'if (hasBadSlot)',
     recovery,
+  ],
+  'a whole batch with a wrong length is a torn write': [
+    TAIL,
+    'if (corrected) return',
+    'if (false) return',
+    tail,
+  ],
+  'a batch that ends with a zero is a torn write': [TAIL, '>= UNWRITTEN_MIN_BYTES', '>= 1', tail],
+  'an upper bound leaves out batches whose header is destroyed': [
+    TAIL,
+    'isFirst && position',
+    'position',
+    tail,
+  ],
+  'a second odd tail lowers the upper bound': [OPEN, '> 0 ? former : found', '> 0 ? found : found', tail],
+  'an unknown upper bound becomes known by a second odd tail': [
+    OPEN,
+    '(state.uncertain && !former)',
+    'false',
+    tail,
+  ],
+  'an epoch entry is lost with a slot of the mark': [
+    RECOVER,
+    'mark.former === null && !resumedReset',
+    'false',
+    tail,
+  ],
+  'a flipped bit makes a sealed segment older': [
+    'src/log/recovery/sealed.ts',
+    '(correctedHeader(bytes, last) ?? last)',
+    'last',
+    tail,
+  ],
+  'a promise is answered when one copy has it': [
+    'src/log/disk/state-file.ts',
+    'text;\n      await this.#copy();',
+    'text;',
+    unit('log/disk/state-file'),
+  ],
+  'an upper bound is compared by its end alone': [
+    'src/replica/predicates.ts',
+    'comparePositions(position, upperBound)',
+    'comparePositions(position, upperBound, false)',
+    stories,
   ],
   'a promise does not say that its voter is uncertain': [
     'src/replica/promise.ts',
@@ -39,8 +85,8 @@ const FAULTS: Faults = {
   ],
   "a leader's own promise counts though it is uncertain": [
     LEADERSHIP,
-    'uncertain: s.uncertain }',
-    'uncertain: false }',
+    'position(s), ...uncertainty(s) }',
+    'position(s) }',
     safety,
   ],
   'a follower is certain before it has the commit on its disk': [

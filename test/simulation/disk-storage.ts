@@ -1,6 +1,7 @@
 // The product's own log on a disk in memory, which keeps only synced data, tears the rest, and may fill up, fail a sync or flip bits. Every
 // operation takes simulated time.
-import { FENCE_FILE } from '../../src/log/disk/files.ts';
+import { batchProblem, batchSizeAt, HEADER_SIZE_BYTES } from '../../src/batch/batch.ts';
+import { FENCE_FILE, MARK_FILE, STATE_FILE } from '../../src/log/disk/files.ts';
 import type { Log, StateFile } from '../../src/log/index.ts';
 import { openLog } from '../../src/log/index.ts';
 import { MemoryDisk, type Operation } from '../support/memory-disk.ts';
@@ -14,10 +15,15 @@ const RECENT_BYTES = 2000;
 const RESERVE_BYTES = 20_000;
 const ROOM_RETRY_MS = 100;
 const MARK_MS = 1000;
-/** In the CRC of a batch. */
-const SPOILED_BYTE = 18;
+/** In the state file and in the recovery mark. */
+const SLOT_DISTANCE_BYTES = 4096;
 
-const sizeOfBatch = (content: Buffer, at: number): number => content.readInt32BE(at + 8) + 12;
+/** Where each valid batch of a segment begins, and where the last one ends. */
+function batchBounds(content: Buffer): number[] {
+  const bounds = [0];
+  for (let at = 0; batchProblem(content, at) === null; bounds.push(at)) at += batchSizeAt(content, at);
+  return bounds;
+}
 
 export class DiskStorage implements Storage {
   readonly #world: World;
@@ -91,10 +97,7 @@ export class DiskStorage implements Storage {
     this.full = this.#full;
   }
 
-  /**
-   * Flips a bit somewhere in the log's files, but not in the last segment: above the recovery mark the damage may look like a torn tail, and a
-   * single disk cannot detect such a loss.
-   */
+  /** Flips a bit somewhere in the log's files, but not in the last segment: `spoilTail` does that. */
   damage(): void {
     const { random } = this.#world;
     const files = this.#files(DIRECTORY);
@@ -109,16 +112,30 @@ export class DiskStorage implements Storage {
   }
 
   spoilTail(): void {
+    const { random } = this.#world;
     const path = this.#files(DIRECTORY)
-      .filter((file) => file.endsWith('.log'))
+      .filter((file) => file.startsWith(`${DIRECTORY}/log/`) && file.endsWith('.log'))
       .sort()
       .at(-1);
     if (!path) return;
-    const starts: number[] = [];
-    const content = this.#disk.content(path);
-    for (let at = 0; at < content.length; at += sizeOfBatch(content, at)) starts.push(at);
-    const spoiled = starts.at(-2);
-    if (spoiled !== undefined) this.#disk.flipBit(path, spoiled + SPOILED_BYTE);
+    const content = Buffer.alloc(this.#disk.sizeOf(path));
+    this.#disk.content(path).copy(content);
+    const bounds = batchBounds(content);
+    const last = bounds.length - 1;
+    const batch = last - random.pick([1, 1, 1, 2, 3, 0]);
+    const from = bounds[batch] ?? 0;
+    // After the last batch come a torn write or zeros.
+    const to = bounds[batch + 1] ?? Math.min(content.length, from + 2 * HEADER_SIZE_BYTES);
+    if (to <= from) return;
+    const at = random.whole(from, (random.chance(0.4) ? Math.min(to, from + HEADER_SIZE_BYTES) : to) - 1);
+    content[at] = content[at]! ^ (1 << random.whole(0, 7));
+    this.#disk.overwrite(path, content);
+  }
+
+  spoilSlot(): void {
+    const { random } = this.#world;
+    const path = `${DIRECTORY}/${random.pick([STATE_FILE, `log/${MARK_FILE}`])}`;
+    this.#disk.flipBit(path, random.pick([0, SLOT_DISTANCE_BYTES]) + random.whole(0, 40), random.whole(0, 7));
   }
 
   #files(directory: string): string[] {

@@ -30,8 +30,10 @@ export interface Storage {
   keeps: Survival['keeps'] | null;
   /** Flips a bit of the stored data. */
   damage(): void;
-  /** Flips a bit of the last batch but one, which may be above the recovery mark. */
+  /** Flips any bit of the last three batches, which may be above the recovery mark, or of what follows them. */
   spoilTail(): void;
+  /** Flips a bit in one copy of the state or in one slot of the recovery mark. */
+  spoilSlot(): void;
   /** Replaces the volume by an empty one. */
   wipe(): void;
   full: boolean;
@@ -297,14 +299,14 @@ export class Machine implements Holder {
 
   /**
    * Damages acknowledged records while the process is down, beyond the recovery mark or below it. This copy
-   * counts as lost until the logger is certain of its log again. The power does not fail, because a torn last
-   * batch would hide the damage.
+   * counts as lost until the logger is certain of its log again.
    */
-  spoil(): void {
+  spoil(what: 'tail' | 'slot' = 'tail'): void {
     this.#options.checker.lost.add(this.uid);
     this.#spoiled = this.uid;
-    this.crash(false, false);
-    this.storage.spoilTail();
+    this.crash(false, this.#options.world.random.chance(0.5));
+    if (what === 'tail') this.storage.spoilTail();
+    else this.storage.spoilSlot();
     this.#left = null;
     this.#options.trace(`${this.id} spoiled`);
   }

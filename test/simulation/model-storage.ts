@@ -38,6 +38,7 @@ export class ModelStorage implements Storage {
   /** The model has no bits that could flip. */
   damage(): void {}
   spoilTail(): void {}
+  spoilSlot(): void {}
 
   crash(): void {
     crashVolume(this.#volume, this.#world);

@@ -37,6 +37,10 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     ...without('certainCounted'),
     schedule: 'spoiledTail',
   },
+  'a voter that may have lost records counts though no other has them': {
+    ...without('boundReached'),
+    schedule: 'spoiledTail',
+  },
   'an epoch is resumed after a restart': { ...without('noResumption'), schedule: 'quickRestart' },
   'an epoch entry is stored before its records': {
     ...without('epochAfterLog'),

@@ -107,21 +107,19 @@ const loseSession: Deed = (cluster) => {
   if (ids.length > 0) consul.destroy(world.random.pick(ids), 'invalidated');
 };
 
-/**
- * True if the members are the present machines and all of them have all records. Then the cluster promises to
- * survive the loss of one disk.
- */
-function isWhole(cluster: Cluster): boolean {
+/** True if the members are the present machines, and none of their disks is lost. */
+function isIntact(cluster: Cluster): boolean {
   const { register } = cluster.checker;
   if (!register || register.members.length < 3) return false;
   // A flipped bit may be found much later, so a logger with one counts as lost until it is replaced.
   if (register.members.some(({ uid }) => cluster.checker.lost.has(uid))) return false;
   const settled = running(cluster).every(({ driver }) => !driver?.state.leading?.change);
-  const present = register.members.every(({ uid }) =>
-    cluster.machines.some((machine) => machine.uid === uid),
-  );
-  return settled && present && cluster.checker.holdingMembers().length === register.members.length;
+  return settled && register.members.every(({ uid }) => cluster.machines.some((one) => one.uid === uid));
 }
+
+/** True if, besides, all members have all records. Then the cluster promises to survive the loss of one disk. */
+const isWhole = (cluster: Cluster): boolean =>
+  isIntact(cluster) && cluster.checker.holdingMembers().length === cluster.checker.register?.members.length;
 
 const wipe: Deed = (cluster) => {
   if (!isWhole(cluster) || cluster.consul.trouble > 0) return;
@@ -138,11 +136,19 @@ const damage: Deed = (cluster) => {
   later(cluster, 5, 3000, () => cluster.start(machine));
 };
 
+/** A bit flips in what a logger wrote last. Some members may lack those records, and the others that have them may stop too. */
 const spoil: Deed = (cluster) => {
-  if (!isWhole(cluster) || cluster.consul.trouble > 0) return;
-  const machine = cluster.world.random.pick(cluster.machines);
-  machine.spoil();
-  later(cluster, 5, 3000, () => cluster.start(machine));
+  if (!isIntact(cluster) || cluster.consul.trouble > 0) return;
+  const { random } = cluster.world;
+  const machine = pickRunning(cluster);
+  if (!machine) return;
+  const holders = random.chance(0.5) ? cluster.checker.holdingMembers() : [];
+  machine.spoil(random.chance(0.8) ? 'tail' : 'slot');
+  later(cluster, 5, 1000, () => cluster.start(machine));
+  for (const holder of running(cluster).filter(({ id }) => holders.includes(id))) {
+    holder.crash(false);
+    later(cluster, 500, 6000, () => cluster.start(holder));
+  }
 };
 
 const failSync: Deed = (cluster) => {
@@ -278,7 +284,7 @@ const DEEDS: readonly (readonly [number, Deed])[] = [
   [3, loseSession],
   [2, wipe],
   [1.5, damage],
-  [1.5, spoil],
+  [4, spoil],
   [1, failSync],
   [6, burst],
   [2, consulForgets],

@@ -573,9 +573,9 @@ const powerLossUnderLoad: Schedule = async (cluster) => {
 };
 
 /**
- * A leader and one follower commit records that the other follower lacks. Both lose power, and one of these
- * records is damaged on the follower's disk, beyond its recovery mark. The two followers must not elect a
- * leader between them. [certainCounted]
+ * A leader and one follower commit records that the other follower lacks. Both stop, and any bit of the last
+ * batches flips on the follower's disk, beyond its recovery mark. The two followers must not elect a
+ * leader between them. [certainCounted, boundReached]
  */
 const spoiledTail: Schedule = async (cluster) => {
   const leader = await begin(cluster, 5);

@@ -1,17 +1,16 @@
 // The state file: what a logger stores besides its log, that is, the identity of its data directory and its promise. A
-// new leader waits until a majority has stored its promise, so it is written in place, into allocated space: one write
-// and one fdatasync, with no change of names or sizes that the file system would have to journal.
+// new leader waits until a majority has stored its promise, so it is written in place, into allocated space, with no
+// change of names or sizes that the file system would have to journal.
 //
-// The file holds two copies of the same text. A save writes the first copy, and is durable then; the second follows in
-// the background. A crash can tear only one of them. If the first copy is valid, it is the newest. Otherwise the second
-// holds the previous state. So after a crash the state is either the old or the new one, and damage to one copy is
-// repaired from the other.
+// The file holds two copies of the same text. A save writes and syncs one after the other, so a crash can tear only one
+// of them. If the first copy is valid, it is the newest. Otherwise the second holds the last state whose save has ended.
+// So neither a crash nor damage to one copy loses a promise that was answered.
 
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../../errors.ts';
 import { isObject, whole } from '../../lib/shapes.ts';
-import { type Fatal, UnknownFormatError } from '../failures.ts';
-import type { DurableState, Member, MembersVersion, StateFile } from '../types.ts';
+import { Fatal, UnknownFormatError } from '../failures.ts';
+import type { DurableState, Member, MembersVersion, Position, StateFile } from '../types.ts';
 import { type Disk, type DiskFile, isMissing, isNoSpace, vouched } from './disk.ts';
 import { SMALL_FILE_MAX_BYTES, STATE_FILE, writeWhole } from './files.ts';
 
@@ -37,9 +36,12 @@ const isMember = (member: unknown): member is Member => {
   return typeof id === 'string' && typeof uid === 'string' && typeof peer === 'string';
 };
 
-/** Two lines: JSON and its CRC-32C. Bytes after them are ignored. */
+/**
+ * Two lines: JSON and its CRC-32C. An uncertain state has a third with its upper bound, because older loggers refuse unknown
+ * fields but ignore further lines. Bytes after the lines are left over from longer texts.
+ */
 function formatState({ uid, value }: Identity): Buffer {
-  const { promisedEpoch, promisedIncarnation, members, membersVersion, uncertain } = value;
+  const { promisedEpoch, promisedIncarnation, members, membersVersion, uncertain, upperBound } = value;
   const json = JSON.stringify({
     uid,
     promisedEpoch,
@@ -48,7 +50,17 @@ function formatState({ uid, value }: Identity): Buffer {
     membersVersion,
     uncertain,
   });
-  return Buffer.from(`${json}\n${crc32c(json)}\n`);
+  const third = uncertain ? `${upperBound ? formatBound(json, upperBound) : ''}\n` : '';
+  return Buffer.from(`${json}\n${crc32c(json)}\n${third}`);
+}
+
+/** The CRC covers the JSON too, so a bound is void once an older logger has saved another state. */
+const formatBound = (json: string, { epoch, end }: Position): string =>
+  `${epoch} ${end} ${crc32c(`${json}\n${epoch} ${end}`)}`;
+
+function parseBound(json: string, line: string): Position | null {
+  const [epoch, end] = line.split(' ', 2).map(Number);
+  return whole(epoch) && whole(end) && line === formatBound(json, { epoch, end }) ? { epoch, end } : null;
 }
 
 function isVersion(value: unknown): value is MembersVersion {
@@ -67,8 +79,8 @@ function fieldsIn(json: string): Readonly<Record<string, unknown>> {
 }
 
 function parseState(bytes: Buffer): Identity | null {
-  const [json = '', crc, ...rest] = bytes.toString('utf8').split('\n', 3);
-  if (crc !== String(crc32c(json)) || rest.length === 0) return null;
+  const [json = '', crc, third] = bytes.toString('utf8').split('\n', 3);
+  if (crc !== String(crc32c(json)) || third === undefined) return null;
   // Older files have no version of the members.
   const {
     uid,
@@ -87,7 +99,9 @@ function parseState(bytes: Buffer): Identity | null {
   if (!Array.isArray(members) || !members.every(isMember)) return null;
   if (!isVersion(membersVersion)) return null;
   const value = { promisedEpoch, promisedIncarnation, members, membersVersion };
-  return { uid, value: uncertain === true ? { ...value, uncertain } : value };
+  if (uncertain !== true) return { uid, value };
+  const upperBound = parseBound(json, third);
+  return { uid, value: { ...value, uncertain, ...(upperBound && { upperBound }) } };
 }
 
 /** Builds the whole file with both copies, so that it has its final size. */
@@ -143,6 +157,16 @@ export async function loadState(disk: Disk, directory: string): Promise<Identity
 export const saveState = (disk: Disk, directory: string, identity: Identity): Promise<void> =>
   writeWhole(disk, directory, STATE_FILE, layOut(formatState(identity)));
 
+/** Saves a state in place, which works on a full disk. Only for a file that `loadState` has read. */
+export async function updateState(disk: Disk, directory: string, identity: Identity): Promise<void> {
+  const file = new DurableStateFile(disk, directory, identity, new Fatal(() => {}));
+  try {
+    await file.save(identity.value);
+  } finally {
+    await file.close();
+  }
+}
+
 export class DurableStateFile implements StateFile {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -171,12 +195,12 @@ export class DurableStateFile implements StateFile {
   }
 
   /**
-   * Saves run in the order of the calls. Rejects with `disk-full`, with nothing changed; any other error ends the log.
+   * Saves run in the order of the calls. Rejects with `disk-full`, after which a restart finds the old or the new state;
+   * any other error ends the log.
    */
   save(value: DurableState): Promise<void> {
     const saved = this.#saving.then(() => this.#guarded(() => this.#save(value)));
-    // If the second copy cannot be written now, the next save writes it first, or fails.
-    this.#saving = saved.then(() => this.#guarded(() => this.#copy())).catch(() => {});
+    this.#saving = saved.catch(() => {});
     return saved;
   }
 
@@ -196,6 +220,7 @@ export class DurableStateFile implements StateFile {
     else {
       await this.#write(file, text, 0);
       this.#uncopied = text;
+      await this.#copy();
     }
     this.#value = value;
   }

@@ -1,16 +1,12 @@
 // Recovery: determines the state of a log from its files at start. The last segment is read completely, batch by batch;
 // earlier ones were sealed when they were complete. Anything wrong below the recovery mark is damage (LogDamagedError):
 // records that this logger vouched for are gone, so it must not continue as the same member. Beyond the mark, the log
-// is truncated after the last valid batch. Two cases differ:
-//   - A torn tail has no valid batch after the first bad byte. It was never acknowledged.
-//   - An odd tail has one. A power failure can cause this if the disk kept later writes and lost earlier ones; then it
-//     was never acknowledged either. But damaged bytes of acknowledged records look the same, so the log is marked as
-//     uncertain.
+// is truncated after the last valid batch. If the removed bytes may have been acknowledged (tail.ts), or a damaged slot of
+// the mark may have held an epoch entry, the log is first marked as uncertain.
 //
 // Zeros up to the end of the file are no tail: the file is extended ahead of the writes (segment-files.ts).
 
 import { crc32c } from '@node-rs/crc32';
-import type { BatchHeader } from '../../batch/index.ts';
 import { type Disk, type DiskFile, isMissing, vouched } from '../disk/disk.ts';
 import {
   CHECKPOINT_FILE,
@@ -24,21 +20,23 @@ import {
 import { type MarkValues, RecoveryMark } from '../disk/recovery-mark.ts';
 import { LogDamagedError, UnknownFormatError } from '../failures.ts';
 import { rebuildRuns, type StoredLog, savedTables, topicsSince } from '../partitions/saved-tables.ts';
-import { epochsCrc, epochsProblem, epochsUpTo, formatEpochs, parseEpochs } from '../segments/epochs.ts';
 import {
-  ChunkReader,
-  SCAN_CHUNK_BYTES,
-  type Scanned,
-  scan,
-  sizeWithoutZeros,
-  wholeBatchFollows,
-} from '../segments/scan.ts';
-import { OffsetIndex, Segment, Segments } from '../segments/segments.ts';
+  epochsCrc,
+  epochsProblem,
+  epochsUpTo,
+  formatEpochs,
+  lastEpoch,
+  parseEpochs,
+} from '../segments/epochs.ts';
+import { ChunkReader, SCAN_CHUNK_BYTES, type Scanned, scan } from '../segments/scan.ts';
+import { Segment, Segments } from '../segments/segments.ts';
 import { addToRuns, decodeStarts, HEAD_BYTES, startRuns } from '../segments/topic-runs.ts';
 import { Tables } from '../tables/tables.ts';
 import { Topics } from '../tables/topics.ts';
 import type { EpochEntry } from '../types.ts';
+import { openSealed } from './sealed.ts';
 import { resumeReset } from './staged-reset.ts';
+import { examineTail, type Tail } from './tail.ts';
 
 export interface RecoveredLog {
   readonly segments: Segments;
@@ -50,7 +48,7 @@ export interface RecoveredLog {
   readonly mark: RecoveryMark;
   /** Bytes of a torn or odd tail that were removed. */
   readonly tornBytes: number;
-  /** What was odd about the tail, or null. */
+  /** What was wrong with a tail that may have held acknowledged records; otherwise null. */
   readonly oddTail: string | null;
   /** Epoch entries beyond the end that were removed. */
   readonly droppedEpochs: number;
@@ -58,14 +56,26 @@ export interface RecoveredLog {
   readonly resumedReset: boolean;
 }
 
+/** What recovery is about to remove or overwrite, and what it may have held. */
+export interface Doubt {
+  /** The last epoch entry that was found. */
+  readonly epoch: number;
+  /** No record from this offset on was synced. Infinity if unknown. */
+  readonly maxEnd: number;
+  /** Records may be missing. */
+  readonly hasOddTail: boolean;
+  /** A slot of the mark is unreadable. A new epoch entry is in one slot only at first, so it may be missing. */
+  readonly hasBadSlot: boolean;
+}
+
 /**
  * Reads the log in `directory` and repairs what a crash can leave behind. Rejects with LogDamagedError or
- * UnknownFormatError, with nothing changed. Before an odd tail is removed, `becomeUncertain` must store that there was one.
+ * UnknownFormatError, with nothing changed. `onDoubt` must store its consequences, because afterwards the files show nothing.
  */
 export async function recover(
   disk: Disk,
   directory: string,
-  becomeUncertain: () => Promise<void>,
+  onDoubt: (doubt: Doubt) => Promise<void>,
 ): Promise<RecoveredLog> {
   await storeFoundNames(disk, directory);
   const resumedReset = await resumeReset(disk, directory, async (values) => {
@@ -86,7 +96,9 @@ export async function recover(
       sealed,
       epochs: stored,
       mark,
-      becomeUncertain,
+      // A reset that was resumed has just created the mark, with one slot.
+      hasBadSlot: mark.former === null && !resumedReset,
+      onDoubt,
     });
 
     await loadTopicStarts({ disk, directory, segments: [...sealed, last.segment], epochs: stored });
@@ -213,11 +225,12 @@ interface LogBefore {
   readonly sealed: readonly Segment[];
   readonly epochs: readonly EpochEntry[];
   readonly mark: RecoveryMark;
-  readonly becomeUncertain: () => Promise<void>;
+  readonly hasBadSlot: boolean;
+  readonly onDoubt: (doubt: Doubt) => Promise<void>;
 }
 
 async function openLast(disk: Disk, directory: string, log: LogBefore): Promise<LastSegment> {
-  const { base, sealed, epochs, mark } = log;
+  const { base, sealed, epochs, mark, hasBadSlot } = log;
   const segment = new Segment(base, null);
   const tables = await tablesBefore(
     { disk, directory, segments: [...sealed, segment], epochs },
@@ -236,9 +249,13 @@ async function openLast(disk: Disk, directory: string, log: LogBefore): Promise<
       addToRuns(segment, header, { position, topicOffset: tables.apply(header, bytes) });
     });
     tables.topics.advance(mark.values.commit);
-    const tornBytes = await sizeWithoutZeros(reader, scanned.position);
-    const oddTail = await oddityOf(scanned, reader, tornBytes, mark.values.synced);
-    if (oddTail !== null) await log.becomeUncertain();
+    const tail = await examineTail(reader, scanned, epochs);
+    assertMarkReached(scanned, tail, mark.values.synced);
+    const { sizeBytes: tornBytes, maxEnd } = tail;
+    const hasOddTail = maxEnd > scanned.offset;
+    if (hasOddTail || hasBadSlot)
+      await log.onDoubt({ epoch: lastEpoch(epochs), maxEnd, hasOddTail, hasBadSlot });
+    const oddTail = hasOddTail ? `offset ${scanned.offset}: ${scanned.problem}` : null;
     segment.sizeBytes = scanned.position;
     segment.writtenBytes = scanned.position;
     segment.maxTimestampMs = scanned.position === 0 ? 0 : scanned.timestampMs;
@@ -281,23 +298,11 @@ async function loadTopicStarts(log: StoredLog): Promise<void> {
   }
 }
 
-/** Describes an odd tail. Null if there is no tail or it is only torn. Throws for damage below the mark. */
-async function oddityOf(
-  scanned: Scanned,
-  reader: ChunkReader,
-  tornBytes: number,
-  synced: number,
-): Promise<string | null> {
-  const { offset, position, isMisplaced } = scanned;
-  const problem = tornBytes === 0 ? null : scanned.problem;
-  if (offset < synced)
-    throw new LogDamagedError(
-      `offset ${offset} was synced (up to ${synced}), but: ${problem ?? 'the log ends there'}`,
-    );
-  if (problem === null) return null;
-  if (isMisplaced) return `offset ${offset}: a whole batch that does not belong there: ${problem}`;
-  const follows = await wholeBatchFollows(reader, position, offset);
-  return follows ? `offset ${offset}: ${problem}, and a whole batch follows` : null;
+/** Throws if the valid batches end below the mark. */
+function assertMarkReached({ offset, problem }: Scanned, tail: Tail, synced: number): void {
+  if (offset >= synced) return;
+  const found = tail.sizeBytes === 0 ? 'the log ends there' : problem;
+  throw new LogDamagedError(`offset ${offset} was synced (up to ${synced}), but: ${found}`);
 }
 
 /**
@@ -325,77 +330,4 @@ async function tidy(disk: Disk, directory: string, bases: readonly number[]): Pr
     const file = parseSegmentFile(name);
     if (isTemporary(name) || (file && !bases.includes(file.base))) await disk.remove(`${directory}/${name}`);
   }
-}
-
-// Opens a sealed segment at start. It was complete and synced before the next one began, so it is not read completely.
-// A walk from its last index entry to its end checks that it still reaches the next segment.
-
-const TAIL_CHUNK_BYTES = 16 * 1024;
-
-/** Opens the sealed segment from `base` to `end`. Rejects with LogDamagedError if it does not end there. */
-async function openSealed(
-  disk: Disk,
-  directory: string,
-  {
-    base,
-    end,
-    epochs,
-  }: { readonly base: number; readonly end: number; readonly epochs: readonly EpochEntry[] },
-): Promise<Segment> {
-  const file = await disk.open(`${directory}/${segmentFile(base, 'log')}`, 'read');
-  try {
-    const segment = new Segment(base, null);
-    segment.sizeBytes = await file.size();
-    segment.writtenBytes = segment.sizeBytes;
-    const saved = await readWhole(disk, `${directory}/${segmentFile(base, 'index')}`);
-    const index = saved && OffsetIndex.decode(base, saved, segment.sizeBytes);
-    const last =
-      index && (await lastBatch(new ChunkReader(file, segment.sizeBytes, TAIL_CHUNK_BYTES), index));
-    if (last?.baseOffset !== undefined && last.baseOffset + last.count === end) {
-      segment.maxTimestampMs = last.maxTimestampMs;
-    } else {
-      const reader = new ChunkReader(file, segment.sizeBytes, SCAN_CHUNK_BYTES);
-      await rebuildIndex(disk, directory, { reader, segment, end, epochs });
-    }
-    segment.index = null;
-    return segment;
-  } finally {
-    await file.close();
-  }
-}
-
-/** Finds the last batch, starting at the last index entry. Null if the walk fails. */
-async function lastBatch(reader: ChunkReader, index: OffsetIndex): Promise<BatchHeader | null> {
-  let position = index.length === 0 ? 0 : index.positionAt(index.length - 1);
-  let last: BatchHeader | null = null;
-  try {
-    while (position < reader.limit) {
-      const header = await reader.header(position);
-      last = header;
-      position += header.sizeBytes;
-    }
-  } catch (error) {
-    if (!(error instanceof LogDamagedError)) throw error;
-    return null;
-  }
-  return last;
-}
-
-/** Reads the whole segment and writes a new index, because the old one does not match the log. */
-async function rebuildIndex(
-  disk: Disk,
-  directory: string,
-  parts: { reader: ChunkReader; segment: Segment; end: number; epochs: readonly EpochEntry[] },
-): Promise<void> {
-  const { reader, segment, end, epochs } = parts;
-  const index = new OffsetIndex(segment.base);
-  const start = { offset: segment.base, timestampMs: 0 };
-  const { offset, timestampMs, problem } = await scan(reader, start, epochs, (header, bytes, position) =>
-    index.add(header.baseOffset + header.lastOffsetDelta, position, bytes.length),
-  );
-  if (problem !== null) throw new LogDamagedError(`segment ${segment.base}, offset ${offset}: ${problem}`);
-  if (offset !== end)
-    throw new LogDamagedError(`segment ${segment.base} ends at ${offset}, the next begins at ${end}`);
-  segment.maxTimestampMs = timestampMs;
-  await writeWhole(disk, directory, segmentFile(segment.base, 'index'), index.encode());
 }

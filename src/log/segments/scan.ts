@@ -34,8 +34,6 @@ export interface Scanned {
   readonly level: number;
   /** What is wrong with the bytes at `position`; null at the end of the file. */
   readonly problem: string | null;
-  /** True if those bytes are a valid batch that does not belong there. */
-  readonly isMisplaced: boolean;
 }
 
 /**
@@ -58,22 +56,22 @@ export async function scan(
     const problem = batchProblem(bytes);
     if (problem !== null) {
       assertKnownAttributes(bytes);
-      return { position, offset, timestampMs, level, problem, isMisplaced: false };
+      return { position, offset, timestampMs, level, problem };
     }
     const header = readHeader(bytes, 0);
     const misfit = continuationProblem(header, offset, epochAt(epochs, offset), timestampMs);
-    if (misfit !== null) return { position, offset, timestampMs, level, problem: misfit, isMisplaced: true };
+    if (misfit !== null) return { position, offset, timestampMs, level, problem: misfit };
     level = Math.max(level, levelOfBatch(bytes));
     take(header, bytes, position);
     offset += header.count;
     timestampMs = header.maxTimestampMs;
     position += bytes.length;
   }
-  return { position, offset, timestampMs, level, problem: null, isMisplaced: false };
+  return { position, offset, timestampMs, level, problem: null };
 }
 
 /** The batch at `position` if its size is plausible; otherwise just the bytes of a header. */
-async function wholeBatch(reader: ChunkReader, position: number): Promise<Buffer> {
+export async function wholeBatch(reader: ChunkReader, position: number): Promise<Buffer> {
   const start = await reader.bytes(position, HEADER_SIZE_BYTES);
   if (start.length < HEADER_SIZE_BYTES) return start;
   const size = batchSizeAt(start, 0);
@@ -81,26 +79,27 @@ async function wholeBatch(reader: ChunkReader, position: number): Promise<Buffer
 }
 
 /**
- * Whether a valid batch with an offset above `offset` begins anywhere after `position`. Every byte is tried, because a
+ * Finds the first valid batch with an offset above `offset` that begins after `position`. Every byte is tried, because a
  * damaged length must not hide it. A record value that contains such a batch gives a false positive, which is only
  * overcautious.
  */
-export async function wholeBatchFollows(
+export async function nextWholeBatch(
   reader: ChunkReader,
   position: number,
   offset: number,
-): Promise<boolean> {
+): Promise<{ position: number; offset: number } | null> {
   for (let at = position + 1; reader.limit - at > HEADER_SIZE_BYTES; ) {
     const chunk = await reader.bytes(at, Math.min(SCAN_CHUNK_BYTES, reader.limit - at));
     const last = chunk.length - HEADER_SIZE_BYTES;
-    if (last < 0) return false;
+    if (last < 0) return null;
     for (let index = 0; index <= last; index += 1) {
       if (chunk[index + FIELD.magic] !== MAGIC || readLong(chunk, index) <= offset) continue;
-      if (batchProblem(await wholeBatch(reader, at + index)) === null) return true;
+      if (batchProblem(await wholeBatch(reader, at + index)) === null)
+        return { position: at + index, offset: readLong(chunk, index) };
     }
     at += last + 1;
   }
-  return false;
+  return null;
 }
 
 /** The number of bytes after `position`, not counting zeros at the end of the file. */

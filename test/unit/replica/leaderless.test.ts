@@ -157,6 +157,6 @@ test('a voter that may have lost records is named while it waits for all members
   for (const id of ['b', 'c'])
     assert.equal(
       whyLeaderless(story.state(id)),
-      'b may have lost records in a power failure and counts only with all members; missing: a with uid a1, which is not connected',
+      'b may have lost records in a power failure or by damage, and counts only with all members; missing: a with uid a1, which is not connected',
     );
 });

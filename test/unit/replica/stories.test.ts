@@ -584,16 +584,14 @@ test('a candidate that finds an old register asks Consul again and again, with p
   assert.ok([first, second, third].some((id) => story.state(id).leading?.phase === 'serving'));
 });
 
-/**
- * A power failure damages the log of `id`: it now ends at `end`, although whole records followed the damaged
- * one.
- */
-function spoil(story: Story, id: string, end: number): void {
+/** The log of `id` is damaged, and now ends at `end`. If `isBounded`, its tail still showed how far it had reached. */
+function spoil(story: Story, id: string, end: number, isBounded = false): void {
   const disk = story.disks.get(id)!;
+  const upperBound = { epoch: disk.epochs.at(-1)!.epoch, end: disk.records.length };
   disk.records.length = end;
   disk.syncedEnd = end;
   disk.commit = Math.min(disk.commit, end);
-  disk.state = { ...disk.state, uncertain: true };
+  disk.state = { ...disk.state, uncertain: true, ...(isBounded && { upperBound }) };
 }
 
 test('a voter that may have lost records does not elect a leader together with one that lacks them', () => {
@@ -687,4 +685,72 @@ test('a voter that may have lost records of the present epoch is uncertain until
   story.pass(50);
   assert.equal(story.state('b').uncertain, false);
   assert.equal(story.disks.get('b')!.state.uncertain, undefined);
+});
+
+test('an uncertain voter counts with a voter that reaches its upper bound, and gets its records back', () => {
+  for (const damaged of ['b', 'c']) {
+    const story = Story.begin(['a', 'b', 'c'], 'a', 'x1', 'x2');
+    story.crash('a', 'b', 'c');
+    spoil(story, damaged, 1, true);
+    story.start('b', 'c');
+    story.pass(2000);
+    for (const id of ['b', 'c']) {
+      assert.deepEqual([story.log(id), story.state(id).commit], ['x1 x2 | 1@0 2@0 3@2', 2]);
+      assert.deepEqual(Object.keys(story.disks.get(id)!.state), Object.keys(story.disks.get('a')!.state));
+    }
+  }
+});
+
+test('an uncertain voter does not count with a voter that is one record short of its upper bound', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1', 'x2');
+  story.isolate('c');
+  story.append('a', 'x3');
+  story.crash('a', 'b');
+  spoil(story, 'b', 1, true);
+  story.join('c');
+  story.start('b');
+  story.pass(5000);
+  assert.equal(story.register.value?.epoch, 2, 'nobody has taken the register');
+  story.start('a');
+  story.pass(2000);
+  for (const id of ['a', 'b', 'c']) assert.match(story.log(id), /^x1 x2 x3 /);
+});
+
+test('an upper bound compares by epoch first: a longer log of an older epoch does not reach it', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'c', 'x1');
+  story.isolate('c');
+  story.append('c', 'y2', 'y3', 'y4');
+  story.pass(3000);
+  story.append(story.state('a').leading ? 'a' : 'b', 'x2');
+  story.crash('a', 'b');
+  spoil(story, 'b', 1, true);
+  story.join('c');
+  story.start('b');
+  story.pass(5000);
+  assert.deepEqual([story.state('b').role.kind, story.state('c').role.kind], ['leaderless', 'leaderless']);
+  story.start('a');
+  story.pass(2000);
+  for (const id of ['a', 'b', 'c']) assert.match(story.log(id), /^x1 x2 \|/);
+});
+
+test('an uncertain voter keeps its upper bound when it stores a promise', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1', 'x2');
+  story.crash('a', 'b', 'c');
+  spoil(story, 'b', 1, true);
+  story.start('b');
+  story.hold('b', 'synced');
+  story.start('c');
+  story.pass(500);
+  const { promisedEpoch, uncertain, upperBound } = story.disks.get('b')!.state;
+  assert.deepEqual([promisedEpoch, uncertain, upperBound], [3, true, { epoch: 2, end: 2 }]);
+});
+
+test('a single member that may have lost records leads with what it has', () => {
+  const story = Story.begin(['a'], 'a', 'x1', 'x2');
+  story.crash('a');
+  spoil(story, 'a', 1, true);
+  story.start('a');
+  story.pass(2000);
+  const { role, commit, uncertain } = story.state('a');
+  assert.deepEqual([role.kind, commit, uncertain], ['leading', 1, false]);
 });

@@ -55,25 +55,36 @@ describe('the state file', () => {
     assert.equal((await openOn(disk)).state.value.promisedEpoch, 7);
   });
 
-  test('a save does not wait for its second copy, but the next save does', async () => {
-    const disk = new MemoryDisk();
-    const { state } = await openOn(disk);
-    const first = hold(disk, 'datasync', '/data/state');
-    const save = state.save(promise(7));
-    await first.arrived;
-    const second = hold(disk, 'datasync', '/data/state');
-    first.release();
-    await save;
-    await second.arrived;
-    const next = state.save(promise(8));
-    await settle();
-    assert.equal(state.value.promisedEpoch, 7);
-    second.release();
-    await next;
-    assert.equal(state.value.promisedEpoch, 8);
+  test('a promise that was answered survives a crash at once and a flipped bit in either copy', async () => {
+    for (const at of [20, 4096 + 20]) {
+      const disk = new MemoryDisk();
+      const { state } = await openOn(disk);
+      await state.save(promise(7));
+      disk.crash(LOSE_ALL);
+      disk.flipBit('/data/state', at);
+      assert.deepEqual((await openOn(disk)).state.value, promise(7));
+    }
   });
 
-  test('if the second copy could not be written, the next save writes it first or fails', async () => {
+  test('an upper bound counts only with the text that it was saved with', async () => {
+    const bounded = { ...promise(7), uncertain: true, upperBound: { epoch: 7, end: 120 } } as const;
+    const { upperBound, ...unbounded } = bounded;
+    const disk = new MemoryDisk();
+    const reopened = async () => {
+      disk.crash(LOSE_ALL);
+      return (await openOn(disk)).state;
+    };
+    await (await reopened()).save(bounded);
+    assert.deepEqual((await reopened()).value, bounded);
+    await (await reopened()).save(unbounded);
+    assert.deepEqual((await reopened()).value, unbounded, 'the line of the longer text is void');
+    await (await reopened()).save(bounded);
+    const text = disk.content('/data/state').toString();
+    disk.overwrite('/data/state', Buffer.from(text.replace('\n7 120 ', '\n7 100 ')));
+    assert.deepEqual((await reopened()).value, unbounded, 'a damaged bound is unknown');
+  });
+
+  test('if the second copy cannot be written, the save fails, and the next one writes it first', async () => {
     const disk = new MemoryDisk();
     const { state } = await openOn(disk);
     await state.save(promise(7));
@@ -83,9 +94,9 @@ describe('the state file', () => {
     await first.arrived;
     const restore = failAll(disk, 'ENOSPC', 'write', '/data/state');
     first.release();
-    await save;
+    await assert.rejects(save, { code: 'disk-full' });
     await assert.rejects(state.save(promise(9)), { code: 'disk-full' });
-    assert.equal(state.value.promisedEpoch, 8);
+    assert.equal(state.value.promisedEpoch, 7);
     restore();
     const copying = hold(disk, 'datasync', '/data/state');
     const last = state.save(promise(9));

@@ -1,6 +1,6 @@
 // Distinguishes torn tails, odd tails and damage. Beyond the recovery mark, the log is truncated after the last valid
-// batch, and it becomes uncertain if a valid batch follows the bad bytes. Anything wrong below the mark puts the log
-// into quarantine, and the logger is a new member.
+// batch, and it becomes uncertain unless the rest is a torn write (see also tail.test.ts). Anything wrong below the mark
+// puts the log into quarantine, and the logger is a new member.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -116,7 +116,7 @@ async function assertUncertain(
   const again = await openOn(disk);
   assert.deepEqual([again.recovered.oddTail, again.state.value.uncertain], [null, true]);
   assertBytes(await readAll(again.log), [...expected, ...more]);
-  const { uncertain, ...certain } = again.state.value;
+  const { uncertain, upperBound, ...certain } = again.state.value;
   await again.state.save(certain);
   disk.crash(LOSE_ALL);
   const last = await openOn(disk);
@@ -158,10 +158,10 @@ test('an incomplete last batch is a torn tail, wherever it ends', async () => {
   }
 });
 
-test('a last batch with wrong bytes is a torn tail', async () => {
-  const { disk, batches, ends } = await markedAtFive();
+test('a last batch with wrong bytes may have been acknowledged, so the log is uncertain', async () => {
+  const { disk, uid, batches, ends } = await markedAtFive();
   disk.flipBit(SEGMENT, (ends[10] as number) - 1);
-  await assertRecovered(disk, batches.slice(0, 9), batches[9]?.length as number);
+  await assertUncertain(disk, uid, batches.slice(0, 9), /offset 9: the CRC is/);
 });
 
 test('zeros after the last batch are not a tail', async () => {
@@ -210,12 +210,7 @@ test('if valid batches follow a bad one, the log is truncated there and uncertai
   for (const at of [0, 9, 11, 13, 16, 18, 22, 30, 59, 64]) {
     const { disk, uid, batches, ends } = await markedAtFive();
     disk.flipBit(SEGMENT, (ends[7] as number) + at, 1);
-    await assertUncertain(
-      disk,
-      uid,
-      batches.slice(0, 7),
-      /offset 7: .*(a whole batch follows|does not belong there)/,
-    );
+    await assertUncertain(disk, uid, batches.slice(0, 7), /offset 7: /);
   }
 });
 
@@ -224,7 +219,7 @@ test('if valid batches follow a gap of zeros, the log is truncated there and unc
   const content = Buffer.from(disk.content(SEGMENT));
   content.fill(0, ends[6], ends[8]);
   disk.overwrite(SEGMENT, content);
-  await assertUncertain(disk, uid, batches.slice(0, 6), /offset 6: .*, and a whole batch follows/);
+  await assertUncertain(disk, uid, batches.slice(0, 6), /offset 6: /);
 });
 
 test('a valid batch that does not belong there is removed, and the log is uncertain', async () => {
@@ -244,7 +239,7 @@ test('a valid batch that does not belong there is removed, and the log is uncert
     const batch = make(log);
     disk.kill();
     disk.overwrite(SEGMENT, Buffer.concat([ended, batch]));
-    await assertUncertain(disk, uid, batches, new RegExp(`does not belong there: ${problem}`));
+    await assertUncertain(disk, uid, batches, new RegExp(`offset 10: ${problem}`));
   }
 });
 
@@ -258,8 +253,8 @@ test('an uncertain log stays uncertain after a power failure at any step of its 
     disk.crash({ random: () => random.next(), keeps: 'any' });
     const { log, state } = await openOn(disk);
     assert.deepEqual(
-      [log.uid, state.value.promisedEpoch, state.value.uncertain],
-      [uid, 8, true],
+      [log.uid, state.value.promisedEpoch, state.value.uncertain, state.value.upperBound],
+      [uid, 8, true, { epoch: 1, end: 10 }],
       `step ${step}`,
     );
     assertBytes(await readAll(log), batches.slice(0, 7));
