@@ -22,7 +22,98 @@ export const FORMAT_LINES: Record<string, [line: string, expected?: object]> = {
   ],
   'ingress-nginx': [
     `${ACCESS} "-" "curl/8" 80 0.250 [shop-web-80] [] 10.1.0.2:80 157 0.250 502 abc`,
-    { level: null, user_agent: 'curl/8', request_time: '0.250', upstream: 'shop-web-80' },
+    { level: null, user_agent: 'curl/8', request_time: '0.250', upstream: 'shop-web-80', request_id: 'abc' },
+  ],
+  'ingress-nginx after a retry': [
+    `${ACCESS} "-" "curl/8" 80 0.250 [shop-web-80] [] 10.1.0.2:80, 10.1.0.3:80 0, 157 0.001, 0.249 502, 502 abc`,
+    { level: null, request_time: '0.250' },
+  ],
+  Traefik: [
+    `${ACCESS} "-" "-" 7 "web@kubernetes" "http://10.1.0.2:80" 250ms`,
+    { ...REQUEST, level: null, router: 'web@kubernetes', duration: '250ms' },
+  ],
+  'Traefik without a route': [
+    `${ACCESS.replace('502 157', '- -')} "-" "-" 7 "-" "-" 0ms`,
+    { ...REQUEST, level: null, duration: '0ms' },
+  ],
+  "Traefik's JSON": [
+    json({
+      DownstreamStatus: 502,
+      Duration: 250_000_000,
+      RequestCount: 7,
+      level: 'info',
+      msg: '',
+      time: NOON,
+    }),
+    { level: 'info' },
+  ],
+  "Traefik's own log": [`${NOON} ERR no stock providerName=kubernetes`],
+  "Envoy's default": [
+    `[${NOON}] "GET /cart?id=7 HTTP/2" 200 - 0 157 250 249 "10.9.9.9" "curl/8" "abc" "shop" "10.1.0.2:80"`,
+    { level: null, bytes: '157', duration: '250', host: 'shop', upstream_host: '10.1.0.2:80' },
+  ],
+  Istio: [
+    `[${NOON}] "GET /cart?id=7 HTTP/1.1" 504 UT response_timeout - "-" 0 24 250 - "-" "curl/8" "abc" "shop" "10.1.0.2:80" outbound|80||shop 10.1.0.9:4000 10.96.0.4:80 10.0.0.5 - default`,
+    {
+      ...REQUEST,
+      level: null,
+      response_flags: 'UT',
+      response_code_details: 'response_timeout',
+      duration: '250',
+      upstream: 'outbound|80||shop',
+    },
+  ],
+  "Istio's JSON": [
+    json({ start_time: NOON, response_code: 200, response_flags: '-', duration: 250 }),
+    { level: null },
+  ],
+  "Istio's own log": ['2026-01-31T12:00:00.000123Z\terror\txdsproxy\tno stock'],
+  "Envoy's own log": ['[2026-01-31 12:00:00.000][1][error][main] [source/server/server.cc:9] no stock'],
+  HAProxy: [
+    '10.0.0.5 [31/Jan/2026:12:00:00.000] www~ shop/web1 0/0/1/-1/250 504 157 - - sH-- 1/1/0/0/0 0/0 {a.test} "GET /cart?id=7 HTTP/1.1"',
+    {
+      ...REQUEST,
+      level: null,
+      frontend: 'www',
+      backend: 'shop',
+      status: '504',
+      duration: '250',
+      termination_state: 'sH--',
+    },
+  ],
+  "HAProxy's log of TCP, through syslog": [
+    'Jan 31 12:00:00 lb haproxy[9]: 10.0.0.5:7 [31/Jan/2026:12:00:00.000] db db/pg1 0/0/250 212 -- 1/1/0/0/0 0/0',
+    { level: null, server: 'pg1', duration: '250', bytes: '212' },
+  ],
+  uvicorn: [
+    '2026-01-31 12:00:00,000 INFO:     10.0.0.5 - "GET /cart?id=7 HTTP/1.1" 500 Internal Server Error',
+    { ...REQUEST, level: 'info', status: '500' },
+  ],
+  "Rust's tracing": [
+    '2026-01-31T12:00:00.000123Z ERROR request{id=7}:add: shop::cart: no stock item=7',
+    { span: 'request{id=7}:add:', target: 'shop::cart', item: '7' },
+  ],
+  "Rust's tracing without a span": [
+    '2026-01-31T12:00:00.000123Z  WARN shop: no stock',
+    { level: 'warn', target: 'shop' },
+  ],
+  "Rust's tracing as JSON": [json({ timestamp: NOON, level: 'ERROR', fields: SAID, target: 'shop' }), SAID],
+  "Kubernetes' JSON": [json({ ts: NOON_MS + 0.123, caller: 'a/b.go:7', msg: 'no stock' }), SAID],
+  "Kubernetes' JSON with an error": [json({ ts: SECONDS + 0.0001, err: 'timeout', msg: 'no stock' })],
+  "Kubernetes' JSON with a verbosity": [
+    json({ ts: NOON_MS + 0.123, caller: 'a/b.go:7', msg: 'retry', v: 2, err: 'timeout' }),
+    { level: 'info' },
+  ],
+  'go-kit without a level': [json({ ts: NOON, caller: 'b.go:7', msg: 'done', err: null }), { level: null }],
+  CloudNativePG: [
+    json({
+      level: 'info',
+      ts: NOON,
+      logger: 'postgres',
+      msg: 'record',
+      record: { error_severity: 'ERROR', ...SAID },
+    }),
+    SAID,
   ],
   "nginx's access log through syslog": [
     `<190>Jan 31 12:00:09 web nginx: ${ACCESS}`,

@@ -37,6 +37,11 @@ const TAG_END = raw`(?:\[${PID}\])?(?: \([^)]{1,128}\))?:(?: |$)`;
 const PRIORITY = raw`<(?<priority>\d{1,3})>`;
 const quoted = (name: string): string => raw`"(?<${name}>(?:[^"\\]|\\.){0,8192})"`;
 const REQUEST = raw`"(?:(?<method>[A-Z]{3,16}) (?<path>[^\s"]{1,8192})(?: (?<protocol>HTTP/[\d.]{1,3}))?|(?:[^"\\]|\\.){0,8192})"`;
+const word = (name: string): string => raw`(?<${name}>\S{1,512})`;
+const number = (name: string): string => raw`(?<${name}>\d{1,20}|-)`;
+/** After a retry, the values of the upstream are lists, which get no fields. */
+const INGRESS_NGINX = raw`(?<request_time>\d{1,9}\.\d{3}) \[(?<upstream>[^\]]{0,255})\](?: \[[^\]]{0,255}\] ${word('upstream_host')} \S{1,20} (?<upstream_response_time>[\d.-]{1,13}) ${number('upstream_status')} (?<request_id>\S{1,255})(?!\S))?`;
+const TRAEFIK = raw`${quoted('router')} ${quoted('upstream')} (?<duration>\d{1,12}ms)(?!\S)`;
 const THREAD = raw`\[ {0,20}(?<thread>[^\]]{1,128})\]`;
 const LOGGER = raw`(?<logger>[\w$.]{1,256})(?::\d{1,6})? {0,40}(?: -|:) `;
 
@@ -81,10 +86,29 @@ const PREFIXES: readonly Prefix[] = Object.values({
 const FORMATS: readonly Format[] = Object.values({
   'access logs of Apache, nginx, ingress-nginx and Traefik': at(
     raw`(?:(?<vhost>\S+) )?(?<client>\S+) \S+ (?<user>\S+) \[(?<time>[^\]]{19,35})\] ${REQUEST} `,
-    raw`(?<status>\d{3}) (?<bytes>\d{1,20}|-)(?!\S)(?: ${quoted('referer')} ${quoted('user_agent')}`,
-    raw`(?: ${quoted('forwarded_for')}| \d{1,20} (?<request_time>\d{1,9}\.\d{3}) \[(?<upstream>[^\]]{0,255})\])?)?`,
+    raw`(?<status>\d{3}|-) (?<bytes>\d{1,20}|-)(?!\S)(?: ${quoted('referer')} ${quoted('user_agent')}`,
+    raw`(?: ${quoted('forwarded_for')}| \d{1,20} (?:${INGRESS_NGINX}|${TRAEFIK}))?)?`,
   ),
-  "Envoy's access log": at(raw`\[(?<time>${RFC_3339})\] ${REQUEST} (?<status>\d{1,3}) `),
+  // Istio adds details before the sizes, and addresses at the end.
+  'access logs of Envoy and Istio': at(
+    raw`\[(?<time>${RFC_3339})\] ${REQUEST} (?<status>\d{1,3}) (?:${word('response_flags')} `,
+    raw`(?:(?:${word('response_code_details')} \S{1,512} )?(?:"[^"]{0,512}" )?${quoted('upstream_transport_failure_reason')} )?`,
+    raw`${number('bytes_received')} ${number('bytes')} ${number('duration')} ${number('upstream_service_time')} `,
+    `${quoted('forwarded_for')} ${quoted('user_agent')} ${quoted('request_id')} ${quoted('host')} ${quoted('upstream_host')}`,
+    raw`(?: ${word('upstream')} \S{1,255} \S{1,255} ${word('client')} )?)?`,
+  ),
+  "HAProxy's logs of HTTP and TCP": at(
+    raw`${word('client')} \[(?<time>\d\d/\w{3}/[\d:.]{17})\] (?<frontend>[^\s~]{1,255})~? (?<backend>[^\s/]{1,255})/${word('server')} `,
+    raw`(?:-?\d{1,10}/){2,4}\+?${number('duration')} (?:(?:(?<status>\d{3})|-1) )?\+?${number('bytes')} (?:\S{1,255} \S{1,255} )?`,
+    raw`(?<termination_state>[\w-]{2,4}) [\d/+]{9,64} [\d/]{3,32}(?:(?: \{[^}]{0,4096}\}){0,2} ${REQUEST})?`,
+  ),
+  "uvicorn's access log": at(
+    raw`(?:${TIME} )?${LEVEL}: {1,8}${word('client')} - ${REQUEST} (?<status>\d{3})(?!\S)`,
+  ),
+  "Rust's tracing": at(
+    raw`(?<time>[\d-]{10}T[\d:]{8}\.\d{6}Z) {1,2}${LEVEL} (?:(?<span>(?:\w{1,128}(?:\{[^}]{0,1024}\})?:){1,16}) )?`,
+    raw`(?<target>[a-z]\w{0,127}(?:::\w{1,128}){0,16}): `,
+  ),
   "nginx's error log": at(
     raw`${TIME} \[(?<level>[a-z]{4,6})\] ${PID}#\d{1,10}: `,
     raw`(?:.{0,2048}?, client: (?<client>[^,\s]{1,64}), server: (?<server>[^,\s]{0,255})(?![^,\s])`,
@@ -116,6 +140,14 @@ const FORMATS: readonly Format[] = Object.values({
     raw`(?:\[(?<time>[^\]]{20,64})\] )?PHP (?<level>Fatal|Parse|Warning|Notice|Deprecated)(?: error)?:`,
   ),
   '.NET': at(raw`(?:${TIME} )?(?<level>trce|dbug|info|warn|fail|crit): (?<logger>[\w.]{1,256})\[\d{1,10}\]`),
+  'a crash of Python, Java, .NET or Go': at(
+    raw`(?=Traceback \(most recent call last\):|Exception in thread "|Unhandled exception\. |fatal error: )(?<level>\w{5,9})`,
+  ),
+  // Node.js shows the line of source first.
+  'an exception with its stack trace': at(
+    raw`(?:\S{1,512}:\d{1,9}\n.{0,1024}\n[ \t]{0,1024}\^{1,1024}\n{1,2})?`,
+    raw`[\w$.]{0,256}(?<level>Error|Exception)(?:[: ].{0,2048})?\n[ \t]{1,8}at `,
+  ),
   logrus: at(raw`(?<level>TRAC|DEBU|INFO|WARN|ERRO|FATA|PANI)\[(?<time>[^\]]{4,35})\]`),
   Telegraf: at(`${TIME} (?<level>[DIWE])! `),
   logcat: at(raw`(?<time>\d\d-\d\d [\d:.]{12}) {1,6}(?:${PID} {1,6}\d{1,10} )?(?<level>[VDIWEF])[ /]`),
@@ -125,6 +157,34 @@ const FORMATS: readonly Format[] = Object.values({
     raw`(?<file>[\w/.-]{1,255}\.log[^\s:]{0,32}(?::\d\d){0,2})[ :](?=\d{4}-)${TIME}`,
   ),
 }).map((pattern) => ({ pattern }));
+
+/** Plain numbers that a format writes in a unit of time. */
+export interface Unit {
+  readonly fields: readonly string[];
+  readonly unit: string;
+  /** What shows the format, in text and in JSON: another field of the line, or how the number is written. */
+  readonly beside?: string;
+  readonly written?: RegExp;
+}
+
+export const UNITS: readonly Unit[] = Object.values({
+  nginx: {
+    fields: ['request_time', 'upstream_response_time', 'upstream_connect_time', 'upstream_header_time'],
+    unit: 's',
+    written: /^\d+\.\d{3}$/,
+  },
+  'Envoy and Istio': {
+    fields: ['duration', 'upstream_service_time', 'x-envoy-upstream-service-time'],
+    unit: 'ms',
+    beside: 'response_flags',
+  },
+  HAProxy: { fields: ['duration'], unit: 'ms', beside: 'termination_state' },
+  "Traefik's JSON": {
+    fields: ['Duration', 'OriginDuration', 'Overhead'],
+    unit: 'ns',
+    beside: 'RequestCount',
+  },
+});
 
 export interface Match<Row> {
   readonly row: Row;

@@ -27,7 +27,7 @@ const MARKS = tableOf({
   debug: 'd d1 d2 d3 d4 d5 . -',
   info: 'i n * log note system',
   warn: 'w # deprecated',
-  error: 'e fail',
+  error: 'e fail traceback exception unhandled',
   fatal: 'f c pani parse',
 });
 

@@ -11,7 +11,7 @@ const NAMES = {
   service: `service service.name service_name serviceName app application app_name appname name container_name
     body.service _service _container_name CONTAINER_NAME SYSLOG_IDENTIFIER _SYSTEMD_UNIT`,
   message: `message msg Message MESSAGE @m @message _msg short_message RenderedMessage @mt MessageTemplate body event log
-    body.message body.msg body.event body.log`,
+    body.message body.msg body.event body.log fields.message`,
   time: `time timestamp @timestamp ts Timestamp @t _time datetime timeMillis instant.epochSecond __REALTIME_TIMESTAMP t.$date
     created asctime date body.time body.timestamp body.ts observedTime`,
 } as const;
@@ -25,6 +25,7 @@ interface Dialect {
   /** For a line that lacks the field. */
   readonly defaultLevel?: Level;
   readonly time?: string;
+  readonly message?: string;
   /** It carries the lines of other programs, and its level may only say which stream they were written to. */
   readonly isTransport?: boolean;
 }
@@ -43,6 +44,14 @@ const DIALECTS: Readonly<Record<string, Dialect>> = {
   // MongoDB and PostgreSQL
   't.$date': { level: 's', levelOf: markedLevelOf, time: 't.$date' },
   error_severity: { level: 'error_severity', levelOf: markedLevelOf },
+  // CloudNativePG, whose own level is always info
+  'record.error_severity': {
+    level: 'record.error_severity',
+    levelOf: markedLevelOf,
+    message: 'record.message',
+  },
+  // Envoy and Istio
+  response_flags: { time: 'start_time' },
   // journald, GELF, and syslog as Vector parses it
   PRIORITY: { level: 'PRIORITY', levelOf: syslogLevelOf, time: '__REALTIME_TIMESTAMP', isTransport: true },
   short_message: { level: 'level', levelOf: syslogLevelOf, isTransport: true },
@@ -65,8 +74,13 @@ function know(name: string, more: Partial<Known>): void {
 
 for (const [mark, dialect] of Object.entries(DIALECTS)) {
   know(mark, { dialect });
-  if (dialect.level !== undefined) know(dialect.level, { role: 'level' });
+  for (const role of ['level', 'time', 'message'] as const) {
+    const name = dialect[role];
+    if (name !== undefined) know(name, { role });
+  }
 }
+// For `kubernetesLevelOf`.
+for (const name of ['v', 'err']) know(name, {});
 for (const role of Object.keys(NAMES) as Role[])
   for (const [rank, name] of NAMES[role].split(/\s+/).entries()) know(name, { role, rank });
 
@@ -107,6 +121,15 @@ const describesThing = (name: string, value: string): boolean =>
 function levelIn(name: string, value: string, dialect: Dialect): Level | null {
   if (name === dialect.level && dialect.levelOf !== undefined) return dialect.levelOf(value);
   return levelOf(value) ?? (name === 'level' ? numberedLevelOf(value) : null);
+}
+
+/** Kubernetes' JSON has no level. An info has the verbosity `v`, and an error has none. go-kit's lines differ in their time. */
+function kubernetesLevelOf(known: ReadonlyMap<string | undefined, string | undefined>): Level | null {
+  if (!known.has('msg') || known.has('level') || !/^[\d.]+$/.test(known.get('ts') ?? '')) return null;
+  if (known.has('v')) return 'info';
+  return known.get('caller')?.includes('.go:') || !['', 'null', undefined].includes(known.get('err'))
+    ? 'error'
+    : null;
 }
 
 // The known names of the line in `rolesOf`, and their places. Reused, since it runs for every line.
@@ -152,7 +175,7 @@ export function rolesOf(
     const field = fields[at] as number;
     const name = names[field] as string;
     const value = values[field] as string;
-    const rank = name === dialect.level || name === dialect.time ? -1 : usualRank;
+    const rank = name === dialect.level || name === dialect.time || name === dialect.message ? -1 : usualRank;
     if (role === 'level' && rank < levelRank) {
       const level = levelIn(name, value, dialect);
       if (level === null) continue;
@@ -173,5 +196,7 @@ export function rolesOf(
       messageRank = rank;
     }
   }
+  if (roles.level === null && roles.messageField >= 0 && names[roles.timeField] === 'ts')
+    roles.level = kubernetesLevelOf(new Map(fields.slice(0, count).map((at) => [names[at], values[at]])));
   return roles;
 }

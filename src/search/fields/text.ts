@@ -13,11 +13,11 @@ export interface Head {
 
 const NO_FIELDS: ReadonlySet<string> = new Set([...TIME_PARTS, 'time', 'level', 'priority']);
 
-/** Access logs and syslog write a dash for a value that is missing. */
+/** Access logs and syslog write a dash for a value that is missing. In Envoy's flags it is a value, as in its JSON. */
 export function addGroups(groups: Groups, { names, values }: Fields): void {
   for (const name in groups) {
     const value = groups[name];
-    if (!value || value === '-' || NO_FIELDS.has(name)) continue;
+    if (!value || (value === '-' && name !== 'response_flags') || NO_FIELDS.has(name)) continue;
     names.push(name);
     values.push(value);
   }

@@ -22,6 +22,7 @@ import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from 
 import { limited } from './pace.ts';
 import { pastedOf } from './pasted.ts';
 import { PATTERN_FIELD, withPattern } from './patterns.ts';
+import { rangesInFormats } from './ranges.ts';
 import { invalidQuery, parseQuery, type Syntax, type Term } from './syntax.ts';
 import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
 
@@ -114,6 +115,11 @@ function compile(syntax: Syntax, spent: { instructions: number }): Part {
       spent.instructions += value.cost;
       if (spent.instructions > INSTRUCTIONS_MAX)
         throw invalidQuery(syntax.position, 'the expressions and wildcards are too large');
+      const others = syntax.kind === 'range' ? rangesInFormats(syntax) : [];
+      if (others.length > 0) {
+        const own: Term = { ...syntax, kind: 'test', test: value.test, like: null, cost: 0 };
+        return compile({ kind: 'or', operands: [own, ...others] }, spent);
+      }
       if (syntax.kind === 'test' && syntax.names !== undefined) return inFields(syntax.names, value);
       return syntax.field === null ? inAnyField(syntax, value) : inField(syntax.field, syntax, value);
     }

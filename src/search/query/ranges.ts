@@ -1,9 +1,10 @@
 // Compares values with the bounds of a range. The bounds choose the scale, and a value that is not on that scale is not in the range.
 import { isIP } from 'node:net';
 import { dateMs, epochMs } from '../../lib/moments.ts';
+import { UNITS } from '../fields/formats.ts';
 import { fold } from '../words.ts';
 import { NUMBER, type Quantity, quantityOf, unitOfField } from './quantities.ts';
-import type { Bound } from './syntax.ts';
+import { type Bound, presenceOf, type Syntax, type Term } from './syntax.ts';
 
 /** The place of a text on a scale, or null if it has none. */
 type Scale = (text: string) => number | bigint | string | null;
@@ -21,9 +22,8 @@ export function between(low: Bound | null, high: Bound | null, scale: Scale): (v
 /** A double rounds these. JavaScript compares a BigInt with a number exactly. */
 const LONG_INTEGER = /^-?\d{16,64}$/;
 
-/** A plain number is in the unit that the field's name ends with. Without one it is a size in bytes, but no duration except 0. */
-function quantities(kind: Quantity['kind'], field: string): Scale {
-  const unit = unitOfField(field);
+/** A plain number is in `unit`. Without one it is a size in bytes, but no duration except 0. */
+function quantities(kind: Quantity['kind'], unit: Quantity | null): Scale {
   const factorOf = (of: Quantity['kind']): number | null =>
     unit?.kind === of ? unit.value : of === 'size' ? 1 : null;
   return (text) => {
@@ -98,8 +98,24 @@ export function scaleOf(bounds: readonly string[], field: string): Scale | null 
   const kinds = new Set(bounds.map((one) => quantityOf(one)?.kind));
   if (!kinds.has(undefined) && bounds.length > 0) {
     kinds.delete('number');
-    const scale = quantities([...kinds][0] ?? 'number', field);
+    const scale = quantities([...kinds][0] ?? 'number', unitOfField(field));
     if (kinds.size <= 1) return fits(scale) ? scale : null;
   }
   return [times, addressOf, versions].find(fits) ?? fold;
+}
+
+/** For a range of durations: what else it finds, where a line's format gives a unit to the plain numbers of this field. */
+export function rangesInFormats({ field, position, low, high }: Extract<Term, { kind: 'range' }>): Syntax[] {
+  if (![low, high].some((bound) => bound !== null && quantityOf(bound.value)?.kind === 'duration')) return [];
+  return UNITS.filter(({ fields }) => fields.includes(field ?? '')).map(
+    ({ unit, beside, written = NUMBER }) => {
+      const scale = quantities('duration', quantityOf(`1${unit}`));
+      const isInRange = between(low, high, scale);
+      const isComparable = [low, high].every((bound) => bound === null || scale(bound.value) !== null);
+      const test = (value: string): boolean => isComparable && written.test(value) && isInRange(value);
+      const operands: Syntax[] = [{ kind: 'test', field, position, test, like: null, cost: 0 }];
+      if (beside !== undefined) operands.push(presenceOf(beside));
+      return { kind: 'and', operands };
+    },
+  );
 }

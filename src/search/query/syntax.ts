@@ -280,6 +280,15 @@ function pairOf(field: string | null, { image, startOffset: position }: IToken, 
   return { kind: 'or', operands: [asText, termOf(image.replace(/[\s"=:]/g, ''), value, false)] };
 }
 
+/** The term `field:*`. */
+export const presenceOf = (field: string, position = 0): Term => ({
+  kind: 'wildcard',
+  field,
+  position,
+  isWhole: false,
+  parts: partsOf('*'),
+});
+
 /** Elasticsearch's name for the whole value of a field. */
 const KEYWORD = '.keyword';
 
@@ -293,8 +302,7 @@ function termOf(field: string | null, value: IToken, isWhole: boolean): Syntax {
       kind: 'or',
       operands: [field, field.slice(0, -KEYWORD.length)].map((name) => termOf(name, value, true)),
     };
-  if (field === '_exists_')
-    return { kind: 'wildcard', field: textOf(value), position, isWhole: false, parts: partsOf('*') };
+  if (field === '_exists_') return presenceOf(textOf(value), position);
   if (value.tokenType === Phrase) {
     const phrase = { kind: 'text', field, position, isWhole, text: textOf(value), origin: 'quoted' } as const;
     // The same pair in JSON.

@@ -214,3 +214,31 @@ describe("a topic's pattern", () => {
       });
   });
 });
+
+it("uvicorn's default line has no time", () =>
+  assert.partialDeepStrictEqual(
+    read('INFO:     10.0.0.5:7 - "GET /cart HTTP/1.1" 500 Internal Server Error'),
+    {
+      level: 'info',
+      client: '10.0.0.5:7',
+      status: '500',
+    },
+  ));
+
+it('a record that begins as a crash has a level', () => {
+  const CRASHES = [
+    'Traceback (most recent call last):\n  File "a.py", line 1\nKeyError: 7\n',
+    'Exception in thread "main" java.lang.IllegalStateException: x\n\tat a.B.c(B.java:7)',
+    'java.lang.NullPointerException\n\tat a.B.c(B.java:7)',
+    'Unhandled exception. System.Exception: x\n   at A.B()',
+    'TypeError: x is not a function\n    at f (/app/x.js:3:1)',
+    'Error [ERR_X]: x\n    at f (/app/x.js:3:1)',
+    '/app/x.js:3\n  throw new RangeError("x");\n  ^\n\nRangeError: x\n    at f (/app/x.js:3:1)',
+    'fail: Shop.Cart[0]\n      no stock',
+  ];
+  for (const line of CRASHES) assert.equal(read(line).level, 'error', line);
+  for (const line of ['fatal error: all goroutines are asleep\n\ngoroutine 1', 'panic: x\n\ngoroutine 1'])
+    assert.equal(read(line).level, 'fatal', line);
+  for (const line of ['Exception handling is on', 'onError called\nat noon'])
+    assert.equal(read(line).level, null);
+});

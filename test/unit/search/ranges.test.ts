@@ -5,6 +5,8 @@ import fc from 'fast-check';
 import { entryOf } from '../../../src/search/fields/entry.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
 import { quantityOf } from '../../../src/search/query/values.ts';
+import { FORMAT_LINES } from '../../support/format-lines.ts';
+import { indexed } from '../../support/search-block.ts';
 
 const finds = (text, value) =>
   queryOf(text).matches(entryOf(JSON.stringify({ [text.split(':')[0]]: value }), 0));
@@ -88,4 +90,33 @@ it("a network has the addresses that Node's BlockList finds in it", () => {
     }),
     { seed: 1, numRuns: 300 },
   );
+});
+
+describe('a format gives a unit to its plain numbers', () => {
+  const FIELDS = {
+    'ingress-nginx': ['request_time', '0.250'],
+    Traefik: ['duration'],
+    "Traefik's JSON": ['Duration', '250000000'],
+    "Envoy's default": ['duration', '250'],
+    Istio: ['duration', '250'],
+    "Istio's JSON": ['duration', '250'],
+    HAProxy: ['duration', '250'],
+  };
+  for (const [format, [field, plain]] of Object.entries(FIELDS))
+    it(format, async () => {
+      using one = await indexed([{ value: Buffer.from(FORMAT_LINES[format][0]) }]);
+      const CASES = { '>249ms': true, '>0.25s': false, '[0.25s TO 1m]': true, '<1ms': false };
+      if (plain !== undefined)
+        Object.assign(CASES, { [plain]: true, [`>=${plain}`]: true, [`>${plain}`]: false });
+      for (const [range, isMatch] of Object.entries(CASES)) {
+        const query = queryOf(`${field}:${range}`);
+        assert.deepEqual([query.matches(one.entries[0]), one.check(query)], [isMatch, 0], range);
+      }
+    });
+
+  it('but not to those of other lines', () => {
+    assert.equal(finds('duration:>1ms', 250), false);
+    assert.equal(finds('request_time:>1ms', 250), false);
+    assert.equal(finds('request_time:>1ms', '0.250'), true);
+  });
 });
