@@ -175,6 +175,16 @@ function addMessage(text: string, entry: Entry): void {
   entry.values.push(text);
 }
 
+/** A collector joins a stack trace to the line before it, also if that is JSON. */
+function addJsonWithTrace(line: string, entry: Entry): boolean {
+  const end = line[0] === '{' ? line.indexOf('\n') : -1;
+  if (end < 0 || !addJsonFields(line.slice(0, end), entry)) return false;
+  entry.jsonLines.push(line);
+  entry.names.push('stack_trace');
+  entry.values.push(line.slice(end + 1));
+  return true;
+}
+
 function addLayer(line: string, context: Context): Layer {
   const { entry } = context;
   const from = entry.names.length;
@@ -184,6 +194,8 @@ function addLayer(line: string, context: Context): Layer {
     entry.jsonLines.push(line);
     return recognizeJson(from, context);
   }
+  if (entry.source !== null && !context.isQuoted && addJsonWithTrace(line, entry))
+    return recognize(rolesOf(entry, from, context), context);
   const own = context.isQuoted ? null : (context.reading.match?.(line) ?? null);
   const prefix = own === null && !context.isQuoted && context.layers < LAYERS_MAX ? prefixOf(line) : null;
   if (prefix !== null) return addPrefixed(line, prefix, context);

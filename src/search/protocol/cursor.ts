@@ -1,11 +1,12 @@
 // Where a search continues. It holds offsets and times only, so any logger can take it.
 //
 // Its numbers are in base 36: the order, a check, `-SINCE-UNTIL`, and `-POSITION` for each partition. In a search of several topics,
-// `_TAG` stands before the positions of each. A search by time adds `.` and the numbers of its mark.
+// `_TAG` stands before the positions of each. A search by time adds `.` and the numbers of its sort key. The key's nanoseconds
+// come before that as `_0-NANOS`, which older loggers ignore as the position of a deleted topic.
 import { hash } from 'node:crypto';
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../../errors.ts';
-import type { Period, SortKey } from './types.ts';
+import { NO_NANOS, type Period, type SortKey } from './types.ts';
 
 /** By the tag of a topic, and by partition: the next offset, or backward the one above it. Those that are missing have not begun. */
 export type Positions = ReadonlyMap<number, readonly number[]>;
@@ -29,6 +30,8 @@ const CURSOR = new RegExp(
 );
 /** Stands for no end. The others are stored one higher. */
 const OPEN = 0;
+/** No topic has this tag. */
+const NANOS_TAG = 0;
 
 /** 48 bits, so that no two topics of a log have the same. */
 export const topicTagOf = (topicId: string): number => 1 + hash('sha256', topicId, 'buffer').readUIntBE(0, 6);
@@ -42,6 +45,12 @@ const textOf = (numbers: readonly number[]): string =>
 const numbersIn = (text: string): number[] =>
   (text.match(/[0-9a-z]+/g) ?? []).map((digits) => Number.parseInt(digits, RADIX));
 
+function sortKeyText(after: SortKey | null): string {
+  if (after === null) return '.';
+  const [timeMs, nanos, ...stored] = after;
+  return `${nanos === NO_NANOS ? '' : `_${NANOS_TAG}${textOf([nanos])}`}.${textOf([timeMs, ...stored])}`;
+}
+
 export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
   const { isBackward, sinceMs, untilMs, positions, byTime } = cursor;
   const order = isBackward ? 'n' : 'o';
@@ -51,7 +60,7 @@ export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
       positions,
       ([tag, offsets]) => ('topicId' in scope ? '' : `_${tag.toString(RADIX)}`) + textOf(offsets),
     ),
-    byTime === undefined ? '' : `.${textOf(byTime.after ?? [])}`,
+    byTime === undefined ? '' : sortKeyText(byTime.after),
   ].join('');
   return `${order}${checkOf(scope, order + rest)}${rest}`;
 }
@@ -62,11 +71,12 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
   if (check !== checkOf(scope, order + rest) || !numbersIn(rest).every(Number.isSafeInteger))
     throw new LoggerError('invalid-request', 'the cursor is damaged, or is not from a search of this topic');
   const [sinceMs = 0, until = OPEN, ...offsets] = numbersIn(start);
+  const parts = topics.split('_').slice(1).map(numbersIn);
+  const [, nanos = NO_NANOS] = parts.find(([tag]) => tag === NANOS_TAG) ?? [];
   const tagged =
-    'topicId' in scope
-      ? [[topicTagOf(scope.topicId), ...offsets]]
-      : topics.split('_').slice(1).map(numbersIn);
-  const after = sortKey === undefined || sortKey === '.' ? null : (numbersIn(sortKey) as unknown as SortKey);
+    'topicId' in scope ? [[topicTagOf(scope.topicId), ...offsets]] : parts.filter(([tag]) => tag !== NANOS_TAG);
+  const [timeMs, ...stored] = numbersIn(sortKey ?? '');
+  const after = timeMs === undefined ? null : ([timeMs, nanos, ...stored] as unknown as SortKey);
   return {
     isBackward: order === 'n',
     sinceMs,

@@ -4,10 +4,12 @@
 // It keeps only the first few matches. When those are sent and others were dropped, it starts a new pass after the last one.
 import { binarySearch } from '../../lib/binary-search.ts';
 import type { Entry } from '../fields/entry.ts';
+import { nanosInMs } from '../fields/nanos.ts';
 import {
   AHEAD_MS_MAX,
   type Collector,
   type Hit,
+  NO_NANOS,
   type OutputOf,
   type SearchRequest,
   type Slice,
@@ -40,6 +42,8 @@ export class TimeSearch implements Collector {
   readonly #hitOf: HitMaker;
   /** 1 for the oldest first, -1 for the newest. */
   readonly #sign: number;
+  /** The millisecond that an older logger has begun to send in stored order. */
+  readonly #begunMs: number | null;
   #left: number;
   /** All matches up to this mark are sent. */
   #after: SortKey | null;
@@ -65,6 +69,7 @@ export class TimeSearch implements Collector {
     this.#sign = request.isBackward ? -1 : 1;
     this.#left = output.limit;
     this.#after = output.after;
+    this.#begunMs = output.after?.[1] === NO_NANOS ? output.after[0] : null;
     this.#beginPass();
   }
 
@@ -166,6 +171,7 @@ export class TimeSearch implements Collector {
         const { topicTag, partition } = range;
         const sortKey: SortKey = [
           entry.timeMs,
+          entry.timeMs === this.#begunMs ? NO_NANOS : nanosInMs(entry),
           this.tieOf(entry, records),
           topicTag,
           partition.index,
@@ -208,7 +214,8 @@ export class TimeSearch implements Collector {
     this.#after = released.at(-1)?.sortKey ?? this.#after;
     // Without a match, the cursor still moves up to the next piece. Not in a gap: a search from that cursor would read all of it again.
     if (this.#dropped === null && next !== undefined && next.kind !== 'gap') {
-      const edge: SortKey = [next.boundMs + (this.#request.isBackward ? 1 : 0), 0, 0, 0, 0];
+      const edgeMs = next.boundMs + (this.#request.isBackward ? 1 : 0);
+      const edge: SortKey = [edgeMs, edgeMs === this.#begunMs ? NO_NANOS : 0, 0, 0, 0, 0];
       if (this.#after === null || this.#precedes(this.#after, edge)) this.#after = edge;
     }
     this.#narrow();
