@@ -1,6 +1,7 @@
 // Makes a block of records: sorts their fields into columns, and keeps the whole within its share of their size.
 import type { Steps } from '../../lib/turns.ts';
 import type { Entry } from '../fields/entry.ts';
+import type { Shipped } from '../fields/shipped.ts';
 import { type Name, Skimmed } from '../fields/skim.ts';
 import type { Records } from '../records/records.ts';
 import { type Contents, encodeHead, HEAD_BYTES, type Head, hashOfName, LINE_BYTES_MAX } from './block.ts';
@@ -61,6 +62,8 @@ export class BlockWriter {
     rest: new Map(),
   };
   readonly #sources: SourceWriter;
+  /** By field of a shipper's object, where its value went the last time. */
+  readonly #shipped = new WeakMap<Shipped, ({ column: ColumnWriter; code: number } | null)[]>();
   readonly #lineBytes = new Uint16Array(ROWS_MAX);
   readonly #timesMs: number[] = [];
   readonly #timeCharacters = new Uint8Array(0x80);
@@ -118,9 +121,13 @@ export class BlockWriter {
   #addFields(entry: Entry): void {
     const { names, values, timeField, level, service, message } = entry;
     const messageField = values.indexOf(message);
-    const { source, count, names: skimmedNames, starts, ends } = this.#skimmed;
+    const { source, shipped, count, names: skimmedNames, starts, ends } = this.#skimmed;
     this.#cells += count + names.length;
     let isMessageLost = messageField >= 0 && messageField === timeField;
+    if (shipped !== null) {
+      this.#addShipped(shipped);
+      isMessageLost ||= messageField < 0 && shipped.values.includes(message);
+    }
     for (let at = 0; at < count; at += 1) {
       const name = skimmedNames[at] as Name<ColumnWriter>;
       const from = starts[at] as number;
@@ -139,7 +146,7 @@ export class BlockWriter {
       const name = names[field] as string;
       const value = values[field] as string;
       if (field === timeField) this.#addTime(name, value);
-      else if (!this.#addText(name, field === messageField ? 'message' : 'field', value))
+      else if (this.#addText(name, field === messageField ? 'message' : 'field', value) === null)
         isMessageLost ||= field === messageField;
     }
     if (isMessageLost) this.#addToRest('message', Buffer.from(message));
@@ -150,12 +157,33 @@ export class BlockWriter {
       for (const frame of framesOf(entry)) this.#addText('', 'frame', frame);
   }
 
-  /** False if it got no column. */
-  #addText(name: string, role: Role, text: string): boolean {
+  #addShipped(shipped: Shipped): void {
+    const { names, values } = shipped;
+    let places = this.#shipped.get(shipped);
+    if (places === undefined) {
+      places = [];
+      this.#shipped.set(shipped, places);
+    }
+    this.#cells += names.length;
+    for (let field = 0; field < names.length; field += 1) {
+      const place = places[field];
+      // Masking changes all codes of a column.
+      if (place && !place.column.isMasked) {
+        place.column.addCode(place.code, this.#row);
+        continue;
+      }
+      const column = this.#addText(names[field] as string, 'field', values[field] as string);
+      const code = column?.lastCode ?? null;
+      places[field] = column === null || code === null ? null : { column, code };
+    }
+  }
+
+  /** Null if it got no column. */
+  #addText(name: string, role: Role, text: string): ColumnWriter | null {
     const column = this.#columnOf(name, role);
     if (column === null) this.#addToRest(name, Buffer.from(text));
     else column.addText(text, this.#row);
-    return column !== null;
+    return column;
   }
 
   #addTime(name: string, text: string): void {
@@ -221,7 +249,7 @@ export class BlockWriter {
   }
 
   *#writeColumns(sections: SectionWriter, rows: number): Steps<ColumnLayout[]> {
-    const codesWriter = new CodesWriter(sections);
+    const codesWriter = new CodesWriter(sections, this.#sources.baseOf(rows));
     const layouts: ColumnLayout[] = [];
     for (const column of this.#columns.sort((a, b) => b.size - a.size)) {
       const { name, role, isMasked } = column;

@@ -6,7 +6,7 @@ import { isReservedForPods, isSourceField, isSourceName } from '../fields/source
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { mapped, readPlanes } from './codes.ts';
 import { Column, Page } from './column.ts';
-import { type ColumnLayout, type EntriesLayout, MISSING } from './layout.ts';
+import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SourcesLayout } from './source-writer.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
@@ -163,7 +163,10 @@ export class OpenBlock implements Disposable {
   #codesOf({ codes }: ColumnLayout): Uint16Array {
     if ('constant' in codes) return new Uint16Array(this.head.rows).fill(codes.constant);
     const own = readPlanes(codes.planes, this.#file);
-    return 'base' in codes ? mapped((this.columns[codes.base] as Column).codes, own) : own;
+    if (!('base' in codes)) return own;
+    if (codes.base !== SOURCE_BASE) return mapped((this.columns[codes.base] as Column).codes, own);
+    this.#sourceNumbers ??= readPlanes(this.contents.sources.numbers, this.#file);
+    return mapped(this.#sourceNumbers, own);
   }
 
   /** By row, the size of `Entry.line` in UTF-8, up to LINE_BYTES_MAX. Each call reads them again. */
@@ -173,12 +176,9 @@ export class OpenBlock implements Disposable {
 
   /** The fields of the sources. They are not among `columns`, since they repeat what those have. */
   get sourceColumns(): readonly Column[] {
-    const { numbers, columns } = this.contents.sources;
-    const codesOf = (layout: ColumnLayout): Uint16Array => {
-      this.#sourceNumbers ??= readPlanes(numbers, this.#file);
-      return mapped(this.#sourceNumbers, this.#codesOf(layout));
-    };
-    this.#sourceColumns ??= columns.map((layout) => new Column(layout, this, () => codesOf(layout)));
+    this.#sourceColumns ??= this.contents.sources.columns.map(
+      (layout) => new Column(layout, this, () => this.#codesOf(layout)),
+    );
     return this.#sourceColumns;
   }
 

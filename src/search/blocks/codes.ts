@@ -8,7 +8,7 @@ const BASES_MAX = 16;
 const ROWS_PER_CODE_MIN = 8;
 const NO_CODE = 0xffff;
 
-interface Base {
+export interface Base {
   readonly column: number;
   readonly codes: Uint16Array;
   readonly size: number;
@@ -40,10 +40,11 @@ function highBytesOf(codes: Uint16Array): Uint8Array {
 /** Give it the columns with more different codes first: only those can be the base of another. */
 export class CodesWriter {
   readonly #sections: SectionWriter;
-  readonly #bases: Base[] = [];
+  readonly #bases: Base[];
 
-  constructor(sections: SectionWriter) {
+  constructor(sections: SectionWriter, first: Base | null) {
     this.#sections = sections;
+    this.#bases = first === null ? [] : [first];
   }
 
   /** All codes are below `size`. Those that take little room are kept as they are, and so are read faster. */

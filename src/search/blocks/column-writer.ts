@@ -100,7 +100,7 @@ function encode(text: string): number {
 
 /** Whether `addText` keeps this value, while its dictionary has room. */
 export const fitsDictionary = (text: string): boolean =>
-  text.isWellFormed() && Buffer.byteLength(text) <= VALUE_BYTES_MAX;
+  3 * text.length <= VALUE_BYTES_MAX && text.isWellFormed();
 
 const beginsNumber = (byte: number): boolean => (byte >= 0x30 && byte <= 0x39) || byte === 0x2d;
 
@@ -144,10 +144,8 @@ export class ColumnWriter {
   }
 
   addText(text: string, row: number): void {
-    // A masked value must give its words again.
-    const isRepeat = text === this.#lastText && !this.isMasked;
-    const lastCode = this.uses === 0 ? UNKNOWN : (this.#cells[2 * this.uses - 1] as number);
-    if (isRepeat && lastCode !== UNKNOWN) this.addCode(lastCode, row);
+    const lastCode = text === this.#lastText ? this.lastCode : null;
+    if (lastCode !== null) this.addCode(lastCode, row);
     else if (text.length <= VALUE_BYTES_MAX && text.isWellFormed()) this.add(ENCODED, 0, encode(text), row);
     else {
       const bytes = Buffer.from(text);
@@ -156,6 +154,13 @@ export class ColumnWriter {
     }
     // Only a short one, which is no slice that would keep its line in memory.
     this.#lastText = text.length <= UNSLICED_CHARS_MAX ? text : null;
+  }
+
+  /** The code of the latest value, as long as `addCode` may repeat it. Otherwise null. */
+  get lastCode(): number | null {
+    const code = this.#cells[2 * this.uses - 1] ?? UNKNOWN;
+    // A masked or unknown value must give its words again.
+    return this.isMasked || code === UNKNOWN ? null : code;
   }
 
   addCode(code: number, row: number): void {

@@ -32,6 +32,9 @@ export interface PageLayout extends EntriesLayout {
   readonly number: number;
 }
 
+/** As a `base`, the numbers of the records' sources. */
+export const SOURCE_BASE = -1;
+
 export type CodesLayout =
   | { readonly constant: number }
   /** The low bytes, and the high ones if there are any. */

@@ -3,21 +3,33 @@
 import { SOURCE_NAMES } from '../../contract/search.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { fieldsOfSource, isSourceName, type Source } from '../fields/source.ts';
-import { planesOf } from './codes.ts';
+import { type Base, planesOf } from './codes.ts';
 import { ColumnWriter, fitsDictionary, type Hidden } from './column-writer.ts';
-import type { ColumnLayout } from './layout.ts';
+import { type ColumnLayout, SOURCE_BASE } from './layout.ts';
 import type { Section, SectionWriter } from './sections.ts';
 
 export interface SourcesLayout {
   /** By row, the number of its source. 0 is none. */
   readonly numbers: readonly Section[];
-  /** Their planes have a code for each of those numbers. */
   readonly columns: readonly ColumnLayout[];
 }
 
-/** A block ends at these. The first is below the size at which a dictionary takes no more values. */
-const VALUE_BYTES_MAX = 1024 * 1024;
-const CELLS_MAX = 2 ** 19;
+/** A block ends at these. With the first, the values of a field fit into a dictionary in any characters. */
+const FIELD_CHARS_MAX = 512 * 1024;
+const CHARS_MAX = 8 * 1024 * 1024;
+const VALUE_OVERHEAD_CHARS = 40;
+
+interface Field {
+  /** By the number of a source. */
+  readonly values: Map<number, string>;
+  chars: number;
+}
+
+function areEqual({ values: one, chars }: Field, other: Field): boolean {
+  if (chars !== other.chars || one.size !== other.values.size) return false;
+  for (const [number, value] of one) if (other.values.get(number) !== value) return false;
+  return true;
+}
 
 interface Known {
   readonly number: number;
@@ -28,22 +40,18 @@ interface Known {
 export class SourceWriter {
   readonly #hidden: Hidden;
   readonly #columnsMax: number;
-  readonly #columns = new Map<string, ColumnWriter>();
+  readonly #fields = new Map<string, Field>();
   /** Weak, so that the cache of sources alone bounds their memory. A source that is made again gets another number. */
   readonly #known = new WeakMap<Source, Known>();
   readonly #numbers: Uint16Array;
   #count = 1;
-  #cells = 0;
-  #valueBytes = 0;
+  #chars = 0;
+  isFull = false;
 
   constructor(hidden: Hidden, rowsMax: number, columnsMax: number) {
     this.#hidden = hidden;
     this.#numbers = new Uint16Array(rowsMax);
     this.#columnsMax = SOURCE_NAMES.length + columnsMax;
-  }
-
-  get isFull(): boolean {
-    return this.#valueBytes >= VALUE_BYTES_MAX || this.#cells >= CELLS_MAX;
   }
 
   /** Returns the fields that got no column. */
@@ -56,45 +64,60 @@ export class SourceWriter {
   #admit(source: Source): Known {
     const number = this.#count++;
     const rest = fieldsOfSource(source).filter(([name, value]) => {
-      const column = fitsDictionary(value) ? this.#columnOf(name) : null;
-      if (column === null) return true;
-      const { size } = column;
-      column.addText(value, number);
-      this.#cells += 1;
-      if (column.size > size) this.#valueBytes += Buffer.byteLength(value);
+      const field = fitsDictionary(value) ? this.#fieldOf(name) : null;
+      if (field === null) return true;
+      field.values.set(number, value);
+      field.chars += value.length;
+      this.#chars += VALUE_OVERHEAD_CHARS + value.length;
+      this.isFull ||= field.chars >= FIELD_CHARS_MAX || this.#chars >= CHARS_MAX;
       return false;
     });
     this.#known.set(source, { number, rest });
     return { number, rest };
   }
 
-  #columnOf(name: string): ColumnWriter | null {
-    const known = this.#columns.get(name);
+  #fieldOf(name: string): Field | null {
+    const known = this.#fields.get(name);
     if (known !== undefined) return known;
-    if (this.#columns.size >= this.#columnsMax && !isSourceName(name)) return null;
-    const column = new ColumnWriter(name, 'recognized', this.#hidden, Number.POSITIVE_INFINITY);
-    this.#columns.set(name, column);
-    return column;
+    if (this.#fields.size >= this.#columnsMax && !isSourceName(name)) return null;
+    const field = { values: new Map(), chars: 0 };
+    this.#fields.set(name, field);
+    return field;
+  }
+
+  /** The fields of a shipper's wrapping follow from the source, so they need no codes of their own either. */
+  baseOf(rows: number): Base | null {
+    const codes = this.#numbers.subarray(0, rows);
+    return this.#fields.size === 0 ? null : { column: SOURCE_BASE, codes, size: this.#count };
   }
 
   *finish(sections: SectionWriter, rows: number, pageBytes: number): Steps<SourcesLayout> {
+    const written = new Map<Field, Omit<ColumnLayout, 'name'>>();
     const columns: ColumnLayout[] = [];
-    for (const [name, column] of this.#columns) {
-      const { pages, isInVocabulary, codes } = column.finish(sections, this.#count, pageBytes);
-      columns.push({
-        name,
-        role: column.role,
-        isMasked: false,
-        hasUnknown: false,
-        isCommon: isSourceName(name),
-        isInVocabulary,
-        pages,
-        codes: { planes: planesOf(codes, column.size, sections) },
-      });
+    for (const [name, field] of this.#fields) {
+      // Most labels of a stream repeat another field.
+      const same = [...written.keys()].find((one) => areEqual(one, field));
+      const layout = (same && written.get(same)) ?? this.#write(field, sections, pageBytes);
+      if (same === undefined) written.set(field, layout);
+      columns.push({ ...layout, name, isCommon: isSourceName(name) });
       yield;
     }
-    const numbers =
-      columns.length === 0 ? [] : planesOf(this.#numbers.subarray(0, rows), this.#count, sections);
-    return { numbers, columns };
+    const base = this.baseOf(rows);
+    return { numbers: base === null ? [] : planesOf(base.codes, base.size, sections), columns };
+  }
+
+  #write({ values }: Field, sections: SectionWriter, pageBytes: number): Omit<ColumnLayout, 'name'> {
+    const column = new ColumnWriter('', 'recognized', this.#hidden, Number.POSITIVE_INFINITY);
+    for (const [number, value] of values) column.addText(value, number);
+    const { pages, isInVocabulary, codes } = column.finish(sections, this.#count, pageBytes);
+    return {
+      role: column.role,
+      isMasked: false,
+      hasUnknown: false,
+      isCommon: false,
+      isInVocabulary,
+      pages,
+      codes: { base: SOURCE_BASE, planes: planesOf(codes, column.size, sections) },
+    };
   }
 }

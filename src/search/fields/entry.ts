@@ -11,6 +11,7 @@ import { type Headers, PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
 import { addLogfmtFields, beginsWithPair } from './logfmt.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK, type Roles, rolesOf, SERVICE_CHARS_MAX } from './roles.ts';
+import { addWrappingFields, type Shipped } from './shipped.ts';
 import { type Skimmed, skimJson } from './skim.ts';
 import {
   EXTRACTED,
@@ -190,9 +191,10 @@ function addLayer(line: string, context: Context): Layer {
   const from = entry.names.length;
   context.layers += 1;
   entry.message = line;
-  if (addJsonFields(line, entry)) {
+  const shipped = mayWrap(context) ? addWrappingFields(line, entry) : addJsonFields(line, entry) && null;
+  if (shipped !== false) {
     entry.jsonLines.push(line);
-    return recognizeJson(from, context);
+    return recognizeJson(from, context, shipped);
   }
   if (entry.source !== null && !context.isQuoted && addJsonWithTrace(line, entry))
     return recognize(rolesOf(entry, from, context), context);
@@ -317,12 +319,14 @@ function takeEnvelope(
   context.isTimeFixed = true;
 }
 
+const mayWrap = ({ entry, isQuoted, expectsRuntime }: Context): boolean =>
+  !isQuoted && (entry.source === null || expectsRuntime);
+
 /** The same as `recognize`, for fields that may be a shipper's wrapping. */
-function recognizeJson(from: number, context: Context, shipped?: Fields): Layer {
+function recognizeJson(from: number, context: Context, shipped: Shipped | null): Layer {
   const { entry } = context;
   const roles = rolesOf(entry, from, context);
-  const mayWrap = !context.isQuoted && (entry.source === null || context.expectsRuntime);
-  const envelope = mayWrap ? envelopeOf(entry, from, shipped) : null;
+  const envelope = mayWrap(context) ? envelopeOf(entry, from, shipped) : null;
   context.expectsRuntime = false;
   // Within a source, only Docker's own format is a wrapping.
   if (envelope !== null && (entry.source === null || envelope.source?.names.stream !== undefined))

@@ -19,12 +19,15 @@ const INVALID = -1;
 /** Python writes NaN and Infinity. */
 const SCALAR = /-?(?:\d[\d.eE+-]*|Infinity)|true|false|null|NaN/y;
 
+/** May add the fields of a member at the top, whose value is the object at `open`. Returns the position after that, or else null. */
+type Shortcut = (name: string, open: number) => number | null;
+
 /** Adds the fields of a line. If it is no JSON object, adds nothing and returns false. */
-export function addJsonFields(line: string, fields: Fields): boolean {
+export function addJsonFields(line: string, fields: Fields, shortcut?: Shortcut): boolean {
   const start = skipSpace(line, 0);
   if (line.charCodeAt(start) !== OPEN_OBJECT) return false;
   const before = fields.names.length;
-  const end = readObject(line, start, '', 0, fields);
+  const end = readObject(line, start, '', 0, fields, shortcut);
   if (end !== INVALID && skipSpace(line, end) === line.length) return true;
   fields.names.length = before;
   fields.values.length = before;
@@ -71,7 +74,14 @@ export function unquoted(line: string, open: number, close: number): string {
 
 // Each of these returns the position after what it has read, or INVALID.
 
-function readObject(line: string, open: number, prefix: string, depth: number, fields: Fields): number {
+function readObject(
+  line: string,
+  open: number,
+  prefix: string,
+  depth: number,
+  fields: Fields,
+  shortcut?: Shortcut,
+): number {
   let at = skipSpace(line, open + 1);
   if (line.charCodeAt(at) === CLOSE_OBJECT) return at + 1;
   while (line.charCodeAt(at) === QUOTE) {
@@ -80,7 +90,9 @@ function readObject(line: string, open: number, prefix: string, depth: number, f
     const name = prefix + unquoted(line, at, close);
     at = skipSpace(line, close + 1);
     if (line.charCodeAt(at) !== COLON || name.length > NAME_CHARS_MAX) return INVALID;
-    at = readValue(line, skipSpace(line, at + 1), name, depth, fields);
+    at = skipSpace(line, at + 1);
+    const end = line.charCodeAt(at) === OPEN_OBJECT ? shortcut?.(name, at) : null;
+    at = end ?? readValue(line, at, name, depth, fields);
     if (at === INVALID) return INVALID;
     at = skipSpace(line, at);
     if (line.charCodeAt(at) !== COMMA) return line.charCodeAt(at) === CLOSE_OBJECT ? at + 1 : INVALID;

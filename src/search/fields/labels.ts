@@ -57,12 +57,37 @@ function sourceOfLabels(given: ReadonlyMap<string, string>): Source {
   };
 }
 
+interface Header {
+  readonly field: string;
+  readonly isOfSource: boolean;
+  /** Its place in LEVELS, or -1. */
+  readonly levelRank: number;
+}
+
+const KNOWN_HEADERS_MAX = 1000;
+const KNOWN_CHARS_MAX = 256;
+const knownHeaders = new Map<string, Header>();
+
+function headerOf(name: string): Header {
+  const known = knownHeaders.get(name);
+  if (known !== undefined) return known;
+  const field = `headers.${name}`;
+  const isOfSource = field.startsWith(PUSHED_LABEL) || PLACE_FIELDS.has(field);
+  const header = { field, isOfSource, levelRank: LEVELS.indexOf(field) };
+  if (knownHeaders.size >= KNOWN_HEADERS_MAX) knownHeaders.clear();
+  if (name.length <= KNOWN_CHARS_MAX) knownHeaders.set(name, header);
+  return header;
+}
+
 /** The key and the headers of a record, as fields. */
 export class Headers implements Fields {
   readonly names: string[] = [];
   readonly values: string[] = [];
+  readonly #ofSource: Fields = { names: [], values: [] };
+  #levelRank = LEVELS.length;
   /** The time of a pushed entry, in nanoseconds. It is no field: it differs in each line, and would double the index. */
   nanos: string | null = null;
+  level: Level | null = null;
 
   constructor(key: string | null) {
     if (key === null) return;
@@ -71,32 +96,25 @@ export class Headers implements Fields {
   }
 
   add(name: string, value: string): void {
-    if (name === ENTRY_HEADERS.time && /^\d{1,19}$/.test(value)) this.nanos = value;
-    else {
-      this.names.push(`headers.${name}`);
-      this.values.push(value);
+    if (name === ENTRY_HEADERS.time && /^\d{1,19}$/.test(value)) {
+      this.nanos = value;
+      return;
     }
+    const { field, isOfSource, levelRank } = headerOf(name);
+    this.names.push(field);
+    this.values.push(value);
+    if (isOfSource) {
+      this.#ofSource.names.push(field);
+      this.#ofSource.values.push(value);
+    }
+    const level =
+      levelRank >= 0 && levelRank < this.#levelRank ? (levelOf(value) ?? numberedLevelOf(value)) : null;
+    if (level !== null) [this.level, this.#levelRank] = [level, levelRank];
   }
 
   /** Null unless the record was pushed, or has labels like one that was. */
   get source(): Source | null {
-    const given: Fields = { names: [], values: [] };
-    for (const [at, name] of this.names.entries()) {
-      if (!name.startsWith(PUSHED_LABEL) && !PLACE_FIELDS.has(name)) continue;
-      given.names.push(name);
-      given.values.push(this.values[at] as string);
-    }
-    return this.nanos === null && given.names.length === 0 ? null : cachedSource(given, sourceOfLabels);
-  }
-
-  /** The level that the sender of a pushed entry gave it. */
-  get level(): Level | null {
-    let [best, bestRank] = [null as Level | null, LEVELS.length];
-    for (const [at, name] of this.names.entries()) {
-      const [rank, value] = [LEVELS.indexOf(name), this.values[at] as string];
-      const level = rank >= 0 && rank < bestRank ? (levelOf(value) ?? numberedLevelOf(value)) : null;
-      if (level !== null) [best, bestRank] = [level, rank];
-    }
-    return best;
+    const isPushed = this.nanos !== null || this.#ofSource.names.length > 0;
+    return isPushed ? cachedSource(this.#ofSource, sourceOfLabels) : null;
   }
 }

@@ -88,8 +88,9 @@ for (const role of Object.keys(NAMES) as Role[])
 export const ROLE_NAMES: readonly string[] = [...KNOWN.keys()];
 
 /** Most names are ruled out by their length and first character, which is cheaper than their hash. */
-const sketchOf = (name: string): number => ((name.length & 0x3f) << 7) | (name.charCodeAt(0) & 0x7f);
-const SKETCHES = new Uint8Array(2 ** 13);
+export const sketchOf = (name: string): number => ((name.length & 0x3f) << 7) | (name.charCodeAt(0) & 0x7f);
+export const SKETCHES_MAX = 2 ** 13;
+const SKETCHES = new Uint8Array(SKETCHES_MAX);
 for (const name of KNOWN.keys()) SKETCHES[sketchOf(name)] = 1;
 
 const knownOf = (name: string): Known | undefined =>

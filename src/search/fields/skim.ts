@@ -3,8 +3,9 @@
 import { areSame, Viewed } from '../viewed.ts';
 import { type Fields, NAME_CHARS_MAX, unquoted } from './json.ts';
 import { ROLE_NAMES } from './roles.ts';
+import { isShipped, type Shipped, shippedAt } from './shipped.ts';
 import { isSourceField } from './source.ts';
-import { isShipped, WRAPPING_NAMES } from './wrappings.ts';
+import { WRAPPING_NAMES } from './wrappings.ts';
 
 /** Within these, a line stays within the bounds of json.ts. */
 const LINE_BYTES_MAX = 16 * 1024;
@@ -45,7 +46,6 @@ export class Name<Note = unknown> {
   readonly key: DataView;
   readonly keyBytes: number;
   readonly hasRole: boolean;
-  readonly isShipped: boolean;
   members: Map<string, Name<Note>> | null = null;
   first: Name<Note> | null = null;
   next: Name<Note> | null = null;
@@ -57,7 +57,6 @@ export class Name<Note = unknown> {
     this.key = new DataView(new Uint8Array(key).buffer);
     this.keyBytes = key.length;
     this.hasRole = WITH_ROLE.has(text) || isSourceField(text);
-    this.isShipped = isShipped(text);
   }
 }
 
@@ -68,8 +67,8 @@ export class Skimmed<Note = unknown> {
   readonly names: Name<Note>[] = [];
   readonly starts: number[] = [];
   readonly ends: number[] = [];
-  /** The fields that the line's source is made of. */
-  shipped: Fields = { names: [], values: [] };
+  /** Its fields are neither in the entry nor among the others here. */
+  shipped: Shipped | null = null;
   /** The size of the line that `Entry.line` would be, in UTF-8. */
   lineBytes = 0;
   /** The names that were seen, and their number. */
@@ -103,9 +102,9 @@ export function skimJson(
   skimmed: Skimmed,
 ): boolean {
   skimmed.count = 0;
+  skimmed.shipped = null;
   if (bytes[from] !== OPEN_OBJECT || to - from > LINE_BYTES_MAX) return false;
   if (skimmed.known > NAMES_MAX) Object.assign(skimmed, new Skimmed());
-  if (skimmed.shipped.names.length > 0) skimmed.shipped = { names: [], values: [] };
   const isNew = skimmed.source.bytes !== bytes;
   if (isNew) skimmed.source = new Viewed(bytes);
   if (isNew || from < skimmed.windowAt || to > skimmed.windowAt + skimmed.window.length) {
@@ -117,6 +116,7 @@ export function skimJson(
   const line = { bytes, view: source.view, to, from: windowAt, text, entry, skimmed };
   if (skimObject(line, from, skimmed.root, 0) === to) return true;
   skimmed.count = 0;
+  skimmed.shipped = null;
   return false;
 }
 
@@ -138,7 +138,7 @@ function nameAt({ bytes, from, to, text, skimmed }: Line, start: number, parent:
     parent === skimmed.root ? own : [parent.text, own].join('.'),
     bytes.subarray(start, end + 1),
   );
-  if (name.text.length > NAME_CHARS_MAX || own.includes('\ufffd')) return null;
+  if (name.text.length > NAME_CHARS_MAX || own.includes('\ufffd') || isShipped(name.text)) return null;
   parent.members ??= new Map();
   parent.members.set(bytes.toString('latin1', start, end), name);
   skimmed.known += 1;
@@ -184,10 +184,25 @@ function skimArray(line: Line, open: number, name: Name, depth: number): number 
   }
 }
 
+/** Null if the object is no shipper's. */
+function skimShipped({ text, from, to, entry, skimmed }: Line, open: number, name: Name): number | null {
+  const shipped = shippedAt(text, open - from, name.text);
+  // The rules for several such objects are in `addWrappingFields`.
+  if (shipped === null)
+    return name.text === 'kubernetes' || (name.text === 'resource' && skimmed.shipped !== null)
+      ? INVALID
+      : null;
+  if (skimmed.shipped !== null || open + shipped.text.length > to) return INVALID;
+  skimmed.shipped = shipped;
+  if (shipped.frame !== null) entry.jsonLines.push(shipped.frame);
+  return open + shipped.text.length;
+}
+
 function skimValue(line: Line, at: number, name: Name, depth: number): number {
   if (depth >= DEPTH_MAX || at >= line.to) return INVALID;
   const first = line.bytes[at];
-  if (first === OPEN_OBJECT) return skimObject(line, at, name, depth + 1);
+  if (first === OPEN_OBJECT)
+    return (depth === 0 ? skimShipped(line, at, name) : null) ?? skimObject(line, at, name, depth + 1);
   if (first === OPEN_ARRAY) return skimArray(line, at, name, depth + 1);
   if (first !== QUOTE) {
     const end = scalarEnd(line, at);
@@ -206,7 +221,6 @@ function addField({ names, values }: Fields, name: Name, value: string): void {
 }
 
 function addPlain({ entry, skimmed, text, from }: Line, name: Name, start: number, end: number): void {
-  if (name.isShipped) addField(skimmed.shipped, name, text.slice(start - from, end - from));
   if (name.hasRole) {
     addField(entry, name, text.slice(start - from, end - from));
     return;
@@ -249,15 +263,13 @@ function plainEnd({ bytes, view, to }: Line, start: number): number {
   return at;
 }
 
-function addEscaped({ bytes, to, entry, skimmed }: Line, name: Name, open: number, plainTo: number): number {
+function addEscaped({ bytes, to, entry }: Line, name: Name, open: number, plainTo: number): number {
   let at = plainTo;
   while (at < to && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
   if (at >= to) return INVALID;
   const text = bytes.toString('utf8', open + 1, at);
   // A line with the second needs a frame in the index: see blocks/frames.ts. The third may stand for bytes of another size.
   if (UNUSUAL.test(text)) return INVALID;
-  const value = unquoted(text, -1, text.length);
-  if (name.isShipped) addField(skimmed.shipped, name, value);
-  addField(entry, name, value);
+  addField(entry, name, unquoted(text, -1, text.length));
   return at + 1;
 }

@@ -74,6 +74,8 @@ const POD_LABEL = 'k8s.pod.label.';
 /** No query of a user has this character. */
 const STREAM_LABEL = '\0label.';
 const NAMES: ReadonlySet<string> = new Set(SOURCE_NAMES);
+/** Each field of a line is tested, and its length is cheaper than its hash. */
+const NAME_CHARS_MAX = Math.max(...SOURCE_NAMES.map(({ length }) => length));
 
 /** What a field of the line ends with if the source has taken its name. LogQL's parsers do the same. */
 export const EXTRACTED = '_extracted';
@@ -87,10 +89,12 @@ export const labelOfField = (field: string): string | null =>
 export const streamLabelsOf = ({ source }: { source: Source | null }): ReadonlyMap<string, string> =>
   source?.streamLabels ?? NO_LABELS;
 
-export const isSourceName = (field: string): field is SourceName => NAMES.has(field);
+export const isSourceName = (field: string): field is SourceName =>
+  field.length <= NAME_CHARS_MAX && NAMES.has(field);
 
 export const isSourceField = (field: string): boolean =>
-  NAMES.has(field) || field.startsWith(POD_LABEL) || field.startsWith(STREAM_LABEL);
+  isSourceName(field) ||
+  (field[0] === 'k' ? field.startsWith(POD_LABEL) : field[0] === '\0' && field.startsWith(STREAM_LABEL));
 
 const DERIVED_LABELS = ['workload_kind', 'job', 'instance'];
 
@@ -104,11 +108,20 @@ export function valueIn({ names, podLabels, streamLabels }: Source, field: strin
   return streamLabels.get(labelOfField(field) ?? '');
 }
 
-export const fieldsOfSource = ({ names, podLabels, streamLabels }: Source): (readonly [string, string])[] => [
-  ...(Object.entries(names) as [string, string][]),
-  ...Array.from(podLabels, ([name, value]) => [POD_LABEL + name, value] as const),
-  ...Array.from(streamLabels, ([name, value]) => [labelField(name), value] as const),
-];
+type Pairs = readonly (readonly [field: string, value: string])[];
+const allFields = new WeakMap<Source, Pairs>();
+
+/** The index needs them again for each block. */
+export function fieldsOfSource(source: Source): Pairs {
+  const { names, podLabels, streamLabels } = source;
+  const fields = allFields.get(source) ?? [
+    ...(Object.entries(names) as [string, string][]),
+    ...Array.from(podLabels, ([name, value]) => [POD_LABEL + name, value] as const),
+    ...Array.from(streamLabels, ([name, value]) => [labelField(name), value] as const),
+  ];
+  allFields.set(source, fields);
+  return fields;
+}
 
 /** On a pod's line, these mean the source even if it lacks them. A missing stream may still be in a runtime's prefix within the line. */
 export const isReservedForPods = (field: string): boolean => field !== 'stream' && isSourceField(field);
@@ -123,9 +136,9 @@ interface Cached extends Fields {
   readonly source: Source;
 }
 
-const CACHE_BYTES_MAX = 6 * 1024 * 1024;
+const CACHE_BYTES_MAX = 4 * 1024 * 1024;
 /** What each takes of V8's heap, roughly. */
-const BYTES = { source: 2000, field: 200, character: 4 } as const;
+const BYTES = { source: 3500, field: 300, character: 4 } as const;
 
 const areEqual = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((text, at) => text === other[at]);

@@ -1,6 +1,8 @@
 // How shippers wrap a line: where each of them puts the line, the container runtime's time, and the names of the source.
 import { labelNameOf } from '../../contract/loki.ts';
 import type { Fields } from './json.ts';
+import { SKETCHES_MAX, sketchOf } from './roles.ts';
+import { KUBERNETES, RESOURCE, type Shipped } from './shipped.ts';
 import { cachedSource, firstName, type Source, sourceOf } from './source.ts';
 import type { Groups } from './times.ts';
 import { WORKLOAD_KINDS, type Workload } from './workload.ts';
@@ -62,14 +64,16 @@ const OTLP: Shipper = { marks: ['observedTime', 'severityNumber'], line: 'messag
 /** Of any shipper for Kubernetes that has dropped the line after it merged its fields. */
 const MERGED: Shipper = { marks: [], line: 'log', times: ['time', 'date', '@timestamp', 'timestamp'] };
 
-/** All names that `envelopeOf` looks for in an entry. */
-export const WRAPPING_NAMES: readonly string[] = [...SHIPPERS, OTLP].flatMap(
-  ({ marks, line, times, container }) => [...marks, line, ...times, container ?? line],
-);
-
-const RESOURCE = 'resource.attributes.';
-const KUBERNETES = 'kubernetes.';
 const OTLP_STREAM = 'attributes.log.iostream';
+const FILEBEAT_CLUSTER = 'orchestrator.cluster.name';
+const STREAMS = ['stdout', 'stderr'];
+const BESIDE_RESOURCE = ['stream', 'service'];
+const BESIDE_KUBERNETES = ['stream', 'cluster', 'container'];
+
+/** All names that `envelopeOf` looks for in an entry, besides those of a source. */
+export const WRAPPING_NAMES: readonly string[] = [...SHIPPERS, OTLP]
+  .flatMap(({ marks, line, times, container }) => [...marks, line, ...times, container ?? line])
+  .concat(OTLP_STREAM, FILEBEAT_CLUSTER);
 
 /** By name of the source: OpenTelemetry's attribute, and the members of `kubernetes` of Fluent Bit, Vector and Filebeat. */
 const PLACES = {
@@ -86,30 +90,6 @@ export const SHIPPED_LABELS: ReadonlyMap<string, readonly string[]> = new Map(
     [RESOURCE + attribute, ...members.map((member) => KUBERNETES + member)],
   ]),
 );
-
-/** The members of `kubernetes` that are no part of a source, and may be many. */
-const UNUSED = /^kubernetes\.(?:annotations|pod_annotations|namespace_[al]|node_labels|node\.labels)/;
-
-/** Whether a source is made of this field. */
-export const isShipped = (name: string): boolean =>
-  name.length > KUBERNETES.length &&
-  (name.startsWith(RESOURCE) ||
-    (name.startsWith(KUBERNETES) && !UNUSED.test(name)) ||
-    name === OTLP_STREAM ||
-    name === 'orchestrator.cluster.name');
-
-function shippedIn({ names, values }: Fields, from: number): Fields {
-  const shipped: Fields = { names: [], values: [] };
-  for (let field = from; field < names.length; field += 1)
-    if (isShipped(names[field] as string)) add(shipped, names[field] as string, values[field]);
-  return shipped;
-}
-
-function add({ names, values }: Fields, name: string, value: string | undefined): void {
-  if (value === undefined) return;
-  names.push(name);
-  values.push(value);
-}
 
 type Given = ReadonlyMap<string, string>;
 
@@ -147,7 +127,7 @@ function sourceOfOtlp(given: Given): Source {
       pod: read(PLACES.pod[0], 'pod'),
       container: read(PLACES.container[0], 'container.name', 'container'),
       node: read(PLACES.node[0], 'node'),
-      stream: firstName(given.get(OTLP_STREAM)),
+      stream: given.get('stream'),
       service: read('service.name') ?? firstName(given.get('service')),
     },
     podLabels: labelsBelow(given, `${RESOURCE}k8s.pod.label.`),
@@ -175,7 +155,7 @@ function sourceOfShipper(given: Given): Source {
   ];
   return sourceOf({
     names: {
-      cluster: firstName(given.get('cluster'), given.get('orchestrator.cluster.name')),
+      cluster: firstName(given.get('cluster')),
       namespace: place('namespace'),
       pod: place('pod'),
       container: place('container') ?? firstName(given.get('container')?.replace(/^\//, '')),
@@ -187,44 +167,84 @@ function sourceOfShipper(given: Given): Source {
   });
 }
 
-const unlessEmpty = (source: Source): Source | null =>
-  source.streamLabels.size + source.podLabels.size > 0 || source.names.service !== undefined ? source : null;
+const MARKS: ReadonlySet<string> = new Set([...SHIPPERS, OTLP].flatMap(({ marks }) => marks));
+const MARK_SKETCHES = new Uint8Array(SKETCHES_MAX);
+for (const mark of MARKS) MARK_SKETCHES[sketchOf(mark)] = 1;
 
-function shipperOf(names: readonly string[], from: number, shipped: Fields): Shipper | null {
+const isMark = (name: string): boolean => MARK_SKETCHES[sketchOf(name)] === 1 && MARKS.has(name);
+
+function shipperOf(names: readonly string[], from: number, shipped: Shipped | null): Shipper | null {
   const has = (name: string): boolean => names.includes(name, from);
-  // OTLP has no `kubernetes` at its top, but a merged line may have `resource`.
-  const isOfKubernetes = shipped.names.some((name) => name.startsWith(KUBERNETES));
-  if (isOfKubernetes && has('log')) return SHIPPERS[0] as Shipper;
-  if (!isOfKubernetes && (shipped.names.some((name) => name.startsWith(RESOURCE)) || OTLP.marks.some(has)))
-    return OTLP;
-  return SHIPPERS.find(({ line, marks }) => has(line) && marks.some(has)) ?? (isOfKubernetes ? MERGED : null);
+  if (shipped === null && !names.some(isMark)) return null;
+  if (shipped === null)
+    return OTLP.marks.some(has)
+      ? OTLP
+      : (SHIPPERS.find(({ line, marks }) => has(line) && marks.some(has)) ?? null);
+  if (!shipped.isOfKubernetes) return OTLP;
+  const isMarked = (mark: string): boolean => has(mark) || shipped.names.includes(mark);
+  return SHIPPERS.find(({ line, marks }) => has(line) && (line === 'log' || marks.some(isMarked))) ?? MERGED;
 }
 
-/** The wrapping that the fields from `from` on are, if any. `shipped` are those among them for which `isShipped` holds, and is changed. */
-export function envelopeOf(fields: Fields, from: number, shipped = shippedIn(fields, from)): Envelope | null {
-  const { names, values } = fields;
+/** A shipper's object has one source for each stream, unless the wrappings around it vary. */
+const SOURCES_OF_OBJECT_MAX = 4;
+const KEY_CHARS_MAX = 512;
+
+/** `more` are the values of `names`, which stand beside the shipper's object. */
+function sourceWith(
+  shipped: Shipped | null,
+  names: readonly string[],
+  more: readonly string[],
+  make: (given: Given) => Source,
+): Source | null {
+  // Mostly there is only the stream, which is first.
+  const key = more.findLastIndex((value) => value !== '') <= 0 ? (more[0] as string) : JSON.stringify(more);
+  let source = shipped?.sources.get(key);
+  if (source === undefined) {
+    source = cachedSource(
+      { names: [...(shipped?.names ?? []), ...names], values: [...(shipped?.values ?? []), ...more] },
+      make,
+    );
+    if (shipped?.text && shipped.sources.size < SOURCES_OF_OBJECT_MAX && key.length <= KEY_CHARS_MAX)
+      shipped.sources.set(structuredClone(key), source);
+  }
+  const isEmpty =
+    source.streamLabels.size + source.podLabels.size === 0 && source.names.service === undefined;
+  return isEmpty ? null : source;
+}
+
+/** The wrapping that the fields from `from` on are, if any. */
+export function envelopeOf(
+  { names, values }: Fields,
+  from: number,
+  shipped: Shipped | null,
+): Envelope | null {
   const shipper = shipperOf(names, from, shipped);
   if (shipper === null) return null;
   const placeOf = (name: string): number => names.indexOf(name, from);
+  const valueAt = (field: number): string => (field < 0 ? '' : (values[field] as string));
+  const read = (name: string | undefined): string => (name === undefined ? '' : valueAt(placeOf(name)));
   const lineField = placeOf(shipper.line);
   let timeField = -1;
   for (const name of shipper.times) if (timeField < 0) timeField = placeOf(name);
+  const given = read(shipper === OTLP ? OTLP_STREAM : 'stream');
+  const stream = STREAMS.find((one) => one === given) ?? '';
   if (shipper === OTLP) {
-    add(shipped, 'service', values[placeOf('service')]);
-    return { isOtlp: true, source: unlessEmpty(cachedSource(shipped, sourceOfOtlp)), lineField, timeField };
+    const source = sourceWith(shipped, BESIDE_RESOURCE, [stream, read('service')], sourceOfOtlp);
+    return { isOtlp: true, source, lineField, timeField };
   }
-  const given = values[placeOf('stream')];
-  const stream = given === 'stdout' || given === 'stderr' ? given : '';
-  const cluster = values[placeOf('cluster')];
-  const line = values[lineField] ?? '';
   // Shippers are often configured to add `cluster`. One that the line has too was merged from there.
-  const isMerged = cluster !== undefined && line.includes('"cluster"') && line.includes(`"${cluster}"`);
-  add(shipped, 'stream', stream);
-  add(shipped, 'cluster', isMerged ? undefined : cluster);
-  add(shipped, 'container', shipper.container && values[placeOf(shipper.container)]);
+  const [added, line] = [read('cluster'), valueAt(lineField)];
+  const isMerged = added !== '' && line.includes('"cluster"') && line.includes(`"${added}"`);
+  const cluster = read(FILEBEAT_CLUSTER) || (isMerged ? '' : added);
   // Fluent Bit's `date` is when it read the line, unless it has parsed the runtime's format.
-  if (stream === '' && names[timeField] === 'date') timeField = -1;
-  return { isOtlp: false, source: unlessEmpty(cachedSource(shipped, sourceOfShipper)), lineField, timeField };
+  if (stream === '' && timeField >= 0 && names[timeField] === 'date') timeField = -1;
+  const source = sourceWith(
+    shipped,
+    BESIDE_KUBERNETES,
+    [stream, cluster, read(shipper.container)],
+    sourceOfShipper,
+  );
+  return { isOtlp: false, source, lineField, timeField };
 }
 
 const PREFIX_NAMES = ['pod', 'container', 'stream', 'service'];

@@ -74,7 +74,9 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
   const parts = topics.split('_').slice(1).map(numbersIn);
   const [, nanos = NO_NANOS] = parts.find(([tag]) => tag === NANOS_TAG) ?? [];
   const tagged =
-    'topicId' in scope ? [[topicTagOf(scope.topicId), ...offsets]] : parts.filter(([tag]) => tag !== NANOS_TAG);
+    'topicId' in scope
+      ? [[topicTagOf(scope.topicId), ...offsets]]
+      : parts.filter(([tag]) => tag !== NANOS_TAG);
   const [timeMs, ...stored] = numbersIn(sortKey ?? '');
   const after = timeMs === undefined ? null : ([timeMs, nanos, ...stored] as unknown as SortKey);
   return {

@@ -1,0 +1,106 @@
+// The object in which a shipper describes a line's source: `kubernetes`, or OTLP's `resource`. All lines of a container repeat it, and it is
+// most of their bytes. So it is parsed once, and then recognized by its text.
+import { addJsonFields, FIELDS_MAX, type Fields } from './json.ts';
+import type { Source } from './source.ts';
+
+export const RESOURCE = 'resource.attributes.';
+export const KUBERNETES = 'kubernetes.';
+
+export interface Shipped extends Fields {
+  readonly isOfKubernetes: boolean;
+  /** The object as JSON. Empty if the fields were found one by one. */
+  readonly text: string;
+  /** Its names, if some have no value and so are in no field. */
+  readonly frame: string | null;
+  /** The sources that were made of it, by what else their wrapping said. */
+  readonly sources: Map<string, Source>;
+}
+
+const TEXT_CHARS_MAX = 8 * 1024;
+const CACHE_BYTES_MAX = 4 * 1024 * 1024;
+/** What each takes of V8's heap, roughly. The first includes two sources. */
+const BYTES = { object: 4000, field: 150, character: 3 } as const;
+
+/** The indexer has a character for each byte, which is the text only in ASCII. For the escape, see blocks/frames.ts. */
+const UNUSUAL = /[^ -~]|\\u005c/i;
+
+const cache = new Map<string, Shipped>();
+let cacheBytes = 0;
+let latest: Shipped | null = null;
+
+export const isShipped = (name: string): boolean =>
+  name.length > KUBERNETES.length && (name.startsWith(RESOURCE) || name.startsWith(KUBERNETES));
+
+/** After the brace that closes the one at `open`, unless strings have braces too. -1 if there is none. */
+function likelyEnd(text: string, open: number): number {
+  let [depth, opening, closing] = [1, text.indexOf('{', open + 1), open];
+  while (depth > 0) {
+    closing = text.indexOf('}', closing + 1);
+    if (closing < 0 || closing - open > TEXT_CHARS_MAX) return -1;
+    for (depth -= 1; opening >= 0 && opening < closing; depth += 1) opening = text.indexOf('{', opening + 1);
+  }
+  return closing + 1;
+}
+
+function parsed(name: string, given: string): Shipped | null {
+  const fields: Fields = { names: [], values: [] };
+  if (UNUSUAL.test(given) || !addJsonFields(`{"${name}":${given}}`, fields)) return null;
+  // With braces in strings, the text may reach into the next members.
+  if (fields.names.length === 0 || !fields.names.every((one) => one.startsWith(`${name}.`))) return null;
+  // Copies, since a slice keeps its whole line in memory.
+  const { text, names, values } = structuredClone({ text: given, ...fields });
+  const frame = /[{[] *[}\]]/.test(text) ? `${name} ${text.match(/"[^"]*" *:/g)?.join('')}` : null;
+  const shipped = { names, values, isOfKubernetes: name === 'kubernetes', text, frame, sources: new Map() };
+  const chars = names.reduce((sum, { length }) => sum + length, text.length);
+  const sizeBytes = BYTES.object + BYTES.field * names.length + BYTES.character * chars;
+  if (cacheBytes + sizeBytes > CACHE_BYTES_MAX) {
+    cache.clear();
+    cacheBytes = 0;
+  }
+  cacheBytes += sizeBytes;
+  cache.set(text, shipped);
+  return shipped;
+}
+
+/** The value at `open` of the member `name` at the top of a line. Null if it is no shipper's object, or must be read field by field. */
+export function shippedAt(text: string, open: number, name: string): Shipped | null {
+  const isOfKubernetes = name === 'kubernetes';
+  if (isOfKubernetes ? text[open] !== '{' : name !== 'resource' || !text.startsWith('{"attributes":', open))
+    return null;
+  if (latest === null || text.slice(open, open + latest.text.length) !== latest.text) {
+    const own = text.slice(open, Math.max(open, likelyEnd(text, open)));
+    latest = cache.get(own) ?? parsed(name, own);
+  }
+  return latest?.isOfKubernetes === isOfKubernetes ? latest : null;
+}
+
+/** The same for fields from `from` on that were not read as one object. Null if there are none. */
+export function shippedAmong({ names, values }: Fields, from: number): Shipped | null {
+  let found: Fields | null = null;
+  for (let field = from; field < names.length; field += 1) {
+    if (!isShipped(names[field] as string)) continue;
+    found ??= { names: [], values: [] };
+    found.names.push(names[field] as string);
+    found.values.push(values[field] as string);
+  }
+  if (found === null) return null;
+  const isOfKubernetes = found.names.some((name) => name.startsWith(KUBERNETES));
+  return { ...found, isOfKubernetes, text: '', frame: null, sources: new Map() };
+}
+
+/** Like `addJsonFields`, for a line that may be a wrapping. Returns its shipper's fields, or false if it is no JSON object. */
+export function addWrappingFields(line: string, fields: Fields): Shipped | null | false {
+  const from = fields.names.length;
+  let [shipped, hasKubernetes] = [null as Shipped | null, false];
+  const isJson = addJsonFields(line, fields, (name, open) => {
+    const found = shippedAt(line, open, name);
+    // A shipper may merge the line's members into its own. It puts its `kubernetes` last, and OTLP has none.
+    hasKubernetes ||= name === 'kubernetes';
+    if (name === (hasKubernetes ? 'kubernetes' : 'resource')) shipped = found;
+    if (found === null || fields.names.length + found.names.length >= FIELDS_MAX) return null;
+    fields.names.push(...found.names);
+    fields.values.push(...found.values);
+    return open + found.text.length;
+  });
+  return isJson && (shipped ?? shippedAmong(fields, from));
+}
