@@ -311,7 +311,10 @@ function takeEnvelope(
   entry.source ??= source;
   const { pod, container, stream } = entry.source?.names ?? {};
   const isCollected = isOtlp ? entry.source !== null : (pod ?? container) !== undefined;
-  const timeMs = isCollected && timeField >= 0 ? timeOf(entry.values[timeField] as string, context) : null;
+  let timeMs: number | null = null;
+  if (isCollected && timeField >= 0)
+    timeMs =
+      timeField === roles.timeField ? roles.timeMs : timeOf(entry.values[timeField] as string, context);
   context.expectsRuntime = isCollected && timeMs === null && stream === undefined;
   if (timeMs === null) return;
   takeTime(timeMs, context);

@@ -17,6 +17,8 @@ export interface Shipped extends Fields {
 }
 
 const TEXT_CHARS_MAX = 8 * 1024;
+/** For one line, which may repeat the name of the object. */
+const TRIES_MAX = 4;
 const CACHE_BYTES_MAX = 4 * 1024 * 1024;
 /** What each takes of V8's heap, roughly. The first includes two sources. */
 const BYTES = { object: 4000, field: 150, character: 3 } as const;
@@ -91,9 +93,10 @@ export function shippedAmong({ names, values }: Fields, from: number): Shipped |
 /** Like `addJsonFields`, for a line that may be a wrapping. Returns its shipper's fields, or false if it is no JSON object. */
 export function addWrappingFields(line: string, fields: Fields): Shipped | null | false {
   const from = fields.names.length;
-  let [shipped, hasKubernetes] = [null as Shipped | null, false];
+  let [shipped, hasKubernetes, triesLeft] = [null as Shipped | null, false, TRIES_MAX];
   const isJson = addJsonFields(line, fields, (name, open) => {
-    const found = shippedAt(line, open, name);
+    if (name !== 'kubernetes' && name !== 'resource') return null;
+    const found = triesLeft-- > 0 ? shippedAt(line, open, name) : null;
     // A shipper may merge the line's members into its own. It puts its `kubernetes` last, and OTLP has none.
     hasKubernetes ||= name === 'kubernetes';
     if (name === (hasKubernetes ? 'kubernetes' : 'resource')) shipped = found;

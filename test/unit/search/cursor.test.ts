@@ -23,8 +23,20 @@ it('a cursor of several topics comes back whole, and is refused if a character c
       isBackward: fc.boolean(),
       sinceMs: number,
       untilMs: number,
-      positions: fc.array(fc.tuple(number.map((tag) => tag + 1), fc.array(number, { minLength: 1 }))).map((all) => new Map(all)),
-      byTime: fc.constantFrom(undefined, { after: null }, { after: [1, 0, 2, 3, 4, 5] }, { after: [1, -1, 2, 3, 4, 5] }),
+      positions: fc
+        .array(
+          fc.tuple(
+            number.map((tag) => tag + 1),
+            fc.array(number, { minLength: 1 }),
+          ),
+        )
+        .map((all) => new Map(all)),
+      byTime: fc.constantFrom(
+        undefined,
+        { after: null },
+        { after: [1, 0, 2, 3, 4, 5] },
+        { after: [1, -1, 2, 3, 4, 5] },
+      ),
     },
     { noNullPrototype: true },
   );
