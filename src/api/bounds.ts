@@ -1,5 +1,6 @@
 // The main limits of the HTTP API. The operator configures `ApiLimits`. `BOUNDS` are fixed: no honest client reaches them, and no hostile one
 // can hold memory or connections for long.
+import { RESOURCES } from '../lib/queues.ts';
 import { BODY_MAX_BYTES, RECORDS_PER_APPEND_MAX } from '../limits.ts';
 
 const seconds = 1000;
@@ -70,8 +71,8 @@ export const BOUNDS = {
   maxWaitMs: 60 * seconds,
   defaultReadRecords: 1_000,
   maxReadRecords: 100_000,
-  /** Reads in progress, without waiting ones; more get 429. */
-  maxReads: 256,
+  /** Reads in progress for each source of records, without long polls. Further ones wait, as for searches: see lib/queues.ts. */
+  maxReads: RESOURCES.reads.places,
   /** What a read, and an event stream, takes from the log at a time. */
   readChunkBytes: 256 * KiB,
   liveChunkBytes: 64 * KiB,
@@ -82,11 +83,9 @@ export const BOUNDS = {
   catchUpLagBytes: 16 * 1024 * KiB,
   catchUpBytesPerMs: 32_000,
   catchUpQuietMs: 100,
-  /** Searches in progress, and their event streams; more get 429. */
-  maxSearches: 16,
-  maxSearchFollowers: 64,
-  /** Queries of Loki's API, in progress or waiting for their turn; more get 429. */
-  maxLokiQueries: 256,
+  /** Searches in progress, and their event streams. */
+  maxSearches: RESOURCES.searches.places,
+  maxSearchFollowers: RESOURCES.liveSearches.places,
   /** Then a search ends as incomplete. */
   searchMs: 30 * seconds,
   /** Between two reports of progress, and between two searches of an event stream. */

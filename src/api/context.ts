@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import type { BackupMade } from '../contract/index.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { Searches } from '../search/index.ts';
-import type { LoggerService } from '../service/index.ts';
+import type { LoggerService, RecordSource } from '../service/index.ts';
 import type { ApiLimits, Bounds } from './bounds.ts';
 import type { Connections } from './connections/connections.ts';
 import type { Forwarder } from './leader/forwarder.ts';
@@ -54,13 +54,16 @@ export interface ApiContext {
   readonly chunks: Chunks;
   /** Event streams and long-polls. */
   readonly liveReaders: Readers;
-  /** Plain reads in progress. */
-  readonly plainReads: Readers;
+  /** Plain reads in progress, by the source of their first record. */
+  readonly plainReads: Readonly<Record<RecordSource, Readers>>;
   readonly backups: BackupAccess | undefined;
   readonly searches: Searches;
   /** Searches in progress, and their event streams. */
   readonly searchReaders: Readers;
   readonly searchFollowers: Readers;
+  /** Queries of Loki's API, which also need a place among the searches, and those of them that have a body. */
+  readonly lokiQueries: Readers;
+  readonly lokiForms: Readers;
   readonly connections: Connections;
   readonly hosts: KnownHosts;
   readonly isDeclared: (topic: string) => Promise<boolean>;

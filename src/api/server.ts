@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import type { Logger } from 'pino';
 import { LoggerError } from '../errors.ts';
+import { RESOURCES, type Resource } from '../lib/queues.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import { createApp, type ServerTls } from './app.ts';
@@ -21,7 +22,7 @@ import { documentRoutes } from './openapi.ts';
 import { pageRoutes } from './page.ts';
 import { CatchUpThrottle } from './reading/catch-up.ts';
 import { Chunks } from './reading/chunks.ts';
-import { Readers } from './reading/readers.ts';
+import { Readers, type ReadersOptions } from './reading/readers.ts';
 import { type Access, guard, type KnownHosts } from './request/access.ts';
 import { appendRoute } from './routes/append.ts';
 import { backupRoutes } from './routes/backups.ts';
@@ -73,7 +74,8 @@ export interface Api {
 
 export function createApi(options: ApiOptions): Api {
   const context = contextOf(options);
-  const { connections, liveReaders, plainReads, searchReaders, searchFollowers } = context;
+  const { connections, liveReaders, plainReads, searchReaders, searchFollowers, lokiQueries } = context;
+  const allReaders = [liveReaders, ...Object.values(plainReads), searchReaders, searchFollowers];
   const app = createApp(context, options.metrics, options.tls ?? null);
   const listeners = new Listeners(app, context.bounds.tcpKeepAliveMs);
   let closed: Promise<void> | null = null;
@@ -87,7 +89,7 @@ export function createApi(options: ApiOptions): Api {
     guard(app, options.access, {
       defaultTopic: () => context.service.topics.default.name,
       onChange() {
-        for (const readers of [liveReaders, plainReads, searchReaders, searchFollowers]) readers.endRevoked();
+        for (const readers of allReaders) readers.endRevoked();
       },
       checkMs: context.bounds.timeoutCheckMs,
     });
@@ -103,6 +105,7 @@ export function createApi(options: ApiOptions): Api {
     liveReaders.stop();
     searchReaders.stop();
     searchFollowers.stop();
+    lokiQueries.stop();
     connections.close();
     const timer = setTimeout(() => connections.destroyAll(), deadlineMs);
     await Promise.all([listeners.close(), app.close()]);
@@ -129,6 +132,9 @@ export function createApi(options: ApiOptions): Api {
 function contextOf(options: ApiOptions): ApiContext {
   const { service, limits, log, version, metricsText, metrics } = options;
   const bounds = { ...BOUNDS, ...options.bounds };
+  const readers = (resource: Resource, limit: number, what: string, more: Partial<ReadersOptions> = {}) =>
+    new Readers({ limit, what, arbiter: service.memory.arbiters.add(resource), ...more });
+  const reads = () => readers('reads', bounds.maxReads, 'reads');
   return {
     service,
     limits,
@@ -142,12 +148,17 @@ function contextOf(options: ApiOptions): ApiContext {
     onOversized: (format, count) => metrics.onOversized?.(format, count),
     catchUp: new CatchUpThrottle(service.admission, bounds),
     chunks: new Chunks(bounds, service.memory),
-    liveReaders: new Readers(limits.readers, 'live readers', (count) => metrics.onReaders(count)),
-    plainReads: new Readers(bounds.maxReads, 'reads'),
+    liveReaders: readers('liveReaders', limits.readers, 'live readers', {
+      areLive: true,
+      onCount: (count) => metrics.onReaders(count),
+    }),
+    plainReads: { memory: reads(), volume: reads(), bucket: reads() },
     backups: options.backups,
     searches: options.searches,
-    searchReaders: new Readers(bounds.maxSearches, 'searches'),
-    searchFollowers: new Readers(bounds.maxSearchFollowers, 'live searches'),
+    searchReaders: readers('searches', bounds.maxSearches, 'searches'),
+    searchFollowers: readers('liveSearches', bounds.maxSearchFollowers, 'live searches', { areLive: true }),
+    lokiQueries: readers('lokiQueries', RESOURCES.lokiQueries.places, "queries of Loki's API"),
+    lokiForms: readers('lokiForms', RESOURCES.lokiForms.places, "forms of Loki's API"),
     connections: new Connections({
       drainTimeoutMs: bounds.drainTimeoutMs,
       checkMs: bounds.timeoutCheckMs,

@@ -1,7 +1,8 @@
 // Bounds the memory of decompression. A few bytes can expand to many megabytes, and only decompressing them shows it. So a few batches
 // of the usual size are plain at a time, and one that turns out larger starts over in a queue of its own.
 import { free } from '../lib/buffers.ts';
-import { WorkQueue } from '../lib/turns.ts';
+import { queueOf } from '../lib/queues.ts';
+import type { WorkQueue } from '../lib/turns.ts';
 import { TooLargeError } from './compression.ts';
 
 const USUAL_MAX_BYTES = 4 * 1024 * 1024;
@@ -12,10 +13,10 @@ export const freePlain = (records: Buffer): void =>
 
 export class Expansions {
   readonly #usual: WorkQueue;
-  readonly #large = new WorkQueue(1);
+  readonly #large = queueOf('expandLarge');
 
-  constructor(concurrency: number) {
-    this.#usual = new WorkQueue(concurrency);
+  constructor(queue: 'expandOffered' | 'expandStored') {
+    this.#usual = queueOf(queue);
   }
 
   /**

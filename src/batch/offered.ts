@@ -63,8 +63,7 @@ export function judgeOffered(bytes: Buffer, limits: OfferedLimits): Offer | Prom
   return inTurns(walk(bytes, FIELD.records, offer, limits));
 }
 
-/** One of Node's four threads stays free for the disk. */
-const decompressing = new Expansions(3);
+const decompressing = new Expansions('expandOffered');
 
 /**
  * As `judgeOffered`, but the records may be compressed, from at most `plainBytes`. Returns a promise only if

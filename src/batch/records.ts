@@ -135,7 +135,7 @@ function hasCompressed(buffer: Buffer): boolean {
 }
 
 /** Not the queue of appends: a flood of those must not delay readers. */
-const decompressing = new Expansions(2);
+const decompressing = new Expansions('expandStored');
 const PLAIN_MAX_BYTES = BATCH_MAX_SIZE_BYTES - HEADER_SIZE_BYTES;
 
 /** The batch as it would be without compression. */

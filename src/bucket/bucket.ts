@@ -60,6 +60,7 @@ export class Bucket implements OldRecords {
       parts.stores,
       (damage) => damage.isMissing || this.#repair.note(damage),
       parts.memory,
+      parts.clock,
     );
     this.#repair = new Repair(parts, this.#reader);
     this.#saver = new Saver(parts, this.#reader, ending, (damage) => this.#repair.note(damage));

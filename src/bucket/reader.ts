@@ -1,8 +1,9 @@
 // Reads the partitions of a backup, through a cache. It fetches ahead for a reader that goes forward.
 import { batchSizeAt } from '../batch/batch.ts';
 import { isMerged, unmerged } from '../batch/merged.ts';
+import { type Clock, realClock } from '../lib/clock.ts';
 import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
-import { WorkQueue } from '../lib/turns.ts';
+import { queueOf } from '../lib/queues.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
 import { type Backup, readBackup, type SavedPartition } from './backup.ts';
 import { baseAt, batchesBetween, timeAt } from './blocks.ts';
@@ -16,6 +17,7 @@ import {
   within,
 } from './extents.ts';
 import { Objects } from './objects.ts';
+import { Silence, silent } from './silence.ts';
 import { type Damage, type Stores, unavailable } from './store.ts';
 
 /** What an entry of the cache costs at least. */
@@ -24,7 +26,6 @@ const AHEAD_BYTES = 4 * 1024 * 1024;
 const AHEAD_BLOCKS = 8;
 const ENDS_MAX = 1024;
 const FOUND_MAX = 1024;
-const FETCHES_AT_ONCE = 12;
 const FETCHES_MAX = 1024;
 
 /** Where a backup is. */
@@ -33,23 +34,36 @@ export interface Pointer {
   readonly backup: string;
 }
 
+interface Entry {
+  /** What it counts as memory: nothing until its bytes have arrived. */
+  size: number;
+  readonly bytes: Promise<Buffer>;
+}
+
 export class Reader {
   readonly #stores: Stores;
   /** Least recently used first. */
-  readonly #cache = new Map<string, { readonly size: number; readonly bytes: Promise<Buffer> }>();
+  readonly #cache = new Map<string, Entry>();
   readonly #memory: Account;
-  readonly #queue = new WorkQueue(FETCHES_AT_ONCE);
+  readonly #queue = queueOf('download');
+  readonly #silence: Silence;
   #fetches = 0;
   /** Where the blocks that were read lately end. */
   readonly #ends = new Set<string>();
-  #last: (Pointer & { readonly loaded: Promise<Backup> }) | null = null;
+  #last: (Pointer & { readonly loaded: Promise<Backup>; hasArrived: boolean }) | null = null;
 
   /** The last answer of `offsetAt` for each partition, and the times that have the same answer in that block. */
   readonly #found = new Map<string, Found>();
   readonly #onDamage: ((damage: Damage) => void) | undefined;
 
   /** `onDamage` is called for a backup of which only the second copy can be read. */
-  constructor(stores: Stores, onDamage?: (damage: Damage) => void, memory = new MemoryBudget()) {
+  constructor(
+    stores: Stores,
+    onDamage?: (damage: Damage) => void,
+    memory = new MemoryBudget(),
+    clock: Pick<Clock, 'now' | 'after'> = realClock,
+  ) {
+    this.#silence = new Silence(clock, () => memory.arbiters.onSilentBucket());
     this.#memory = memory.of('blocks');
     this.#memory.onExceeded(() => this.#trim());
     this.#onDamage = onDamage;
@@ -59,31 +73,43 @@ export class Reader {
   /** The last one is kept. */
   backup({ url, backup }: Pointer): Promise<Backup> {
     if (this.#last?.backup === backup && this.#last.url === url) return this.#last.loaded;
-    const loaded = readBackup(this.#stores(url), backup, this.#onDamage);
-    this.#last = { url, backup, loaded };
-    loaded.catch(() => {
-      if (this.#last?.loaded === loaded) this.#last = null;
-    });
+    const loaded = this.#silence.watch(readBackup(this.#stores(url), backup, this.#onDamage));
+    const last = { url, backup, loaded, hasArrived: false };
+    this.#last = last;
+    loaded.then(
+      () => {
+        last.hasArrived = true;
+      },
+      () => {
+        if (this.#last === last) this.#last = null;
+      },
+    );
     return loaded;
   }
 
   /** Saves the download of a backup that this logger has written. */
   remember(url: string, backup: Backup): void {
-    this.#last = { url, backup: backup.key, loaded: Promise.resolve(backup) };
+    this.#last = { url, backup: backup.key, loaded: Promise.resolve(backup), hasArrived: true };
   }
 
   async #open(pointer: Pointer, id: string): Promise<Opened | null> {
-    const backup = await this.backup(pointer);
+    const loaded = this.backup(pointer);
+    const backup = await (this.#last?.hasArrived ? loaded : this.#silence.wait(loaded));
     const saved = backup.partitions.find((partition) => partition.id === id);
     if (saved === undefined) return null;
     const objects = new Objects(this.#stores, pointer.url, backup);
-    const read = (extent: Extent): Promise<Buffer> => this.#cached(extent, objects);
-    return { saved, read, list: (extent) => this.list(extent, objects) };
+    return {
+      saved,
+      read: (extent) => this.#cached(extent, objects),
+      readAhead: (extent) => void (this.#silence.isFull || this.#entryOf(extent, objects)),
+      list: (extent) => this.list(extent, objects),
+    };
   }
 
   async list(extent: Extent, objects: Objects): Promise<readonly Extent[]> {
-    if (extent.partition !== undefined) return await objects.list(extent);
-    return objects.listIn(extent, await this.#cached(extent, objects));
+    if (extent.partition === undefined) return objects.listIn(extent, await this.#cached(extent, objects));
+    if (this.#silence.isFull) throw silent();
+    return await this.#silence.wait(this.#silence.watch(objects.list(extent)));
   }
 
   /**
@@ -154,44 +180,50 @@ export class Reader {
   }
 
   #cached(extent: Extent, objects: Objects): Promise<Buffer> {
-    const name = `${extent.key}@${extent.at}+${extent.size}`;
+    if (this.#silence.isFull && !this.#cache.has(nameOf(extent))) return Promise.reject(silent());
+    const { size, bytes } = this.#entryOf(extent, objects);
+    return size > 0 ? bytes : this.#silence.wait(bytes);
+  }
+
+  #entryOf(extent: Extent, objects: Objects): Entry {
+    const name = nameOf(extent);
     const known = this.#cache.get(name);
-    if (known) {
-      this.#cache.delete(name);
-      this.#cache.set(name, known);
-      return known.bytes;
-    }
-    const entry = { size: Math.max(extent.size, ENTRY_BYTES), bytes: this.#fetch(extent, objects) };
+    const entry = known ?? { size: 0, bytes: this.#fetch(extent, objects) };
+    this.#cache.delete(name);
     this.#cache.set(name, entry);
-    this.#memory.add(entry.size);
-    entry.bytes.catch(() => this.#forget(name));
-    this.#trim();
-    return entry.bytes;
+    if (known) return known;
+    entry.bytes.then(
+      () => {
+        entry.size = Math.max(extent.size, ENTRY_BYTES);
+        this.#memory.add(entry.size);
+        this.#trim();
+      },
+      () => this.#cache.delete(name),
+    );
+    return entry;
   }
 
   #trim(): void {
-    for (const oldest of this.#cache.keys()) {
+    for (const [name, { size }] of this.#cache) {
       if (this.#memory.hasRoom()) break;
-      this.#forget(oldest);
+      if (size === 0) continue;
+      this.#cache.delete(name);
+      this.#memory.leave(size);
     }
-  }
-
-  #forget(name: string): void {
-    const size = this.#cache.get(name)?.size ?? 0;
-    this.#cache.delete(name);
-    this.#memory.leave(size);
   }
 
   async #fetch(extent: Extent, objects: Objects): Promise<Buffer> {
     if (this.#fetches >= FETCHES_MAX) throw unavailable(`${FETCHES_MAX} reads wait for the bucket`);
     this.#fetches += 1;
     try {
-      return await this.#queue.run(() => objects.read(extent));
+      return await this.#queue.run(() => this.#silence.watch(objects.read(extent)));
     } finally {
       this.#fetches -= 1;
     }
   }
 }
+
+const nameOf = ({ key, at, size }: Extent): string => `${key}@${at}+${size}`;
 
 /** `offset` is the answer for all times above `afterMs` and up to `untilMs`. */
 interface Found {
@@ -224,15 +256,20 @@ async function firstSince(
 interface Opened {
   readonly saved: SavedPartition;
   readonly read: (extent: Extent) => Promise<Buffer>;
+  readonly readAhead: (extent: Extent) => void;
   readonly list: ReadList;
 }
 
 /** A failure is left to the read that needs the block. */
-async function fetchAhead({ read, list }: Opened, extents: readonly Extent[], offset: number): Promise<void> {
+async function fetchAhead(
+  { readAhead, list }: Opened,
+  extents: readonly Extent[],
+  offset: number,
+): Promise<void> {
   let bytes = 0;
   let count = 0;
   for await (const block of blocksFrom(extents, offset, list)) {
-    void read(block);
+    readAhead(block);
     bytes += block.size;
     count += 1;
     if (bytes >= AHEAD_BYTES || count === AHEAD_BLOCKS) return;

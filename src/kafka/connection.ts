@@ -6,11 +6,12 @@
 // While no request can be accepted, the connection is not read, and TCP slows the client down.
 import type { Socket } from 'node:net';
 import { messageOf } from '../errors.ts';
+import { disconnect } from '../lib/arbiter.ts';
 import { writeAndRelease } from '../lib/buffers.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import { readSocket } from '../lib/socket-reads.ts';
 import { WINDOW_BYTES } from '../limits.ts';
-import type { AppendTicket } from '../service/index.ts';
+import type { AppendGate, AppendTicket, ArrivingTicket, Sender } from '../service/index.ts';
 import type { ElectionHold } from './election-hold.ts';
 import { KAFKA_ERRORS, Refusal } from './errors.ts';
 import { canRefuse, KEPT_BYTES, LOGIN_REQUEST_MAX_BYTES, maxBytesOf, shareOf } from './request-sizes.ts';
@@ -34,7 +35,6 @@ const MAX_PIPELINED_BYTES = WINDOW_BYTES / 4;
  */
 const MAX_WAITING_BYTES = 64 * 1024;
 const NAMING_LEADER: ReadonlySet<number> = new Set([APIS.Metadata.key, APIS.FindCoordinator.key]);
-const ADMISSION_RETRY_MS = 50;
 const LINGER_MS = 1_000;
 const EMPTY_FRAME = Buffer.alloc(4);
 
@@ -42,8 +42,7 @@ export interface ConnectionOptions extends ResponderOptions {
   readonly election: Pick<ElectionHold, 'ended' | 'confirmed'>;
   /** The memory for all requests: see request-sizes.ts. */
   readonly budgetBytes: number;
-  /** Takes a share of it; null while there is no room. */
-  readonly admit: (sizeBytes: number) => AppendTicket | null;
+  readonly admission: Pick<AppendGate, 'begin'>;
   readonly onBytes: (direction: 'in' | 'out', bytes: number) => void;
   /** Called once. `detail` is for people. */
   readonly onClosed: (reason: CloseReason, detail: string) => void;
@@ -52,8 +51,8 @@ export interface ConnectionOptions extends ResponderOptions {
 /** How long a connection may stay in a state, in milliseconds. */
 export type ConnectionTimeouts = Readonly<Record<State | 'slow-reader', number>>;
 
-/** What a connection without a request in progress waits for: a request, the rest of one, or room for one. */
-type State = 'idle' | 'slow-sender' | 'overloaded';
+/** What a connection without a request in progress waits for: a request, or the rest of one. */
+type State = 'idle' | 'slow-sender';
 
 /** The response to an accepted request: undefined while it is in progress, null if none is to be sent. */
 interface Answer {
@@ -72,10 +71,11 @@ export class Connection {
   #isProducing = false;
   readonly #responder: Responder;
   /** For the request that is arriving. */
-  #ticket: AppendTicket | null = null;
+  #ticket: ArrivingTicket | null = null;
+  readonly #sender: Sender;
+  #awaitsRoom = false;
   /** Of the next request: whether it arrived with the one before it, waits for its turn, or has had that turn. */
   #turn: 'none' | 'pipelined' | 'awaited' | 'granted' = 'none';
-  #retry: NodeJS.Timeout | undefined;
   #state: { readonly name: State; readonly sinceMs: number } | null = null;
   #sendingSinceMs: number | null = null;
   #isEnding = false;
@@ -84,7 +84,8 @@ export class Connection {
   constructor(socket: Socket, options: ConnectionOptions) {
     this.#socket = socket;
     this.#options = options;
-    this.#responder = new Responder(options, socket.remoteAddress ?? '');
+    this.#responder = new Responder(options, socket, () => this.#evict('slow-reader'));
+    this.#sender = { socket, onEvicted: () => this.#evict('slow-sender') };
     socket.setNoDelay(true);
     readSocket(socket, {
       target: () => this.#frames.target,
@@ -116,12 +117,16 @@ export class Connection {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#responder.close();
-    clearTimeout(this.#retry);
     this.#ticket?.leave();
     // The last response may contain the reason, so give the client time to read it.
     this.#socket.setTimeout(LINGER_MS, () => this.#socket.destroy());
     this.#socket.destroySoon();
     this.#options.onClosed(reason, detail);
+  }
+
+  #evict(reason: 'slow-reader' | 'slow-sender'): void {
+    disconnect(this.#socket);
+    this.close(reason, 'it stalled while others needed its memory');
   }
 
   closeIfOverdue(timeouts: ConnectionTimeouts): void {
@@ -141,15 +146,16 @@ export class Connection {
     } catch (error) {
       this.#fail(error);
     }
-    if (this.#frames.waitingBytes > MAX_WAITING_BYTES) this.#socket.pause();
+    // The bytes of a frame that has begun are read straight into it, and never count as waiting.
+    const isBlocked = this.#awaitsRoom && this.#frames.target !== null;
+    if (isBlocked || this.#frames.waitingBytes > MAX_WAITING_BYTES) this.#socket.pause();
     else this.#socket.resume();
     this.#noteState();
   }
 
   #noteState(): void {
-    const name =
-      this.#retry !== undefined ? 'overloaded' : this.#frames.isWithinFrame ? 'slow-sender' : 'idle';
-    if (this.#answers.length > 0) this.#state = null;
+    const name = this.#frames.isWithinFrame ? 'slow-sender' : 'idle';
+    if (this.#answers.length > 0 || this.#awaitsRoom) this.#state = null;
     else if (this.#state?.name !== name) this.#state = { name, sinceMs: performance.now() };
   }
 
@@ -160,9 +166,12 @@ export class Connection {
       ? LOGIN_REQUEST_MAX_BYTES
       : maxBytesOf(head.key, this.#options.budgetBytes);
     if (head.sizeBytes > maxBytes) this.#refuseOversized(head, maxBytes);
-    if (head.sizeBytes > maxBytes || !this.#mayBegin(head)) return false;
+    // The rest of a request that has a ticket is counted and read as it arrives. A delay would look like a stalled sender.
+    const hasBegun = this.#ticket !== null;
+    if (head.sizeBytes > maxBytes || !(hasBegun || this.#mayBegin(head))) return false;
     if (this.#options.session.awaitsBareLogin) return this.#takeBareLogin();
-    if (!this.#hasTurn(head) || !this.#isAdmitted(head)) return false;
+    if (!(hasBegun || this.#hasTurn(head)) || !this.#isAdmitted(head)) return false;
+    if (hasBegun && this.#frames.arrivedBytes === head.sizeBytes && !this.#hasTurn(head)) return false;
     const frame = this.#frames.take();
     if (frame === null) return false;
     // If this throws, `close` must still find the ticket.
@@ -242,15 +251,22 @@ export class Connection {
     return isSingleAppend || !loopShare.spent() ? null : loopShare.turn();
   }
 
-  /** An append, or another large request, needs room before its bytes are read. */
+  /** An append, or another large request, needs room for the bytes that have arrived, and for its share once all have. */
   #isAdmitted(head: FrameHead): boolean {
     const shareBytes = shareOf(head, this.#options.budgetBytes);
-    if (shareBytes === null || this.#ticket !== null) return true;
-    clearTimeout(this.#retry);
-    this.#retry = undefined;
-    this.#ticket = this.#options.admit(shareBytes);
-    if (this.#ticket === null) this.#retry = setTimeout(() => this.#advance(), ADMISSION_RETRY_MS);
-    return this.#ticket !== null;
+    if (shareBytes === null) return true;
+    if (this.#awaitsRoom) return false;
+    const { arrivedBytes } = this.#frames;
+    this.#ticket ??= this.#options.admission.begin();
+    const sizeBytes = arrivedBytes === head.sizeBytes ? shareBytes : Math.min(arrivedBytes, shareBytes - 1);
+    if (this.#ticket.receive(sizeBytes, shareBytes, this.#sender)) return true;
+    this.#awaitsRoom = true;
+    void this.#ticket.wait(false).then((hasRoom) => {
+      this.#awaitsRoom = false;
+      if (hasRoom) this.#advance();
+      else this.close('overloaded', 'there was no room for its request');
+    });
+    return false;
   }
 
   #answer(reply: Promise<Reply>, ticket: AppendTicket | null, requestBytes = 0): void {
@@ -298,7 +314,6 @@ export class Connection {
 const STATES: Readonly<Record<State, string>> = {
   idle: 'it sent no request',
   'slow-sender': 'it sent only a part of a request',
-  overloaded: 'there was no room for its request',
 };
 
 /** Recognizes other protocols that clients use on this port by mistake. */

@@ -1,5 +1,5 @@
 // What a request may take of memory, and the answer to one that is too large. All requests share one budget with the appends over HTTP
-// (DLOG_MAX_PENDING_BYTES). A request waits for its share before its bytes are read, and keeps it until it is answered.
+// (DLOG_MAX_PENDING_BYTES). A request counts with the bytes that have arrived, and then with its share until it is answered.
 import { atOnce } from '../lib/turns.ts';
 import { WINDOW_BYTES } from '../limits.ts';
 import { KAFKA_ERRORS } from './errors.ts';

@@ -1,13 +1,15 @@
 // Answers the requests of one connection: decodes each, calls its handler, and encodes the response. connection.ts decides when.
 // Large requests and long responses are handled in steps, and a response counts as memory until the client has taken it.
+import type { Socket } from 'node:net';
 import { sizeOf } from '../groups/index.ts';
 import { loopShare } from '../lib/loop-share.ts';
-import type { Account } from '../lib/memory-budget.ts';
+import type { MemoryBudget } from '../lib/memory-budget.ts';
 import { inTurns, type WorkQueue } from '../lib/turns.ts';
 import { errorCodeIn, errorIn, errorNameOf, KAFKA_ERRORS, REFUSALS, Refusal } from './errors.ts';
 import { offeredApis } from './handlers/metadata.ts';
 import { ProduceOrder } from './produce-order.ts';
 import { refusalOf } from './request-sizes.ts';
+import { ResponseMemory } from './response-memory.ts';
 import type { Session } from './sasl.ts';
 import type { Handler, Handlers, KafkaContext } from './types.ts';
 import { TooManyElements } from './wire/bytes.ts';
@@ -42,7 +44,7 @@ export interface ResponderOptions {
     KafkaContext,
     'version' | 'clientId' | 'clientHost' | 'clientSoftware' | 'signal' | 'order' | 'permissions' | 'hold'
   >;
-  readonly memory: Account;
+  readonly memory: MemoryBudget;
   /** Shared by all connections: a long response takes several times its size until it is encoded. */
   readonly longResponses: WorkQueue;
   readonly onRequest: (sample: { api: ApiName; error: string }) => void;
@@ -60,14 +62,16 @@ export class Responder {
   readonly #clientHost: string;
   #clientSoftware = '';
   readonly #order = new ProduceOrder();
-  /** This connection's share of the memory for responses. */
-  #heldBytes = 0;
+  /** Belongs to the only request in progress, because Produce requests hold nothing. */
+  readonly #memory: ResponseMemory;
   readonly #leaving = new AbortController();
   #isClosed = false;
 
-  constructor(options: ResponderOptions, clientHost: string) {
+  /** `onEvicted` must close the connection, whose client has stopped reading. */
+  constructor(options: ResponderOptions, socket: Socket, onEvicted: () => void) {
     this.#options = options;
-    this.#clientHost = clientHost;
+    this.#clientHost = socket.remoteAddress ?? '';
+    this.#memory = new ResponseMemory(options.memory, socket, this.#leaving.signal, onEvicted);
   }
 
   /** Ends long polls, and waits for memory. */
@@ -83,8 +87,7 @@ export class Responder {
 
   /** Call it when the client has taken all responses. */
   release(): void {
-    this.#options.memory.leave(this.#heldBytes);
-    this.#heldBytes = 0;
+    this.#memory.release();
   }
 
   /** `leaveBudget` returns the request's share before it is answered. Rejects with Refusal and MalformedMessage. */
@@ -135,8 +138,9 @@ export class Responder {
     const chunks = await inTurns(responseSteps(APIS[call.name] as Api, call, response));
     const sizeBytes = chunks.reduce((sum, { length }) => sum + length, 0);
     // Fetch has counted its records already.
-    if (sizeBytes > this.#heldBytes + SHORT_RESPONSE_BYTES) await this.#hold(sizeBytes);
-    return chunks;
+    if (sizeBytes <= this.#memory.held + SHORT_RESPONSE_BYTES) return chunks;
+    if ((await this.#memory.hold(sizeBytes, 'volume')) || this.#leaving.signal.aborted) return chunks;
+    throw new Refusal('overloaded', `there was no room for its response of ${sizeBytes} bytes`);
   }
 
   async #handle({ name, version, clientId, isSmall }: Call, request: object): Promise<AnyResponse> {
@@ -154,7 +158,7 @@ export class Responder {
       signal: this.#leaving.signal,
       order: this.#order,
       permissions,
-      hold: (sizeBytes) => this.#hold(sizeBytes),
+      hold: (sizeBytes, source) => this.#memory.hold(sizeBytes, source),
     });
     // It may have waited for records that the token may no longer read. The client repeats it on a new connection.
     if (name === 'Fetch' && !session.permissions.includes(permissions))
@@ -179,20 +183,6 @@ export class Responder {
       );
     }
     return response;
-  }
-
-  /** Belongs to the only request in progress, because Produce requests hold nothing. */
-  async #hold(sizeBytes: number): Promise<boolean> {
-    if (sizeBytes <= this.#heldBytes) {
-      this.#options.memory.leave(this.#heldBytes - sizeBytes);
-      this.#heldBytes = sizeBytes;
-      return true;
-    }
-    this.release();
-    const hasRoom = await this.#options.memory.enter(sizeBytes, this.#leaving.signal);
-    if (hasRoom) this.#heldBytes = sizeBytes;
-    if (this.#isClosed) this.release();
-    return hasRoom;
   }
 }
 

@@ -2,35 +2,26 @@
 
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { LoggerError } from '../errors.ts';
-import type { Account } from '../lib/memory-budget.ts';
+import { queueOf } from '../lib/queues.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
-import { WorkQueue } from '../lib/turns.ts';
 import type { Tokens } from '../security/index.ts';
-import type { AppendGate, AppendTicket } from '../service/index.ts';
 import { Connection, type ConnectionOptions, type ConnectionTimeouts } from './connection.ts';
 import { type KafkaPeer, nodeIdOf, nodesOf, type Side } from './nodes.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { Session } from './sasl.ts';
 import type { CloseReason, Handlers, KafkaContext } from './types.ts';
 
-const LONG_RESPONSES_AT_ONCE = 3;
-const SEARCHES_AT_ONCE = 4;
-
 export const BOUNDS = {
   maxConnections: 2_000,
   backlog: 1_024,
   /** For the TLS handshake, and for both it and the login. */
   loginTimeoutMs: 15_000,
-  /** For a client to read its response while others wait for that memory. */
-  crowdedReaderTimeoutMs: 10_000,
   timeoutCheckMs: 1_000,
   timeouts: {
     /** Clients close their own idle connections after 9 minutes. */
     idle: 10 * 60_000,
     'slow-sender': 30_000,
     'slow-reader': 120_000,
-    overloaded: 30_000,
   } satisfies ConnectionTimeouts,
 };
 
@@ -56,9 +47,7 @@ export interface KafkaOptions extends Pick<KafkaContext, 'cluster' | 'service' |
   readonly tokens: (() => Tokens) | null;
   /** Called for each connection; returns the same object until the certificate changes. Null: no TLS. */
   readonly tls: (() => { readonly cert: string; readonly key: string }) | null;
-  /** Admits requests, like appends over HTTP. */
-  readonly enter: AppendGate['enter'];
-  /** The memory for all of them. */
+  /** The memory for all requests, and for the appends over HTTP. */
   readonly maxPendingBytes: number;
   readonly log: { warn(fields: object, text: string): void };
   readonly metrics: KafkaMetrics;
@@ -77,10 +66,9 @@ export class KafkaServer {
   readonly #options: KafkaOptions;
   readonly #bounds: typeof BOUNDS;
   readonly #readAhead = new ReadAhead();
-  readonly #searches = new WorkQueue(SEARCHES_AT_ONCE);
+  readonly #searches = queueOf('listOffsets');
   readonly #servers: Server[] = [];
-  readonly #memory: Account;
-  readonly #longResponses = new WorkQueue(LONG_RESPONSES_AT_ONCE);
+  readonly #longResponses = queueOf('longResponse');
   /** Keyed by the addresses of both ends, which the sockets before and after a TLS handshake share. */
   readonly #clients = new Map<string, Client>();
   /** Those that may not have logged in yet, the oldest first. `#withoutLogin` removes the others. */
@@ -93,7 +81,6 @@ export class KafkaServer {
     this.#options = options;
     this.#bounds = { ...BOUNDS, ...options.bounds };
     this.#log = new RateLimitedLog(options.log);
-    this.#memory = options.service.memory.of('responses');
     this.#timer = setInterval(() => this.#closeOverdue(), this.#bounds.timeoutCheckMs).unref();
   }
 
@@ -173,11 +160,8 @@ export class KafkaServer {
   }
 
   #closeOverdue(): void {
-    const { timeouts, crowdedReaderTimeoutMs, loginTimeoutMs } = this.#bounds;
-    const present = this.#memory.isAwaited
-      ? { ...timeouts, 'slow-reader': crowdedReaderTimeoutMs }
-      : timeouts;
-    for (const connection of this.#connections) connection.closeIfOverdue(present);
+    const { timeouts, loginTimeoutMs } = this.#bounds;
+    for (const connection of this.#connections) connection.closeIfOverdue(timeouts);
     const nowMs = performance.now();
     for (const client of this.#withoutLogin())
       if (nowMs - client.sinceMs > loginTimeoutMs)
@@ -188,12 +172,12 @@ export class KafkaServer {
     const client = this.#clients.get(endsOf(socket));
     // It left, or was refused, during the TLS handshake.
     if (client === undefined || client.socket.destroyed) return void socket.destroy();
-    const { handlers, election, tokens, maxPendingBytes, metrics } = this.#options;
+    const { handlers, election, tokens, maxPendingBytes, metrics, service } = this.#options;
     const { remoteAddress } = socket;
     const session = new Session(tokens);
     const connection = new Connection(socket, {
       session,
-      memory: this.#memory,
+      memory: service.memory,
       longResponses: this.#longResponses,
       election,
       handlers: {
@@ -203,7 +187,7 @@ export class KafkaServer {
       },
       context: this.#contextOf(side),
       budgetBytes: maxPendingBytes,
-      admit: (sizeBytes) => this.#admit(sizeBytes),
+      admission: service.admission,
       onRequest: metrics.onRequest,
       onBytes: metrics.onBytes,
       onClosed: (reason, detail) => {
@@ -238,15 +222,6 @@ export class KafkaServer {
         return known === null || node === undefined ? null : { ...node, epoch: known.epoch };
       },
     };
-  }
-
-  #admit(sizeBytes: number): AppendTicket | null {
-    try {
-      return this.#options.enter(sizeBytes);
-    } catch (error) {
-      if (error instanceof LoggerError) return null;
-      throw error;
-    }
   }
 
   /** Logs each reason once in a while: clients with a fault reconnect at once. */

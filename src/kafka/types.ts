@@ -6,7 +6,7 @@ import type { ErrorCode } from '../errors.ts';
 import type { WorkQueue } from '../lib/turns.ts';
 import type { Change } from '../peers/index.ts';
 import type { Permissions } from '../security/index.ts';
-import type { LoggerService, LogOffset } from '../service/index.ts';
+import type { LoggerService, LogOffset, RecordSource } from '../service/index.ts';
 import type { ProduceOrder } from './produce-order.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import type { ApiName, RequestOf, ResponseOf } from './wire/schema.ts';
@@ -79,10 +79,10 @@ export interface KafkaContext {
   readonly permissions: Permissions;
   /**
    * Waits until this response may hold `sizeBytes` of log data in memory. It counts until the response is
-   * sent, or until the next call, which replaces the size. Resolves with false if the connection is closed
-   * first.
+   * sent, or until the next call, which replaces the size. Resolves with false at the deadline, or if the
+   * connection is closed first.
    */
-  hold(sizeBytes: number): Promise<boolean>;
+  hold(sizeBytes: number, source: RecordSource): Promise<boolean>;
   /** The order of this connection's batches. */
   readonly order: ProduceOrder;
   /** Aborted when the connection is closed. */

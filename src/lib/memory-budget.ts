@@ -4,12 +4,17 @@
 // No kind can block another: each can always use a quarter of its share, and an empty account takes anything. Replication and elections
 // have no account. So the budget cannot deadlock, provided that a holder leaves its account before it enters the same one again.
 import { USUAL_BUDGET_BYTES } from '../limits.ts';
+import { type Arbiter, Arbiters } from './arbiter.ts';
+import { RESOURCES, type Resource } from './queues.ts';
 
 const SHARES = {
-  /** Never wait here: DLOG_MAX_PENDING_BYTES limits them, and the others make room. */
+  /** DLOG_MAX_PENDING_BYTES limits them instead, and the others make room. */
   appends: 1,
-  /** To Kafka's clients. With the usual budget, two of the largest batches fit. */
+  /** To Kafka's clients, with records from the volume. With the usual budget, two of the largest batches fit. */
   responses: 1 / 2,
+  /** The same with records from the bucket, and with records that are still in memory. */
+  bucketResponses: 1 / 2,
+  newResponses: 1 / 4,
   /** Rows that HTTP clients have not taken yet. */
   chunks: 1 / 6,
   /** Batches that are kept for the next chunk of their rows. */
@@ -20,20 +25,39 @@ const SHARES = {
 } as const;
 const RESERVED_PART = 1 / 4;
 
+type Kind = keyof typeof SHARES;
+
 export class MemoryBudget {
-  readonly #accounts = new Map<keyof typeof SHARES, Account>();
+  readonly arbiters = new Arbiters();
+  readonly #accounts = new Map<Kind, Account>();
   readonly #pool: Pool;
 
   constructor(maxBytes = USUAL_BUDGET_BYTES) {
-    this.#pool = { maxBytes, heldBytes: 0, trims: [], waiting: new Set() };
+    this.#pool = { maxBytes, heldBytes: 0, trims: [], arbiters: [] };
   }
 
-  of(kind: keyof typeof SHARES): Account {
-    const account = this.#accounts.get(kind) ?? new Account(this.#pool, SHARES[kind] * this.#pool.maxBytes);
+  /** The sum over all accounts. */
+  get heldBytes(): number {
+    return this.#pool.heldBytes;
+  }
+
+  of(kind: Kind & Resource): AwaitedAccount;
+  of(kind: Kind): Account;
+  of(kind: Kind): Account {
+    const account = this.#accounts.get(kind) ?? this.#open(kind);
     this.#accounts.set(kind, account);
     return account;
   }
+
+  #open(kind: Kind): Account {
+    const shareBytes = SHARES[kind] * this.#pool.maxBytes;
+    if (!isResource(kind)) return new Account(this.#pool, shareBytes);
+    // An append that has partly arrived must be able to pass those that wait for its memory.
+    return new AwaitedAccount(this.#pool, shareBytes, this.arbiters.add(kind, kind !== 'appends'));
+  }
 }
+
+const isResource = (kind: string): kind is Resource => kind in RESOURCES;
 
 /** What the accounts of a budget have in common. */
 interface Pool {
@@ -42,20 +66,13 @@ interface Pool {
   heldBytes: number;
   /** Of the caches. */
   readonly trims: (() => void)[];
-  /** The accounts in which somebody waits. */
-  readonly waiting: Set<Account>;
-}
-
-interface Waiting {
-  readonly sizeBytes: number;
-  readonly enter: () => void;
+  readonly arbiters: Arbiter[];
 }
 
 export class Account {
   readonly #pool: Pool;
   readonly #shareBytes: number;
   #heldBytes = 0;
-  readonly #waiting = new Set<Waiting>();
 
   constructor(pool: Pool, shareBytes: number) {
     this.#pool = pool;
@@ -66,16 +83,17 @@ export class Account {
     return this.#heldBytes;
   }
 
-  get isAwaited(): boolean {
-    return this.#waiting.size > 0;
-  }
-
   /** Whether this much more fits. With 0, whether what it holds does. */
   hasRoom(sizeBytes = 0): boolean {
-    if (this.#heldBytes === 0) return true;
-    if (this.#heldBytes + sizeBytes > this.#shareBytes) return false;
-    const isReserved = this.#heldBytes < RESERVED_PART * this.#shareBytes;
-    return isReserved || this.#pool.heldBytes + sizeBytes <= this.#pool.maxBytes;
+    return this.missingBytes(sizeBytes) === 0;
+  }
+
+  /** How much this account must return before this much more fits. */
+  missingBytes(sizeBytes: number): number {
+    const [held, pool] = [this.#heldBytes, this.#pool];
+    const aboveReserve = Math.floor(held - RESERVED_PART * this.#shareBytes) + 1;
+    const inPool = Math.min(aboveReserve, pool.heldBytes + sizeBytes - pool.maxBytes);
+    return Math.min(held, Math.max(0, held + sizeBytes - this.#shareBytes, inPool));
   }
 
   /** For a cache: `trim` drops entries until `hasRoom()`. It is called whenever the budget is exceeded. */
@@ -83,7 +101,7 @@ export class Account {
     this.#pool.trims.push(trim);
   }
 
-  /** Counts bytes that cannot wait, with or without room. */
+  /** Counts bytes, with or without room. */
   add(sizeBytes: number): void {
     const pool = this.#pool;
     this.#heldBytes += sizeBytes;
@@ -91,44 +109,21 @@ export class Account {
     if (pool.heldBytes > pool.maxBytes) for (const trim of pool.trims) trim();
   }
 
-  /** Waits for room, in the order of the calls, and counts the bytes. False if `signal` aborts first. */
-  enter(sizeBytes: number, signal?: AbortSignal): Promise<boolean> {
-    if (signal?.aborted) return Promise.resolve(false);
-    if (!this.isAwaited && this.hasRoom(sizeBytes)) {
-      this.add(sizeBytes);
-      return Promise.resolve(true);
-    }
-    return new Promise((resolve) => {
-      const settle = (hasEntered: boolean): void => {
-        this.#waiting.delete(waiting);
-        if (!this.isAwaited) this.#pool.waiting.delete(this);
-        signal?.removeEventListener('abort', giveUp);
-        resolve(hasEntered);
-      };
-      const giveUp = (): void => {
-        settle(false);
-        this.#admit();
-      };
-      const waiting = { sizeBytes, enter: () => settle(true) };
-      this.#waiting.add(waiting);
-      this.#pool.waiting.add(this);
-      signal?.addEventListener('abort', giveUp);
-    });
-  }
-
-  /** Returns bytes that `add` or `enter` has counted. */
+  /** Returns bytes that `add` has counted. */
   leave(sizeBytes: number): void {
     this.#heldBytes -= sizeBytes;
     this.#pool.heldBytes -= sizeBytes;
-    if (this.#pool.waiting.size > 0) for (const account of this.#pool.waiting) account.#admit();
+    for (const arbiter of this.#pool.arbiters) arbiter.wake();
   }
+}
 
-  #admit(): void {
-    for (const next of this.#waiting) {
-      if (!this.hasRoom(next.sizeBytes)) return;
-      // In this order, because `add` may trim a cache, which calls this again.
-      next.enter();
-      this.add(next.sizeBytes);
-    }
+/** An account for which requests wait. */
+export class AwaitedAccount extends Account {
+  readonly arbiter: Arbiter;
+
+  constructor(pool: Pool, shareBytes: number, arbiter: Arbiter) {
+    super(pool, shareBytes);
+    this.arbiter = arbiter;
+    pool.arbiters.push(arbiter);
   }
 }

@@ -34,23 +34,47 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
   }
 }
 
-/** Runs a limited number of jobs at a time, in the order of their arrival. Its users bound how many wait. */
+export interface Deadline {
+  readonly waitMs: number;
+  readonly error: () => Error;
+}
+
+/** Runs a limited number of jobs at a time, in the order of their arrival. Its users bound how many wait. queues.ts has the sizes. */
 export class WorkQueue {
   readonly #share: Share;
+  readonly #deadline: Deadline | undefined;
   #free: number;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting = new Set<() => void>();
 
-  constructor(concurrency: number, share: Share = loopShare) {
+  /** A job that has not begun by the `deadline` is rejected. */
+  constructor(concurrency: number, share: Share = loopShare, deadline?: Deadline) {
     this.#free = concurrency;
     this.#share = share;
+    this.#deadline = deadline;
   }
 
   /** Returns a promise only if the job has to wait, or returns one itself. A job must not wait for a client. */
   run<Result>(job: () => Result | Promise<Result>): Result | Promise<Result> {
-    if (this.#free === 0)
-      return new Promise<void>((begin) => this.#waiting.push(begin)).then(() => this.#inTurn(job));
+    if (this.#free === 0) return this.#wait().then(() => this.#inTurn(job));
     this.#free -= 1;
     return this.#inTurn(job);
+  }
+
+  #wait(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const deadline = this.#deadline;
+      const expire = (): void => {
+        this.#waiting.delete(begin);
+        reject(deadline?.error());
+      };
+      const timer = deadline && setTimeout(expire, deadline.waitMs).unref();
+      const begin = (): void => {
+        this.#waiting.delete(begin);
+        clearTimeout(timer);
+        resolve();
+      };
+      this.#waiting.add(begin);
+    });
   }
 
   #inTurn<Result>(job: () => Result | Promise<Result>): Result | Promise<Result> {
@@ -68,7 +92,7 @@ export class WorkQueue {
   }
 
   readonly #leave = (): void => {
-    const next = this.#waiting.shift();
+    const [next] = this.#waiting;
     if (next === undefined) this.#free += 1;
     else next();
   };

@@ -309,6 +309,8 @@ export interface StoredPartition {
   read(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
   /** The same, but merged batches stay merged. */
   readStored(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
+  /** The size of what `read` would return for a committed offset; null unless that is among the recent batches in memory. */
+  recentBytes(offset: TopicOffset, limits: ReadLimits): number | null;
   /** Offset of the first record with this log time or a later one; the end if there is none. */
   offsetAtTime(timestampMs: number): Promise<TopicOffset>;
   /** Offset of the first record at or after a log offset, without regard to packs and the partition's start. */

@@ -129,7 +129,6 @@ export async function serveKafka(parts: KafkaParts): Promise<KafkaServer> {
     election,
     tokens,
     tls,
-    enter: (sizeBytes) => service.admission.enter(sizeBytes),
     maxPendingBytes: config.maxPendingBytes,
     log: out,
     metrics,

@@ -43,6 +43,7 @@ import { keepSettingsOf } from './member-settings.ts';
 import { cleaningMetrics } from './metrics/cleaning.ts';
 import { createGauges, fileSystemOf } from './metrics/gauges.ts';
 import { apiMetrics, createMetrics, kafkaMetrics, kubernetesHooks, onRecovered } from './metrics/metrics.ts';
+import { watchStalls } from './metrics/stalls.ts';
 import { RecentStats } from './metrics/stats.ts';
 import { Printer } from './printer.ts';
 import { startSearches } from './search.ts';
@@ -107,6 +108,7 @@ async function build(
 ): Promise<() => Promise<void>> {
   const instruments = createInstruments({ version: VERSION, node: process.version });
   const metrics = createMetrics(instruments);
+  watchStalls(instruments, memory.arbiters, out);
   const recent = new RecentStats();
   const kubernetes = createKubernetes(config, kubernetesHooks(metrics, out));
   stack.defer(() => kubernetes.stop());

@@ -24,6 +24,7 @@ import type {
   OfferedBatch,
   PartitionLog,
   ReadResult,
+  RecordSource,
   ServedTopic,
   TimedOffset,
   TopicOffsets,
@@ -124,6 +125,17 @@ export class PartitionAccess implements PartitionLog {
 
   get localFirst(): TopicOffset {
     return Math.max(this.offsets.first, localFirstOf(this.#stored.committed));
+  }
+
+  sourceOf(offset: TopicOffset): RecordSource {
+    if (offset < this.localFirst && offset >= this.offsets.first) return 'bucket';
+    return this.recentBytes(offset, 1) === null ? 'volume' : 'memory';
+  }
+
+  recentBytes(offset: TopicOffset, maxBytes: number): number | null {
+    const { first, commit } = this.offsets;
+    if (offset < first || offset >= commit || !this.#isIn(this.#parts.log.tables.atEnd)) return null;
+    return this.#stored.recentBytes(offset, { maxBytes, below: this.#parts.replicated.commit });
   }
 
   async storedBytes(): Promise<number> {

@@ -3,7 +3,8 @@
 
 import { NO_TIME, storedRecordsOf } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
-import { inTurns, type Steps, WorkQueue } from '../lib/turns.ts';
+import { queueOf } from '../lib/queues.ts';
+import { inTurns, type Steps } from '../lib/turns.ts';
 import type { TopicOffset } from '../log/index.ts';
 import type { PartitionLog, ReadResult, TimedOffset } from './types.ts';
 
@@ -33,7 +34,7 @@ type Visitor = (offset: TopicOffset, timestampMs: number, epoch: number) => bool
 export class TimeSearch {
   readonly #source: Source;
   readonly #bounds: TimeSearchBounds;
-  readonly #searches = new WorkQueue(1);
+  readonly #searches = queueOf('timeSearch');
   #blocks: Block[] = [];
   #blockBytes: number;
 

@@ -10,6 +10,7 @@ import type {
   Stats,
   Status,
 } from '../contract/index.ts';
+import type { LoggerError } from '../errors.ts';
 import type { Coordinator } from '../groups/index.ts';
 import type { MemoryBudget } from '../lib/memory-budget.ts';
 import type {
@@ -49,21 +50,44 @@ export type AppendRefusal = 'too-many-requests' | 'overloaded';
 export interface AppendGate {
   /** Milliseconds since the last append was admitted; Infinity before the first. */
   readonly idleMs: number;
-  /**
-   * Counts an append until it leaves. Call it before the body is read; `sizeBytes` is 0 if the size is not known yet. Throws LoggerError:
-   * too-many-requests, overloaded.
-   */
+  /** For an append that has not arrived yet. It counts as nothing so far. */
+  begin(): ArrivingTicket;
+  /** Counts an append that has arrived, until it leaves. Throws LoggerError: too-many-requests, overloaded. */
   enter(sizeBytes: number): AppendTicket;
   /** The code with which `enter` would refuse an append of this size now; null if it would not. */
   refusal(sizeBytes: number): AppendRefusal | null;
 }
 
 export interface AppendTicket {
-  /** Sets the bytes that the append holds in memory. Throws LoggerError: overloaded. */
+  /** Sets the bytes that the append holds in memory, now that it has arrived. Throws LoggerError: too-many-requests, overloaded. */
   resize(sizeBytes: number): void;
   /** Must be called once the append is answered, whatever the answer. Further calls have no effect. */
   leave(): void;
 }
+
+export interface ArrivingTicket extends AppendTicket {
+  /**
+   * Counts the bytes that have arrived. `wholeBytes` is null if the sender has not announced a size; when the two are equal, the append
+   * has arrived. False if there is no room: stop reading then, and `wait`.
+   */
+  receive(sizeBytes: number, wholeBytes: number | null, sender: Sender): boolean;
+  /**
+   * Resolves with true once the last `receive` has found room; with false at the deadline, and after `leave`. A brief wait is for senders
+   * that can be refused: it only lasts while senders that may have stalled hold the room.
+   */
+  wait(isBrief: boolean): Promise<boolean>;
+  /** Why there is no room. */
+  refusal(): LoggerError;
+}
+
+export interface Sender {
+  readonly socket: { readonly remoteAddress?: string | undefined };
+  /** The sender has stalled while others needed its memory. The ticket has left: drop what has arrived. */
+  onEvicted(): void;
+}
+
+/** Where a record is read from. New records are still in memory. */
+export type RecordSource = 'memory' | 'volume' | 'bucket';
 
 export interface TopicOffsets {
   readonly first: TopicOffset;
@@ -177,6 +201,9 @@ export interface PartitionLog {
   readonly gapsBelow: TopicOffset;
   /** Records below it are read from the bucket. Without one it is the first offset. */
   readonly localFirst: TopicOffset;
+  sourceOf(offset: TopicOffset): RecordSource;
+  /** The size of what `readBatches` would return now; null unless that is in memory. */
+  recentBytes(offset: TopicOffset, maxBytes: number): number | null;
   /** The size of the batches on the volume from about the first offset on. */
   storedBytes(): Promise<number>;
   /**

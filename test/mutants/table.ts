@@ -12,6 +12,7 @@ import { PROOF_MUTANTS } from './proofs.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SPACE_MUTANTS } from './space.ts';
+import { STALL_MUTANTS } from './stalls.ts';
 
 /** What to run: test files, or the simulation with the seeds from 1 on, either a schedule or random use. */
 export type Command =
@@ -380,6 +381,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...RESTORE_MUTANTS,
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
+  ...STALL_MUTANTS,
   ...CLEANER_MUTANTS,
   ...MERGING_MUTANTS,
 };

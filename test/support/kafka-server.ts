@@ -10,6 +10,7 @@ import type { AdminSource } from '../../src/kafka/settings.ts';
 import type { CloseReason, Handlers } from '../../src/kafka/types.ts';
 import { MemoryBudget } from '../../src/lib/memory-budget.ts';
 import { NO_SETTINGS } from '../../src/log/index.ts';
+import { Admission } from '../../src/service/admission.ts';
 import type { LoggerService } from '../../src/service/index.ts';
 
 export const TOPIC = { name: 'logs', id: topicIdOf('test', 'logs') };
@@ -42,6 +43,7 @@ export const ADMIN_SOURCE: AdminSource = {
 export interface TestServer {
   readonly port: number;
   readonly server: KafkaServer;
+  readonly service: LoggerService;
   readonly closed: CloseReason[];
   readonly requests: { api: string; error: string }[];
   readonly lines: string[];
@@ -65,7 +67,8 @@ const unexpected = (): never => {
 };
 
 /** A service that has the default topic, without its records. */
-function oneTopic(): LoggerService {
+function oneTopic(maxPendingBytes: number): LoggerService {
+  const memory = new MemoryBudget();
   const named = { name: TOPIC.name, topicId: TOPIC.id, settings: NO_SETTINGS };
   const log = {
     ...named,
@@ -85,7 +88,8 @@ function oneTopic(): LoggerService {
     },
     cluster: { caughtUp: async () => {} },
     groups: { coordinator: unexpected },
-    memory: new MemoryBudget(),
+    memory,
+    admission: new Admission({ maxPendingBytes, maxPendingRequests: 1000 }, undefined, memory),
   } as unknown as LoggerService;
 }
 
@@ -97,7 +101,8 @@ export async function kafkaServer(
     handlers,
     side = 'inside',
     bounds,
-    service = oneTopic(),
+    maxPendingBytes = 1_000_000,
+    service = oneTopic(maxPendingBytes),
     coordinator,
     limits,
     budgetBytes,
@@ -124,14 +129,13 @@ export async function kafkaServer(
       maxRecords: 100,
       ...limits,
     },
-    maxPendingBytes: 1_000_000,
+    maxPendingBytes,
     members: () => PEERS,
     leader: () => ({ id: 'logger-0', epoch: 3 }),
     election: { ended: null, confirmed: () => null },
     forward: async () => outcome(KAFKA_ERRORS.NOT_CONTROLLER),
     tokens: null,
     tls: null,
-    enter: () => ({ resize() {}, leave() {} }),
     log: { warn: (fields) => seen.lines.push(JSON.stringify(fields)) },
     metrics: {
       onRequest: (sample) => seen.requests.push(sample),
@@ -155,7 +159,7 @@ export async function kafkaServer(
   });
   const port = await server.listen(side, { host: '127.0.0.1', port: 0 });
   t.after(() => server.close(0));
-  return { port, server, ...seen };
+  return { port, server, service, ...seen };
 }
 
 /** The default time-outs with some of them replaced. */

@@ -10,7 +10,8 @@ import {
 } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
-import { inTurns, type Steps, WorkQueue } from '../../lib/turns.ts';
+import { atOnceOf, queueOf } from '../../lib/queues.ts';
+import { inTurns, type Steps } from '../../lib/turns.ts';
 import { BATCHES_PER_PRODUCER, RECORDS_PER_APPEND_MAX } from '../../limits.ts';
 import type { OfferedBatch } from '../../service/index.ts';
 import { requireSequences } from '../request/parameters.ts';
@@ -101,9 +102,8 @@ export interface Encoding {
   readonly onSize: (sizeBytes: number) => void;
 }
 
-/** Each body takes one of Node's four threads at a time. The disk needs the others. */
-const BODIES_AT_ONCE = 2;
-const encoding = new WorkQueue(BODIES_AT_ONCE);
+const BODIES_AT_ONCE = atOnceOf('encodeLines');
+const encoding = queueOf('encodeLines');
 /** Those that are encoded, or wait for that. */
 let bodies = 0;
 

@@ -40,13 +40,13 @@ export async function ingest(
   const limit = { bytes: job.bodyBytes, code: 'body-too-large' } as const;
   codingOf(headers);
   refuseDeclaredSize(raw, limit);
-  const ticket = context.service.admission.enter(0);
+  const ticket = context.service.admission.begin();
   const place = placeInLine(raw.socket);
   const leaving = new AbortController();
   const onClose = (): void => leaving.abort();
   reply.raw.once('close', onClose);
   try {
-    const body = await receiveBody(raw, reply.raw, limit, ticket.resize);
+    const body = await receiveBody(raw, reply.raw, limit, ticket);
     sample.bytes = body.length;
     // The place is kept until the answer, because the request may have to be repeated at the next leader.
     if (place.before !== null) await place.before;

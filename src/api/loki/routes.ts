@@ -2,11 +2,10 @@
 // topic. Any logger answers, and never with a redirect.
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf } from '../../contract/index.ts';
-import { WorkQueue } from '../../lib/turns.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_PUSH_ROUTE } from '../context.ts';
 import { answerShipper, ingest } from '../ingest/ingest.ts';
-import { Readers } from '../reading/readers.ts';
+import { hasBody } from '../request/body.ts';
 import { essence } from '../request/parameters.ts';
 import { handshakeOf, TAIL_ROUTE } from '../stream/route.ts';
 import { type Answerer, CATEGORIZE } from './answers.ts';
@@ -19,10 +18,6 @@ import { LokiQueries, tenantScopeOf } from './queries.ts';
 const NO_CONTENT = { status: 204, headers: {}, body: Buffer.alloc(0) };
 
 export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { bounds } = context;
-  // A dashboard sends all its queries at once, and does not repeat one after 429. So they wait for their turn.
-  const waiting = new Readers(bounds.maxLokiQueries, "queries of Loki's API");
-  const turns = new WorkQueue(Math.ceil(bounds.maxSearches / 2));
   // Grafana shows the member `message`.
   const errorHandler = (error: unknown, request: FastifyRequest, reply: FastifyReply): void =>
     answerShipper(error, request, reply, context, (problem, { message }) => ({
@@ -37,7 +32,7 @@ export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
     { config: { operation: TAIL }, errorHandler, exposeHeadRoute: false },
     async (request, reply) => {
       const head = handshakeOf(request.raw);
-      await (await import('./tail.ts')).tail(request, reply, head, context, turns);
+      await (await import('./tail.ts')).tail(request, reply, head, context);
     },
   );
   for (const { url, method, operation, answer } of READS)
@@ -46,7 +41,7 @@ export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
       method,
       config: { operation },
       errorHandler,
-      handler: (request, reply) => read(request, reply, answer, { ...context, waiting, turns }),
+      handler: (request, reply) => read(request, reply, answer, context),
     });
 }
 
@@ -54,18 +49,17 @@ async function read(
   request: FastifyRequest,
   reply: FastifyReply,
   answer: Answerer,
-  context: ApiContext & { readonly waiting: Readers; readonly turns: WorkQueue },
+  context: ApiContext,
 ): Promise<FastifyReply> {
   const startMs = performance.now();
-  context.waiting.enter(reply.raw);
+  if (hasBody(request.raw)) await context.lokiForms.enter(reply.raw);
   const given = await Parameters.of(request, reply);
   const scope = await tenantScopeOf(request, context);
   const { name = '' } = request.params as { readonly name?: string };
   const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
-  const body = await context.turns.run(() => {
-    const queries = new LokiQueries(context, scope, context.searchReaders.enter(reply.raw), startMs);
-    return answer({ given, queries, name, isCategorized });
-  });
+  await context.lokiQueries.enter(reply.raw);
+  const queries = new LokiQueries(context, scope, await context.searchReaders.enter(reply.raw), startMs);
+  const body = await answer({ given, queries, name, isCategorized });
   const text = typeof body === 'string' ? `${body}\n` : jsonOf(body);
   return reply.type(JSON_TYPE).header('cache-control', 'no-store').send(Buffer.from(text));
 }

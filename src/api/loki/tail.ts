@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { LoggerError } from '../../errors.ts';
-import type { WorkQueue } from '../../lib/turns.ts';
 import type { Hit, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf } from '../problems.ts';
@@ -42,7 +41,6 @@ export async function tail(
   reply: FastifyReply,
   head: Buffer,
   context: ApiContext,
-  turns: WorkQueue,
 ): Promise<void> {
   const given = await Parameters.of(request, reply);
   const log = given.log(given.text('query') ?? '');
@@ -54,11 +52,11 @@ export async function tail(
     isCategorized: false,
   } as const;
   const scope = await tenantScopeOf(request, context);
-  const left = context.searchFollowers.enter(reply.raw);
+  const left = await context.searchFollowers.enter(reply.raw);
   const queries = new LokiQueries(context, scope, left);
   const positions = nowOf(scope);
   const limit = given.count('limit', DEFAULT_LIMIT);
-  const newest = await turns.run(() =>
+  const newest = await context.lokiQueries.during(reply.raw, () =>
     queries.entries({ ...logqlRequest, limit }, true, positions, NEWEST_CHARS_MAX),
   );
   const ws = await accept(request, head);

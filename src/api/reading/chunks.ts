@@ -8,7 +8,8 @@ import { LoggerError } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { type Account, MemoryBudget } from '../../lib/memory-budget.ts';
-import { WorkQueue } from '../../lib/turns.ts';
+import { queueOf } from '../../lib/queues.ts';
+import type { WorkQueue } from '../../lib/turns.ts';
 import { hasLargeBatches } from '../../limits.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import type { Bounds } from '../bounds.ts';
@@ -28,8 +29,6 @@ interface Span {
   readonly sizeBytes: number;
 }
 
-/** Reads from the log at a time, for each kind of reader. */
-const READS_MAX = 4;
 /** Live readers are at a handful of offsets at a time. */
 const LIVE_CHUNKS_MAX = 16;
 const SPANS_MAX = 256;
@@ -38,14 +37,10 @@ const SPAN_KEEP_MS = 2000;
 
 export class Chunks {
   readonly #bounds: ChunkBounds;
-  /** Separate, so that readers of old records on a slow disk do not delay live ones. */
-  readonly #plainReads = new WorkQueue(READS_MAX);
-  readonly #liveReads = new WorkQueue(READS_MAX);
-  /** Nor does a slow bucket delay either of them. */
-  readonly #bucketReads = new WorkQueue(READS_MAX);
-  /** For topics whose batches may be larger than usual, from the volume and from the bucket. */
-  readonly #largeReads = new WorkQueue(1);
-  readonly #largeBucketReads = new WorkQueue(1);
+  /** By source, so that neither a slow volume nor a slow bucket delays readers of other records. */
+  readonly #reads = { memory: queueOf('read'), volume: queueOf('read'), bucket: queueOf('read') };
+  /** For topics whose batches may be larger than usual. */
+  readonly #largeReads = { local: queueOf('readLarge'), bucket: queueOf('readLarge') };
   /** By position and partition, the oldest first. */
   readonly #live = new Map<string, Promise<Chunk>>();
   /** Spans in which a chunk has ended, with the timers that drop them. The least recently used comes first. */
@@ -63,14 +58,14 @@ export class Chunks {
 
   /** Lines for the committed records from `from` on and below `below`. Rejects as `PartitionLog.read`. */
   async lines(topic: PartitionLog, from: Position, below: number): Promise<Chunk> {
-    const queue = this.#queueFor(topic, from.offset, this.#plainReads);
+    const queue = this.#queueFor(topic, from.offset);
     return queue.run(() => this.#make(topic, from, below, LINES, this.#bounds.readChunkBytes));
   }
 
   /** Where a page of at most `limit` rows ends that begins at a committed offset among gaps. It has at least one row. */
   async endOfPage(topic: PartitionLog, from: number, limit: number): Promise<number> {
     const maxBytes = this.#bounds.readChunkBytes;
-    return this.#queueFor(topic, from, this.#plainReads).run(async () => {
+    return this.#queueFor(topic, from).run(async () => {
       if (!hasLargeBatches(topic.settings))
         return (await topic.read(from, { maxRecords: limit, maxBytes })).next;
       // Reading one can take longer than a client waits. It is kept for the rows, and for that client's next attempt.
@@ -92,7 +87,7 @@ export class Chunks {
     if (known !== undefined) return known;
     const { maxReadRecords, liveChunkBytes } = this.#bounds;
     const below = Math.max(offset, topic.gapsBelow) + maxReadRecords;
-    const queue = this.#queueFor(topic, offset, this.#liveReads);
+    const queue = this.#queueFor(topic, offset);
     const chunk = Promise.resolve(
       queue.run(() => this.#make(topic, from, below, SERVER_SENT_EVENTS, liveChunkBytes)),
     );
@@ -123,10 +118,10 @@ export class Chunks {
     if (!response.closed) response.once('close', this.hold(chunk));
   }
 
-  #queueFor(topic: PartitionLog, offset: number, local: WorkQueue): WorkQueue {
-    const isInBucket = offset < topic.localFirst && offset >= topic.offsets.first;
-    if (hasLargeBatches(topic.settings)) return isInBucket ? this.#largeBucketReads : this.#largeReads;
-    return isInBucket ? this.#bucketReads : local;
+  #queueFor(topic: PartitionLog, offset: number): WorkQueue {
+    const source = topic.sourceOf(offset);
+    if (!hasLargeBatches(topic.settings)) return this.#reads[source];
+    return this.#largeReads[source === 'bucket' ? source : 'local'];
   }
 
   async #make(

@@ -2,59 +2,133 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { LoggerError } from '../../errors.ts';
+import { type Arbiter, disconnect, type Holder, takenBytesOf } from '../../lib/arbiter.ts';
 import { revocationOf } from '../request/access.ts';
+import { hasBody } from '../request/body.ts';
 
-/** Counts readers in progress. Each has a signal that aborts when its client leaves, its token is revoked or the API closes. */
-export class Readers {
-  readonly #limit: number;
-  readonly #what: string;
-  readonly #onCount: (count: number) => void;
-  readonly #active = new Map<AbortController, ServerResponse>();
-  #stopped = false;
+export interface ReadersOptions {
+  readonly limit: number;
+  /** For the error at the limit. */
+  readonly what: string;
+  readonly arbiter: Arbiter;
+  /** They stay until their clients leave, so waiting for a place is useless unless a client may have stalled. */
+  readonly areLive?: true;
+  readonly onCount?: (count: number) => void;
+}
 
-  constructor(limit: number, what: string, onCount: (count: number) => void = () => {}) {
-    this.#limit = limit;
-    this.#what = what;
-    this.#onCount = onCount;
+/** One reader in progress. */
+class Place implements Holder {
+  readonly held = 1;
+  readonly controller = new AbortController();
+  readonly response: ServerResponse;
+  readonly leave: () => void;
+
+  constructor(response: ServerResponse, leave: (place: Place) => void) {
+    this.response = response;
+    this.leave = () => leave(this);
   }
 
-  /** Counts a reader until `response` is closed. Throws too-many-requests at the limit, and as `throwIfRevoked`. */
-  enter(response: ServerResponse): AbortSignal {
-    if (this.#active.size >= this.#limit)
-      throw new LoggerError('too-many-requests', `${this.#limit} ${this.#what} are already open`);
+  get movedBytes(): number | null {
+    const { req } = this.response;
+    return !req.complete && hasBody(req) ? req.socket.bytesRead : takenBytesOf(req.socket);
+  }
+
+  get address(): string | undefined {
+    return this.response.req.socket.remoteAddress;
+  }
+
+  evict(): void {
+    disconnect(this.response.req.socket);
+    this.leave();
+    this.controller.abort();
+  }
+}
+
+/**
+ * Gives places to readers, by the rule of lib/arbiter.ts. Each has a signal that aborts when its client leaves or is evicted, its token
+ * is revoked or the API closes.
+ */
+export class Readers {
+  readonly #options: ReadersOptions;
+  readonly #active = new Set<Place>();
+  readonly #waiting = new Set<Place>();
+  #stopped = false;
+
+  constructor(options: ReadersOptions) {
+    this.#options = options;
+  }
+
+  /** Waits for a place, and keeps it until `response` is closed. Rejects with too-many-requests at the deadline, and as `throwIfRevoked`. */
+  async enter(response: ServerResponse): Promise<AbortSignal> {
+    return (await this.#enter(response)).controller.signal;
+  }
+
+  /** As `enter`, but keeps the place only while `work` runs. */
+  async during<Result>(response: ServerResponse, work: () => Promise<Result>): Promise<Result> {
+    const place = await this.#enter(response);
+    return await work().finally(place.leave);
+  }
+
+  async #enter(response: ServerResponse): Promise<Place> {
+    const place = new Place(response, this.#leave);
+    const { controller } = place;
+    if (this.#stopped || response.closed) controller.abort();
+    // A closed response never emits `close` again, so it must not be counted.
+    if (response.closed) return place;
+    // A client that waits keeps its side of the connection open. This one has left, or wants only what exists now.
+    const { socket } = response;
+    const abort = (): void => controller.abort();
+    if (socket?.readableEnded) abort();
+    socket?.once('end', abort);
+    response.once('close', () => {
+      socket?.off('end', abort);
+      abort();
+      place.leave();
+    });
+    await this.#take(place);
     // The request may have waited since its token was checked.
     const revocation = revocationOf(response.req);
     if (revocation !== null) throw revocation;
-    const controller = new AbortController();
-    if (this.#stopped || response.closed) controller.abort();
-    // A closed response never emits `close` again, so it must not be counted.
-    if (response.closed) return controller.signal;
-    this.#active.set(controller, response);
-    // A client that waits keeps its side of the connection open. This one has left, or wants only what exists now.
-    const { socket } = response;
-    const leave = (): void => controller.abort();
-    if (socket?.readableEnded) leave();
-    socket?.once('end', leave);
-    this.#onCount(this.#active.size);
-    response.once('close', () => {
-      this.#active.delete(controller);
-      socket?.off('end', leave);
-      this.#onCount(this.#active.size);
-      controller.abort();
-    });
-    return controller.signal;
+    return place;
   }
+
+  async #take(place: Place): Promise<void> {
+    const { limit, what, arbiter, areLive, onCount } = this.#options;
+    const attempt = (): number => {
+      if (this.#active.size >= limit) return 1;
+      this.#active.add(place);
+      arbiter.watch(place);
+      onCount?.(this.#active.size);
+      return 0;
+    };
+    if (arbiter.take(attempt)) return;
+    this.#waiting.add(place);
+    const mayWait = !areLive || arbiter.waitsForClient;
+    const hasPlace = mayWait && (await arbiter.wait(attempt, place.controller.signal));
+    this.#waiting.delete(place);
+    if (hasPlace) return;
+    if (this.#stopped) throw new LoggerError('shutting-down');
+    throw new LoggerError('too-many-requests', `${limit} ${what} are already open`);
+  }
+
+  readonly #leave = (place: Place): void => {
+    if (!this.#active.delete(place)) return;
+    const { arbiter, onCount } = this.#options;
+    arbiter.forget(place);
+    onCount?.(this.#active.size);
+    arbiter.wake();
+  };
 
   /** Ends every wait, now and from now on. */
   stop(): void {
     this.#stopped = true;
-    for (const controller of this.#active.keys()) controller.abort();
+    for (const { controller } of [...this.#waiting, ...this.#active]) controller.abort();
   }
 
   /** Ends the readers that their tokens no longer cover. */
   endRevoked(): void {
-    for (const [controller, { req }] of this.#active) {
-      const revocation = revocationOf(req);
+    for (const { controller, response } of this.#active) {
+      const revocation = revocationOf(response.req);
       if (revocation !== null) controller.abort(revocation);
     }
   }

@@ -7,7 +7,8 @@ import type { Transform } from 'node:stream';
 import { constants, createGunzip, createZstdDecompress } from 'node:zlib';
 import { type ErrorCode, LoggerError, messageOf } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
-import { WorkQueue } from '../../lib/turns.ts';
+import { queueOf } from '../../lib/queues.ts';
+import type { ArrivingTicket } from '../../service/index.ts';
 
 export interface BodyLimit {
   readonly bytes: number;
@@ -39,36 +40,39 @@ const answeredAlready = (): LoggerError =>
   new LoggerError('request-timeout', 'the request was complete only after its time limit');
 
 /**
- * Receives and decodes the whole body. `limit` applies to it both as received and as decoded. `onSize` is called with the larger of the two
- * whenever it grows, and may throw to refuse the rest.
+ * Receives and decodes the whole body. `limit` applies to it both as received and as decoded. `ticket` counts the larger of the two.
  */
 export function receiveBody(
   request: IncomingMessage,
   response: ServerResponse,
   limit: BodyLimit,
-  onSize: (sizeBytes: number) => void = () => {},
+  ticket?: ArrivingTicket,
 ): Promise<Buffer> {
+  const check = (size: number): void => {
+    if (size > limit.bytes) throw tooLarge(limit);
+    if (response.closed) throw endedEarly();
+  };
+  const coding = codingOf(request.headers);
+  const received = collect(request, check, ticket);
   if (awaitsContinue(request)) {
     continued.add(request);
     response.writeContinue();
   }
-  let largest = 0;
-  const check = (size: number): void => {
-    if (size > limit.bytes) throw tooLarge(limit);
-    if (response.closed) throw endedEarly();
-    if (size <= largest) return;
-    onSize(size);
-    largest = size;
-  };
-  const coding = codingOf(request.headers);
-  const received = collect(request, check);
-  return coding === 'identity'
-    ? received
-    : received.then((body) => decoding.run(() => decode(body, coding, check)));
+  if (coding === 'identity') return received;
+  return received.then((body) => {
+    const checkDecoded = (size: number): void => {
+      check(size);
+      if (size > body.length) ticket?.resize(size);
+    };
+    return decoding.run(() => decode(body, coding, checkDecoded));
+  });
 }
 
-/** Each decoder has buffers and a window of its own, which the size of its body does not show. */
-const decoding = new WorkQueue(8);
+const decoding = queueOf('decodeBody');
+
+/** Not 408, after which shippers drop their records. */
+const evicted = (): LoggerError =>
+  new LoggerError('overloaded', 'the body stalled while other appends needed its memory');
 
 const endedEarly = (): LoggerError =>
   new LoggerError('invalid-request', 'the connection ended before the end of the body');
@@ -100,37 +104,67 @@ async function decode(
   return joined(chunks, size);
 }
 
-/** `check` is called with the size so far, and may throw. */
-function collect(request: IncomingMessage, check: (size: number) => void): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const pieces = new Pieces();
-    let size = 0;
-    const stop = (): void => {
-      request.off('data', onData).off('end', onEnd).off('error', onGone).off('close', onGone);
-    };
-    const fail = (error: unknown): void => {
-      stop();
-      pieces.all().forEach(free);
-      reject(error);
-    };
-    const onData = (chunk: Buffer): void => {
-      size += chunk.length;
-      try {
-        check(size);
-        pieces.add(chunk);
-      } catch (error) {
-        fail(error);
-      }
-    };
-    const onEnd = (): void => {
-      stop();
-      if (request.socket.writableEnded) reject(answeredAlready());
-      else resolve(joined(pieces.all(), size));
-    };
-    const onGone = (): void => fail(endedEarly());
-    request.on('data', onData).on('end', onEnd).on('error', onGone).on('close', onGone);
-    if (request.destroyed) onGone();
-  });
+/** `check` is called with the size so far, and may throw. Throws at once if too many appends are pending. */
+function collect(
+  request: IncomingMessage,
+  check: (size: number) => void,
+  ticket: ArrivingTicket | undefined,
+): Promise<Buffer> {
+  const sender = { socket: request.socket, onEvicted: () => fail(evicted()) };
+  if (ticket?.receive(0, null, sender) === false) throw ticket.refusal();
+  const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
+  const declared = request.headers['content-length'];
+  const wholeBytes = declared === undefined ? null : Number(declared);
+  const pieces = new Pieces();
+  let size = 0;
+  /** While the body waits for room. */
+  let waiting: Promise<unknown> | null = null;
+  let isOver = false;
+  const stop = (): void => {
+    isOver = true;
+    request.off('data', onData).off('end', onEnd).off('error', onGone).off('close', onGone);
+  };
+  const fail = (error: unknown): void => {
+    stop();
+    pieces.all().forEach(free);
+    reject(error);
+  };
+  const awaitRoom = async (waiter: ArrivingTicket): Promise<void> => {
+    request.pause();
+    if (!(await waiter.wait(true))) fail(waiter.refusal());
+    waiting = null;
+    request.resume();
+  };
+  const onData = (chunk: Buffer): void => {
+    size += chunk.length;
+    try {
+      check(size);
+      pieces.add(chunk);
+      if (ticket?.receive(size, wholeBytes, sender) === false) waiting = awaitRoom(ticket);
+    } catch (error) {
+      fail(error);
+    }
+  };
+  const finish = (): void => {
+    try {
+      if (request.socket.writableEnded) throw answeredAlready();
+      if (size !== wholeBytes || size === 0) ticket?.resize(size);
+      resolve(joined(pieces.all(), size));
+    } catch (error) {
+      fail(error);
+    }
+  };
+  const onEnd = (): void => {
+    // The request closes after its end, although its client is still there.
+    request.off('close', onGone);
+    if (waiting !== null) return void waiting.then(() => isOver || onEnd());
+    stop();
+    finish();
+  };
+  const onGone = (): void => fail(endedEarly());
+  request.on('data', onData).on('end', onEnd).on('error', onGone).on('close', onGone);
+  if (request.destroyed) onGone();
+  return promise;
 }
 
 /** The pieces of a smaller body arrive together, and die young. */

@@ -6,7 +6,8 @@ import { type Element, malformed, readElement, readLine } from '../../contract/e
 import { type JSON_TYPE, NDJSON } from '../../contract/index.ts';
 import { JsonReader, NotJson, TOKEN } from '../../contract/json-reader.ts';
 import { LoggerError } from '../../errors.ts';
-import { inTurns, type Steps, WorkQueue } from '../../lib/turns.ts';
+import { queueOf } from '../../lib/queues.ts';
+import { inTurns, type Steps } from '../../lib/turns.ts';
 
 export interface RecordLimits {
   readonly recordBytes: number;
@@ -24,8 +25,7 @@ interface Encoded {
 /** A step ends with the first element or line that takes it beyond this much of the body. */
 const STEP_BYTES = 8 * 1024;
 const SMALL_BODY_BYTES = 64 * 1024;
-/** A body and its batch are both in memory while it is encoded. Encoding more large ones at a time would not be faster. */
-const encoding = new WorkQueue(2);
+const encoding = queueOf('encodeElements');
 
 /** The single record of a raw body. Throws invalid-record or record-too-large. */
 export function batchOfRaw(body: Buffer, limits: RecordLimits, producer: ProducerStamp | null): Encoded {

@@ -14,7 +14,13 @@ import {
 } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
-import type { AppendTicket, LoggerService, OfferedBatch, PartitionLog } from '../../service/index.ts';
+import type {
+  AppendTicket,
+  ArrivingTicket,
+  LoggerService,
+  OfferedBatch,
+  PartitionLog,
+} from '../../service/index.ts';
 import type { ApiLimits } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, Sample } from '../context.ts';
@@ -50,7 +56,7 @@ async function append(
   const served = await topicToWrite((request.params as { readonly topic?: string }).topic, service);
   const topic = served.partitions[index] ?? (await partitionIn(served, index, service));
   return admit(service, topic, request.raw.socket, request.sample, (ticket) =>
-    receiveBody(request.raw, reply.raw, limitOf(type, limits), ticket.resize).then((body) =>
+    receiveBody(request.raw, reply.raw, limitOf(type, limits), ticket).then((body) =>
       prepare(type, body, request, ticket, context).catch((error) => {
         throw type === NDJSON || type === JSON_TYPE ? namingLines(error, request.url) : error;
       }),
@@ -91,9 +97,9 @@ async function admit(
   topic: PartitionLog,
   socket: Socket,
   sample: Sample,
-  receive: (ticket: AppendTicket) => Promise<OfferedBatch>,
+  receive: (ticket: ArrivingTicket) => Promise<OfferedBatch>,
 ): Promise<AppendResult> {
-  const ticket = service.admission.enter(0);
+  const ticket = service.admission.begin();
   const place = placeInLine(socket);
   try {
     const batch = await receive(ticket);

@@ -40,7 +40,7 @@ export function readRoutes(app: FastifyInstance, context: ApiContext): void {
         Number.MAX_SAFE_INTEGER,
       ]);
       const topic = await partitionOf(request, context.service);
-      context.plainReads.enter(reply.raw);
+      await context.plainReads.volume.enter(reply.raw);
       reply.header('cache-control', 'no-store');
       if (createTime === undefined) return { offset: await topic.offsetAt(timeMs) };
       const { commit } = topic.offsets;
@@ -88,7 +88,7 @@ async function readRows(
   const { topic } = context;
   if (from >= topic.offsets.commit && wanted.waitMs > 0) {
     // A long-poll ends with the first record, at its deadline, when the client leaves or when the API closes. Then answer what exists.
-    const ended = context.liveReaders.enter(reply.raw);
+    const ended = await context.liveReaders.enter(reply.raw);
     await topic.waitForCommit(from, within(wanted.waitMs, ended));
     throwIfRevoked(ended);
   }
@@ -96,7 +96,8 @@ async function readRows(
   if (from > topic.offsets.commit && wanted.waitMs === 0) await topic.requireReached(from);
   // An empty answer tells the client that it has read everything.
   if (from >= topic.offsets.commit) await context.service.cluster.caughtUp();
-  const entered = from < topic.gapsBelow ? context.plainReads.enter(reply.raw) : null;
+  const enter = () => context.plainReads[topic.sourceOf(from)].enter(reply.raw);
+  const entered = from < topic.gapsBelow ? await enter() : null;
   const to = entered
     ? await context.chunks.endOfPage(topic, from, wanted.limit)
     : Math.max(from, Math.min(topic.offsets.commit, from + wanted.limit));
@@ -116,7 +117,7 @@ async function readRows(
     reply.headers(headers);
     return Buffer.alloc(0);
   }
-  const signal = entered ?? context.plainReads.enter(reply.raw);
+  const signal = entered ?? (await enter());
   const chunk = await context.chunks.lines(topic, { offset: from, inRow: null }, to);
   if (chunk.next.offset < to) {
     const response = begin(reply.headers(headers));
@@ -200,7 +201,7 @@ async function followLive(
   context: ReadContext,
 ): Promise<void> {
   const { raw: response } = reply;
-  const ended = context.liveReaders.enter(response);
+  const ended = await context.liveReaders.enter(response);
   reply.hijack();
   response.writeHead(200, {
     'content-type': EVENTS,

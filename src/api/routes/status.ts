@@ -86,7 +86,7 @@ async function waitForLeader(
   const epoch =
     above === undefined ? NO_EPOCH : wholeNumber('epoch-above', above, [0, Number.MAX_SAFE_INTEGER]);
   if (waitMs > 0) {
-    const ended = liveReaders.enter(reply.raw);
+    const ended = await liveReaders.enter(reply.raw);
     await service.cluster.leaderAbove(epoch, within(waitMs, ended));
     throwIfRevoked(ended);
   } else if (above !== undefined) throw new LoggerError('invalid-request', 'epoch-above needs wait');
@@ -104,7 +104,7 @@ async function producerOf(
 ): Promise<object> {
   const state = topic.producer(id);
   if (state !== null && state.lastOffset >= topic.offsets.commit) {
-    const signal = within(bounds.producerWaitMs, liveReaders.enter(reply.raw));
+    const signal = within(bounds.producerWaitMs, await liveReaders.enter(reply.raw));
     const isCommitted = await topic.waitForCommit(state.lastOffset, signal);
     if (!isCommitted)
       throw new LoggerError('not-ready', 'the last record of this producer is not committed yet');

@@ -59,7 +59,7 @@ async function aggregation(
   reply: FastifyReply,
   context: ApiContext,
 ): Promise<object> {
-  const inTime = within(context.bounds.searchMs, context.searchReaders.enter(reply.raw));
+  const inTime = within(context.bounds.searchMs, await context.searchReaders.enter(reply.raw));
   using run = await SearchRun.begin(context.searches, scope, wanted);
   // A slice that is under way is waited for, so that the numbers belong to the progress.
   const endMs = performance.now() + wanted.timeoutMs;
@@ -122,7 +122,7 @@ async function sendRows(
   context: ApiContext,
 ): Promise<void> {
   const { bounds } = context;
-  const left = context.searchReaders.enter(reply.raw);
+  const left = await context.searchReaders.enter(reply.raw);
   using run = await SearchRun.begin(context.searches, scope, wanted);
   const inTime = within(wanted.timeoutMs, left);
   const lateMs = performance.now() + bounds.searchMs;
@@ -180,7 +180,7 @@ async function sendContext(request: FastifyRequest, reply: FastifyReply, context
   await (await partitionIn(topic, wanted.partition, context.service)).requireReached(
     wanted.output.offset + 1,
   );
-  const left = context.searchReaders.enter(reply.raw);
+  const left = await context.searchReaders.enter(reply.raw);
   using run = await SearchRun.begin(context.searches, scope, wanted);
   const lateMs = performance.now() + wanted.timeoutMs;
   const response = begin(reply, NDJSON);
@@ -205,7 +205,7 @@ async function followLive(
   context: ApiContext,
 ): Promise<void> {
   const { bounds, searches } = context;
-  const left = context.searchFollowers.enter(reply.raw);
+  const left = await context.searchFollowers.enter(reply.raw);
   const positions = wanted.positions ?? (wanted.hasSince ? null : nowOf(first));
   let searched = stateOf(first);
   let run = await SearchRun.begin(searches, first, { ...wanted, positions });

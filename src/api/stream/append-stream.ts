@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { AppendResult } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
-import type { AppendTicket } from '../../service/index.ts';
+import type { ArrivingTicket, Sender } from '../../service/index.ts';
 import { type ApiContext, type ApiMetrics, LOG_ROUTE, type Sample } from '../context.ts';
 import { answerTo } from '../problems.ts';
 import { revocationOf } from '../request/access.ts';
@@ -59,9 +59,11 @@ class AppendStream {
   #unanswered = 0;
   #activeMs = performance.now();
   /** A message that is not whole yet is admitted like the body of a request. */
-  #partial: { readonly ticket: AppendTicket; readonly sinceMs: number } | null = null;
+  #partial: { readonly ticket: ArrivingTicket; readonly sinceMs: number } | null = null;
   /** Its bytes so far; null if a message has just ended in the chunk that is being read. */
   #partialBytes: number | null = 0;
+  #awaitsRoom = false;
+  readonly #sender: Sender;
   #closingSinceMs: number | null = null;
   #isRevoked = false;
 
@@ -70,6 +72,7 @@ class AppendStream {
     this.#request = request;
     this.#socket = request.socket;
     this.#context = context;
+    this.#sender = { socket: request.socket, onEvicted: () => this.#terminate() };
   }
 
   run(): void {
@@ -106,17 +109,30 @@ class AppendStream {
     const bytes = this.#partialBytes === null ? 0 : Math.max(0, this.#partialBytes + chunkBytes);
     this.#partialBytes = bytes;
     if (bytes === 0 || !this.#isOpen) this.#dropPartial();
-    else if (bytes > PARTIAL_MAX_BYTES || !this.#admitPartial(bytes)) this.#ws.terminate();
+    else if (bytes > PARTIAL_MAX_BYTES) this.#terminate();
+    else if (!this.#awaitsRoom) void this.#admitPartial(bytes);
   }
 
-  #admitPartial(bytes: number): boolean {
-    try {
-      this.#partial ??= { ticket: this.#context.service.admission.enter(0), sinceMs: performance.now() };
-      this.#partial.ticket.resize(bytes);
-      return true;
-    } catch {
-      return false;
-    }
+  async #admitPartial(bytes: number): Promise<void> {
+    this.#partial ??= { ticket: this.#context.service.admission.begin(), sinceMs: performance.now() };
+    const partial = this.#partial;
+    if (partial.ticket.receive(bytes, null, this.#sender)) return;
+    this.#awaitsRoom = true;
+    this.#pauseOrResume();
+    if (!(await partial.ticket.wait(true)) && this.#partial === partial) return this.#terminate();
+    this.#awaitsRoom = false;
+    this.#pauseOrResume();
+  }
+
+  #pauseOrResume(): void {
+    const shouldPause = this.#awaitsRoom || this.#unanswered >= UNANSWERED_MAX;
+    if (shouldPause) this.#ws.pause();
+    else if (this.#ws.isPaused) this.#ws.resume();
+  }
+
+  #terminate(): void {
+    this.#dropPartial();
+    this.#ws.terminate();
   }
 
   #dropPartial(): void {
@@ -134,12 +150,12 @@ class AppendStream {
     // Nobody would learn what became of it.
     if (!this.#isOpen) return;
     this.#unanswered += 1;
-    if (this.#unanswered === UNANSWERED_MAX) this.#ws.pause();
+    this.#pauseOrResume();
     const answer = this.#answer(data, isBinary);
     this.#answered = this.#answered.then(async () => {
       this.#ws.send(await answer);
-      if (this.#unanswered === UNANSWERED_MAX) this.#ws.resume();
       this.#unanswered -= 1;
+      this.#pauseOrResume();
       this.#activeMs = performance.now();
       this.#check(this.#activeMs);
     });

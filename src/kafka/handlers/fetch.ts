@@ -7,11 +7,12 @@
 //   - Followers serve only clients that name a rack. The leader sends those to any follower that has their
 //     offset.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { batchesOf, clearOddTopic, endOffsetOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { linked } from '../../lib/linked.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import type { PartitionLog, TopicOffset } from '../../service/index.ts';
+import type { PartitionLog, RecordSource, TopicOffset } from '../../service/index.ts';
 import { batchBytesOf } from '../batch-limits.ts';
 import { errorCodeOf, KAFKA_ERRORS } from '../errors.ts';
 import type { ReadAhead } from '../read-ahead.ts';
@@ -37,6 +38,8 @@ const MAX_WAIT_MS = 30_000;
 const MAX_WAITING_BYTES = 64 * 1024;
 /** Once reads of the bucket have taken this long, further ones are left to the next request. A silent bucket takes longer for one. */
 const BUCKET_MS = 200;
+/** How long the records of other partitions wait for a read of the bucket. */
+const BEHIND_BUCKET_MS = 500;
 /** Older clients do not know KAFKA_STORAGE_ERROR, and would give up. */
 const STORAGE_ERROR_SINCE = 6;
 
@@ -205,21 +208,28 @@ async function read(
     // A reader that is catching up never waits for records, so it would block the event loop.
     if (loopShare.spent()) await loopShare.turn();
     const behind = partitions.filter(({ next, log }) => next < log.offsets.commit);
-    // A batch is read whole, however little the client asks for.
-    const batchBytes = Math.max(0, ...behind.map(({ log }) => batchBytesOf(log.settings, limits)));
-    if (behind.length > 0 && !(await hold(maxBytes + batchBytes))) return;
+    const need = needOf(behind, maxBytes - sizeBytes, limits);
+    if (behind.length > 0 && !(await hold(sizeBytes + need.sizeBytes, need.source))) return;
     /** Read, but left out because the client's limits had no room for them. */
     let spareBytes = 0;
     let bucketMs = 0;
     for (const one of behind) {
       if (sizeBytes + spareBytes >= maxBytes) break;
-      const isOld = one.next < one.log.localFirst && one.next >= one.log.offsets.first;
+      const isOld = isInBucket(one);
       if (isOld && bucketMs >= BUCKET_MS) continue;
       const startMs = performance.now();
       const before = one.sizeBytes;
-      const found = await readOne(one, Math.min(one.maxBytes - before, maxBytes - sizeBytes), readAhead);
+      const readBytes = Math.min(
+        one.maxBytes - before,
+        maxBytes - sizeBytes,
+        need.recent.get(one) ?? Infinity,
+      );
+      const reading = readOne(one, readBytes, readAhead);
+      const others = isOld ? partitions.filter((other) => !isInBucket(other)) : [];
+      const found = await (others.length === 0 ? reading : unlessOthersWait(reading, others, signal));
+      if (typeof found === 'number') one.errorCode = found;
       const roomBytes = Math.min(one.allowedBytes - before, request.maxBytes - sizeBytes);
-      spareBytes += add(one, found, roomBytes, sizeBytes === 0);
+      if (typeof found !== 'number') spareBytes += add(one, found, roomBytes, sizeBytes === 0);
       sizeBytes += one.sizeBytes - before;
       if (isOld) bucketMs += performance.now() - startMs;
       if (partitions.length > 1 && loopShare.spent()) await loopShare.turn();
@@ -227,25 +237,70 @@ async function read(
     const isFull = spareBytes > 0 || sizeBytes >= maxBytes;
     const isOver = isFull || partitions.some((one) => one.errorCode !== 0 || one.sizeBytes >= one.maxBytes);
     if (isOver || sizeBytes >= enoughBytes || request.maxWaitMs <= 0)
-      return void (await hold(sizeBytes + spareBytes));
-    await hold(0);
+      return void (await hold(sizeBytes + spareBytes, need.source));
+    await hold(0, need.source);
     if (partitions.some(({ log }) => isDeleted(log, service))) return;
     if (!(await anyCommitted(partitions, endMs - performance.now(), signal))) return;
   }
 }
 
-/** What is committed now: at least one batch, and about `maxBytes`. */
+const isInBucket = ({ next, log }: Readable): boolean => next < log.localFirst && next >= log.offsets.first;
+
+/** The memory for reading these partitions, and the slowest of their sources. For new records, `recent` has the exact sizes. */
+function needOf(
+  partitions: readonly Readable[],
+  maxBytes: number,
+  limits: KafkaContext['limits'],
+): { sizeBytes: number; source: RecordSource; recent: ReadonlyMap<Readable, number> } {
+  const recent = new Map<Readable, number>();
+  let recentBytes = 0;
+  for (const one of partitions) {
+    const sizeBytes = one.log.recentBytes(one.next, Math.min(one.maxBytes - one.sizeBytes, maxBytes));
+    if (sizeBytes === null) break;
+    recent.set(one, sizeBytes);
+    recentBytes += sizeBytes;
+  }
+  // A batch is read whole, however little the client asks for.
+  const mostBytes =
+    maxBytes + Math.max(0, ...partitions.map(({ log }) => batchBytesOf(log.settings, limits)));
+  if (partitions.some(isInBucket)) return { sizeBytes: mostBytes, source: 'bucket', recent };
+  if (recent.size < partitions.length) return { sizeBytes: mostBytes, source: 'volume', recent };
+  return { sizeBytes: Math.min(recentBytes, mostBytes), source: 'memory', recent };
+}
+
+/**
+ * Gives up a read of the bucket once other partitions of the request have had records for a while. Its block still reaches the cache,
+ * where the next request finds it.
+ */
+async function unlessOthersWait(
+  reading: ReturnType<typeof readOne>,
+  others: readonly Readable[],
+  leaving: AbortSignal,
+): ReturnType<typeof readOne> {
+  const done = linked([leaving]);
+  const othersWait = async (): Promise<readonly Buffer[]> => {
+    if (!others.some(({ sizeBytes }) => sizeBytes > 0)) await anyCommitted(others, MAX_WAIT_MS, done.signal);
+    return await sleep(BEHIND_BUCKET_MS, [], { signal: done.signal });
+  };
+  try {
+    return await Promise.race([reading, othersWait().catch(() => reading)]);
+  } finally {
+    done.abort(null);
+    done.release();
+  }
+}
+
+/** What is committed now: at least one batch, and about `maxBytes`. Or else an error code. */
 async function readOne(
   partition: Readable,
   maxBytes: number,
   readAhead: ReadAhead,
-): Promise<readonly Buffer[]> {
+): Promise<readonly Buffer[] | number> {
   try {
     return await readAhead.read(partition.log, partition.next, maxBytes);
   } catch (error) {
     if (!(error instanceof LoggerError)) throw error;
-    partition.errorCode = errorCodeOf(error);
-    return [];
+    return errorCodeOf(error);
   }
 }
 

@@ -1,10 +1,12 @@
 // Splits the bytes of a connection into frames: a length in four bytes, then that many bytes. The caller sees
-// the length before memory is allocated for the frame.
+// the length before memory is allocated for the frame, and that memory grows with the bytes that arrive.
 import { MalformedMessage } from './bytes.ts';
 
 const LENGTH_BYTES = 4;
 /** Length, API key and version. */
 const HEAD_BYTES = 8;
+/** The buffer of a frame has at most this many times the size of what has arrived. A batch of the usual size is never copied for it. */
+const GROWTH_FACTOR = 32;
 
 export interface FrameHead {
   readonly sizeBytes: number;
@@ -46,6 +48,12 @@ export class FrameReader {
     return this.#inputBytes;
   }
 
+  /** Call after `head`. How much of the current frame has arrived, without its length. */
+  get arrivedBytes(): number {
+    const filled = this.#frame === null ? HEAD_BYTES - LENGTH_BYTES : this.#filled;
+    return Math.min(this.#head.readInt32BE(0), filled + this.#inputBytes);
+  }
+
   /** Whether a frame has begun to arrive. */
   get isWithinFrame(): boolean {
     return this.#filled > 0 || this.#inputBytes > 0;
@@ -76,12 +84,19 @@ export class FrameReader {
    * one; null while it is incomplete.
    */
   take(): Buffer | null {
-    if (this.#frame === null) {
-      this.#frame = Buffer.allocUnsafeSlow(this.#head.readInt32BE(0));
-      this.#filled = this.#head.copy(this.#frame, 0, LENGTH_BYTES);
+    const sizeBytes = this.#head.readInt32BE(0);
+    let frame = this.#frame;
+    while (frame === null || (this.#fill(frame) && frame.length < sizeBytes)) {
+      const grown = Buffer.allocUnsafeSlow(Math.min(sizeBytes, GROWTH_FACTOR * this.arrivedBytes));
+      this.#filled = frame === null ? this.#head.copy(grown, 0, LENGTH_BYTES) : frame.copy(grown);
+      frame = grown;
+      this.#frame = grown;
     }
+    return this.#filled === sizeBytes ? this.#finish() : null;
+  }
+
+  #finish(): Buffer | null {
     const frame = this.#frame;
-    if (!this.#fill(frame)) return null;
     this.#frame = null;
     this.#filled = 0;
     return frame;
@@ -102,7 +117,7 @@ export class FrameReader {
       this.#droppedBytesLeft -= length;
       this.#consume(chunk, length);
     }
-    return this.take();
+    return this.#finish();
   }
 
   #consume(first: Buffer, length: number): void {

@@ -56,6 +56,11 @@ export class PartitionView implements StoredPartition {
     return await this.#parts.partitionReader.read(this.#place, offset, limits);
   }
 
+  recentBytes(offset: TopicOffset, limits: ReadLimits): number | null {
+    if (offset < this.committed.packedBelow) return null;
+    return this.#parts.unpackedReader.recentBytes(this.#place, offset, limits);
+  }
+
   async offsetAtTime(timestampMs: number): Promise<TopicOffset> {
     this.#parts.fatal.check();
     return await this.#parts.partitionReader.offsetAt(this.#place, timestampMs);

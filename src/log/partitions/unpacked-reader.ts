@@ -81,15 +81,7 @@ export class UnpackedReader {
         const below = Math.min(limits.below, segments.after(segment)?.base ?? limits.below);
         return await this.#reader.read(plainOffset(offset), { ...limits, below });
       }
-      const found: Run[] = [];
-      // The first run may end soon after the offset, so only the others are counted.
-      let othersBytes = 0;
-      for (const run of runs.from(partition.number, offset)) {
-        if (run.logOffset >= limits.below || found.length === RUNS_PER_READ_MAX) break;
-        if (found.length > 0) othersBytes += run.sizeBytes;
-        if (othersBytes > limits.maxBytes) break;
-        found.push(run);
-      }
+      const found = runsFrom(runs, partition, offset, limits);
       const [first] = found;
       if (first === undefined || offset >= first.offset + first.count)
         throw new LogDamagedError(
@@ -102,6 +94,23 @@ export class UnpackedReader {
       const stored = await this.#stored(segment, found, from, limits);
       return renumbered(stored.length === 1 ? (stored[0] as Buffer) : Buffer.concat(stored), first);
     });
+  }
+
+  /** Implements `StoredPartition.recentBytes`, for records that are not in packs. */
+  recentBytes(partition: PartitionPlace, offset: TopicOffset, limits: ReadLimits): number | null {
+    const batches = this.#content.tables.topics.isPlain
+      ? this.#content.recentBatches.collect(plainOffset(offset), limits)
+      : this.#recentOf(partition, offset, limits);
+    return batches?.length ? batches.reduce((sum, { length }) => sum + length, 0) : null;
+  }
+
+  /** Null also if the runs of the segment are not in memory. */
+  #recentOf(partition: PartitionPlace, offset: TopicOffset, limits: ReadLimits): Buffer[] | null {
+    const { runs } = this.#holding(partition, offset);
+    const found = runs === null ? [] : runsFrom(runs, partition, offset, limits);
+    const [first] = found;
+    if (first === undefined || offset < first.offset) return null;
+    return this.#recent(found, first.logOffset + offset - first.offset, limits);
   }
 
   /** Later segments know nothing of a deleted topic, which would look like damage. A truncation may still undo the deletion. */
@@ -204,6 +213,25 @@ export class UnpackedReader {
     }
     return batches;
   }
+}
+
+/** The runs for one read. */
+function runsFrom(
+  runs: TopicRuns,
+  { number }: PartitionPlace,
+  offset: TopicOffset,
+  limits: ReadLimits,
+): Run[] {
+  const found: Run[] = [];
+  // The first run may end soon after the offset, so only the others are counted.
+  let othersBytes = 0;
+  for (const run of runs.from(number, offset)) {
+    if (run.logOffset >= limits.below || found.length === RUNS_PER_READ_MAX) break;
+    if (found.length > 0) othersBytes += run.sizeBytes;
+    if (othersBytes > limits.maxBytes) break;
+    found.push(run);
+  }
+  return found;
 }
 
 /** Up to the first batch of another topic, the offsets of the default topic are those of the log. */

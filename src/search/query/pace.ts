@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createContext, Script } from 'node:vm';
 import { LoggerError } from '../../errors.ts';
-import { WorkQueue } from '../../lib/turns.ts';
+import { queueOf } from '../../lib/queues.ts';
 import { dropPrograms } from '../expression.ts';
 import type { Entry } from '../fields/entry.ts';
 
@@ -90,7 +90,7 @@ export function limited(matches: (entry: Entry) => boolean, cost: number): (entr
   };
 }
 
-const slowLane = new WorkQueue(1);
+const slowLane = queueOf('slowMatch');
 
 /** Runs `scan`, and once more in the slow lane if one of its matches was postponed. Rejects with LoggerError: query-too-costly. */
 export async function paced(scan: () => void | Promise<void>): Promise<void> {

@@ -52,7 +52,7 @@ function declaredBytes(frame: Buffer): number | null {
   return (descriptor & 0xc3) === 0x80 && frame.length >= at + 4 ? frame.readUInt32LE(at) : null;
 }
 
-const decompressing = new Expansions(2);
+const decompressing = new Expansions('expandStored');
 
 /** Zstd is decompressed in this thread, at its low priority. A chunk that holds the whole result saves a copy. */
 function plainOf(stored: Buffer): Buffer | Promise<Buffer> {

@@ -3,7 +3,7 @@
 import { type BatchHeader, batchesOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
-import { WorkQueue } from '../../lib/turns.ts';
+import { queueOf } from '../../lib/queues.ts';
 import { type Block, OpenBlock } from '../blocks/block.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import { DamagedBlock } from '../blocks/sections.ts';
@@ -62,9 +62,11 @@ const STEP_MS = 100;
 /** To scan a block instead takes about as long. */
 const FILTER_MS = 300;
 
-/** Bounds the batches in memory. More than one step runs, since a read from a bucket is slow. */
-const steps = new WorkQueue(3);
-const largeSteps = new WorkQueue(1);
+/** Bounds the batches in memory. Steps that wait for the bucket do not delay those on the volume. */
+const STEPS = {
+  volume: { usual: queueOf('searchStep'), large: queueOf('searchStepLarge') },
+  bucket: { usual: queueOf('searchStep'), large: queueOf('searchStepLarge') },
+};
 
 const endOf = ({ baseOffset, lastOffsetDelta }: BatchHeader): number => baseOffset + lastOffsetDelta + 1;
 
@@ -123,8 +125,10 @@ export class Walk {
     const span = block ?? index.gapAt(offset);
     const scan =
       wanted === null ? () => this.#scanGap(this.#clipped(span), sink) : () => this.#scanBlock(wanted, sink);
+    const { localFirst, hasLargeBatches } = this.#parts.range.partition;
+    const steps = STEPS[offset < localFirst ? 'bucket' : 'volume'][hasLargeBatches ? 'large' : 'usual'];
     try {
-      await paced(() => (this.#parts.range.partition.hasLargeBatches ? largeSteps : steps).run(scan));
+      await paced(() => steps.run(scan));
     } catch (error) {
       const first =
         error instanceof LoggerError && error.code === 'offset-gone' ? Number(error.extra.first) : 0;

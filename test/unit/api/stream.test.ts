@@ -205,7 +205,7 @@ test('half a message counts as pending bytes, until its time is over', async (t)
   ws.send(Buffer.alloc(5000), { fin: false });
   await until('it is admitted', () => api.service.admission.pending.bytes >= 5000);
   assert.equal(await closed, CLOSE.withoutHandshake);
-  await until('it has left', () => api.service.admission.pending.requests === 0);
+  await until('it has left', () => api.service.admission.pending.bytes === 0);
 });
 
 test('half a message that exceeds the pending bytes ends the stream', async (t) => {
@@ -256,7 +256,7 @@ test('any bytes after the handshake store nothing and leave nothing pending', as
     client.write(RAW_HANDSHAKE);
     await until('the stream is open', () => client.text.startsWith('HTTP/1.1 101'));
     client.socket.end(Buffer.concat(sent));
-    await until('all is released', () => api.api.connections + api.service.admission.pending.requests === 0);
+    await until('all is released', () => api.api.connections + api.service.admission.pending.bytes === 0);
   });
   await fc.assert(leavesNothing, { seed: 1, numRuns: 60 });
   assert.deepEqual(await api.logger.values(), []);

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LoggerError } from '../../../src/errors.ts';
 import { errorCodeIn, errorNameOf } from '../../../src/kafka/errors.ts';
 import { ELEMENTS_MAX } from '../../../src/kafka/wire/codec.ts';
 import { APIS, type RequestOf, type ResponseOf } from '../../../src/kafka/wire/schema.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
-import { Admission } from '../../../src/service/admission.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { kafkaServer, TOPIC, timeouts } from '../../support/kafka-server.ts';
 import { until } from '../../support/until.ts';
@@ -141,59 +139,37 @@ describe('the order of requests', () => {
 });
 
 describe('room for appends', () => {
-  test('an append waits for room before its bytes are read, and goes on when there is some', async (t) => {
-    const full = new LoggerError('overloaded');
-    const sizes: number[] = [];
-    let isFull = true;
-    let left = 0;
-    const { port } = await kafkaServer(t, {
-      handlers: { Produce: () => stored(0) },
-      enter: (sizeBytes) => {
-        sizes.push(sizeBytes);
-        if (isFull) throw full;
-        return { resize() {}, leave: () => (left += 1) };
-      },
-    });
-    const client = await KafkaClient.connect(port);
-    const answer = client.send('Produce', 9, produce('a'.repeat(50_000)));
-    await until('it was refused', () => sizes.length > 0);
-    isFull = false;
+  test('an append waits for room, and goes on when there is some', async (t) => {
+    const { port, service } = await kafkaServer(t, { handlers: { Produce: () => stored(0) } });
+    const taken = service.admission.enter(1_000_000);
+    const answer = (await KafkaClient.connect(port)).send('Produce', 9, produce('a'.repeat(50_000)));
+    await until('it waits', () => service.memory.of('appends').arbiter.waitingCount === 1);
+    taken.leave();
     await answer();
-    assert.ok((sizes[0] ?? 0) > 50_000);
-    assert.equal(left, 1);
+    await until('its place is free', () => service.memory.heldBytes === 0);
   });
 
   test('its place is free again after the answer, also if the client has left', async (t) => {
     const { waiting, Produce } = heldProduces();
-    let held = 0;
-    const enter = () => {
-      held += 1;
-      return { resize() {}, leave: () => (held -= 1) };
-    };
-    const { port, closed } = await kafkaServer(t, { handlers: { Produce }, enter });
+    const { port, closed, service } = await kafkaServer(t, { handlers: { Produce } });
     const client = await KafkaClient.connect(port);
     client.send('Produce', 9, produce('a'));
     await until('it has begun', () => waiting.size === 1);
     client.socket.destroy();
     await until('the server knows', () => closed.length === 1);
-    assert.equal(held, 1);
+    assert.ok(service.memory.heldBytes > 0);
     waiting.get('a')?.(stored(0));
-    await until('its place is free', () => held === 0);
+    await until('its place is free', () => service.memory.heldBytes === 0);
   });
 
   test('its place is free again if its header is malformed', async (t) => {
-    const tickets: string[] = [];
-    const enter = () => {
-      tickets.push('entered');
-      return { resize() {}, leave: () => tickets.push('left') };
-    };
-    const { port, closed } = await kafkaServer(t, { enter });
+    const { port, closed, service } = await kafkaServer(t);
     const client = await KafkaClient.connect(port);
     // The client id announces five bytes, but the frame ends.
     client.socket.write(Buffer.from('0000000a00000009000000010005', 'hex'));
     await client.closed();
-    assert.deepEqual(closed, ['malformed']);
-    assert.deepEqual(tickets, ['entered', 'left']);
+    assert.deepEqual([closed, service.memory.heldBytes], [['malformed'], 0]);
+    assert.ok(Number.isFinite(service.admission.idleMs), 'it was admitted');
   });
 });
 
@@ -218,34 +194,24 @@ describe('the budget of memory', () => {
   const describing = { groups: Array(20_000).fill('group'), includeAuthorizedOperations: false };
 
   test('a large request waits for it, and small ones of other clients do not', async (t) => {
-    const admission = new Admission({ maxPendingBytes: 1_000_000, maxPendingRequests: 10 });
-    const asked: number[] = [];
-    const { port } = await kafkaServer(t, {
-      enter: (sizeBytes) => {
-        asked.push(sizeBytes);
-        return admission.enter(sizeBytes);
-      },
+    const { port, service } = await kafkaServer(t, {
       handlers: { DescribeGroups: ({ groups }) => ({ groups: [], throttleTimeMs: groups.length }) },
     });
-    const taken = admission.enter(1_000_000);
+    const taken = service.admission.enter(1_000_000);
     const [client, other] = [await KafkaClient.connect(port), await KafkaClient.connect(port)];
     const answer = client.send('DescribeGroups', 5, describing);
-    await until('it has asked twice', () => asked.length >= 2);
+    await until('it waits', () => service.memory.of('appends').arbiter.waitingCount === 1);
     await other.ask('DescribeGroups', 5, { ...describing, groups: ['group'] });
     assert.equal(client.hasMore, false);
     taken.leave();
     assert.equal((await answer()).throttleTimeMs, 20_000);
-    assert.equal(admission.pending.bytes, 0);
+    assert.equal(service.memory.heldBytes, 0);
   });
 
   test('members that wait for each other do not hold it', async (t) => {
-    const admission = new Admission({ maxPendingBytes: 1_000_000, maxPendingRequests: 10 });
     let members = 0;
     const JoinGroup = () => new Promise<never>(() => void members++);
-    const { port } = await kafkaServer(t, {
-      enter: (size) => admission.enter(size),
-      handlers: { JoinGroup },
-    });
+    const { port } = await kafkaServer(t, { handlers: { JoinGroup } });
     for (let count = 0; count < 3; count += 1)
       (await KafkaClient.connect(port)).send('JoinGroup', 5, joining(500_000));
     await until('all have joined', () => members === 3);
@@ -349,10 +315,9 @@ describe('a connection is closed', () => {
   });
 
   test('whose append finds no room for long', async (t) => {
-    const enter = () => {
-      throw new LoggerError('too-many-requests');
-    };
-    const { port, closed } = await kafkaServer(t, { enter, bounds: timeouts({ overloaded: 50 }) });
+    const { port, closed, service } = await kafkaServer(t);
+    service.memory.arbiters.pollMs = 1;
+    service.admission.enter(1_000_000);
     const client = await KafkaClient.connect(port);
     client.send('Produce', 9, produce('a'));
     await client.closed();

@@ -9,6 +9,7 @@ import {
 import { KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
 import type { RequestOf } from '../../../src/kafka/wire/schema.ts';
 import { Tokens } from '../../../src/security/index.ts';
+import { Admission } from '../../../src/service/admission.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { kafkaServer, type TestServerOptions, TOPIC } from '../../support/kafka-server.ts';
 import { until } from '../../support/until.ts';
@@ -189,11 +190,12 @@ describe('requests during an election', () => {
       steps.push(String(topicData[0]?.partitionData[0]?.records));
       return null;
     };
-    const enter = () => {
+    const { begin } = Admission.prototype;
+    t.mock.method(Admission.prototype, 'begin', function (this: Admission) {
       steps.push('admitted');
-      return { resize() {}, leave() {} };
-    };
-    const { arrived, elect } = await duringElection(t, { handlers: { Produce }, enter });
+      return begin.call(this);
+    });
+    const { arrived, elect } = await duringElection(t, { handlers: { Produce } });
     const append = (client: KafkaClient, value: string) =>
       client.send('Produce', 9, {
         acks: 0,

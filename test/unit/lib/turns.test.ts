@@ -47,3 +47,17 @@ test('a job that fails gives its place back', async () => {
     'free',
   );
 });
+
+test('a job that has not begun by the deadline is rejected, and takes no place', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const queue = new WorkQueue(1, idle, { waitMs: 10, error: () => new Error('too late') });
+  const first = Promise.withResolvers<void>();
+  void queue.run(() => first.promise);
+  const late = queue.run(assert.fail);
+  t.mock.timers.tick(9);
+  const next = queue.run(() => 'served');
+  t.mock.timers.tick(1);
+  await assert.rejects(late, /too late/);
+  first.resolve();
+  assert.equal(await next, 'served');
+});

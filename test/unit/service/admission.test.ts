@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import fc from 'fast-check';
 import { Admission } from '../../../src/service/admission.ts';
 
 const admission = () => new Admission({ maxPendingRequests: 2, maxPendingBytes: 10 });
@@ -46,4 +48,53 @@ test('an append that has left cannot reserve bytes again', () => {
   ticket.leave();
   assert.throws(() => ticket.resize(2), /has left/);
   assert.deepEqual(gate.pending, { requests: 0, bytes: 0 });
+});
+
+const MiB = 2 ** 20;
+const SENDER = { socket: {}, onEvicted() {} };
+
+test('small appends have room beside bodies that fill the limit, but not beside appends that do', () => {
+  const gate = new Admission({ maxPendingRequests: 2, maxPendingBytes: MiB });
+  const large = gate.begin();
+  assert.equal(large.receive(MiB - 1, MiB, SENDER), true);
+  // Small bodies that stall too use up only their part of the room.
+  let stalled = 0;
+  while (gate.begin().receive(9999, 10_000, SENDER)) stalled += 1;
+  assert.deepEqual([stalled, gate.refusal(10_000), gate.pending.requests], [13, null, 0]);
+  assert.equal(gate.begin().receive(1, MiB / 8, SENDER), false);
+  large.resize(MiB);
+  assert.equal(gate.refusal(10_000), 'overloaded');
+});
+
+test('while half of the limit is arriving, a request takes room for its rest at once', () => {
+  const gate = new Admission({ maxPendingRequests: 2, maxPendingBytes: 8 * MiB });
+  gate.begin().receive(4 * MiB, 5 * MiB, SENDER);
+  const held = [1, 1].map((size) => gate.begin().receive(size, MiB, SENDER) && gate.pending.bytes);
+  assert.deepEqual(held, [4 * MiB + 1, 5 * MiB + 1]);
+});
+
+test('requests that arrive in any order all finish, within the limit', async () => {
+  const request = fc.record({
+    pieces: fc.integer({ min: 2, max: 10 }),
+    leavesAt: fc.nat(30),
+    pause: fc.nat(2),
+  });
+  const property = fc.asyncProperty(fc.array(request, { maxLength: 12 }), async (requests) => {
+    const gate = new Admission({ maxPendingRequests: 3, maxPendingBytes: 10 * MiB });
+    let finished = 0;
+    const arrive = async ({ pieces, leavesAt, pause }: (typeof requests)[number]) => {
+      const ticket = gate.begin();
+      for (let piece = 1; piece <= pieces && piece !== leavesAt; piece += 1) {
+        if (!ticket.receive(piece * MiB, pieces * MiB, SENDER)) assert.ok(await ticket.wait(false));
+        assert.ok(gate.pending.bytes <= 11.25 * MiB && gate.pending.requests <= 3);
+        for (let left = pause; left >= 0; left -= 1) await null;
+      }
+      ticket.leave();
+      finished += 1;
+    };
+    for (const one of requests) void arrive(one);
+    await turn();
+    assert.deepEqual([finished, gate.pending], [requests.length, { requests: 0, bytes: 0 }]);
+  });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });

@@ -147,15 +147,18 @@ test('a client that stops reading occupies at most a chunk of memory and is clos
   assert.doesNotMatch(await client.closed(), /\r\n0\r\n\r\n$/, 'an answer cut off must not look whole');
 });
 
-test('the number of reads in progress is limited', async (t) => {
-  const { logger, port, url } = await startApi(t, { bounds: { maxReads: 1, readChunkBytes: 64_000 } });
-  logger.fill(...Array(20_000).fill('x'.repeat(1000)));
-  const client = new RawClient(port);
-  client.socket.pause();
-  client.write(`GET ${LOG}?limit=100000 HTTP/1.1\r\nHost: x\r\n\r\n`);
-  assertProblem(await sendUntil(429, `${url}${LOG}?limit=1`), 'too-many-requests');
-  client.socket.destroy();
-  assert.equal(rowsOf(await sendUntil(200, `${url}${LOG}?limit=1`)).length, 1);
+test('a read that finds no place in time gets 429', async (t) => {
+  const { logger, service, url } = await startApi(t, { bounds: { maxReads: 1 } });
+  service.memory.arbiters.pollMs = 1;
+  logger.fill('a');
+  const slow = Promise.withResolvers<never>();
+  const read = t.mock.method(logger.partition, 'read', () => slow.promise, { times: 1 });
+  const first = send(`${url}${LOG}`);
+  await until('it has the place', () => read.mock.callCount() === 1);
+  assertProblem(await send(`${url}${LOG}`), 'too-many-requests');
+  slow.reject(new LoggerError('not-ready'));
+  await first;
+  assert.equal(rowsOf(await sendUntil(200, `${url}${LOG}`)).length, 1);
 });
 
 test('a long-poll ends with the first record', async (t) => {

@@ -165,12 +165,9 @@ describe('IncrementalAlterConfigs', () => {
     });
 
   test('takes all settings of 500 topics in one request, which needs room like an append', async (t) => {
-    const tickets: string[] = [];
-    const enter = () => {
-      tickets.push('entered');
-      return { resize() {}, leave: () => tickets.push('left') };
-    };
-    const client = await (await servedLog(t, { enter })).connect();
+    const { connect, service } = await servedLog(t);
+    const begin = t.mock.method(service.admission, 'begin');
+    const client = await connect();
     const configs = Array.from(SETTINGS, ([name, kind]) => ({
       name,
       configOperation: OPERATIONS.delete,
@@ -184,7 +181,7 @@ describe('IncrementalAlterConfigs', () => {
     const { responses } = await client.ask('IncrementalAlterConfigs', 1, { resources, validateOnly: false });
     assert.deepEqual([responses.length, responses[0]?.errorCode], [500, 0]);
     await alter(client, TOPIC.name, ['segment.ms', set, '6']);
-    assert.deepEqual(tickets, ['entered', 'left']);
+    assert.deepEqual([begin.mock.callCount(), service.memory.heldBytes], [1, 0]);
   });
 
   test('appends to the default of a list', async (t) => {

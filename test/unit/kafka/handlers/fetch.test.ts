@@ -11,6 +11,10 @@ import { PEERS, TOPIC } from '../../../support/kafka-server.ts';
 import type { TestLogger } from '../../../support/test-logger.ts';
 import { until } from '../../../support/until.ts';
 
+const LARGE = 'b'.repeat(100_000);
+/** The records before it leave the log's memory. */
+const PUSHING_OUT = 'c'.repeat(5_000_000);
+
 interface Asked {
   readonly offset?: number;
   readonly epoch?: number;
@@ -140,9 +144,10 @@ describe('Fetch', () => {
   });
 
   test('while others wait for the memory that its response holds, a slow reader is closed soon', async (t) => {
-    const bounds = { crowdedReaderTimeoutMs: 50 };
-    const { connect, kafka, closed } = await servedLog(t, { bounds, budgetBytes: 2 });
-    await fill(kafka, 'a'.repeat(32 * 1024 * 1024), 'b');
+    const { connect, kafka, closed, service } = await servedLog(t, { budgetBytes: 2 });
+    service.memory.arbiters.pollMs = 10;
+    await fill(kafka, 'a'.repeat(32 * 1024 * 1024), LARGE, PUSHING_OUT);
+    await until('both have left memory', () => kafka.partition.sourceOf(1) === 'volume');
     const [slow, other] = [await connect(), await connect()];
     slow.socket.pause();
     slow.send('Fetch', 16, fetching());
@@ -150,20 +155,21 @@ describe('Fetch', () => {
       'its response is being sent',
       () => slow.socket.bytesRead > 0 || slow.socket.readableLength > 0,
     );
-    assert.deepEqual((await answerTo(other, { offset: 1 })).values, ['b']);
+    assert.deepEqual((await answerTo(other, { offset: 1 })).values, [LARGE]);
     assert.deepEqual(closed, ['slow-reader']);
   });
 
   test('a response counts with the size of its batch, however little the client asked for', async (t) => {
-    const bounds = { crowdedReaderTimeoutMs: 50 };
-    const { connect, kafka, closed } = await servedLog(t, { bounds, budgetBytes: 2_000_000 });
-    await fill(kafka, 'a'.repeat(2 ** 25), 'b');
+    const { connect, kafka, closed, service } = await servedLog(t, { budgetBytes: 2_000_000 });
+    service.memory.arbiters.pollMs = 10;
+    await fill(kafka, 'a'.repeat(2 ** 25), LARGE, PUSHING_OUT);
+    await until('both have left memory', () => kafka.partition.sourceOf(1) === 'volume');
     const [slow, other] = [await connect(), await connect()];
     slow.socket.pause();
     slow.send('Fetch', 16, { ...fetching(), maxBytes: 1 });
     await until('its response is being sent', () => slow.socket.bytesRead > 0);
     const answer = await other.ask('Fetch', 16, { ...fetching({ offset: 1 }), maxBytes: 1 });
-    assert.deepEqual(parsed(answer).values, ['b']);
+    assert.deepEqual(parsed(answer).values, [LARGE]);
     assert.deepEqual(closed, ['slow-reader']);
   });
 

@@ -31,3 +31,18 @@ it('a frame can be read straight into its target, and the next one follows', () 
   assert.deepEqual(reader.take(), BODY);
   assert.equal(reader.isWithinFrame, false);
 });
+
+it('the memory of a frame grows with the bytes that arrive', () => {
+  const frame = randomBytes(3_000_000);
+  const length = Buffer.alloc(4);
+  length.writeInt32BE(frame.length);
+  const frames = new FrameReader();
+  frames.push(Buffer.concat([length, frame.subarray(0, 11)]));
+  frames.head();
+  assert.deepEqual([frames.take(), frames.arrivedBytes], [null, 11]);
+  assert.ok((frames.target?.length ?? Infinity) < 1000);
+  frames.push(frame.subarray(11, 20_000));
+  assert.deepEqual([frames.take(), frames.arrivedBytes], [null, 20_000]);
+  frames.push(frame.subarray(20_000));
+  assert.ok(frames.take()?.equals(frame));
+});

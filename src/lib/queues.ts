@@ -1,0 +1,93 @@
+// What waits where: the size of every queue in a logger, and how long a request may wait in it. docs/internals/memory.md explains them.
+import { type ErrorCode, LoggerError } from '../errors.ts';
+import { WorkQueue } from './turns.ts';
+
+const seconds = 1000;
+
+/** Requests and responses up to this size always have room. */
+export const SMALL_BYTES = 64 * 1024;
+
+/**
+ * Resources that a request keeps while the logger waits for its client. arbiter.ts decides who gets them. `places` counts requests; the
+ * others are bytes of memory-budget.ts.
+ */
+export const RESOURCES = {
+  /** Kafka's requests wait this long. */
+  appends: { waitMs: 30 * seconds },
+  /** Kafka's responses, by where their records are. */
+  newResponses: { waitMs: 10 * seconds },
+  responses: { waitMs: 10 * seconds },
+  bucketResponses: { waitMs: 10 * seconds },
+  /** Reads over HTTP, once for each source. */
+  reads: { places: 256, waitMs: 5 * seconds },
+  /** Event streams and long polls: DLOG_MAX_READERS. */
+  liveReaders: { waitMs: 5 * seconds },
+  searches: { places: 16, waitMs: 5 * seconds },
+  liveSearches: { places: 64, waitMs: 5 * seconds },
+  /** Half of the searches. A dashboard sends all its queries at once, and does not repeat one after 429. */
+  lokiQueries: { places: 8, waitMs: 30 * seconds },
+  /** Those with a form as their body, which is in memory while they wait. */
+  lokiForms: { places: 256, waitMs: 5 * seconds },
+} as const;
+
+export type Resource = keyof typeof RESOURCES;
+
+/** Bodies over HTTP that wait for `appends`. Each has some bytes in memory that are not counted yet. */
+export const WAITING_BODIES = { max: 256, waitMs: 5 * seconds } as const;
+
+/** Once the bucket has not answered for this long, only so many readers wait for it: see bucket/silence.ts. */
+export const SILENT_BUCKET = { afterMs: 2 * seconds, afterMaxMs: 10 * seconds, readers: 2 } as const;
+
+interface QueueSize {
+  readonly atOnce: number;
+  /** Null if the caller has its own deadline, or is a background job that must not fail. */
+  readonly deadline: readonly [waitMs: number, code: ErrorCode] | null;
+}
+
+const OF_APPENDS = [60 * seconds, 'overloaded'] as const;
+const OF_READS = [120 * seconds, 'not-ready'] as const;
+
+/** Work that needs memory while it runs. It waits for the processor, the volume or the bucket. */
+const QUEUES = {
+  /** Each decoder has buffers and a window of its own, which the size of its body does not show. */
+  decodeBody: { atOnce: 8, deadline: OF_APPENDS },
+  /** A body and its batch are both in memory while it is encoded. Encoding more at a time would not be faster. */
+  encodeElements: { atOnce: 2, deadline: OF_APPENDS },
+  /** Each body takes one of Node's four threads at a time. The disk needs the others. */
+  encodeLines: { atOnce: 2, deadline: OF_APPENDS },
+  /**
+   * Decompression of batches: those that clients offer, stored ones, and for each kind those that turn out large. One of Node's four
+   * threads stays free for the disk.
+   */
+  expandOffered: { atOnce: 3, deadline: null },
+  expandStored: { atOnce: 2, deadline: null },
+  expandLarge: { atOnce: 1, deadline: null },
+  /** Reads over HTTP, once for each source, so that a slow volume or bucket delays only its own readers. */
+  read: { atOnce: 4, deadline: OF_READS },
+  readLarge: { atOnce: 1, deadline: OF_READS },
+  /** Steps of searches, once for the volume and once for the bucket. */
+  searchStep: { atOnce: 3, deadline: null },
+  searchStepLarge: { atOnce: 1, deadline: null },
+  /** Matches that take long on one record. */
+  slowMatch: { atOnce: 1, deadline: null },
+  /** Kafka's ListOffsets: the time of a record is read with its whole batch. */
+  listOffsets: { atOnce: 4, deadline: OF_READS },
+  /** Lookups by CreateTime, for each partition. They extend one index. */
+  timeSearch: { atOnce: 1, deadline: OF_READS },
+  /** Kafka's responses that take several times their size until they are encoded. */
+  longResponse: { atOnce: 3, deadline: OF_READS },
+  /** Downloads from the bucket. */
+  download: { atOnce: 12, deadline: [30 * seconds, 'bucket-unavailable'] },
+} as const satisfies Record<string, QueueSize>;
+
+export type QueueName = keyof typeof QUEUES;
+
+export const atOnceOf = (name: QueueName): number => QUEUES[name].atOnce;
+
+export function queueOf(name: QueueName): WorkQueue {
+  const { atOnce, deadline }: QueueSize = QUEUES[name];
+  if (deadline === null) return new WorkQueue(atOnce);
+  const [waitMs, code] = deadline;
+  const error = () => new LoggerError(code, `the request has waited ${waitMs} ms in the queue ${name}`);
+  return new WorkQueue(atOnce, undefined, { waitMs, error });
+}

@@ -1,0 +1,52 @@
+// Tells the operator about stalled clients and a silent bucket: lib/arbiter.ts and bucket/silence.ts keep them from harming others.
+import type { Logger } from 'pino';
+import type { Arbiter, Arbiters } from '../../lib/arbiter.ts';
+import { beginAtZero, type Instruments } from '../../lib/metrics.ts';
+import { RESOURCES } from '../../lib/queues.ts';
+import { RateLimitedLog } from '../../lib/rate-limited-log.ts';
+
+export function watchStalls(instruments: Instruments, arbiters: Arbiters, out: Pick<Logger, 'warn'>): void {
+  const { counter, readEach } = instruments;
+  const log = new RateLimitedLog(out);
+  const resources = Object.keys(RESOURCES);
+  const sums = (count: (arbiter: Arbiter) => number) => (): [string, number][] =>
+    resources.map((resource) => [
+      resource,
+      arbiters.all.reduce((sum, one) => sum + (one.resource === resource ? count(one) : 0), 0),
+    ]);
+  readEach(
+    'stalled_clients',
+    'Clients that hold memory or a place, and have stopped sending or reading',
+    ['resource'],
+    sums(({ stalledCount }) => stalledCount),
+  );
+  readEach(
+    'waiting_requests',
+    'Requests that wait for memory or a place',
+    ['resource'],
+    sums(({ waitingCount }) => waitingCount),
+  );
+  const evictions = beginAtZero(
+    counter('stalled_clients_evicted_total', 'Stalled clients whose memory or place was given to others', [
+      'resource',
+    ]),
+    resources,
+  );
+  const silences = counter(
+    'bucket_silences_total',
+    'Times that the bucket stopped answering reads, so that most readers of old records were refused',
+  );
+  arbiters.onEviction = (eviction) => {
+    evictions.labels(eviction.resource).inc();
+    const fields = { event: 'stalled-client', ...eviction };
+    log.warn(eviction.resource, fields, 'A stalled client was evicted, because others needed what it held');
+  };
+  arbiters.onSilentBucket = () => {
+    silences.inc();
+    log.warn(
+      'bucket',
+      { event: 'bucket-silent' },
+      'The bucket has stopped answering. Until it does again, most reads of old records are refused',
+    );
+  };
+}

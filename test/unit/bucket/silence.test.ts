@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { Reader } from '../../../src/bucket/index.ts';
+import { realClock } from '../../../src/lib/clock.ts';
+import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
+import { SILENT_BUCKET } from '../../../src/lib/queues.ts';
+import { leaderIn, URL } from '../../support/bucket-leader.ts';
+import { MemoryBucket } from '../../support/memory-bucket.ts';
+
+/** A reader of a bucket with one record in each block. Downloads wait for `answer` after `hang`. */
+async function readerOf(t: TestContext) {
+  const bucket = new MemoryBucket();
+  const leader = await leaderIn(bucket);
+  for (let count = 0; count < 6; count += 1) leader.append('x'.repeat(600_000));
+  const pointer = { url: URL, backup: (await leader.save()).key };
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  let gate: PromiseWithResolvers<void> | null = null;
+  const stores = (url) => {
+    const store = bucket.stores(url);
+    return {
+      ...store,
+      get: (key, range) => Promise.resolve(gate?.promise).then(() => store.get(key, range)),
+    };
+  };
+  const memory = new MemoryBudget();
+  const onSilent = t.mock.method(memory.arbiters, 'onSilentBucket');
+  const reader = new Reader(stores, undefined, memory, { ...realClock, now: () => Date.now() });
+  const states: string[] = [];
+  const read = (from: number) => {
+    const at = states.push('waiting') - 1;
+    return reader.read(pointer, 'default-0', { from, to: from + 1 }, 1).then(
+      () => states.splice(at, 1, 'read'),
+      ({ code }) => states.splice(at, 1, code),
+    );
+  };
+  const hang = () => {
+    gate = Promise.withResolvers();
+  };
+  const pass = async (ms: number) => {
+    await turn();
+    t.mock.timers.tick(ms);
+    await turn();
+  };
+  return { read, states, hang, answer: () => gate?.resolve(), pass, memory, onSilent };
+}
+
+test('only two readers wait for a silent bucket, and they hold no memory', async (t) => {
+  const { read, states, hang, answer, pass, memory, onSilent } = await readerOf(t);
+  await read(5);
+  const cachedBytes = memory.heldBytes;
+  hang();
+  const reads = [3, 1, 0].map(read);
+  await pass(SILENT_BUCKET.afterMs - 1);
+  assert.deepEqual(states.slice(1), ['waiting', 'waiting', 'waiting']);
+  await pass(1);
+  await Promise.all([read(4), read(3), read(5)]);
+  const refused = 'bucket-unavailable';
+  assert.deepEqual(states.slice(1), ['waiting', 'waiting', refused, refused, refused, 'read']);
+  assert.deepEqual([memory.heldBytes, onSilent.mock.callCount()], [cachedBytes, 1]);
+  answer();
+  await Promise.all(reads);
+  await Promise.all([4, 2, 4].map(read));
+  assert.deepEqual([...states.slice(1, 3), ...states.slice(-3)], Array(5).fill('read'));
+});
+
+test('a slow bucket is not a silent one', async (t) => {
+  const { read, states, hang, answer, pass } = await readerOf(t);
+  await read(5);
+  for (const offsets of [[4], [3, 2, 1]]) {
+    hang();
+    const reads = offsets.map(read);
+    await pass(2 * SILENT_BUCKET.afterMs);
+    answer();
+    await Promise.all(reads);
+  }
+  assert.deepEqual(states, Array(5).fill('read'));
+});
