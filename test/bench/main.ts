@@ -33,6 +33,7 @@ import { LINE_SETS } from './search/lines.ts';
 import { search } from './search/search.ts';
 import { EXIT_MISSED, OFF_PAGE, runSeries, runWork, SERIES, type Series, TOUR, withFlags } from './series.ts';
 import { sparse } from './sparse.ts';
+import { STALL_KINDS, stalls } from './stalls.ts';
 import { aligned } from './table.ts';
 import { throughput } from './throughput.ts';
 import { topics } from './topics.ts';
@@ -190,6 +191,14 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       seconds: whole('seconds', SECONDS, '60'),
       pendingMax: whole('pending', [1, 10_000]),
     }),
+  stalls: () =>
+    stalls({
+      kinds: only(STALL_KINDS),
+      clients: whole('stalled', [1, 1900]),
+      seconds: whole('seconds', SECONDS, '10'),
+      isMemberDown: asked.down,
+      log,
+    }),
   ready,
   search: () =>
     search({
@@ -219,6 +228,7 @@ async function once(work: keyof Results): Promise<void> {
     console.log(`\n${subject}\n\n${aligned(rows)}\n\n${method.replaceAll('`', '')}`);
   }
   const counts: Record<string, unknown> = { ...result, ...(result as { readBack?: Checked }).readBack };
+  if (work === 'stalls' && Number(counts.failed) > 0) process.exitCode = EXIT_MISSED;
   for (const fault of ['lost', 'twice', 'repeated', 'misplaced', 'missed'])
     if (Number(counts[fault]) > 0) {
       log(`${fault}: ${counts[fault]}`);
@@ -256,6 +266,7 @@ if (asked.flags.peer && !WORKS_OF_PEERS.includes(name))
   usage(`--peer goes with ${WORKS_OF_PEERS.join(', ')}`);
 if (asked.flags.release && name === 'failover') usage('--release does not go with failover');
 if (asked.busy && name !== 'failover') usage('--busy goes with failover');
+if (asked.down && name !== 'stalls') usage('--down goes with stalls');
 if (asked.write && name !== 'figures') usage('--write goes with figures');
 if (Object.hasOwn(SERIES, name)) await several(SERIES[name] as Series);
 else if (name !== '' && !Object.hasOwn(WORKS, name)) usage(`unknown work: ${name}`);

@@ -28,6 +28,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   idle        [--seconds N] [--members N]                    memory and processor of idle loggers
   ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
+  stalls      [--stalled N] [--seconds N] [--only KIND,…] [--down]   healthy clients beside stalled ones, or a silent bucket
   worst-case  [--only NAME,…] [--bucket]  loop stalls and memory for the costliest request of each route and API
   machine                                                    the processor, and the time of an fsync
   compare     [--runs N] [--only NAME,…]  in turn with a release (client-1024, client-100, ndjson, overload, idle, ready),
@@ -52,6 +53,7 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h', default: false },
   json: { type: 'boolean', default: false },
   busy: { type: 'boolean', default: false },
+  down: { type: 'boolean', default: false },
   write: { type: 'boolean', default: false },
   bucket: { type: 'boolean', default: false },
   signal: { type: 'string', default: 'SIGKILL' },
@@ -77,6 +79,7 @@ const OPTIONS = {
   mebibytes: { type: 'string', default: '1024' },
   keys: { type: 'string' },
   pending: { type: 'string', default: '1000' },
+  stalled: { type: 'string', default: '1000' },
 } as const;
 
 export function usage(problem: string): never {
@@ -117,6 +120,7 @@ export const asked = {
   flags,
   json: values.json === true,
   busy: values.busy === true,
+  down: values.down === true,
   write: values.write === true,
   bucket: values.bucket === true,
   signal: String(values.signal),
@@ -125,7 +129,7 @@ export const asked = {
 
 type Flag = Exclude<
   keyof typeof OPTIONS,
-  'help' | 'json' | 'write' | 'bucket' | 'busy' | 'signal' | 'only' | 'peer' | 'release'
+  'help' | 'json' | 'write' | 'bucket' | 'busy' | 'down' | 'signal' | 'only' | 'peer' | 'release'
 >;
 
 /** The integer given with `--NAME`, or its default, which can differ between benchmarks. */

@@ -20,6 +20,7 @@ import { capacityReport } from './search/capacity.ts';
 import { growthReport } from './search/growth.ts';
 import { searchReport } from './search/search.ts';
 import type { SparseResult } from './sparse.ts';
+import { stallsReport } from './stalls.ts';
 import type { Row } from './table.ts';
 import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
@@ -299,6 +300,7 @@ const REPORTS = {
   overload,
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
+  stalls: stallsReport,
   search: searchReport,
   capacity: capacityReport,
   growth: growthReport,

@@ -57,6 +57,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
   details: {
     groups: ['compare --only groups'],
     overload: five('overload --seconds 8'),
+    stalls: ['stalls', 'stalls --down'],
     'catch-up': five('catch-up --records 200000 --readers 8'),
     'nats-throughput': ['compare --runs 3 --only nats-throughput'],
     'nats-node': ['throughput --warmup 2 --seconds 3 --peer nats.js'],
