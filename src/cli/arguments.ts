@@ -140,6 +140,7 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
       local: given.kube || targets.target || targets.consul ? [] : LOCAL_URLS,
       tokensDir: (!namesLoggers && !namesToken && environment.DLOG_API_TOKENS_DIR) || null,
       kube: given.kube ? given : null,
+      podNamespace: (behaviour.searches && !given.kube && given.namespace) || null,
       json: given.json === true,
       timeoutMs: given.timeout,
     };
@@ -153,11 +154,11 @@ function conflictIn(command: Parent, given: GlobalOptions): string | null {
   const { consul, kube } = given;
   if (kube) return null;
   if (given.cluster !== undefined && !consul) return '--cluster needs --consul';
-  if (takes(command, '--last') && given.namespace !== undefined)
-    return '-n takes a number of records or, with --kube, a namespace';
-  const detail = (['namespace', 'context', 'release', 'selector'] as const).find(
-    (each) => given[each] !== undefined,
-  );
+  if (given.namespace !== undefined && !behaviourOf(command)?.searches)
+    return takes(command, '--last')
+      ? '-n takes a number of records or, with --kube, a namespace'
+      : '--namespace needs --kube';
+  const detail = (['context', 'release', 'selector'] as const).find((each) => given[each] !== undefined);
   return detail === undefined ? null : `--${detail} needs --kube`;
 }
 

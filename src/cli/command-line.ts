@@ -9,6 +9,7 @@ import { addCompletionCommand } from './commands/completion.ts';
 import { addGroupCommands } from './commands/groups.ts';
 import { addHealthCommands } from './commands/health.ts';
 import { addKafkaCommands } from './commands/kafka.ts';
+import { addPatternsCommand } from './commands/patterns.ts';
 import { addProduceCommand } from './commands/produce.ts';
 import { addRestoreCommands } from './commands/restore.ts';
 import { addSearchCommands } from './commands/search.ts';
@@ -31,6 +32,7 @@ const FAMILIES = [
   addProduceCommand,
   addTailCommand,
   addSearchCommands,
+  addPatternsCommand,
   addStatsCommands,
   addKafkaCommands,
   addBucketCommands,

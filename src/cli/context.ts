@@ -21,6 +21,8 @@ export interface Behaviour<Options = unknown, Values extends unknown[] = unknown
   readonly roles: readonly AccessRole[];
   /** Changes something, so its outcome can be unknown. */
   readonly writes?: true;
+  /** Searches lines, so -n may name the namespace of their pods. */
+  readonly searches?: true;
   /** Returns a usage error that commander cannot express, or null. */
   readonly check?: (given: Given<Options>) => string | null;
 }
@@ -43,6 +45,8 @@ export interface Invocation<Options = unknown> {
   readonly tokensDir: string | null;
   /** How to find the loggers on Kubernetes; null without `--kube`. */
   readonly kube: KubeOptions | null;
+  /** A search covers only the lines of this namespace. With `--kube`, `run` decides whether -n means that. */
+  readonly podNamespace: string | null;
   readonly json: boolean;
   readonly timeoutMs: number;
 }

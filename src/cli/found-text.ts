@@ -1,4 +1,4 @@
-// How dlog search prints a match: as a line for people, as a row of JSON, or by the template of --format.
+// How dlog search prints a match: as a line for people, as it was written, as a row of JSON, or by the template of --format.
 import { styleText } from 'node:util';
 import type { FoundRecord } from '../client/index.ts';
 import type { Level } from '../contract/search.ts';
@@ -16,50 +16,123 @@ const COLOURS = {
 } as const satisfies Record<Level, string>;
 const LEVEL_COLUMNS = 5;
 const NAME_COLUMNS_MAX = 24;
+const POD_COLUMNS_MAX = 48;
+/** Not red, which means an error. */
+const POD_COLOURS = [
+  'cyan',
+  'magenta',
+  'blue',
+  'green',
+  'yellow',
+  'cyanBright',
+  'magentaBright',
+  'blueBright',
+  'greenBright',
+  'yellowBright',
+] as const;
+const COLOURED_PODS_MAX = 10_000;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: a colour begins with ESC.
+const COLOUR_CODES = /\u001b\[[\d;]*m/g;
 
 /** Only where matches are printed among other lines. */
 export type LineRole = 'match' | 'context';
 
-/** A column widens with the names that it has seen, since later ones are not known yet. It is left out until there is one. */
-function columnOf(colour: 'cyan' | 'blue'): (names: readonly (string | null | undefined)[]) => string[][] {
-  let columns = 0;
-  return (given) => {
-    const names = given.map((name) => oneLine(name ?? ''));
-    for (const { length } of names) columns = Math.min(NAME_COLUMNS_MAX, Math.max(columns, length));
-    return names.map((name) => (columns === 0 ? [] : [styleText(colour, name.padEnd(columns))]));
-  };
+export interface FoundPrintOptions extends PrintOptions {
+  /** Only the line as it was written. */
+  readonly isPlain: boolean;
+  /** False if all lines are from one namespace. */
+  readonly namesNamespace: boolean;
 }
 
 /** Records that are printed together get the same columns. */
 export function foundPrinterOf(
-  options: PrintOptions,
+  options: FoundPrintOptions,
 ): (records: readonly FoundRecord[], role?: LineRole) => TextOrBytes[] {
   if (options.template !== null) return (records) => records.map(printerOf(options));
+  if (options.isPlain) return (records) => records.map((record) => plainOf(record, options.isScreen));
   if (options.json || !options.isScreen)
     return (records, role) => records.map((record) => foundJson(record, role));
-  const [topicColumn, serviceColumn] = [columnOf('blue'), columnOf('cyan')];
+  const [topicColumn, writerColumn] = [columnOf(NAME_COLUMNS_MAX), columnOf(POD_COLUMNS_MAX)];
+  const colourOf = podColours();
   return (records, role) => {
-    const topics = topicColumn(records.map(({ topic }) => topic));
-    const services = serviceColumn(records.map(({ service }) => service));
-    return records.map((record, at) =>
-      lineOf(record, [...(topics[at] ?? []), ...(services[at] ?? [])], role),
-    );
+    const topics = topicColumn(records.map(({ topic, source }) => (source?.pod ? '' : (topic ?? ''))));
+    const writers = writerColumn(records.map((record) => writerOf(record, options.namesNamespace)));
+    return records.map((record, at) => {
+      const pod = record.source?.pod;
+      const names = [
+        ...(topics[at] ? [styleText('blue', topics[at])] : []),
+        ...(writers[at] ? [styleText(pod === undefined ? 'cyan' : colourOf(pod), writers[at])] : []),
+      ];
+      return screenLineOf(record, names, role);
+    });
   };
 }
 
+/** Pads names. A column widens with the names that it has seen, since later ones are not known yet. It is empty until there is one. */
+function columnOf(maxColumns: number): (names: readonly string[]) => string[] {
+  let columns = 0;
+  return (given) => {
+    const names = given.map(oneLine);
+    for (const { length } of names) columns = Math.min(maxColumns, Math.max(columns, length));
+    return names.map((name) => name.padEnd(columns));
+  };
+}
+
+/** Gives out the colours in turn, so the first pods never share one. */
+function podColours(): (pod: string) => (typeof POD_COLOURS)[number] {
+  const numbers = new Map<string, number>();
+  return (pod) => {
+    if (numbers.size >= COLOURED_PODS_MAX) numbers.clear();
+    const number = numbers.get(pod) ?? numbers.size;
+    numbers.set(pod, number);
+    return POD_COLOURS[number % POD_COLOURS.length] ?? 'cyan';
+  };
+}
+
+/** The pod, with its container unless the pod is named after it; or else the service. */
+function writerOf({ source = {}, service }: FoundRecord, namesNamespace: boolean): string {
+  const { namespace, pod, container } = source;
+  if (pod === undefined) return service ?? '';
+  const named = namesNamespace && namespace !== undefined ? `${namespace}/${pod}` : pod;
+  return container === undefined || pod.startsWith(container) ? named : `${named} ${container}`;
+}
+
+const writtenOf = ({ line, value }: FoundRecord): TextOrBytes => line ?? value ?? '';
+
+function plainOf(record: FoundRecord, isScreen: boolean): TextOrBytes {
+  const line = writtenOf(record);
+  if (isScreen) return `${screenLinesOf(line).join('\n')}\n`;
+  return typeof line === 'string' ? line.replace(/\n?$/, '\n') : Buffer.concat([line, Buffer.from('\n')]);
+}
+
+/** Without the program's colours and other control characters. Java indents its stack traces with tabs. */
+const screenLinesOf = (line: TextOrBytes): string[] =>
+  Buffer.from(line)
+    .toString()
+    .replace(COLOUR_CODES, '')
+    .replaceAll('\t', '    ')
+    .trimEnd()
+    .split(/\r?\n/)
+    .map(oneLine);
+
 /** As bytes, because a terminal's `out` removes the escape sequences of texts. */
-function lineOf({ timeMs, level, message }: FoundRecord, names: readonly string[], role?: LineRole): Buffer {
+function screenLineOf(record: FoundRecord, names: readonly string[], role?: LineRole): Buffer {
+  const { timeMs, level, message, source } = record;
   const word = (level ?? '').toUpperCase().padEnd(LEVEL_COLUMNS);
-  // Java indents its stack traces with tabs.
-  const text = oneLine(message.replaceAll('\t', '    '));
+  const [first = '', ...trace] =
+    source?.pod !== undefined || message === ''
+      ? screenLinesOf(writtenOf(record))
+      : [oneLine(message.replaceAll('\t', '    '))];
   const columns = [
     (role === undefined ? '' : role === 'match' ? '> ' : '  ') + styleText('dim', localTime(timeMs)),
     // A later version may know more levels.
     level !== null && Object.hasOwn(COLOURS, level) ? styleText(COLOURS[level], word) : oneLine(word),
     ...names,
-    role === 'match' ? styleText('bold', text) : text,
+    role === 'match' ? styleText('bold', first) : first,
   ];
-  return Buffer.from(`${columns.join('  ')}\n`);
+  // The bar keeps a line of the record from passing as another record.
+  const rest = trace.map((line) => `    ${styleText('dim', '│')} ${line}\n`).join('');
+  return Buffer.from(`${columns.join('  ')}\n${rest}`);
 }
 
 /** As --since reads it. */
@@ -72,7 +145,7 @@ export function localTime(timeMs: number): string {
 
 /** A row as in the API (docs/reference/search.md). */
 function foundJson(record: FoundRecord, role?: LineRole): string {
-  const { timeMs: time, level, service, message } = record;
+  const { timeMs: time, level, service, message, source, line } = record;
   return jsonLine({
     topic: record.topic,
     ...rowOf(record),
@@ -80,6 +153,8 @@ function foundJson(record: FoundRecord, role?: LineRole): string {
     level: level ?? undefined,
     service: service ?? undefined,
     message,
+    source,
+    line,
     context: role === 'context' || undefined,
   });
 }

@@ -31,7 +31,7 @@ export const withGlobalOptions = (dlog: Command) =>
     .addOption(
       new Option(
         '-n, --namespace <name>',
-        'namespace of the loggers (default: that of the context)',
+        "with --kube, the namespace of the loggers (default: that of the context). In a search, any other namespace selects its pods' lines",
       ).argParser(name),
     )
     .addOption(

@@ -16,9 +16,19 @@ const MAX_TIMEOUT_MS = 24 * 3600 * 1000;
 export const durationMs = (text: string): number | null =>
   parseDurationMs(/^\d+$/.test(text) ? `${text}s` : text);
 
+/** A time of day, such as 14:02, means the last one: today's, or else yesterday's. */
+function withDate(text: string, nowMs: number): string {
+  const [, hours, minutes, seconds = '0'] = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/.exec(text) ?? [];
+  if (hours === undefined) return text;
+  const date = new Date(nowMs);
+  date.setHours(Number(hours), Number(minutes), Number(seconds), 0);
+  if (date.getTime() > nowMs) date.setDate(date.getDate() - 1);
+  return date.toISOString();
+}
+
 /** Unix time in milliseconds. `also` names what else the option takes. */
 export function momentMs(text: string, nowMs: number, also = ''): number {
-  const moment = parseMoment(text, { nowMs, zone: 'local', bareSeconds: true });
+  const moment = parseMoment(withDate(text, nowMs), { nowMs, zone: 'local', bareSeconds: true });
   if ('ms' in moment) return moment.ms;
   throw new InvalidArgumentError(`${moment.problem.replace(/^./, (first) => first.toUpperCase())}${also}.`);
 }

@@ -23,10 +23,10 @@ export async function run(
   retryLog: RetryLog = new RetryLog(),
 ): Promise<void> {
   const { act, roles } = asked.behaviour;
-  const invocation = await withToken(await withLocalLogger(asked), roles);
+  const located = await withToken(await withLocalLogger(asked), roles);
   const hopeless = new AbortController();
   const terminal = { ...given, signal: AbortSignal.any([given.signal, hopeless.signal]) };
-  const kube = invocation.kube && (await openKube(invocation, terminal, (error) => hopeless.abort(error)));
+  const { invocation, kube } = await withKube(located, terminal, (error) => hopeless.abort(error));
   const found = kube && { target: kube.targets, dial: kube.dial, ...KUBE_LIMITS };
   const options = retryLog.watch({ ...invocation.client, ...found }, (error) => hopeless.abort(error));
   const client = new LogClient(options);
@@ -71,6 +71,27 @@ async function withToken(invocation: Invocation, roles: readonly AccessRole[]): 
   if (tokensDir === null || roles.length === 0) return invocation;
   const token = await tokenWith(roles, tokensDir);
   return token === null ? invocation : { ...invocation, client: { ...client, token } };
+}
+
+/** If a search names a namespace without loggers, it means the pods there, and the loggers are in the context's namespace. */
+async function withKube(
+  invocation: Invocation,
+  terminal: Terminal,
+  onHopeless: (error: CliError) => void,
+): Promise<{ readonly invocation: Invocation; readonly kube: KubeLoggers | null }> {
+  try {
+    return { invocation, kube: await openKube(invocation, terminal, onHopeless) };
+  } catch (error) {
+    const { namespace, ...elsewhere } = invocation.kube ?? {};
+    const hasNoLoggers = error instanceof CliError && error.code === 'kube-no-loggers';
+    if (!hasNoLoggers || !invocation.behaviour.searches || namespace === undefined) throw error;
+    const ofPods = { ...invocation, kube: elsewhere, podNamespace: namespace };
+    const kube = await openKube(ofPods, terminal, onHopeless).catch((cause: unknown) => {
+      const hint = `give the loggers' namespace with -n, and write namespace:${namespace} in the query`;
+      throw cause instanceof CliError ? new CliError(error.code, error.message, { hint, cause }) : cause;
+    });
+    return { invocation: ofPods, kube };
+  }
 }
 
 async function openKube(

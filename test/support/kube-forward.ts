@@ -50,14 +50,17 @@ export class KubeForwardDouble {
     this.#server = createServer((request, response) => {
       const url = new URL(request.url ?? '', 'http://double');
       if (this.listFault === 'hang') return;
-      const status = this.listFault ?? (url.pathname === `/api/v1/namespaces/${NAMESPACE}/pods` ? 200 : 404);
+      const [, namespace] = /^\/api\/v1\/namespaces\/([^/]+)\/pods$/.exec(url.pathname) ?? [];
+      const status = this.listFault ?? (namespace === undefined ? 404 : 200);
       response.writeHead(status, { 'content-type': 'application/json' });
       if (status !== 200) {
         response.end(JSON.stringify({ kind: 'Status', code: status, message: 'made to fail' }));
         return;
       }
       this.selectors.push(url.searchParams.get('labelSelector') ?? '');
-      response.end(JSON.stringify({ kind: 'PodList', items: this.pods.map(podObject) }));
+      response.end(
+        JSON.stringify({ kind: 'PodList', items: namespace === NAMESPACE ? this.pods.map(podObject) : [] }),
+      );
     });
     this.#server.on('connection', (socket) => {
       this.#sockets.add(socket);

@@ -1,9 +1,12 @@
-// What dlog search, stats and fields share: the query, its period and its topics.
+// What dlog search, stats, fields and patterns share: the query, its period, its pods and its topics.
 import { type Command, Option } from '@commander-js/extra-typings';
 import { ClientError } from '../../client/index.ts';
+import type { SearchHint } from '../../contract/search.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
-import type { CommandContext, Given } from '../context.ts';
+import { type Behaviour, type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { all, moment, topic, utf8 } from '../option-values.ts';
+import { PODS_TOPIC, podQueryOf } from './pod-query.ts';
+import { hintAtTopic } from './topic-hint.ts';
 
 /** For an option that may be repeated, and may have commas. */
 export const listOf =
@@ -17,44 +20,112 @@ const topicPattern = (text: string): string => (/^[\w.-]{0,249}\*$/.test(text) ?
 
 export const withMatchOptions = (command: Command) =>
   command
-    .argument('[query...]', 'what to find (default: everything)', all(utf8))
-    .option('--since <time>', 'only events since this age or date, as for dlog tail --since', moment)
-    .option('--until <time>', 'only events before this age or date', moment)
+    .argument(
+      '[query...]',
+      'what to find (default: everything); the first word may name a workload, such as deploy/checkout, sts/db, ds/agent, cronjob/backup, job/migrate or pod/db-0',
+      all(utf8),
+    )
+    .option('--since <time>', 'only events since this age, time or date, as for dlog tail --since', moment)
+    .option('--until <time>', 'only events before this age, time or date', moment)
     .option(
       '--topic <name>',
-      "topic, or a prefix such as 'app-*'; repeatable (default: the default topic)",
+      `topic, or a prefix such as 'app-*'; repeatable (default: the default topic, and with a namespace or workload also ${PODS_TOPIC})`,
       listOf(topicPattern),
     )
     .addOption(new Option('--all-topics', 'all topics that the token may read').conflicts('topic'));
 
 export type MatchOptions = ReturnType<ReturnType<typeof withMatchOptions>['opts']>;
 
-export const checkTimes = ({
-  options: { since = 0, until = Number.POSITIVE_INFINITY },
-}: Given<MatchOptions>): string | null =>
-  until < since ? '--until is before --since: of two ages, --since takes the greater' : null;
-
-/** The client's options. One topic is the client's own, so loggers of every version understand the request. */
-export function matchesOf({ invocation: { operands, options } }: CommandContext<MatchOptions>) {
-  const { since, until, allTopics, topic: named = [] } = options;
-  const isOne = named.length <= 1 && named.every((name) => TOPIC_NAME.test(name));
-  return { query: operands.join(' '), since, until, topics: allTopics ? ['*'] : isOne ? undefined : named };
+/** The options of the client's searches. */
+interface Matches {
+  readonly query: string;
+  readonly since: number | undefined;
+  readonly until: number | undefined;
+  readonly topics: readonly string[] | undefined;
 }
 
-/** Shows where a wrong query is wrong. */
-export const pointingAtErrors =
-  <Options>(act: (context: CommandContext<Options>) => Promise<void>) =>
-  async (context: CommandContext<Options>): Promise<void> => {
+export interface SearchContext<Options = MatchOptions> extends CommandContext<Options> {
+  readonly matches: Matches;
+  /** The part of `matches.query` that the user typed as a query, and its position there. */
+  readonly typed: { readonly text: string; readonly at: number };
+}
+
+/** The behaviour of a command that searches. It shows where a wrong query is wrong. */
+export const searching = <Options extends MatchOptions>(
+  act: (context: SearchContext<Options>) => Promise<void>,
+  check: (given: Given<Options>) => string | null = () => null,
+): Behaviour<Options> => ({
+  roles: ['read'],
+  searches: true,
+  check: (given) => check(given) ?? checkTimes(given),
+  async act(context) {
     const { invocation, terminal } = context;
+    const { since, until } = invocation.options;
+    const { query, typed, selectsPods } = podQueryOf(invocation.operands, invocation.podNamespace);
+    const topics = await topicsOf(context, selectsPods);
     try {
-      await act(context);
+      await act({ ...context, typed, matches: { query, since, until, topics } });
     } catch (error) {
       const position = error instanceof ClientError && error.code === 'invalid-query' && error.extra.position;
       if (typeof position === 'number' && !invocation.json) {
-        const query = invocation.operands.join(' ');
         terminal.note(`  ${query}`);
         terminal.note(`  ${' '.repeat([...query.slice(0, position)].length)}^`);
       }
       throw error;
     }
-  };
+  },
+});
+
+const checkTimes = ({
+  options: { since = 0, until = Number.POSITIVE_INFINITY },
+}: Given<MatchOptions>): string | null =>
+  until < since ? '--until is before --since: of two ages, --since takes the greater' : null;
+
+/** Undefined for the client's own topic, so that loggers of every version understand the request. */
+async function topicsOf(
+  context: CommandContext<MatchOptions>,
+  selectsPods: boolean,
+): Promise<readonly string[] | undefined> {
+  const { allTopics, topic: named } = context.invocation.options;
+  if (allTopics) return ['*'];
+  if (named !== undefined) return named.length === 1 && TOPIC_NAME.test(named[0] ?? '') ? undefined : named;
+  if (!selectsPods) return undefined;
+  const topics = await context.client.topics({ signal: deadlineOf(context) });
+  if (!topics.some(({ name }) => name === PODS_TOPIC)) return undefined;
+  // The default topic is the first.
+  return topics.filter(({ name }, at) => at === 0 || name === PODS_TOPIC).map(({ name }) => name);
+}
+
+/** Says that nothing matches, and the likely reasons. */
+export async function noteNoMatch(context: SearchContext, hints: readonly SearchHint[] = []): Promise<void> {
+  const { invocation, terminal, matches } = context;
+  if (invocation.json) return;
+  const topics = matches.topics && `the topics ${matches.topics.join(', ')}`;
+  const namespace = invocation.podNamespace === null ? '' : `the namespace ${invocation.podNamespace} of `;
+  terminal.note(
+    `dlog: nothing matches in ${namespace}${topics ?? invocation.client.topic ?? 'the default topic'}`,
+  );
+  noteHints(context, hints);
+  if (matches.topics === undefined) await hintAtTopic(context, PODS_TOPIC);
+}
+
+export function noteHints(
+  { terminal, matches, typed }: SearchContext,
+  hints: readonly SearchHint[] = [],
+): void {
+  const [before, after] = [
+    matches.query.slice(0, typed.at),
+    matches.query.slice(typed.at + typed.text.length),
+  ];
+  for (const { detail, query } of hints) {
+    terminal.note(`hint: ${detail}`);
+    if (query === undefined) continue;
+    const hasFilters = query.startsWith(before) && query.endsWith(after);
+    terminal.note(
+      `      try ${quoted(hasFilters ? query.slice(before.length, query.length - after.length) : query)}`,
+    );
+  }
+}
+
+/** For a shell. */
+export const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;

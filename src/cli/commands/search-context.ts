@@ -20,11 +20,12 @@ export async function printInContext(
   matches: readonly Place[],
   { before, after, same }: Around,
   print: (records: readonly FoundRecord[], role: LineRole) => Promise<void>,
-  context: CommandContext<{ readonly format?: unknown }>,
+  context: CommandContext<{ readonly format?: unknown; readonly plain?: true }>,
 ): Promise<void> {
   const { client, invocation, terminal } = context;
   // Rows of JSON get no separators.
-  const isText = invocation.options.format !== undefined || (terminal.isScreen && !invocation.json);
+  const { format, plain } = invocation.options;
+  const isText = format !== undefined || plain || (terminal.isScreen && !invocation.json);
   const matching = new Set(matches.map(idOf));
   const printed = new Set<string>();
   let last: string | null = null;

@@ -5,15 +5,21 @@ import type { FoundRecord, SearchPage } from '../../client/index.ts';
 import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import type { CommandContext, Given } from '../context.ts';
+import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { foundPrinterOf, type LineRole } from '../found-text.ts';
 import { format } from '../option-values.ts';
 import { bar, ERASE_LINE } from '../progress.ts';
-import { checkTimes, listOf, matchesOf, pointingAtErrors, withMatchOptions } from './matching.ts';
+import {
+  listOf,
+  noteHints,
+  noteNoMatch,
+  type SearchContext,
+  searching,
+  withMatchOptions,
+} from './matching.ts';
 import { type Around, type Place, printInContext } from './search-context.ts';
 import { count } from './stats.ts';
-import { hintAtTopic } from './topic-hint.ts';
 
 const DEFAULT_MATCHES = 100;
 const DEFAULT_BEFORE_FOLLOWING = 10;
@@ -30,7 +36,7 @@ const searchCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('search'))
     .summary('find records by their content')
     .description(
-      "Prints the newest 100 records that match, newest first. The query has Lucene's syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /expressions/. On a terminal, prints time, level, service and message; otherwise rows of JSON.",
+      "Prints the newest 100 records that match, newest first. The query has Lucene's syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /expressions/. With -n and a name, covers the pods of that namespace. A terminal gets time, level, the pod and its line, or else service and message; a pipe gets rows of JSON.",
     )
     .option(
       '-n, --last <n>',
@@ -68,27 +74,35 @@ const searchCommand = (dlog: Parent) =>
         'last',
         'follow',
         'format',
+        'plain',
         'after',
         'before',
         'around',
       ]),
     )
+    .addOption(
+      new Option(
+        '--plain',
+        "print only the lines as they were written, without a shipper's envelope",
+      ).conflicts('format'),
+    )
     .option('--format <template>', 'print records like this, as for dlog tail --format', format)
     .addHelpText(
       'after',
       examples(
+        'dlog search --kube -n shop deploy/checkout --follow',
         "dlog search 'level:error AND service:checkout' --since 10m",
         "dlog search -C 3 -n 1 'NullPointerException'",
         'dlog search --all-topics --sort time --oldest-first 4bf92f3577b34da6',
         "dlog search --follow 'res.statusCode:>=500'",
-        'dlog search --all --oldest-first --format %v \'"upstream timed out"\' > lines.log',
+        'dlog search --all --oldest-first --plain \'"upstream timed out"\' > lines.log',
       ),
     );
 
 type SearchOptions = OptionsOf<typeof searchCommand>;
 
 export function addSearchCommands(dlog: Parent): void {
-  runs(searchCommand(dlog), { act: pointingAtErrors(search), roles: ['read'], check });
+  runs(searchCommand(dlog), searching(search, check));
 }
 
 function aroundOf({
@@ -104,16 +118,20 @@ function aroundOf({
 const check = (given: Given<SearchOptions>): string | null =>
   given.options.same !== undefined && aroundOf(given.options) === null
     ? '--same needs -A, -B or -C'
-    : checkTimes(given);
+    : given.options.plain && given.global.json
+      ? 'search takes --plain or --json, not both'
+      : null;
 
-async function search(context: CommandContext<SearchOptions>): Promise<void> {
+async function search(context: SearchContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const { format, follow } = invocation.options;
+  const { format, follow, plain } = invocation.options;
   if (invocation.options.count) return await count(context);
   const textsOf = foundPrinterOf({
     json: invocation.json,
     template: format ?? null,
     isScreen: terminal.isScreen,
+    isPlain: plain === true,
+    namesNamespace: invocation.podNamespace === null,
   });
   const print: Print = async (records, role) => {
     for (const text of textsOf(records, role)) if (!terminal.out(text)) await terminal.drained();
@@ -121,38 +139,36 @@ async function search(context: CommandContext<SearchOptions>): Promise<void> {
   await (follow ? printAndFollow : printMatches)(print, context);
 }
 
-async function printMatches(print: Print, context: CommandContext<SearchOptions>): Promise<void> {
+async function printMatches(print: Print, context: SearchContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
   const { all, last = DEFAULT_MATCHES, oldestFirst } = invocation.options;
   if (last === 0) return;
-  const { topics } = matchesOf(context);
   const around = aroundOf(invocation.options);
   const places: Place[] = [];
   let found = 0;
   let isComplete = false;
+  let hints: SearchPage['hints'];
   const order = oldestFirst ? 'oldest' : 'newest';
-  for await (const { records, complete } of pagesOf(all ? Number.POSITIVE_INFINITY : last, order, context)) {
+  for await (const page of pagesOf(all ? Number.POSITIVE_INFINITY : last, order, context)) {
+    const { records } = page;
     if (around === null) await print(records);
     else
       places.push(
         ...records.map(({ topic, partition, offset }) => ({ partition, offset, ...(topic && { topic }) })),
       );
     found += records.length;
-    isComplete = complete;
+    isComplete = page.complete;
+    hints = page.hints;
   }
   // The lines around a match read from top to bottom, so the matches do too.
   if (around !== null) await printInContext(oldestFirst ? places : places.reverse(), around, print, context);
   if (invocation.json) return;
   if (!isComplete)
     terminal.note(`dlog: stopped at the ${order} ${grouped(found)}; -n or --all looks for more`);
-  if (found > 0) return;
-  terminal.note(
-    `dlog: nothing matches in ${topics === undefined ? (invocation.client.topic ?? 'the default topic') : `the topics ${topics.join(', ')}`}`,
-  );
-  await hintAtTopic(context);
+  if (found === 0) await noteNoMatch(context, hints);
 }
 
-async function printAndFollow(print: Print, context: CommandContext<SearchOptions>): Promise<void> {
+async function printAndFollow(print: Print, context: SearchContext<SearchOptions>): Promise<void> {
   const { client, invocation, terminal } = context;
   const { all, since, last } = invocation.options;
   const { signal } = terminal;
@@ -161,13 +177,14 @@ async function printAndFollow(print: Print, context: CommandContext<SearchOption
   if (!fromTheStart) {
     const count = Math.min(last ?? DEFAULT_BEFORE_FOLLOWING, BEFORE_FOLLOWING_MAX);
     const newest: FoundRecord[] = [];
-    for await (const { records, follow } of pagesOf(Math.max(1, count), 'newest', context)) {
+    for await (const { records, follow, hints } of pagesOf(Math.max(1, count), 'newest', context)) {
+      if (!invocation.json) noteHints(context, hints);
       newest.push(...records);
       cursor = follow;
     }
     await print(newest.slice(0, count).reverse());
   }
-  const wanted = { ...matchesOf(context), since: since ?? (fromTheStart ? 0 : undefined), cursor, signal };
+  const wanted = { ...context.matches, since: since ?? (fromTheStart ? 0 : undefined), cursor, signal };
   for await (const record of client.followSearch(wanted)) await print([record]);
 }
 
@@ -175,10 +192,10 @@ async function printAndFollow(print: Print, context: CommandContext<SearchOption
 async function* pagesOf(
   limit: number,
   order: 'newest' | 'oldest',
-  context: CommandContext<SearchOptions>,
+  context: SearchContext<SearchOptions>,
 ): AsyncGenerator<SearchPage> {
   const { client, invocation, terminal } = context;
-  const wanted = { ...matchesOf(context), limit, order, sort: invocation.options.sort };
+  const wanted = { ...context.matches, limit, order, sort: invocation.options.sort };
   const stalled = new AbortController();
   const startMs = performance.now();
   let timer: NodeJS.Timeout | undefined;

@@ -4,18 +4,18 @@ import type { SearchStats } from '../../client/index.ts';
 import { LEVELS, SEARCH_PARAMETERS, type SearchCounts, STATISTICS } from '../../contract/search.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import { type CommandContext, deadlineOf, type Given } from '../context.ts';
+import { deadlineOf, type Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { localTime } from '../found-text.ts';
 import { barOf, quantityText, sparkline } from '../numbers.ts';
 import { jsonLine, table } from '../output.ts';
 import {
-  checkTimes,
   listOf,
-  type MatchOptions,
-  matchesOf,
-  pointingAtErrors,
+  noteHints,
+  noteNoMatch,
+  type SearchContext,
+  searching,
   withMatchOptions,
 } from './matching.ts';
 
@@ -95,8 +95,8 @@ const fieldsCommand = (dlog: Parent) =>
 type StatsOptions = OptionsOf<typeof statsCommand>;
 
 export function addStatsCommands(dlog: Parent): void {
-  runs(statsCommand(dlog), { act: pointingAtErrors(stats), roles: ['read'], check: checkStats });
-  runs(fieldsCommand(dlog), { act: pointingAtErrors(fields), roles: ['read'], check: checkTimes });
+  runs(statsCommand(dlog), searching(stats, checkStats));
+  runs(fieldsCommand(dlog), searching(fields));
 }
 
 function checkStats(given: Given<StatsOptions>): string | null {
@@ -114,17 +114,17 @@ function checkStats(given: Given<StatsOptions>): string | null {
     return 'stats takes at most 5 fields in --by, and 9 percentiles';
   if (by.length > 0 && limit * buckets > POINTS_MAX)
     return `--limit times --buckets may be ${grouped(POINTS_MAX)} at most`;
-  return checkTimes(given);
+  return null;
 }
 
-const requestOf = (context: CommandContext<MatchOptions>) => ({
-  ...matchesOf(context),
+export const requestOf = (context: SearchContext) => ({
+  ...context.matches,
   timeoutMs: COUNTING_SHARE * context.invocation.timeoutMs,
   signal: deadlineOf(context),
 });
 
 /** After the numbers were printed. A script must not take a part for the whole. */
-function requireComplete({
+export function requireComplete({
   complete,
   searched,
   total,
@@ -134,13 +134,13 @@ function requireComplete({
   throw new CliError('not-in-time', message, { hint: 'narrow the search with --since, --topic or a word' });
 }
 
-const cut = (text: string, columns: number): string =>
+export const cut = (text: string, columns: number): string =>
   text.length > columns ? `${text.slice(0, columns - 1).toWellFormed()}…` : text;
 const bucketTime = (timeMs: number, stepMs: number): string =>
   localTime(timeMs).slice(0, stepMs < 1000 ? undefined : -4);
 
 /** As grep -c for a pipe. A terminal gets the histogram above the number. */
-export async function count(context: CommandContext<MatchOptions>): Promise<void> {
+export async function count(context: SearchContext): Promise<void> {
   const { client, invocation, terminal } = context;
   const counts = await client.searchCounts({ ...requestOf(context), buckets: HISTOGRAM_BUCKETS });
   const { buckets, stepMs, matches } = counts;
@@ -162,6 +162,7 @@ export async function count(context: CommandContext<MatchOptions>): Promise<void
       ]),
     );
   }
+  if (!invocation.json) noteHints(context, counts.hints);
   requireComplete(counts);
 }
 
@@ -170,7 +171,7 @@ function statisticOf(numbers: Numbers, name: Sort): number | undefined {
   return statistic === undefined ? numbers.percentiles?.[name.slice(1)] : numbers[statistic];
 }
 
-async function stats(context: CommandContext<StatsOptions>): Promise<void> {
+async function stats(context: SearchContext<StatsOptions>): Promise<void> {
   const { client, invocation, terminal } = context;
   const {
     by = [],
@@ -196,14 +197,15 @@ async function stats(context: CommandContext<StatsOptions>): Promise<void> {
     ...timing,
   });
   if (invocation.json) terminal.out(jsonLine(found));
+  else if (found.groups.length === 0) await noteNoMatch(context, found.hints);
   else {
     const names: Sort[] =
       percentiles === undefined
         ? ['count']
         : [...STATISTICS, ...percentiles.map((one) => `p${one}` as const)];
-    if (found.groups.length > 0)
-      terminal.out(table(statsRows(found, names, invocation.options, terminal.isScreen)));
+    terminal.out(table(statsRows(found, names, invocation.options, terminal.isScreen)));
     for (const note of notesOf(found, field)) terminal.note(`dlog: ${note}`);
+    noteHints(context, found.hints);
   }
   requireComplete(found);
 }
@@ -269,7 +271,6 @@ function notesOf(
     0,
   );
   return [
-    groups.length === 0 && 'nothing matches',
     groupCount > groups.length &&
       `these are ${grouped(groups.length)} of ${grouped(groupCount)}${exact ? '' : ' or more'} groups; --limit prints more`,
     unmeasured > 0 && `${grouped(unmeasured)} of these records have no ${field} that could be measured`,
@@ -279,7 +280,7 @@ function notesOf(
   ].filter((note) => note !== false);
 }
 
-async function fields(context: CommandContext<OptionsOf<typeof fieldsCommand>>): Promise<void> {
+async function fields(context: SearchContext<OptionsOf<typeof fieldsCommand>>): Promise<void> {
   const { client, invocation, terminal } = context;
   const { all, limit } = invocation.options;
   const found = await client.searchFields({
@@ -290,7 +291,7 @@ async function fields(context: CommandContext<OptionsOf<typeof fieldsCommand>>):
   });
   const isSample = !all && !found.complete && found.matches === FIELD_SAMPLE;
   if (invocation.json) terminal.out(jsonLine(found));
-  else if (found.matches === 0) terminal.note('dlog: nothing matches');
+  else if (found.matches === 0) await noteNoMatch(context, found.hints);
   else {
     const rows = found.fields.map(({ name, type, count, distinct, exact, values }) => [
       cut(name, VALUE_COLUMNS),

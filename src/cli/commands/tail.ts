@@ -53,7 +53,7 @@ const tailCommand = (dlog: Parent) =>
     )
     .option(
       '--since <time>',
-      "start with the first record since this date, such as 2026-01-31 or 2026-01-31T12:00Z (local time without a zone), this Unix time, or of this age by this machine's clock, such as 90s, 10m, 2h or 1d",
+      "start with the first record since this date, such as 2026-01-31 or 2026-01-31T12:00Z (local time without a zone), this time of day, such as 14:02, this Unix time, or of this age by this machine's clock, such as 90s, 10m, 2h or 1d",
       moment,
     )
     .option('-f, --follow', 'keep printing records as they are committed')

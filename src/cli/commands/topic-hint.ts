@@ -4,11 +4,16 @@ import type { CommandContext } from '../context.ts';
 
 const ASK_MS = 500;
 
-/** Only for a person at a terminal. Never rejects. */
-export async function hintAtTopic({ client, invocation, terminal }: CommandContext): Promise<void> {
+/** Only for a person at a terminal. `likely` is a topic to suggest if it exists. Never rejects. */
+export async function hintAtTopic(
+  { client, invocation, terminal }: CommandContext,
+  likely?: string,
+): Promise<void> {
   const [word = ''] = invocation.operands;
-  if (terminal.progress === null || invocation.client.topic !== undefined || !TOPIC_NAME.test(word)) return;
+  if (terminal.progress === null || invocation.client.topic !== undefined) return;
+  if (likely === undefined && !TOPIC_NAME.test(word)) return;
   const [, ...named] = await client.topics({ signal: AbortSignal.timeout(ASK_MS) }).catch(() => []);
-  if (named.some(({ name }) => name === word))
-    terminal.note(`hint: this used the default topic; for the topic ${word}, write --topic ${word}`);
+  const topic = [word, likely].find((one) => named.some(({ name }) => name === one));
+  if (topic !== undefined)
+    terminal.note(`hint: this used the default topic; for the topic ${topic}, write --topic ${topic}`);
 }

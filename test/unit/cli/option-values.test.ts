@@ -33,6 +33,14 @@ test('moments without a zone are in local time', () => {
     assert.equal(momentMs(text, 0), new Date(2099, 0, 1).getTime());
 });
 
+test('a time of day is the last such time', () => {
+  const nowMs = new Date(2026, 2, 1, 14, 5).getTime();
+  assert.equal(momentMs('14:02', nowMs), new Date(2026, 2, 1, 14, 2).getTime());
+  assert.equal(momentMs('9:30:15', nowMs), new Date(2026, 2, 1, 9, 30, 15).getTime());
+  assert.equal(momentMs('23:50', nowMs), new Date(2026, 1, 28, 23, 50).getTime());
+  assert.throws(() => momentMs('14:60', nowMs), /Expected an age/);
+});
+
 test('a day that does not exist is refused', () => {
   for (const text of ['2026-02-30T00:00:00Z', '2026-13-31'])
     assert.throws(() => momentMs(text, NOW_MS), /no such date/, text);

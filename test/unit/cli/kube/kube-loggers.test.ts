@@ -198,6 +198,20 @@ test('dlog --kube reads records with a kubeconfig', async (t) => {
   assert.equal(JSON.parse(status.output).id, 'logger-0', status.errors);
 });
 
+test("in a search, -n names the loggers' namespace if it has loggers, and otherwise that of the lines", async (t) => {
+  const { double, leader } = await twoLoggers(t);
+  double.pods.shift();
+  const environment = { KUBECONFIG: await kubeConfigFile(t, double) };
+  const lineOf = (name) =>
+    JSON.stringify({ log: `of ${name}`, kubernetes: { namespace_name: name, pod_name: 'a' } });
+  leader.logger.fill(lineOf('shop'), lineOf('other'));
+  const search = (namespace) => runCli(['search', '--kube', '-n', namespace, '--plain'], { environment });
+  assert.equal((await search(NAMESPACE)).output, 'of other\nof shop\n');
+  assert.equal((await search('shop')).output, 'of shop\n');
+  double.pods.shift();
+  assert.match((await search('shop')).errors, /no pod in namespace shop.*\nhint: .*write namespace:shop/);
+});
+
 test('dlog --kube fails at once if port-forwards are forbidden', async (t) => {
   const { double } = await twoLoggers(t);
   const environment = { KUBECONFIG: await kubeConfigFile(t, double) };
