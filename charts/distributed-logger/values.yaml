@@ -268,6 +268,10 @@ collector:
   includeNamespaces: []
   # Namespaces never to collect. * stands for any characters.
   excludeNamespaces: []
+  # Name of this Kubernetes cluster, which each line gets as its label cluster. Empty: no such label.
+  clusterName: ""
+  # Join a stack trace of Java, Python, Go, Node or .NET with the line before it. A pod's newest line then waits a second in memory, unless it is JSON.
+  multiline: false
   # Unacknowledged lines that wait on a node's disk, for each topic, in bytes or as in 1Gi. When the queue is full, reading pauses.
   queueBytes: 256Mi
   # Directory of the node for the queue and the positions in the log files.
@@ -502,4 +506,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 9
+valuesRevision: 10

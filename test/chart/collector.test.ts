@@ -52,12 +52,39 @@ describe('the collector in the chart', () => {
     ]);
   });
 
+  it('applies extraConfig to both readers of a topic', async () => {
+    const extraConfig = {
+      receivers: { 'file_log/pods': { exclude: ['/var/log/pods/*/secret/*'] }, 'file_log/own': { include: ['/a'] } },
+      service: { pipelines: { 'logs/pods': { receivers: ['file_log/pods', 'file_log/own'] } } },
+    };
+    const collector = { extraConfig, namespaceTopics: { shop: 'sales' } };
+    const { receivers, service } = fileOf(await collected({ collector }), 'collector');
+    assert.deepEqual(receivers['file_log/pods:first-lines'].exclude, ['/var/log/pods/*/secret/*']);
+    assert.deepEqual(
+      Object.values(service.pipelines).map((pipeline) => pipeline.receivers),
+      [
+        ['file_log/pods', 'file_log/own', 'file_log/pods:first-lines'],
+        ['file_log/sales', 'file_log/sales:first-lines'],
+      ],
+    );
+  });
+
+  it('gives a user’s own operators every line, as text of uncompressed files', async () => {
+    const operators = [{ type: 'container' }];
+    const extraConfig = { receivers: { 'file_log/pods': { operators } } };
+    const { receivers } = fileOf(await collected({ collector: { extraConfig } }), 'collector');
+    assert.deepEqual(Object.keys(receivers), ['file_log/pods']);
+    assert.deepEqual(receivers['file_log/pods'].operators, operators);
+    assert.doesNotMatch(JSON.stringify(receivers), /\.gz|utf-8-raw|record_number/);
+  });
+
   it('refuses settings with which it could not send', async () => {
     for (const [collector, complaint] of [
       [{ namespace: 'agents', tokenSecret: { name: 'token' } }, /collector\.caSecret\.name must be set/],
       [{ namespace: 'agents', caSecret: { name: 'ca' } }, /collector\.tokenSecret\.name must be set/],
       [{ queueBytes: '1Mi' }, /collector\.queueBytes is 1Mi: expected 33554432 to/],
       [{ resources: { limits: { memory: '512m' } } }, /collector\.resources\.limits\.memory is 512m/],
+      [{ clusterName: '$HOME' }, /clusterName/],
       [{ namespaceTopics: { 'team-*': 'teams' } }, /team-\*/],
     ] as const)
       await assert.rejects(collected(merged(secure, { collector })), complaint);

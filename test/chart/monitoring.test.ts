@@ -82,9 +82,9 @@ describe('the alerts in the chart', () => {
   });
 
   it('use existing metrics of this release only', () => {
-    const [loggers, consul, either] = ['', '-consul', '(-consul)?'].map(
+    const [loggers, consul, collectors, any] = ['', '-consul', '-collector', '(-consul|-collector)?'].map(
       (job) => new RegExp(`^job="${name}${job}",namespace="logs",logger_cluster="${name}"`),
-    ) as [RegExp, RegExp, RegExp];
+    ) as [RegExp, RegExp, RegExp, RegExp];
     for (const { alert, expr } of rules) {
       assert.deepEqual(unknownMetrics(expr), [], alert);
       const selectors = [...expr.matchAll(/(\w+)\{([^}]*)\}/g)];
@@ -92,8 +92,8 @@ describe('the alerts in the chart', () => {
       for (const [, metric, selector = ''] of selectors)
         if (metric === 'kube_statefulset_replicas')
           assert.equal(selector, `namespace="logs",statefulset="${name}"`, alert);
-        else
-          assert.match(selector, metric?.startsWith('consul_') ? consul : metric === 'up' ? either : loggers);
+        else if (metric?.startsWith('otelcol_')) assert.match(selector, collectors);
+        else assert.match(selector, metric?.startsWith('consul_') ? consul : metric === 'up' ? any : loggers);
     }
     assert.deepEqual(unknownMetrics('sum(distributed_logger_nothing{})'), ['distributed_logger_nothing']);
   });

@@ -79,6 +79,12 @@ const consulServers = (servers: readonly number[]): SeriesSet =>
     ]),
   );
 
+/** A metric of a node's collector. */
+const collector = (metric: string, more = ''): string =>
+  `${metric}{${labels('collector-a', more).replace('job="distributed-logger"', 'job="distributed-logger-collector"')}}`;
+const reading = collector('otelcol_fileconsumer_reading_files');
+const queue = (what: string): string => collector(`otelcol_exporter_queue_${what}`, ',exporter="otlp_http/pods"');
+
 const GIGABYTE = 1e9;
 
 const expiry = (pod: string, use: string): string =>
@@ -134,6 +140,10 @@ export function healthy(different: SeriesSet = {}, size = 3): SeriesSet {
     [appends('no-leader')]: always(0),
     [stuck]: always(0),
     ...consulServers(size === 1 ? [0] : SERVERS),
+    [collector('up')]: always(1),
+    [reading]: always(0),
+    [queue('size')]: always(10),
+    [queue('capacity')]: always(1000),
     ...different,
   };
 }
@@ -196,6 +206,7 @@ const bucketUnusable = about('BucketUnusable');
 const backupOld = about('BackupOld');
 const bucketDamaged = about('BucketDamaged');
 const errors = about('AppendErrors');
+const behind = about('CollectorBehind');
 const missing = about('ScrapeMissing');
 
 const isLeader = (pod: string): string => name('is_leader', pod);
@@ -371,6 +382,12 @@ export const CASES: readonly AlertCase[] = [
   }),
   errors(0, 'most are sent on to the leader', { [appends('redirected')]: growing(9000) }),
 
+  behind(1, 'it has read without a pause for 5 minutes', { [reading]: since(5, 1, 0) }),
+  behind(1, 'its queue has been over half full for 5 minutes', { [queue('size')]: since(5, 600, 10) }),
+  behind(1, 'both', { [reading]: since(5, 3, 0), [queue('size')]: since(9, 1000, 10) }),
+  behind(1, 'it has not answered for 5 minutes', { [collector('up')]: since(5, 0, 1) }),
+  behind(0, 'a burst takes 3 minutes', { [reading]: since(3, 1, 0), [queue('size')]: since(3, 900, 10) }),
+  behind(0, 'it is busy, but pauses', { [reading]: `${'1 1 1 0 '.repeat(STEPS / 4)}1` }),
   missing(1, 'one logger has not answered for 2 minutes', { [up(second)]: since(2, 0, 1) }),
   missing(1, 'a Consul server has not answered for 2 minutes', { [server('up', 2)]: since(2, 0, 1) }),
   missing(1, 'one logger is not among the targets any more', { [up(second)]: gone(3, 1) }),

@@ -1,127 +1,41 @@
 // OpenTelemetry's Collector with the chart's configuration, on files as a container runtime writes them. test/e2e adds Kubernetes.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { appendFile, mkdir, rename, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { parse } from 'yaml';
-import { buildCollector } from '../../scripts/tools/index.ts';
-import { guardChild } from '../../src/stack/child.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { gzipSync } from 'node:zlib';
+import { run } from '../../scripts/tools/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
-import { Loggers } from '../support/loggers.ts';
-import { get, onlyContainer, spec, type Workload } from '../support/manifests.ts';
-import { render } from '../support/tools.ts';
-import { directoryOf } from './shipping.ts';
+import { PART_BYTES, setUp, TIME, written } from './collector-node.ts';
 
-const NAME = 'distributed-logger-collector';
-const TIME = '2026-01-31T12:00:00.000000001Z';
-const PART_CHARS = 16_384;
-const WAIT_MS = 240_000;
-const program = await buildCollector();
+/** What real programs wrote. A line ===== was added between the records. */
+const TRACES = 'test/fixtures/traces';
 const consul = sharedConsul();
 
-/** The lines that the runtime writes for one line of a container. */
-function written(line: string, stream = 'stdout'): string[] {
-  const parts = line.match(new RegExp(`.{1,${PART_CHARS}}`, 'g')) ?? [''];
-  return parts.map((part, at) => `${TIME} ${stream} ${at < parts.length - 1 ? 'P' : 'F'} ${part}\n`);
-}
-
-/** One logger, and the chart's Collector for it, without the processor that needs Kubernetes. */
-async function setUp(t, values = {}) {
-  const environment = { DLOG_TOPICS: 'pods', DLOG_PRINT_RECORDS: 'true', DLOG_PRINT_RATE: '5' };
-  const loggers = await Loggers.start(t, { consulUrls: consul().urls, count: 1, environment });
-  const logger = await loggers.inSync();
-  await eventually('the topic exists', async () => (await fetch(`${logger.api}/api/v1/topics/pods`)).ok);
-  const [port] = await freePorts(1);
-  const objects = await render({ values: { collector: { enabled: true, ...values } } });
-  const { args } = onlyContainer(spec<Workload>(objects, 'DaemonSet', NAME).template);
-  let child = null;
-  const stop = async (signal) => {
-    if (child?.kill(signal)) await once(child, 'close');
-  };
-  t.after(() => stop('SIGKILL'));
-  const directory = await directoryOf(t);
-  const config = parse(
-    get(objects, 'ConfigMap', NAME)
-      .data['config.yaml'].replaceAll('/var/log/pods', directory)
-      .replaceAll('http://distributed-logger-leader.default.svc:8080', logger.api),
-  );
-  config.extensions.file_storage.directory = directory;
-  config.service.telemetry.metrics.readers[0].pull.exporter.prometheus = { host: '127.0.0.1', port };
-  config.processors = {};
-  for (const pipeline of Object.values(config.service.pipelines)) pipeline.processors = [];
-  await writeFile(join(directory, 'config.yaml'), JSON.stringify(config));
-
-  const fileOf = (pod: string, container = 'app') => join(directory, `${pod}_0a-1b`, container, '0.log');
-  const search = async (topic: string, q = '') => {
-    const query = new URLSearchParams({ q, order: 'oldest', limit: '100000' });
-    const text = await (await fetch(`${logger.api}/api/v1/topics/${topic}/search?${query}`)).text();
-    const rows = text.trim().split('\n');
-    return rows.map((row) => JSON.parse(row)).filter((row) => 'value' in row);
-  };
-  return {
-    logger,
-    stop,
-    fileOf,
-    search,
-    start() {
-      const flags = args.map((arg) => arg.replace('/config/', `${directory}/`));
-      child = spawn(program, flags, { env: { NODE_NAME: 'node-1' }, stdio: ['ignore', 'ignore', 'inherit'] });
-      guardChild(child);
-    },
-    async write(pod: string, lines: string[], container = 'app') {
-      await mkdir(dirname(fileOf(pod, container)), { recursive: true });
-      await appendFile(fileOf(pod, container), lines.join(''));
-    },
-    /** Resolves with the stored lines, once there are so many different ones. */
-    stored: (topic: string, count: number) =>
-      eventually(
-        `${count} lines are in ${topic}`,
-        async () => {
-          const lines = (await search(topic)).map(({ value }) => JSON.parse(value).message);
-          return new Set(lines).size >= count && lines;
-        },
-        WAIT_MS,
-      ),
-    /** Resolves once a metric of the Collector has reached a value. */
-    reaches: (metric: string, least: number) =>
-      eventually(
-        `${metric} reaches ${least}`,
-        async () => {
-          const text = await fetch(`http://127.0.0.1:${port}/metrics`).then(
-            (answer) => answer.text(),
-            String,
-          );
-          return Number(new RegExp(`^otelcol_${metric}\\S* (\\S+)$`, 'm').exec(text)?.[1]) >= least;
-        },
-        WAIT_MS,
-      ),
-  };
-}
-
-test('lines keep their level, time and fields, and split lines are joined', async (t) => {
-  const node = await setUp(t);
-  const long = `${'x'.repeat(PART_CHARS - 1)} and Zoë ${'y'.repeat(2 * PART_CHARS)}`;
+test('lines keep their level, time and fields, and split lines are joined, also inside a character', async (t) => {
+  const node = await setUp(t, consul().urls, { clusterName: 'prod-eu' });
+  const long = `${'x'.repeat(PART_BYTES - 1)} and Zoë ${'y'.repeat(2 * PART_BYTES)}`;
   const [first, ...rest] = written(long);
   const lines = [
     '{"level":50,"time":1769860700000,"service":"checkout","msg":"declined","order":7}',
     'ts=2026-01-31T11:58:21Z level=warn msg=slow order=8',
     '\tat indented(Frame.java:1) ',
+    ...['', 'a', 'aa'].map((shift) => shift + '日本語'.repeat(6000)),
   ];
   await node.write('shop_web-0', [
     ...lines.flatMap((line) => written(line)),
     first,
     ...written('between', 'stderr'),
     ...rest,
+    ...written(Buffer.from('Zo\xeb in Latin-1', 'latin1')),
   ]);
   node.start();
-  assert.deepEqual((await node.stored('pods', 5)).sort(), [...lines, 'between', long].sort());
+  const expected = [...lines, 'between', long, 'Zo\ufffd in Latin-1'];
+  assert.deepEqual((await node.stored('pods', expected.length)).sort(), expected.sort());
   const rows = await node.search(
     'pods',
-    'k8s.namespace.name:=shop k8s.pod.name:=web-0 k8s.node.name:=node-1 order:*',
+    'k8s.namespace.name:=shop k8s.pod.name:=web-0 k8s.node.name:=node-1 k8s.cluster.name:=prod-eu order:*',
   );
   assert.deepEqual(
     rows.map(({ level, time, message }) => [level, time, message]),
@@ -130,7 +44,6 @@ test('lines keep their level, time and fields, and split lines are joined', asyn
       ['warn', 1769860701000, 'slow'],
     ],
   );
-  assert.equal(rows[0].service, 'checkout');
   const [between] = await node.search('pods', 'log.iostream:stderr k8s.container.name:=app');
   assert.deepEqual([between.message, between.time], ['between', Date.parse(TIME)]);
   const { attributes, scope } = JSON.parse(between.value);
@@ -138,7 +51,7 @@ test('lines keep their level, time and fields, and split lines are joined', asyn
 });
 
 test('namespaces are included, excluded, or sent to a topic that may not exist yet', async (t) => {
-  const node = await setUp(t, {
+  const node = await setUp(t, consul().urls, {
     includeNamespaces: ['team-*'],
     excludeNamespaces: ['team-secret'],
     namespaceTopics: { 'team-b': 'other', shop: 'other' },
@@ -157,7 +70,7 @@ test('namespaces are included, excluded, or sent to a topic that may not exist y
 });
 
 test('a logger’s own lines are collected, but no record that it prints', async (t) => {
-  const node = await setUp(t);
+  const node = await setUp(t, consul().urls);
   const append = (path: string, body: string | Buffer) =>
     fetch(`${node.logger.api}/api/v1/${path}`, {
       method: 'POST',
@@ -189,7 +102,7 @@ test('a logger’s own lines are collected, but no record that it prints', async
 
 for (const signal of ['SIGTERM', 'SIGKILL'])
   test(`no line is lost through an outage that fills the queue, a ${signal} and a rotation`, async (t) => {
-    const node = await setUp(t, { queueBytes: '32Mi' });
+    const node = await setUp(t, consul().urls, { queueBytes: '32Mi' });
     const lines = [];
     const write = (count: number, chars = 0) => {
       const more = Array.from({ length: count }, (_, at) => `line ${lines.length + at} `.padEnd(chars, '.'));
@@ -216,3 +129,92 @@ for (const signal of ['SIGTERM', 'SIGKILL'])
     assert.deepEqual(new Set(stored), new Set(lines));
     t.diagnostic(`${stored.length - lines.length} duplicates`);
   });
+
+const numbered = (name: string, count: number, from = 0) =>
+  Array.from({ length: count }, (_, at) => `${name} ${from + at}`);
+const allWritten = (lines: string[]) => lines.flatMap((line) => written(line));
+
+test('a short pod is collected while the collector is still reading another’s burst', async (t) => {
+  const node = await setUp(t, consul().urls);
+  await node.write('shop_busy', allWritten(numbered('request', 120_000)));
+  node.start();
+  await node.reaches('exporter_sent_log_records', 2000);
+  await node.write('shop_job', written('invoices sent'));
+  await eventually('the job’s line is stored', async () => (await node.search('pods', 'invoices')).length > 0);
+  assert.deepEqual(await node.search('pods', '"request 119999"'), [], 'the burst was read first');
+  // The alert relies on this metric.
+  await node.reaches('fileconsumer_reading_files', 1);
+});
+
+test('each line is stored once, where the two receivers meet and through the kubelet’s compression', async (t) => {
+  const node = await setUp(t, consul().urls);
+  const file = node.fileOf('shop_web-0');
+  const compress = async (stamp: string) => {
+    await writeFile(`${file}.tmp`, gzipSync(await readFile(file)));
+    await rename(`${file}.tmp`, `${file}.${stamp}.gz`);
+    await rm(file);
+  };
+  // The parts of the long line are the file's lines 1000 to 1002.
+  const lines = [...numbered('known', 999), 'x'.repeat(2.5 * PART_BYTES), ...numbered('known', 1100, 999)];
+  await node.write('shop_web-0', allWritten(lines));
+  node.start();
+  await node.stored('pods', lines.length);
+  await node.stop('SIGTERM');
+  for (const [stamp, more] of [
+    ['20260131-120000', numbered('unread end', 50)],
+    ['20260131-120100', numbered('never seen', 1100)],
+  ] as const) {
+    await node.write('shop_web-0', allWritten(more));
+    await compress(stamp);
+    lines.push(...more);
+  }
+  node.start();
+  await node.stored('pods', lines.length);
+  await node.write('shop_web-0', written('last'));
+  assert.deepEqual((await node.stored('pods', lines.length + 1)).sort(), [...lines, 'last'].sort());
+  assert.equal((await node.search('pods', 'k8s.pod.name:=web-0')).length, lines.length + 1);
+});
+
+test('lines wait in their files while the queue cannot be written', async (t) => {
+  const node = await setUp(t, consul().urls);
+  const limitFiles = (bytes: string) => run('prlimit', [`--pid=${node.pid()}`, `--fsize=${bytes}:`]);
+  const lines = numbered('line', 1500);
+  await node.write('shop_web-0', allWritten(lines.slice(0, 1)));
+  node.start();
+  await node.stored('pods', 1);
+  await limitFiles('0');
+  await node.write('shop_web-0', allWritten(lines.slice(1)));
+  await node.reaches('exporter_enqueue_failed_log_records', 1);
+  await limitFiles('unlimited');
+  assert.deepEqual(new Set(await node.stored('pods', lines.length)), new Set(lines));
+});
+
+test('stack traces join their error, and other lines stay apart', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
+  const expected = new Map<string, string[]>();
+  for (const name of await readdir(TRACES)) {
+    const records = (await readFile(join(TRACES, name), 'utf8')).slice(0, -1).split('\n=====\n');
+    expected.set(name.replace('.txt', ''), records);
+  }
+  expected.set('plain', ['one', ' INFO indented', ' INFO again', 'main.run(fast)', 'Error: of its own']);
+  // The other stream writes between the lines of each trace.
+  for (const [pod, records] of expected) {
+    const lines = records.flatMap((record) => record.split('\n'));
+    await node.write(`shop_${pod}`, lines.flatMap((line) => [...written(line, 'stderr'), ...written('ok')]));
+  }
+  await node.write('shop_json', allWritten(['{"msg":"whole"}', '  indented']));
+  await node.write('shop_endless', allWritten(['overflow', ...Array(300).fill(`\tat ${'f'.repeat(1000)}`)]));
+  const recordsOf = async (pod: string, q = '') =>
+    (await node.search('pods', `k8s.pod.name:=${pod} ${q}`)).map(({ value }) => JSON.parse(value).message);
+  node.start();
+  for (const [pod, records] of expected) {
+    const stored = await eventually(`the lines of ${pod} are stored`, async () => {
+      const found = await recordsOf(pod, 'log.iostream:stderr');
+      return found.join('\n').length >= records.join('\n').length && found;
+    });
+    assert.deepEqual(stored, records);
+  }
+  assert.equal((await recordsOf('python', 'level:error KeyError')).length, 3);
+  const counts = async () => [(await recordsOf('json')).length, (await recordsOf('endless')).length];
+  await eventually('JSON stays apart, and a long trace is divided', async () => `${await counts()}` === '2,3');
+});

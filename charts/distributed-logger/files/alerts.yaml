@@ -1,6 +1,6 @@
 # The alerts as a Prometheus rule file with placeholders: <loggers> is the selector of this release's loggers, <statefulset> that of
-# their StatefulSet in kube-state-metrics, <consul> that of the chart's own Consul servers. The others are values of the same name
-# under monitoring.rules.thresholds. Each alert has a page in docs/how-to/runbooks.
+# their StatefulSet in kube-state-metrics, <consul> and <collectors> those of the chart's own Consul servers and collectors. The others
+# are values of the same name under monitoring.rules.thresholds. Each alert has a page in docs/how-to/runbooks.
 #
 # A range such as rate(x[5m]) still contains samples of deleted pods. `and x` keeps only the pods that exist now, so that an alert
 # ends when its pod is replaced.
@@ -388,6 +388,25 @@ groups:
           description: >-
             The loggers cause these errors, not the clients. Clients that retry with a producer id and sequence lose and duplicate nothing.
           runbook_url: <runbooks>/append-errors.md
+
+      - alert: DistributedLoggerCollectorBehind
+        # A collector that keeps up is idle between two polls of its files.
+        expr: |-
+          count by (namespace, logger_cluster, pod) (
+            otelcol_fileconsumer_reading_files{<collectors>} > 0
+            or
+            otelcol_exporter_queue_size{<collectors>} / otelcol_exporter_queue_capacity{<collectors>} > 0.5
+            or
+            up{<collectors>} == 0
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The collector {{ $labels.pod }} is behind
+          description: >-
+            The newest lines of its node are not stored yet. They are lost if the kubelet deletes their files first.
+          runbook_url: <runbooks>/collector-behind.md
 
       - alert: DistributedLoggerScrapeMissing
         expr: |-

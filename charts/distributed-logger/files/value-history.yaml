@@ -318,3 +318,6 @@
       enabled: false
       labels:
         grafana_datasource: "1"
+- collector:
+    clusterName: ""
+    multiline: false

@@ -314,6 +314,22 @@ groups:
         for: 2m
         labels:
           severity: warning
+      - alert: DistributedLoggerCollectorBehind
+        annotations:
+          description: The newest lines of its node are not stored yet. They are lost if the kubelet deletes their files first.
+          runbook_url: docs/how-to/runbooks/collector-behind.md
+          summary: The collector {{ $labels.pod }} is behind
+        expr: |-
+          count by (namespace, logger_cluster, pod) (
+            otelcol_fileconsumer_reading_files{job="distributed-logger-collector",logger_cluster="distributed-logger"} > 0
+            or
+            otelcol_exporter_queue_size{job="distributed-logger-collector",logger_cluster="distributed-logger"} / otelcol_exporter_queue_capacity{job="distributed-logger-collector",logger_cluster="distributed-logger"} > 0.5
+            or
+            up{job="distributed-logger-collector",logger_cluster="distributed-logger"} == 0
+          )
+        for: 5m
+        labels:
+          severity: warning
       - alert: DistributedLoggerScrapeMissing
         annotations:
           description: One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover it.

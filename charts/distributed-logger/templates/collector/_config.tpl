@@ -2,7 +2,11 @@
 {{- define "distributed-logger.collectorConfig" -}}
 {{- $config := include "distributed-logger.collectorBaseConfig" . | fromYaml -}}
 {{- with $config.Error }}{{ fail . }}{{ end -}}
-{{- mergeOverwrite $config (.Values.collector.extraConfig | default dict) | toYaml -}}
+{{- $config = mergeOverwrite $config (.Values.collector.extraConfig | default dict | deepCopy) -}}
+{{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
+{{- include "distributed-logger.addFirstLinesReceiver" (list $ . $config) -}}
+{{- end -}}
+{{- toYaml $config -}}
 {{- end -}}
 
 {{- define "distributed-logger.collectorBaseConfig" -}}
@@ -25,7 +29,7 @@ receivers:
   {{- range $topics }}
   file_log/{{ . }}:
     {{- include "distributed-logger.collectorFiles" (list $ .) | nindent 4 }}
-    {{- include "distributed-logger.collectorReading" $ | nindent 4 }}
+    {{- include "distributed-logger.collectorReading" (list $ .) | nindent 4 }}
   {{- end }}
 processors:
   k8s_attributes:
@@ -34,12 +38,22 @@ processors:
     # Otherwise the first lines after a start would lack their labels.
     wait_for_metadata: true
     wait_for_metadata_timeout: 1m
+    # A collector that is behind reads a pod's last lines long after its deletion.
+    pod_delete_grace_period: 30m
     pod_association:
-      - sources: [{from: resource_attribute, name: k8s.pod.uid}]
-      # The files of a static pod have another uid than the pod in the API.
+      # Not by uid: the files of a static pod have another uid than the pod in the API.
       - sources: [{from: resource_attribute, name: k8s.pod.name}, {from: resource_attribute, name: k8s.namespace.name}]
     extract:
-      metadata: [k8s.namespace.name, k8s.pod.name, k8s.pod.uid]
+      # The workload's name comes from the pod's owner reference, so only pods are watched.
+      metadata:
+        - k8s.namespace.name
+        - k8s.pod.name
+        - k8s.pod.uid
+        - k8s.deployment.name
+        - k8s.statefulset.name
+        - k8s.daemonset.name
+        - k8s.cronjob.name
+        - k8s.job.name
       labels: [{from: pod, key_regex: (.*), tag_name: k8s.pod.label.$$1}]
 exporters:
   {{- range $topics }}
@@ -89,69 +103,4 @@ service:
         - pull:
             exporter:
               prometheus: {host: "", port: 8888}
-{{- end -}}
-
-{{/* The files of one topic. The kubelet names them /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTARTS.log. Takes (list $ "topic"). */}}
-{{- define "distributed-logger.collectorFiles" -}}
-{{- $collector := (first .).Values.collector -}}
-{{- $isMain := eq (last .) $collector.topic -}}
-{{- $included := $isMain | ternary ($collector.includeNamespaces | default (list "*")) list -}}
-{{- $excluded := $collector.excludeNamespaces | default list -}}
-{{- range $namespace, $topic := $collector.namespaceTopics -}}
-{{- if eq $topic (last $) }}{{ $included = append $included $namespace }}{{ else if $isMain }}{{ $excluded = append $excluded $namespace }}{{ end -}}
-{{- end -}}
-include:
-  {{- range $included }}
-  - /var/log/pods/{{ . }}_*/*/*.log
-  # A file that was rotated while the collector was away or paused. It is recognized by its content.
-  - /var/log/pods/{{ . }}_*/*/*.log.????????-??????
-  {{- end }}
-{{- with $excluded }}
-exclude:
-  {{- range . }}
-  - /var/log/pods/{{ . }}_*/*/*
-  {{- end }}
-{{- end }}
-{{- end -}}
-
-{{/* How a receiver turns the runtime's files into log records. The loggers read level, time and fields from the line itself. */}}
-{{- define "distributed-logger.collectorReading" -}}
-start_at: beginning
-storage: file_storage
-poll_interval: 500ms
-# The runtime ends every line, so one without its end is still being written.
-force_flush_period: 0s
-include_file_name: false
-include_file_path: true
-# The runtime may split a line after a space.
-preserve_trailing_whitespaces: true
-resource:
-  k8s.node.name: ${env:NODE_NAME}
-operators:
-  # The operator container (0.165) joins the parts of a line by their path alone, and would mix stdout and stderr. It reads only the
-  # end of the path.
-  - id: separate-streams
-    type: add
-    if: body matches "^\\S+ stderr "
-    field: attributes["log.file.path"]
-    value: EXPR("/stderr" + attributes["log.file.path"])
-  # A record may have 1 MiB, as JSON. A longer line becomes several records.
-  - type: container
-    max_log_size: 256KiB
-  # The leader prints what it stores, so collecting those lines would never end.
-  - id: drop-printed-records
-    type: filter
-    expr: >-
-      resource["k8s.container.name"] == "logger" &&
-      body matches `^\{"level":30,"time":\d+,"id":"[^"]*",("event":"not-printed",|("topic":"[^"]*",)?("partition":\d+,)?"offset":\d+,"epoch":\d+,("base64":|"msg":"Received ))`
-  # The same for the later parts of a long one. A logger writes only JSON to stdout.
-  - id: drop-parts-of-printed-records
-    type: filter
-    expr: >-
-      resource["k8s.container.name"] == "logger" &&
-      resource["k8s.namespace.name"] == {{ .Release.Namespace | quote }} &&
-      resource["k8s.pod.name"] matches "^{{ include "distributed-logger.fullname" . }}-[0-9]+$" &&
-      attributes["log.iostream"] == "stdout" && !(body startsWith `{"level":`)
-  - type: retain
-    fields: ['attributes["log.iostream"]']
 {{- end -}}

@@ -8,6 +8,11 @@ job="distributed-logger",namespace={{ .Release.Namespace | quote }},logger_clust
 {{- include "distributed-logger.metricsSelector" . | replace "job=\"distributed-logger\"" "job=\"distributed-logger-consul\"" -}}
 {{- end -}}
 
+{{/* The same for the collectors, which may be in another namespace. */}}
+{{- define "distributed-logger.collectorMetricsSelector" -}}
+job="distributed-logger-collector",namespace={{ include "distributed-logger.collectorNamespace" . | quote }},logger_cluster={{ include "distributed-logger.cluster" . | quote }}
+{{- end -}}
+
 {{/* The loggers' StatefulSet, as kube-state-metrics knows it. Without that program the series is not there, and an alert that
 asks for it is as if it did not. */}}
 {{- define "distributed-logger.statefulSetSelector" -}}

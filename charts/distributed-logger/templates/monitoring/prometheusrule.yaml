@@ -3,6 +3,7 @@
 {{- if .enabled }}
 {{- $rules := $.Files.Get "files/alerts.yaml" | replace "<loggers>" (include "distributed-logger.metricsSelector" $) }}
 {{- $rules = $rules | replace "<consul>" (include "distributed-logger.consulMetricsSelector" $) }}
+{{- $rules = $rules | replace "<collectors>" (include "distributed-logger.collectorMetricsSelector" $) }}
 {{- $rules = $rules | replace "<statefulset>" (include "distributed-logger.statefulSetSelector" $) }}
 {{- $rules = $rules | replace "<runbooks>" (.runbooks | trimSuffix "/") }}
 {{- range $name, $value := .thresholds }}
