@@ -53,6 +53,7 @@ const { metafile } = await build({
   metafile: true,
 });
 await cp('src/page', `${outdir}/page`, { recursive: true });
+await cp('src/stack/pod-logs.ndjson.br', `${outdir}/stack/pod-logs.ndjson.br`);
 await writeFile(`${outdir}/package.json`, '{ "type": "module" }\n');
 for (const asset of ASSETS)
   await cp(`node_modules/${asset}`, `${outdir}/node_modules/${asset}`, { recursive: true });

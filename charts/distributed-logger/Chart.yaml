@@ -24,10 +24,8 @@ annotations:
   # Of this version. docs/how-to/upgrade.md lists what to do before an upgrade.
   artifacthub.io/changes: |
     - kind: added
-      description: A collector for the logs of all pods, and data sources for Grafana
+      description: The collector sends a line's workload and cluster, and can join stack traces
     - kind: added
-      description: Sizes and ages may have units, such as 6Gi and 7d
-    - kind: changed
-      description: A memory limit that cannot run is refused
+      description: An alert for a collector that is behind
     - kind: fixed
-      description: Helm 4.1 and later delete the test's pod when the test ends
+      description: The collector stores a short pod's lines during another's burst, reads compressed files, and keeps split characters

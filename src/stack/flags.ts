@@ -12,6 +12,7 @@ export interface StackFlags {
   readonly data: string | null;
   /** Base URLs of a running Consul, or null to start one. */
   readonly consul: readonly string[] | null;
+  readonly demo?: true;
   readonly json?: true;
   readonly verbose?: true;
 }
@@ -60,6 +61,7 @@ Keys: k kills the leader, t transfers leadership, p freezes or resumes the leade
         .argParser((text) => text.split(',').map((url) => consulUrlOf(url.trim())))
         .default(null, 'a new one'),
     )
+    .option('--demo', "store ten recorded minutes of a shop's pod logs in the topic pods")
     .option('--json', 'print events as JSON, one per line')
     .option('--verbose', "also show the processes' other log lines")
     .helpOption('-h, --help', 'show this text');

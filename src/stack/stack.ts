@@ -21,6 +21,7 @@ import {
   type StackData,
 } from './layout.ts';
 import { takeoverOf } from './logger-api.ts';
+import { POD_LOGS_TOPIC, sendPodLogs } from './pod-logs.ts';
 
 const PRODUCER = 'producer';
 const RESTART_MS = 1_000;
@@ -92,6 +93,8 @@ export class Stack {
     }
     await this.#untilAllServe();
     this.#open(this.#ready(layout, this.#data, await this.#consul));
+    const [first] = layout.loggers;
+    if (this.#flags.demo && first) await this.#storeDemo(apiOf(first));
   }
 
   /** Stops all processes, the producer first, and removes temporary data. Resolves when all have ended. */
@@ -133,6 +136,15 @@ export class Stack {
       this.#note(`leadership was not transferred: ${messageOf(error)}`);
     } finally {
       await client.close();
+    }
+  }
+
+  async #storeDemo(api: string): Promise<void> {
+    try {
+      await sendPodLogs(api);
+      this.#note(`the shop's logs are stored: ${api}/?topic=${POD_LOGS_TOPIC}#logs`);
+    } catch (error) {
+      if (!this.#stopping) this.#note(`the shop's logs were not all stored: ${messageOf(error)}`);
     }
   }
 

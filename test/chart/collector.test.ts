@@ -54,7 +54,10 @@ describe('the collector in the chart', () => {
 
   it('applies extraConfig to both readers of a topic', async () => {
     const extraConfig = {
-      receivers: { 'file_log/pods': { exclude: ['/var/log/pods/*/secret/*'] }, 'file_log/own': { include: ['/a'] } },
+      receivers: {
+        'file_log/pods': { exclude: ['/var/log/pods/*/secret/*'] },
+        'file_log/own': { include: ['/a'] },
+      },
       service: { pipelines: { 'logs/pods': { receivers: ['file_log/pods', 'file_log/own'] } } },
     };
     const collector = { extraConfig, namespaceTopics: { shop: 'sales' } };

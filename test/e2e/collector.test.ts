@@ -48,6 +48,32 @@ const writerPod = (name: string, nodeName: string, mode = 'steady') => ({
   },
 });
 
+/** A workload of each kind, named after it. Their pods print an error of Node with its trace. */
+function workloads() {
+  const podOf = (kind: string, lifeMs: number, more = {}) => {
+    const args = ['-e', `console.error(new TypeError('no price')); setTimeout(() => {}, ${lifeMs})`];
+    const containers = [{ name: 'server', image: IMAGE, imagePullPolicy: 'IfNotPresent', args }];
+    return {
+      metadata: { labels: { kind } },
+      spec: { containers, terminationGracePeriodSeconds: 0, ...more },
+    };
+  };
+  const of = (apiVersion: string, kind: string, spec) => ({
+    apiVersion,
+    kind,
+    metadata: { name: `my-${kind.toLowerCase()}` },
+    spec,
+  });
+  const job = { ttlSecondsAfterFinished: 0, template: podOf('Job', 0, { restartPolicy: 'Never' }) };
+  return [
+    ...['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
+      of('apps/v1', kind, { selector: { matchLabels: { kind } }, template: podOf(kind, HOUR_MS) }),
+    ),
+    of('batch/v1', 'Job', job),
+    of('batch/v1', 'CronJob', { schedule: '* * * * *', jobTemplate: { spec: job } }),
+  ];
+}
+
 describe('the collector on a cluster', () => {
   let stack: Stack;
   let secrets: KubeSecrets;
@@ -74,6 +100,8 @@ describe('the collector on a cluster', () => {
       tokenSecret: { name: 'sender' },
       caSecret: { name: 'sender' },
       hostPath: HOST_PATH,
+      clusterName: 'e2e',
+      multiline: true,
     };
     const values = {
       api,
@@ -154,6 +182,8 @@ describe('the collector on a cluster', () => {
       await shop.apply(
         ...[...writers].map(([name, node], at) => writerPod(name, node, at === 2 ? 'rotated' : 'steady')),
       );
+      // They are checked last, when the CronJob has had its minute.
+      await shop.apply(...workloads());
       for (const [name, node] of writers) {
         const [{ level, message, service, record }] = await found(`pod:=${name} n:0`);
         assert.deepEqual([level, message, service], ['error', 'line 0', 'checkout']);
@@ -163,6 +193,7 @@ describe('the collector on a cluster', () => {
         for (const [key, value] of Object.entries({
           'k8s.namespace.name': shop.name,
           'k8s.container.name': 'app',
+          'k8s.cluster.name': 'e2e',
           'k8s.node.name': node,
           'k8s.pod.label.team': 'blue',
         }))
@@ -237,6 +268,13 @@ describe('the collector on a cluster', () => {
       const errors = await search(`pod:=${name} level:error`);
       assert.equal(new Set(errors.map(({ message }) => message)).size, Math.ceil(written.length / 10));
       console.log(`${name}: ${written.length} lines, ${rows.length - written.length} stored twice`);
+    }
+  });
+
+  step('a trace is one record, with its workload, also of a Job that is deleted as it ends', async () => {
+    for (const { kind, metadata } of workloads()) {
+      const [{ record }] = await found(`k8s.${kind.toLowerCase()}.name:=${metadata.name}`);
+      assert.match(record.message, /^TypeError: no price(\n {4}at .+)+$/, kind);
     }
   });
 

@@ -116,15 +116,17 @@ for (const { source, place, node } of CASES)
       // --offline and --no: npx must never look for dlog in a registry.
       const words =
         place === 'global' ? [dlog, 'start'] : ['npm', 'exec', '--offline', '--no', '--', 'dlog', 'start'];
-      const stack = new StackProcess(t, ['--rate', '20'], machine.environment, {
+      const stack = new StackProcess(t, ['--rate', '20', '--demo'], machine.environment, {
         words,
         cwd: machine.project,
       });
       const { loggers } = await stack.event('ready');
+      const demo = await stack.event('note', ({ message }) => message.startsWith("the shop's logs"));
+      assert.match(demo.message, /are stored/);
       const apis = loggers.map(({ api }) => api);
-      const { id, epoch } = await stack.event('record', ({ value }) => value === 'Message: 3');
+      const { id, epoch } = await stack.event('record', ({ topic }) => !topic, stack.events.length);
       process.kill(loggers.find((logger) => logger.id === id)?.pid as number, 'SIGKILL');
-      const { value } = await stack.event('record', (record) => record.epoch > epoch);
+      const { value } = await stack.event('record', (record) => !record.topic && record.epoch > epoch);
       await stack.event('restarted');
       assertEveryNumberOnce(await recordsUpTo(apis, Number(value.replace('Message: ', ''))));
       const api = loggers.find((logger) => logger.id !== id)?.api as string;

@@ -83,7 +83,8 @@ const consulServers = (servers: readonly number[]): SeriesSet =>
 const collector = (metric: string, more = ''): string =>
   `${metric}{${labels('collector-a', more).replace('job="distributed-logger"', 'job="distributed-logger-collector"')}}`;
 const reading = collector('otelcol_fileconsumer_reading_files');
-const queue = (what: string): string => collector(`otelcol_exporter_queue_${what}`, ',exporter="otlp_http/pods"');
+const queue = (what: string): string =>
+  collector(`otelcol_exporter_queue_${what}`, ',exporter="otlp_http/pods"');
 
 const GIGABYTE = 1e9;
 

@@ -140,7 +140,10 @@ test('a short pod is collected while the collector is still reading another’s 
   node.start();
   await node.reaches('exporter_sent_log_records', 2000);
   await node.write('shop_job', written('invoices sent'));
-  await eventually('the job’s line is stored', async () => (await node.search('pods', 'invoices')).length > 0);
+  await eventually(
+    'the job’s line is stored',
+    async () => (await node.search('pods', 'invoices')).length > 0,
+  );
   assert.deepEqual(await node.search('pods', '"request 119999"'), [], 'the burst was read first');
   // The alert relies on this metric.
   await node.reaches('fileconsumer_reading_files', 1);
@@ -200,7 +203,10 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
   // The other stream writes between the lines of each trace.
   for (const [pod, records] of expected) {
     const lines = records.flatMap((record) => record.split('\n'));
-    await node.write(`shop_${pod}`, lines.flatMap((line) => [...written(line, 'stderr'), ...written('ok')]));
+    await node.write(
+      `shop_${pod}`,
+      lines.flatMap((line) => [...written(line, 'stderr'), ...written('ok')]),
+    );
   }
   await node.write('shop_json', allWritten(['{"msg":"whole"}', '  indented']));
   await node.write('shop_endless', allWritten(['overflow', ...Array(300).fill(`\tat ${'f'.repeat(1000)}`)]));
@@ -216,5 +222,8 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
   }
   assert.equal((await recordsOf('python', 'level:error KeyError')).length, 3);
   const counts = async () => [(await recordsOf('json')).length, (await recordsOf('endless')).length];
-  await eventually('JSON stays apart, and a long trace is divided', async () => `${await counts()}` === '2,3');
+  await eventually(
+    'JSON stays apart, and a long trace is divided',
+    async () => `${await counts()}` === '2,3',
+  );
 });

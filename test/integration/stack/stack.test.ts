@@ -10,6 +10,8 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../../src/stack/ports.ts';
 import { testConsul } from '../../support/consul.ts';
+import { eventually } from '../../support/eventually.ts';
+import { POD_LOGS } from '../../support/pod-logs.ts';
 import { assertEveryNumberOnce, recordsUpTo, runs, StackProcess, untilGone } from './stack-process.ts';
 
 const numberIn = (message: string): number => Number(message.slice('Message: '.length).split(' ', 1)[0]);
@@ -54,6 +56,20 @@ test('another logger replaces a killed leader, no message is lost, and all proce
   assert.equal(stack.events.filter(({ event }) => event === 'stopping').length, 1);
   await untilGone(stack.pids());
   assert.equal(existsSync(ready.data), false);
+});
+
+test('--demo stores the shop’s logs with present times, and leaves the default topic alone', async (t) => {
+  const stack = new StackProcess(t, ['--nodes', '2', '--rate', '20', '--demo']);
+  const [{ api }] = (await stack.event('ready')).loggers;
+  const { message } = await stack.event('note', ({ message }) => message.startsWith("the shop's logs"));
+  assert.equal(message, `the shop's logs are stored: ${api}/?topic=pods#logs`);
+  await eventually('all lines are found in the last 12 minutes', async () => {
+    const since = new Date(Date.now() - 12 * 60_000).toISOString();
+    const answer = await fetch(`${api}/api/v1/topics/pods/search/counts?since=${since}`);
+    return (await answer.json()).matches === POD_LOGS.lines;
+  });
+  await stack.event('sent', ({ message }) => numberIn(message) >= 20);
+  assertEveryNumberOnce(await recordsUpTo([api], 20));
 });
 
 test('if the stack itself is killed, its processes end, even a frozen one', async (t) => {

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { POD_LOGS, podLogRequests } from '../../support/pod-logs.ts';
+
+const END_MS = Date.parse('2031-03-01T00:05:00Z');
+
+it('the recorded lines end at the given time, and their own times move with them', async () => {
+  const records = (await podLogRequests(END_MS))
+    .flatMap((body) => JSON.parse(body).resourceLogs)
+    .flatMap(({ scopeLogs }) => scopeLogs[0].logRecords);
+  assert.equal(records.length, POD_LOGS.lines);
+  const layouts = new Set();
+  for (const { timeUnixNano, body } of records) {
+    const timeMs = Number(timeUnixNano) / 1e6;
+    assert.ok(timeMs < END_MS && timeMs > END_MS - POD_LOGS.seconds * 1000, body.stringValue);
+    const [, day, gap, clock] = /(\d+[-/]\w+[-/]\d+)([T :])(\d\d:\d\d:\d\d)/.exec(body.stringValue) ?? [];
+    if (!day || body.stringValue.includes('mandate renewed')) continue;
+    assert.ok(Math.abs(Date.parse(`${day} ${clock} UTC`) - timeMs) < 5000, body.stringValue);
+    layouts.add(day + gap);
+  }
+  const days = ['2031-02-28T', '2031-02-28 ', '2031/02/28 ', '28/Feb/2031:', '01/Mar/2031:'];
+  assert.deepEqual(
+    days.filter((day) => !layouts.has(day)),
+    [],
+  );
+});
