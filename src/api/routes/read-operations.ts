@@ -3,6 +3,12 @@ import { BOUNDS } from '../bounds.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 
 export const CONSISTENCY = ['committed', 'linearizable'] as const;
+export const CONSISTENCY_PARAMETER = parameter(
+  'query',
+  'consistency',
+  'linearizable: from the leader, after a majority has confirmed that it still leads',
+  { enum: CONSISTENCY, default: 'committed' },
+);
 
 export const READ: Operation = {
   operationId: 'read',
@@ -33,12 +39,7 @@ export const READ: Operation = {
       `How long to wait for a first row, such as 250ms or 5s: at most ${BOUNDS.maxWaitMs / 1000}s`,
       WAIT,
     ),
-    parameter(
-      'query',
-      'consistency',
-      'linearizable: from the leader, after a majority has confirmed that it still leads',
-      { enum: ['committed', 'linearizable'], default: 'committed' },
-    ),
+    CONSISTENCY_PARAMETER,
     parameter('header', 'Last-Event-ID', 'An event stream continues after this offset', INT64),
   ],
   responses: {

@@ -13,6 +13,7 @@ import {
   SEARCH_VALUES,
 } from '../../contract/search.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
+import { CONSISTENCY_PARAMETER } from '../routes/read-operations.ts';
 
 const TEXT = { type: 'string' };
 const FLAG = { type: 'boolean', default: false };
@@ -24,7 +25,12 @@ const numberOf = ({ default: usual, max }: { default: number; max: number }, min
 const LIST = { type: 'array', items: TEXT };
 const ANY_OFFSET = whole(0, Number.MAX_SAFE_INTEGER);
 
-const READING = { tags: ['log'], roles: ['read'], limitedBy: 'handler-with-topic' } as const;
+const READING = {
+  tags: ['log'],
+  roles: ['read'],
+  limitedBy: 'handler-with-topic',
+  mayRedirect: true,
+} as const;
 
 const FORMAT = [
   parameter('query', 'fields', 'Add the fields of each record to its row', FLAG),
@@ -59,6 +65,7 @@ const COMMON = [
     'Unless the path names one: topics, prefixes such as `app-*`, or `*` for all that the token may read',
     LIST,
   ),
+  CONSISTENCY_PARAMETER,
 ];
 const ERRORS = [
   'unknown-topic',
@@ -230,6 +237,7 @@ export const CONTEXT: Operation = {
       default: '5s',
     }),
     parameter('query', 'q', 'The query for `highlight`', TEXT),
+    CONSISTENCY_PARAMETER,
     ...FORMAT,
   ],
   responses: {

@@ -46,7 +46,7 @@ export interface ContextRequest extends ParsedSearch {
   readonly partition: number;
 }
 
-const COMMON = ['q', 'since', 'until', 'topic', 'timeout'] as const;
+const COMMON = ['q', 'since', 'until', 'topic', 'timeout', 'consistency'] as const;
 /** These may repeat. */
 const LISTS = ['topic', 'by', 'percentiles', 'same'];
 const FIELD_CHARS_MAX = 512;
@@ -178,6 +178,7 @@ export function contextRequestOf(request: FastifyRequest, maxMs: number): Contex
     'same',
     'topic',
     'timeout',
+    'consistency',
     'q',
     'fields',
     'highlight',

@@ -7,7 +7,9 @@ import { type CursorScope, type Positions, topicTagOf } from '../../search/index
 import type { LoggerService, ServedTopic } from '../../service/index.ts';
 import { confirmLeadership } from '../leader/redirect.ts';
 import { forbidden, permissionsOf } from '../request/access.ts';
+import { choiceOf } from '../request/parameters.ts';
 import { topicOf } from '../request/topics.ts';
+import { CONSISTENCY } from '../routes/read-operations.ts';
 
 export type Scope = CursorScope & { readonly topics: readonly ServedTopic[] };
 
@@ -38,6 +40,9 @@ function patternsOf({ query, params }: FastifyRequest): string[] | null {
 /** Rejects with invalid-request, forbidden, unknown-topic, and as `confirmLeadership`. */
 export async function scopeOf(request: FastifyRequest, service: LoggerService): Promise<Scope> {
   const patterns = patternsOf(request);
+  const { consistency = 'committed' } = request.query as { readonly consistency?: unknown };
+  if (choiceOf('consistency', String(consistency), CONSISTENCY) === 'linearizable')
+    await confirmLeadership(service);
   if (patterns === null) {
     const topic = await topicOf(request, service);
     // An answer says that it is complete, or that an event stream begins now.
