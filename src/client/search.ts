@@ -30,6 +30,8 @@ export interface MatchOptions {
   readonly until?: SearchTime | undefined;
   /** Instead of the client's topic: names, prefixes such as `app-*`, or `*` for all that the token may read. */
   readonly topics?: readonly string[] | undefined;
+  /** Asks the leader, and so sees all that was acknowledged before. A follower may hear of a record a moment later. */
+  readonly linearizable?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -132,7 +134,7 @@ const CONTEXT_END = { source: Array.isArray, complete: flag };
 export function pathOf(
   topicPath: string,
   route: string,
-  { query, since, until, topics }: MatchOptions,
+  { query, since, until, topics, linearizable }: MatchOptions,
   more: object,
 ): string {
   const timeOf = (time?: SearchTime) =>
@@ -142,6 +144,7 @@ export function pathOf(
     since: timeOf(since),
     until: timeOf(until),
     topic: topics,
+    consistency: linearizable ? 'linearizable' : undefined,
     ...more,
   });
   const parameters = new URLSearchParams(
@@ -246,7 +249,8 @@ async function page(
     timeoutMs: (sort === 'time' ? SEARCH_MS : timeoutMs) + OVERRUN_MS + connection.settings.requestTimeoutMs,
     consume: (response) => answerOf(response, limit, onProgress),
   };
-  const answered = await connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
+  const leaderOnly = options.linearizable === true;
+  const answered = await connection.exchange(call, { signal, leaderOnly, repeatable: true });
   const { records, end } = answered.value;
   if (records.length === 0 && end.error?.code === TOO_COSTLY)
     throw new ClientError(TOO_COSTLY, end.error.detail, { outcome: 'refused' });
@@ -260,6 +264,7 @@ export async function* searchPages(
   let { cursor, limit: left = DEFAULT_LIMIT } = options;
   let before = 0;
   let firstFollow: string | null = null;
+  let hints: SearchPage['hints'];
   const report = ({ searched, total }: SearchProgress): void =>
     options.onProgress?.({ searched: before + searched, total: before + total });
   do {
@@ -274,6 +279,8 @@ export async function* searchPages(
     // By time, each page counts what the earlier ones have searched.
     if (options.sort !== 'time') before += end.searched;
     left -= records.length;
+    // Only the first page has hints, and a later one may still find a match.
+    hints = records.length > 0 ? undefined : (hints ?? end.hints);
     // Going backward, later pages do not cover what was committed after the first. Going forward, both cursors are the same.
     if (end.follow !== end.cursor) firstFollow ??= end.follow;
     yield {
@@ -282,7 +289,7 @@ export async function* searchPages(
       cursor: end.cursor,
       follow: firstFollow ?? end.follow,
       ...(end.partial && { partial: true }),
-      ...(end.hints && { hints: end.hints }),
+      ...(end.complete && hints && { hints }),
     };
     // Its cursor has not moved.
     if (end.partial && records.length === 0) return;

@@ -94,8 +94,13 @@ async function tally<Result>(
     timeoutMs: SEARCH_MS + requestTimeoutMs,
     consume: (response) => objectOf(response, shape as object, MAX_TALLY_BYTES),
   };
-  return (await connection.exchange(call, { signal: options.signal, leaderOnly: false, repeatable: true }))
-    .value;
+  return (
+    await connection.exchange(call, {
+      signal: options.signal,
+      leaderOnly: options.linearizable === true,
+      repeatable: true,
+    })
+  ).value;
 }
 
 export function countMatches(connection: Connection, options: CountsOptions): Promise<SearchCounts> {

@@ -25,8 +25,11 @@ import {
   statsRequestOf,
   valuesRequestOf,
 } from './request.ts';
-import { SearchRun } from './run.ts';
+import { hintsOf, SearchRun } from './run.ts';
 import { nowOf, type Scope, scopeNow, scopeOf, stateOf } from './scope.ts';
+
+/** An empty answer waits at most this long for its hints. */
+const HINTS_MS = 2000;
 
 export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service, bounds } = context;
@@ -68,7 +71,11 @@ async function aggregation(
   throwIfRevoked(inTime);
   const { progress, isComplete: complete } = run;
   reply.header('cache-control', 'no-store');
-  return { ...(await run.aggregation()), complete, ...progress };
+  const answer = await run.aggregation();
+  const isEmpty = 'matches' in answer && answer.matches === 0;
+  const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, inTime)) : {};
+  throwIfRevoked(inTime);
+  return { ...answer, ...hints, complete, ...progress };
 }
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
@@ -150,7 +157,9 @@ async function sendRows(
   } catch (error) {
     failure = failureOf(error, context);
   }
-  response.end(jsonOf({ end: endOf(run, isLate, failure) }));
+  const isEmpty = failure === null && !run.hasHits;
+  const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, left)) : {};
+  response.end(jsonOf({ end: { ...endOf(run, isLate, failure), ...hints } }));
 }
 
 const errorOf = (failure: LoggerError | null) =>

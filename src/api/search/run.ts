@@ -1,5 +1,5 @@
 // One search over the offsets that are committed when it begins: asks the thread for slices, and knows how far it has got.
-import type { SearchProgress } from '../../contract/search.ts';
+import type { SearchHint, SearchProgress } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
 import {
   AHEAD_MS_MAX,
@@ -27,6 +27,7 @@ export class SearchRun implements Disposable {
   #byTime: Slice['byTime'];
   #readBytes = 0;
   #isDone = false;
+  hasHits = false;
 
   /** Rejects with LoggerError: invalid-query, search-failed, not-ready, offset-out-of-range, offset-gone. */
   static async begin(
@@ -132,6 +133,7 @@ export class SearchRun implements Disposable {
     for (const hit of slice.hits) {
       if (slice.positions !== undefined)
         this.#positions[hit.rangeIndex] = hit.offset + (this.#request.isBackward ? 0 : 1);
+      this.hasHits = true;
       yield hit;
     }
     this.#positions = [...(slice.positions ?? this.#positions)];
@@ -142,6 +144,31 @@ export class SearchRun implements Disposable {
 
   aggregation(): ReturnType<OpenSearch['aggregation']> {
     return this.#open.aggregation();
+  }
+}
+
+/** For a search without a match. Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
+export async function hintsOf(
+  searches: Pick<Searches, 'open'>,
+  scope: Scope,
+  parsed: ParsedSearch,
+  signal: AbortSignal,
+): Promise<{ readonly hints?: readonly SearchHint[] }> {
+  // After a cursor, earlier pages may have had matches.
+  if (parsed.query === '' || parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
+  try {
+    using run = await SearchRun.begin(searches, scope, {
+      ...parsed,
+      output: { kind: 'hints' },
+      isBackward: true,
+      sinceMs: 0,
+      untilMs: Number.POSITIVE_INFINITY,
+    });
+    while (!run.isDone && !signal.aborted) await run.slice(signal).next();
+    const { hints } = (await run.aggregation()) as { hints: readonly SearchHint[] };
+    return hints.length === 0 ? {} : { hints };
+  } catch {
+    return {};
   }
 }
 

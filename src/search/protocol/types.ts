@@ -3,6 +3,7 @@ import type {
   ContextEnd,
   SearchCounts,
   SearchFields,
+  SearchHint,
   SearchPatterns,
   SearchStats,
   SearchValues,
@@ -89,6 +90,8 @@ export type Output =
     } & RowFormat)
   /** Without `by`, by level. */
   | ({ readonly kind: 'counts'; readonly by?: { readonly field: string; readonly limit: number } } & Timing)
+  /** Why the query may have no match. */
+  | { readonly kind: 'hints' }
   /** It brings its own queries. */
   | { readonly kind: 'logql'; readonly logqlRequest: LogqlRequest }
   | { readonly kind: 'values'; readonly field: string; readonly limit: number }
@@ -161,6 +164,7 @@ export type Aggregation =
   | Bare<SearchStats>
   | Bare<SearchFields>
   | Bare<SearchPatterns>
+  | { readonly hints: readonly SearchHint[] }
   | ContextEnd
   | Answers[keyof Answers];
 

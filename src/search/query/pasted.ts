@@ -53,25 +53,33 @@ function readsAsText(text: string, isValid: boolean): boolean {
   );
 }
 
-/** The query as pasted text, or null if it is meant as a query. Throws LoggerError: invalid-query. */
-export function pastedOf(query: string, isValid: boolean): Syntax | null {
-  if (query.length > QUERY_MAX.chars) return null;
-  const filters: Syntax[] = [];
+/** The text between the filters of a query, and those filters. With `keepsStart`, only those at its end. */
+export function splitFilters(
+  query: string,
+  keepsStart = false,
+): { readonly text: string; readonly filters: readonly string[] } {
+  const filters: string[] = [];
   let text = query.trim();
   while (filters.length < QUERY_MAX.depth) {
-    const found = FILTER_AFTER.exec(text) ?? FILTER_BEFORE.exec(text);
+    const found = FILTER_AFTER.exec(text) ?? (keepsStart ? null : FILTER_BEFORE.exec(text));
     if (found === null) break;
-    filters.push(parseQuery(found[1] ?? found[2] ?? ''));
-    const rest = text.slice(0, found.index) + text.slice(found.index + found[0].length);
-    text = rest.trim();
+    filters.push(found[1] ?? found[2] ?? '');
+    text = (text.slice(0, found.index) + text.slice(found.index + found[0].length)).trim();
     // In `(text) AND (group)`, the first parenthesis does not belong to the last.
     if (!FILTER_AFTER.test(text)) text = text.replace(/^\((.*)\)$/s, '$1');
   }
+  return { text, filters };
+}
+
+/** The query as pasted text, or null if it is meant as a query. Throws LoggerError: invalid-query. */
+export function pastedOf(query: string, isValid: boolean): Syntax | null {
+  if (query.length > QUERY_MAX.chars) return null;
+  const { text, filters } = splitFilters(query);
   if (!readsAsText(text, isValid)) return null;
   return {
     kind: 'and',
     operands: [
-      ...filters,
+      ...filters.map(parseQuery),
       { kind: 'text', field: null, position: 0, isWhole: false, text, origin: 'pasted' },
     ],
   };

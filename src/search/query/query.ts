@@ -1,5 +1,6 @@
 // A query, ready to be run: on a parsed record, and on what the index knows of a block.
 import { LEVELS } from '../../contract/search.ts';
+import { LoggerError } from '../../errors.ts';
 import { isField } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import type { Role } from '../blocks/layout.ts';
@@ -17,13 +18,14 @@ import {
   hasWords,
   type Probe,
 } from './filter-block.ts';
+import { foreignHintOf } from './foreign.ts';
 import { allLeaves, fragmentsOf, NO_TERMS } from './index-terms.ts';
 import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from './match-mask.ts';
 import { limited } from './pace.ts';
 import { pastedOf } from './pasted.ts';
 import { PATTERN_FIELD, withPattern } from './patterns.ts';
 import { rangesInFormats } from './ranges.ts';
-import { invalidQuery, parseQuery, type Syntax, type Term } from './syntax.ts';
+import { invalidQuery, parseQuery, QUERY_MAX, type Syntax, type Term } from './syntax.ts';
 import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
 
 export interface Query {
@@ -61,7 +63,14 @@ export function queryOf(text: string): WholeQuery {
     } catch {
       // Only the query as it is written can be refused, at the right position.
     }
-  return compileAll(parseQuery(text), text);
+  try {
+    return compileAll(parseQuery(text), text);
+  } catch (error) {
+    const foreign = text.length > QUERY_MAX.chars ? null : foreignHintOf(text);
+    if (foreign === null || !(error instanceof LoggerError)) throw error;
+    const advice = foreign.query === undefined ? '' : ` Try: ${foreign.query}`;
+    throw new LoggerError(error.code, `${error.message}. ${foreign.detail}${advice}`, { extra: error.extra });
+  }
 }
 
 /** Throws LoggerError: invalid-query. */

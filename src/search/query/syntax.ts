@@ -45,6 +45,14 @@ export type Syntax =
       readonly cost: number;
     };
 
+/** The terms that are not negated. */
+export function wantedTermsOf(syntax: Syntax, isNegated = false): Term[] {
+  if ('operands' in syntax) return syntax.operands.flatMap((operand) => wantedTermsOf(operand, isNegated));
+  if (syntax.kind === 'check') return [];
+  if (syntax.kind === 'not') return wantedTermsOf(syntax.operand, !isNegated);
+  return isNegated ? [] : [syntax];
+}
+
 export const QUERY_MAX = { chars: 4096, depth: 16, terms: 128 } as const;
 
 export const invalidQuery = (position: number, problem: string): LoggerError =>

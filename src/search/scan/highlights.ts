@@ -2,8 +2,9 @@
 import { RE2JS } from 're2js';
 import { Expression } from '../expression.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
+import { isSourceField, reserves } from '../fields/source.ts';
 import { queryOf } from '../query/query.ts';
-import type { Syntax, Term } from '../query/syntax.ts';
+import { type Term, wantedTermsOf } from '../query/syntax.ts';
 import { valueTestOf } from '../query/values.ts';
 import { fold, isLetterAt } from '../words.ts';
 
@@ -20,13 +21,6 @@ const MESSAGE_NAMES: readonly string[] = ['message', 'msg', 'log'];
 /** Takes steps from the row's budget. False if too few are left. */
 type Spend = (steps: number) => boolean;
 type Finder = (text: string, spend: Spend) => Span[];
-
-function positiveTerms(syntax: Syntax, isNegated = false): Term[] {
-  if ('operands' in syntax) return syntax.operands.flatMap((operand) => positiveTerms(operand, isNegated));
-  if (syntax.kind === 'check') return [];
-  if (syntax.kind === 'not') return positiveTerms(syntax.operand, !isNegated);
-  return isNegated ? [] : [syntax];
-}
 
 const cutsWord = (text: string, at: number): boolean => isLetterAt(text, at - 1) && isLetterAt(text, at);
 
@@ -104,8 +98,9 @@ function markerOf(term: Term): (entry: Entry, text: string, name: string | null,
       const spans = find(text, spend);
       return spans.length > 0 || text === '' ? spans : [[0, text.length]];
     }
-    // A plain line shows its fields in its message. Level and service have their own places in a row.
+    // A plain line shows its fields in its message. Level, service and source have their own places in a row.
     if (name !== null || field === 'level' || field === 'service') return [];
+    if (entry.source !== null && isSourceField(field) && reserves(entry.source, field)) return [];
     return read(entry).flatMap((value) => (matches(value, spend) ? phraseFinder(value)(text, spend) : []));
   };
 }
@@ -122,7 +117,7 @@ function joined(spans: Span[]): Span[] {
 
 /** `query` must be valid. */
 export function highlightsOf(query: string): (entry: Entry) => Highlighter {
-  const markers = positiveTerms(queryOf(query).syntax).map(markerOf);
+  const markers = wantedTermsOf(queryOf(query).syntax).map(markerOf);
   return (entry) => {
     let steps = STEPS_MAX;
     const spend: Spend = (more) => {

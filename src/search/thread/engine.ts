@@ -4,6 +4,7 @@ import { shrinkHeap } from '../../engine.ts';
 import { LoggerError } from '../../errors.ts';
 import { newestFirst } from '../aggregate/aggregator.ts';
 import { FieldList, FrequentValues } from '../aggregate/frequent.ts';
+import { hintsCollector } from '../aggregate/hints.ts';
 import { patternsCollector } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
 import { Indexer } from '../blocks/indexer.ts';
@@ -86,6 +87,8 @@ export class Engine implements EngineCalls {
         return newestFirst(partitions, new FrequentValues(output), this.#aggregationBytes);
       case 'patterns':
         return patternsCollector(partitions, output, this.#aggregationBytes);
+      case 'hints':
+        return hintsCollector(partitions, request.query);
       case 'logql':
         return logqlCollector(partitions, request, output.logqlRequest, this.#aggregationBytes);
       case 'fields':

@@ -81,6 +81,32 @@ test('a cluster is searched', { timeout: 180_000 }, async (t) => {
     ),
   );
 
+  await t.test('a mistaken query gets a hint, and a flood is one pattern', async () => {
+    const { hints } = await found(follower.api, { query: 'servcie:cart' });
+    assert.partialDeepStrictEqual(hints, [{ code: 'unknown-field', query: 'service:cart' }]);
+    const { patterns } = await client.searchPatterns({
+      since: '10m',
+      compare: 'previous',
+      linearizable: true,
+    });
+    assert.partialDeepStrictEqual(patterns, [
+      { pattern: 'line <_>', count: LINES, level: 'error', change: 'new' },
+    ]);
+  });
+
+  await t.test('a linearizable search through a follower sees what was just acknowledged', async () => {
+    const url = `${follower.api}/api/v1/search/counts?consistency=linearizable`;
+    const { status, headers } = await fetch(url, { redirect: 'manual' });
+    assert.deepEqual([status, headers.get('location')], [307, url.replace(follower.api, leader.api)]);
+    assert.equal((await fetch(url.replace('linearizable', 'strong'))).status, 400);
+    await using reader = new LogClient({ target: follower.api });
+    for (let count = 1; count <= 5; count += 1) {
+      await (await fetch(`${leader.api}/api/v1/lines`, { method: 'POST', body: 'fresh' })).text();
+      const [{ records }] = await Array.fromAsync(reader.search({ query: 'fresh', linearizable: true }));
+      assert.equal(records.length, count);
+    }
+  });
+
   await t.test('clients that leave give their places back', async () => {
     const url = `${follower.api}/api/v1/topics/${TOPIC}/search?limit=100000&fields=true`;
     const statusOf = () =>

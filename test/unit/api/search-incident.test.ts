@@ -238,3 +238,22 @@ describe('patterns', () => {
       assertProblem(await get(`search/patterns?${wrong}`), 'invalid-request');
   });
 });
+
+it('an empty answer has hints on every route, and another answer has none', async () => {
+  const hints = [
+    {
+      code: 'unknown-field',
+      detail: 'No record has the field trcae. Did you mean trace?',
+      query: 'trace:t1',
+    },
+  ];
+  const asked = 'topic=shop-*&q=trcae:t1';
+  for (const sort of ['stored', 'time'])
+    assert.deepEqual((await search(`search?${asked}&sort=${sort}`)).end.hints, hints);
+  for (const route of ['counts?', 'values?field=a&', 'stats?', 'fields?', 'patterns?'])
+    assert.deepEqual((await json(`search/${route}${asked}`)).hints, hints, route);
+  for (const other of [`${asked}+OR+miss`, 'topic=shop-*&q=trace:t1&since=1m']) {
+    assert.equal((await search(`search?${other}`)).end.hints, undefined);
+    assert.equal((await json(`search/counts?${other}`)).hints, undefined);
+  }
+});

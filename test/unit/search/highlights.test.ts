@@ -32,3 +32,8 @@ it('marks what the positive terms match in the message', () => {
 it('gives up on an expression that would take long, and keeps the other terms', () => {
   assert.deepEqual(marked('/[ab].{900}c/ OR end', `${'a'.repeat(8000)}c end`), ['end']);
 });
+
+it('a term on the source marks nothing in the content', () => {
+  const entry = entryOf('{"log":"shop is open","kubernetes":{"namespace_name":"shop","pod_name":"a"}}', 0);
+  assert.equal(highlightsOf('namespace:="shop"')(entry)(entry.message, null), undefined);
+});

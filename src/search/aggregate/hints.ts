@@ -1,0 +1,256 @@
+// Explains an empty answer: a foreign syntax, an unknown field, or a range that no value can be compared with.
+//
+// Each suspicion is tested by a small search for a record that would refute it, without the period and the other terms. So a correct
+// query gets no hint just because nothing has happened. These searches are bounded, and never read from a bucket.
+import type { SearchHint } from '../../contract/search.ts';
+import { isField, type OpenBlock } from '../blocks/block.ts';
+import { type Entry, readerOf } from '../fields/entry.ts';
+import { fieldsOfSource } from '../fields/source.ts';
+import type { Collector } from '../protocol/types.ts';
+import { foreignHintOf } from '../query/foreign.ts';
+import { NO } from '../query/match-mask.ts';
+import { nearestOf } from '../query/nearest.ts';
+import { PATTERN_FIELD } from '../query/patterns.ts';
+import { quantityOf } from '../query/quantities.ts';
+import { compileAll, queryOf } from '../query/query.ts';
+import { parseQuery, presenceOf, type Syntax, type Term, wantedTermsOf } from '../query/syntax.ts';
+import type { Sink, WalkParts } from '../scan/walk.ts';
+import { copyOf, newestFirst } from './aggregator.ts';
+
+/** For one small search. A step covers a block of the index, or one read of records. */
+const STEPS_MAX = { proof: 300, names: 20 } as const;
+const READ_BYTES_MAX = 1024 * 1024;
+const TERMS_MAX = 8;
+const HINTS_MAX = 3;
+const NAMES_MAX = 5000;
+const SAMPLE_CHARS_MAX = 40;
+/** With more words without a field, the query is rather a pasted message, in which `db:5432` names no field. */
+const PROSE_WORDS_MIN = 3;
+const PLAIN_WORDS = /(?<!\S)(?!(?:AND|OR|NOT|TO)\s)\(?\p{L}+[:,.)]?(?!\S)/gu;
+const ZERO = { value: '0', isIncluded: true };
+const ALWAYS_KNOWN = ['level', 'service', 'message', PATTERN_FIELD];
+
+/** Yields between two steps. */
+type Steps<Result> = AsyncGenerator<void, Result>;
+type FieldTerm = Term & { readonly field: string };
+type Found = 'some' | 'none' | 'none so far';
+
+/** How other tools write a range, alternatives or a wildcard, and the same here. */
+const SPELLINGS: readonly (readonly [RegExp, (...parts: string[]) => string])[] = [
+  [/^(\d+)(?:\.\.|-)(\d+)$/, (_, low, high) => `[${low} TO ${high}]`],
+  [/^[\w.-]+(?:[,|][\w.-]+)+$/, (all) => `(${all.split(/[,|]/).join(' OR ')})`],
+  [/^(?=.*%)%?[\w./-]*[a-z][\w./-]*%?$/i, (all) => all.replaceAll('%', '*')],
+];
+
+const escaped = (text: string): string => text.replace(/[^\w]/g, '\\$&');
+
+class Diagnosis {
+  readonly #partitions: readonly WalkParts[];
+  readonly #text: string;
+  #names: Set<string> | null = null;
+  readonly hints: SearchHint[] = [];
+
+  constructor(partitions: readonly WalkParts[], text: string) {
+    this.#partitions = partitions;
+    this.#text = text;
+  }
+
+  /** Gives the newest matches to `sink` until `isFull`. Returns whether it has seen all records. */
+  async *#walk(syntax: Syntax, sink: Sink, isFull: () => boolean, stepsMax: number): Steps<boolean> {
+    const query = compileAll(syntax, this.#text);
+    const parts = this.#partitions.map(({ range, ...others }) => ({
+      ...others,
+      query,
+      range: { ...range, low: Math.max(range.low, range.partition.localFirst) },
+    }));
+    const aggregator = { ...sink, sizeBytes: 0, shrink: () => {}, result: () => ({ hints: [] }) };
+    const collector = newestFirst(parts, aggregator, () => 0);
+    const readBytes = (): number => parts.reduce((sum, { reader }) => sum + reader.readBytes, 0);
+    const maxBytes = readBytes() + READ_BYTES_MAX;
+    for (let steps = 0; steps < stepsMax && readBytes() < maxBytes && !isFull(); steps += 1) {
+      if ((await collector.next(() => true, false)).isDone)
+        return parts.every(({ range: { partition } }) => partition.localFirst <= partition.first);
+      yield;
+    }
+    return false;
+  }
+
+  async *#find(syntax: Syntax): Steps<Found> {
+    let isFound = false;
+    const take = (): boolean => {
+      isFound = true;
+      return false;
+    };
+    const takeRows = (_: OpenBlock, mask: Uint8Array): void => {
+      isFound = true;
+      mask.fill(NO);
+    };
+    const isComplete = yield* this.#walk(syntax, { take, takeRows }, () => isFound, STEPS_MAX.proof);
+    return isFound ? 'some' : isComplete ? 'none' : 'none so far';
+  }
+
+  async *#newestValueOf(field: string): Steps<string | undefined> {
+    let value: string | undefined;
+    const take = (entry: Entry): boolean => {
+      value ??= readerOf(field)(entry).find((one) => !['', '-', 'null'].includes(one));
+      return value === undefined;
+    };
+    yield* this.#walk(presenceOf(field), { take }, () => value !== undefined, STEPS_MAX.proof);
+    return value && copyOf(value.slice(0, SAMPLE_CHARS_MAX));
+  }
+
+  /** Those of the newest records. Empty if there are no records. */
+  async *#fieldNames(): Steps<Set<string>> {
+    if (this.#names !== null) return this.#names;
+    const names = new Set<string>();
+    const add = (name: string): void => {
+      if (names.size < NAMES_MAX && !names.has(name)) names.add(copyOf(name));
+    };
+    const take = (entry: Entry): boolean => {
+      for (const name of entry.names) add(name);
+      for (const [name] of entry.source === null ? [] : fieldsOfSource(entry.source)) add(name);
+      for (const name of ['level', 'service'] as const) if (entry[name] !== null) add(name);
+      return true;
+    };
+    const takeRows = (block: OpenBlock, mask: Uint8Array): void => {
+      for (const { layout } of [...block.columns, ...block.sourceColumns])
+        if (isField(layout) || layout.role === 'recognized') add(layout.name);
+      mask.fill(NO);
+    };
+    yield* this.#walk(parseQuery(''), { take, takeRows }, () => false, STEPS_MAX.names);
+    this.#names = names;
+    return names;
+  }
+
+  async *run(): Steps<void> {
+    const foreign = foreignHintOf(this.#text);
+    if (foreign !== null) return this.#add(foreign);
+    const terms = wantedTermsOf(queryOf(this.#text).syntax);
+    const words = this.#text.replace(/"[^"]*"/g, '""').match(PLAIN_WORDS) ?? [];
+    const named = terms.filter((term): term is FieldTerm => !ALWAYS_KNOWN.includes(term.field ?? 'message'));
+    const unknown = new Set<string>();
+    for (const term of named.slice(0, TERMS_MAX)) {
+      if (unknown.has(term.field) || this.hints.length >= HINTS_MAX) continue;
+      const found = yield* this.#find(presenceOf(term.field));
+      if (found !== 'some') {
+        unknown.add(term.field);
+        yield* this.#explainField(term, found, words.length >= PROSE_WORDS_MIN);
+      } else if (term.kind === 'range') yield* this.#explainRange(term);
+      else if (term.kind === 'text' && !term.origin) yield* this.#explainValue(term, term.text);
+    }
+  }
+
+  /** Drops a query that is not valid or not different. */
+  #add({ query, ...hint }: { code: string; detail: string; query?: string | undefined }): void {
+    try {
+      if (query !== undefined && query !== this.#text && queryOf(query))
+        return void this.hints.push({ ...hint, query });
+    } catch {
+      // The sentence still helps.
+    }
+    this.hints.push(hint);
+  }
+
+  async *#explainField(term: FieldTerm, found: Found, isProse: boolean): Steps<void> {
+    const { field } = term;
+    const before = String.raw`(?<=^|[\s(+!-])${escaped(field)}`;
+    // `Error: no stock` is the start of a message, and `user=bob` may be a part of one.
+    const asField = new RegExp(String.raw`${before}(?=:\S|\s+:|\s*[<>]|\s*[!=]=)`, 'g');
+    const asPair = new RegExp(String.raw`${before}(?=\s*=)`, 'g');
+    const written = [asField, asPair].find((pattern) => this.#text.search(pattern) >= 0);
+    if (written === undefined) return;
+    const names = yield* this.#fieldNames();
+    const nearest = nearestOf(field, names);
+    const isAddress = term.kind === 'text' && /^\d+$/.test(term.text) && /\.|^localhost$/.test(field);
+    const isSure = found === 'none' && written === asField && !isProse && !isAddress && names.size > 0;
+    if (nearest === null && !isSure) return;
+    const fact = `${found === 'none' ? 'No record' : 'None of the newest records'} has the field ${field}.`;
+    this.#add({
+      code: 'unknown-field',
+      detail: nearest === null ? fact : `${fact} Did you mean ${nearest}?`,
+      query: nearest === null ? undefined : this.#text.replace(written, () => nearest),
+    });
+  }
+
+  async *#explainRange(term: Extract<FieldTerm, { kind: 'range' }>): Steps<void> {
+    const { field, low, high } = term;
+    const bounds = [low, high].flatMap((one) => one?.value ?? []);
+    const bound = bounds.find((one) => quantityOf(one)?.kind !== 'number') ?? bounds[0] ?? '';
+    const kind = quantityOf(bound)?.kind;
+    if (kind === undefined) return;
+    const end = { value: bound, isIncluded: true };
+    const sides: Term[] = [
+      { ...term, low: end, high: null },
+      { ...term, low: null, high: end },
+    ];
+    // A plain 0 counts as a duration, which says nothing about the other values.
+    const zero: Term = { kind: 'range', field, position: 0, low: ZERO, high: ZERO };
+    const operands: Syntax[] = [
+      { kind: 'or', operands: sides },
+      { kind: 'not', operand: zero },
+    ];
+    if ((yield* this.#find({ kind: 'and', operands })) === 'some') return;
+    const sample = yield* this.#newestValueOf(field);
+    const own = sample === undefined ? undefined : (quantityOf(sample)?.kind ?? 'text');
+    if (own === undefined || own === kind || Number(sample) === 0) return;
+    const unit = /^[\d.]+ ?([a-zµμ]+)$/i.exec(sample ?? '')?.[1];
+    const better = (one: string): string | null =>
+      own === 'number' ? one.replace(/[^\d.]+$/, '') : kind === 'number' && unit ? one + unit : null;
+    const advice =
+      own === 'number'
+        ? 'Their unit is not known: give a plain number in that unit.'
+        : own === 'text'
+          ? 'They are text.'
+          : `Give a ${own} with its unit.`;
+    const query = bounds.reduce(
+      (text, one) => this.#replaced(text, term, one, better(one) ?? one),
+      this.#text,
+    );
+    this.#add({
+      code: 'incomparable-unit',
+      detail: `${bound} cannot be compared with the values of ${field}, such as ${JSON.stringify(sample)}. ${advice}`,
+      query,
+    });
+  }
+
+  /** Replaces the first such value of a term. */
+  #replaced(text: string, { position }: Term, value: string, better: string): string {
+    const whole = new RegExp(String.raw`(?<![\w.])${escaped(value)}(?![\w.])`);
+    return text.slice(0, position) + text.slice(position).replace(whole, () => better);
+  }
+
+  async *#explainValue(term: FieldTerm, value: string): Steps<void> {
+    const isClass = /^[1-5]xx$/i.test(value);
+    const [pattern, spell] = SPELLINGS.find(([one]) => one.test(value)) ?? [];
+    const better = isClass ? `[${value[0]}00 TO ${value[0]}99]` : spell?.(...(pattern?.exec(value) ?? []));
+    if (better === undefined) return;
+    // Some programs do write 2xx.
+    const literal: Term = isClass
+      ? { ...term, kind: 'wildcard', isWhole: true, parts: ['', '?', 'xx'] }
+      : term;
+    if ((yield* this.#find(literal)) === 'some') return;
+    const corrected = `${escaped(term.field).replace(/\\([.@])/g, '$1')}:${better}`;
+    if (!isClass && (yield* this.#find(parseQuery(corrected))) !== 'some') return;
+    const written = new RegExp(String.raw`${escaped(term.field)}\s*(?::=?|==?)\s*${escaped(value)}`);
+    this.#add({
+      code: 'foreign-syntax',
+      detail: `${value} is searched as this very text. Write ${corrected}.`,
+      query: this.#text.replace(written, () => corrected),
+    });
+  }
+}
+
+/** `partitions` must be walked backward, and without a period. */
+export function hintsCollector(partitions: readonly WalkParts[], query: string): Collector {
+  const diagnosis = new Diagnosis(partitions, query);
+  const steps = diagnosis.run();
+  return {
+    async next(isOver) {
+      let isDone: boolean;
+      do isDone = (await steps.next()).done === true;
+      while (!isDone && !isOver());
+      return { hits: [], isDone };
+    },
+    aggregation: () => ({ hints: diagnosis.hints }),
+  };
+}

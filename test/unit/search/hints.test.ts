@@ -1,0 +1,166 @@
+// An empty answer explains a mistaken query, and says nothing about a correct one.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
+import { foreignHintOf } from '../../../src/search/query/foreign.ts';
+import { queryOf } from '../../../src/search/query/query.ts';
+import { loggerOf } from '../../support/search-engine.ts';
+import { ModelTopic } from '../../support/search-model.ts';
+
+const json = JSON.stringify;
+const LINES = [
+  json({ msg: 'old', rare: 'x', class: '2xx' }),
+  json({ msg: 'idle', latency: 0 }),
+  json({
+    level: 'error',
+    app: 'cart',
+    msg: 'KeyError',
+    status: 502,
+    latency: 3.2,
+    took: '12ms',
+    user: 'ann',
+  }),
+  json({ log: 'paid', kubernetes: { namespace_name: 'shop', pod_name: 'cart-0' } }),
+  json({ level: 'info', msg: 'done', res: { statusCode: 200 }, wait_ms: 5, error: null }),
+];
+
+function topicOf(lines) {
+  const topic = new ModelTopic(1);
+  for (const value of lines)
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value }] }]);
+  return topic;
+}
+const ask = (logger, query) => logger.search({ query, output: { kind: 'hints' } });
+
+/** The query to try, or null if the hint has none. */
+const MISTAKEN = {
+  'unknown-field': {
+    'staus:502': 'status:502',
+    'Status:>=500 KeyError': 'status:>=500 KeyError',
+    'staus=502': 'status=502',
+    'statusCode:200': 'res.statusCode:200',
+    '@res.status_code:200': 'res.statusCode:200',
+    'levle:error': 'level:error',
+    'severity:error': 'level:error',
+    '(ns:shop) AND pod:="cart-0"': '(namespace:shop) AND pod:="cart-0"',
+    'colour:red': null,
+  },
+  'incomparable-unit': {
+    'latency:>1s': 'latency:>1',
+    'latency:[1s TO 10s]': 'latency:[1 TO 10]',
+    'took:>100': 'took:>100ms',
+    'took:>1MB': null,
+    'user:>5': null,
+  },
+  'foreign-syntax': {
+    'status:5xx': 'status:[500 TO 599]',
+    'user:ann status=4XX': 'user:ann status:[400 TO 499]',
+    'status:500..599': 'status:[500 TO 599]',
+    'status:500,502': 'status:(500 OR 502)',
+    'user:%nn%': 'user:*nn*',
+    '{namespace="shop"} |= "KeyError"': 'namespace:="shop" AND "KeyError"',
+    '({pod="a"}) AND level:error': '(pod:="a") AND level:error',
+    'sum by (pod) (rate({namespace="shop"}[5m]))': null,
+    'level:error | stats count() by service': 'level:error',
+    '(level:error | stats count() by service) AND namespace:="shop"': '(level:error) AND namespace:="shop"',
+    'KeyError | head 10': 'KeyError',
+    'fields @timestamp | filter level = "error"': null,
+    '_time:5m KeyError': 'KeyError',
+    'index=main sourcetype=nginx': null,
+    'user=~"a.*"': 'user:/a.*/',
+    'refused|KeyError': 'refused OR KeyError',
+    "SELECT * FROM logs WHERE level = 'error'": null,
+    "user LIKE '%ann%'": null,
+    'status in (500, 502)': null,
+    '{"query":{"match":{"msg":"x"}}}': null,
+  },
+};
+
+const CORRECT = [
+  'status:418',
+  'status:>600 level:fatal service:none',
+  'rare:y',
+  'res:* nothing',
+  'class:5xx',
+  'took:>1s',
+  'wait_ms:>1s',
+  'latency:>100',
+  'user:zed,bob',
+  'user:>zed',
+  'nothing -staus:1',
+  'order=7',
+  'localhost:8080',
+  'Cart.java:42',
+  'Error: no stock',
+  'dial tcp db:5432: connect: refused',
+  '"a | stats count() by b"',
+  '12:00 | INFO | filter applied',
+  'SELECT * FROM users WHERE id IN (1, 2)',
+  'the value is null',
+  '_pattern:"a | head 1"',
+];
+
+for (const isIndexed of [false, true])
+  describe(isIndexed ? 'with an index' : 'without an index', () => {
+    const logger = loggerOf(topicOf(LINES));
+    before(() => isIndexed && logger.index());
+    after(() => logger[Symbol.dispose]());
+
+    for (const [code, cases] of Object.entries(MISTAKEN))
+      it(`a mistaken query gets the hint ${code}`, async () => {
+        for (const [query, better] of Object.entries(cases)) {
+          const { hints } = await ask(logger, query);
+          assert.deepEqual(
+            hints.map((one) => [one.code, one.query ?? null]),
+            [[code, better]],
+            query,
+          );
+        }
+      });
+
+    it('a correct query gets none', async () => {
+      for (const query of CORRECT) assert.deepEqual((await ask(logger, query)).hints, [], query);
+    });
+  });
+
+it('an empty topic has no unknown fields', async () => {
+  using logger = loggerOf(topicOf([]));
+  assert.deepEqual((await ask(logger, 'status:500')).hints, []);
+});
+
+it('a long log is read only in part, and then only a field with a near name is called unknown', async () => {
+  const pad = 'x'.repeat(5000);
+  using logger = loggerOf(topicOf([json({ rare: 1 }), ...Array(3000).fill(json({ status: 200, pad }))]));
+  assert.deepEqual((await ask(logger, 'rare:2')).hints, []);
+  const { hints, readBytes } = await ask(logger, 'staus:500');
+  assert.equal(hints[0].detail, 'None of the newest records has the field staus. Did you mean status?');
+  assert.ok(readBytes < 7_000_000, `${readBytes} bytes`);
+});
+
+it('a refusal names a foreign syntax too', () =>
+  assert.throws(
+    () => queryOf('{app=~"c.+"} !~ `a/b` | json | status >= 500'),
+    ({ code, message }) =>
+      code === 'invalid-query' &&
+      message.endsWith(' Try: service:/^(?:c.+)$/ AND NOT /a\\/b/ AND status:>=500'),
+  ));
+
+it('any valid query can be explained, and the query of a hint is valid', async () => {
+  using logger = loggerOf(topicOf(LINES));
+  const queries = Object.values(MISTAKEN).flatMap(Object.keys);
+  const piece = fc.constantFrom(
+    ...new Set([...queries, ...queries.flatMap((one) => one.split(/\b/)), 'é', '\\', '$&']),
+  );
+  await fc.assert(
+    fc.asyncProperty(fc.array(piece, { maxLength: 4 }), fc.constantFrom('', ' '), async (pieces, gap) => {
+      const text = pieces.join(gap);
+      foreignHintOf(text);
+      const { hints } = await ask(logger, text).catch((error) => {
+        assert.throws(() => queryOf(text), { message: error.message });
+        return { hints: [] };
+      });
+      for (const { query = '' } of hints) queryOf(query);
+    }),
+    { seed: Number(process.env.SEARCH_SEED ?? 55), numRuns: 300 },
+  );
+});
