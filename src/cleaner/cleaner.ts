@@ -12,7 +12,7 @@ import { type MergeOrder, Merger } from './merger.ts';
 import { type Pace, Pacer } from './pace.ts';
 import { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
-import { backupBytesOf, type LogRetention, type Retention } from './policy.ts';
+import { backupBytesOf, hasRoomForCopy, type LogRetention, type Retention } from './policy.ts';
 import { Reclaimer } from './reclaim.ts';
 import { SavedExpiry } from './saved-expiry.ts';
 
@@ -141,7 +141,8 @@ export class Cleaner {
       if (this.#isMerging && mayWait) return;
       const pace = this.#pacer.round({ isPressed, unsavedMaxBytes: Infinity });
       // Expiry comes first each time, or records that are due would be copied.
-      while (this.#isOnDuty && (await this.#reclaimer.step(await this.#expiry.run(retention), pace)));
+      const step = async () => await this.#reclaimer.step(await this.#expiry.run(retention), retention, pace);
+      while (this.#isOnDuty && (await step()));
     });
   }
 
@@ -172,7 +173,7 @@ export class Cleaner {
     this.#isMerging = true;
     await inSequence(waiting, async (partition) => {
       if (this.#leads)
-        await this.#merger.run(partition, order, this.#pace(retention)).catch(unlessSuperseded);
+        await this.#merger.run(partition, order, this.#mergingPace(retention)).catch(unlessSuperseded);
     }).finally(() => {
       this.#isMerging = false;
     });
@@ -187,6 +188,19 @@ export class Cleaner {
       // One backup can be uploaded while the next is written.
       unsavedMaxBytes: 2 * backupBytesOf(retention?.maxBytes ?? 0),
     });
+  }
+
+  /** Merging can wait, so its copies never take room that expiry would have to win back. With a bucket, expiry wins none. */
+  #mergingPace(retention?: LogRetention): Pace {
+    const { log } = this.#parts;
+    const pace = this.#pace(retention);
+    if (retention === undefined || log.tables.committed.bucket !== null) return pace;
+    const hasRoom = (): boolean => {
+      const volume = { segments: log.layout.segments, spareBytes: log.spareBytes };
+      // A pack can exceed its size by one batch.
+      return hasRoomForCopy(volume, retention, 2 * this.#packer.packBytes);
+    };
+    return { ...pace, mayWrite: () => pace.mayWrite() && hasRoom() };
   }
 
   /** Tombstones are too small to reach any share of new bytes. So while appends are refused, every new record is reason for a pass. */

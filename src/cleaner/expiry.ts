@@ -14,7 +14,7 @@ import {
 } from '../log/index.ts';
 import { type CleanerParts, partitionsOf, readCommitted, readStored } from './parts.ts';
 import { type Due, dueOf, type Limits, limitsOf, type Retention } from './policy.ts';
-import { startsBySize } from './size-expiry.ts';
+import { expiryBySize, startAfter } from './size-expiry.ts';
 
 /** Merged records outlive the log's age by at most this share of it. Each new start costs a command. */
 const AGE_SLACK = 1 / 16;
@@ -52,25 +52,19 @@ export class Expiry {
       heldBackBytes: log.heldBackBytes,
     };
     const due = dueOf(volume, retention, nowMs);
-    const below = Math.max(due.bySizeBelow, due.byAgeBelow);
     const oldMs = retention.maxAgeMs > 0 ? nowMs - retention.maxAgeMs : -Infinity;
     const partitions = partitionsOf(this.#parts);
     const hasBucket = log.tables.committed.bucket !== null;
-    // Nothing may be committed between the look at the segments and this one.
+    // Nothing may be committed between the look at the segments and these two.
     const decisions = partitions.map(
       ({ place, settings }) =>
-        limitsOf(settings, retention, hasBucket) ?? this.#startByLog(place, segments, below, oldMs),
+        limitsOf(settings, retention, hasBucket) ?? this.#startByLog(place, segments, due.byAgeBelow, oldMs),
     );
-    const isMerged = log.tables.committed.format >= FORMAT.merged;
-    // In a merged log, the place of a pack does not show the age of its records.
-    const moved = partitions.flatMap(({ place }, at) => {
-      const most = decisions[at];
-      if (!isMerged || typeof most !== 'number' || log.partition(place).committed.packs.length === 0)
-        return [];
-      decisions[at] = this.#startByLog(place, segments, due.byAgeBelow, oldMs);
-      return { place, most };
-    });
-    const bySize = await startsBySize(this.#parts, moved, due.bySizeBelow);
+    const sized = partitions.map(({ place }, at) => ({
+      place,
+      hasLimits: typeof decisions[at] !== 'number',
+    }));
+    const bySize = await expiryBySize(this.#parts, sized, { ...due, segments, maxBytes: retention.maxBytes });
     const commands: Command[] = [];
     const failures: unknown[] = [];
     const failed = (error: unknown): TopicOffset => {
@@ -83,17 +77,16 @@ export class Expiry {
         typeof decision === 'number'
           ? decision
           : await this.#startWithin(place, decision, nowMs).catch(failed);
-      const byAge = bySize.has(place.number)
-        ? await this.#packedSince(place, retention, nowMs).catch(failed)
-        : 0;
-      const offset = Math.max(start, byAge, bySize.get(place.number) ?? 0, log.partition(place).first);
+      const byAge =
+        typeof decision === 'number' ? await this.#packedSince(place, retention, nowMs).catch(failed) : 0;
+      const offset = Math.max(start, byAge, bySize.starts.get(place.number) ?? 0, log.partition(place).first);
       if (this.#isWorthCommand(place, offset, segments))
         commands.push({ startAt: { ...place, asOf, offset } });
     }
     if (commands.length > 0) await appends.command(...commands);
     this.#decidedAt = partitions[0]?.asOf ?? this.#decidedAt;
     if (failures.length > 0) throw failures[0];
-    return due;
+    return { ...due, bySizeBelow: bySize.below };
   }
 
   /**
@@ -117,8 +110,7 @@ export class Expiry {
     oldMs: number,
   ): TopicOffset {
     const { tables } = this.#parts.log;
-    const next = segments.find(({ base }) => base >= below);
-    const unpacked = below === 0 ? 0 : (next?.startOf(place) ?? tables.commitOf(place.number));
+    const unpacked = startAfter(this.#parts, place, segments, below);
     const { packs } = tables.committed.packs.of(place);
     // A pack that compaction has emptied has no time.
     const lastDue = packs.findLast(
@@ -129,7 +121,8 @@ export class Expiry {
 
   /** A pack of a quiet partition may gather records for years, so it cannot wait until the last of them is old. */
   async #packedSince(place: PartitionPlace, { maxAgeMs }: Retention, nowMs: number): Promise<TopicOffset> {
-    if (maxAgeMs === 0) return 0;
+    const { format, packs } = this.#parts.log.tables.committed;
+    if (maxAgeMs === 0 || format < FORMAT.merged || packs.of(place).packs.length === 0) return 0;
     const offset = await this.#firstSince(place, nowMs - maxAgeMs, AGE_SLACK * maxAgeMs);
     return Math.min(offset, this.#parts.log.partition(place).committed.packedBelow);
   }

@@ -2,14 +2,17 @@
 //   1. `agreedRetention`: the log's retention, from the settings of all members. No single logger can shorten it.
 //   2. `limitsOf`: how much of a topic stays readable. expiry.ts and saved-expiry.ts find the offsets, and raise the starts.
 //   3. `dueOf`: which segments the log's retention is done with. They cost a topic without limits its records, unless there is a bucket.
-//   4. `takesBucket`, `leavesBucket`: whether the log has a bucket. Leaving gives up the records that only the bucket has.
+//   4. `beyondSize`: the same for the log's size once there are packs. It counts each record once, however many copies the log holds.
+//   5. `takesBucket`, `leavesBucket`: whether the log has a bucket. Leaving gives up the records that only the bucket has.
 // Compaction (compactor.ts) removes only what a later record with the same key replaces.
 
 import {
   dueSegments,
   hasOwnRetention,
   type LogOffset,
+  type Pack,
   type SegmentSpan,
+  type TopicOffset,
   type TopicSettings,
 } from '../log/index.ts';
 import { majorityOf } from '../replica/index.ts';
@@ -159,6 +162,74 @@ export function dueOf(
       ? Math.max(retention.maxBytes / 2, retention.maxBytes - heldBackBytes)
       : retention.maxBytes;
   return { bySizeBelow: endOfDue(maxBytes, 0), byAgeBelow: endOfDue(0, retention.maxAgeMs) };
+}
+
+/** The records of one partition, each in one place. */
+export interface Holding {
+  readonly number: number;
+  /** True if the topic's own settings decide about its records. They count towards the log's size, but do not go by it. */
+  readonly hasLimits: boolean;
+  /** The size of its batches where clients appended them, by the base of the segment. It includes those that are copied or expired. */
+  readonly appendedBytes: ReadonlyMap<LogOffset, number>;
+  /** The packs of records whose own segments are deleted, in the order of their offsets. */
+  readonly moved: readonly Pick<Pack, 'to' | 'sizeBytes' | 'maxTimestampMs'>[];
+}
+
+export interface BeyondSize {
+  /** Partitions without limits lose what was appended below this offset. */
+  readonly below: LogOffset;
+  /** By number, the end of the last moved pack that such a partition loses. */
+  readonly starts: ReadonlyMap<number, TopicOffset>;
+}
+
+/**
+ * A record goes only if newer records, and older ones that their topics keep, take `maxBytes`. So it would also have gone from a log that
+ * is never rewritten. `due` are the segments that `dueOf` finds too much; the others stay in any case.
+ */
+export function beyondSize(
+  holdings: readonly Holding[],
+  due: readonly Pick<SegmentSpan, 'base' | 'end'>[],
+  maxBytes: number,
+): BeyondSize {
+  let excessBytes = -maxBytes;
+  for (const { hasLimits, appendedBytes, moved } of holdings) {
+    for (const sizeBytes of appendedBytes.values()) excessBytes += sizeBytes;
+    // A partition's oldest pack may begin with records of any age, so it must not push out those of other partitions.
+    for (const { sizeBytes } of hasLimits ? moved : moved.slice(1)) excessBytes += sizeBytes;
+  }
+  const packs = holdings.flatMap(({ number, hasLimits, moved }) =>
+    hasLimits ? [] : moved.map((pack, at) => ({ ...pack, number, nextBytes: moved[at + 1]?.sizeBytes ?? 0 })),
+  );
+  const starts = new Map<number, TopicOffset>();
+  // Moved records are older than all that are still in their own segments.
+  for (const { number, to, nextBytes } of packs.sort(olderFirst)) {
+    if (excessBytes < 0) break;
+    starts.set(number, to);
+    excessBytes -= nextBytes;
+  }
+  let below = 0;
+  for (const { base, end } of due) {
+    for (const { appendedBytes } of holdings) excessBytes -= appendedBytes.get(base) ?? 0;
+    if (excessBytes < 0) break;
+    below = end;
+  }
+  return { below, starts };
+}
+
+export const olderFirst = (one: Pick<Pack, 'maxTimestampMs'>, other: Pick<Pack, 'maxTimestampMs'>): number =>
+  one.maxTimestampMs - other.maxTimestampMs;
+
+/**
+ * Whether the log may grow by a copy that frees nothing at once. On a tight volume the size of the files counts (size-expiry.ts), so the
+ * copy must leave the volume its room, or else keep the files within their size.
+ */
+export function hasRoomForCopy(
+  { segments, spareBytes }: Pick<Volume, 'segments'> & { readonly spareBytes: number },
+  { maxBytes }: LogRetention,
+  copyBytes: number,
+): boolean {
+  const newerBytes = segments.slice(1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  return maxBytes === 0 || copyBytes <= spareBytes || newerBytes + copyBytes < maxBytes;
 }
 
 /** About two seconds of the highest rate. With fewer partitions than 256, each gets an object of its own. */

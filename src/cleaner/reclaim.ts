@@ -6,7 +6,7 @@ import { FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../l
 import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
-import type { Due } from './policy.ts';
+import type { Due, LogRetention } from './policy.ts';
 
 /** About what a pack takes besides its batches. It counts as wanted, or small packs would look like space to be won. */
 export const PACK_OVERHEAD_BYTES = 256;
@@ -19,6 +19,10 @@ const COPIES_MAX = 7;
  * long as its copies average no more than this.
  */
 const LEISURE_BYTES_PER_MS = 2 * 1024;
+/** While a merged log is above its size. Copies do not count towards that, so only reclaiming brings the files back below it. */
+const COPIES_WHEN_MERGED = 3;
+/** Files that are this many times the log's size get `COPIES_MAX`, which pays before they reach 8/7 of it. */
+const FILL_MAX = 9 / 8;
 /** This many bytes are copied to free one once the volume is full: no other append gets through then. */
 const COPIES_MAX_WHEN_FULL = 1000;
 /** Small packs of different partitions share their wait for the disk. */
@@ -33,6 +37,9 @@ export interface Pressure extends Due {
   readonly isTight: boolean;
   /** This much may be copied as if it were. */
   readonly leisureBytes?: number;
+  /** The size of the segments after the oldest, as a multiple of the log's limit. */
+  readonly fill?: number;
+  readonly isMerged?: boolean;
   readonly reclaimMinBytes: number;
 }
 
@@ -40,14 +47,16 @@ export interface Pressure extends Due {
 export function paysToReclaim(segments: readonly Weighed[], pressure: Pressure): boolean {
   const [oldest] = segments;
   const isOverSize = oldest !== undefined && oldest.end <= pressure.bySizeBelow;
-  const { isTight, leisureBytes = 0 } = pressure;
+  const { isTight, leisureBytes = 0, fill = 0, isMerged } = pressure;
+  const isUrgent = isOverSize || isTight || fill > FILL_MAX;
+  const usualCopies = isMerged && fill >= 1 ? COPIES_WHEN_MERGED : 1;
   let wantedBytes = 0;
   let freedBytes = 0;
   return segments.some((segment) => {
     wantedBytes += segment.wantedBytes;
     freedBytes += segment.sizeBytes - segment.wantedBytes;
     const minBytes = isOverSize || segment.end <= pressure.byAgeBelow ? 1 : pressure.reclaimMinBytes;
-    const copies = isOverSize || isTight || wantedBytes <= leisureBytes ? COPIES_MAX : 1;
+    const copies = isUrgent || wantedBytes <= leisureBytes ? COPIES_MAX : usualCopies;
     return freedBytes >= minBytes && wantedBytes <= copies * freedBytes;
   });
 }
@@ -120,7 +129,7 @@ export class Reclaimer {
   }
 
   /** Frees one segment with wanted records, or all up to the first of those. Resolves with false if there is nothing to do now. */
-  async step(due: Due, pace: Pace): Promise<boolean> {
+  async step(due: Due, { maxBytes }: LogRetention, pace: Pace): Promise<boolean> {
     const { log, replicated, appends } = this.#parts;
     // As of the look at the segments: what was not committed then may be truncated during the step, and replaced.
     const { commit } = replicated;
@@ -134,9 +143,9 @@ export class Reclaimer {
       ...(wanted.get(segment.base) ?? NOTHING_WANTED),
     }));
     this.unwantedBytes = weighed.reduce((sum, one) => sum + Math.max(0, one.sizeBytes - one.wantedBytes), 0);
+    if (!this.#pays(weighed, due, maxBytes)) return false;
     // Copies that cannot be completed would free nothing, and take the last space from groups and tombstones.
-    if (!this.#pays(weighed, due) || (weighed[0]?.wantedBytes ?? 0) > Math.max(0, log.roomForPacksBytes))
-      return false;
+    if ((weighed[0]?.wantedBytes ?? 0) > Math.max(0, log.roomForPacksBytes)) return false;
     const firstKept = weighed.find(({ wantedBytes }, at) => at > 0 && wantedBytes > 0) ?? weighed.at(-1);
     if (firstKept === undefined || firstKept === weighed[0]) {
       await appends.command({ newSegment: true });
@@ -152,15 +161,17 @@ export class Reclaimer {
     return this.#parts.log.tables.committed.format >= FORMAT.merged;
   }
 
-  #pays(segments: readonly (SegmentSpan & Wanted)[], due: Due): boolean {
+  #pays(segments: readonly (SegmentSpan & Wanted)[], due: Due, maxBytes: number): boolean {
     const { log, replicated, sizes } = this.#parts;
     const { reclaimMinBytes } = sizes;
     const restedMs = replicated.time.now() - (segments[0]?.maxTimestampMs ?? 0);
     const leisureBytes = this.#isMerged ? restedMs * LEISURE_BYTES_PER_MS : 0;
     if (log.isNearlyFull) this.#fullAt = log.end;
     const old = segments.filter(({ base }) => base < this.#fullAt);
+    const fill = maxBytes && segments.slice(1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / maxBytes;
+    const pressure = { ...due, isTight: log.isTight, isMerged: this.#isMerged, leisureBytes, fill };
     return (
-      paysToReclaim(segments, { ...due, isTight: log.isTight, leisureBytes, reclaimMinBytes }) ||
+      paysToReclaim(segments, { ...pressure, reclaimMinBytes }) ||
       paysWhenFull(old, { roomBytes: log.roomForPacksBytes, reclaimMinBytes })
     );
   }

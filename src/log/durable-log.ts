@@ -120,6 +120,10 @@ export class DurableLog implements SharedLog {
     return this.#parts.diskSpace.isTight;
   }
 
+  get spareBytes(): number {
+    return this.#parts.diskSpace.spareBytes;
+  }
+
   get isNearlyFull(): boolean {
     return this.#parts.diskSpace.isNearlyFull;
   }

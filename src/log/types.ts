@@ -335,6 +335,8 @@ export interface SharedLog extends Log {
   readonly layout: LogLayout;
   /** True if the volume is full or nearly so. */
   readonly isTight: boolean;
+  /** By how much the log can grow before it is tight; negative after that. */
+  readonly spareBytes: number;
   /** True if records are refused, or are about to be. It implies `isTight`. */
   readonly isNearlyFull: boolean;
   /** The free space that records must leave for packs; 0 if this log cannot or need not have any. */

@@ -13,6 +13,7 @@ const BUCKET = 'src/bucket/reader.ts';
 const merged = unit('batch/merged');
 const merger = unit('cleaner/merger');
 const policy = unit('cleaner/policy');
+const bySize = unit('cleaner/size-expiry');
 
 const READING: Faults = {
   'merged batches share one log time': [MERGED, 'logTime: logMs - timeMs', 'logTime: 0', merged],
@@ -78,26 +79,58 @@ const CHOOSING: Faults = {
   'records are merged for no gain': [MERGER, 'GAIN_MIN = 1 / 6', 'GAIN_MIN = -1', merger],
   'the same records are sampled in every round': [MERGER, 'end < declined.againAt', 'false', merger],
   'merging takes the space of appends': [MERGER, '!log.hasRoomToMerge || ', '', merger],
+  'a merge does not wait for expiry': [
+    MERGER,
+    'log.partition(place).first > log.partition(place).committed.start',
+    'false',
+    merger,
+  ],
   'a merged pack needs no format level': [MERGER, '{ format: FORMAT.merged }, ', '', merger],
   'one old volume does not keep the level': [POLICY, ' && !consents.includes(false)', '', policy],
   'a wiped leader raises the level': [POLICY, 'hasMajority && ', '', policy],
 };
 
 const EXPIRING: Faults = {
+  'copies count towards the size of the log': [
+    BY_SIZE,
+    'if (!log.isTight) return null;',
+    'return 0;',
+    bySize,
+  ],
+  'a record counts in its pack and where it was appended': [
+    BY_SIZE,
+    ' - sumOf(appendedBytes.values())',
+    '',
+    bySize,
+  ],
+  'the old records of a pack push out newer ones': [POLICY, 'moved.slice(1)', 'moved', policy],
+  'merging takes the room that expiry must win back': [
+    POLICY,
+    'maxBytes === 0 || copyBytes',
+    'true || copyBytes',
+    bySize,
+  ],
+  'copies stay although the files are far above their size': [
+    'src/cleaner/reclaim.ts',
+    ' || fill > FILL_MAX',
+    '',
+    unit('cleaner/reclaim'),
+  ],
+  'a volume without room keeps all that is within the size': [BY_SIZE, '!log.isTight', 'true', bySize],
   'the size of the log takes all up to its newest moved pack': [
     BY_SIZE,
-    'excessBytes <= 0 ? starts : all',
-    'all',
+    'excessBytes <= 0 ? starts : most',
+    'most',
     merger,
   ],
   'copies that wait for the deletion of their segment cost records': [
     BY_SIZE,
-    ' + log.sizeBytes - bytesAbove(floor)',
+    ' + log.sizeBytes - bytesAbove(0)',
     '',
     merger,
   ],
   'a merged log without room for copies stays full': [BY_SIZE, 'oldestBytes - roomBytes', '0', merger],
-  'a merged log outgrows its size': [BY_SIZE, 'dueBelow <= floor', 'true', merger],
+  'a merged log outgrows its size': [BY_SIZE, 'look.bySizeBelow <= packs.floor.offset', 'true', merger],
   'a pack keeps its old records until the last is old': [EXPIRY, 'maxAgeMs === 0', 'true', merger],
 };
 

@@ -4,7 +4,6 @@ import { type Faults, mutantsOf, unit } from './faults.ts';
 const TABLE = 'src/log/tables/pack-table.ts';
 const READER = 'src/log/partitions/partition-reader.ts';
 const RETENTION = 'src/log/retention.ts';
-const EXPIRY = 'src/cleaner/expiry.ts';
 const POLICY = 'src/cleaner/policy.ts';
 const PASS = 'src/cleaner/pass.ts';
 const COMPACTOR = 'src/cleaner/compactor.ts';
@@ -95,8 +94,8 @@ const FAULTS: Faults = {
   ],
   'a topic that is only compacted expires': [POLICY, '!topic.deletes', 'false', retention],
   'the space of other topics costs a topic without settings its packs': [
-    EXPIRY,
-    'below === 0 ? 0 : ',
+    'src/cleaner/size-expiry.ts',
+    'if (below === 0) return 0;',
     '',
     'shortRetention',
   ],

@@ -82,6 +82,11 @@ export class DiskSpace {
     return this.isFull || this.#usableBytes < 2 * this.headroomBytes;
   }
 
+  /** By how much the log can grow before it is tight. */
+  get spareBytes(): number {
+    return this.#usableBytes - 2 * this.headroomBytes;
+  }
+
   /** True if records are refused, or are about to be. */
   get isNearlyFull(): boolean {
     return this.isFull || this.#budget('records') < ALLOWANCE_SHARE * this.headroomBytes;

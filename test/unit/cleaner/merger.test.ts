@@ -200,11 +200,15 @@ test('a setting that forbids merging overtakes a pack', async () => {
 });
 
 test('merging begins behind what the retention of the log has deleted', async () => {
-  const { log, send, cleanLater, partition } = await linesLog({ segmentSizeBytes: 20_000 });
+  const { log, send, clock, cleaner, cleanLater, partition } = await linesLog({ segmentSizeBytes: 20_000 });
   await send(400);
   await log.retain({ maxBytes: 40_000, maxAgeMs: 0, nowMs: 0, commit: log.end });
   const before = await batchesIn(log);
   assert.ok(partition.first > 0);
+  const { end } = log;
+  clock.nowMs += 2 * MINUTE_MS;
+  for (let round = 0; round < 3; round += 1) await cleaner.merge(LINES);
+  assert.equal(log.end, end + 2, 'it begins the packs, but writes none that the table would ignore');
   await cleanLater();
   await cleanLater();
   assert.deepEqual([partition.committed.mergedBelow, await batchesIn(log)], [400, before]);
@@ -254,7 +258,7 @@ test("under the log's size, merged records fill most of it, and never go all at 
   assert.ok(kept.length > 20 && Math.min(...kept) > 0.6 * maxBytes, `it has kept ${kept}`);
 });
 
-/** Half of it is unwanted, and its oldest segment is beyond `maxBytes` and holds packs. `roomBytes` is left for copies. */
+/** Half of it is unwanted, and its oldest segment is beyond `maxBytes` and holds packs. Its volume has `roomBytes` left for copies. */
 async function crowdedLog(roomBytes: number) {
   const lines = await linesLog({ segmentSizeBytes: 10_000 });
   const { log, send, cleanLater, cleaner, partition } = lines;
@@ -262,7 +266,10 @@ async function crowdedLog(roomBytes: number) {
   await cleanLater();
   await send(200);
   await cleaner.merge({ ...LINES, afterMs: 0 });
-  Object.defineProperty(log, 'roomForPacksBytes', { value: roomBytes });
+  Object.defineProperties(log, {
+    roomForPacksBytes: { value: roomBytes },
+    isTight: { value: true, writable: true },
+  });
   return { ...lines, keptBytes: await partition.bytesFrom(0), maxBytes: log.sizeBytes - 25_000 };
 }
 
@@ -274,13 +281,19 @@ test('without room for copies, the size takes the oldest records until a segment
 });
 
 test('a segment that is about to be deleted counts as room for copies', async () => {
-  const { log, appends, cleaner, partition, maxBytes } = await crowdedLog(4000);
-  const next = log.layout.segments[1];
+  const { log, appends, cleaner, partition } = await crowdedLog(1000);
+  const [oldest, next] = log.layout.segments;
+  const maxBytes = log.sizeBytes - oldest.sizeBytes - next.sizeBytes;
   const start = partition.committed.packs.find(({ logOffset }) => logOffset >= next.base).from;
   const deleteBelow = { offset: next.base, ends: [next.startOf(DEFAULT_PLACE)] };
   await appends.command({ startAt: { ...DEFAULT_PLACE, offset: start } }, { deleteBelow });
-  await cleaner.expire({ maxBytes, maxAgeMs: 0 });
-  assert.deepEqual([log.tables.committed.packs.floor.offset, partition.first], [next.base, start]);
+  const firsts = [];
+  for (const isTight of [false, true]) {
+    log.isTight = isTight;
+    await cleaner.expire({ maxBytes, maxAgeMs: 0 });
+    firsts.push(partition.first);
+  }
+  assert.deepEqual([log.tables.committed.packs.floor.offset, firsts[1]], [next.base, firsts[0]]);
 });
 
 test('a merged log frees an eighth of its size once it has rested', async () => {

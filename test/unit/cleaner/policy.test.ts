@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import {
   agreedRetention,
+  beyondSize,
   leavesBucket,
   limitsOf,
   mayMerge,
@@ -83,6 +84,40 @@ test('the limits of a topic, without a bucket and with one', () => {
     limits({ 'cleanup.policy': 'compact,delete', 'retention.ms': '5' }),
     twice('5 ms, Infinity B'),
   );
+});
+
+describe('beyond the size of the log', () => {
+  const due = [0, 10].map((base) => ({ base, end: base + 10 }));
+  const holding = (number, appended, packTimes, hasLimits = false) => ({
+    number,
+    hasLimits,
+    appendedBytes: new Map(appended.map((sizeBytes, at) => [10 * at, sizeBytes])),
+    moved: packTimes.map((maxTimestampMs, at) => ({ to: at + 1, sizeBytes: 100, maxTimestampMs })),
+  });
+  const lost = (maxBytes, ...holdings) => {
+    const { below, starts } = beyondSize(holdings, due, maxBytes);
+    return { below, ...Object.fromEntries(starts) };
+  };
+  const busy = holding(1, [100, 100, 100, 100], []);
+
+  test('a segment goes while the later ones hold the limit, if the files are too large as well', () => {
+    assert.deepEqual(
+      [301, 300, 200, 1].map((maxBytes) => lost(maxBytes, busy).below),
+      [0, 10, 20, 20],
+    );
+  });
+
+  test('records that a topic keeps count once, and stay', () => {
+    assert.deepEqual(lost(500, busy, holding(2, [], [1, 2], true)), { below: 10 });
+  });
+
+  test('moved records go first, the oldest first, and only for records that are certainly newer', () => {
+    const all = [busy, holding(2, [], [1, 4]), holding(3, [], [2, 3])];
+    assert.deepEqual(lost(601, ...all), { below: 0 });
+    assert.deepEqual(lost(600, ...all), { below: 0, 2: 1 });
+    assert.deepEqual(lost(401, ...all), { below: 0, 2: 1, 3: 1 });
+    assert.deepEqual(lost(400, ...all), { below: 0, 2: 2, 3: 2 });
+  });
 });
 
 describe('merging', () => {

@@ -16,8 +16,14 @@ test('records are copied only to free at least as much', () => {
 });
 
 test('above its size or on a full volume, a log copies seven bytes to free one, but no more', () => {
-  for (const pressure of [{ bySizeBelow: 1 }, { isTight: true }])
+  for (const pressure of [{ bySizeBelow: 1 }, { isTight: true }, { fill: 1.13 }])
     assert.deepEqual([pays([87], pressure), pays([88], pressure)], [true, false]);
+});
+
+test('a merged log whose copies take it above its size copies three bytes to free one', () => {
+  const above = { isMerged: true, fill: 1.1 };
+  assert.deepEqual([pays([75], above), pays([76], above)], [true, false]);
+  assert.deepEqual([pays([75], { ...above, fill: 0.9 }), pays([75], { fill: 1.1 })], [false, false]);
 });
 
 test("a few bytes stay, unless the log's retention is due", () => {
