@@ -35,7 +35,7 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
 
 /** Inside these parts, a folder imports only later ones. The top files come first, except for those in SHARED, which all may import. */
 const ROWS: Readonly<Record<string, readonly string[]>> = {
-  log: ['recovery', 'partitions', 'segments', 'tables', 'format', 'disk'],
+  log: ['integrity', 'recovery', 'partitions', 'segments', 'tables', 'format', 'disk'],
   search: [
     'host',
     'thread',

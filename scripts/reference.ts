@@ -11,6 +11,7 @@ import { cleaningMetrics } from '../src/logger/metrics/cleaning.ts';
 import { createGauges, type GaugedParts } from '../src/logger/metrics/gauges.ts';
 import { createMetrics } from '../src/logger/metrics/metrics.ts';
 import { watchStalls } from '../src/logger/metrics/stalls.ts';
+import { scrubMetrics } from '../src/logger/scrub/index.ts';
 import { searchGauges } from '../src/logger/search.ts';
 import { createProducerMetrics } from '../src/producer/metrics.ts';
 import type { Searches } from '../src/search/index.ts';
@@ -110,6 +111,7 @@ function loggerRegistry(): Registry {
   bucketMeter(instruments);
   watchStalls(instruments, new Arbiters(), { warn() {} });
   cleaningMetrics(instruments, { figures: {} as CleanerFigures });
+  scrubMetrics(instruments, { completedMs: null, repaired: 0 });
   createMetrics(instruments);
   searchGauges(instruments, {} as Searches);
   return instruments.registry;

@@ -28,21 +28,20 @@ interface Volume {
 export interface FitnessParts {
   readonly replicated: Pick<Replicated, 'role' | 'members' | 'transfer'>;
   readonly log: Volume & { readonly damage: string | null };
-  readonly reports: Pick<Reports, 'capacities'>;
-  readonly label: Pick<LabelKeeper, 'successors'>;
+  readonly reports: Pick<Reports, 'capacities' | 'warnings'>;
+  readonly label: Pick<LabelKeeper, 'successors' | 'state'>;
   readonly out: PinoLogger;
 }
 
 /** Runs until `signal` aborts. */
 export function watchFitness(parts: FitnessParts, signal: AbortSignal): void {
-  const { replicated, log, label, out } = parts;
+  const { replicated, out } = parts;
   const stays =
     (where: string) =>
     (error: unknown): void =>
       out.warn(`Leadership stays with ${where}: ${messageOf(error)}`);
-  handOver(once(successorsOfDamaged(log), replicated), replicated, stays('a damaged log'), signal);
-  const successorsOfUnlabelled = once(() => label.successors(), replicated);
-  handOver(successorsOfUnlabelled, replicated, stays('a logger whose pod cannot be labelled'), signal);
+  handOver(successorsOfDamaged(parts), replicated, stays('a damaged log'), signal);
+  handOver(successorsOfUnlabelled(parts), replicated, stays('a logger whose pod cannot be labelled'), signal);
   handOver(successorsOfFull(parts), replicated, stays('a full volume'), signal);
 }
 
@@ -52,19 +51,32 @@ export function watchFitness(parts: FitnessParts, signal: AbortSignal): void {
  */
 type Successors = () => readonly (string | null)[];
 
-/** Clients and lagging followers need records that a leader with a damaged log cannot read. */
-const successorsOfDamaged =
-  (log: { readonly damage: string | null }): Successors =>
-  () =>
-    log.damage === null ? [] : [null];
+/**
+ * Clients and lagging followers need records that a leader with a damaged log cannot read. Members that report damage are no successors, so
+ * leadership does not go back and forth.
+ */
+function successorsOfDamaged({ log, reports, replicated }: FitnessParts): Successors {
+  return () => {
+    if (log.damage === null) return [];
+    const damaged = reports.warnings.flatMap(({ code, logger }) => (code === 'log-damaged' ? logger : []));
+    const followers = replicated.members.filter(({ role }) => role === 'follower').map(({ id }) => id);
+    const intact = followers.filter((id) => !damaged.includes(id));
+    return intact.length > 0 && intact.length === followers.length ? [null] : intact;
+  };
+}
 
-/** Names successors in one leadership only: if they have the same fault, a leader with a fault is better than one that changes every second. */
-function once(successors: Successors, replicated: Pick<Replicated, 'role'>): Successors {
+/**
+ * Names successors in one leadership only, until the pod has had the leader's label again. The others may have the same fault, and a leader
+ * with a fault is better than one that changes every second.
+ */
+function successorsOfUnlabelled({ label, replicated }: FitnessParts): Successors {
   let state: 'fit' | 'leaving' | 'left' = 'fit';
   return () => {
     const leads = replicated.role.kind === 'leader';
     if (!leads && state === 'leaving') state = 'left';
-    const candidates = leads && state !== 'left' ? successors() : [];
+    const { wanted, inSync } = label.state();
+    if (wanted === 'leader' && inSync) state = 'fit';
+    const candidates = leads && state !== 'left' ? label.successors() : [];
     if (candidates.length > 0) state = 'leaving';
     return candidates;
   };

@@ -10,6 +10,7 @@ import type { DurableStateFile } from './disk/state-file.ts';
 import type { Fatal } from './failures.ts';
 import type { OldRecords } from './format/bucket-state.ts';
 import { type Command, INTERNAL_TOPIC, levelOfBatch, parseCommands } from './format/commands.ts';
+import { Integrity } from './integrity/integrity.ts';
 import { type Cut, cutOf, type LogPartition, partitionIdIn } from './partitions/cut.ts';
 import { Layout } from './partitions/layout.ts';
 import { type PartitionParts, PartitionView } from './partitions/stored-partition.ts';
@@ -50,9 +51,11 @@ export class DurableLog implements SharedLog {
   #closed: Promise<void> | null = null;
 
   readonly layout: Layout;
+  readonly integrity: Integrity;
 
   constructor(parts: DurableLogParts) {
     this.layout = new Layout(parts);
+    this.integrity = new Integrity(parts);
     this.#parts = { ...parts, layout: this.layout };
   }
 
@@ -89,7 +92,7 @@ export class DurableLog implements SharedLog {
   get lastTimestampMs(): number {
     return this.#parts.content.lastTimestampMs;
   }
-  /** The first damage that a read found since the start; null if none. */
+  /** Damage that was found and is not repaired yet; null if none. */
   get damage(): string | null {
     return this.#parts.reader.damage;
   }

@@ -1,4 +1,5 @@
 // The public face of the log. types.ts describes it; durable-log.ts implements it. Behind that:
+//   - integrity/: finding and repairing damage while the log runs;
 //   - recovery/: what a start finds in a data directory;
 //   - partitions/: reading one partition, wherever its records are;
 //   - segments/: batches in memory and in files, their writer and their reader;
@@ -40,6 +41,8 @@ export {
   type TopicSettings,
   withChanges,
 } from './format/topic-settings.ts';
+export type { Integrity } from './integrity/integrity.ts';
+export type { Copies, SegmentCheck, Wanted } from './integrity/segment-check.ts';
 export {
   type OpenedLog,
   type OpenOptions,

@@ -51,7 +51,7 @@ export interface OpenOptions {
   readonly onFatal: (error: Error) => void;
   /** Resolves when a full disk should be checked again, after about a second; rejects when `signal` aborts. */
   readonly waitForRoom: (signal: AbortSignal) => Promise<void>;
-  /** Called once, when a read finds that durable bytes have changed. The log continues. */
+  /** Called when an intact log turns out to have changed. The log continues. */
   readonly onDamage?: (error: Error) => void;
   readonly segmentSizeBytes?: number;
   /** The `maxBytes` with which `retain` will be called. */

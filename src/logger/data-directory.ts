@@ -21,7 +21,7 @@ export interface DataDirectoryOptions {
 }
 
 const DAMAGE_HINT =
-  "Other loggers have these records: replace this logger's volume (docs/how-to/runbooks/log-damaged.md)";
+  'This logger repairs it once another member has an intact copy (docs/how-to/runbooks/log-damaged.md)';
 
 export interface Recovered {
   readonly seconds: number;

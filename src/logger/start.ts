@@ -46,6 +46,7 @@ import { apiMetrics, createMetrics, kafkaMetrics, kubernetesHooks, onRecovered }
 import { watchStalls } from './metrics/stalls.ts';
 import { RecentStats } from './metrics/stats.ts';
 import { Printer } from './printer.ts';
+import { scrubberOf, scrubMetrics } from './scrub/index.ts';
 import { startSearches } from './search.ts';
 import { shutdown } from './shutdown.ts';
 import { Storage, type StorageParts } from './storage.ts';
@@ -164,11 +165,13 @@ async function build(
   const wantedBelow = (): number => backups.wantedBelow;
   const bucketStatus = keepBucket(context, bucket, { storage, instruments, defaultTopic, wantedBelow });
   cleaningMetrics(instruments, storage.cleaner);
+  const scrubber = await scrubberOf(context, cluster, stack);
+  scrubMetrics(instruments, scrubber);
   health.add(keptCheck(storage.cleaner));
   replicated.onRole(reactToRole({ label, catalog: election.catalog, metrics, out, after: realClock.after }));
   await serve({ context, instruments, kubernetes, cluster, service, backups, storage }, stack);
   replicated.start();
-  for (const job of storage.jobs()) storage.runner.start(job);
+  for (const job of [...storage.jobs(), ...scrubber.jobs]) storage.runner.start(job);
   keepUp(context, kubernetes, cluster, service, agreements, stack);
   out.info(
     {

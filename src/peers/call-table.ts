@@ -1,7 +1,7 @@
 // All calls between loggers, with the shapes of their requests and replies. calls.ts carries them. Loggers of different versions work
 // together, so a kind keeps its shapes, and may only get fields that are optional.
 import { type Check, flag, listOf, nullable, object, oneOf, text, whole } from '../lib/shapes.ts';
-import type { LogOffset } from '../log/index.ts';
+import type { LogOffset, Wanted } from '../log/index.ts';
 
 /** Of one setting, as Kafka's clients ask for it. */
 export interface Edit {
@@ -37,6 +37,11 @@ export interface CallTypes {
   'lines-topics': { request: { readonly ids: readonly string[] }; reply: Empty };
   /** A stopping logger asks whether the bucket has the log below this offset. Null if no backup can be expected. */
   'last-backup': { request: { readonly below: LogOffset }; reply: boolean | null };
+  /** A logger with damage asks for a copy, from this byte of it on. Null if the other one has none. */
+  'read-copy': {
+    request: Wanted & { readonly from: number };
+    reply: { readonly base64: string; readonly isLast: boolean } | null;
+  };
   /** A follower checks that the leader lives, before it names it to a Kafka client. */
   ping: { request: Empty; reply: null };
 }
@@ -69,5 +74,9 @@ export const CALL_SHAPES: Readonly<Record<CallKind, { readonly request: Check; r
   'renew-group': { request: object({ group: text }), reply: anyObject },
   'lines-topics': { request: object({ ids: list(text) }), reply: anyObject },
   'last-backup': { request: object({ below: whole }), reply: nullable(flag) },
+  'read-copy': {
+    request: object({ kind: oneOf('log', 'producers'), offset: whole, from: whole }),
+    reply: nullable(object({ base64: string, isLast: flag })),
+  },
   ping: { request: anyObject, reply: (value) => value === null },
 };

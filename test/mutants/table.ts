@@ -10,6 +10,7 @@ import { MERGING_MUTANTS } from './merging.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
+import { SCRUB_MUTANTS } from './scrub.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SPACE_MUTANTS } from './space.ts';
 import { STALL_MUTANTS } from './stalls.ts';
@@ -379,6 +380,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...BACKUP_MUTANTS,
   ...KEEPING_MUTANTS,
   ...RESTORE_MUTANTS,
+  ...SCRUB_MUTANTS,
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...STALL_MUTANTS,

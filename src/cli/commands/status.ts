@@ -54,7 +54,7 @@ function statusText(status: Status): string {
     ['log', 'positions and lag count all topics together, and the changes to topics and groups'],
     ...(leader ? [['quorum', quorumText(status)]] : []),
     // Older loggers omit the damage.
-    ...(damage ? [['damage', `${damage}: replace this logger's volume`]] : []),
+    ...(damage ? [['damage', `${damage}: not repaired yet`]] : []),
     // Older loggers omit the format.
     ...(format ? [['format', `level ${format.level}; this version reads up to ${format.max}`]] : []),
     ...(status.bucket ? [['bucket', bucketText(status.bucket)]] : []),

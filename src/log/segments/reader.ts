@@ -41,8 +41,12 @@ export class LogReader {
   readonly #directory: string;
   readonly #content: Content;
   readonly #onDamage: (error: Error) => void;
-  /** The first damage that a read found after start; null if none. */
+  /** The first damage that was found since the log was last known to be intact; null if none. */
   damage: string | null = null;
+  /** The bases of the segments in which reads have met damage, for their repair. Null stands for an unknown segment. */
+  readonly suspects = new Set<LogOffset | null>();
+  /** The base of the segment whose file was in use when an error was thrown. */
+  readonly #sources = new WeakMap<object, LogOffset>();
   /** A reset removes the files before it changes the content. What a read misses meanwhile is no damage. */
   isResetting = false;
   /** Least recently used first. */
@@ -165,15 +169,17 @@ export class LogReader {
   ): Promise<T> {
     const idle = this.#idleFiles;
     const at = idle.findLastIndex((one) => one.segment === segment);
-    const file =
-      (at < 0 ? undefined : idle.splice(at, 1)[0]?.file) ??
-      (await this.#disk.open(`${this.#directory}/${segmentFile(segment.base, 'log')}`, 'read'));
-    let surplus: DiskFile | undefined = file;
+    let surplus = at < 0 ? undefined : idle.splice(at, 1)[0]?.file;
     try {
+      surplus ??= await this.#disk.open(`${this.#directory}/${segmentFile(segment.base, 'log')}`, 'read');
+      const file = surplus;
       const result = await use(new ChunkReader(file, segment.writtenBytes, chunkBytes));
       if (!this.#isClosed && !this.isResetting && this.#content.segments.list.includes(segment))
         surplus = idle.push({ segment, file }) > IDLE_FILES_MAX ? idle.shift()?.file : undefined;
       return result;
+    } catch (error) {
+      if (error instanceof Error) this.#sources.set(error, segment.base);
+      throw error;
     } finally {
       if (surplus) await surplus.close();
     }
@@ -192,12 +198,16 @@ export class LogReader {
   #readError(error: unknown): unknown {
     if (!(error instanceof LogDamagedError || isMissing(error) || isUnreadable(error))) return error;
     if (this.isResetting) return new LoggerError('not-ready', "the log restarts from the leader's snapshot");
-    if (this.damage === null) {
-      this.damage = messageOf(error);
-      this.#onDamage(error as Error);
-    }
-    const hint = "read from another logger, and replace this logger's volume";
+    this.suspects.add(this.#sources.get(error as Error) ?? null);
+    this.noteDamage(error as Error);
+    const hint = 'read from another logger, or again once this one has repaired it';
     return new LoggerError('log-damaged', `the log cannot be read here: ${hint}`, { cause: error });
+  }
+
+  noteDamage(error: Error): void {
+    if (this.damage !== null) return;
+    this.damage = messageOf(error);
+    this.#onDamage(error);
   }
 
   /** Starts over if records were removed meanwhile; errors during such a read are ignored. */

@@ -157,10 +157,8 @@ function logGauges({ read, readEach }: Instruments, { log, replicated, disk, now
   read('log_size_bytes', 'Size of all segments', () => log.sizeBytes);
   read('log_segments', 'Number of segments', () => log.segmentCount);
   read('log_disk_full', '1 while appends fail because the disk is full', () => bit(log.full));
-  read(
-    'log_damaged',
-    '1 after a read has found damage in the log, until the log is replaced or the logger restarts',
-    () => bit(log.damage !== null),
+  read('log_damaged', '1 while the log has known damage that is not repaired', () =>
+    bit(log.damage !== null),
   );
   read('log_disk_free_bytes', "Free space on the log's file system", async () => (await disk()).freeBytes);
   read('log_disk_size_bytes', "Size of the log's file system", async () => (await disk()).sizeBytes);

@@ -1,69 +1,120 @@
-// Tests a logger whose disk returns wrong data: it must not serve wrong records, must report the damage, and
-// must not keep leading.
+// Tests loggers whose disks return wrong data: they must serve no wrong record, find the damage, and repair it from each other.
 import assert from 'node:assert/strict';
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { sharedConsul } from '../../support/consul.ts';
 import { damageFirstSegment } from '../../support/damaged-log.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';
+import { release } from '../../support/releases.ts';
 
 const consul = sharedConsul();
 const TIMEOUT_MS = 30_000;
 const SEGMENT_BYTES = 1024 * 1024;
+/** Three fit into a segment. */
 const RECORD_BYTES = 300_000;
-const RECORDS = 12;
+const RECORDS = 7;
 
-async function append(api: string, value: string): Promise<void> {
-  const headers = { 'content-type': 'text/plain' };
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const response = await fetch(`${api}/api/v1/log`, { method: 'POST', headers, body: value, signal });
-  assert.equal(response.status, 200, await response.text());
+const valueAt = (offset: number): string => `${offset} `.padEnd(RECORD_BYTES, '.');
+const request = (url: string, init = {}) => fetch(url, { ...init, signal: AbortSignal.timeout(TIMEOUT_MS) });
+const read = ({ api }, offset: number) => request(`${api}/api/v1/log?offset=${offset}&limit=1`);
+const firstSegment = ({ dataDir }) => readFile(join(dataDir, 'log', `${'0'.repeat(20)}.log`));
+const damage = ({ dataDir }, offset: number) => damageFirstSegment(dataDir, (offset + 0.5) * RECORD_BYTES);
+
+async function metric({ api }, name: string): Promise<number> {
+  const text = await (await request(`${api}/metrics`)).text();
+  return Number(new RegExp(`^distributed_logger_${name} (.+)$`, 'm').exec(text)?.[1]);
 }
 
-const read = (api: string, offset: number): Promise<Response> =>
-  fetch(`${api}/api/v1/log?offset=${offset}&limit=1`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-
-test('a leader that finds damage in its log reports it everywhere, and hands over', async (t) => {
-  const loggers = await Loggers.start(t, {
-    consulUrls: consul().urls,
-    environment: { DLOG_SEGMENT_SIZE_BYTES: String(SEGMENT_BYTES) },
-  });
-  const before = await loggers.inSync();
-  for (let count = 0; count < RECORDS; count += 1)
-    await append(before.api, `${count} `.padEnd(RECORD_BYTES, '.'));
-  const damaged = loggers.others(await loggers.inSync())[0]!;
-  await damaged.terminate();
-  await damageFirstSegment(damaged.dataDir, RECORD_BYTES / 2);
-  damaged.start();
+/** Stopped loggers with a few segments, so that nothing will be read from memory. */
+async function stoppedLoggers(t) {
+  const environment = { DLOG_SEGMENT_SIZE_BYTES: String(SEGMENT_BYTES) };
+  const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment });
+  const { api } = await loggers.inSync();
+  for (let offset = 0; offset < RECORDS; offset += 1) {
+    const init = { method: 'POST', headers: { 'content-type': 'text/plain' }, body: valueAt(offset) };
+    const response = await request(`${api}/api/v1/log`, init);
+    assert.equal(response.status, 200, await response.text());
+  }
   await loggers.inSync();
-  assert.equal((await damaged.status())?.damage, null, 'nobody has read it');
-  await fetch(`${(await loggers.inSync()).api}/api/v1/leader/transfer`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ to: damaged.id }),
-  });
-  await eventually('it leads', async () => (await damaged.status())?.role === 'leader');
+  await Promise.all(loggers.all.map((logger) => logger.terminate()));
+  return loggers;
+}
 
-  const answer = await read(damaged.api, 0);
-  assert.equal(answer.status, 500);
-  const { code, outcome, detail } = (await answer.json()) as Record<string, string>;
-  assert.deepEqual([code, outcome], ['log-damaged', 'none']);
-  assert.match(detail ?? '', /replace this logger's volume/);
-  await eventually('another one leads', async () => {
-    const status = await damaged.status();
-    return status?.role === 'follower' && status.leader !== null;
-  });
-  const status = await damaged.status();
-  assert.match(status?.damage ?? '', /^segment 0 from 0 on, byte 0: the CRC is/);
-  const metrics = await (await fetch(`${damaged.api}/metrics`)).text();
-  assert.match(metrics, /^distributed_logger_log_damaged 1$/m);
-  await eventually('it is logged', () =>
-    damaged.lines.some((line) => line.includes("replace this logger's volume")),
-  );
+test('loggers with damage in different places find it unasked, and repair each other', async (t) => {
+  const loggers = await stoppedLoggers(t);
+  const [one, two, three] = loggers.all;
+  const intact = await firstSegment(one);
+  // Only the third has record 0, and it is down at first.
+  for (const [logger, ...offsets] of [
+    [one, 0, 1],
+    [two, 0, 2],
+    [three, 1, 2],
+  ]) {
+    for (const offset of offsets) await damage(logger, offset);
+    // The next check is then due at once.
+    await rm(join(logger.dataDir, 'scrub.json'));
+  }
+  const startedSeconds = Date.now() / 1000;
+  for (const logger of [one, two]) logger.start();
+  const members = loggers.all.map(({ id }) => id);
+  await loggers.inSync(members);
+  for (const logger of [one, two])
+    await eventually('it reports the damage', async () => (await metric(logger, 'log_damaged')) === 1);
+  const { uid } = await one.status();
 
-  const leader = await loggers.inSync();
-  assert.notEqual(leader.id, damaged.id);
-  const row = JSON.parse(await (await read(leader.api, 0)).text()) as { value: string };
-  assert.equal(row.value, '0 '.padEnd(RECORD_BYTES, '.'));
-  assert.equal((await read(damaged.api, RECORDS - 1)).status, 200, 'what is whole is served');
+  three.start();
+  await loggers.inSync();
+  for (const logger of loggers.all) {
+    await eventually(`${logger.id} is repaired`, async () => (await firstSegment(logger)).equals(intact));
+    await eventually('it reports no damage', async () => (await logger.status())?.damage === null);
+    await eventually('it counts the repair', async () => (await metric(logger, 'log_repairs_total')) > 0);
+    await eventually(
+      'it has checked its whole log',
+      async () => (await metric(logger, 'log_checked_timestamp_seconds')) > startedSeconds,
+    );
+    assert.ok(logger.lines.some((line) => line.includes('"event":"log-repaired"')));
+    for (const offset of [0, 1, 2])
+      assert.equal((await (await read(logger, offset)).json()).value, valueAt(offset));
+  }
+  assert.equal((await one.status()).uid, uid);
+});
+
+test('beside loggers of 0.4.0, which give no copies, a leader with damage hands over each time', async (t) => {
+  const old = await release('d274a71d');
+  const loggers = await stoppedLoggers(t);
+  const [damaged, ...others] = loggers.all;
+  await damage(damaged, 0);
+  damaged.start();
+  for (const logger of others) logger.start(old.logger);
+  await loggers.inSync();
+  assert.equal((await damaged.status()).damage, null, 'nobody has read it');
+  const answer = await read(damaged, 0);
+  const { code, outcome } = await answer.json();
+  assert.deepEqual([answer.status, code, outcome], [500, 'log-damaged', 'none']);
+  assert.match((await damaged.status()).damage, /^segment 0 from 0 on, byte 0: the CRC is/);
+  assert.equal((await read(damaged, RECORDS - 1)).status, 200, 'what is whole is served');
+
+  const otherLeader = () =>
+    eventually('another one leads', async () => {
+      const leader = await loggers.inSync();
+      return leader !== damaged && leader;
+    });
+  const leaderships = () => damaged.lines.filter((line) => line.includes('"event":"leading"')).length;
+  for (let round = 0; round < 2; round += 1) {
+    const body = JSON.stringify({ to: damaged.id });
+    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    const { api } = await otherLeader();
+    const before = leaderships();
+    const transfer = await request(`${api}/api/v1/leader/transfer`, init);
+    assert.equal(transfer.status, 202, await transfer.text());
+    await eventually('it has led', () => leaderships() > before);
+  }
+
+  const [upgraded] = loggers.others(await otherLeader()).filter((logger) => logger !== damaged);
+  await upgraded.terminate();
+  upgraded.start();
+  await eventually('it is repaired', async () => (await damaged.status())?.damage === null);
+  assert.equal((await (await read(damaged, 0)).json()).value, valueAt(0));
 });

@@ -7,6 +7,7 @@ import type { Role } from '../../../src/service/replicated-log.ts';
 const LEADER: Role = { kind: 'leader', epoch: 1 };
 const FOLLOWER: Role = { kind: 'follower', epoch: 2, leader: null };
 const MiB = 2 ** 20;
+const memberOf = (id: string) => ({ id, role: id === 'a' ? 'leader' : 'follower' });
 
 /** `tick` lets the time pass until the next check. */
 function watched(t, transfer) {
@@ -14,12 +15,18 @@ function watched(t, transfer) {
   const ending = new AbortController();
   const log = { damage: null, full: false, sizeBytes: 1000 * MiB, capacityBytes: Infinity, headroomBytes: 0 };
   const refused = [];
-  const replicated = { role: LEADER, transfer, members: ['a', 'b', 'c'] };
-  const label = { successors: [] };
-  const reports = { capacities: [] };
+  const replicated = { role: LEADER, transfer, members: ['a', 'b', 'c'].map(memberOf) };
+  const label = { successors: [], state: { wanted: 'leader', inSync: false } };
+  const reports = { capacities: [], warnings: [] };
   const out = { warn: (text) => refused.push(text.split(': ')[1]) };
   watchFitness(
-    { replicated, log, reports, label: { successors: () => label.successors }, out },
+    {
+      replicated,
+      log,
+      reports,
+      label: { successors: () => label.successors, state: () => label.state },
+      out,
+    },
     ending.signal,
   );
   t.after(() => ending.abort());
@@ -30,22 +37,43 @@ function watched(t, transfer) {
   return { log, label, reports, refused, replicated, tick };
 }
 
-test('a leader hands over once it has found damage, and keeps leading if it is elected again', async (t) => {
-  let transfers = 0;
-  const { log, replicated, tick } = watched(t, async () => {
-    transfers += 1;
-    return { epoch: 1, to: 'b' };
-  });
-  await tick();
-  assert.equal(transfers, 0);
+test('a leader with damage hands over each time that it leads, but not to a member with damage', async (t) => {
+  const asked = [];
+  const { log, reports, replicated, tick } = watched(t, async (to) => void asked.push(to));
+  const leadBeside = async (...damaged: string[]) => {
+    replicated.role = FOLLOWER;
+    await tick();
+    replicated.role = LEADER;
+    reports.warnings = damaged.map((logger) => ({ code: 'log-damaged', logger }));
+    reports.warnings.push({ code: 'disk-filling', logger: 'c' });
+    await tick();
+    return asked.splice(0);
+  };
+  assert.deepEqual(await leadBeside(), []);
   log.damage = 'segment 0';
-  await tick();
-  assert.equal(transfers, 1);
-  replicated.role = FOLLOWER;
-  await tick();
-  replicated.role = LEADER;
-  await tick();
-  assert.equal(transfers, 1);
+  assert.deepEqual(await leadBeside(), [null]);
+  assert.deepEqual(await leadBeside(), [null]);
+  assert.deepEqual(await leadBeside('b'), ['c']);
+  assert.deepEqual(await leadBeside('b', 'c'), []);
+  replicated.members.length = 1;
+  assert.deepEqual(await leadBeside(), []);
+});
+
+test('a leader whose pod cannot be labelled hands over again only after it has had its label', async (t) => {
+  const asked = [];
+  const { label, replicated, tick } = watched(t, async (to) => void asked.push(to));
+  const lead = async (inSync: boolean) => {
+    replicated.role = FOLLOWER;
+    await tick();
+    replicated.role = LEADER;
+    Object.assign(label, { successors: inSync ? [] : ['b'], state: { wanted: 'leader', inSync } });
+    await tick();
+    return asked.splice(0);
+  };
+  assert.deepEqual(
+    [await lead(false), await lead(false), await lead(true), await lead(false)],
+    [['b'], [], [], ['b']],
+  );
 });
 
 test('a refused transfer is repeated, but reported once', async (t) => {
@@ -118,7 +146,7 @@ test('nobody hands over unless a majority has clearly more room', async (t) => {
     assert.deepEqual(await after(5, 0, others), []);
   assert.deepEqual(await after(5, 7, { b: 17, c: 17 }), []);
   assert.deepEqual(await after(5, -16, { b: 0, c: 0 }), []);
-  replicated.members.push('d', 'e');
+  replicated.members.push(memberOf('d'), memberOf('e'));
   assert.deepEqual(await after(5, 0, { b: 900, c: 900, d: 0, e: 0 }), []);
   assert.deepEqual(await after(3, 0, { b: 900, c: 900, d: 900, e: 0 }), ['b']);
 });
