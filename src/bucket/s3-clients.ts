@@ -1,5 +1,6 @@
 // How requests reach S3: the settings of AWS's client, the proxy, and the region of each bucket.
 import { S3Client } from '@aws-sdk/client-s3';
+import { loadConfig, NODE_REGION_CONFIG_FILE_OPTIONS, NODE_REGION_CONFIG_OPTIONS } from '@smithy/core/config';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { inUrl } from '../lib/addresses.ts';
 import { proxyFor } from '../lib/proxy.ts';
@@ -24,11 +25,8 @@ export class S3Clients {
   readonly #byBucket = new Map<string, S3Client>();
 
   constructor(onAttempt: OnAttempt) {
-    const { env } = process;
     this.#onAttempt = onAttempt;
-    this.#configured = this.#create(
-      env.AWS_REGION || env.AWS_PROFILE ? null : env.AWS_DEFAULT_REGION || 'us-east-1',
-    );
+    this.#configured = this.#create(configuredRegion(process.env));
   }
 
   async use<T>(bucket: string, send: (client: S3Client) => Promise<T>): Promise<T> {
@@ -48,11 +46,10 @@ export class S3Clients {
     this.#handler.destroy();
   }
 
-  /** Without a region, the client finds one in the variables or the profile. */
-  #create(region: string | null): S3Client {
+  #create(region: string | (() => Promise<string>)): S3Client {
     const { env } = process;
     const client = new S3Client({
-      ...(region !== null && { region }),
+      region,
       // A server of one's own seldom has a DNS name for each bucket.
       forcePathStyle:
         Boolean(env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL) && env.AWS_S3_FORCE_PATH_STYLE !== 'false',
@@ -84,6 +81,23 @@ export class S3Clients {
     );
     return client;
   }
+}
+
+/**
+ * The client alone ignores `AWS_DEFAULT_REGION`, and without any region it asks the instance metadata service and then fails. Only a named
+ * profile goes that far here: most stores take any region, and the others name theirs.
+ */
+function configuredRegion(env: NodeJS.ProcessEnv): () => Promise<string> {
+  const { AWS_REGION, AWS_DEFAULT_REGION, AWS_PROFILE } = env;
+  const lookUp = NODE_REGION_CONFIG_OPTIONS;
+  return loadConfig(
+    {
+      ...lookUp,
+      environmentVariableSelector: () => AWS_REGION || (!AWS_PROFILE && AWS_DEFAULT_REGION) || undefined,
+      default: AWS_DEFAULT_REGION || (AWS_PROFILE ? lookUp.default : 'us-east-1'),
+    },
+    NODE_REGION_CONFIG_FILE_OPTIONS,
+  );
 }
 
 interface Refusal {

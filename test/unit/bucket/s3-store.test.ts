@@ -177,6 +177,28 @@ for (const [name, refuse] of Object.entries(REFUSALS))
     assert.deepEqual(regions, ['us-east-1', 'eu-west-1', 'eu-west-1', 'eu-west-1']);
   });
 
+for (const [environment, expected] of [
+  [{}, 'eu-north-1'],
+  [{ AWS_CONFIG_FILE: '/dev/null' }, 'us-east-1'],
+  [{ AWS_DEFAULT_REGION: 'eu-west-2' }, 'eu-west-2'],
+  [{ AWS_DEFAULT_REGION: 'eu-west-2', AWS_REGION: 'eu-west-3' }, 'eu-west-3'],
+  [{ AWS_DEFAULT_REGION: 'eu-west-2', AWS_PROFILE: 'south' }, 'eu-south-1'],
+  [{ AWS_DEFAULT_REGION: 'eu-west-2', AWS_PROFILE: 'nowhere' }, 'eu-west-2'],
+])
+  test(`with AWS's profiles and ${JSON.stringify(environment)}, requests are signed for ${expected}`, async (t) => {
+    const directory = await mkdtemp(join(tmpdir(), 'profiles-'));
+    t.after(() => rm(directory, { recursive: true, force: true }));
+    const keys = 'aws_access_key_id = key\naws_secret_access_key = secret';
+    const profiles = ['[default]', 'region = eu-north-1', '[profile south]', 'region = eu-south-1', keys];
+    await writeFile(join(directory, 'config'), [...profiles, '[profile nowhere]', keys].join('\n'));
+    const variables = { AWS_REGION: '', AWS_DEFAULT_REGION: '', AWS_CONFIG_FILE: join(directory, 'config') };
+    const answer: Answer = ({ headers }, response) => response.end(headers.authorization.split('/')[2]);
+    // The client warns about keys beside a named profile.
+    if (environment.AWS_PROFILE) variables.AWS_ACCESS_KEY_ID = '';
+    const store = await storeWith(t, answer, { ...variables, ...environment });
+    assert.equal(String(await store.get('x')), expected);
+  });
+
 test('requests go through the proxy, unless NO_PROXY names the endpoint or it is a loopback address', async (t) => {
   const proxied: string[] = [];
   const proxy = createServer((request, response) => {
