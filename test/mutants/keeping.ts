@@ -5,9 +5,13 @@ const POLICY = 'src/cleaner/policy.ts';
 const BUCKET = 'src/bucket/bucket.ts';
 const SAVER = 'src/bucket/saver.ts';
 const STAND_IN = 'src/bucket/stand-in.ts';
+const STORAGE = 'src/logger/storage.ts';
+const MEMBERS = 'src/logger/member-settings.ts';
 const PACE = 'src/cleaner/pace.ts';
 
 const policy: Command = { tests: ['test/unit/cleaner/policy.test.ts'] };
+const storage: Command = { tests: ['test/unit/logger/storage.test.ts'] };
+const loggers: Command = { tests: ['test/integration/logger/agreed-retention.test.ts'] };
 const repair: Command = { tests: ['test/unit/bucket/repair.test.ts'] };
 const cost: Command = { tests: ['test/unit/bucket/cost.test.ts'] };
 
@@ -19,6 +23,31 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       "member === 'older' && log.isTight",
       "typeof member === 'string'",
       policy,
+    ],
+    "the log's segments go by one logger's retention": [
+      STORAGE,
+      'retain(retention)',
+      'retain(this.#parts.own)',
+      storage,
+    ],
+    "records expire by one logger's retention": [
+      STORAGE,
+      'expire(retention())',
+      'expire(this.#parts.own)',
+      storage,
+    ],
+    "backups go by one logger's history": [STORAGE, 'this.retention().historyMs', 'own.historyMs', storage],
+    'members that were not heard do not count': [
+      MEMBERS,
+      'this.#members().map((id) => this.#profiles.get(id))',
+      'this.#members().flatMap((id) => this.#profiles.get(id) ?? [])',
+      storage,
+    ],
+    'a logger counts only its own settings': [
+      'src/logger/start.ts',
+      '() => profiles.keepSettings',
+      '() => [own]',
+      loggers,
     ],
     'one member leaves the bucket for all': [POLICY, 'members.every(', 'members.some(', policy],
     'limits for the volume apply before the log has its bucket': [

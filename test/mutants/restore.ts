@@ -5,6 +5,9 @@ const lineage: Command = { tests: ['test/unit/bucket/lineage.test.ts'] };
 const firstStart: Command = { tests: ['test/unit/replica/restore.test.ts'] };
 const onDemand: Command = { tests: ['test/unit/logger/backups.test.ts'] };
 
+const following: Command = { tests: ['test/unit/logger/restore.test.ts'] };
+
+const RESTORE = 'src/logger/restore.ts';
 const LINEAGE = 'src/bucket/lineage.ts';
 const RIVALS = 'src/bucket/rivals.ts';
 const DEPENDENTS = 'src/bucket/dependents.ts';
@@ -31,6 +34,24 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     'origin, sources, milestones',
   ),
   'damaged backups count as none': mutant('src/bucket/find.ts', '  if (damage) throw damage;\n', ''),
+  'a log begins empty before the bucket has answered': mutant(
+    RESTORE,
+    "seed']>> = ",
+    "seed']>> = null && ",
+    following,
+  ),
+  'a log begins empty if the bucket fails': mutant(
+    RESTORE,
+    '[messageOf(error), null]',
+    '[null, null]',
+    following,
+  ),
+  'a backup that cannot be fetched counts as none': mutant(
+    'src/bucket/find.ts',
+    'if (!isDamage(error)) throw error;\n      damage ??=',
+    'if (!isDamage(error)) return null;\n      damage ??=',
+    following,
+  ),
   'a leader saves over a rival': mutant(
     'src/bucket/bucket.ts',
     'if (isRivalled) return',
