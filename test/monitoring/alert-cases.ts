@@ -363,8 +363,9 @@ export const CASES: readonly AlertCase[] = [
   }),
   overLimit(0, 'at the limit', { [name('kept_bytes', LEADER)]: always(3 * GIGABYTE) }),
 
-  damaged(1, 'a read has found damage', { [name('log_damaged', first)]: since(0, 1, 0) }),
-  damaged(1, 'a start has put a log aside', { [name('log_quarantined_logs', second)]: since(0, 1, 0) }),
+  damaged(1, 'damage has lasted 2 minutes', { [name('log_damaged', first)]: since(2, 1, 0) }),
+  damaged(0, 'damage is being repaired', { [name('log_damaged', first)]: since(1, 1, 0) }),
+  damaged(1, 'a start has put a log aside', { [name('log_quarantined_logs', second)]: since(2, 1, 0) }),
   damaged(0, 'a log that was put aside is deleted', {
     [name('log_quarantined_logs', second)]: since(10, 0, 1),
   }),

@@ -358,12 +358,14 @@ groups:
           distributed_logger_log_damaged{<loggers>} == 1
           or
           distributed_logger_log_quarantined_logs{<loggers>} > 0
+        # A repair that succeeds takes less.
+        for: 2m
         labels:
           severity: critical
         annotations:
           summary: The log of {{ $labels.pod }} is damaged
           description: >-
-            Its disk does not return what was stored. The other loggers have these records.
+            Its disk does not return what was stored, and it could not repair that from another logger.
           runbook_url: <runbooks>/log-damaged.md
 
       - alert: DistributedLoggerAppendErrors

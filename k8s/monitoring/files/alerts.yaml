@@ -284,13 +284,14 @@ groups:
           severity: critical
       - alert: DistributedLoggerLogDamaged
         annotations:
-          description: Its disk does not return what was stored. The other loggers have these records.
+          description: Its disk does not return what was stored, and it could not repair that from another logger.
           runbook_url: docs/how-to/runbooks/log-damaged.md
           summary: The log of {{ $labels.pod }} is damaged
         expr: |-
           distributed_logger_log_damaged{job="distributed-logger",logger_cluster="distributed-logger"} == 1
           or
           distributed_logger_log_quarantined_logs{job="distributed-logger",logger_cluster="distributed-logger"} > 0
+        for: 2m
         labels:
           severity: critical
       - alert: DistributedLoggerAppendErrors

@@ -7,10 +7,12 @@ Takes (list $ isFirstLines): the receiver keeps either the first lines of each f
 {{- $isFirstLines := last . -}}
 {{- $firstLines := 1000 -}}
 {{- if $isFirstLines }}
-# The margin lets a split line end that began among the first lines.
+# Drops the later lines. A filter would pass its empty batches on to the queue. The margin is for the parts of a split line.
 - id: skip-unparsed
-  type: filter
-  expr: attributes["log.file.record_number"] > {{ mul 2 $firstLines }}
+  type: router
+  routes:
+    - expr: attributes["log.file.record_number"] <= {{ mul 2 $firstLines }}
+      output: name-as-uncompressed
 {{- end }}
 # The operator container (0.165) refuses the name of a compressed file.
 - id: name-as-uncompressed
