@@ -1,11 +1,11 @@
 // Suggestions below the query: names of fields, their values, and earlier queries. It is ARIA's combobox: the focus stays in the
 // input, and nothing is inserted unless the user selects it.
 import { byId, element } from './dom.js';
+import { escaped, quoted } from './filters.js';
 import { count } from './format.js';
 import { inOrder } from './line.js';
 import { isFilterable } from './navigation.js';
 import { summaryOf } from './search.js';
-import { escaped, quoted } from './view.js';
 
 /** @import { SearchFields, SearchValues } from '../contract/search.ts' */
 /** @import { View } from './view.js' */

@@ -2,11 +2,12 @@
 import { messageOf } from './api.js';
 import { byId, element, fill, onClick, say } from './dom.js';
 import { zone } from './format.js';
-import { continues, inOrder } from './line.js';
+import { inOrder } from './line.js';
 import { currentView } from './navigation.js';
 import { placeIn } from './record.js';
 import { headsOf, layoutOf, rowOf, walkRows } from './row.js';
 import { findContext } from './search.js';
+import { continues } from './trace.js';
 
 /** @import { Row } from './search.js' */
 

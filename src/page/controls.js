@@ -1,12 +1,14 @@
-// The form above the matches: topics, query and time, and the way to a record by its offset.
+// The controls around the matches: topics, query and time, what is wrong with a query, the tabs, and the way to a record by its offset.
 import { remember } from './completion.js';
 import { byId, element, fill, onClick, onSubmit, say } from './dom.js';
 import { zone } from './format.js';
+import { inOrder } from './line.js';
 import { currentView, go, viewButton } from './navigation.js';
 import { addressOf } from './record.js';
-import { between } from './view.js';
+import { between, TABS } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
+/** @import { SearchHint } from '../contract/search.ts' */
 /** @import { View } from './view.js' */
 
 const menu = byId('log-topics');
@@ -30,6 +32,7 @@ export function makeControls() {
   onClick('log-live', () =>
     go(currentView().live ? { live: false } : { live: true, until: '', order: 'newest' }),
   );
+  for (const show of TABS) onClick(`show-${show}`, () => go({ show }));
   onSubmit('log-offset-form', () => {
     const offset = byId('log-offset', HTMLInputElement).valueAsNumber;
     const topic = chosenNames[0] ?? null;
@@ -97,6 +100,26 @@ export function showControls({ q, since, until, live }) {
   range.title = isOffered ? '' : `${since} – ${until || 'now'}`;
   say(byId('log-zone'), zone(Date.parse(from.value) || Date.now()));
   byId('log-mistake').hidden = true;
+  showHints([]);
+}
+
+/** @param {View} view */
+export function showTab({ show }) {
+  for (const tab of TABS) byId(`show-${tab}`).ariaPressed = String(tab === show);
+  byId('log-scroll').hidden = show !== 'lines';
+  byId('patterns-scroll').hidden = show !== 'patterns';
+  byId('statistics-scroll').hidden = show !== 'statistics';
+  byId('download-text').hidden = show !== 'lines';
+}
+
+/** Why a query may have found nothing. @param {readonly SearchHint[]} hints */
+export function showHints(hints) {
+  const hintOf = (/** @type {SearchHint} */ { detail, query: q }) => {
+    const text = inOrder(`Try ${q}`);
+    const fix = q === undefined ? '' : viewButton(text, text, '', () => ({ q }));
+    return element('p', {}, element('bdi', {}, inOrder(detail)), fix);
+  };
+  fill(byId('log-hints'), hints.map(hintOf));
 }
 
 /** Marks where a query is wrong. @param {string} q @param {number} position @param {string} reason */

@@ -21,6 +21,13 @@ export function element(name, properties = {}, ...children) {
   return made;
 }
 
+/** @param {string} name @param {Record<string, string>} attributes */
+export function svgElement(name, attributes) {
+  const made = document.createElementNS('http://www.w3.org/2000/svg', name);
+  for (const [key, value] of Object.entries(attributes)) made.setAttribute(key, value);
+  return made;
+}
+
 /**
  * Replaces the children of a node by `made`, but keeps equal ones, and equal cells of rows, so that selections and screen readers are not
  * disturbed. If the focused element is replaced, its successor gets the focus.

@@ -1,49 +1,46 @@
-// Saves the matches, or the table of statistics, as NDJSON or CSV.
+// Saves the matches as text, NDJSON or CSV, and the tables of patterns and statistics as NDJSON or CSV.
 import { messageOf } from './api.js';
 import { CSV_START, csvLine } from './csv.js';
 import { byId, element, onClick, say } from './dom.js';
 import { count } from './format.js';
 import { fieldsNamed } from './line.js';
-import { findRows } from './search.js';
+import { patternsTable } from './patterns.js';
+import { findRows, lineOf } from './search.js';
 import { statisticsTable } from './statistics.js';
 
 /** @import { SearchRow } from '../contract/search.ts' */
 /** @import { View } from './view.js' */
-/** @typedef {'ndjson' | 'csv'} Format */
+/** @typedef {'text' | 'ndjson' | 'csv'} Format */
 
 /** The file is built in this tab's memory. */
 const LINES_MAX = 10_000;
 const CHARACTERS_MAX = 50_000_000;
 const TIMEOUT_MS = 120_000;
-const TYPES = { ndjson: 'application/x-ndjson', csv: 'text/csv' };
+const TYPES = { text: 'text/plain', ndjson: 'application/x-ndjson', csv: 'text/csv' };
 
 let isRunning = false;
 
 /** @param {() => View} shownView */
 export function makeDownloads(shownView) {
-  for (const format of /** @type {const} */ (['ndjson', 'csv']))
+  for (const format of /** @type {const} */ (['text', 'ndjson', 'csv']))
     onClick(`download-${format}`, async () => {
       if (isRunning) return;
       isRunning = true;
       const view = shownView();
       say(byId('download-note'), 'Downloading…');
-      const saving = view.show === 'statistics' ? saveStatistics(format) : saveLines(view, format);
+      const saving = view.show === 'lines' ? saveLines(view, format) : saveTable(view.show, format);
       say(byId('download-note'), await saving.catch((error) => `The download failed: ${messageOf(error)}`));
       isRunning = false;
     });
 }
 
-/** @param {Format} format */
-async function saveStatistics(format) {
-  const [names = [], ...rows] = statisticsTable();
+/** @param {string} shown @param {Format} format */
+async function saveTable(shown, format) {
+  const [names = [], ...rows] = shown === 'patterns' ? patternsTable() : statisticsTable();
   const asJson = (/** @type {typeof names} */ row) =>
     `${JSON.stringify(Object.fromEntries(names.map((name, at) => [name, row[at]])))}\n`;
-  save(
-    'statistics',
-    format,
-    format === 'csv' ? [CSV_START, ...[names, ...rows].map(csvLine)] : rows.map(asJson),
-  );
-  return `Saved ${count(rows.length)} ${rows.length === 1 ? 'group' : 'groups'}.`;
+  save(shown, format, format === 'csv' ? [CSV_START, ...[names, ...rows].map(csvLine)] : rows.map(asJson));
+  return `Saved ${count(rows.length)} ${shown === 'patterns' ? 'pattern' : 'group'}${rows.length === 1 ? '' : 's'}.`;
 }
 
 /** @param {View} view @param {Format} format */
@@ -53,8 +50,7 @@ async function saveLines(view, format) {
   let characters = 0;
   const onRow = (/** @type {SearchRow} */ row) => {
     if (characters >= CHARACTERS_MAX) return;
-    const { fields: _fields, highlights: _highlights, ...plain } = row;
-    const line = format === 'csv' ? csvLine(cellsOf(row, view.columns)) : `${JSON.stringify(plain)}\n`;
+    const line = formatted(row, format, view.columns);
     lines.push(line);
     characters += line.length;
   };
@@ -65,6 +61,8 @@ async function saveLines(view, format) {
     onRow,
   });
   if (end.error !== undefined) throw new Error(end.error.detail);
+  // A log file reads downwards, and so does a stack trace of many records.
+  if (format === 'text' && view.order === 'newest') lines.reverse();
   const names = [
     'time',
     'level',
@@ -83,13 +81,21 @@ async function saveLines(view, format) {
     : `${saved}, but there may be more: use dlog search.`;
 }
 
+/** @param {SearchRow} row @param {Format} format @param {readonly string[]} columns */
+function formatted(row, format, columns) {
+  if (format === 'csv') return csvLine(cellsOf(row, columns));
+  if (format === 'text') return lineOf(row).replace(/\n?$/, '\n');
+  const { fields: _fields, highlights: _highlights, ...plain } = row;
+  return `${JSON.stringify(plain)}\n`;
+}
+
 /** @param {SearchRow} row @param {readonly string[]} columns */
 function cellsOf(
-  { time, level, service, message, topic, partition, offset, value, base64, fields },
+  { time, level, service, message, topic, partition, offset, value, base64, fields, source },
   columns,
 ) {
   const values = columns.map((name) =>
-    fieldsNamed({ fields }, name)
+    fieldsNamed({ fields, source }, name)
       .map((field) => field.value)
       .join(', '),
   );
@@ -110,6 +116,6 @@ function cellsOf(
 function save(name, format, lines) {
   const href = URL.createObjectURL(new Blob(lines, { type: TYPES[format] }));
   const now = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
-  element('a', { href, download: `${name}-${now}.${format}` }).click();
+  element('a', { href, download: `${name}-${now}.${format === 'text' ? 'txt' : format}` }).click();
   setTimeout(() => URL.revokeObjectURL(href), TIMEOUT_MS);
 }

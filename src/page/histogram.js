@@ -1,6 +1,6 @@
 // The chart above the matches: counts as stacked bars, or a statistic as lines. Dragging, or the arrow keys and Enter, select a time to
 // zoom into.
-import { byId, element, fill, onClick, say } from './dom.js';
+import { byId, element, fill, onClick, say, svgElement } from './dom.js';
 import { count, moment, span, tick, zone } from './format.js';
 import { inOrder } from './line.js';
 import { filterButton, go, isFilterable } from './navigation.js';
@@ -9,7 +9,6 @@ import { between } from './view.js';
 
 /** @import { Plot, Series } from './series.js' */
 
-const SVG = 'http://www.w3.org/2000/svg';
 const TICK_PX = 88;
 /** Round times between two labels. */
 const TICKS_MS = [
@@ -150,10 +149,7 @@ function lineOf({ colour, values }, share) {
     const point = `${(100 * (at + 0.5)) / values.length} ${100 - share(value)}`;
     return (values[at - 1] ?? null) === null ? `M${point}h0.1` : `L${point}`;
   });
-  const path = document.createElementNS(SVG, 'path');
-  path.setAttribute('class', colour);
-  path.setAttribute('d', steps.join(''));
-  return path;
+  return svgElement('path', { class: colour, d: steps.join('') });
 }
 
 function showTicks() {

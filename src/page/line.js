@@ -1,6 +1,6 @@
 // What a row shows of a record: its message without the time and level that have columns, and its other fields.
 
-/** @import { Row } from './search.js' */
+/** @import { Field, Row } from './search.js' */
 /** @typedef {{ text: string, highlights: readonly (readonly number[])[] }} Marked A text, and the ranges that the query matches. */
 
 const MONTH = '(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)';
@@ -35,10 +35,12 @@ const TIME_NAMES =
 const LEVEL_NAMES = /^(?:@?level|level_?name|log[._]?level|lvl|severity\w*|@l)$/i;
 /** These say little. */
 const NOT_IN_ROW = ['pid', 'v'];
-const TRACE_LINE = /^\s+\S|^(?:Caused by:|Traceback |goroutine \d)|^[\w.$]*(?:Exception|Error)(?::|$)/;
 
 /** Not `time=35ms`. @param {string} name @param {string} value */
 export const isTime = (name, value) => TIME_NAMES.test(name) && /\d{9}|\d\d:\d\d/.test(value);
+
+/** Whether a text has a time near its start. @param {string} text */
+export const hasTime = (text) => TIME.test(text.slice(0, TIME_WITHIN_CHARACTERS));
 
 /** Not `severity=low` in an error. @param {string} name @param {string} value @param {Row['level']} level */
 const isLevel = (name, value, level) =>
@@ -93,53 +95,41 @@ export function shortMessage({ message, highlights = [], time, level, isPlain, f
   return short.text === '' ? whole : short;
 }
 
-/** The fields that are nowhere else in the row, those with a match first. @param {Row} row @param {readonly string[]} columns */
-export function otherFields({ fields = [], message, level, service, isPlain }, columns) {
+/**
+ * The fields that are nowhere else in the row, those with a match first. A field of the envelope appears only to explain a match.
+ * @param {Row} row @param {readonly string[]} columns
+ */
+export function otherFields({ fields = [], message, level, service, source = {}, isPlain }, columns) {
   const isShown = (/** @type {string} */ value) =>
     value === service || (isPlain ? message.includes(value) : value === message);
+  const ofSource = Object.values(source);
   return fields
+    .filter(({ envelope, highlights, value }) => !envelope || (highlights && !ofSource.includes(value)))
     .filter(({ name }) => !NOT_IN_ROW.includes(name) && !columns.includes(name))
     .filter(({ name, value }) => !isShown(value) && !isTime(name, value) && !isLevel(name, value, level))
     .toSorted((one, other) => Number('highlights' in other) - Number('highlights' in one));
 }
 
-/** The values of a field. As in a query, OTLP's attributes need no prefix. @param {Pick<Row, 'fields'>} row @param {string} wanted */
-export const fieldsNamed = ({ fields = [] }, wanted) =>
-  fields.filter(({ name }) => name === wanted || name.replace(/^(?:resource\.)?attributes\./, '') === wanted);
+/** A field's name as the program wrote it. Queries add `_extracted` to a name that the source has too. @param {string} name */
+export const writtenName = (name) => name.replace(/^(?:attributes|body)\.|_extracted$/g, '');
 
-/** A line of a stack trace has the time at which it was stored, which would mislead below its error. @param {Row} row @param {Row} [above] */
-export const continues = ({ topic, partition, offset, message, isPlain }, above) =>
-  above?.offset === offset - 1 &&
-  above.topic === topic &&
-  above.partition === partition &&
-  isPlain &&
-  TRACE_LINE.test(message) &&
-  !TIME.test(message.slice(0, TIME_WITHIN_CHARACTERS));
-
-/** The lines at the start of `rows` that are a stack trace. @param {readonly Row[]} rows From top to bottom. */
-export function traceAtStart(rows) {
-  const end = rows.findIndex(({ message }) => !TRACE_LINE.test(message));
-  const trace = rows.slice(0, end < 0 ? undefined : end);
-  return trace.some(({ message }) => /^\s/.test(message)) ? trace : [];
+/**
+ * The values of a field. As in a query, the source wins over the content, and OTLP's attributes need no prefix.
+ * @param {Pick<Row, 'fields' | 'source'>} row @param {string} wanted @returns {Field[]}
+ */
+export function fieldsNamed({ fields = [], source = {} }, wanted) {
+  const [, value] = Object.entries(source).find(([name]) => name === wanted) ?? [];
+  if (value !== undefined) return [{ name: wanted, value }];
+  return fields.filter(
+    ({ name }) => name === wanted || name.replace(/^(?:resource\.)?attributes\./, '') === wanted,
+  );
 }
 
-/** Moves the lines of each stack trace below the line that was stored before them, from top to bottom. @param {readonly Row[]} rows */
-export function withTracesUpright(rows) {
-  const placeOf = (/** @type {Row} */ { topic, partition, offset }, step = 0) =>
-    `${topic} ${partition} ${offset + step}`;
-  const byPlace = new Map(rows.map((row) => [placeOf(row), row]));
-  const traceAfter = (/** @type {Row} */ first) => {
-    if (TRACE_LINE.test(first.message) && byPlace.has(placeOf(first, -1))) return [];
-    const lines = [];
-    for (
-      let next = byPlace.get(placeOf(first, 1));
-      next && TRACE_LINE.test(next.message);
-      next = byPlace.get(placeOf(next, 1))
-    )
-      lines.push(next);
-    return traceAtStart(lines);
-  };
-  const traces = rows.map(traceAfter);
-  const moved = new Set(traces.flat());
-  return rows.flatMap((row, at) => (moved.has(row) ? [] : [row, ...(traces[at] ?? [])]));
+/**
+ * A pod's name in two parts. The hash that all pods of a Deployment share is left out.
+ * @param {{ pod: string, workload?: string | undefined }} source @returns {[start: string, end: string]}
+ */
+export function shortPod({ pod, workload }) {
+  if (workload === undefined || !pod.startsWith(`${workload}-`)) return [pod, ''];
+  return [workload, pod.slice(workload.length).replace(/^-\w{6,10}-(?=\w{5}$)/, '…')];
 }

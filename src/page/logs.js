@@ -1,17 +1,18 @@
 // The Logs view: runs the search that the page's address describes, and gives its answers to the parts that show them.
 import { messageOf, Refused } from './api.js';
-import { completeIn, learnFields, makeCompletion } from './completion.js';
+import { completeIn, makeCompletion } from './completion.js';
 import { makeContext, showContext } from './context.js';
-import { makeControls, offerTopics, showControls, showMistake } from './controls.js';
+import { makeControls, offerTopics, showControls, showHints, showMistake, showTab } from './controls.js';
 import { byId, onClick, say, sleep } from './dom.js';
 import { makeDownloads } from './download.js';
 import { makeHistogram, showPlot } from './histogram.js';
-import { isTime } from './line.js';
 import { tail } from './live.js';
-import { currentView, go, whenViewChanges } from './navigation.js';
+import { currentView, go, landOn, whenViewChanges } from './navigation.js';
+import { loadPatterns, showPatterns } from './patterns.js';
 import { addFurther, drawRows, makeRows, release, rowCount, showEmpty, showRows } from './rows.js';
-import { findRows, slim, summaryOf } from './search.js';
-import { makeSidebar, showFields } from './sidebar.js';
+import { findRows, slim } from './search.js';
+import { clearSidebar, loadSidebar, makeSidebar } from './sidebar.js';
+import { showSources } from './sources.js';
 import { loadChart, loadTable, makeStatistics, showChoices, showTable } from './statistics.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
@@ -22,7 +23,8 @@ const PAGE_ROWS = 100;
 const MAX_ROWS = 1000;
 const RETRY_MS = 2000;
 const SUMMARY_MS = 5000;
-const FIELDS = { limit: 200, values: 5, sample: 5000 };
+/** Where the chart's collector sends the pods' lines, unless it is told otherwise. */
+const PODS_TOPIC = 'pods';
 /** A change of only these properties of the view keeps the rows. */
 const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by'];
 const LIVE_TEXTS = {
@@ -66,6 +68,7 @@ export function makeLogs() {
   makeDownloads(named);
   whenViewChanges((changed) => {
     showContext();
+    showTab(currentView());
     if (changed.some((name) => !PRESENTATION.includes(name))) return void searchAgain();
     drawRows();
     summarize();
@@ -80,6 +83,7 @@ export function makeLogs() {
     go({ live: false });
   });
   showControls(currentView());
+  showTab(currentView());
   showChoices();
 }
 
@@ -91,6 +95,7 @@ export function logsSee(present) {
       .join();
   const [formerIds, isFirst] = [ids(), topics.length === 0];
   topics = present;
+  if (isFirst && topics.some(({ name }) => name === PODS_TOPIC)) landOn(PODS_TOPIC);
   offerTopics(topics, chosenTopics(), named().topic);
   // A topic was created or deleted.
   if (isFirst || ids() !== formerIds) searchAgain();
@@ -106,6 +111,8 @@ export async function searchAgain() {
   firstRows = PAGE_ROWS;
   showControls(currentView());
   showChoices();
+  // A pick shows at once, before its counts arrive.
+  showSources();
   if (topics.length === 0) return;
   offerTopics(topics, chosenTopics(), named().topic);
   completeIn(named());
@@ -127,7 +134,10 @@ export async function searchAgain() {
         now === 'live' ? 'good' : 'warn',
       );
       resume.hidden = now !== 'held';
-      if (rowCount() > 0) showEmpty(null);
+      if (rowCount() > 0) {
+        showEmpty(null);
+        showHints([]);
+      }
       if (rowCount() >= PAGE_ROWS) further.hidden = false;
     },
   });
@@ -168,7 +178,7 @@ async function load(limit, signal) {
 const isFinal = (error) => error instanceof Refused && error.status < 500 && error.status !== 429;
 
 /** @param {SearchEnd} end */
-function showEnd({ reason, cursor: next, searched, total, error, partial = false }) {
+function showEnd({ reason, cursor: next, searched, total, error, partial = false, hints = [] }) {
   cursor = next;
   const isIncomplete = partial || reason === 'timeout' || reason === 'error';
   const why =
@@ -183,6 +193,7 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
   further.hidden = next === null;
   further.disabled = false;
   showEmpty(rowCount() === 0 && !isIncomplete ? chosenTopics() : null);
+  showHints(rowCount() === 0 ? hints : []);
   state('');
 }
 
@@ -190,7 +201,6 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
 function showRefusal({ message, position }) {
   showRows([]);
   clearSummaries();
-  showFields(null);
   say(byId('log-incomplete'), '');
   state(position === null ? message : '', 'bad');
   if (position !== null) showMistake(currentView().q, position, message);
@@ -200,10 +210,12 @@ function showRefusal({ message, position }) {
 function clearSummaries(problem = '') {
   showPlot(null);
   showTable(null, currentView());
+  showPatterns(null);
+  clearSidebar();
   say(byId('chart-error'), problem);
 }
 
-/** The chart, the statistics and the fields. While live they are renewed, the less often the longer they take. */
+/** The chart, the table of the tab, and the sidebar. While live they are renewed, the less often the longer they take. */
 async function summarize() {
   summarizing.abort();
   summarizing = new AbortController();
@@ -213,7 +225,12 @@ async function summarize() {
   for (let isRenewed = false; !signal.aborted; ) {
     const startMs = performance.now();
     try {
-      await Promise.all([loadChart(view, isRenewed, signal), loadTable(view, signal), loadFields(signal)]);
+      await Promise.all([
+        loadChart(view, isRenewed, signal),
+        loadTable(view, signal),
+        loadPatterns(view, isRenewed, signal),
+        loadSidebar(view, signal),
+      ]);
       say(byId('chart-error'), '');
       if (!view.live) return;
       isRenewed = true;
@@ -225,18 +242,6 @@ async function summarize() {
     }
     await sleep(Math.max(SUMMARY_MS, 10 * (performance.now() - startMs)) * (document.hidden ? 5 : 1));
   }
-}
-
-/** @param {AbortSignal} signal */
-async function loadFields(signal) {
-  const answer = await summaryOf('fields', named(), FIELDS, signal);
-  // The chart has the time, and `message` stands for `msg`.
-  const fields = answer.fields.filter(
-    ({ name, values }) => name !== 'msg' && !isTime(name, values[0]?.value ?? ''),
-  );
-  showFields({ ...answer, fields });
-  showChoices(fields);
-  learnFields(answer.fields);
 }
 
 /** @param {string} text */

@@ -1,10 +1,12 @@
 // The present state of the Logs view, and the one way to change it: through the page's address.
 import { byId, element } from './dom.js';
+import { withFilter } from './filters.js';
 import { inOrder } from './line.js';
 import { placeIn } from './record.js';
-import { searchOf, viewIn, withFilter } from './view.js';
+import { searchOf, viewIn } from './view.js';
 
-/** @import { Filter, View } from './view.js' */
+/** @import { Filter } from './filters.js' */
+/** @import { View } from './view.js' */
 
 /** A query has 4,096 characters at most, and its box one line. */
 const FILTERABLE = /^[^\n\r]{1,500}$/;
@@ -18,6 +20,16 @@ let shownAddress = location.search;
 let onChange = () => {};
 
 export const currentView = () => view;
+/** The query in its box, which may not have been sent yet. */
+export const typedQuery = () => query.value;
+
+/** Shows this topic if the address names no search and no record. It adds no step to the history. @param {string} topic */
+export function landOn(topic) {
+  if (location.search !== '' || placeIn(location.hash) !== null) return;
+  view = { ...view, topic };
+  history.replaceState(null, '', location.pathname + searchOf(view) + location.hash);
+  shownAddress = location.search;
+}
 
 /** @param {(changed: string[]) => void} listener Gets the names of the properties of the view that were set. */
 export function whenViewChanges(listener) {

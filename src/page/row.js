@@ -1,33 +1,50 @@
-// A record in a table, of the matches or of a context. It opens to its whole message, its stack trace and its fields.
+// A record in a table, of the matches or of a context: its time, level and source, and what the program wrote.
+import { marked, podOf } from './cells.js';
+import { detailsOf } from './details.js';
 import { element } from './dom.js';
-import { exactMoment, momentMs, zone } from './format.js';
-import { fieldsNamed, inOrder, otherFields, shortMessage, traceAtStart } from './line.js';
-import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
-import { addressOf } from './record.js';
-import { FIELDS_MAX, findContext } from './search.js';
+import { count, exactMoment, momentMs } from './format.js';
+import { fieldsNamed, inOrder, otherFields, shortMessage, writtenName } from './line.js';
+import { currentView, toggledColumn, viewButton } from './navigation.js';
+import { foldFrames } from './trace.js';
 
 /** @import { Row } from './search.js' */
-/** @typedef {{ hasTopic: boolean, hasLevel: boolean, hasService: boolean, columns: readonly string[] }} Layout */
+/**
+ * @typedef {object} Layout
+ * @property {boolean} hasTopic
+ * @property {boolean} hasLevel
+ * @property {'Pod' | 'Service' | 'Source' | null} source The head of that column, or null without one.
+ * @property {boolean} hasNamespace Whether equal names occur in several namespaces. Rows then name the namespace.
+ * @property {string[]} sharedPods Those with lines of several containers. Their rows name the container.
+ * @property {readonly string[]} columns
+ */
 
 const MESSAGE_CHARACTERS = 2000;
+/** As many as the style sheet lets a row show. */
+const MESSAGE_LINES = 12;
 const VALUE_CHARACTERS = 200;
-const OPENED_CHARACTERS = 10_000;
 const ROW_FIELDS = 12;
-const TRACE_LINES = 200;
 
 /** Columns that would be empty are left out. @param {readonly Row[]} rows @returns {Layout} */
 export function layoutOf(rows) {
   const { topic, columns } = currentView();
+  const sources = rows.flatMap(({ source }) => (source?.pod === undefined ? [] : [source]));
+  const hasService = rows.some(({ source, service }) => source?.pod === undefined && service !== undefined);
+  const ambiguous = (/** @type {'workload' | 'pod'} */ name, /** @type {'namespace' | 'container'} */ part) =>
+    [...Map.groupBy(sources, (source) => source[name] ?? source.pod ?? '')]
+      .filter(([, all]) => new Set(all.map((source) => source[part])).size > 1)
+      .map(([value]) => value);
   return {
     hasTopic: /[,*]/.test(topic),
     hasLevel: rows.some(({ level }) => level !== undefined),
-    hasService: rows.some(({ service }) => service !== undefined),
+    source: sources.length > 0 ? (hasService ? 'Source' : 'Pod') : hasService ? 'Service' : null,
+    hasNamespace: ambiguous('workload', 'namespace').length > 0,
+    sharedPods: ambiguous('pod', 'container').sort(),
     columns,
   };
 }
 
 /** The heads of the columns after that of the time. @param {Layout} layout */
-export function headsOf({ hasTopic, hasLevel, hasService, columns }) {
+export function headsOf({ hasTopic, hasLevel, source, columns }) {
   const head = (/** @type {string} */ className, /** @type {(Node | string)[]} */ ...content) =>
     element('th', { scope: 'col', className }, ...content);
   const remove = (/** @type {string} */ name) =>
@@ -35,36 +52,42 @@ export function headsOf({ hasTopic, hasLevel, hasService, columns }) {
   return [
     ...(hasLevel ? [head('', 'Level')] : []),
     ...(hasTopic ? [head('', 'Topic')] : []),
-    ...(hasService ? [head('', 'Service')] : []),
+    ...(source === null ? [] : [head('', source)]),
     ...columns.map((name) => head('column', element('bdi', {}, inOrder(name)), remove(name))),
     head('text', 'Message'),
   ];
 }
 
-/** @param {string} text @param {Row['highlights']} highlights @param {number} max @returns {(Node | string)[]} */
-function marked(text, highlights = [], max) {
-  const shown = text.slice(0, max);
-  /** @type {(Node | string)[]} */
-  const pieces = [];
-  let at = 0;
-  for (const [from = 0, to = 0] of highlights) {
-    if (from >= shown.length || from === to) continue;
-    pieces.push(inOrder(shown.slice(at, from)), element('mark', {}, inOrder(shown.slice(from, to))));
-    at = to;
-  }
-  return [...pieces, inOrder(shown.slice(at)) + (text.length > max ? '…' : '')];
+/** @param {Row} row */
+function messageOf(row) {
+  const lines = foldFrames(shortMessage(row)).slice(0, MESSAGE_LINES + 1);
+  const pieces = lines.flatMap(({ text, highlights, folded }, at) => [
+    at === 0 ? '' : '\n',
+    ...marked(text, highlights, MESSAGE_CHARACTERS),
+    folded === 0
+      ? ''
+      : element('span', { className: 'folded' }, `+${count(folded)} ${folded === 1 ? 'line' : 'lines'}`),
+  ]);
+  return element('bdi', { className: 'message' }, ...pieces);
+}
+
+/** @param {Row} row @param {Layout} layout */
+function sourceOf({ source, service = '', fields }, { hasNamespace, sharedPods }) {
+  if (source?.pod !== undefined)
+    return podOf(source, { hasNamespace, hasContainer: sharedPods.includes(source.pod) });
+  const found = fields?.find(({ value, highlights }) => value === service && highlights)?.highlights;
+  return element('bdi', { title: service }, ...marked(service, found, VALUE_CHARACTERS));
 }
 
 /** @param {Row} row @param {readonly string[]} columns */
 function textOf(row, columns) {
-  const { text, highlights } = shortMessage(row);
   const others = otherFields(row, columns);
   const pairs = others.slice(0, ROW_FIELDS).flatMap(({ name, value, highlights: found }) => [
     ' ',
     element(
       'bdi',
       { className: 'pair' },
-      element('span', {}, `${inOrder(name)}=`),
+      element('span', {}, `${inOrder(writtenName(name))}=`),
       ...marked(
         value.replace(/\s+/g, (gap) => ' '.repeat(gap.length)),
         found,
@@ -72,14 +95,13 @@ function textOf(row, columns) {
       ),
     ),
   ]);
-  const message = element('bdi', { className: 'message' }, ...marked(text, highlights, MESSAGE_CHARACTERS));
-  return element('div', {}, message, ...pairs, others.length > ROW_FIELDS ? ' …' : '');
+  return element('div', {}, messageOf(row), ...pairs, others.length > ROW_FIELDS ? ' …' : '');
 }
 
 /** @param {Row} row @param {Layout} layout */
-export function rowOf(row, { hasTopic, hasLevel, hasService, columns }) {
-  const { topic, level, service = '', time } = row;
-  const inService = row.fields?.find(({ value, highlights }) => value === service && highlights)?.highlights;
+export function rowOf(row, layout) {
+  const { hasTopic, hasLevel, source, columns } = layout;
+  const { topic, level, time } = row;
   const cell = (/** @type {string} */ className, /** @type {(Node | string)[]} */ ...content) =>
     element('td', { className }, ...content);
   const columnOf = (/** @type {string} */ name) => {
@@ -103,9 +125,7 @@ export function rowOf(row, { hasTopic, hasLevel, hasService, columns }) {
     cell('time', opener),
     ...(hasLevel ? [cell('level', level ?? '')] : []),
     ...(hasTopic ? [cell('source', element('bdi', { title: topic }, topic))] : []),
-    ...(hasService
-      ? [cell('source', element('bdi', { title: service }, ...marked(service, inService, VALUE_CHARACTERS)))]
-      : []),
+    ...(source === null ? [] : [cell('source', sourceOf(row, layout))]),
     ...columns.map(columnOf),
     cell('text', textOf(row, columns)),
   );
@@ -138,54 +158,4 @@ export function walkRows(scroll) {
     const at = rows.findIndex((row) => row.contains(document.activeElement));
     rows[Math.max(0, at + step)]?.querySelector('button')?.focus();
   });
-}
-
-/** @param {Row} row */
-function detailsOf(row) {
-  const { topic, offset, partition, message, highlights, fields, time } = row;
-  const shown = (fields ?? []).slice(0, FIELDS_MAX);
-  const hasMessage = shortMessage(row).text === '' || shown.some(({ value }) => value === message);
-  const isCut =
-    fields === undefined ||
-    fields.length > FIELDS_MAX ||
-    shown.some(({ value }) => value.length > OPENED_CHARACTERS);
-  const place = `Record ${offset}${partition === 0 ? '' : ` of partition ${partition}`}`;
-  const trace = element('p', { className: 'lines trace', hidden: true });
-  showTrace(row, trace);
-  return [
-    element(
-      'p',
-      { className: 'actions' },
-      element('a', { href: `${addressOf(row)}&context` }, 'Lines around it'),
-      element('a', { href: addressOf(row) }, place),
-      element('span', { className: 'quiet' }, `${topic} · ${momentMs(time)} ${zone(time)}`),
-      isCut ? 'The record has more than is shown here.' : '',
-    ),
-    ...(hasMessage
-      ? []
-      : [element('p', { className: 'lines' }, ...marked(message, highlights, OPENED_CHARACTERS))]),
-    trace,
-    element('dl', {}, ...shown.map(fieldOf)),
-  ];
-}
-
-/** A stack trace that was stored as many records matches no query for its error. @param {Row} row @param {HTMLElement} node */
-async function showTrace(row, node) {
-  // The link to the lines around it reports errors.
-  const found = await findContext(row, { before: 0, after: TRACE_LINES, q: '' }).catch(() => null);
-  const trace = traceAtStart(found?.rows.filter(({ offset }) => offset > row.offset) ?? []);
-  if (trace.length === 0) return;
-  node.append(inOrder([row, ...trace].map(({ message }) => message).join('\n')));
-  node.hidden = false;
-}
-
-/** @param {NonNullable<Row['fields']>[number]} field */
-function fieldOf({ name, value, highlights }) {
-  const signs = element('span', { className: 'signs' }, ...filterSigns(name, value));
-  return element(
-    'div',
-    {},
-    element('dt', {}, signs, element('bdi', {}, inOrder(name))),
-    element('dd', { className: 'lines' }, ...marked(value, highlights, OPENED_CHARACTERS)),
-  );
 }

@@ -2,9 +2,9 @@
 import { token } from './api.js';
 import { byId, element, fill, say } from './dom.js';
 import { zone } from './format.js';
-import { continues, withTracesUpright } from './line.js';
 import { currentView, viewButton } from './navigation.js';
 import { closeRow, headsOf, layoutOf, rowOf, walkRows } from './row.js';
+import { continues, withTracesUpright } from './trace.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @import { Row } from './search.js' */

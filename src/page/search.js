@@ -2,19 +2,22 @@
 import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
 
-/** @import { ContextEnd, SearchCounts, SearchEnd, SearchFields, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
+/** @import { ContextEnd, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
 /** @import { Place } from './api.js' */
 /** @import { View } from './view.js' */
 /** @typedef {Record<string, string | number | boolean | readonly string[] | null>} Parameters Null omits one. */
 /**
- * A match without its value, which can have megabytes. In a line of plain text, the fields only repeat parts of that text.
- * @typedef {Pick<SearchRow, 'partition' | 'offset' | 'time' | 'message'> & { topic: string, isPlain: boolean }
- *   & { [Name in 'level' | 'service' | 'highlights' | 'fields']: SearchRow[Name] }} Row
+ * A match without its value, which can have megabytes. `line` is the start of what the program wrote. In a line of plain text, the
+ * fields only repeat parts of that text.
+ * @typedef {Pick<SearchRow, 'partition' | 'offset' | 'time' | 'message'> & { topic: string, line: string, isPlain: boolean }
+ *   & { [Name in 'level' | 'service' | 'source' | 'highlights' | 'fields']: SearchRow[Name] }} Row
  */
+/** @typedef {NonNullable<SearchRow['fields']>[number]} Field */
 
 /** The user then sees what was found, and decides whether to go on. */
 const TIMEOUT = '10s';
 export const FIELDS_MAX = 200;
+export const LINE_CHARACTERS_MAX = 65_536;
 const SHOWN = { fields: true, highlight: true };
 
 /** @param {string} route @param {Parameters} parameters @param {RequestInit} options */
@@ -66,23 +69,25 @@ async function eachRow(response, onRow, onProgress) {
   return end;
 }
 
-/** One field more than is shown tells that there are more. @param {SearchRow} row @returns {Row} */
-export const slim = ({
-  topic = '',
-  partition,
-  offset,
-  time,
-  message,
-  level,
-  service,
-  highlights,
-  fields,
-  value,
-}) => ({
-  ...{ topic, partition, offset, time, message, level, service, highlights },
-  fields: fields?.slice(0, FIELDS_MAX + 1),
-  isPlain: !/^\s*\{|\b(?:msg|message)=/.test(value ?? ''),
-});
+/** @param {string} text */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: a terminal's colours begin with ESC.
+export const withoutColours = (text) => text.replace(/\u001b\[[\d;]*m/g, '');
+
+/** The line as the program wrote it. @param {SearchRow} row */
+export const lineOf = ({ line, value, base64 }) => line ?? value ?? base64 ?? '';
+
+/** One field or character more than is shown tells that there are more. @param {SearchRow} row @returns {Row} */
+export function slim(row) {
+  const { topic = '', partition, offset, time, message, level, service, source, highlights, fields } = row;
+  const line = withoutColours(lineOf(row)).slice(0, LINE_CHARACTERS_MAX + 1);
+  const isPlain = !/^\s*\{|\b(?:msg|message)=/.test(line.split('\n', 1).join());
+  return {
+    ...{ topic, partition, offset, time, level, service, source, highlights, line, isPlain },
+    // The API cuts a long message, but the cause of an error is at the end of its stack trace.
+    message: isPlain && line.startsWith(message) ? line : message,
+    fields: fields?.slice(0, FIELDS_MAX + 1),
+  };
+}
 
 /**
  * The first matches in the view's order, or those after `cursor`.
@@ -134,7 +139,7 @@ export async function findContext({ topic, partition, offset }, { before, after,
 }
 
 /**
- * @typedef {{ counts: SearchCounts, stats: SearchStats, fields: SearchFields, values: SearchValues }} Summaries
+ * @typedef {{ counts: SearchCounts, stats: SearchStats, fields: SearchFields, values: SearchValues, patterns: SearchPatterns }} Summaries
  */
 
 /**

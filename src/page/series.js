@@ -2,7 +2,7 @@
 import { compact, count, measure } from './format.js';
 
 /** @import { SearchCounts, SearchStats } from '../contract/search.ts' */
-/** @import { Filter } from './view.js' */
+/** @import { Filter } from './filters.js' */
 /**
  * @typedef {object} Series
  * @property {string} name

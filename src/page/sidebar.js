@@ -1,87 +1,159 @@
-// The fields of the matches with their most frequent values. A field can become a column or a chart, and a value a filter.
+// The sidebar: the sources, and below them the fields of the matches. A field can become a column or a chart, and a value a filter.
+// The names come from a sample of the matches. The counts of an opened field cover all of them.
+import { messageOf } from './api.js';
+import { counted } from './cells.js';
+import { learnFields } from './completion.js';
 import { byId, element, fill, onClick, say } from './dom.js';
 import { count } from './format.js';
-import { inOrder } from './line.js';
+import { inOrder, isTime } from './line.js';
 import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
+import { summaryOf } from './search.js';
+import { clearSources, loadSources, showSources } from './sources.js';
+import { showChoices } from './statistics.js';
 
-/** @import { SearchFields } from '../contract/search.ts' */
+/** @import { SearchFields, SearchValues } from '../contract/search.ts' */
+/** @import { View } from './view.js' */
 /** @typedef {SearchFields['fields'][number]} Field */
 
+const SAMPLE = { limit: 200, values: 5, sample: 5000 };
 /** Every row shows these. */
 const HAVE_COLUMNS = ['level', 'service', 'message'];
 /** Numbers with so few values are codes, such as HTTP's status: they are counted, not measured. */
 const CODES_MAX = 12;
 
-const list = byId('fields-list');
 const wanted = byId('fields-filter', HTMLInputElement);
-const opened = new Set(['service', 'status']);
-/** @type {SearchFields | null} */
+/** The fields that the user has opened or closed. @type {Map<string, boolean>} */
+const toggled = new Map();
+let isEnvelopeOpen = false;
+/**
+ * `values` has the counts over all matches, or why there are none, for the opened fields of an incomplete sample.
+ * @type {{ view: View, signal: AbortSignal, sample: SearchFields, values: Map<string, SearchValues | string> } | null}
+ */
 let shown = null;
 
 export function makeSidebar() {
-  wanted.addEventListener('input', () => showFields(shown));
+  wanted.addEventListener('input', () => {
+    showSources();
+    showFields();
+  });
   onClick('fields-toggle', () => {
     byId('fields-toggle').ariaExpanded = String(byId('fields').classList.toggle('wanted'));
   });
 }
 
-/** Null empties it. @param {SearchFields | null} answer */
-export function showFields(answer) {
-  shown = answer;
-  const { fields = [], matches = 0, complete = true } = answer ?? {};
+export function clearSidebar() {
+  shown = null;
+  clearSources();
+  showFields();
+}
+
+/** @param {View} view @param {AbortSignal} signal */
+export async function loadSidebar(view, signal) {
+  const answer = await summaryOf('fields', view, SAMPLE, signal);
+  learnFields(answer.fields);
+  // The chart has the time, and `message` stands for `msg`.
+  const fields = answer.fields.filter(
+    ({ name, values }) => name !== 'msg' && !isTime(name, values[0]?.value ?? ''),
+  );
+  showChoices(fields);
+  // While live, the last counts stay until they are renewed.
+  const values = shown?.signal === signal ? shown.values : new Map();
+  shown = { view, signal, sample: { ...answer, fields }, values };
+  showFields();
+  await loadSources(view, (name) => !answer.complete || fields.some((field) => field.name === name), signal);
+  for (const { name } of fields)
+    if (isOpen(name)) await countValues(name);
+    else values.delete(name);
+}
+
+/** With pods, their lists take the place of the services. @param {string} name */
+function isOpen(name) {
+  const hasPods = shown?.sample.fields.some((field) => field.name === 'pod');
+  return toggled.get(name) ?? (!hasPods && ['service', 'status'].includes(name));
+}
+
+/** @param {string} field */
+async function countValues(field) {
+  if (shown === null || shown.sample.complete) return;
+  const { view, signal, values } = shown;
+  values.set(
+    field,
+    await summaryOf('values', view, { field, limit: SAMPLE.values }, signal).catch(messageOf),
+  );
+  if (!signal.aborted) showFields();
+}
+
+function showFields() {
+  const { fields = [], matches = 0, complete = true } = shown?.sample ?? {};
   // By name, since an order by frequency would change under the pointer.
   const sorted = fields
     .filter(({ name }) => name.toLowerCase().includes(wanted.value.toLowerCase()))
     .toSorted((one, other) => rankOf(one) - rankOf(other) || one.name.localeCompare(other.name, 'en'));
-  fill(
-    list,
-    sorted.map((field) => fieldOf(field, matches)),
+  const folded = wanted.value === '' ? sorted.filter((field) => rankOf(field) === 3) : [];
+  const listed = sorted.filter((field) => !folded.includes(field)).map(fieldOf);
+  fill(byId('line-fields'), folded.length === 0 ? listed : [...listed, envelopeOf(folded)]);
+  say(
+    byId('fields-note'),
+    complete ? '' : `Fields of the last ${count(matches)} matches. Their counts cover all.`,
   );
-  say(byId('fields-note'), complete ? '' : `Counted in the ${count(matches)} matches that were stored last.`);
 }
 
 /** @param {Field} field */
-const rankOf = ({ name }) => (name === 'service' ? 0 : name === 'level' ? 1 : 2);
+const rankOf = ({ name, envelope }) => (name === 'service' ? 0 : name === 'level' ? 1 : envelope ? 3 : 2);
 
-/** @param {Field} field @param {number} matches */
-function fieldOf(field, matches) {
-  const { name, type, distinct, exact, values } = field;
-  const share = (100 * field.count) / matches;
-  const summary = element(
-    'summary',
-    { title: `${inOrder(name)}: in ${share < 1 ? 'less than 1' : Math.floor(share)} % of the matches` },
-    element('bdi', {}, inOrder(name)),
-    element(
-      'span',
-      { className: 'quiet' },
-      type === 'text' ? `${count(distinct)}${exact ? '' : '+'} ${distinct === 1 ? 'value' : 'values'}` : type,
-    ),
-  );
+/** @param {readonly Field[]} fields */
+function envelopeOf(fields) {
+  const summary = element('summary', {}, `Labels and envelope (${fields.length})`);
   const made = element(
     'details',
-    { open: opened.has(name) },
+    { className: 'envelope', open: isEnvelopeOpen },
     summary,
-    element('ul', {}, ...values.map((value) => itemOf(field, value))),
-    element('p', { className: 'uses' }, ...usesOf(field)),
+    ...fields.map(fieldOf),
   );
-  summary.addEventListener('click', () => (made.open ? opened.delete(name) : opened.add(name)));
+  summary.addEventListener('click', () => {
+    isEnvelopeOpen = !made.open;
+  });
   return made;
 }
 
-/** @param {Field} field @param {Field['values'][number]} value */
-function itemOf({ name, count: total }, { value, count: matches }) {
-  const bar = element('i');
-  bar.style.width = `${Math.min(100, Math.round((100 * matches) / total))}%`;
-  const text = inOrder(value || '(empty)');
-  const label = element(
-    'span',
-    { className: 'value' },
-    bar,
-    element('bdi', { title: text }, text),
-    count(matches),
+/** @param {Field} field */
+function fieldOf(field) {
+  const { name, type, distinct, exact } = field;
+  const isWhole = exact && shown?.sample.complete;
+  const amount = `${count(distinct)}${isWhole ? '' : '+'} ${distinct === 1 && isWhole ? 'value' : 'values'}`;
+  const summary = element(
+    'summary',
+    { title: inOrder(name) },
+    element('bdi', {}, inOrder(name)),
+    element('span', { className: 'quiet' }, type === 'text' ? amount : type),
   );
-  // The API cuts longer values, so a filter would not find them.
-  return element('li', {}, label, ...(value.length < 256 ? filterSigns(name, value) : []));
+  const made = element(
+    'details',
+    { open: isOpen(name) },
+    summary,
+    element('ul', {}, ...itemsOf(field)),
+    element('p', { className: 'uses' }, ...usesOf(field)),
+  );
+  summary.addEventListener('click', () => {
+    toggled.set(name, !made.open);
+    if (!made.open) countValues(name);
+  });
+  return made;
+}
+
+/** @param {Field} field */
+function itemsOf(field) {
+  const { name } = field;
+  const all = shown?.sample.complete
+    ? { ...field, complete: true }
+    : (shown?.values.get(name) ?? 'Counting…');
+  if (typeof all === 'string') return [element('li', { className: 'quiet' }, all)];
+  const amount = { highest: all.values[0]?.count ?? 1, isExact: all.exact && all.complete };
+  return all.values.map(({ value, count: matches }) => {
+    const label = element('span', { className: 'value' }, ...counted(value, { ...amount, matches }));
+    // The API cuts longer values, so a filter would not find them.
+    return element('li', {}, label, ...(value.length < 256 ? filterSigns(name, value) : []));
+  });
 }
 
 /** @param {Field} field */

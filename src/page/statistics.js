@@ -1,5 +1,5 @@
 // What is measured and how it is grouped: the choices above the chart, the chart's request, and the table of statistics.
-import { byId, element, fill, onClick, say } from './dom.js';
+import { byId, element, fill, say } from './dom.js';
 import { count, measure } from './format.js';
 import { showPlot } from './histogram.js';
 import { inOrder } from './line.js';
@@ -35,7 +35,6 @@ export function makeStatistics() {
   field.addEventListener('change', () => go({ field: field.value }));
   for (const select of groupings)
     select.addEventListener('change', () => go({ by: groupings.map(({ value }) => value).filter(Boolean) }));
-  for (const show of ['lines', 'statistics']) onClick(`show-${show}`, () => go({ show }));
 }
 
 /** @param {SearchFields['fields']} [found] The fields of the matches, if they have changed. */
@@ -57,10 +56,6 @@ export function showChoices(found = fields) {
       at === 0 ? nothing : 'nothing',
     );
   byId('chart-and').hidden = view.by.length < 2 && (!isTable || view.by.length === 0);
-  byId('show-lines').ariaPressed = String(!isTable);
-  byId('show-statistics').ariaPressed = String(isTable);
-  byId('log-scroll').hidden = isTable;
-  byId('statistics-scroll').hidden = !isTable;
 }
 
 /** @param {HTMLSelectElement} select @param {SearchFields['fields']} all @param {string} chosen @param {string | null} nothing */

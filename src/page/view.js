@@ -7,7 +7,7 @@
  * @property {string} since As the API takes it, or `all`.
  * @property {string} until Empty for now.
  * @property {string} order `newest` or `oldest`, by the event's time.
- * @property {string} show `lines` or `statistics`.
+ * @property {string} show `lines`, `patterns` or `statistics`.
  * @property {string} stat What the chart shows: `count`, or a statistic of `field` such as `p95`.
  * @property {string} field
  * @property {string[]} by The fields by which statistics are grouped. The chart uses the first.
@@ -26,6 +26,7 @@ const DEFAULTS = {
   field: '',
 };
 const NAMES = /** @type {(keyof typeof DEFAULTS)[]} */ (Object.keys(DEFAULTS));
+export const TABS = ['lines', 'patterns', 'statistics'];
 const GROUPINGS_MAX = 2;
 const COLUMNS_MAX = 20;
 
@@ -43,6 +44,7 @@ export function viewIn(search) {
   };
   for (const name of NAMES) view[name] = given.get(name) || DEFAULTS[name];
   view.topic = list('topic').join();
+  if (!TABS.includes(view.show)) view.show = DEFAULTS.show;
   if (view.field === '') view.stat = 'count';
   return { ...view, live: canBeLive(view) && given.get('live') !== 'off' };
 }
@@ -63,29 +65,3 @@ export const between = (fromMs, toMs) => ({
   until: new Date(toMs).toISOString(),
   live: false,
 });
-
-/** @typedef {{ name: string, value: string, isExcluded: boolean }} Filter */
-
-/** A field's name as a query spells it. @param {string} name */
-export const escaped = (name) => name.replace(/[^\p{L}\p{N}_.@]|^\d/gu, '\\$&');
-/** @param {string} text */
-export const quoted = (text) => `"${text.replace(/["\\]/g, '\\$&')}"`;
-
-/** Whether the query may have an OR outside of parentheses. @param {string} query */
-function hasAlternatives(query) {
-  let outer = query.replace(/\\.|"(?:[^"\\]|\\.)*"/gs, '_');
-  // Other quotes and expressions can hide parentheses and quotes.
-  if (/['“/]/.test(outer)) outer = query;
-  else while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, ' ');
-  return /\bor\b|\|\|/i.test(outer);
-}
-
-/** Narrows a query to the records that have a field's value, or to the others. @param {string} query @param {Filter} filter */
-export function withFilter(query, { name, value, isExcluded }) {
-  const wanted = `${isExcluded ? 'NOT ' : ''}${escaped(name)}:=${quoted(value)}`;
-  const present = query.trim();
-  if (present === '') return wanted;
-  // AND binds closer than OR.
-  if (hasAlternatives(present)) return `(${present}) AND ${wanted}`;
-  return present.split(' AND ').includes(wanted) ? present : `${present} AND ${wanted}`;
-}

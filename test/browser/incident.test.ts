@@ -248,7 +248,7 @@ describe('the Logs view in an incident', () => {
       colorScheme: 'dark',
       viewport: { width: 390, height: 800 },
     });
-    await press(page, 'Fields');
+    await press(page, 'Filters');
     await page.locator('#log .line').first().click();
     await page.getByRole('button', { name: 'Chart service' }).waitFor();
     await assertAccessible(page);

@@ -2,14 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { csvLine } from '../../../src/page/csv.js';
-import {
-  continues,
-  inOrder,
-  otherFields,
-  shortMessage,
-  traceAtStart,
-  withTracesUpright,
-} from '../../../src/page/line.js';
+import { fieldsNamed, inOrder, otherFields, shortMessage, shortPod } from '../../../src/page/line.js';
 import { plotOfCounts, roundUp } from '../../../src/page/series.js';
 
 const time = Date.UTC(2026, 11, 25, 10, 7, 9, 2);
@@ -76,47 +69,34 @@ describe('the message in a row', () => {
     assert.deepEqual(otherFields(row('x', { fields }), []), fields.slice(2));
   });
 
+  it('is followed by a field of the envelope only if that explains the match', () => {
+    const highlights = [[0, 2]];
+    const fields = [
+      { name: 'resource.attributes.k8s.pod.uid', value: 'u1', envelope: true },
+      { name: 'resource.attributes.k8s.pod.name', value: 'p1', envelope: true, highlights },
+      { name: 'traceId', value: 't1', envelope: true, highlights },
+    ];
+    assert.deepEqual(otherFields(row('x', { fields, source: { pod: 'p1' } }), []), fields.slice(2));
+  });
+
   it('names a character that would reverse the text', () => assert.equal(inOrder('a\u202eb'), 'a\\u202eb'));
 });
 
-describe('a stack trace of many records', () => {
-  const lines = [
-    'before',
-    'ERROR failed',
-    'java.io.IOException: no',
-    '\tat a.B(B.java:1)',
-    'Caused by: x',
-    'after',
-    'TypeError: alone',
-  ];
-  const rows = lines.map((message, offset) => ({ message, offset, topic: 'a', partition: 0 }));
-  const offsets = (some) => some.map(({ offset }) => offset);
+describe('the source in a row', () => {
+  for (const [pod, workload, short] of [
+    ['cart-6f9c7b8d54-4kq9z', 'cart', 'cart…4kq9z'],
+    ['db-0', 'db', 'db-0'],
+    ['proxy-x7k2p', 'proxy', 'proxy-x7k2p'],
+    ['cart-6f9c7b8d54-4kq9z', undefined, 'cart-6f9c7b8d54-4kq9z'],
+    ['other-6f9c7b8d54-4kq9z', 'cart', 'other-6f9c7b8d54-4kq9z'],
+  ])
+    it(`is ${short} for the workload ${workload}`, () =>
+      assert.equal(shortPod({ pod, workload }).join(''), short));
 
-  it('reads downwards among the newest first', () =>
-    assert.deepEqual(offsets(withTracesUpright(rows.toReversed())), [6, 5, 1, 2, 3, 4, 0]));
-
-  it('joins its error, although its lines have the later time at which they were stored', () =>
-    assert.deepEqual(
-      offsets(withTracesUpright([4, 3, 2, 5, 1, 0].map((at) => rows[at]))),
-      [5, 1, 2, 3, 4, 0],
-    ));
-
-  it('takes no line of another partition for its error', () => {
-    const mixed = rows.slice(1, 4).map((one, at) => ({ ...one, partition: Math.sign(at) }));
-    assert.deepEqual(offsets(withTracesUpright(mixed.toReversed())), [2, 3, 1]);
-  });
-
-  it('hides the time of a line only directly below the line before it', () => {
-    const [, error, first, second] = rows.map((one) => ({ ...one, isPlain: true }));
-    assert.deepEqual(
-      [continues(first, error), continues(second, error), continues(error, rows[0])],
-      [true, false, false],
-    );
-  });
-
-  it('ends at the next ordinary line, and has an indented one', () => {
-    assert.deepEqual(offsets(traceAtStart(rows.slice(2))), [2, 3, 4]);
-    assert.deepEqual(traceAtStart(rows.slice(6)), []);
+  it('fills a column in place of a field of the same name', () => {
+    const line = { source: { pod: 'a' }, fields: [{ name: 'pod', value: 'b' }] };
+    assert.deepEqual(fieldsNamed(line, 'pod'), [{ name: 'pod', value: 'a' }]);
+    assert.deepEqual(fieldsNamed(line, 'constructor'), []);
   });
 });
 

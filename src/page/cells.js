@@ -1,0 +1,61 @@
+// The pieces that the tables and the sidebar share: text with its highlights, the name of a pod, and a value with its count.
+import { element } from './dom.js';
+import { count } from './format.js';
+import { inOrder, shortPod } from './line.js';
+
+/** @import { Row } from './search.js' */
+
+/** The classes `pod-0` and up. */
+const POD_COLOURS = 8;
+
+/** @param {string} text @param {Row['highlights']} highlights @param {number} max @returns {(Node | string)[]} */
+export function marked(text, highlights = [], max) {
+  const shown = text.slice(0, max);
+  /** @type {(Node | string)[]} */
+  const pieces = [];
+  let at = 0;
+  for (const [from = 0, to = 0] of highlights) {
+    if (from >= shown.length || from === to) continue;
+    pieces.push(inOrder(shown.slice(at, from)), element('mark', {}, inOrder(shown.slice(from, to))));
+    at = to;
+  }
+  return [...pieces, inOrder(shown.slice(at)) + (text.length > max ? '…' : '')];
+}
+
+/** A pod keeps its colour in every search. @param {string} pod */
+function colourOf(pod) {
+  let hash = 0;
+  for (const character of pod) hash = (31 * hash + character.charCodeAt(0)) % 65_521;
+  return `pod-${hash % POD_COLOURS}`;
+}
+
+/**
+ * The pod that wrote a line. Its title has the whole name.
+ * @param {NonNullable<Row['source']>} source @param {{ hasNamespace?: boolean, hasContainer?: boolean }} [shown]
+ */
+export function podOf({ namespace, workload, pod = '', container }, { hasNamespace, hasContainer } = {}) {
+  const [start, end] = shortPod({ pod, workload });
+  const title = inOrder([namespace, pod, container].filter(Boolean).join(' / '));
+  const quiet = (/** @type {string} */ text) => element('span', { className: 'quiet' }, inOrder(text));
+  return element(
+    'bdi',
+    { className: `pod ${colourOf(`${namespace}/${pod}`)}`, title },
+    hasNamespace && namespace ? quiet(`${namespace}/`) : '',
+    element('span', {}, inOrder(start)),
+    inOrder(end),
+    hasContainer && container ? quiet(` ${container}`) : '',
+  );
+}
+
+/**
+ * A value in the sidebar, over a bar. A long one is cut in the middle, since the names of pods differ at their ends.
+ * @param {string} value @param {{ matches: number, highest: number, isExact: boolean }} amount
+ */
+export function counted(value, { matches, highest, isExact }) {
+  const bar = element('i');
+  bar.style.width = `${Math.min(100, Math.round((100 * matches) / highest))}%`;
+  const text = inOrder(value || '(empty)');
+  const [, start = text, end = ''] = /^(.+-)(\w{1,5})$/s.exec(text) ?? [];
+  const number = element('span', { className: 'count' }, `${isExact ? '' : '≥ '}${count(matches)}`);
+  return [bar, element('bdi', { title: text }, element('span', {}, start), end), ' ', number];
+}

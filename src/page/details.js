@@ -1,0 +1,100 @@
+// An opened row: the line as the program wrote it, its source, its fields, and on demand those of its envelope.
+import { marked } from './cells.js';
+import { element } from './dom.js';
+import { momentMs, zone } from './format.js';
+import { inOrder } from './line.js';
+import { filterSigns } from './navigation.js';
+import { addressOf } from './record.js';
+import { FIELDS_MAX, findContext, LINE_CHARACTERS_MAX } from './search.js';
+import { linesOf, traceAtStart } from './trace.js';
+
+/** @import { Marked } from './line.js' */
+/** @import { Field, Row } from './search.js' */
+
+const VALUE_CHARACTERS = 10_000;
+const TRACE_LINES = 200;
+
+/** @param {Row} row */
+export function detailsOf(row) {
+  const { topic, offset, partition, line, message, highlights = [], fields, source = {}, time } = row;
+  const shown = (fields ?? []).slice(0, FIELDS_MAX).filter((field) => !isRepeated(field, row));
+  const isCut =
+    fields === undefined ||
+    fields.length > FIELDS_MAX ||
+    line.length > LINE_CHARACTERS_MAX ||
+    shown.some(({ value }) => value.length > VALUE_CHARACTERS);
+  const place = `Record ${offset}${partition === 0 ? '' : ` of partition ${partition}`}`;
+  const actions = element(
+    'p',
+    { className: 'actions' },
+    element('a', { href: `${addressOf(row)}&context` }, 'Lines around it'),
+    element('a', { href: addressOf(row) }, place),
+    element('span', { className: 'quiet' }, `${topic} · ${momentMs(time)} ${zone(time)}`),
+    isCut ? 'The record has more than is shown here.' : '',
+  );
+  const written = element(
+    'p',
+    { className: 'lines written' },
+    ...textOf({ text: line, highlights: line === message ? highlights : [] }, LINE_CHARACTERS_MAX),
+  );
+  if (!line.trimEnd().includes('\n')) addTrace(row, written);
+  const labels = Object.entries(source).map(([name, value]) => ({ name, value }));
+  const [own, wrapping] = [
+    shown.filter(({ envelope }) => !envelope),
+    shown.filter(({ envelope }) => envelope),
+  ];
+  const summary = element('summary', {}, `Labels and envelope (${wrapping.length})`);
+  return [
+    actions,
+    written,
+    ...listOf(own, ''),
+    ...listOf(labels, 'labels'),
+    ...(wrapping.length === 0 ? [] : [element('details', {}, summary, ...listOf(wrapping, ''))]),
+  ];
+}
+
+/** Whether the opened row shows this field already, as its line or its source. @param {Field} field @param {Row} row */
+const isRepeated = ({ name, value, envelope }, { line, source = {} }) =>
+  envelope
+    ? Object.hasOwn(source, name)
+    : name === 'message' && (value.includes('\n') || value.length > 500) && line.startsWith(value);
+
+/** The frames of a stack trace are dimmed, so that its errors stand out. @param {Marked} whole @param {number} max */
+function textOf({ text, highlights }, max) {
+  const lines = linesOf({ text: text.slice(0, max) + (text.length > max ? '…' : ''), highlights });
+  const hasFrames = lines.some(({ isFrame }) => isFrame);
+  return lines.flatMap((line, at) => [
+    at === 0 ? '' : '\n',
+    element(
+      'span',
+      { className: line.isFrame ? 'frame' : hasFrames ? 'cause' : '' },
+      ...marked(line.text, line.highlights, max + 1),
+    ),
+  ]);
+}
+
+/** A stack trace that was stored as many records matches no query for its error. @param {Row} row @param {HTMLElement} node */
+async function addTrace(row, node) {
+  // The link to the lines around it reports errors.
+  const found = await findContext(row, { before: 0, after: TRACE_LINES, q: '' }).catch(() => null);
+  const trace = traceAtStart(found?.rows.filter(({ offset }) => offset > row.offset) ?? []);
+  if (trace.length === 0) return;
+  const text = [row, ...trace].map(({ message }) => message).join('\n');
+  node.replaceChildren(...textOf({ text, highlights: row.highlights ?? [] }, LINE_CHARACTERS_MAX));
+  node.classList.add('trace');
+}
+
+/** Nothing without fields. @param {readonly Field[]} fields @param {string} className */
+const listOf = (fields, className) =>
+  fields.length === 0 ? [] : [element('dl', { className }, ...fields.map(fieldOf))];
+
+/** @param {Field} field */
+function fieldOf({ name, value, highlights = [] }) {
+  const signs = element('span', { className: 'signs' }, ...filterSigns(name, value));
+  return element(
+    'div',
+    {},
+    element('dt', {}, signs, element('bdi', {}, inOrder(name))),
+    element('dd', { className: 'lines' }, ...textOf({ text: value, highlights }, VALUE_CHARACTERS)),
+  );
+}

@@ -1,0 +1,67 @@
+// Adds terms to a query and finds them again. Every click that narrows the search edits the query, so the query alone says what is shown.
+
+/** @typedef {{ name: string, value: string, isExcluded: boolean }} Filter */
+
+/** A field's name as a query spells it. @param {string} name */
+export const escaped = (name) => name.replace(/[^\p{L}\p{N}_.@]|^\d/gu, '\\$&');
+/** @param {string} text */
+export const quoted = (text) => `"${text.replace(/["\\]/g, '\\$&')}"`;
+
+/** Whether the query may have an OR outside of parentheses. @param {string} query */
+function hasAlternatives(query) {
+  let outer = query.replace(/\\.|"(?:[^"\\]|\\.)*"/gs, '_');
+  // Other quotes and expressions can hide parentheses and quotes.
+  if (/['“/]/.test(outer)) outer = query;
+  else while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, ' ');
+  return /\bor\b|\|\|/i.test(outer);
+}
+
+/** Narrows a query by one more term. @param {string} query @param {string} term */
+export function withTerm(query, term) {
+  const present = query.trim();
+  if (present === '') return term;
+  // AND binds closer than OR.
+  if (hasAlternatives(present)) return `(${present}) AND ${term}`;
+  return present.split(' AND ').includes(term) ? present : `${present} AND ${term}`;
+}
+
+/** Narrows a query to the records that have a field's value, or to the others. @param {string} query @param {Filter} filter */
+export const withFilter = (query, { name, value, isExcluded }) =>
+  withTerm(query, `${isExcluded ? 'NOT ' : ''}${escaped(name)}:=${quoted(value)}`);
+
+/**
+ * The first term `name:="value"` that every match must satisfy, and the query without it. Null if there is none.
+ * @param {string} query @param {string} name @returns {{ value: string, rest: string } | null}
+ */
+export function requiredIn(query, name) {
+  if (hasAlternatives(query)) return null;
+  const start = `${escaped(name)}:="`;
+  // Same length as the query, with the content of quotes and parentheses hidden.
+  const hide = (/** @type {string} */ text) => '_'.repeat(text.length);
+  let outer = query.replace(/\\.|"((?:[^"\\]|\\.)*)"/gs, (all, inner) =>
+    inner === undefined ? all : `"${hide(inner)}"`,
+  );
+  while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, hide);
+  for (const { 0: word, index } of outer.matchAll(/\S+/g)) {
+    const before = query.slice(0, index).trimEnd();
+    if (!word.startsWith(start) || !/^_*"$/.test(word.slice(start.length))) continue;
+    if (/(?:^|\s)(?:not|!)$/i.test(before)) continue;
+    const value = query.slice(index + start.length, index + word.length - 1).replace(/\\(.)/gs, '$1');
+    const after = query.slice(index + word.length).trim();
+    const rest =
+      before === ''
+        ? after.replace(/^(?:and|&&)\s+/i, '')
+        : `${before.replace(/\s+(?:and|&&)$/i, '')} ${after}`;
+    return { value, rest: rest.trim() };
+  }
+  return null;
+}
+
+/** A query without the terms that require a value of these fields. @param {string} query @param {readonly string[]} names */
+export function withoutFilters(query, names) {
+  let rest = query;
+  for (const name of names)
+    for (let found = requiredIn(rest, name); found !== null; found = requiredIn(rest, name))
+      rest = found.rest;
+  return rest;
+}

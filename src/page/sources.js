@@ -1,0 +1,123 @@
+// Picks a namespace, a workload and a pod. A pick is a term of the query. Each list ignores the picks at and below its own level, so
+// that its other values stay in sight, and each count is the number of matches that a click gives.
+import { counted } from './cells.js';
+import { byId, element, fill } from './dom.js';
+import { requiredIn, withFilter, withoutFilters } from './filters.js';
+import { count } from './format.js';
+import { inOrder } from './line.js';
+import { currentView, filterButton, isFilterable, typedQuery, viewButton } from './navigation.js';
+import { summaryOf } from './search.js';
+
+/** @import { SearchValues } from '../contract/search.ts' */
+/** @import { View } from './view.js' */
+
+/** From the widest to the narrowest. */
+const PICKED = ['namespace', 'workload', 'pod'];
+/** The limit of the API. */
+const VALUES_MAX = 1000;
+const FIRST_VALUES = 6;
+
+/** @type {Map<string, SearchValues>} */
+const answers = new Map();
+/** The lists that show all their values. */
+const expanded = new Set();
+const closed = new Set();
+const wanted = byId('fields-filter', HTMLInputElement);
+
+/** @param {string} query @param {string} name */
+const widened = (query, name) => withoutFilters(query, PICKED.slice(PICKED.indexOf(name)));
+
+/**
+ * One request at a time: a browser has six connections to a logger, and the status needs one.
+ * @param {View} view @param {(name: string) => boolean} mayExist Whether any match may have this field. @param {AbortSignal} signal
+ */
+export async function loadSources(view, mayExist, signal) {
+  /** @type {Map<string, SearchValues>} */
+  const found = new Map();
+  for (const field of PICKED) {
+    const q = widened(view.q, field);
+    if (q === view.q && !mayExist(field)) continue;
+    found.set(field, await summaryOf('values', { ...view, q }, { field, limit: VALUES_MAX }, signal));
+  }
+  answers.clear();
+  for (const [field, answer] of found) answers.set(field, answer);
+  showSources();
+}
+
+export function clearSources() {
+  answers.clear();
+  showSources();
+}
+
+export function showSources() {
+  fill(
+    byId('sources'),
+    [...answers].flatMap(([name, answer]) => listOf(name, answer)),
+  );
+}
+
+/** Nothing if no value is left to show. @param {string} name @param {SearchValues} answer */
+function listOf(name, { values, exact, complete }) {
+  const picked = requiredIn(currentView().q, name)?.value;
+  const isMissing = picked !== undefined && !values.some(({ value }) => value === picked);
+  const isCut = values.length === VALUES_MAX;
+  const part = name.includes(wanted.value.toLowerCase()) ? '' : wanted.value.toLowerCase();
+  // A pick without matches stays in its list, so that it can be taken back.
+  const all = [...values, ...(isMissing ? [{ value: picked, count: 0 }] : [])].filter(({ value }) =>
+    value.toLowerCase().includes(part),
+  );
+  if (all.length === 0) return [];
+  const isShort = expanded.has(name) || all.length <= FIRST_VALUES + 1;
+  const shown = all.filter(({ value }, at) => isShort || at < FIRST_VALUES || value === picked);
+  const items = shown.map((one) =>
+    itemOf(name, one.value, one.value === picked, {
+      matches: one.count,
+      highest: values[0]?.count ?? 1,
+      isExact: exact && complete && !(isCut && one.count === 0),
+    }),
+  );
+  const summary = element(
+    'summary',
+    {},
+    element('bdi', {}, name),
+    element('span', { className: 'quiet' }, `${count(values.length)}${isCut || !complete ? '+' : ''}`),
+  );
+  const made = element('details', { open: !closed.has(name) }, summary, element('ul', {}, ...items));
+  summary.addEventListener('click', () => (made.open ? closed.add(name) : closed.delete(name)));
+  if (all.length > FIRST_VALUES + 1) made.append(moreOf(name, all.length - shown.length));
+  return [made];
+}
+
+/** @param {string} name @param {string} value @param {boolean} isPicked @param {Parameters<typeof counted>[1]} amount */
+function itemOf(name, value, isPicked, amount) {
+  if (!isFilterable(name, value))
+    return element('li', {}, element('span', { className: 'value' }, ...counted(value, amount)));
+  const pick = viewButton(inOrder(`${name} ${value}`), '', 'name value', () => {
+    const q = widened(typedQuery(), name);
+    return { q: isPicked ? q : withFilter(q, { name, value, isExcluded: false }) };
+  });
+  // Screen readers get the count too.
+  pick.ariaLabel = null;
+  pick.ariaPressed = String(isPicked);
+  pick.append(...counted(value, amount));
+  return element(
+    'li',
+    {},
+    pick,
+    isPicked ? '' : filterButton({ name, value, isExcluded: true }, '−', 'sign'),
+  );
+}
+
+/** @param {string} name @param {number} hidden */
+function moreOf(name, hidden) {
+  const onclick = () => {
+    if (!expanded.delete(name)) expanded.add(name);
+    showSources();
+  };
+  const text = expanded.has(name) ? 'Fewer' : `${count(hidden)} more`;
+  return element(
+    'button',
+    { type: 'button', id: `more-${name}`, className: 'link more-values', onclick },
+    text,
+  );
+}
