@@ -87,6 +87,7 @@ const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIO
 export const LOG_ROUTE = '/api/v1/log';
 const TOPIC_LOG_ROUTE = '/api/v1/topics/:topic/log';
 export const OTLP_ROUTE = '/v1/logs';
+export const LOKI_OTLP_ROUTE = '/otlp/v1/logs';
 export const LOKI_PUSH_ROUTE = '/loki/api/v1/push';
 const APPEND_ROUTES: readonly (string | undefined)[] = [
   LOG_ROUTE,
@@ -94,6 +95,7 @@ const APPEND_ROUTES: readonly (string | undefined)[] = [
   '/api/v1/lines',
   '/api/v1/topics/:topic/lines',
   OTLP_ROUTE,
+  LOKI_OTLP_ROUTE,
   LOKI_PUSH_ROUTE,
 ];
 

@@ -30,6 +30,9 @@ export interface Ingest {
   readonly answer: (stored: AppendResult, oversized: number, recordBytes: number) => Answer;
 }
 
+/** Loki's answer to a sender. */
+export const NO_CONTENT: Answer = { status: 204, headers: {}, body: Buffer.alloc(0) };
+
 export async function ingest(
   request: FastifyRequest,
   reply: FastifyReply,

@@ -3,13 +3,14 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
 import { otlpBodyBytes } from '../bounds.ts';
-import { type ApiContext, OTLP_ROUTE } from '../context.ts';
+import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
+import { TENANT, TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
 import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
 import { withTopics } from '../request/topics.ts';
-import { answerShipper, ingest } from './ingest.ts';
+import { answerShipper, ingest, NO_CONTENT } from './ingest.ts';
 import { readLines } from './lines.ts';
 
 const PARTITION_MAX = 2 ** 31 - 1;
@@ -26,11 +27,15 @@ export function ingestRoutes(app: FastifyInstance, context: ApiContext): void {
       handler: (request, reply) => postLines(request, reply, context),
     });
   }
-  app.post(OTLP_ROUTE, {
-    config: { operation: OTLP },
-    errorHandler: (error, request, reply) => void refuseLogs(error, request, reply, context),
-    handler: (request, reply) => postLogs(request, reply, context),
-  });
+  for (const [path, operation] of [
+    [OTLP_ROUTE, OTLP],
+    [LOKI_OTLP_ROUTE, LOKI_OTLP],
+  ] as const)
+    app.post(path, {
+      config: { operation },
+      errorHandler: (error, request, reply) => void refuseLogs(error, request, reply, context),
+      handler: (request, reply) => postLogs(request, reply, context, path === LOKI_OTLP_ROUTE),
+    });
 }
 
 const success = (type: string, body: Buffer): Answer => ({
@@ -56,10 +61,12 @@ function postLines(request: FastifyRequest, reply: FastifyReply, context: ApiCon
   });
 }
 
+/** At Loki's path, the tenant is the topic, and a full success has no body. */
 async function postLogs(
   request: FastifyRequest,
   reply: FastifyReply,
   context: ApiContext,
+  isLoki: boolean,
 ): Promise<FastifyReply> {
   const { headers } = request;
   readQuery(request.query, []);
@@ -72,11 +79,11 @@ async function postLogs(
     format: 'otlp',
     bodyBytes: otlpBodyBytes(context.limits),
     producer: null,
-    topic: headers['dlog-topic']?.toString(),
+    topic: isLoki ? tenantOf(request) : headers['dlog-topic']?.toString(),
     partition: partitionOf('Dlog-Partition', headers['dlog-partition']?.toString()),
     read: (body, recordBytes, sink) => otlp.readLogs(encoding, body, recordBytes, sink),
     answer: (_stored, rejected, recordBytes) =>
-      success(type, otlp.responseOf(encoding, rejected, recordBytes)),
+      isLoki && rejected === 0 ? NO_CONTENT : success(type, otlp.responseOf(encoding, rejected, recordBytes)),
   });
 }
 
@@ -175,4 +182,13 @@ const OTLP: Operation = {
   },
   errors: ['invalid-producer', 'unknown-topic', ...INGEST_ERRORS.filter((code) => code !== 'disk-full')],
   errorContent: otlpContent('google.rpc.Status'),
+};
+
+const LOKI_OTLP: Operation = {
+  ...OTLP,
+  operationId: 'lokiExportLogs',
+  summary: "Append OpenTelemetry logs (Loki's API)",
+  limitedBy: { topicHeader: TENANT },
+  parameters: [TENANT_PARAMETER, ...(OTLP.parameters ?? []).slice(1)],
+  responses: { ...OTLP.responses, '204': { description: 'Committed' } },
 };

@@ -4,10 +4,9 @@ import { INGEST_ERRORS } from '../ingest/routes.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
 import { CODING_PARAMETER } from '../request/append-fields.ts';
 import * as answers from './answers.ts';
-import { FORM, TENANT } from './parameters.ts';
+import { FORM, TENANT, TENANT_PARAMETER } from './parameters.ts';
 
 const TEXT = { type: 'string' };
-const TENANT_PARAMETER = parameter('header', 'X-Scope-OrgID', 'The topic; without it, the default one', TEXT);
 const COMMON = { tags: ['log'], limitedBy: { topicHeader: TENANT } } as const;
 
 export const PUSH: Operation = {

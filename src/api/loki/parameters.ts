@@ -3,6 +3,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
 import { dateMs } from '../../lib/moments.ts';
 import { type LogQuery, parseLogql, type Steps, UNITS } from '../../search/index.ts';
+import { parameter } from '../openapi.ts';
 import { hasBody, receiveBody } from '../request/body.ts';
 import { choiceOf, contentType, wholeNumber } from '../request/parameters.ts';
 
@@ -15,6 +16,12 @@ export const LOKI_MAX = {
   formBytes: 64 * 1024,
 } as const;
 export const TENANT = 'x-scope-orgid';
+export const TENANT_PARAMETER = parameter(
+  'header',
+  'X-Scope-OrgID',
+  'The topic; without it, the default one',
+  { type: 'string' },
+);
 export const FORM = 'application/x-www-form-urlencoded';
 export const NANOS_PER_MS = 1_000_000n;
 export const HOUR_MS = 3_600_000;

@@ -35,7 +35,7 @@ export const CODING_PARAMETER = parameter(
   'Content-Encoding',
   'Decoded before the records are stored',
   {
-    enum: ['gzip', 'zstd', 'identity'],
+    enum: ['gzip', 'zstd', 'deflate', 'identity'],
     default: 'identity',
   },
 );

@@ -1,10 +1,10 @@
 // Receives and decodes a request body, within its size limit. Node's request timeout limits how
 // long it may take. A client that sent `Expect: 100-continue` gets its 100 here, after all checks of the header fields.
 //
-// Log collectors send gzip and zstd (RFC 9110, 8.4); records are stored decoded.
+// Log collectors send gzip, zstd and deflate (RFC 9110, 8.4); records are stored decoded.
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { Transform } from 'node:stream';
-import { constants, createGunzip, createZstdDecompress } from 'node:zlib';
+import { constants, createGunzip, createInflate, createInflateRaw, createZstdDecompress } from 'node:zlib';
 import { type ErrorCode, LoggerError, messageOf } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
 import { queueOf } from '../../lib/queues.ts';
@@ -220,19 +220,20 @@ function joined(chunks: readonly Buffer[], size: number): Buffer {
 
 // Content codings
 
-const ACCEPT_ENCODING = 'gzip, zstd';
+const ACCEPT_ENCODING = 'gzip, zstd, deflate';
 /** 8 MiB, the limit of RFC 9659 for zstd in HTTP. A frame could otherwise request gigabytes. */
 const ZSTD_WINDOW_LOG_MAX = 23;
 /** Each frame takes 0.1 ms of CPU time, and an empty one has only 9 bytes. */
 const ZSTD_FRAMES_MAX = 1000;
 
-type Coding = 'identity' | 'gzip' | 'zstd';
+type Coding = 'identity' | 'gzip' | 'zstd' | 'deflate';
 
 const CODINGS: Readonly<Record<string, Coding>> = {
   identity: 'identity',
   gzip: 'gzip',
   'x-gzip': 'gzip',
   zstd: 'zstd',
+  deflate: 'deflate',
 };
 
 /** Throws unsupported-media-type for any other coding, and for several. */
@@ -260,7 +261,7 @@ export function codingOf(headers: IncomingHttpHeaders): Coding {
 async function* decoded(body: Buffer, coding: Exclude<Coding, 'identity'>): AsyncGenerator<Buffer, void> {
   let rest = body;
   for (let frame = 1; frame <= ZSTD_FRAMES_MAX; frame += 1) {
-    const decoder = decoderOf(coding);
+    const decoder = decoderOf(coding, rest);
     decoder.end(rest);
     try {
       yield* decoder;
@@ -272,13 +273,21 @@ async function* decoded(body: Buffer, coding: Exclude<Coding, 'identity'>): Asyn
     rest = rest.subarray(decoder.bytesWritten);
     if (rest.length === 0) return;
   }
-  throw new LoggerError('body-too-large', `the body has more than ${ZSTD_FRAMES_MAX} zstd frames`);
+  throw new LoggerError('body-too-large', `the body has more than ${ZSTD_FRAMES_MAX} ${coding} frames`);
 }
 
-const decoderOf = (coding: Exclude<Coding, 'identity'>): Transform & { readonly bytesWritten: number } =>
-  coding === 'gzip'
-    ? createGunzip()
-    : createZstdDecompress({ params: { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX } });
+/** HTTP's deflate has a zlib header (RFC 1950, 2.2), as from OpenTelemetry's Collector. Loki expects none, so its senders omit it. */
+const hasZlibHeader = (body: Buffer): boolean =>
+  body.length >= 2 && (body.readUInt8(0) & 0x8f) === 0x08 && body.readUInt16BE(0) % 31 === 0;
+
+function decoderOf(
+  coding: Exclude<Coding, 'identity'>,
+  body: Buffer,
+): Transform & { readonly bytesWritten: number } {
+  if (coding === 'gzip') return createGunzip();
+  if (coding === 'deflate') return hasZlibHeader(body) ? createInflate() : createInflateRaw();
+  return createZstdDecompress({ params: { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX } });
+}
 
 /** Refuses a body where none is defined: its sender expects it to have an effect. */
 export function refuseBody(request: IncomingMessage): void {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { gzipSync } from 'node:zlib';
+import { deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { assertProblem, LIMITS, rowsOf, send, startApi } from '../../../support/api.ts';
 import { field } from '../../../support/ingest.ts';
 import {
@@ -37,6 +37,8 @@ test('JSON and protobuf store the same entry, whatever their coding and the orde
   for (const [body, headers] of [
     [json, JSON_BODY],
     [gzipSync(json), { ...JSON_BODY, 'content-encoding': 'gzip' }],
+    [deflateRawSync(json), { ...JSON_BODY, 'content-encoding': 'deflate' }],
+    [deflateSync(json), { ...JSON_BODY, 'content-encoding': 'deflate' }],
     [binary, PROTOBUF],
     [binary, { ...PROTOBUF, 'content-encoding': 'snappy' }],
     [gzipSync(binary), { 'content-encoding': 'gzip' }],
@@ -48,13 +50,27 @@ test('JSON and protobuf store the same entry, whatever their coding and the orde
   const rows = rowsOf(await send(`${url}/api/v1/log`)).map(({ value, headers }) =>
     JSON.stringify({ value, headers }),
   );
-  assert.deepEqual(rows, Array(5).fill(rows[0]));
+  assert.deepEqual(rows, Array(7).fill(rows[0]));
   assert.deepEqual(await found(url), [
     {
       stream: { app: 'web', detected_level: 'unknown', job: 'x"y', service_name: 'web', trace_id: 'a1' },
       values: [[nanos(1, 7), 'für "Zoë"\n']],
     },
   ]);
+});
+
+test("OTLP at Loki's path goes to the tenant's topic", async (t) => {
+  const { url, service } = await startApi(t);
+  await service.topics.create('otel');
+  const tenant = { 'x-scope-orgid': 'otel' };
+  const logRecords = [{ timeUnixNano: nanos(1), severityNumber: 9, body: { stringValue: 'paid' } }];
+  const body = JSON.stringify({ resourceLogs: [{ scopeLogs: [{ logRecords }] }] });
+  const sent = (headers) => send(`${url}/otlp/v1/logs`, { body, headers: { ...JSON_BODY, ...headers } });
+  assert.equal((await sent(tenant)).status, 204);
+  assert.deepEqual(linesOf((await ask(url, 'query_range', { query: '{}' }, tenant)).data.result), ['paid']);
+  assert.deepEqual(await found(url), []);
+  const { status, text } = await sent({ 'x-scope-orgid': 'typo' });
+  assert.deepEqual([status, JSON.parse(text).message.split(':')[0]], [404, 'unknown-topic']);
 });
 
 test('our own search knows the labels, metadata, level, service and time of an entry', async (t) => {

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { constants, deflateRawSync, gzipSync, zstdCompressSync } from 'node:zlib';
+import { constants, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { assertProblem, LIMITS, post, RawClient, send, startApi, until } from '../../../support/api.ts';
 import { eventually } from '../../../support/eventually.ts';
 
 const TEXT = 'text/plain';
 const NDJSON = 'application/x-ndjson';
-const CODINGS = { gzip: gzipSync, 'x-gzip': gzipSync, zstd: zstdCompressSync } as const;
+const CODINGS = { gzip: gzipSync, 'x-gzip': gzipSync, zstd: zstdCompressSync, deflate: deflateSync } as const;
 
 /**
  * An append whose parts reach the decoder separately, because Node's HTTP parser passes on each chunk

@@ -406,7 +406,7 @@ test('refusals name the accepted values in header fields', async (t) => {
     'text/plain, application/octet-stream, application/x-ndjson, application/json, application/vnd.distributed-logger.batch',
   );
   const coded = await send(`${url}${LOG}`, { body: 'a', headers: { ...TEXT, 'content-encoding': 'br' } });
-  assert.equal(coded.headers['accept-encoding'], 'gzip, zstd');
+  assert.equal(coded.headers['accept-encoding'], 'gzip, zstd, deflate');
 });
 
 test('refusals of too large input contain the limit', async (t) => {
