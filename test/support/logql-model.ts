@@ -16,7 +16,7 @@ const MS = one(5, 12, 2.5, 700, 'slow');
 export const record = fc
   .record({
     way: one('push', 'push', 'otlp', 'fluent-bit', 'plain'),
-    format: one('json', 'json', 'logfmt', 'text'),
+    format: one('json', 'json', 'json', 'cut', 'logfmt', 'text'),
     afterMs: fc.oneof(
       fc.nat(40).map((count) => 500 * count),
       fc.nat(20_000),
@@ -44,12 +44,19 @@ function lineOf({ format, level, msg, ms, id, ownPod: pod }, time) {
       line: JSON.stringify({ time, level, msg, ms, pod, user: { id, tags: ['t'] } }),
       json: { ...flat, msg },
     };
+  if (format === 'cut')
+    return {
+      line: JSON.stringify({ ms, pod, user: { id, tags: ['t'] }, more: 'lost' }).slice(0, -4),
+      json: present({ ms: flat.ms, pod, user_id: id }),
+      isCut: true,
+    };
   const pairs = Object.entries(flat).map(([name, value]) => `${name.replace('_', '.')}=${value} `);
   return { line: `${pairs.join('')}msg=${JSON.stringify(msg)}`, logfmt: { ...flat, msg } };
 }
 
 function recordOf(given) {
-  const { way, afterMs, level, zoneIsLabel } = given;
+  const { way, afterMs, zoneIsLabel } = given;
+  const level = given.format === 'cut' && way !== 'plain' ? undefined : given.level;
   const [isPlain, isStamped] = [way === 'plain', way === 'push' || way === 'otlp'];
   const [pod, app, zone] = [
     isPlain ? undefined : given.pod,
@@ -60,7 +67,7 @@ function recordOf(given) {
   const ns = BigInt(timeMs) * 1_000_000n + BigInt(given.nanos);
   const time = new Date(timeMs).toISOString().replace('Z', `${String(given.nanos).padStart(6, '0')}Z`);
   const written = lineOf(
-    isPlain && given.format === 'text' ? { ...given, format: 'json' } : given,
+    isPlain && given.format !== 'logfmt' ? { ...given, format: 'json' } : given,
     isPlain ? time : undefined,
   );
   const { line } = written;
@@ -170,12 +177,14 @@ function remove(row, isRemoved) {
 
 const textFilter = matcher(Object.keys(VALUES)).map(({ name, text, holds }) => ({
   text,
+  needs: text.endsWith('=~".*"') ? [] : [name],
   run: (row) => holds(labelsOf(row)[name]),
 }));
 const numberFilter = fc
   .tuple(one('ms', 'user_id'), one(...Object.keys(COMPARE)), one(5, 7, 12))
   .map(([name, operator, number]) => ({
     text: `${name} ${operator} ${number}`,
+    needs: [name],
     run(row) {
       const value = labelsOf(row)[name];
       if (value === undefined) return false;
@@ -191,10 +200,11 @@ const labelFilter = fc
     simpleFilter,
     fc.tuple(simpleFilter, one('or', 'and', ','), simpleFilter).map(([a, joint, b]) => ({
       text: `(${a.text} ${joint} ${b.text})`,
+      needs: [...a.needs, ...b.needs],
       run: (row) => (joint === 'or' ? a.run(row) || b.run(row) : a.run(row) && b.run(row)),
     })),
   )
-  .map(({ text, run }) => ({ text: `| ${text}`, run }));
+  .map(({ text, ...rest }) => ({ text: `| ${text}`, ...rest }));
 
 const SUBSTRING = one(
   '',
@@ -223,8 +233,14 @@ const lineFilter = fc
       (sign[0] === '|'),
   }));
 
-const stage = (text, run) => ({ text: `| ${text}`, run });
-const JSON_STAGE = stage('json', (row) => (row.json ? extract(row, row.json) : fail(row, 'JSONParserErr')));
+/** `needs` are the labels that it reads. */
+const stage = (text, run, needs = []) => ({ text: `| ${text}`, run, needs });
+/** A line that has given all labels that a metric query needs is not parsed further, and so has no error. */
+const noJson = (row) => row.needed?.every((name) => name in row.parsed) || fail(row, 'JSONParserErr');
+const JSON_STAGE = stage(
+  'json',
+  (row) => extract(row, row.json ?? {}) && ((row.json && !row.isCut) || noJson(row)),
+);
 const DROP_ERRORS = stage('drop __error__, __error_details__', (row) =>
   remove(row, (name) => name.startsWith('__')),
 );
@@ -233,7 +249,7 @@ const parser = one(
   JSON_STAGE,
   stage('logfmt', (row) => extract(row, row.logfmt ?? {})),
   stage('json ms, user_id="user.tags[0]"', (row) =>
-    row.json ? extract(row, { ms: row.json.ms, user_id: 't' }) : fail(row, 'JSONParserErr'),
+    row.json ? extract(row, { ms: row.json.ms, user_id: 't' }) : noJson(row),
   ),
   stage('regexp `took (?P<ms>\\S+)`', (row) => extract(row, { ms: /took (\S+)/.exec(row.line)?.[1] })),
   stage('pattern `ERROR took <ms> <_> /<msg>`', (row) =>
@@ -247,16 +263,35 @@ const change = one(
     remove(row, (name, value) => name === 'zone' || (name === 'pod' && value === 'db')),
   ),
   stage('keep pod, ms', (row) => remove(row, (name) => !/^(?:pod|ms|__.*)$/.test(name))),
-  stage('label_format detected_level=pod', (row) => {
-    const { pod } = labelsOf(row);
-    if (pod === undefined) return true;
-    remove(row, (name) => name === 'pod' || name === 'detected_level');
-    return Object.assign(row.parsed, { detected_level: pod });
-  }),
-  stage('line_format "Time {{.pod}} {{ .ms }}"', (row) => {
-    const { pod = '', ms = '' } = labelsOf(row);
-    return Object.assign(row, { line: `Time ${pod} ${ms}`, json: null, logfmt: null });
-  }),
+  stage(
+    'label_format detected_level=pod',
+    (row) => {
+      const { pod } = labelsOf(row);
+      if (pod === undefined) return true;
+      remove(row, (name) => name === 'pod' || name === 'detected_level');
+      return Object.assign(row.parsed, { detected_level: pod });
+    },
+    ['pod'],
+  ),
+  stage(
+    'label_format zone=`{{if hasPrefix "web" .pod}}{{.pod | upper}}{{else}}{{len .msg | add 1}}{{end}}`',
+    (row) => {
+      const { pod = '', msg = '' } = labelsOf(row);
+      remove(row, (name) => name === 'zone');
+      return Object.assign(row.parsed, {
+        zone: pod.startsWith('web') ? pod.toUpperCase() : String(Buffer.byteLength(msg) + 1),
+      });
+    },
+    ['pod', 'msg'],
+  ),
+  stage(
+    'line_format "Time {{.pod}} {{ .ms }}"',
+    (row) => {
+      const { pod = '', ms = '' } = labelsOf(row);
+      return Object.assign(row, { line: `Time ${pod} ${ms}`, json: null, logfmt: null });
+    },
+    ['pod', 'ms'],
+  ),
 );
 
 /** After the name in `drop a`, `!= "b"` would be a condition on that label. */
@@ -267,7 +302,7 @@ const textOf = (stages) =>
     )
     .join(' ');
 
-const logOf = ([matchers, stages]) => ({
+const logOf = ([matchers, stages, needed]) => ({
   matchers,
   text: `{${matchers.map(({ text }) => text).join(', ')}} ${textOf(stages)}`,
   rows: (records) =>
@@ -279,6 +314,7 @@ const logOf = ([matchers, stages]) => ({
         stream: { ...made.stream },
         metadata: { ...made.metadata },
         parsed: {},
+        needed,
       }))
       .filter((row) => stages.every(({ run }) => run(row))),
 });
@@ -307,6 +343,7 @@ const grouping = fc
     text: `${word} (${names})`,
     of: (labels) =>
       Object.fromEntries(Object.entries(labels).filter(([name]) => names.includes(name) === (word === 'by'))),
+    by: word === 'by' ? names : undefined,
     isBy: (name) => word === 'by' && names.includes(name),
   }));
 const reduced = (pairs, reduce) =>
@@ -326,11 +363,15 @@ function quantile(values) {
   const rank = 0.75 * (sorted.length - 1);
   return sorted[Math.floor(rank)] * (1 - (rank % 1)) + sorted[Math.ceil(rank)] * (rank % 1);
 }
-const UNWRAP = stage('unwrap ms', (row) => {
-  row.sample = Number(labelsOf(row).ms);
-  return labelsOf(row).ms !== undefined && (!Number.isNaN(row.sample) || fail(row, 'SampleExtractionErr'));
-});
-const NO_ERRORS = stage('__error__=""', (row) => !labelsOf(row).__error__);
+const UNWRAP = stage(
+  'unwrap ms',
+  (row) => {
+    row.sample = Number(labelsOf(row).ms);
+    return labelsOf(row).ms !== undefined && (!Number.isNaN(row.sample) || fail(row, 'SampleExtractionErr'));
+  },
+  ['ms'],
+);
+const NO_ERRORS = stage('__error__=""', (row) => !labelsOf(row).__error__, ['__error__']);
 
 const range = fc
   .record({
@@ -347,15 +388,26 @@ const range = fc
     const unwraps = name in REDUCE || name === 'quantile';
     const by = unwraps && name !== 'sum' ? given.by : undefined;
     const all = [...given.stages, ...(unwraps ? [given.parser, UNWRAP] : [])];
-    const log = logOf([given.matchers, all.length > 1 && given.skipsErrors ? [...all, NO_ERRORS] : all]);
+    const piped = all.length > 1 && given.skipsErrors ? [...all, NO_ERRORS] : all;
+    const log = logOf([given.matchers, piped]);
+    const lastRead = piped.findLastIndex(({ text }) =>
+      /^(?:\|[=~]|!|. (?:json|logfmt|regexp|pattern))/.test(text),
+    );
+    const needs = piped
+      .filter(({ text }, at) => name === 'bytes' || at < lastRead || !text.includes('line_format'))
+      .flatMap((one) => one.needs ?? []);
     const reduce = { ...REDUCE, quantile, rate: (values) => sum(values) / (rangeMs / 1000) }[name] ?? sum;
-    const at = (records, timeMs) => {
+    /** `merged` is the grouping of an aggregation that only needs its own labels. */
+    const at = (records, timeMs, merged) => {
       const endMs = timeMs - offsetMs;
-      const pairs = log
+      const names = name === 'absent' ? [] : (by ?? merged)?.by;
+      const needed = names && [...names, ...needs];
+      const pairs = logOf([given.matchers, piped, needed])
         .rows(records.filter((made) => made.timeMs > endMs - rangeMs && made.timeMs <= endMs))
         .map((row) => {
           const labels = labelsOf(row);
-          if (labels.__error__) throw new PipelineError();
+          const isCounted = labels.__error__ === 'JSONParserErr' && needed?.includes('__error__');
+          if (labels.__error__ && !isCounted) throw new PipelineError();
           if (unwraps && !by?.isBy('ms')) delete labels.ms;
           return [
             by?.of(labels) ?? labels,
@@ -372,6 +424,10 @@ const range = fc
     return {
       text: `${call}${log.text} [${rangeMs}ms]${offsetMs ? ` offset ${offsetMs}ms` : ''}) ${by?.text ?? ''}`,
       at,
+      mergesIn: by
+        ? undefined
+        : ({ count: 'sum', rate: 'sum', bytes: 'sum' }[name] ?? name.replace('avg', '')),
+      unwraps,
       isWhole: ['count', 'bytes'].includes(name),
     };
   });
@@ -382,9 +438,15 @@ const aggregated = (operand) =>
     .map(([name, by, inner]) => ({
       text: `${name} ${by.text} (${inner.text})`,
       isWhole: inner.isWhole && name !== 'avg',
-      at: (...when) =>
+      at: (records, timeMs) =>
         reduced(
-          inner.at(...when).map(([labels, value]) => [by.of(labels), value]),
+          inner
+            .at(
+              records,
+              timeMs,
+              inner.mergesIn === name && !(inner.unwraps && by.text.includes('ms')) ? by : undefined,
+            )
+            .map(([labels, value]) => [by.of(labels), value]),
           REDUCE[name] ?? ((all) => all.length),
         ),
     }));

@@ -5,6 +5,7 @@ import {
   type Labels,
   type LogQuery,
   type Metric,
+  type Period,
   reachMsOf,
   SERIES_MAX,
   type Steps,
@@ -19,6 +20,8 @@ export interface Call {
   readonly name: string;
   /** The client wants metadata and parsed labels beside each entry, and not among the labels of its stream. */
   readonly isCategorized: boolean;
+  /** Logs Drilldown groups by any field, and shows a part of too many series. */
+  readonly isDrilldown: boolean;
 }
 
 /** A text is JSON already. */
@@ -39,7 +42,10 @@ const success = (data: unknown, queries: LokiQueries): object => ({
 });
 
 /** Grafana reads the members in this order. */
-function resultOf({ queries, isCategorized }: Call, { resultType, json }: Answers['samples']): string {
+function resultOf(
+  { queries, isCategorized }: Call,
+  { resultType, json }: Omit<Answers['samples'], 'isPartial'>,
+): string {
   const encodingFlags = isCategorized ? [CATEGORIZE] : undefined;
   const head = JSON.stringify({
     status: 'success',
@@ -54,10 +60,17 @@ async function samples(call: Call, metric: Metric, steps: Steps, isInstant: bool
     sinceMs: Math.max(0, steps.startMs - reachMsOf(metric)),
     untilMs: Number.POSITIVE_INFINITY,
   };
-  return resultOf(
-    call,
-    await call.queries.answer<'samples'>({ kind: 'samples', metric, steps, isInstant }, period),
+  const { queries, isDrilldown: mayBePartial } = call;
+  const answer = await queries.answer<'samples'>(
+    { kind: 'samples', metric, steps, isInstant, mayBePartial },
+    period,
   );
+  // Drilldown recognizes the words "maximum number of series".
+  if (answer.isPartial)
+    queries.warnings.push(
+      `The maximum number of series (${SERIES_MAX}) was reached: the others are left out.`,
+    );
+  return resultOf(call, answer);
 }
 
 export const query: Answerer = async (call) => {
@@ -83,24 +96,30 @@ export const queryRange: Answerer = async (call) => {
   return resultOf(call, { resultType: 'streams', json: streamsJsonOf(hits) });
 };
 
+/** A list includes the millisecond of its end. For the context of a line, Grafana asks with that line's millisecond as start and end. */
+function listPeriodOf(given: Parameters): Period {
+  const { startNs, endNs } = given.span(LABELS_MS);
+  return periodOf({ startNs, endNs: endNs + 1n });
+}
+
 async function streamsOf(
   { given, queries }: Call,
   log: LogQuery,
   by: readonly string[] | null,
   mayEndEarly = true,
 ) {
-  const period = periodOf(given.span(LABELS_MS));
+  const period = listPeriodOf(given);
   return (await queries.answer<'streams'>({ kind: 'streams', log, by }, period, mayEndEarly)).streams;
 }
 
 /** From the newest lines. */
 const sampleOf = ({ given, queries }: Call, log: LogQuery, lines: number, valuesOf: string | null = null) =>
-  queries.answer<'fields'>({ kind: 'fields', log, lines, valuesOf }, periodOf(given.span(LABELS_MS)), true);
+  queries.answer<'fields'>({ kind: 'fields', log, lines, valuesOf }, listPeriodOf(given), true);
 
 export const labels: Answerer = async ({ given, queries }) => {
   const { names } = await queries.answer<'names'>(
     { kind: 'names', log: given.log() },
-    periodOf(given.span(LABELS_MS)),
+    listPeriodOf(given),
     true,
   );
   return success(names, queries);

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf } from '../../contract/index.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_PUSH_ROUTE } from '../context.ts';
-import { answerShipper, ingest } from '../ingest/ingest.ts';
+import { answerShipper, ingest, NO_CONTENT } from '../ingest/ingest.ts';
 import { hasBody } from '../request/body.ts';
 import { essence } from '../request/parameters.ts';
 import { handshakeOf, TAIL_ROUTE } from '../stream/route.ts';
@@ -15,7 +15,7 @@ import { PushWriter } from './push.ts';
 import { readJsonPush } from './push-json.ts';
 import { LokiQueries, tenantScopeOf } from './queries.ts';
 
-const NO_CONTENT = { status: 204, headers: {}, body: Buffer.alloc(0) };
+const DRILLDOWN_TAG = /(?:^|,) *source=grafana-lokiexplore-app *(?:,|$)/i;
 
 export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
   // Grafana shows the member `message`.
@@ -57,9 +57,10 @@ async function read(
   const scope = await tenantScopeOf(request, context);
   const { name = '' } = request.params as { readonly name?: string };
   const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
+  const isDrilldown = DRILLDOWN_TAG.test(String(request.headers['x-query-tags']));
   await context.lokiQueries.enter(reply.raw);
   const queries = new LokiQueries(context, scope, await context.searchReaders.enter(reply.raw), startMs);
-  const body = await answer({ given, queries, name, isCategorized });
+  const body = await answer({ given, queries, name, isCategorized, isDrilldown });
   const text = typeof body === 'string' ? `${body}\n` : jsonOf(body);
   return reply.type(JSON_TYPE).header('cache-control', 'no-store').send(Buffer.from(text));
 }

@@ -4,13 +4,15 @@ import { copyOf, shortened } from '../aggregate/aggregator.ts';
 import { keepKnown } from '../aggregate/rows.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import { MISSING } from '../blocks/layout.ts';
+import { withoutColours } from '../fields/colours.ts';
 import type { Answers, DetectedField, Path } from '../protocol/logql.ts';
 import type { Period } from '../protocol/types.ts';
 import { dropSure, YES } from '../query/match-mask.ts';
-import { jsonLabelOf, logfmtFieldsOf, visitJson } from './parsers.ts';
+import { type Gathering, gather } from './gather.ts';
+import { logfmtFieldsOf, visitJsonLabels } from './parsers.ts';
 import type { Plan } from './plan.ts';
 import { isRecognized, type Row, SERVICE, streamLabelOf, streamSourceOf } from './row.ts';
-import { type Collector, gather, refuseToShrink, type Scans, type Sliced } from './scans.ts';
+import { type Collector, labelBytesOf, refuseToShrink, type Scans, type Sliced } from './scans.ts';
 import { UNITS } from './units.ts';
 
 /** What each takes of V8's heap, roughly. */
@@ -71,15 +73,25 @@ export async function* streamsOf(
   const wanted = new Set(names);
   const isWanted = (row: Row, name: string): boolean =>
     wanted.has(name) && (row.labels.get(name)?.origin === 'stream' || isRecognized(name));
-  const gathered = yield* gather(scans, plan, {
+  const gathering = {
     period,
     bucketOf: () => 0,
-    labelsOf: (row) => row.allLabels.filter(([name]) => isWanted(row, name)),
+    labelsOf: (row: Row) => row.allLabels.filter(([name]) => isWanted(row, name)),
     sources: names.length > GROUPED_NAMES_MAX ? null : names.map((name) => [name, streamSourceOf(name)]),
+    kept: null,
     valueOf: null,
     keepsValues: false,
-  });
-  return { streams: gathered.map(({ labels, cells }) => ({ labels, count: cells.get(0)?.count ?? 0 })) };
+  } satisfies Gathering;
+  const streams: Answers['streams']['streams'][number][] = [];
+  using held = scans.holding();
+  for await (const part of gather(scans, plan, gathering)) {
+    if (part === undefined) yield;
+    else {
+      held.add(labelBytesOf(part.labels));
+      streams.push({ labels: part.labels, count: part.cells.get(0)?.count ?? 0 });
+    }
+  }
+  return { streams };
 }
 
 interface Field {
@@ -147,10 +159,9 @@ class Sample implements Collector {
       const isTaken = (row.labels.get(name)?.origin ?? 'parsed') !== 'parsed';
       this.#add(isTaken ? `${name}_extracted` : name, value, parser, path);
     };
-    const isJson = visitJson(row, (path, value, isScalar) => {
-      const name = isScalar ? jsonLabelOf(path) : null;
-      if (name !== null) found(name, value, 'json', path);
-    });
+    const isJson = visitJsonLabels(withoutColours(row.line), (name, value, path) =>
+      found(name, value, 'json', path),
+    );
     const { names, values } = logfmtFieldsOf(isJson ? '' : row.line);
     for (const [at, name] of names.entries()) found(labelNameOf(name), values[at] as string, 'logfmt');
     return !this.isFull;

@@ -74,7 +74,7 @@ export function entriesCollector(
   const isInPeriod = ({ entry }: Row): boolean =>
     nanosOf(entry) >= startNs && (endNs === null || nanosOf(entry) < endNs);
   const isInWholeMs = startNs % NANOS_PER_MS === 0n && (endNs ?? 0n) % NANOS_PER_MS === 0n;
-  const plan = planOf(log, isInWholeMs ? null : isInPeriod);
+  const plan = planOf(log, { first: isInWholeMs ? null : isInPeriod });
   const partitions = all.map((parts) => ({ ...parts, query: plan.query }));
   const hitOf: HitMaker = (range, entry, records, place) => {
     const row = plan.rowOf(entry);

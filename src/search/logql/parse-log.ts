@@ -36,65 +36,57 @@ export function stagesOf(tokens: Tokens): Stage[] {
     const { position } = tokens.peek();
     const sign = tokens.take('|', '|=', '!=', '|~', '!~', '|>', '!>');
     if (sign === null) return stages;
-    if (sign[1] === '>') throw unsupported(position, `the pattern filter ${sign}`);
-    if (sign === '|') stages.push(...pipedOf(tokens));
+    if (sign === '|') stages.push(pipedOf(tokens));
     else {
-      const texts = [stringOf(tokens).text];
-      while (tokens.take('or')) texts.push(stringOf(tokens).text);
-      stages.push({
-        kind: 'line',
-        isNegated: sign[0] === '!',
-        isExpression: sign[1] === '~',
-        texts,
-        position,
-      });
+      const syntax = sign[1] === '=' ? 'text' : sign[1] === '~' ? 'expression' : 'pattern';
+      const texts = [stringOf(tokens)];
+      while (tokens.take('or')) texts.push(stringOf(tokens));
+      if (syntax === 'pattern') for (const text of texts) patternOf(text, false);
+      const isNegated = sign[0] === '!';
+      stages.push({ kind: 'line', isNegated, syntax, texts: texts.map(({ text }) => text), position });
     }
   }
 }
 
-function pipedOf(tokens: Tokens): Stage[] {
+function pipedOf(tokens: Tokens): Stage {
   // In `| json != "a"`, a line filter follows the parser.
   const endsStage =
     /^(?:json|logfmt|unpack|decolorize)$/.test(tokens.syntax()) && tokens.syntax(1)[0] === '!';
   if (tokens.syntax() === '(' || (isOperator(tokens.syntax(1)) && !endsStage))
-    return [{ kind: 'filter', filter: filterOf(tokens) }];
+    return { kind: 'filter', filter: filterOf(tokens) };
   const { text: kind, position } = tokens.read('word', 'a parser, a filter or a format');
   switch (kind) {
     case 'json':
     case 'logfmt': {
       const next = tokens.peek();
-      if (next.kind !== 'word') return [{ kind, picks: [] }];
+      if (next.kind !== 'word') return { kind, picks: [] };
       if (next.text[0] === '-') throw unsupported(next.position, `${kind} ${next.text}`);
-      return [{ kind, picks: tokens.list(() => pickOf(tokens, kind)) }];
+      return { kind, picks: tokens.list(() => pickOf(tokens, kind)) };
     }
     case 'regexp':
-      return [{ kind, source: stringOf(tokens).text, position }];
+      return { kind, source: stringOf(tokens).text, position };
     case 'pattern':
-      return [{ kind, parts: patternOf(stringOf(tokens)) }];
+      return { kind, parts: patternOf(stringOf(tokens), true) };
     case 'line_format':
-      return [{ kind, template: templateOf(stringOf(tokens)) }];
-    case 'label_format':
-      return tokens.list(() => {
+      return { kind, template: templateOf(tokens) };
+    case 'label_format': {
+      const changes = tokens.list(() => {
         const name = nameOf(tokens);
         tokens.expect('=');
-        return {
-          kind,
-          name,
-          from: tokens.peek().kind === 'word' ? nameOf(tokens) : templateOf(stringOf(tokens)),
-        };
+        return { name, from: tokens.peek().kind === 'word' ? nameOf(tokens) : templateOf(tokens) };
       });
+      return { kind, changes };
+    }
     case 'drop':
     case 'keep':
-      return [
-        {
-          kind,
-          labels: tokens.list(() => (isOperator(tokens.syntax(1)) ? matcherOf(tokens) : nameOf(tokens))),
-        },
-      ];
+      return {
+        kind,
+        labels: tokens.list(() => (isOperator(tokens.syntax(1)) ? matcherOf(tokens) : nameOf(tokens))),
+      };
     case 'decolorize':
-      return [{ kind }];
+      return { kind };
     case 'unwrap':
-      return [unwrapOf(tokens)];
+      return unwrapOf(tokens);
     default:
       throw unsupported(position, `the stage ${kind}`);
   }
@@ -158,27 +150,21 @@ function pickOf(tokens: Tokens, parser: 'json' | 'logfmt'): { name: string; path
   };
 }
 
-function patternOf({ text, position }: Token): string[] {
+/** The pattern of a parser has names, and that of a line filter none. */
+function patternOf({ text, position }: Token, needsNames: boolean): string[] {
   const parts = text.split(/<([a-z_]\w*)>/i);
-  if (!parts.some((part, at) => at % 2 === 1 && part !== '_'))
-    throw refusal(position, 'a pattern needs a capture with a name, such as <status>');
+  if (parts.some((part, at) => at % 2 === 1 && part !== '_') !== needsNames)
+    throw refusal(
+      position,
+      needsNames
+        ? 'a pattern needs a capture with a name, such as <status>'
+        : 'a line filter takes only the capture <_>',
+    );
   if (parts.slice(1, -1).includes('')) throw refusal(position, 'a pattern needs text between its captures');
   return parts;
 }
 
-function templateOf({ text, position }: Token): Template {
-  // Also spares the expression a search to the end from each of many braces.
-  if (text.lastIndexOf('{{') > text.lastIndexOf('}}'))
-    throw refusal(position, 'the template has {{ without }}');
-  const parts = text.split(/\{\{(.*?)\}\}/s);
-  return parts.map((part, at) => {
-    if (at % 2 === 0) {
-      const rest = /\s-$/.test(parts[at - 1] ?? '') ? part.trimStart() : part;
-      return /^-\s/.test(parts[at + 1] ?? '') ? rest.trimEnd() : rest;
-    }
-    const action = part.replace(/^-\s|\s-$/g, '').trim();
-    if (action === '__line__') return { label: null };
-    if (/^\.[a-z_]\w*$/i.test(action)) return { label: action.slice(1) };
-    throw unsupported(position, `the template action {{${action.slice(0, 64)}}}`);
-  });
+function templateOf(tokens: Tokens): Template {
+  const { text: source, position } = stringOf(tokens);
+  return { source, position };
 }

@@ -100,7 +100,8 @@ function operandOf(tokens: Tokens): Metric {
   const { position } = tokens.read('word', 'a function');
   if (name === 'vector') return { kind: 'vector', value: inParentheses(tokens, () => numberOf(tokens)) };
   if (Object.hasOwn(RANGE_FUNCTIONS, name)) return rangeOf(tokens, name as RangeQuery['name'], position);
-  const aggregation = AGGREGATIONS.find((one) => one === name);
+  // The exact answer is the best approximation.
+  const aggregation = name === 'approx_topk' ? 'topk' : AGGREGATIONS.find((one) => one === name);
   if (aggregation === undefined) throw unsupported(position, `the function ${name}`);
   return aggregationOf(tokens, aggregation, position);
 }

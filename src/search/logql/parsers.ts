@@ -2,7 +2,7 @@
 import { labelNameOf } from '../../contract/loki.ts';
 import { Expression } from '../expression.ts';
 import { withoutColours } from '../fields/colours.ts';
-import { addJsonFields, closingQuote, type Fields, unquoted } from '../fields/json.ts';
+import { closingQuote, FIELDS_MAX, type Fields, NAME_CHARS_MAX, unquoted } from '../fields/json.ts';
 import { addLogfmtFields } from '../fields/logfmt.ts';
 import type { Path, Stage } from '../protocol/logql.ts';
 import type { Row } from './row.ts';
@@ -11,76 +11,122 @@ import { refusal } from './tokens.ts';
 export type Parser = (row: Row) => void;
 type Picks = Extract<Stage, { kind: 'json' | 'logfmt' }>['picks'];
 
-/** What ends a scalar, or lies between two tokens. */
-const isGap = (code: number): boolean => code <= 0x20 || code === 0x2c || code === 0x3a;
-const isClosing = (character?: string): boolean => character === '}' || character === ']';
+export const JSON_ERROR = 'JSONParserErr';
+const DEPTH_MAX = 32;
+/** Python writes NaN and Infinity. */
+const SCALAR = /-?(?:\d[\d.eE+-]*|Infinity)|true|false|null|NaN/y;
 
 /**
- * Calls `visit` with the path and the text of each value in a row's line, inner ones first. The path is reused. Returns false, without a
- * call, unless the line is a JSON object.
+ * Calls `visit` with the path and the text of each whole value in a line, inner ones first. The path is reused. Like Loki, it reads up to
+ * the end of the first object or array, or up to a flaw, as in a line that was cut. Returns false after a flaw.
  */
-export function visitJson(row: Row, visit: (path: Path, value: string, isScalar: boolean) => void): boolean {
-  const line = withoutColours(row.line);
-  // This also bounds the depth and the number of values.
-  if (!row.entry.jsonLines.includes(line) && !addJsonFields(line, { names: [], values: [] })) return false;
+function visitJson(line: string, visit: (path: Path, value: string, isScalar: boolean) => void): boolean {
   const path: (string | number)[] = [];
-  let at = 0;
-  const skipGap = (): void => {
-    while (isGap(line.charCodeAt(at))) at += 1;
+  let [at, values] = [0, 0];
+  const next = (): string | undefined => {
+    while (line.charCodeAt(at) <= 0x20) at += 1;
+    return line[at];
   };
-  const string = (): string => {
+  const take = (sign: string): boolean => {
+    const isNext = next() === sign;
+    if (isNext) at += 1;
+    return isNext;
+  };
+  const string = (): string | null => {
+    const close = next() === '"' ? closingQuote(line, at) : -1;
+    if (close < 0) return null;
     const open = at;
-    at = closingQuote(line, open) + 1;
-    return unquoted(line, open, at - 1);
+    at = close + 1;
+    return unquoted(line, open, close);
   };
-  const value = (): void => {
-    skipGap();
-    const [from, first] = [at, line[at]];
-    if (first === '"') visit(path, string(), true);
-    else if (first === '{' || first === '[') {
-      items(first === '{');
-      visit(path, line.slice(from, at), false);
-    } else {
-      while (!isGap(line.charCodeAt(at)) && !isClosing(line[at])) at += 1;
-      visit(path, line.startsWith('null', from) ? '' : line.slice(from, at), true);
-    }
+  const scalar = (): string | null => {
+    SCALAR.lastIndex = at;
+    const [text] = SCALAR.exec(line) ?? [];
+    at += text?.length ?? 0;
+    return text === 'null' ? '' : (text ?? null);
   };
-  const items = (areNamed: boolean): void => {
-    at += 1;
-    skipGap();
-    for (let place = 0; !isClosing(line[at]); place += 1) {
-      path.push(areNamed ? string() : place);
-      value();
+  const items = (close: string, nameChars: number): boolean => {
+    for (let place = 0; !take(close); place += 1) {
+      if (place > 0 && !take(',')) return false;
+      const step = close === ']' ? place : string();
+      if (step === null || (close === '}' && !take(':'))) return false;
+      path.push(step);
+      if (!value(nameChars + (typeof step === 'string' ? step.length : 0))) return false;
       path.pop();
-      skipGap();
     }
-    at += 1;
+    return true;
   };
-  value();
-  return true;
+  const value = (nameChars: number): boolean => {
+    if (path.length > DEPTH_MAX || values >= FIELDS_MAX || nameChars > NAME_CHARS_MAX) return false;
+    const [first, from] = [next(), at];
+    if (take('{') || take('[')) {
+      if (!items(first === '{' ? '}' : ']', nameChars)) return false;
+      visit(path, line.slice(from, at), false);
+      return true;
+    }
+    values += 1;
+    const text = first === '"' ? string() : scalar();
+    if (text !== null) visit(path, text, true);
+    return text !== null;
+  };
+  return value(0);
 }
 
 /** The label that `| json` gives a scalar; null within an array. */
-export const jsonLabelOf = (path: Path): string | null =>
+const jsonLabelOf = (path: Path): string | null =>
   path.some((step) => typeof step === 'number') ? null : labelNameOf(path.join('_'));
 
-export function jsonParser(picks: Picks): Parser {
+/** Calls `found` with each label that `| json` makes of a line. Returns false unless the line begins with a whole object. */
+export function visitJsonLabels(
+  line: string,
+  found: (name: string, value: string, path: Path) => void,
+): boolean {
+  // Loki gives no labels for an inner object that was cut.
+  const inner: Parameters<typeof found>[] = [];
+  const visit = (path: Path, value: string, isScalar: boolean): void => {
+    const name = isScalar ? jsonLabelOf(path) : null;
+    if (name !== null && path.length > 1) inner.push([name, value, [...path]]);
+    else if (name !== null) found(name, value, path);
+    else if (path.length === 1) for (const label of inner.splice(0)) found(...label);
+  };
+  return /^\s*\{/.test(line) && visitJson(line, visit);
+}
+
+function pickJson(row: Row, line: string, picks: Picks): boolean {
+  // As in Loki, only the beginning of the line must be right.
+  if (!/^(?:\s*\{|["[]|$)/.test(line)) return false;
+  visitJson(line, (path, value) => {
+    for (const pick of picks)
+      if (pick.path.length === path.length && pick.path.every((step, at) => step === path[at]))
+        row.extract(pick.name, value);
+  });
+  return true;
+}
+
+/** Loki stops parsing once a metric query has its `required` labels, and so does not notice a later flaw. */
+export function jsonParser(picks: Picks, required: readonly string[] | null): Parser {
   return (row) => {
-    const isJson = visitJson(row, (path, value, isScalar) => {
-      const name = picks.length === 0 && isScalar ? jsonLabelOf(path) : null;
-      if (name !== null) row.extract(name, value);
-      for (const pick of picks)
-        if (pick.path.length === path.length && pick.path.every((step, at) => step === path[at]))
-          row.extract(pick.name, value);
-    });
-    if (!isJson) row.fail('JSONParserErr', 'the line is not a JSON object');
+    const line = withoutColours(row.line);
+    const isJson =
+      picks.length > 0
+        ? pickJson(row, line, picks)
+        : visitJsonLabels(line, (name, value) => row.extract(name, value));
+    if (!isJson && !required?.every((name) => row.labels.get(name)?.origin === 'parsed'))
+      row.fail(JSON_ERROR, 'the line is not a JSON object');
   };
 }
 
-export function logfmtFieldsOf(line: string): Fields {
-  const fields = { names: [], values: [] };
-  addLogfmtFields(withoutColours(line), fields);
-  return fields;
+/** As in Loki, a quotation that was cut gives no label, and neither does the text in it. */
+export function logfmtFieldsOf(coloured: string): Fields {
+  const line = withoutColours(coloured);
+  const fields: Fields = { names: [], values: [] };
+  addLogfmtFields(line, fields);
+  const { names, values } = fields;
+  const cut = values.findLastIndex((value) => value[0] === '"');
+  if (cut < 0) return fields;
+  const start = line.lastIndexOf(`${names[cut]}=${values[cut]}`);
+  const isCut = start >= 0 && closingQuote(line, line.indexOf('"', start)) < 0;
+  return isCut ? { names: names.slice(0, cut), values: values.slice(0, cut) } : fields;
 }
 
 export function logfmtParser(picks: Picks): Parser {
@@ -122,5 +168,24 @@ export function patternParser(parts: readonly string[]): Parser {
       if (end < 0) return;
       at = end + after.length;
     }
+  };
+}
+
+/**
+ * The line filter `|>`, by Loki's rules: each text counts where it first occurs, and `<_>` stands for at least one character. The line
+ * must end where the pattern does, but may begin earlier.
+ */
+export function patternTest(pattern: string): (line: string) => boolean {
+  const texts = pattern.split('<_>');
+  return (line) => {
+    if (pattern === '' || line === '') return pattern === line;
+    let end = 0;
+    for (const [place, text] of texts.entries()) {
+      if (text === '') continue;
+      const at = line.indexOf(text, end);
+      if (at < 0 || (place > 0 && at === end)) return false;
+      end = at + text.length;
+    }
+    return end < line.length === (texts.at(-1) === '');
   };
 }

@@ -17,7 +17,7 @@ import {
   streamSourceOf,
 } from './row.ts';
 import { COMPARISONS, Compiler, literalsOf, type Step } from './stages.ts';
-import { UNITS } from './units.ts';
+import { quantityIn } from './units.ts';
 
 export interface Plan {
   readonly query: Query;
@@ -39,7 +39,7 @@ const UNWRAPPED = ['message', 'msg', 'log'];
 const all = (operands: readonly Syntax[]): Syntax => ({ kind: 'and', operands });
 const any = (operands: readonly Syntax[]): Syntax => ({ kind: 'or', operands });
 const not = (operand: Syntax): Syntax => ({ kind: 'not', operand });
-const EVERYTHING = all([]);
+const [EVERYTHING, NOTHING] = [all([]), any([])];
 
 const passing = (
   field: string | null,
@@ -147,42 +147,71 @@ function filterTerm(filter: LabelFilter, change: Change, compiler: Compiler): Sy
     ...passing(null, test, like),
     names: mayGive(name),
   });
+  const inFlawed = change === CHANGES.json ? flawedJsonWith(name) : NOTHING;
   if (filter.kind !== 'text') {
     const { kind, operator, value } = filter;
     const mayPass = (text: string): boolean => {
-      const number = UNITS[kind](text);
+      const number = quantityIn(text, kind);
       return number === null || COMPARISONS[operator](number, value);
     };
-    return isInField ? inFields(mayPass) : EVERYTHING;
+    return isInField ? any([inFields(mayPass), inFlawed]) : EVERYTHING;
   }
   const own = new Compiler();
   const test = own.matcher(filter);
   if (test('')) return EVERYTHING;
   const literals = (filter.operator[0] === '!' ? null : literalsOf(filter)) ?? [];
   const isLookedUp = literals.length > 0 && literals.length <= LOOKED_UP_VALUES_MAX;
-  if (!isInField)
-    return isLookedUp && literals.every((text) => UNESCAPED.test(text))
-      ? any(literals.map(containing))
-      : EVERYTHING;
-  return isLookedUp && !literals.some(isTime)
-    ? any(literals.map((text) => inFields((value) => value === text, wordsOf(text))))
-    : { ...inFields(test), cost: own.cost };
+  const inLine =
+    isLookedUp && literals.every((text) => UNESCAPED.test(text)) ? any(literals.map(containing)) : EVERYTHING;
+  if (!isInField) return inLine;
+  const inField =
+    isLookedUp && !literals.some(isTime)
+      ? any(literals.map((text) => inFields((value) => value === text, wordsOf(text))))
+      : { ...inFields(test), cost: own.cost };
+  return any([inField, all([inFlawed, inLine])]);
+}
+
+/** The engine takes JSON with a flaw, such as a line that was cut, for a text. `| json` still finds its first members. */
+function flawedJsonWith(name: string): Syntax {
+  const source = name.split('_').findLast((part) => part !== '') ?? '';
+  const like = {
+    kind: 'expression',
+    field: null,
+    position: 0,
+    source: source.slice(0, LOOKED_UP_CHARS_MAX),
+  } as const;
+  return passing('message', (message) => /^\s*\{/.test(message), like);
 }
 
 const isTime = (text: string): boolean => timeOf(text, { nearMs: Date.now(), zone: null }) !== null;
 
-function lineTerm({ texts, isExpression, isNegated }: Extract<Stage, { kind: 'line' }>): Syntax {
-  return isNegated ? EVERYTHING : any(texts.map(isExpression ? expressionOf : containing));
-}
+const LINE_TERMS = {
+  text: containing,
+  expression: expressionOf,
+  pattern: (pattern: string) => all(pattern.split('<_>').slice(0, LOOKED_UP_VALUES_MAX).map(containing)),
+};
+
+const lineTerm = ({ texts, syntax, isNegated }: Extract<Stage, { kind: 'line' }>): Syntax =>
+  isNegated ? EVERYTHING : any(texts.map(LINE_TERMS[syntax]));
 
 /** Grafana adds both to the queries that it writes. */
 const changesNothing = (stage: Stage, change: Change): boolean =>
-  (stage.kind === 'line' && !stage.isNegated && stage.texts.includes('')) ||
+  (stage.kind === 'line' && stage.syntax !== 'pattern' && !stage.isNegated && stage.texts.includes('')) ||
   (stage.kind === 'drop' && change === CHANGES.none && stage.labels.every(isAboutErrors));
 
-/** `first` is one more condition. Throws LoggerError: invalid-query. */
-export function planOf({ matchers, stages }: LogQuery, first: Step | null = null): Plan {
-  const compiler = new Compiler();
+interface Options {
+  /** One more condition. */
+  readonly first?: Step | null;
+  /** The labels that a metric query needs; null for all. */
+  readonly required?: readonly string[] | null;
+}
+
+/** Throws LoggerError: invalid-query. */
+export function planOf(
+  { matchers, stages }: LogQuery,
+  { first = null, required = null }: Options = {},
+): Plan {
+  const compiler = new Compiler(required);
   const terms = matchers.map((matcher) => labelTerm(matcher, streamSourceOf(matcher.name), compiler));
   const steps = first === null ? [] : [first];
   const hints: Syntax[] = [];

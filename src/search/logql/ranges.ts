@@ -1,9 +1,12 @@
 // The functions over a range of time, such as rate. The sample at t covers the lines in (t − range, t].
 import { LoggerError } from '../../errors.ts';
 import type { Grouping, Labels, RangeQuery, Steps } from '../protocol/logql.ts';
+import { type Cell, type Gathering, gather, greatest, grouped, least } from './gather.ts';
+import { JSON_ERROR } from './parsers.ts';
 import { planOf } from './plan.ts';
+import { requiredOf } from './required.ts';
 import { ERROR, ERROR_DETAILS, type Row, sorted, sourceOf } from './row.ts';
-import { type Cell, gather, type Scans, type Sliced } from './scans.ts';
+import type { Scans, Sliced } from './scans.ts';
 
 export interface Series {
   readonly labels: Labels;
@@ -11,18 +14,15 @@ export interface Series {
   readonly points: Map<number, number>;
 }
 
-/** What a point takes of V8's heap, roughly. */
-const [POINT_BYTES, SERIES_BYTES] = [48, 400];
+/** Takes one series, and may keep or change it. */
+export type Emit = (series: Series) => void;
 
-/** Counts towards the memory of the search. */
-export function held(scans: Scans, series: Series): Series {
-  const labelChars = series.labels.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
-  scans.hold(SERIES_BYTES + 2 * labelChars + POINT_BYTES * series.points.size);
-  return series;
+/** What the aggregation around a range needs of its series. */
+export interface Outer {
+  readonly grouping: Grouping;
+  /** The lines of a group may count as one series. Otherwise the series stay apart, but have only the labels of their group. */
+  readonly merges: boolean;
 }
-
-export const grouped = (labels: Labels, { isWithout, names }: Grouping): Labels =>
-  labels.filter(([name]) => names.includes(name) !== isWithout);
 
 /** A bucket holds the lines that count for the same steps [first, end). There are at most two for each step, whatever the range. */
 class Windows {
@@ -70,7 +70,7 @@ function quantileOf(share: number, cells: readonly Cell[], count: number): numbe
   };
   const rank = share * (count - 1);
   const low = at(Math.floor(rank));
-  return low + (at(Math.ceil(rank)) - low) * (rank - Math.floor(rank));
+  return rank % 1 === 0 ? low : low + (at(Math.ceil(rank)) - low) * (rank - Math.floor(rank));
 }
 
 function sampleOf({ name, rangeMs, parameter }: RangeQuery, cells: readonly Cell[]): number {
@@ -86,9 +86,9 @@ function sampleOf({ name, rangeMs, parameter }: RangeQuery, cells: readonly Cell
     case 'avg_over_time':
       return sum / count;
     case 'min_over_time':
-      return Math.min(...cells.map(({ min }) => min as number));
+      return cells.map(({ min }) => min as number).reduce(least);
     case 'max_over_time':
-      return Math.max(...cells.map(({ max }) => max as number));
+      return cells.map(({ max }) => max as number).reduce(greatest);
     case 'quantile_over_time':
       return quantileOf(parameter, cells, count);
     default:
@@ -96,66 +96,82 @@ function sampleOf({ name, rangeMs, parameter }: RangeQuery, cells: readonly Cell
   }
 }
 
-function requireNoError(row: Row): void {
-  if (row.get(ERROR) === '') return;
+/** As in Loki, a query that names `__error__` may count the lines that a parser could not read. */
+function requireNoError(row: Row, by: readonly string[] | null, required: readonly string[] | null): void {
+  const error = row.get(ERROR);
+  if (error === '' || by?.includes(ERROR) || (error === JSON_ERROR && required?.includes(ERROR))) return;
   throw new LoggerError(
     'invalid-query',
-    `pipeline error: ${row.get(ERROR).slice(0, 64)} (${row.get(ERROR_DETAILS).slice(0, 256)}): skip such lines with | __error__=""`,
+    `pipeline error: ${error.slice(0, 64)} (${row.get(ERROR_DETAILS).slice(0, 256)}): skip such lines with | __error__=""`,
   );
 }
 
-/** Whether the samples of several series add up to the sample of their lines together. */
-export const isAdditive = ({ name }: RangeQuery): boolean => /^(?:rate|bytes_|count_|sum_)/.test(name);
+function* pointsOf(
+  scans: Scans,
+  query: RangeQuery,
+  windows: Windows,
+  cells: ReadonlyMap<number, Cell>,
+): Generator<undefined, Series['points']> {
+  const buckets = [...cells].sort(([one], [other]) => one - other);
+  const spans = buckets.map(([bucket]) => windows.stepsOf(bucket));
+  const ordered = buckets.map(([, cell]) => cell);
+  const points = new Map<number, number>();
+  let sample = 0;
+  // The buckets [from, to) count for the step.
+  for (let step = 0, from = 0, to = 0; from < spans.length; step += 1) {
+    const before = from + to;
+    step = Math.max(step, spans[from]?.first ?? step);
+    while ((spans[to]?.first ?? Number.POSITIVE_INFINITY) <= step) to += 1;
+    while (from < to && (spans[from]?.end ?? 0) <= step) from += 1;
+    if (from + to !== before) {
+      if (from < to) sample = sampleOf(query, ordered.slice(from, to));
+      if (scans.isOver()) yield;
+    }
+    if (from < to) points.set(step, sample);
+  }
+  return points;
+}
 
-/** `outer` is the grouping of a sum around it. Applied to each line, it keeps the series few. */
 export async function* rangeSeries(
   scans: Scans,
   query: RangeQuery,
   steps: Steps,
-  outer: Grouping | null,
-): Sliced<Series[]> {
+  outer: Outer | null,
+  emit: Emit,
+): Sliced<void> {
   const { name, log } = query;
   const windows = new Windows(query, steps);
   const unwrapped = log.stages.find((stage) => stage.kind === 'unwrap')?.name;
-  const grouping = name === 'absent_over_time' ? { isWithout: false, names: [] } : (query.grouping ?? outer);
+  const [isAbsence, isOfBytes] = [name === 'absent_over_time', name.startsWith('bytes')];
+  const merged = outer?.merges ? outer.grouping : null;
+  const grouping = isAbsence ? { isWithout: false, names: [] } : (query.grouping ?? merged);
   const by = grouping?.isWithout === false ? grouping.names : null;
   const left = { isWithout: true, names: [...(grouping?.names ?? []), unwrapped ?? ''] };
-  const gathered = yield* gather(scans, planOf(log), {
+  const { stages, required } = requiredOf(log.stages, by, isOfBytes);
+  const gathering: Gathering = {
     period: windows.period,
     bucketOf: windows.bucketOf,
     labelsOf(row) {
       const { first, end } = windows.stepsOf(windows.bucketOf(row.entry.timeMs));
       if (first === end) return null;
-      if (!by?.includes(ERROR)) requireNoError(row);
+      requireNoError(row, by, required);
       if (by !== null) return sorted(by.map((label) => [label, row.get(label)]));
       return grouped(row.allLabels, left);
     },
+    kept: outer === null || outer.merges ? null : outer.grouping,
     sources: by?.map((label) => [label, sourceOf(label)]) ?? null,
-    valueOf: name.startsWith('bytes')
-      ? (row) => Buffer.byteLength(row.line)
-      : unwrapped
-        ? (row) => row.value
-        : null,
+    valueOf: isOfBytes ? (row) => Buffer.byteLength(row.line) : unwrapped ? (row) => row.value : null,
     keepsValues: name === 'quantile_over_time',
-  });
-  const all: Series[] = [];
-  for (const { labels, cells } of gathered) {
-    const buckets = [...cells].sort(([one], [other]) => one - other);
-    const spans = buckets.map(([bucket]) => windows.stepsOf(bucket));
-    const ordered = buckets.map(([, cell]) => cell);
-    const points = new Map<number, number>();
-    // The buckets [from, to) count for the step.
-    for (let step = 0, from = 0, to = 0; from < spans.length; step += 1) {
-      step = Math.max(step, spans[from]?.first ?? step);
-      while ((spans[to]?.first ?? Number.POSITIVE_INFINITY) <= step) to += 1;
-      while (from < to && (spans[from]?.end ?? 0) <= step) from += 1;
-      if (from < to) points.set(step, sampleOf(query, ordered.slice(from, to)));
-      if (scans.isOver()) yield;
+  };
+  let present: Series | undefined;
+  for await (const gathered of gather(scans, planOf({ ...log, stages }, { required }), gathering)) {
+    if (gathered === undefined) yield;
+    else {
+      present = { labels: gathered.labels, points: yield* pointsOf(scans, query, windows, gathered.cells) };
+      if (!isAbsence) emit(present);
     }
-    cells.clear();
-    if (points.size > 0) all.push(held(scans, { labels, points }));
   }
-  return name === 'absent_over_time' ? [held(scans, absenceOf(query, steps, all[0]))] : all;
+  if (isAbsence) emit(absenceOf(query, steps, present));
 }
 
 /** It has the labels that the selector gives one value. */

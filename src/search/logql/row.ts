@@ -5,6 +5,7 @@ import type { Entry } from '../fields/entry.ts';
 import { addJsonFields, type Fields } from '../fields/json.ts';
 import { PUSHED_LABEL, PUSHED_METADATA, SHIPPED_LABELS } from '../fields/labels.ts';
 import type { Labels } from '../protocol/logql.ts';
+import type { Meter } from './template/meter.ts';
 
 export const [SERVICE, LEVEL, ERROR, ERROR_DETAILS] = [
   'service_name',
@@ -91,6 +92,8 @@ export class Row {
   readonly entry: Entry;
   /** What `unwrap` has read. */
   value = 0;
+  /** The work that is left for templates. */
+  meter: Meter | undefined;
   #line: string | undefined;
   #labels: LabelMap | undefined;
   #wrapping: Fields | undefined;
@@ -144,7 +147,7 @@ export class Row {
   extract(name: string, value: string, origin: Origin = 'parsed'): void {
     const known = this.labels.get(name);
     if (known === undefined) this.labels.set(name, { value, origin });
-    else if (known.origin !== origin && !this.labels.has(`${name}_extracted`))
+    else if (known.origin !== origin && this.labels.get(`${name}_extracted`)?.origin !== origin)
       this.labels.set(`${name}_extracted`, { value, origin });
   }
 

@@ -1,12 +1,25 @@
 // Runs the stages of a pipeline on a row.
-import { LoggerError } from '../../errors.ts';
+import { Expression } from '../expression.ts';
 import { withoutColours } from '../fields/colours.ts';
 import type { Comparison, LabelFilter, Matcher, Stage, Template } from '../protocol/logql.ts';
+import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
 import { INSTRUCTIONS_MAX, valueTestOf } from '../query/values.ts';
-import { jsonParser, logfmtParser, type Parser, patternParser, regexpParser } from './parsers.ts';
+import {
+  jsonParser,
+  logfmtParser,
+  type Parser,
+  patternParser,
+  patternTest,
+  regexpParser,
+} from './parsers.ts';
 import { ERROR, ERROR_DETAILS, type Row } from './row.ts';
-import { refusal } from './tokens.ts';
-import { UNITS } from './units.ts';
+import { FUNCTIONS } from './template/functions.ts';
+import { Meter } from './template/meter.ts';
+import { type Operand, parseTemplate } from './template/parse.ts';
+import { runTemplate } from './template/run.ts';
+import { Failure } from './template/values.ts';
+import { LOGQL_MAX, refusal, unsupported } from './tokens.ts';
+import { quantityIn } from './units.ts';
 
 /** False if the row is filtered out. */
 export type Step = (row: Row) => boolean;
@@ -16,6 +29,10 @@ const FORMATTED_CHARS_MAX = 1024 * 1024;
 /** As in query/query.ts. */
 const TEXT_CHARS_PER_STEP = 4;
 const PARSER_STEPS = 8;
+/** For a template that does more than copy: its steps for each character of a record, and how many times the record its text may be. */
+const COMPUTED = { steps: 64, growth: 16 } as const;
+/** What the templates of a query may spend on any line, however short. */
+const TEMPLATE_STEPS_MIN = UNLIMITED_STEPS_MAX / 4;
 
 export const COMPARISONS: Readonly<Record<Comparison, (one: number, other: number) => boolean>> = {
   '==': (one, other) => one === other,
@@ -33,12 +50,23 @@ export function literalsOf({ operator, value }: Matcher): string[] | null {
   return value.split('|').map((one) => one.replaceAll('\\', ''));
 }
 
+const isCopy = (operand: Operand): boolean =>
+  operand.kind === 'member'
+    ? operand.of.kind === 'dot'
+    : operand.kind === 'call' && operand.name === '__line__';
+
 /** Compiles the parts of one query, and adds up the steps that they may take for each character of a record. */
 export class Compiler {
   cost = 0;
   #instructions = 0;
   /** How many times its record a line or label may be after the templates so far. */
   #growth = 1;
+  readonly #required: readonly string[] | null;
+
+  /** `required` are the labels that a metric query needs; null for all. */
+  constructor(required: readonly string[] | null = null) {
+    this.#required = required;
+  }
 
   #spend(steps: number): void {
     this.cost = Math.min(Number.MAX_SAFE_INTEGER, this.cost + steps * this.#growth);
@@ -83,34 +111,67 @@ export class Compiler {
     const { kind, name, operator, value } = filter;
     return (row) => {
       if (row.get(name) === '') return false;
-      const number = UNITS[kind](row.get(name));
+      const number = quantityIn(row.get(name), kind);
       if (number === null) row.fail('LabelFilterErr', `${name} cannot be read as ${kind}`);
       return number === null || COMPARISONS[operator](number, value);
     };
   }
 
-  #template(template: Template): (row: Row) => string {
-    this.#growth *= Math.max(1, template.filter((part) => typeof part !== 'string').length);
-    this.#spend(1);
+  /** Gives null, and marks the row, if the template fails on it. */
+  #template(template: Template): (row: Row) => string | null {
+    const { nodes, labels, calls } = parseTemplate(template);
+    const expressions = new Map<Operand, Expression>();
+    for (const {
+      name,
+      operands: [first],
+    } of calls) {
+      if (FUNCTIONS[name]?.signature[0] !== 'e') continue;
+      if (first?.kind !== 'constant' || typeof first.value !== 'string')
+        throw unsupported(template.position, `${name} with a computed expression`);
+      this.#expression(first.value, template.position, false);
+      expressions.set(first, new Expression(first.value));
+    }
+    const copies = labels.length + calls.filter(({ name }) => name === '__line__').length;
+    const isPlain = nodes.every(
+      (node) => node.kind === 'text' || (node.kind === 'action' && isCopy(node.value)),
+    );
+    this.#growth = isPlain ? this.#growth * Math.max(1, copies) : Math.max(this.#growth, COMPUTED.growth);
+    this.#spend(isPlain ? 1 : COMPUTED.steps / COMPUTED.growth);
+    const growth = this.#growth;
     return (row) => {
-      let text = '';
-      for (const part of template) {
-        text += typeof part === 'string' ? part : part.label === null ? row.line : row.get(part.label);
-        if (text.length > FORMATTED_CHARS_MAX)
-          throw new LoggerError(
-            'query-too-costly',
-            `a template gives more than ${FORMATTED_CHARS_MAX} characters`,
-          );
+      // The engine puts a time limit on a record whose size times `cost` is large. A template must keep within that estimate.
+      const chars = row.entry.values.reduce((sum, value) => sum + value.length, row.entry.text.length);
+      row.meter ??= new Meter(TEMPLATE_STEPS_MIN + chars * this.cost);
+      const charsMax = Math.min(FORMATTED_CHARS_MAX, LOGQL_MAX.chars + growth * chars);
+      try {
+        return runTemplate(nodes, expressions, { row, meter: row.meter }, charsMax);
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        row.fail('TemplateFormatErr', error.message);
+        return null;
       }
-      return text;
     };
   }
 
-  #line({ texts, isExpression, isNegated, position }: Extract<Stage, { kind: 'line' }>): Step {
+  /** As in Loki, the templates of one stage all see the labels as they were before the first of them. */
+  #labelFormat({ changes }: Extract<Stage, { kind: 'label_format' }>): Parser {
+    const formats = changes.map(({ from }) => (typeof from === 'string' ? null : this.#template(from)));
+    return (row) => {
+      let texts: (string | null | undefined)[] | undefined;
+      for (const [at, { name, from }] of changes.entries()) {
+        if (typeof from !== 'string') texts ??= formats.map((format) => format?.(row));
+        const value = typeof from === 'string' ? row.labels.get(from)?.value : texts?.[at];
+        if (typeof from === 'string') row.labels.delete(from);
+        if (typeof value === 'string') row.labels.set(name, { value, origin: 'parsed' });
+      }
+    };
+  }
+
+  #line({ texts, syntax, isNegated, position }: Extract<Stage, { kind: 'line' }>): Step {
     const tests = texts.map((text): Test => {
-      if (isExpression) return this.#expression(text, position, false);
+      if (syntax === 'expression') return this.#expression(text, position, false);
       this.#spend(text.length / TEXT_CHARS_PER_STEP);
-      return (line) => line.includes(text);
+      return syntax === 'pattern' ? patternTest(text) : (line) => line.includes(text);
     });
     return (row) => {
       const line = withoutColours(row.line);
@@ -138,7 +199,7 @@ export class Compiler {
       case 'json':
       case 'logfmt':
         this.#spend(stage.picks.length);
-        return (stage.kind === 'json' ? jsonParser : logfmtParser)(stage.picks);
+        return stage.kind === 'json' ? jsonParser(stage.picks, this.#required) : logfmtParser(stage.picks);
       case 'regexp':
         this.#expression(stage.source, stage.position, false);
         return regexpParser(stage.source, stage.position);
@@ -147,19 +208,12 @@ export class Compiler {
         return patternParser(stage.parts);
       case 'line_format': {
         const format = this.#template(stage.template);
-        return (row) => Object.assign(row, { line: format(row) });
+        return (row) => Object.assign(row, { line: format(row) ?? row.line });
       }
       case 'decolorize':
         return (row) => Object.assign(row, { line: withoutColours(row.line) });
-      case 'label_format': {
-        const { name, from } = stage;
-        const format = typeof from === 'string' ? (row: Row) => row.get(from) : this.#template(from);
-        return (row) => {
-          const value = format(row);
-          if (typeof from !== 'string' || row.labels.delete(from))
-            row.labels.set(name, { value, origin: 'parsed' });
-        };
-      }
+      case 'label_format':
+        return this.#labelFormat(stage);
       default:
         return this.#choice(stage);
     }
@@ -171,7 +225,7 @@ export class Compiler {
     if (stage.kind === 'unwrap')
       return (row) => {
         const text = row.get(stage.name);
-        const value = UNITS[stage.unit](text);
+        const value = quantityIn(text, stage.unit);
         if (value === null) row.fail('SampleExtractionErr', `${stage.name} cannot be read as ${stage.unit}`);
         row.value = value ?? 0;
         return text !== '';

@@ -42,7 +42,7 @@ export const unsupported = (position: number, what: string): LoggerError =>
   refusal(position, `${what} is not in the supported subset of LogQL`);
 
 /** As in Go. */
-function contentOf(quoted: string, position: number): string {
+export function contentOf(quoted: string, position: number): string {
   const text = quoted.slice(1, -1);
   if (quoted[0] === '`') return text;
   return text.replace(ESCAPE, (whole, bytes?: string, point?: string, letter = '') => {

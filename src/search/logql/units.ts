@@ -37,7 +37,7 @@ function bytesOf(text: string): number | null {
   const [, count, prefix, binary] = (text.length <= CHARS_MAX && SIZE.exec(text)) || [];
   if (count === undefined) return null;
   const power = prefix === undefined ? 0 : 1 + 'kmgtpe'.indexOf(prefix.toLowerCase());
-  return Math.round(Number(count) * (binary ? 1024 : 1000) ** power);
+  return Math.floor(Number(count) * (binary ? 1024 : 1000) ** power);
 }
 
 export const UNITS: Readonly<Record<Unit, (text: string) => number | null>> = {
@@ -45,3 +45,11 @@ export const UNITS: Readonly<Record<Unit, (text: string) => number | null>> = {
   duration: secondsOf,
   bytes: bytesOf,
 };
+
+/** For the value of a label, in which Go also reads NaN, infinities, and sizes such as 1,024. */
+export function quantityIn(text: string, unit: Unit): number | null {
+  if (unit === 'bytes') return bytesOf(text.replaceAll(',', ''));
+  if (unit === 'number' && /^(?:nan|[+-]?inf(?:inity)?)$/i.test(text))
+    return Number(text.replace(/inf.*/i, 'Infinity'));
+  return UNITS[unit](text);
+}

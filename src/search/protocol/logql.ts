@@ -18,8 +18,12 @@ export type LabelFilter =
   | { readonly kind: Unit; readonly name: string; readonly operator: Comparison; readonly value: number }
   | { readonly kind: 'and' | 'or'; readonly operands: readonly LabelFilter[] };
 
-/** A null label stands for the line. */
-export type Template = readonly (string | { readonly label: string | null })[];
+/** The search thread parses it. */
+export interface Template {
+  readonly source: string;
+  readonly position: number;
+}
+
 /** Names of members, and places in arrays. */
 export type Path = readonly (string | number)[];
 
@@ -27,7 +31,7 @@ export type Stage =
   | {
       readonly kind: 'line';
       readonly isNegated: boolean;
-      readonly isExpression: boolean;
+      readonly syntax: 'text' | 'expression' | 'pattern';
       /** Alternatives. */
       readonly texts: readonly string[];
       readonly position: number;
@@ -42,8 +46,11 @@ export type Stage =
   /** Literal texts, with the names of captures at the odd places between them. */
   | { readonly kind: 'pattern'; readonly parts: readonly string[] }
   | { readonly kind: 'line_format'; readonly template: Template }
-  /** A text is the label to rename. */
-  | { readonly kind: 'label_format'; readonly name: string; readonly from: string | Template }
+  | {
+      readonly kind: 'label_format';
+      /** A text is the label to rename. */
+      readonly changes: readonly { readonly name: string; readonly from: string | Template }[];
+    }
   | { readonly kind: 'drop' | 'keep'; readonly labels: readonly (string | Matcher)[] }
   | { readonly kind: 'decolorize' }
   | { readonly kind: 'unwrap'; readonly name: string; readonly unit: Unit };
@@ -139,7 +146,14 @@ export type LogqlRequest =
       readonly endNs: bigint | null;
       readonly isCategorized: boolean;
     }
-  | { readonly kind: 'samples'; readonly metric: Metric; readonly steps: Steps; readonly isInstant: boolean }
+  | {
+      readonly kind: 'samples';
+      readonly metric: Metric;
+      readonly steps: Steps;
+      readonly isInstant: boolean;
+      /** Of too many series, give some and do not fail. */
+      readonly mayBePartial: boolean;
+    }
   | { readonly kind: 'names'; readonly log: LogQuery }
   /** Counts lines by these labels of their streams, or by all. */
   | { readonly kind: 'streams'; readonly log: LogQuery; readonly by: readonly string[] | null }
@@ -163,7 +177,7 @@ export interface DetectedField {
 /** By the kind of the question. */
 export interface Answers {
   /** `json` is the text of `result`. */
-  readonly samples: { readonly resultType: string; readonly json: string };
+  readonly samples: { readonly resultType: string; readonly json: string; readonly isPartial: boolean };
   readonly names: { readonly names: readonly string[] };
   readonly streams: { readonly streams: readonly { readonly labels: Labels; readonly count: number }[] };
   readonly fields: {

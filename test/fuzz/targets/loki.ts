@@ -13,6 +13,7 @@ import { nanosOf } from '../../../src/search/logql/row.ts';
 import type { LogQuery, Metric } from '../../../src/search/protocol/logql.ts';
 import { field } from '../../support/ingest.ts';
 import { logQuery, metricQuery, record } from '../../support/logql-model.ts';
+import { template } from '../../support/logql-templates.ts';
 import { NOON_MS, nanos, protobufEntry, snappy } from '../../support/loki.ts';
 import { byteDamage, damageBytes, damageJson, jsonDamage } from '../mutate.ts';
 import { pure, target } from '../target.ts';
@@ -78,6 +79,11 @@ const SYNTAX = [
   '{{',
   '}}',
   '<_>',
+  '{{end}}',
+  '{{range 999999}}',
+  ' | repeat 99999',
+  '$',
+  '%',
   '\\x',
   '1e',
   '5m',
@@ -89,9 +95,12 @@ const SYNTAX = [
 export const logql = target({
   name: 'logql',
   about: 'queries of LogQL, and the lines that they run on',
-  shortCases: 400,
+  shortCases: 600,
   cases: fc.record({
-    text: fc.oneof(logQuery, metricQuery).map(({ text }) => text),
+    text: fc.oneof(
+      fc.oneof(logQuery, metricQuery).map(({ text }) => text),
+      template.map(({ text }) => `{} | json | line_format \`${text}\``),
+    ),
     edits: fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.constantFrom(...SYNTAX)), { maxLength: 2 }),
     value: record.map(({ value }) => value),
     damages,
@@ -109,8 +118,10 @@ export const logql = target({
           assert.equal(Number(nanosOf(entry) / 1_000_000n), entry.timeMs);
         }
     } catch (error) {
-      if (!(error instanceof LoggerError) || error.code !== 'invalid-query' || edits.length === 0)
-        throw error;
+      if (!(error instanceof LoggerError) || edits.length === 0) throw error;
+      // These show only when a template runs.
+      if (error.code === 'query-too-costly' || / in printf | of a | of this /.test(error.message)) return;
+      assert.equal(error.code, 'invalid-query');
       assert.ok(Number(error.extra.position) >= 0 && Number(error.extra.position) <= text.length);
     }
   }),

@@ -30,6 +30,7 @@ test('operators have the usual precedence', async () => {
     '3 > vector(2)': 2,
     'vector(1) or vector(2) unless vector(3)': 1,
     'SUM(vector(4)) BY (a)': 4,
+    'approx_topk(1, vector(5))': 5,
   })) {
     const question = {
       metric: parseLogql(text),
@@ -81,6 +82,13 @@ test('stages', () => {
       'a=1',
       { line: 'a=1<1>.', b: '1', c: '<1>' },
     ],
+    ['| logfmt | label_format a="2", b="{{.a}}"', 'a=1', { a: '2', b: '1' }],
+    ['| json', '{"a":{"b":1}} and more', { a_b: '1' }],
+    ['| json a="[1].b"', '[0,{"b":1}]', { a: '1' }],
+    ['|> "GET <_> 200" or "" !> "<_>/b<_>"', 'GET /a 200', {}],
+    ['|> "GET <_> 200"', 'GET /a 200 OK', null],
+    ['|> "<_>GET <_>"', 'GET /a', null],
+    ['|> ""', 'a', null],
     ['| pattern "<ip> - <_> [<when>]"', '::1 - bob [now] rest', { ip: '::1', when: 'now' }],
     ['|= "\\xc3\\xa9\\u00e9\\t\\101"', 'éé\tA', {}],
     ['|= "ERROR x" | decolorize', '\u001b[31mERROR\u001b[0m x', { line: 'ERROR x' }],
@@ -95,10 +103,9 @@ test('what the subset lacks is refused by its name', () => {
   for (const [text, name] of Object.entries({
     '{} | unpack': 'the stage unpack',
     '{} | logfmt --strict': 'logfmt --strict',
-    '{} |> "<_> a"': 'the pattern filter |>',
     '{} |= ip("10.0.0.0/8")': 'ip()',
     '{} | a = ip("10.0.0.0/8")': 'ip()',
-    '{} | line_format "{{.a | upper}}"': 'the template action {{.a | upper}}',
+
     '{} | a="1" or b="2" and c="3"': 'mixing and with or without parentheses',
     'stddev_over_time({} | unwrap a [1m])': 'the function stddev_over_time',
     'sort_desc(rate({}[1m]))': 'the function sort_desc',
@@ -126,7 +133,7 @@ test('mistakes and excesses are refused with a reason', () => {
     'rate({}[1m]) by (a)': /takes no grouping/,
     'rate({}[0s])': /a duration/,
     'rate({}[1m]) or 0': /vector\(0\)/,
-    '{} | line_format "{{.a}} {{"': /without \}\}/,
+    '{} |> "<a> b"': /only the capture <_>/,
     '{} | pattern "<a><b>"': /text between/,
     [`${'('.repeat(33)}1${')'.repeat(33)}`]: /32 deep/,
     [`1${'+1'.repeat(512)}`]: /1024 words/,

@@ -6,6 +6,7 @@ import { BOUNDS } from '../../../src/api/bounds.ts';
 import * as answers from '../../../src/api/loki/answers.ts';
 import { Parameters } from '../../../src/api/loki/parameters.ts';
 import { LokiQueries } from '../../../src/api/loki/queries.ts';
+import { Scans } from '../../../src/search/logql/scans.ts';
 import { Records } from '../../../src/search/records/records.ts';
 import { keyOf, logQuery, metricQuery, PipelineError, record, selector } from '../../support/logql-model.ts';
 import { NOON_MS, nanos } from '../../support/loki.ts';
@@ -136,7 +137,7 @@ test('the lists have the streams of the period, and no others', () =>
     async ([query, seconds, name], records, ask) => {
       const given = { query: query.text, 'match[]': query.text, end: nanos(seconds) };
       const streams = query
-        .rows(records.filter(({ ns }) => ns < BigInt(given.end)))
+        .rows(records.filter(({ timeMs }) => timeMs <= NOON_MS + 1000 * seconds))
         .map(({ stream }) => stream);
       const distinct = (all) => [...new Set(all)].sort();
       assert.deepEqual(
@@ -156,6 +157,46 @@ test('the lists have the streams of the period, and no others', () =>
       );
     },
   ));
+
+test('an aggregation needs no memory for the series inside it', async () => {
+  const topic = new ModelTopic(1);
+  using logger = loggerOf(topic);
+  // Each id is in two lines, of which the second is 20 s later.
+  const records = Array.from({ length: 1200 }, (_, at) => ({
+    value: JSON.stringify({ id: at % 600, route: `/${at % 3}`, ms: at, pad: 'x'.repeat(80) }),
+    headers: [{ key: 'loki.time', value: Buffer.from(nanos(at < 600 ? 10 : 30)) }],
+  }));
+  topic.partition(0).append({ records, codec: 'none' }, NOON_MS + 60_000);
+  const { run } = Scans.prototype;
+  const walks = mock.method(Scans.prototype, 'run', function (plan, period, collector) {
+    // As if the room were 64 KiB.
+    const small = {
+      take: collector.take,
+      shrink: () => collector.shrink(),
+      get sizeBytes() {
+        return 192 * collector.sizeBytes;
+      },
+    };
+    return run.call(this, plan, period, small);
+  });
+  try {
+    for (const [query, expected, isOneWalk] of [
+      ['max by (route) (max_over_time({} | json | unwrap ms [1m]))', '1197,1198,1199', true],
+      ['min by (route) (min_over_time({} | json | unwrap ms [1m]))', '0,1,2', true],
+      ['count by (route) (rate({} | json [1m]))', '400,400,400', false],
+      ['avg by (route) (avg_over_time({} | json | unwrap ms [1m]))', '598.5,599.5,600.5', false],
+      ['count(sum by (id) (count_over_time({} | json [1m])) == 2)', '600', false],
+      ['approx_topk(2, sum by (id) (sum_over_time({} | json | unwrap ms [1m])))', '1796,1798', false],
+    ]) {
+      walks.mock.resetCalls();
+      const { data } = await askerOf(logger)(answers.query, { query, time: nanos(40) });
+      assert.equal(data.result.map(({ value }) => value[1]).join(), expected, query);
+      assert.equal(walks.mock.callCount() === 1, isOneWalk, query);
+    }
+  } finally {
+    walks.mock.restore();
+  }
+});
 
 test('the volume and the lists need no record, and filters only those that can match', async () => {
   const topic = new ModelTopic(1);

@@ -170,7 +170,7 @@ describe('metrics', () => {
   });
 
   it('fails on lines that a parser could not read', async () => {
-    const answer = await call(url, 'query_range', { query: 'sum(rate({env="prod"} | json [1m]))' });
+    const answer = await call(url, 'query_range', { query: 'sum by (msg) (rate({env="prod"} | json [1m]))' });
     assert.match(assertProblem(answer, 'invalid-query').message, /JSONParserErr.*__error__=""/);
   });
 
@@ -186,8 +186,43 @@ describe('metrics', () => {
     assertProblem(await call(url, 'query', { query, time: nanos(1) }, tenant), 'query-too-large');
     const { data } = await ask(url, 'query', { query: `topk(1, ${query})`, time: nanos(1) }, tenant);
     assert.deepEqual(data.result, [{ metric: { id: '0' }, value: [NOON + 1, '2'] }]);
-    const dense = { query: `topk(1, ${query.replace('1m', '1h')})`, step: '1' };
+    const dense = { query: query.replace('1m', '1h'), step: '1' };
     assertProblem(await call(url, 'query_range', dense, tenant), 'query-too-large');
+    const drilldown = { ...tenant, 'x-query-tags': 'Source=grafana-lokiexplore-app' };
+    const part = await ask(url, 'query', { query, time: nanos(1) }, drilldown);
+    assert.deepEqual([part.data.result.length, part.data.result[0]], [500, data.result[0]]);
+    assert.match(part.warnings[0], /maximum number of series/);
+  });
+
+  it("gives Loki's numbers for rules", async () => {
+    await service.topics.create('rules');
+    const tenant = { 'x-scope-orgid': 'rules' };
+    const streams = Object.entries({
+      mixed: ['{"msg":"paid"}', 'listening on 8080'],
+      cut: ['{"status":500,"res":{"code":7,"body":"the sender cut this li'],
+      pairs: ['status=500 msg="the sender cut=this li'],
+      odd: ['v=NaN', 'v=3', 'v=-Inf size=1,024'],
+    }).map(([job, all]) => ({ stream: { job }, values: all.map((line, at) => [nanos(1, at), line]) }));
+    await push(url, streams, tenant);
+    for (const [query, expected] of Object.entries({
+      'sum(count_over_time({job="mixed"} | json [1m]))': '2',
+      'sum(count_over_time({job="mixed"} | json | line_format "{{.msg}}" [1m]))': '2',
+      'sum(count_over_time({job="mixed"} | json | __error__!="" [1m]))': '1',
+      'absent_over_time({job="mixed"} | json [1m])': undefined,
+      'sum(count_over_time({job="cut"} | json | status="500" [1m]))': '1',
+      'sum(count_over_time({job="cut"} | json | res_code="7" [1m]))': undefined,
+      'sum(count_over_time({job="cut"} | json code="res.code" | code=7 [1m]))': '1',
+      'sum(count_over_time({job="cut"} | json | __error__="" [1m]))': undefined,
+      'sum(count_over_time({job="pairs"} | logfmt | status=500, msg="", cut="" [1m]))': '1',
+      'max_over_time({job="odd"} | logfmt | unwrap v [1m]) by ()': '3',
+      'min(min_over_time({job="odd"} | logfmt | unwrap v [1m]))': '-Inf',
+      'sum(sum_over_time({job="odd"} | logfmt | unwrap bytes(size) [1m]))': '1024',
+      'vector(1) / vector(0)': 'NaN',
+      'vector(1) / 0 > 0.05': undefined,
+    })) {
+      const { data } = await ask(url, 'query', { query, time: nanos(2) }, tenant);
+      assert.equal(data.result[0]?.value[1], expected, query);
+    }
   });
 
   it('fails if it does not finish in time', async (t) => {
@@ -230,6 +265,13 @@ describe('lists', () => {
       JSON.parse(text).data,
       ['mail', 'web'].map((app) => ({ app, env: 'prod', service_name: app })),
     );
+  });
+
+  it('has the labels of a line for its context, for which Grafana gives its millisecond as start and end', async () => {
+    const moment = { start: nanos(61), end: nanos(61), 'match[]': '{env="prod"}' };
+    assert.deepEqual((await ask(url, 'labels', moment)).data, ['app', 'env', 'service_name']);
+    assert.deepEqual((await ask(url, 'label/app/values', moment)).data, ['mail']);
+    assert.equal((await ask(url, 'series', moment)).data.length, 1);
   });
 
   it('estimates sizes', async () => {

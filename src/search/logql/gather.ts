@@ -1,0 +1,218 @@
+// Counts or measures the rows of a query by labels and buckets of time. After `| json`, each line may be a series. If the series do not
+// fit into memory together, each of several walks gathers those with some hashes.
+import { hash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { copyOf, shortened } from '../aggregate/aggregator.ts';
+import { Groups } from '../aggregate/groups.ts';
+import type { Grouping, Labels } from '../protocol/logql.ts';
+import type { Period } from '../protocol/types.ts';
+import type { Plan } from './plan.ts';
+import { type Row, type Source, sorted } from './row.ts';
+import { type Collector, labelBytesOf, refuseToShrink, type Scans, type Sliced } from './scans.ts';
+
+/** The rows of one series in one bucket. Only `count` is set if nothing is measured. */
+export interface Cell {
+  count: number;
+  sum?: number;
+  min?: number;
+  max?: number;
+  /** How often each value occurs. */
+  values?: Map<number, number>;
+}
+
+export interface Gathered {
+  readonly labels: Labels;
+  readonly cells: Map<number, Cell>;
+}
+
+export interface Gathering {
+  readonly period: Period;
+  readonly bucketOf: (timeMs: number) => number;
+  /** Null leaves the row out. */
+  readonly labelsOf: (row: Row) => Labels | null;
+  /** Only these labels are wanted. The others still tell series apart. */
+  readonly kept: Grouping | null;
+  /** The same labels by name, if fields give them. */
+  readonly sources: readonly (readonly [string, Source | null])[] | null;
+  readonly valueOf: ((row: Row) => number) | null;
+  readonly keepsValues: boolean;
+}
+
+/** In both, NaN counts only if all values are NaN. */
+export const least = (best: number, value: number): number =>
+  Number.isNaN(best) || value < best ? value : best;
+export const greatest = (best: number, value: number): number =>
+  Number.isNaN(best) || value > best ? value : best;
+
+export const grouped = (labels: Labels, { isWithout, names }: Grouping): Labels =>
+  labels.filter(([name]) => names.includes(name) !== isWithout);
+
+/** What each takes of V8's heap, roughly. */
+const BYTES = { series: 400, cell: 100, measures: 100, values: 200, value: 60 } as const;
+/** The hashes are divided into so many slots, and a walk takes at least one. */
+const SLOTS = 256;
+/** A longer key is replaced by its digest. */
+const KEY_CHARS_MAX = 64;
+
+const copied = (labels: Labels): Labels => labels.map(([name, value]) => [copyOf(name), copyOf(value)]);
+
+interface Sized extends Gathered {
+  readonly slot: number;
+  sizeBytes: number;
+}
+
+/** The series of the slots [from, to). It shrinks by lowering `to`. */
+class Series implements Collector {
+  readonly #plan: Plan;
+  readonly #gathering: Gathering;
+  readonly #from: number;
+  /** The kept labels, which many series share. */
+  readonly #shared = new Map<string, Labels>();
+  readonly byKey = new Map<string, Sized>();
+  to: number;
+  sizeBytes = 0;
+
+  constructor(plan: Plan, gathering: Gathering, from: number, to: number) {
+    this.#plan = plan;
+    this.#gathering = gathering;
+    this.#from = from;
+    this.to = to;
+  }
+
+  shrink(): void {
+    if (this.to - this.#from === 1) refuseToShrink();
+    this.to -= Math.ceil((this.to - this.#from) / 4);
+    for (const [key, { slot, sizeBytes }] of this.byKey)
+      if (slot >= this.to && this.byKey.delete(key)) this.sizeBytes -= sizeBytes;
+  }
+
+  #grow(series: Sized, bytes: number): void {
+    series.sizeBytes += bytes;
+    this.sizeBytes += bytes;
+  }
+
+  /** Null if it belongs to another walk. */
+  seriesOf(all: Labels): Sized | null {
+    const text = JSON.stringify(all);
+    const key = text.length > KEY_CHARS_MAX ? hash('sha256', text, 'base64') : text;
+    const known = this.byKey.get(key);
+    if (known !== undefined) return known;
+    const slot = crc32(key) % SLOTS;
+    if (slot < this.#from || slot >= this.to) return null;
+    const { kept } = this.#gathering;
+    const labels = kept === null ? copied(all) : this.#share(grouped(all, kept));
+    const series = { labels, cells: new Map(), slot, sizeBytes: 0 };
+    this.byKey.set(key, series);
+    this.#grow(series, kept === null ? labelBytesOf(labels) + BYTES.cell : BYTES.series);
+    return series;
+  }
+
+  #share(labels: Labels): Labels {
+    const key = JSON.stringify(labels);
+    if (!this.#shared.has(key)) {
+      this.#shared.set(key, copied(labels));
+      this.sizeBytes += labelBytesOf(labels) + key.length;
+    }
+    return this.#shared.get(key) as Labels;
+  }
+
+  cellOf(series: Sized, bucket: number): Cell {
+    let cell = series.cells.get(bucket);
+    if (cell === undefined) {
+      cell = { count: 0 };
+      series.cells.set(bucket, cell);
+      this.#grow(series, BYTES.cell);
+    }
+    return cell;
+  }
+
+  readonly take: Collector['take'] = (entry) => {
+    const { labelsOf, bucketOf, valueOf: measure, keepsValues } = this.#gathering;
+    const row = this.#plan.rowOf(entry);
+    const labels = labelsOf(row);
+    const series = labels && this.seriesOf(labels);
+    if (series === null) return true;
+    const cell = this.cellOf(series, bucketOf(entry.timeMs));
+    cell.count += 1;
+    if (measure === null) return true;
+    const value = measure(row);
+    if (cell.count === 1) this.#grow(series, BYTES.measures + (keepsValues ? BYTES.values : 0));
+    cell.sum = (cell.sum ?? 0) + value;
+    cell.min = least(cell.min ?? value, value);
+    cell.max = greatest(cell.max ?? value, value);
+    if (!keepsValues) return true;
+    cell.values ??= new Map();
+    if (!cell.values.has(value)) this.#grow(series, BYTES.value);
+    cell.values.set(value, (cell.values.get(value) ?? 0) + 1);
+    return true;
+  };
+}
+
+/** Gives up where a search would forget groups. */
+class ExactGroups extends Groups {
+  isFull = false;
+
+  override get sizeBytes(): number {
+    return this.isFull ? 0 : super.sizeBytes;
+  }
+
+  override shrink(): void {
+    this.isFull = true;
+  }
+}
+
+/** Counts with the engine's own grouping, which answers from the index. Null if that is not exact, as for a value that it has cut. */
+async function* countByFields(scans: Scans, plan: Plan, gathering: Gathering): Sliced<Series | null> {
+  const { period, bucketOf } = gathering;
+  const sources = gathering.sources as readonly (readonly [string, Source])[];
+  const by = sources.flatMap(([, { fields }]) => fields);
+  const groups = new ExactGroups({ by, field: null, sort: 'count', timing: null, bucketOf });
+  yield* scans.run(plan, period, groups);
+  if (groups.isFull) return null;
+  const ranked = groups.ranked();
+  let count = 0;
+  for (const { cells } of ranked) for (const cell of cells.values()) count += cell.count;
+  const mayBeCut = (value: string | null): boolean => value !== null && shortened(`${value}.`) === value;
+  if (count !== groups.matches || !groups.isExact || ranked.some((group) => group.by.some(mayBeCut)))
+    return null;
+  const all = new Series(plan, gathering, 0, SLOTS);
+  for (const group of ranked) {
+    const values = [...group.by];
+    const labels = sorted(
+      sources.map(([name, { fields, fallback }]) => [
+        name,
+        values.splice(0, fields.length).find((one) => one) ?? fallback,
+      ]),
+    );
+    const series = all.seriesOf(labels) as Sized;
+    for (const [bucket, cell] of group.cells) all.cellOf(series, bucket).count += cell.count;
+    group.cells.clear();
+  }
+  return all;
+}
+
+function* drained({ byKey }: Series): Generator<Gathered> {
+  for (const [key, series] of byKey) {
+    byKey.delete(key);
+    yield series;
+  }
+}
+
+/** Yields each series once, and undefined when a slice of time is over. Rejects with LoggerError: query-too-large. */
+export async function* gather(
+  scans: Scans,
+  plan: Plan,
+  gathering: Gathering,
+): AsyncGenerator<Gathered | undefined, void, void> {
+  const { sources, period } = gathering;
+  const isByFields =
+    plan.keepsLabels && gathering.valueOf === null && sources?.every(([, source]) => source !== null);
+  const counted = isByFields ? yield* countByFields(scans, plan, gathering) : null;
+  if (counted !== null) return yield* drained(counted);
+  for (let from = 0, width = SLOTS; from < SLOTS && !scans.isEnough; from += width) {
+    const series = new Series(plan, gathering, from, Math.min(SLOTS, from + width));
+    yield* scans.run(plan, period, series);
+    width = series.to - from;
+    yield* drained(series);
+  }
+}
