@@ -9,7 +9,7 @@ const present = (labels) =>
   Object.fromEntries(Object.entries(labels).filter(([, value]) => (value ?? '') !== ''));
 const POD = one('web-0', 'web-1', 'Web-0', 'db');
 const APP = one('cart', 'cart-v2', 'mail');
-const LEVEL = one('info', 'error');
+const LEVEL = one('info', 'info', 'error', 'error', 'critical', 'fatal');
 const TEXT = one('timeout', 'Timeout ok', 'a=b', 'größe', 'say "no"', 'x</y');
 const MS = one(5, 12, 2.5, 700, 'slow');
 
@@ -108,7 +108,9 @@ function recordOf(given) {
     stream: present({
       service_name: app ?? 'unknown_service',
       pod,
-      app: way === 'push' ? app : '',
+      app: { push: app, otlp: pod, 'fluent-bit': app ?? pod }[way],
+      k8s_pod_name: way === 'otlp' ? pod : '',
+      stream: way === 'fluent-bit' ? 'stdout' : '',
       zone: isLabel ? zone : '',
     }),
     metadata: present({ detected_level: level ?? 'unknown', zone: isLabel ? '' : zone }),
@@ -117,10 +119,11 @@ function recordOf(given) {
 
 const VALUES = {
   pod: POD,
-  app: APP,
+  app: fc.oneof(APP, POD),
+  k8s_pod_name: POD,
   zone: one('a', 'b'),
   service_name: fc.oneof(APP, one('unknown_service')),
-  detected_level: one('info', 'error', 'unknown'),
+  detected_level: one('info', 'error', 'critical', 'fatal', 'unknown'),
   level: LEVEL,
   msg: TEXT,
   user_id: one('7', 'u-8'),
@@ -318,7 +321,7 @@ const logOf = ([matchers, stages, needed]) => ({
       }))
       .filter((row) => stages.every(({ run }) => run(row))),
 });
-const matchers = fc.array(matcher(['pod', 'app', 'zone', 'service_name']), { maxLength: 2 });
+const matchers = fc.array(matcher(['pod', 'app', 'zone', 'service_name', 'k8s_pod_name']), { maxLength: 2 });
 const stages = fc.oneof(
   fc.array(fc.oneof(lineFilter, labelFilter, one(DROP_ERRORS)), { maxLength: 1 }),
   fc.tuple(parser, labelFilter),
@@ -335,7 +338,7 @@ const sum = (values) => values.reduce((all, value) => all + value, 0);
 const grouping = fc
   .tuple(
     one('by', 'by', 'by', 'without'),
-    fc.subarray(['pod', 'zone', 'service_name', 'detected_level', 'level', 'ms', 'user_id'], {
+    fc.subarray(['pod', 'k8s_pod_name', 'zone', 'service_name', 'detected_level', 'level', 'ms', 'user_id'], {
       maxLength: 2,
     }),
   )

@@ -31,6 +31,7 @@ export const CATEGORIZE = 'categorize-labels';
 const LABELS_MS = 6 * HOUR_MS;
 const DEFAULT_LIMIT = 100;
 const SAMPLED_LINES = 1000;
+const PATTERN_POINTS_MAX = 360;
 
 const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
 const warningsOf = ({ warnings }: LokiQueries) =>
@@ -102,14 +103,15 @@ function listPeriodOf(given: Parameters): Period {
   return periodOf({ startNs, endNs: endNs + 1n });
 }
 
-async function streamsOf(
-  { given, queries }: Call,
-  log: LogQuery,
-  by: readonly string[] | null,
-  mayEndEarly = true,
-) {
-  const period = listPeriodOf(given);
-  return (await queries.answer<'streams'>({ kind: 'streams', log, by }, period, mayEndEarly)).streams;
+async function streamsOf({ given, queries }: Call, log: LogQuery, by: readonly string[] | null) {
+  const request = { kind: 'streams', log, by, measuresBytes: false } as const;
+  return (await queries.answer<'streams'>(request, listPeriodOf(given), true)).streams;
+}
+
+/** The same with the bytes of their lines. They are whole, or there are none. */
+async function sizesOf({ given, queries }: Call, log: LogQuery, by: readonly string[] | null) {
+  const request = { kind: 'streams', log, by, measuresBytes: true } as const;
+  return (await queries.answer<'streams'>(request, periodOf(given.span(LABELS_MS)))).streams;
 }
 
 /** From the newest lines. */
@@ -146,18 +148,13 @@ export const series: Answerer = async (call) => {
   );
 };
 
-// The index counts lines but not their bytes, so sizes are estimates.
-
 export const stats: Answerer = async (call) => {
-  const log = call.given.log();
-  const streams = await streamsOf(call, log, null, false);
-  const entries = streams.reduce((sum, { count }) => sum + count, 0);
-  const { meanLineBytes } = await sampleOf(call, log, SAMPLED_LINES);
+  const streams = await sizesOf(call, call.given.log(), null);
   return {
     streams: streams.length,
     chunks: streams.length,
-    entries,
-    bytes: Math.round(entries * meanLineBytes),
+    entries: streams.reduce((sum, { count }) => sum + count, 0),
+    bytes: streams.reduce((sum, { bytes }) => sum + bytes, 0),
   };
 };
 
@@ -168,20 +165,18 @@ export const volume: Answerer = async (call) => {
   const targets = given.all('targetLabels').flatMap((list) => list.split(','));
   if (targets.length > LOKI_MAX.labels) throw invalid(`targetLabels has more than ${LOKI_MAX.labels} names`);
   const names = [...new Set(targets.length > 0 || isByName ? targets : log.matchers.map(({ name }) => name))];
-  const streams = await streamsOf(call, log, names.length > 0 ? names : null, false);
-  const { meanLineBytes } = await sampleOf(call, log, SAMPLED_LINES);
-  const counted = streams
+  const measured = (await sizesOf(call, log, names.length > 0 ? names : null))
     .filter(({ labels }) => labels.length >= new Set(targets).size)
-    .flatMap(({ labels, count }) =>
-      isByName ? labels.map(([name]) => ({ labels: [[name, '']] as Labels, count })) : { labels, count },
+    .flatMap(({ labels, bytes }) =>
+      isByName ? labels.map(([name]) => ({ labels: [[name, '']] as Labels, bytes })) : { labels, bytes },
     );
-  const result = [...Map.groupBy(counted, ({ labels }) => JSON.stringify(labels))]
-    .map(([key, parts]) => ({ key, count: parts.reduce((sum, { count }) => sum + count, 0) }))
-    .sort((one, other) => other.count - one.count || (one.key < other.key ? -1 : 1))
+  const result = [...Map.groupBy(measured, ({ labels }) => JSON.stringify(labels))]
+    .map(([key, parts]) => ({ key, bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0) }))
+    .sort((one, other) => other.bytes - one.bytes || (one.key < other.key ? -1 : 1))
     .slice(0, limit)
-    .map(({ key, count }) => ({
+    .map(({ key, bytes }) => ({
       metric: Object.fromEntries(JSON.parse(key) as Labels),
-      value: [msOf(given.span().endNs) / 1000, String(Math.round(count * meanLineBytes))],
+      value: [msOf(given.span().endNs) / 1000, String(bytes)],
     }));
   return success({ resultType: 'vector', result }, queries);
 };
@@ -219,7 +214,18 @@ export const drilldownLimits: Answerer = async () => ({
     max_entries_limit_per_query: LOKI_MAX.entries,
     max_query_series: SERIES_MAX,
   },
-  pattern_ingester_enabled: false,
+  pattern_ingester_enabled: true,
 });
 
-export const patterns: Answerer = async ({ queries }) => success([], queries);
+export const patterns: Answerer = async ({ given, queries }) => {
+  const span = given.span();
+  // A sample's time is in whole seconds. Drilldown draws a small chart for each pattern, so a longer step is no loss.
+  const leastMs = Math.max(
+    given.durationMs('step') ?? 1,
+    msOf(span.endNs - span.startNs) / PATTERN_POINTS_MAX,
+  );
+  const request = { kind: 'patterns', log: given.log(), stepMs: 1000 * Math.ceil(leastMs / 1000) } as const;
+  const answer = await queries.answer<'patterns'>(request, periodOf(span), true);
+  if (!answer.isExact) queries.warnings.push('There are too many patterns: some counts are too low.');
+  return success(answer.patterns, queries);
+};

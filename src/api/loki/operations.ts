@@ -51,10 +51,10 @@ const TABLE: readonly (readonly [string, string, string, answers.Answerer, 'form
   ['labels', 'List the names of labels', 'query start end', answers.labels, 'form'],
   ['label/:name/values', 'List the values of a label', 'query start end', answers.labelValues],
   ['series', 'List streams', 'match[] start end', answers.series, 'form'],
-  ['index/stats', 'Count streams and lines', 'query start end', answers.stats, 'form'],
+  ['index/stats', 'Count streams, lines and bytes', 'query start end', answers.stats, 'form'],
   [
     'index/volume',
-    'Estimate bytes by label',
+    'Count bytes by label',
     'query start end limit targetLabels aggregateBy',
     answers.volume,
     'form',
@@ -73,7 +73,7 @@ const TABLE: readonly (readonly [string, string, string, answers.Answerer, 'form
     answers.detectedValues,
   ],
   ['drilldown-limits', 'Tell Logs Drilldown what is supported', '', answers.drilldownLimits],
-  ['patterns', 'List no patterns', '', answers.patterns],
+  ['patterns', 'Group lines by pattern', 'query start end step', answers.patterns],
 ];
 
 export const READS = TABLE.flatMap(([path, summary, names, answer, form]) =>

@@ -101,7 +101,7 @@ export class Parameters {
     );
   }
 
-  #durationMs(name: string): number | undefined {
+  durationMs(name: string): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
     const ms = Math.round(1000 * (UNITS.number(text) ?? UNITS.duration(text) ?? 0));
@@ -113,8 +113,7 @@ export class Parameters {
     // The end is excluded, and a line of this millisecond may be stored already.
     const now = nowNs() + NANOS_PER_MS;
     const endNs = this.time('end') ?? now;
-    const before =
-      (endNs < now ? endNs : now) - BigInt(this.#durationMs('since') ?? defaultMs) * NANOS_PER_MS;
+    const before = (endNs < now ? endNs : now) - BigInt(this.durationMs('since') ?? defaultMs) * NANOS_PER_MS;
     const startNs = this.time('start') ?? (before > 0n ? before : 0n);
     if (endNs < startNs) throw invalid('end is before start');
     return { startNs, endNs };
@@ -123,7 +122,7 @@ export class Parameters {
   steps({ startNs, endNs }: Span): Steps {
     const [startMs, endMs] = [msOf(startNs), msOf(endNs)];
     const stepMs =
-      this.#durationMs('step') ?? 1000 * Math.max(1, Math.floor((endMs - startMs) / 1000 / DEFAULT_POINTS));
+      this.durationMs('step') ?? 1000 * Math.max(1, Math.floor((endMs - startMs) / 1000 / DEFAULT_POINTS));
     const count = Math.floor((endMs - startMs) / stepMs) + 1;
     if (count > LOKI_MAX.points + 1)
       throw invalid(`a series would have more than ${LOKI_MAX.points} points: use a longer step`);

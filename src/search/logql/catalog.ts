@@ -2,16 +2,18 @@
 import { labelNameOf } from '../../contract/loki.ts';
 import { copyOf, shortened } from '../aggregate/aggregator.ts';
 import { keepKnown } from '../aggregate/rows.ts';
-import { isField, type OpenBlock } from '../blocks/block.ts';
+import type { OpenBlock } from '../blocks/block.ts';
 import { MISSING } from '../blocks/layout.ts';
 import { withoutColours } from '../fields/colours.ts';
-import type { Answers, DetectedField, Path } from '../protocol/logql.ts';
+import { labelOfField, streamLabelsOf } from '../fields/source.ts';
+import type { Answers, DetectedField, LogqlRequest, Path } from '../protocol/logql.ts';
 import type { Period } from '../protocol/types.ts';
 import { dropSure, YES } from '../query/match-mask.ts';
 import { type Gathering, gather } from './gather.ts';
+import { isRecognized, SERVICE, streamFieldsOf } from './labels.ts';
 import { logfmtFieldsOf, visitJsonLabels } from './parsers.ts';
 import type { Plan } from './plan.ts';
-import { isRecognized, type Row, SERVICE, streamLabelOf, streamSourceOf } from './row.ts';
+import { type Row, sorted } from './row.ts';
 import { type Collector, labelBytesOf, refuseToShrink, type Scans, type Sliced } from './scans.ts';
 import { UNITS } from './units.ts';
 
@@ -27,16 +29,15 @@ class Names implements Collector {
   readonly shrink = refuseToShrink;
   sizeBytes = 0;
 
-  #add(field: string): void {
-    const name = streamLabelOf(field);
+  #add(name: string | null): void {
     if (name === null || this.names.has(name)) return;
     this.names.add(copyOf(name));
     this.sizeBytes += bytesOf(name);
   }
 
-  readonly take: Collector['take'] = ({ names, values }) => {
+  readonly take: Collector['take'] = (entry) => {
     this.names.add(SERVICE);
-    for (const [at, field] of names.entries()) if (values[at] !== '') this.#add(field);
+    for (const name of streamLabelsOf(entry).keys()) this.#add(name);
     return true;
   };
 
@@ -46,13 +47,13 @@ class Names implements Collector {
         keepKnown(mask, { codes: column.codes, values: column.values, isComplete: false });
     if (!mask.includes(YES)) return;
     const isNew = (name: string | null): boolean => name !== null && !this.names.has(name);
-    const found = block.columns
-      .filter(({ layout }) => isField(layout) && isNew(streamLabelOf(layout.name)))
+    const found = block.sourceColumns
+      .filter(({ layout }) => isNew(labelOfField(layout.name)))
       .filter(({ codes, values }) =>
         codes.some((code, row) => code !== MISSING && mask[row] === YES && values[code] !== ''),
       );
     this.names.add(SERVICE);
-    for (const { layout } of found) this.#add(layout.name);
+    for (const { layout } of found) this.#add(labelOfField(layout.name));
     dropSure(mask);
   }
 }
@@ -67,20 +68,18 @@ export async function* streamsOf(
   scans: Scans,
   plan: Plan,
   period: Period,
-  by: readonly string[] | null,
+  { by, measuresBytes }: Extract<LogqlRequest, { kind: 'streams' }>,
 ): Sliced<Answers['streams']> {
   const names = by ?? (yield* namesOf(scans, plan, period)).names;
-  const wanted = new Set(names);
-  const isWanted = (row: Row, name: string): boolean =>
-    wanted.has(name) && (row.labels.get(name)?.origin === 'stream' || isRecognized(name));
+  const labelOf = (row: Row, name: string): string =>
+    isRecognized(name) ? row.get(name) : (streamLabelsOf(row.entry).get(name) ?? '');
   const gathering = {
     period,
     bucketOf: () => 0,
-    labelsOf: (row: Row) => row.allLabels.filter(([name]) => isWanted(row, name)),
-    sources: names.length > GROUPED_NAMES_MAX ? null : names.map((name) => [name, streamSourceOf(name)]),
+    labelsOf: (row: Row) => sorted(names.map((name) => [name, labelOf(row, name)])),
+    indexed: names.length > GROUPED_NAMES_MAX ? null : names.map((name) => [name, streamFieldsOf(name)]),
     kept: null,
-    valueOf: null,
-    keepsValues: false,
+    measure: measuresBytes ? 'bytes' : null,
   } satisfies Gathering;
   const streams: Answers['streams']['streams'][number][] = [];
   using held = scans.holding();
@@ -88,7 +87,8 @@ export async function* streamsOf(
     if (part === undefined) yield;
     else {
       held.add(labelBytesOf(part.labels));
-      streams.push({ labels: part.labels, count: part.cells.get(0)?.count ?? 0 });
+      const { count = 0, sum: bytes = 0 } = part.cells.get(0) ?? {};
+      streams.push({ labels: part.labels, count, bytes });
     }
   }
   return { streams };
@@ -115,8 +115,6 @@ class Sample implements Collector {
   readonly #plan: Plan;
   #left: number;
   readonly fields = new Map<string, Field>();
-  lines = 0;
-  lineBytes = 0;
   sizeBytes = 0;
 
   constructor(plan: Plan, lines: number) {
@@ -150,9 +148,7 @@ class Sample implements Collector {
   readonly take: Collector['take'] = (entry) => {
     if (this.isFull) return false;
     const row = this.#plan.rowOf(entry);
-    this.lines += 1;
     this.#left -= 1;
-    this.lineBytes += Buffer.byteLength(row.line);
     for (const [name, { value, origin }] of row.labels)
       if (origin !== 'stream' && !name.startsWith('__error')) this.#add(name, value, null);
     const found = (name: string, value: string, parser: string, path?: Path): void => {
@@ -187,6 +183,5 @@ export async function* fieldsOf(
   return {
     detected,
     values: [...(sample.fields.get(valuesOf ?? '')?.values ?? [])].sort(),
-    meanLineBytes: sample.lineBytes / Math.max(1, sample.lines),
   };
 }

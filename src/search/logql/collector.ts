@@ -6,6 +6,7 @@ import type { WalkParts } from '../scan/walk.ts';
 import { fieldsOf, namesOf, streamsOf } from './catalog.ts';
 import { entriesCollector } from './entries.ts';
 import { samplesOf } from './metrics.ts';
+import { patternsOf } from './patterns.ts';
 import { planOf } from './plan.ts';
 import { Scans, type Sliced } from './scans.ts';
 
@@ -17,7 +18,8 @@ function answerOf(
   if (logqlRequest.kind === 'samples') return samplesOf(scans, logqlRequest);
   const [plan, period] = [planOf(logqlRequest.log), { sinceMs, untilMs }];
   if (logqlRequest.kind === 'names') return namesOf(scans, plan, period);
-  if (logqlRequest.kind === 'streams') return streamsOf(scans, plan, period, logqlRequest.by);
+  if (logqlRequest.kind === 'streams') return streamsOf(scans, plan, period, logqlRequest);
+  if (logqlRequest.kind === 'patterns') return patternsOf(scans, plan, period, logqlRequest.stepMs);
   return fieldsOf(scans, plan, period, logqlRequest.lines, logqlRequest.valuesOf);
 }
 

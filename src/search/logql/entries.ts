@@ -1,6 +1,7 @@
 // The rows of a log query, as the entries of Loki's answers.
 import { hash } from 'node:crypto';
 import type { Entry } from '../fields/entry.ts';
+import { nanosInMs } from '../fields/nanos.ts';
 import type { LogqlRequest } from '../protocol/logql.ts';
 import type { Collector, Hit, SearchRequest, Slice, SortKey } from '../protocol/types.ts';
 import { TimeSearch } from '../scan/by-time.ts';
@@ -8,7 +9,7 @@ import type { HitMaker } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { planOf } from './plan.ts';
-import { nanosInMs, nanosOf, type Origin, type Row } from './row.ts';
+import { nanosOf, type Origin, type Row } from './row.ts';
 
 type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 

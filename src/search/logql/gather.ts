@@ -2,15 +2,17 @@
 // fit into memory together, each of several walks gathers those with some hashes.
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { copyOf, shortened } from '../aggregate/aggregator.ts';
-import { Groups } from '../aggregate/groups.ts';
+import { copyOf } from '../aggregate/aggregator.ts';
+import type { OpenBlock } from '../blocks/block.ts';
 import type { Grouping, Labels } from '../protocol/logql.ts';
 import type { Period } from '../protocol/types.ts';
+import { type BlockCounter, blockCounterOf } from './block-counter.ts';
+import type { LabelFields } from './labels.ts';
 import type { Plan } from './plan.ts';
-import { type Row, type Source, sorted } from './row.ts';
-import { type Collector, labelBytesOf, refuseToShrink, type Scans, type Sliced } from './scans.ts';
+import type { Row } from './row.ts';
+import { type Collector, labelBytesOf, refuseToShrink, type Scans } from './scans.ts';
 
-/** The rows of one series in one bucket. Only `count` is set if nothing is measured. */
+/** The rows of one series in one bucket. It has only what is measured. */
 export interface Cell {
   count: number;
   sum?: number;
@@ -33,9 +35,9 @@ export interface Gathering {
   /** Only these labels are wanted. The others still tell series apart. */
   readonly kept: Grouping | null;
   /** The same labels by name, if fields give them. */
-  readonly sources: readonly (readonly [string, Source | null])[] | null;
-  readonly valueOf: ((row: Row) => number) | null;
-  readonly keepsValues: boolean;
+  readonly indexed: readonly (readonly [string, LabelFields | null])[] | null;
+  /** The size of the line, the unwrapped value, or that and how often each value occurs. */
+  readonly measure: 'bytes' | 'value' | 'values' | null;
 }
 
 /** In both, NaN counts only if all values are NaN. */
@@ -51,6 +53,8 @@ export const grouped = (labels: Labels, { isWithout, names }: Grouping): Labels 
 const BYTES = { series: 400, cell: 100, measures: 100, values: 200, value: 60 } as const;
 /** The hashes are divided into so many slots, and a walk takes at least one. */
 const SLOTS = 256;
+/** A block is taken in one go until the series have grown so much. The rest is read record by record, and then they can shrink. */
+const BLOCK_GROWTH_BYTES_MAX = 2 * 1024 * 1024;
 /** A longer key is replaced by its digest. */
 const KEY_CHARS_MAX = 64;
 
@@ -66,6 +70,7 @@ class Series implements Collector {
   readonly #plan: Plan;
   readonly #gathering: Gathering;
   readonly #from: number;
+  readonly #counter: BlockCounter | null;
   /** The kept labels, which many series share. */
   readonly #shared = new Map<string, Labels>();
   readonly byKey = new Map<string, Sized>();
@@ -76,6 +81,9 @@ class Series implements Collector {
     this.#plan = plan;
     this.#gathering = gathering;
     this.#from = from;
+    const { indexed, measure, bucketOf } = gathering;
+    const isCounted = indexed !== null && (measure === null || measure === 'bytes');
+    this.#counter = isCounted ? blockCounterOf(indexed, bucketOf, measure === 'bytes') : null;
     this.to = to;
   }
 
@@ -92,7 +100,7 @@ class Series implements Collector {
   }
 
   /** Null if it belongs to another walk. */
-  seriesOf(all: Labels): Sized | null {
+  #seriesOf(all: Labels): Sized | null {
     const text = JSON.stringify(all);
     const key = text.length > KEY_CHARS_MAX ? hash('sha256', text, 'base64') : text;
     const known = this.byKey.get(key);
@@ -116,7 +124,7 @@ class Series implements Collector {
     return this.#shared.get(key) as Labels;
   }
 
-  cellOf(series: Sized, bucket: number): Cell {
+  #cellOf(series: Sized, bucket: number): Cell {
     let cell = series.cells.get(bucket);
     if (cell === undefined) {
       cell = { count: 0 };
@@ -127,15 +135,16 @@ class Series implements Collector {
   }
 
   readonly take: Collector['take'] = (entry) => {
-    const { labelsOf, bucketOf, valueOf: measure, keepsValues } = this.#gathering;
+    const { labelsOf, bucketOf, measure } = this.#gathering;
     const row = this.#plan.rowOf(entry);
     const labels = labelsOf(row);
-    const series = labels && this.seriesOf(labels);
+    const series = labels && this.#seriesOf(labels);
     if (series === null) return true;
-    const cell = this.cellOf(series, bucketOf(entry.timeMs));
+    const cell = this.#cellOf(series, bucketOf(entry.timeMs));
     cell.count += 1;
-    if (measure === null) return true;
-    const value = measure(row);
+    if (measure === 'bytes') cell.sum = (cell.sum ?? 0) + Buffer.byteLength(row.line);
+    if (measure === null || measure === 'bytes') return true;
+    const [{ value }, keepsValues] = [row, measure === 'values'];
     if (cell.count === 1) this.#grow(series, BYTES.measures + (keepsValues ? BYTES.values : 0));
     cell.sum = (cell.sum ?? 0) + value;
     cell.min = least(cell.min ?? value, value);
@@ -146,55 +155,20 @@ class Series implements Collector {
     cell.values.set(value, (cell.values.get(value) ?? 0) + 1);
     return true;
   };
-}
 
-/** Gives up where a search would forget groups. */
-class ExactGroups extends Groups {
-  isFull = false;
-
-  override get sizeBytes(): number {
-    return this.isFull ? 0 : super.sizeBytes;
-  }
-
-  override shrink(): void {
-    this.isFull = true;
-  }
-}
-
-/** Counts with the engine's own grouping, which answers from the index. Null if that is not exact, as for a value that it has cut. */
-async function* countByFields(scans: Scans, plan: Plan, gathering: Gathering): Sliced<Series | null> {
-  const { period, bucketOf } = gathering;
-  const sources = gathering.sources as readonly (readonly [string, Source])[];
-  const by = sources.flatMap(([, { fields }]) => fields);
-  const groups = new ExactGroups({ by, field: null, sort: 'count', timing: null, bucketOf });
-  yield* scans.run(plan, period, groups);
-  if (groups.isFull) return null;
-  const ranked = groups.ranked();
-  let count = 0;
-  for (const { cells } of ranked) for (const cell of cells.values()) count += cell.count;
-  const mayBeCut = (value: string | null): boolean => value !== null && shortened(`${value}.`) === value;
-  if (count !== groups.matches || !groups.isExact || ranked.some((group) => group.by.some(mayBeCut)))
-    return null;
-  const all = new Series(plan, gathering, 0, SLOTS);
-  for (const group of ranked) {
-    const values = [...group.by];
-    const labels = sorted(
-      sources.map(([name, { fields, fallback }]) => [
-        name,
-        values.splice(0, fields.length).find((one) => one) ?? fallback,
-      ]),
-    );
-    const series = all.seriesOf(labels) as Sized;
-    for (const [bucket, cell] of group.cells) all.cellOf(series, bucket).count += cell.count;
-    group.cells.clear();
-  }
-  return all;
-}
-
-function* drained({ byKey }: Series): Generator<Gathered> {
-  for (const [key, series] of byKey) {
-    byKey.delete(key);
-    yield series;
+  takeRows(block: OpenBlock, mask: Uint8Array): void {
+    const maxBytes = this.sizeBytes + BLOCK_GROWTH_BYTES_MAX;
+    this.#counter?.(block, mask, (labels) => {
+      const series = this.sizeBytes > maxBytes ? undefined : this.#seriesOf(labels);
+      return (bucket, count, bytes) => {
+        if (series === undefined || this.sizeBytes > maxBytes) return false;
+        if (series === null) return true;
+        const cell = this.#cellOf(series, bucket);
+        cell.count += count;
+        if (bytes !== undefined) cell.sum = (cell.sum ?? 0) + bytes;
+        return true;
+      };
+    });
   }
 }
 
@@ -204,15 +178,10 @@ export async function* gather(
   plan: Plan,
   gathering: Gathering,
 ): AsyncGenerator<Gathered | undefined, void, void> {
-  const { sources, period } = gathering;
-  const isByFields =
-    plan.keepsLabels && gathering.valueOf === null && sources?.every(([, source]) => source !== null);
-  const counted = isByFields ? yield* countByFields(scans, plan, gathering) : null;
-  if (counted !== null) return yield* drained(counted);
   for (let from = 0, width = SLOTS; from < SLOTS && !scans.isEnough; from += width) {
     const series = new Series(plan, gathering, from, Math.min(SLOTS, from + width));
-    yield* scans.run(plan, period, series);
+    yield* scans.run(plan, gathering.period, series);
     width = series.to - from;
-    yield* drained(series);
+    for (const [key, one] of series.byKey) if (series.byKey.delete(key)) yield one;
   }
 }

@@ -171,21 +171,17 @@ export function patternParser(parts: readonly string[]): Parser {
   };
 }
 
-/**
- * The line filter `|>`, by Loki's rules: each text counts where it first occurs, and `<_>` stands for at least one character. The line
- * must end where the pattern does, but may begin earlier.
- */
+/** The line filter `|>`. `<_>` stands for at least one character. As in Loki, the line must end where the pattern does, but may begin earlier. */
 export function patternTest(pattern: string): (line: string) => boolean {
   const texts = pattern.split('<_>');
+  const last = texts.pop() as string;
   return (line) => {
-    if (pattern === '' || line === '') return pattern === line;
     let end = 0;
-    for (const [place, text] of texts.entries()) {
-      if (text === '') continue;
+    for (const text of texts) {
       const at = line.indexOf(text, end);
-      if (at < 0 || (place > 0 && at === end)) return false;
-      end = at + text.length;
+      if (at < 0 || end > line.length) return false;
+      end = at + text.length + 1;
     }
-    return end < line.length === (texts.at(-1) === '');
+    return pattern === '' ? line === '' : line.length - last.length >= end && line.endsWith(last);
   };
 }

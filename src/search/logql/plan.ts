@@ -1,70 +1,57 @@
 // Compiles a log query to a query of the engine. Selectors, and filters on labels that no stage has changed, become terms on fields, for
 // which the index can answer alone. The other stages run on each record, and tell the index what such a record must contain.
-import { RE2JS } from 're2js';
 import type { Entry } from '../fields/entry.ts';
+import { labelField } from '../fields/source.ts';
 import { timeOf } from '../fields/times.ts';
-import type { LabelFilter, LogQuery, Matcher, Stage } from '../protocol/logql.ts';
+import type { LabelFilter, LogQuery, Matcher, Stage, Unit } from '../protocol/logql.ts';
 import { compileAll, type Query } from '../query/query.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
 import {
   ERROR,
   ERROR_DETAILS,
+  fieldsOfLabel,
   isRecognized,
+  type LabelFields,
   mayGive,
-  Row,
-  type Source,
-  sourceOf,
-  streamSourceOf,
-} from './row.ts';
+  streamFieldsOf,
+} from './labels.ts';
+import { Row } from './row.ts';
 import { COMPARISONS, Compiler, literalsOf, type Step } from './stages.ts';
+import {
+  all,
+  any,
+  containing,
+  EVERYTHING,
+  expressionOf,
+  inFields,
+  NOTHING,
+  not,
+  partOf,
+  passing,
+  type Test,
+  wordsOf,
+} from './terms.ts';
 import { quantityIn } from './units.ts';
 
 export interface Plan {
   readonly query: Query;
-  /** No stage changes a label, so `sourceOf` holds for the rows. */
-  readonly keepsLabels: boolean;
   /** For an entry that matches. */
   rowOf(entry: Entry): Row;
 }
 
 /** A longer choice of values is tested as a whole, without the words of each. */
 const LOOKED_UP_VALUES_MAX = 16;
-/** A part of a text rules out nearly as much, and keeps its expression small. */
-const LOOKED_UP_CHARS_MAX = 64;
 /** Texts that a line has as they are, in any format. */
 const UNESCAPED = /^[\w .:/@+-]+$/;
 /** The engine replaces these fields by those of the line in them. */
 const UNWRAPPED = ['message', 'msg', 'log'];
 
-const all = (operands: readonly Syntax[]): Syntax => ({ kind: 'and', operands });
-const any = (operands: readonly Syntax[]): Syntax => ({ kind: 'or', operands });
-const not = (operand: Syntax): Syntax => ({ kind: 'not', operand });
-const [EVERYTHING, NOTHING] = [all([]), any([])];
-
-const passing = (
-  field: string | null,
-  test: (value: string) => boolean,
-  like: Term | null = null,
-): Extract<Term, { kind: 'test' }> => ({
-  kind: 'test',
-  field,
-  position: 0,
-  test,
-  like,
-  cost: 0,
-});
-
-/** The words of the text are in a value of any field. */
-const wordsOf = (text: string): Term => ({ kind: 'text', field: null, position: 0, text, isWhole: true });
-
-/** Only as the `like` of a check. */
-const expressionOf = (source: string): Term =>
-  passing(null, () => true, { kind: 'expression', field: null, position: 0, source });
-const containing = (text: string): Syntax =>
-  text === '' ? EVERYTHING : expressionOf(RE2JS.quote([...text].slice(0, LOOKED_UP_CHARS_MAX).join('')));
-
 /** Matches exactly the records whose label passes. */
-function labelTerm(matcher: Matcher, { fields, fallback }: Source, compiler: Compiler): Syntax {
+function labelTerm(
+  matcher: Matcher,
+  { fields, fallback, exception }: LabelFields,
+  compiler: Compiler,
+): Syntax {
   const before = compiler.cost;
   const test = compiler.matcher(matcher);
   // The index finds records that have a field. So if an absent label passes, it looks for those that fail.
@@ -86,7 +73,12 @@ function labelTerm(matcher: Matcher, { fields, fallback }: Source, compiler: Com
         : any([differsIn(field), all([later, not(passing(field, (value) => value !== ''))])]),
     null,
   ) as Syntax;
-  return passesAbsent ? not(differs) : differs;
+  const usual = passesAbsent ? not(differs) : differs;
+  if (exception === undefined) return usual;
+  const matches = (entry: Entry): boolean => test(new Row(entry).get(matcher.name));
+  const like = isRecognized(matcher.name) ? EVERYTHING : hintOf(matcher, CHANGES.none);
+  const check = { kind: 'check', matches, like, cost: compiler.cost - before } as const;
+  return any([all([usual, not(exception)]), all([exception, check])]);
 }
 
 /** What the stages so far have done to a row. Each value includes those before it. */
@@ -119,69 +111,62 @@ const mayFail = (filter: LabelFilter): boolean =>
   'operands' in filter ? filter.operands.some(mayFail) : filter.kind !== 'text';
 
 /** A parser replaces no label, so those that every row has stay as they are. */
-const sourceAfter = (name: string, change: Change): Source | null =>
-  change === CHANGES.none || (change < CHANGES.rewritten && isRecognized(name)) ? sourceOf(name) : null;
+const fieldsAfter = (name: string, change: Change): LabelFields | null =>
+  change === CHANGES.none || (change < CHANGES.rewritten && isRecognized(name)) ? fieldsOfLabel(name) : null;
 
 const isExact = (filter: LabelFilter, change: Change): boolean =>
   'operands' in filter
     ? filter.operands.every((operand) => isExact(operand, change))
-    : filter.kind === 'text' && sourceAfter(filter.name, change) !== null;
+    : filter.kind === 'text' && fieldsAfter(filter.name, change) !== null;
 
 /** Matches at least the records that pass the filter, and no others if it `isExact`. */
 function filterTerm(filter: LabelFilter, change: Change, compiler: Compiler): Syntax {
   if ('operands' in filter)
     return { kind: filter.kind, operands: filter.operands.map((one) => filterTerm(one, change, compiler)) };
+  const fields = fieldsAfter(filter.name, change);
+  return filter.kind === 'text' && fields !== null
+    ? labelTerm(filter, fields, compiler)
+    : hintOf(filter, change);
+}
+
+/** Matches at least the records that pass the filter. */
+function hintOf(filter: Exclude<LabelFilter, { operands: unknown }>, change: Change): Syntax {
   const { name } = filter;
-  const source = sourceAfter(name, change);
-  if (filter.kind === 'text' && source !== null) return labelTerm(filter, source, compiler);
-  if (
-    change === CHANGES.rewritten ||
-    isRecognized(name) ||
-    name.startsWith('__') ||
-    name.endsWith('_extracted')
-  )
-    return EVERYTHING;
-  // Then the value of the label is that of a field. Other parsers only cut it out of the line.
-  const isInField = change <= CHANGES.json && !UNWRAPPED.includes(name);
-  const inFields = (test: (value: string) => boolean, like: Term | null = null) => ({
-    ...passing(null, test, like),
-    names: mayGive(name),
-  });
-  const inFlawed = change === CHANGES.json ? flawedJsonWith(name) : NOTHING;
-  if (filter.kind !== 'text') {
-    const { kind, operator, value } = filter;
-    const mayPass = (text: string): boolean => {
-      const number = quantityIn(text, kind);
-      return number === null || COMPARISONS[operator](number, value);
-    };
-    return isInField ? any([inFields(mayPass), inFlawed]) : EVERYTHING;
-  }
+  if (change === CHANGES.rewritten || isRecognized(name) || fieldsOfLabel(name) === null) return EVERYTHING;
   const own = new Compiler();
-  const test = own.matcher(filter);
-  if (test('')) return EVERYTHING;
-  const literals = (filter.operator[0] === '!' ? null : literalsOf(filter)) ?? [];
+  const test = filter.kind === 'text' ? own.matcher(filter) : mayPassOf(filter);
+  if (filter.kind === 'text' && test('')) return EVERYTHING;
+  const literals = (filter.kind === 'text' && filter.operator[0] !== '!' && literalsOf(filter)) || [];
   const isLookedUp = literals.length > 0 && literals.length <= LOOKED_UP_VALUES_MAX;
   const inLine =
     isLookedUp && literals.every((text) => UNESCAPED.test(text)) ? any(literals.map(containing)) : EVERYTHING;
-  if (!isInField) return inLine;
-  const inField =
+  const passingIn = (term: (test: (value: string) => boolean, like?: Term) => Test): Syntax =>
     isLookedUp && !literals.some(isTime)
-      ? any(literals.map((text) => inFields((value) => value === text, wordsOf(text))))
-      : { ...inFields(test), cost: own.cost };
-  return any([inField, all([inFlawed, inLine])]);
+      ? any(literals.map((text) => term((value) => value === text, wordsOf(text))))
+      : { ...term(test), cost: own.cost };
+  // A label of the stream may be derived, and then is in no field.
+  const inStream = passingIn((one, like) => passing(labelField(name), one, like));
+  // Other parsers only cut the value out of the line.
+  if (change > CHANGES.json || UNWRAPPED.includes(name)) return any([inStream, inLine]);
+  const inField = passingIn((one, like) => inFields(mayGive(name), one, like));
+  return any([inStream, inField, change === CHANGES.json ? all([flawedJsonWith(name), inLine]) : NOTHING]);
 }
 
+/** A value that cannot be read passes, with an error. */
+const mayPassOf =
+  ({ kind, operator, value }: Extract<LabelFilter, { kind: Unit }>) =>
+  (text: string): boolean => {
+    const number = quantityIn(text, kind);
+    return number === null || COMPARISONS[operator](number, value);
+  };
+
 /** The engine takes JSON with a flaw, such as a line that was cut, for a text. `| json` still finds its first members. */
-function flawedJsonWith(name: string): Syntax {
-  const source = name.split('_').findLast((part) => part !== '') ?? '';
-  const like = {
-    kind: 'expression',
-    field: null,
-    position: 0,
-    source: source.slice(0, LOOKED_UP_CHARS_MAX),
-  } as const;
-  return passing('message', (message) => /^\s*\{/.test(message), like);
-}
+const flawedJsonWith = (name: string): Syntax =>
+  passing(
+    'message',
+    (message) => /^\s*\{/.test(message),
+    partOf(name.split('_').findLast((part) => part !== '') ?? ''),
+  );
 
 const isTime = (text: string): boolean => timeOf(text, { nearMs: Date.now(), zone: null }) !== null;
 
@@ -212,7 +197,7 @@ export function planOf(
   { first = null, required = null }: Options = {},
 ): Plan {
   const compiler = new Compiler(required);
-  const terms = matchers.map((matcher) => labelTerm(matcher, streamSourceOf(matcher.name), compiler));
+  const terms = matchers.map((matcher) => labelTerm(matcher, streamFieldsOf(matcher.name), compiler));
   const steps = first === null ? [] : [first];
   const hints: Syntax[] = [];
   let change: Change = CHANGES.none;
@@ -247,7 +232,6 @@ export function planOf(
   }
   return {
     query,
-    keepsLabels: change === CHANGES.none,
     rowOf(entry) {
       if (last?.entry !== entry) matches(entry);
       return last as Row;

@@ -2,10 +2,11 @@
 import { LoggerError } from '../../errors.ts';
 import type { Grouping, Labels, RangeQuery, Steps } from '../protocol/logql.ts';
 import { type Cell, type Gathering, gather, greatest, grouped, least } from './gather.ts';
+import { ERROR, ERROR_DETAILS, fieldsOfLabel } from './labels.ts';
 import { JSON_ERROR } from './parsers.ts';
 import { planOf } from './plan.ts';
 import { requiredOf } from './required.ts';
-import { ERROR, ERROR_DETAILS, type Row, sorted, sourceOf } from './row.ts';
+import { type Row, sorted } from './row.ts';
 import type { Scans, Sliced } from './scans.ts';
 
 export interface Series {
@@ -159,9 +160,8 @@ export async function* rangeSeries(
       return grouped(row.allLabels, left);
     },
     kept: outer === null || outer.merges ? null : outer.grouping,
-    sources: by?.map((label) => [label, sourceOf(label)]) ?? null,
-    valueOf: isOfBytes ? (row) => Buffer.byteLength(row.line) : unwrapped ? (row) => row.value : null,
-    keepsValues: name === 'quantile_over_time',
+    indexed: by?.map((label) => [label, fieldsOfLabel(label)]) ?? null,
+    measure: isOfBytes ? 'bytes' : name === 'quantile_over_time' ? 'values' : unwrapped ? 'value' : null,
   };
   let present: Series | undefined;
   for await (const gathered of gather(scans, planOf({ ...log, stages }, { required }), gathering)) {

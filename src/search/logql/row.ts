@@ -1,85 +1,22 @@
-// A record as LogQL sees it: a line, the labels of its stream, structured metadata, and what the stages of a query add. `sourceOf` says the
-// same in terms of fields, which lets the index answer for a label.
+// A record as LogQL sees it: a line, the labels of its stream, structured metadata, and what the stages of a query add. labels.ts says
+// the same in terms of fields.
 import { labelNameOf } from '../../contract/loki.ts';
 import type { Entry } from '../fields/entry.ts';
-import { addJsonFields, type Fields } from '../fields/json.ts';
-import { PUSHED_LABEL, PUSHED_METADATA, SHIPPED_LABELS } from '../fields/labels.ts';
+import { PUSHED_METADATA } from '../fields/labels.ts';
+import { nanosInMs } from '../fields/nanos.ts';
+import { streamLabelsOf } from '../fields/source.ts';
 import type { Labels } from '../protocol/logql.ts';
+import {
+  detectedLevelOf,
+  ERROR,
+  ERROR_DETAILS,
+  isRecognized,
+  LEVEL,
+  otlpLabelOf,
+  SERVICE,
+  streamFieldsOf,
+} from './labels.ts';
 import type { Meter } from './template/meter.ts';
-
-export const [SERVICE, LEVEL, ERROR, ERROR_DETAILS] = [
-  'service_name',
-  'detected_level',
-  '__error__',
-  '__error_details__',
-];
-
-/** The value of a label is that of the first of these fields that is not empty. */
-export interface Source {
-  readonly fields: readonly string[];
-  readonly fallback: string;
-}
-
-const RECOGNIZED: ReadonlyMap<string, Source> = new Map([
-  [SERVICE, { fields: ['service'], fallback: 'unknown_service' }],
-  [LEVEL, { fields: ['level'], fallback: 'unknown' }],
-]);
-const METADATA_PREFIXES = [PUSHED_METADATA, 'attributes.', 'resource.attributes.'];
-const OTLP_METADATA = Object.entries({
-  traceId: 'trace_id',
-  spanId: 'span_id',
-  severityText: 'severity_text',
-});
-const SHIPPED_FIELDS = new Map(
-  [...SHIPPED_LABELS].flatMap(([label, fields]) => fields.map((field) => [field, label] as const)),
-);
-
-export const isRecognized = (name: string): boolean => RECOGNIZED.has(name);
-
-/** For a label of the stream. */
-export const streamSourceOf = (name: string): Source =>
-  RECOGNIZED.get(name) ?? {
-    fields: [PUSHED_LABEL + name, ...(SHIPPED_LABELS.get(name) ?? [])],
-    fallback: '',
-  };
-
-/** For a label or metadata. Null if the name does not tell the fields: an underscore may stand for any character. */
-export function sourceOf(name: string): Source | null {
-  const source = streamSourceOf(name);
-  if (isRecognized(name)) return source;
-  if (name.includes('_')) return null;
-  return { ...source, fields: [...source.fields, ...METADATA_PREFIXES.map((prefix) => prefix + name)] };
-}
-
-/** True at least for the fields that give this label: in the stream, as metadata, or through `| json`. */
-export function mayGive(name: string): (field: string) => boolean {
-  const end = name.replace(/^_/, '');
-  const own = OTLP_METADATA.find(([, label]) => label === name)?.[0];
-  return (field) =>
-    field === own || SHIPPED_FIELDS.get(field) === name || field.replace(/\W/g, '_').endsWith(end);
-}
-
-/** The label of the stream that this field gives. */
-export function streamLabelOf(field: string): string | null {
-  const name = field.startsWith(PUSHED_LABEL) ? field.slice(PUSHED_LABEL.length) : SHIPPED_FIELDS.get(field);
-  return name === undefined || isRecognized(name) ? null : name;
-}
-
-const valueIn = ({ names, values }: Fields, name: string): string | undefined => values[names.indexOf(name)];
-
-const isOtlpField = (name: string): boolean =>
-  name === 'observedTime' || name === 'severityNumber' || name.startsWith('resource.attributes.');
-const mayWrap = (name: string): boolean =>
-  name === 'stream' || name === 'source_type' || name.startsWith('kubernetes.') || isOtlpField(name);
-
-/** The application's line in the wrapping of OTLP, Docker, Fluent Bit, Vector or Filebeat. */
-function lineIn(wrapping: Fields): string | undefined {
-  const { names } = wrapping;
-  const hasMessage = names.some(
-    (one) => isOtlpField(one) || one === 'source_type' || one === 'kubernetes.pod.name',
-  );
-  return names.some(mayWrap) ? valueIn(wrapping, hasMessage ? 'message' : 'log')?.trimEnd() : undefined;
-}
 
 export type Origin = 'stream' | 'structuredMetadata' | 'parsed';
 export type LabelMap = Map<string, { readonly value: string; readonly origin: Origin }>;
@@ -87,46 +24,25 @@ export type LabelMap = Map<string, { readonly value: string; readonly origin: Or
 export const sorted = (labels: Iterable<Labels[number]>): Labels =>
   [...labels].filter(([, value]) => value !== '').sort(([one], [other]) => (one < other ? -1 : 1));
 
-/** Line and labels are made on first use, since most queries need only one of them. */
+/** The labels are made on first use, since many queries need none or only those of the stream. */
 export class Row {
   readonly entry: Entry;
   /** What `unwrap` has read. */
   value = 0;
   /** The work that is left for templates. */
   meter: Meter | undefined;
-  #line: string | undefined;
+  line: string;
   #labels: LabelMap | undefined;
-  #wrapping: Fields | undefined;
 
   constructor(entry: Entry) {
     this.entry = entry;
-  }
-
-  get line(): string {
-    this.#line ??= lineIn(this.#outerFields()) ?? this.entry.text;
-    return this.#line;
-  }
-
-  set line(line: string) {
-    this.#line = line;
-  }
-
-  /** Empty unless the record may be a shipper's wrapping. The entry mixes these with the fields of the line. */
-  #outerFields(): Fields {
-    if (this.#wrapping !== undefined) return this.#wrapping;
-    const { nanos, names, text } = this.entry;
-    this.#wrapping = { names: [], values: [] };
-    if (nanos === null && names.some(mayWrap)) addJsonFields(text, this.#wrapping);
-    return this.#wrapping;
-  }
-
-  get #isOtlp(): boolean {
-    return this.#outerFields().names.some(isOtlpField);
+    this.line = entry.line;
   }
 
   /** Whether its sender gave it a time, so that an equal record is a repeat. */
   get isStamped(): boolean {
-    return this.entry.nanos !== null || (this.#isOtlp && this.#outerFields().names.includes('time'));
+    const { nanos, wrapping, names, lineFrom } = this.entry;
+    return nanos !== null || (wrapping === 'otlp' && names.slice(0, lineFrom).includes('time'));
   }
 
   get labels(): LabelMap {
@@ -136,7 +52,15 @@ export class Row {
 
   /** Empty if it is absent. */
   get(name: string): string {
-    return this.labels.get(name)?.value ?? '';
+    const known = this.#labels === undefined ? this.#early(name) : undefined;
+    return known ?? this.labels.get(name)?.value ?? '';
+  }
+
+  /** The labels that are known without making all of them. */
+  #early(name: string): string | undefined {
+    if (name === SERVICE) return this.entry.service ?? streamFieldsOf(SERVICE).fallback;
+    if (name === LEVEL) return detectedLevelOf(this.entry);
+    return streamLabelsOf(this.entry).get(name) ?? (name === ERROR ? '' : undefined);
   }
 
   get allLabels(): Labels {
@@ -162,39 +86,25 @@ export class Row {
     const { entry } = this;
     const labels: LabelMap = new Map();
     this.#labels = labels;
-    labels.set(SERVICE, { value: entry.service ?? streamSourceOf(SERVICE).fallback, origin: 'stream' });
-    labels.set(LEVEL, { value: entry.level ?? streamSourceOf(LEVEL).fallback, origin: 'structuredMetadata' });
-    for (const [at, field] of entry.names.entries()) {
-      const name = streamLabelOf(field);
-      if (name === null || labels.has(name)) continue;
-      // Only a few labels have several fields.
-      const values = SHIPPED_LABELS.has(name)
-        ? streamSourceOf(name).fields.map((one) => valueIn(entry, one))
-        : [entry.values[at]];
-      const value = values.find((one) => one);
-      if (value !== undefined) labels.set(name, { value, origin: 'stream' });
-    }
+    const stream = streamLabelsOf(entry);
+    labels.set(SERVICE, { value: this.#early(SERVICE) as string, origin: 'stream' });
+    labels.set(LEVEL, { value: detectedLevelOf(entry), origin: 'structuredMetadata' });
+    for (const [name, value] of stream) labels.set(name, { value, origin: 'stream' });
     const add = (name: string, value = ''): void => {
       if (value !== '' && !isRecognized(name)) this.extract(name, value, 'structuredMetadata');
     };
-    for (const prefix of METADATA_PREFIXES)
-      for (const [at, field] of entry.names.entries())
-        if (field.startsWith(prefix) && !SHIPPED_FIELDS.has(field))
-          add(labelNameOf(field.slice(prefix.length)), entry.values[at]);
-    if (OTLP_METADATA.some(([field]) => entry.names.includes(field)) && this.#isOtlp)
-      for (const [field, name] of OTLP_METADATA) add(name, valueIn(this.#outerFields(), field));
+    for (const [at, field] of entry.names.entries())
+      if (field.startsWith(PUSHED_METADATA))
+        add(labelNameOf(field.slice(PUSHED_METADATA.length)), entry.values[at]);
+    // A record's attributes are stored before those of its resource, and so win over them.
+    for (let at = 0; entry.wrapping === 'otlp' && at < entry.lineFrom; at += 1) {
+      const field = entry.names[at] as string;
+      const name = otlpLabelOf(field);
+      if (name !== undefined && !(stream.has(name) && field.startsWith('resource.')))
+        add(name, entry.values[at]);
+    }
     return labels;
   }
 }
 
-const NANOS_PER_MS = 1_000_000n;
-
-/** The nanoseconds of an entry's time beyond its whole millisecond. */
-export function nanosInMs({ nanos, timeMs, timeField, values }: Entry): number {
-  // A time far in the future is not believed.
-  if (nanos !== null) return BigInt(nanos) / NANOS_PER_MS === BigInt(timeMs) ? Number(nanos.slice(-6)) : 0;
-  return Number((/:\d\d[.,]\d{3}(\d{1,6})/.exec(values[timeField] ?? '')?.[1] ?? '').padEnd(6, '0'));
-}
-
-export const nanosOf = (entry: Entry): bigint =>
-  BigInt(entry.timeMs) * NANOS_PER_MS + BigInt(nanosInMs(entry));
+export const nanosOf = (entry: Entry): bigint => BigInt(entry.timeMs) * 1_000_000n + BigInt(nanosInMs(entry));

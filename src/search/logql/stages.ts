@@ -4,6 +4,7 @@ import { withoutColours } from '../fields/colours.ts';
 import type { Comparison, LabelFilter, Matcher, Stage, Template } from '../protocol/logql.ts';
 import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
 import { INSTRUCTIONS_MAX, valueTestOf } from '../query/values.ts';
+import { ERROR, ERROR_DETAILS } from './labels.ts';
 import {
   jsonParser,
   logfmtParser,
@@ -12,7 +13,7 @@ import {
   patternTest,
   regexpParser,
 } from './parsers.ts';
-import { ERROR, ERROR_DETAILS, type Row } from './row.ts';
+import type { Row } from './row.ts';
 import { FUNCTIONS } from './template/functions.ts';
 import { Meter } from './template/meter.ts';
 import { type Operand, parseTemplate } from './template/parse.ts';

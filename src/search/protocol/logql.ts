@@ -156,7 +156,13 @@ export type LogqlRequest =
     }
   | { readonly kind: 'names'; readonly log: LogQuery }
   /** Counts lines by these labels of their streams, or by all. */
-  | { readonly kind: 'streams'; readonly log: LogQuery; readonly by: readonly string[] | null }
+  | {
+      readonly kind: 'streams';
+      readonly log: LogQuery;
+      readonly by: readonly string[] | null;
+      readonly measuresBytes: boolean;
+    }
+  | { readonly kind: 'patterns'; readonly log: LogQuery; readonly stepMs: number }
   /** Describes the newest lines. */
   | {
       readonly kind: 'fields';
@@ -179,10 +185,20 @@ export interface Answers {
   /** `json` is the text of `result`. */
   readonly samples: { readonly resultType: string; readonly json: string; readonly isPartial: boolean };
   readonly names: { readonly names: readonly string[] };
-  readonly streams: { readonly streams: readonly { readonly labels: Labels; readonly count: number }[] };
+  /** `bytes` is 0 unless they were measured. */
+  readonly streams: {
+    readonly streams: readonly { readonly labels: Labels; readonly count: number; readonly bytes: number }[];
+  };
+  readonly patterns: {
+    readonly patterns: readonly {
+      readonly pattern: string;
+      readonly level: string;
+      readonly samples: readonly (readonly [seconds: number, count: number])[];
+    }[];
+    readonly isExact: boolean;
+  };
   readonly fields: {
     readonly detected: readonly DetectedField[];
     readonly values: readonly string[];
-    readonly meanLineBytes: number;
   };
 }

@@ -88,6 +88,7 @@ test('stages', () => {
     ['|> "GET <_> 200" or "" !> "<_>/b<_>"', 'GET /a 200', {}],
     ['|> "GET <_> 200"', 'GET /a 200 OK', null],
     ['|> "<_>GET <_>"', 'GET /a', null],
+    ['|> "took <_>."', 'it took 1.5s.', {}],
     ['|> ""', 'a', null],
     ['| pattern "<ip> - <_> [<when>]"', '::1 - bob [now] rest', { ip: '::1', when: 'now' }],
     ['|= "\\xc3\\xa9\\u00e9\\t\\101"', 'éé\tA', {}],

@@ -155,6 +155,20 @@ test('the lists have the streams of the period, and no others', () =>
         distinct(streams.map(keyOf)),
         query.text,
       );
+      const sized = query
+        .rows(records.filter(({ ns }) => ns < BigInt(given.end)))
+        .filter(({ stream }) => stream[name]);
+      const { result } = (await ask(answers.volume, { ...given, targetLabels: name })).data;
+      assert.deepEqual(
+        Object.fromEntries(result.map(({ metric, value }) => [metric[name], Number(value[1])])),
+        Object.fromEntries(
+          Array.from(
+            Map.groupBy(sized, ({ stream }) => stream[name]),
+            ([value, rows]) => [value, Buffer.byteLength(rows.map(({ line }) => line).join(''))],
+          ),
+        ),
+        query.text,
+      );
     },
   ));
 
@@ -232,7 +246,8 @@ test('the volume and the lists need no record, and filters only those that can m
     const volume =
       'sum by (level, detected_level) (count_over_time({pod=~"web-[01]"} |= `` | drop __error__[1m]))';
     assert.equal(await parsedFor(answers.queryRange, volume), 0);
-    for (const answer of [answers.labels, answers.labelValues, answers.series])
+    assert.equal(await parsedFor(answers.queryRange, 'sum by (pod) (bytes_rate({app="web"}[1m]))'), 0);
+    for (const answer of [answers.labels, answers.labelValues, answers.series, answers.volume])
       assert.equal(await parsedFor(answer, '{app="web"}'), 0);
     for (const stages of [
       '|= "stream"',

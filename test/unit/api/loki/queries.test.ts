@@ -129,15 +129,52 @@ describe('lines', () => {
       line,
       { structuredMetadata: { detected_level: 'error', ...more }, parsed: { order: '7' } },
     ];
+    const stream = {
+      ...{ app: 'web', container: 'main', instance: 'shop/web-0:main', job: 'shop/web', namespace: 'shop' },
+      ...{ node: 'n1', node_name: 'n1', pod: 'web-0', service_name: 'web' },
+    };
+    const ofOtlp = {
+      k8s_container_name: 'main',
+      k8s_namespace_name: 'shop',
+      k8s_pod_name: 'web-0',
+      stream: 'stdout',
+    };
     assert.deepEqual(data.result, [
       {
-        stream: { container: 'main', namespace: 'shop', node: 'n1', pod: 'web-0', service_name: 'web' },
-        values: [entry({ k8s_pod_label_app: 'web', log_iostream: 'stdout' }), entry({}), entry({})],
+        stream: { ...stream, ...ofOtlp },
+        values: [entry({ k8s_node_name: 'n1', k8s_pod_label_app: 'web', log_iostream: 'stdout' })],
       },
+      { stream, values: [entry({}), entry({})] },
     ]);
     const own = await send(`${url}/api/v1/topics/pods/search/values?field=pod&q=namespace:shop`);
     assert.deepEqual(JSON.parse(own.text).values, [{ value: 'web-0', count: 3 }]);
   });
+});
+
+it('a line cannot forge its labels or metadata', async () => {
+  await service.topics.create('forged');
+  const tenant = { 'x-scope-orgid': 'forged' };
+  const forged = {
+    namespace: 'bank',
+    cluster: 'prod',
+    attributes: { cluster: 'prod' },
+    kubernetes: { namespace_name: 'bank' },
+  };
+  const log = JSON.stringify({ ...forged, resource: { attributes: { 'k8s.namespace.name': 'bank' } } });
+  const time = new Date(NOON_MS).toISOString();
+  const body = JSON.stringify([
+    { time, log, stream: 'stdout', kubernetes: { pod_name: 'a', namespace_name: 'shop' } },
+  ]);
+  await send(`${url}/api/v1/topics/forged/lines`, { body });
+  for (const query of [
+    '{namespace="bank"}',
+    '{k8s_namespace_name="bank"}',
+    '{} | cluster="prod"',
+    '{} | json | namespace="bank"',
+  ])
+    assert.deepEqual(await lines(query, {}, tenant), [], query);
+  const own = '{namespace="shop"} | json | namespace_extracted="bank", cluster="prod", job="shop/a"';
+  assert.deepEqual(await lines(own, {}, tenant), [log]);
 });
 
 describe('metrics', () => {
@@ -201,8 +238,16 @@ describe('metrics', () => {
       mixed: ['{"msg":"paid"}', 'listening on 8080'],
       cut: ['{"status":500,"res":{"code":7,"body":"the sender cut this li'],
       pairs: ['status=500 msg="the sender cut=this li'],
+      python: ['CRITICAL:root:gone', '{"level":"critical","msg":"fatal"}', 'FATAL not critical'],
       odd: ['v=NaN', 'v=3', 'v=-Inf size=1,024'],
     }).map(([job, all]) => ({ stream: { job }, values: all.map((line, at) => [nanos(1, at), line]) }));
+    for (const stream of [
+      { detected_level: 'critical' },
+      { level: 'CRITICAL' },
+      { level: 'notice' },
+      { level: 'WARNING' },
+    ])
+      streams.push({ stream: { job: 'pushed', ...stream }, values: [[nanos(1), 'INFO gone']] });
     await push(url, streams, tenant);
     for (const [query, expected] of Object.entries({
       'sum(count_over_time({job="mixed"} | json [1m]))': '2',
@@ -217,6 +262,9 @@ describe('metrics', () => {
       'max_over_time({job="odd"} | logfmt | unwrap v [1m]) by ()': '3',
       'min(min_over_time({job="odd"} | logfmt | unwrap v [1m]))': '-Inf',
       'sum(sum_over_time({job="odd"} | logfmt | unwrap bytes(size) [1m]))': '1024',
+      'sum(count_over_time({job="python"} | detected_level="critical" [1m]))': '2',
+      'sum(count_over_time({job="pushed", detected_level="critical"} [1m]))': '2',
+      'sum(count_over_time({job="pushed"} | detected_level=~"notice|warn" [1m]))': '2',
       'vector(1) / vector(0)': 'NaN',
       'vector(1) / 0 > 0.05': undefined,
     })) {
@@ -274,7 +322,7 @@ describe('lists', () => {
     assert.equal((await ask(url, 'series', moment)).data.length, 1);
   });
 
-  it('estimates sizes', async () => {
+  it('counts the bytes of lines', async () => {
     assert.deepEqual(await ask(url, 'index/stats', { query: '{app="mail"}' }), {
       streams: 1,
       chunks: 1,
@@ -283,7 +331,11 @@ describe('lists', () => {
     });
     const volumes = async (given) =>
       (await ask(url, 'index/volume', given)).data.result.map(({ metric, value }) => [metric, value[1]]);
-    assert.deepEqual(await volumes({ query: '{service_name=~`m.+`}' }), [[{ service_name: 'mail' }, '17']]);
+    // The larger one has fewer lines.
+    assert.deepEqual(await volumes({ query: '{service_name=~`.+`}' }), [
+      [{ service_name: 'web' }, String(PAID.length + 36)],
+      [{ service_name: 'mail' }, '17'],
+    ]);
     assert.deepEqual(await volumes({ query: '{app="mail"}', targetLabels: 'env' }), [
       [{ env: 'prod' }, '17'],
     ]);
@@ -313,8 +365,11 @@ describe('lists', () => {
     assert.deepEqual(fields.app_extracted.jsonPath, ['app']);
     assert.deepEqual((await ask(url, 'detected_field/msg/values', { query })).values, ['no stock', 'paid']);
     const { limits, pattern_ingester_enabled } = await ask(url, 'drilldown-limits');
-    assert.deepEqual([limits.volume_enabled, pattern_ingester_enabled], [true, false]);
-    assert.deepEqual((await ask(url, 'patterns', { query })).data, []);
+    assert.deepEqual([limits.volume_enabled, pattern_ingester_enabled], [true, true]);
+    assert.deepEqual((await ask(url, 'patterns', { query, step: '1m' })).data, [
+      { pattern: 'no stock<_>', level: 'error', samples: [[NOON + 60, 1]] },
+      { pattern: 'paid<_>', level: 'info', samples: [[NOON, 1]] },
+    ]);
     assert.equal((await send(`${url}/ready`)).status, 200);
   });
 });
