@@ -23,7 +23,9 @@ function shipped(
   const path = `/api/v1/topics/${topic}`;
   return {
     name,
-    covers: isOtlp ? ['POST /v1/logs'] : ['POST /api/v1/lines', 'POST /api/v1/topics/{topic}/lines'],
+    covers: isOtlp
+      ? ['POST /v1/logs', 'POST /otlp/v1/logs']
+      : ['POST /api/v1/lines', 'POST /api/v1/topics/{topic}/lines'],
     expects,
     crowd,
     async prepare(target, scale) {

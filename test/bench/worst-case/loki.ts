@@ -63,7 +63,7 @@ export const LOKI_CASES: readonly WorstCase[] = [
     limit: `${scale * 5000}`,
   })),
   asking('points', ['query_range', 'query'], '200', (scale) => ({
-    query: `sum(count_over_time(${ALL} | logfmt [2d]))`,
+    query: `sum by (none) (count_over_time(${ALL} | logfmt [2d]))`,
     step: `${100_000 / scale}`,
   })),
   // These four work until they have too many streams.
@@ -77,5 +77,6 @@ export const LOKI_CASES: readonly WorstCase[] = [
     query: ALL,
     limit: `${scale * 100}`,
   })),
+  asking('patterns', ['patterns'], '200', () => ({ query: ALL, step: '1' })),
   asking('fields', ['detected_fields', 'detected_field/{name}/values'], '200', () => ({ query: ALL })),
 ];

@@ -77,7 +77,7 @@ const resourcesOf = (names: (count: number) => string[]) =>
 
 export const OTHER_CASES: readonly WorstCase[] = [
   gets('probes', ['/livez', '/readyz', '/leaderz', '/ready']),
-  gets('loki', ['/loki/api/v1/drilldown-limits', '/loki/api/v1/patterns']),
+  gets('loki', ['/loki/api/v1/drilldown-limits']),
   gets('metrics', ['/metrics']),
   gets('status', ['/api/v1/status', '/api/v1/stats', '/api/v1/history', '/api/v1/members']),
   gets('topics', ['/api/v1/topics', '/api/v1/topics/{topic}']),
