@@ -1,11 +1,12 @@
 // Healthy clients beside many stalled ones of each kind, or beside a silent bucket whose records many clients ask for.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../src/errors.ts';
 import { eventually } from '../support/eventually.ts';
 import { KafkaClient } from '../support/kafka-client.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { S3Server } from '../support/s3-server.ts';
-import { fetchOf, STALLED_READERS, STALLED_SENDERS, StalledClients } from '../support/stalled-clients.ts';
+import { fetchOf, STALLED_READERS, STALLED_SENDERS } from '../support/stalled-clients.ts';
 import { quantiles, round } from './numbers.ts';
 import type { Report } from './reports.ts';
 import { Rig } from './rig.ts';
@@ -17,6 +18,8 @@ const OLD = 'old';
 const HEALTHY = 'healthy';
 const OLD_MIB = 24;
 const LINE = JSON.stringify({ service: 'mail', msg: 'x'.repeat(1000) });
+/** Of each kind, more than there are places for searches. Many more would measure the cost of their retries. */
+const BUCKET_CLIENTS = 60;
 const PAUSE_MS = 20;
 const TIMEOUT_MS = 30_000;
 /** Stalled clients are known as such after some seconds. Those that wait behind them reach their deadlines within the maximum. */
@@ -55,7 +58,7 @@ export async function stalls(options: StallsOptions) {
 async function measure(kind: string, { clients, seconds, isMemberDown }: StallsOptions) {
   await using stack = new AsyncDisposableStack();
   const s3 = kind === 'bucket' ? stack.adopt(await S3Server.start(), (server) => server.close()) : null;
-  const environment = { DLOG_DEFAULT_TOPIC: OLD, DLOG_PRINT_RECORDS: 'false', ...(s3 && bucketSettings(s3)) };
+  const environment = { DLOG_KAFKA_TOPIC: OLD, DLOG_PRINT_RECORDS: 'false', ...(s3 && bucketSettings(s3)) };
   const rig = stack.use(await Rig.start({ kafka: true, environment }));
   const leader = await rig.leader();
   const [follower, other] = rig.loggers.others(leader) as [LoggerProcess, LoggerProcess];
@@ -65,13 +68,14 @@ async function measure(kind: string, { clients, seconds, isMemberDown }: StallsO
   const probes = await probesOf(target, leader, s3 === null, stack);
   await run(probes, sleep(1000));
   const alone = await run(probes, sleep(seconds * 1000));
-  stack.use(s3 ? silence(s3, leader, clients) : stalledOf(kind, target, clients));
+  stack.use(s3 ? silence(s3, leader) : stalledOf(kind, target, clients));
   const onset = await run(probes, settled(target));
   const beside = await run(probes, sleep(seconds * 1000));
   const ratios = Object.keys(probes).map((name) => [name, round(beside.p99Ms[name]! / alone.p99Ms[name]!)]);
   return {
     kind,
-    failures: [...alone.failures, ...onset.failures, ...beside.failures],
+    failures: [...alone.failures, ...beside.failures],
+    onsetFailures: onset.failures,
     ratios: Object.fromEntries(ratios) as Record<string, number>,
     onsetMaxMs: onset.maxMs,
     evicted: await metricSum(target, 'stalled_clients_evicted_total'),
@@ -172,27 +176,27 @@ async function run(probes: Probes, end: Promise<unknown>) {
 
 const kafkaPortOf = ({ kafka }: LoggerProcess): number => Number(kafka.split(':').at(-1));
 
-function stalledOf(kind: string, logger: LoggerProcess, clients: number): Disposable {
+function stalledOf(kind: string, logger: LoggerProcess, clients: number): AsyncDisposable {
   const port = kind.startsWith('kafka') ? kafkaPortOf(logger) : Number(new URL(logger.api).port);
   const sender = STALLED_SENDERS[(kind === 'follower' ? 'lines' : kind) as keyof typeof STALLED_SENDERS];
   const bytes = sender?.(MiB) ?? STALLED_READERS[kind as keyof typeof STALLED_READERS](OLD);
-  return new StalledClients(port, clients, bytes);
+  return new Worker(new URL('stalls-thread.ts', import.meta.url), { workerData: { port, clients, bytes } });
 }
 
 /** Suspends the S3 server. The clients fetch, read or search its records, and try again a second after each failure. */
-function silence(s3: S3Server, leader: LoggerProcess, clients: number): Disposable {
+function silence(s3: S3Server, leader: LoggerProcess): Disposable {
   s3.pause();
   let isOver = false;
   const client = async (at: number): Promise<void> => {
     const kafka = at % 3 === 0 ? await KafkaClient.connect(kafkaPortOf(leader)) : null;
     const path = at % 3 === 1 ? 'log?offset=0' : 'search?order=oldest';
-    for (await sleep(at % 1000); !isOver; await sleep(1000))
+    for (await sleep((1000 * at) / BUCKET_CLIENTS); !isOver; await sleep(1000))
       await (kafka?.ask('Fetch', 12, fetchOf(OLD, 0)) ?? call(`${leader.api}/api/v1/${path}`)).catch(
         () => {},
       );
     kafka?.socket.destroy();
   };
-  for (let at = 0; at < clients; at += 1) void client(at);
+  for (let at = 0; at < BUCKET_CLIENTS; at += 1) void client(at);
   return {
     [Symbol.dispose]() {
       isOver = true;
@@ -214,13 +218,14 @@ async function settled(logger: LoggerProcess): Promise<void> {
 
 export const stallsReport = ({ clients, seconds, isMemberDown, cases }: StallsResult): Report => ({
   title: `Healthy clients beside ${clients} stalled ones${isMemberDown ? ', with a member down' : ''}`,
-  rows: cases.map(({ kind, failures, ratios, onsetMaxMs, evicted, peakMiB: peak }) => ({
+  rows: cases.map(({ kind, failures, onsetFailures, ratios, onsetMaxMs, evicted, peakMiB: peak }) => ({
     stalled: kind,
     failures: failures.length,
     ...Object.fromEntries(Object.entries(ratios).map(([name, ratio]) => [`${name}, p99 ratio`, ratio])),
+    'failures at the onset': onsetFailures.length,
     'longest wait at the onset, ms': Math.max(...Object.values(onsetMaxMs)),
     evicted,
     'peak, MiB': peak,
   })),
-  method: `One run. The ratios compare ${seconds} s before the clients stall with ${seconds} s after the onset, which lasts until none of them waits. Failures include the onset.`,
+  method: `One run. The ratios compare ${seconds} s before the clients stall with ${seconds} s after the onset, which lasts until none of them waits. The silent bucket has ${BUCKET_CLIENTS} readers.`,
 });

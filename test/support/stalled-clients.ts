@@ -3,8 +3,6 @@ import { connect, type Socket } from 'node:net';
 import { encodeRequest } from '../../src/kafka/wire/codec.ts';
 import { APIS } from '../../src/kafka/wire/schema.ts';
 
-/** So many answers of about a megabyte exceed what the kernel buffers. */
-const REPEATS = 8;
 const WEBSOCKET =
   'Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n';
 const EVENTS = 'Accept: text/event-stream\r\n';
@@ -12,7 +10,8 @@ const ALL_STREAMS = `query=${encodeURIComponent('{service_name=~".+"}')}&limit=5
 
 const head = (line: string, fields = ''): Buffer =>
   Buffer.from(`${line} HTTP/1.1\r\nHost: 127.0.0.1\r\n${fields}\r\n`);
-const repeated = (request: Buffer): Buffer => Buffer.concat(Array(REPEATS).fill(request));
+/** For requests of which one answer would fit into the kernel's buffers. */
+const repeated = (times: number, request: Buffer): Buffer => Buffer.concat(Array(times).fill(request));
 const allButOne = (sizeBytes: number): Buffer => Buffer.alloc(sizeBytes - 1, 'x');
 
 const body =
@@ -66,13 +65,13 @@ export const STALLED_SENDERS = {
 export const STALLED_READERS = {
   'kafka-consumer': (topic: string) => {
     const header = { version: 12, correlationId: 1, clientId: 'stalled' };
-    return repeated(Buffer.concat(encodeRequest(APIS.Fetch, header, fetchOf(topic, 0))));
+    return repeated(8, Buffer.concat(encodeRequest(APIS.Fetch, header, fetchOf(topic, 0))));
   },
   read: () => head('GET /api/v1/log?limit=100000'),
   events: () => head('GET /api/v1/log', EVENTS),
-  search: () => repeated(head('GET /api/v1/search?limit=10000')),
+  search: () => head('GET /api/v1/search?limit=10000'),
   'live-search': () => head('GET /api/v1/search?since=2000-01-01T00:00:00Z', EVENTS),
-  'loki-query': () => repeated(head(`GET /loki/api/v1/query_range?${ALL_STREAMS}`)),
+  'loki-query': () => repeated(2, head(`GET /loki/api/v1/query_range?${ALL_STREAMS}`)),
   'loki-tail': () => head(`GET /loki/api/v1/tail?${ALL_STREAMS}`, WEBSOCKET),
 };
 

@@ -1,0 +1,8 @@
+// The stalled clients of stalls.ts. In the main thread, their gigabyte of writes would delay the clients that are measured.
+import { workerData } from 'node:worker_threads';
+import { StalledClients } from '../support/stalled-clients.ts';
+
+const { port, clients, bytes } = workerData;
+new StalledClients(port, clients, Buffer.from(bytes));
+// Sockets that neither read nor write do not keep a thread running.
+setInterval(() => {}, 60_000);
