@@ -102,7 +102,11 @@ export class Connection {
       this.#advance();
     });
     socket.on('error', (error) => this.close('client', error.message));
-    socket.on('close', () => this.close('client', 'the client left'));
+    socket.on('close', () => {
+      this.close('client', 'the client left');
+      // Only now: until then, the socket may read into the frame.
+      this.#frames.discard();
+    });
     this.#advance();
   }
 
@@ -146,8 +150,7 @@ export class Connection {
     } catch (error) {
       this.#fail(error);
     }
-    // The bytes of a frame that has begun are read straight into it, and never count as waiting.
-    const isBlocked = this.#awaitsRoom && this.#frames.target !== null;
+    const isBlocked = this.#awaitsRoom && !this.#frames.hasArrived;
     if (isBlocked || this.#frames.waitingBytes > MAX_WAITING_BYTES) this.#socket.pause();
     else this.#socket.resume();
     this.#noteState();
@@ -171,7 +174,7 @@ export class Connection {
     if (head.sizeBytes > maxBytes || !(hasBegun || this.#mayBegin(head))) return false;
     if (this.#options.session.awaitsBareLogin) return this.#takeBareLogin();
     if (!(hasBegun || this.#hasTurn(head)) || !this.#isAdmitted(head)) return false;
-    if (hasBegun && this.#frames.arrivedBytes === head.sizeBytes && !this.#hasTurn(head)) return false;
+    if (hasBegun && this.#frames.hasArrived && !this.#hasTurn(head)) return false;
     const frame = this.#frames.take();
     if (frame === null) return false;
     // If this throws, `close` must still find the ticket.
@@ -256,9 +259,9 @@ export class Connection {
     const shareBytes = shareOf(head, this.#options.budgetBytes);
     if (shareBytes === null) return true;
     if (this.#awaitsRoom) return false;
-    const { arrivedBytes } = this.#frames;
+    const { arrivedBytes, hasArrived } = this.#frames;
     this.#ticket ??= this.#options.admission.begin();
-    const sizeBytes = arrivedBytes === head.sizeBytes ? shareBytes : Math.min(arrivedBytes, shareBytes - 1);
+    const sizeBytes = hasArrived ? shareBytes : Math.min(arrivedBytes, shareBytes - 1);
     if (this.#ticket.receive(sizeBytes, shareBytes, this.#sender)) return true;
     this.#awaitsRoom = true;
     void this.#ticket.wait(false).then((hasRoom) => {

@@ -19,10 +19,10 @@ export const RESOURCES = {
   responses: { waitMs: 10 * seconds },
   bucketResponses: { waitMs: 10 * seconds },
   /** Reads over HTTP, once for each source. */
-  reads: { places: 256, waitMs: 5 * seconds },
+  reads: { places: 256, waitMs: 10 * seconds },
   /** Event streams and long polls: DLOG_MAX_READERS. */
   liveReaders: { waitMs: 5 * seconds },
-  searches: { places: 16, waitMs: 5 * seconds },
+  searches: { places: 16, waitMs: 10 * seconds },
   liveSearches: { places: 64, waitMs: 5 * seconds },
   /** Half of the searches. A dashboard sends all its queries at once, and does not repeat one after 429. */
   lokiQueries: { places: 8, waitMs: 30 * seconds },

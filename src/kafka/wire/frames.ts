@@ -1,5 +1,6 @@
 // Splits the bytes of a connection into frames: a length in four bytes, then that many bytes. The caller sees
 // the length before memory is allocated for the frame, and that memory grows with the bytes that arrive.
+import { free } from '../../lib/buffers.ts';
 import { MalformedMessage } from './bytes.ts';
 
 const LENGTH_BYTES = 4;
@@ -52,6 +53,17 @@ export class FrameReader {
   get arrivedBytes(): number {
     const filled = this.#frame === null ? HEAD_BYTES - LENGTH_BYTES : this.#filled;
     return Math.min(this.#head.readInt32BE(0), filled + this.#inputBytes);
+  }
+
+  /** Call after `head`. */
+  get hasArrived(): boolean {
+    return this.arrivedBytes === this.#head.readInt32BE(0);
+  }
+
+  /** Frees what has arrived of the next frames. The reader must not be used afterwards. */
+  discard(): void {
+    if (this.#frame !== null) free(this.#frame);
+    this.#input.splice(0).forEach(free);
   }
 
   /** Whether a frame has begun to arrive. */

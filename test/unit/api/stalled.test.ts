@@ -1,6 +1,7 @@
 // Each kind of client that stalls, beside a healthy one that needs what it holds.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { post, RawClient, rowsOf, send, startApi, until } from '../../support/api.ts';
 import { STALLED_READERS, STALLED_SENDERS, StalledClients } from '../../support/stalled-clients.ts';
 
@@ -43,6 +44,27 @@ test('an evicted sender is told to try again, and nothing of its body is stored'
   await until('it is answered', () => client.answers.length === 1);
   assert.partialDeepStrictEqual(client.answers[0], { status: 503, headers: { 'retry-after': '1' } });
   assert.equal(api.logger.partition.offsets.end, 500);
+});
+
+test('a slow sender keeps its memory while another body waits for it', async (t) => {
+  const api = await apiOf(t, { ...TWO_BODIES, pending: { maxPendingBytes: MiB } });
+  const request = Buffer.concat([STALLED_SENDERS.lines(MiB), Buffer.from('x')]);
+  const slow = new RawClient(api.port);
+  let sentBytes = MiB - 60_000;
+  slow.write(request.subarray(0, sentBytes));
+  await until('it holds the memory', () => api.service.admission.pending.bytes > MiB - 61_000);
+  const { arbiter } = api.service.memory.of('appends');
+  const waiting = post(api, LARGE_BODY, NDJSON);
+  // For longer than a stalled client may keep its memory.
+  for (let step = 0; step < 12; step += 1, sentBytes += 2000) {
+    slow.write(request.subarray(sentBytes, sentBytes + 2000));
+    await sleep(api.arbiters.pollMs);
+    assert.equal(arbiter.stalledCount, 0);
+  }
+  slow.write(request.subarray(sentBytes));
+  await until('it is answered', () => slow.answers.length === 1);
+  await waiting;
+  assert.deepEqual([slow.answers[0]?.status, api.evicted], [200, []]);
 });
 
 test('bodies that have not arrived do not count as pending requests', async (t) => {

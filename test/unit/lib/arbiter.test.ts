@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { Arbiters, POLL_MS, STALL_MS } from '../../../src/lib/arbiter.ts';
+import { Arbiters, POLL_MS, STALL_MS, takenBytesOf } from '../../../src/lib/arbiter.ts';
 import { RESOURCES } from '../../../src/lib/queues.ts';
+import { until } from '../../support/until.ts';
 
 /** Enough for a first look at a holder, and for its time to run out. */
 const STALLED_MS = STALL_MS + POLL_MS;
@@ -131,4 +134,21 @@ test('a client that has continued after a pause may pause for longer', (t) => {
   assert.deepEqual(evicted, []);
   pass(POLL_MS);
   assert.deepEqual(evicted, ['slow']);
+});
+
+test("a reader's progress shows within one long write", async (t) => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1').pause();
+  const [socket] = await once(server, 'connection');
+  t.after(() => {
+    for (const end of [socket, client]) end.destroy();
+    server.close();
+  });
+  assert.equal(takenBytesOf(socket), null);
+  socket.write(Buffer.alloc(2 ** 26));
+  const before = takenBytesOf(socket) as number;
+  client.on('data', () => client.bytesRead > before && client.pause()).resume();
+  await until('it has moved', () => (takenBytesOf(socket) ?? 0) > before);
+  assert.equal(socket.writableLength, 2 ** 26);
 });
