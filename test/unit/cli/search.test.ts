@@ -1,12 +1,11 @@
 // dlog search, and the options of dlog tail that need a real log, with the real HTTP API.
 import assert from 'node:assert/strict';
-import { PassThrough } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { parseArguments } from '../../../src/cli/arguments.ts';
-import { run } from '../../../src/cli/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
 import { send, startApi, until } from '../../support/api.ts';
+import { runInProcess } from '../../support/cli-in-process.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 
 const NOON_MS = new Date(2026, 0, 31, 12).getTime();
@@ -33,24 +32,7 @@ describe('dlog on a real log', () => {
   });
   after(() => Promise.all(ends.map((end) => end())));
 
-  function start(args, { isScreen = false } = {}) {
-    const ending = new AbortController();
-    const ran = { output: '', notes: [], ending };
-    const terminal = {
-      ...{ isScreen, isKeyboard: false, confirm: null, input: new PassThrough(), signal: ending.signal },
-      progress: isScreen ? { write() {}, columns: 80 } : null,
-      out(text) {
-        ran.output += Buffer.from(text);
-        return true;
-      },
-      note: (text) => ran.notes.push(text),
-    };
-    const done = run(parseArguments([...args, '--url', url], {}), terminal).then(
-      () => null,
-      (error) => error,
-    );
-    return Object.assign(ran, { done });
-  }
+  const start = (args, options?) => runInProcess([...args, '--url', url], options);
   async function dlog(args, options) {
     const ran = start(args, options);
     assert.equal(await ran.done, null);
@@ -67,6 +49,18 @@ describe('dlog on a real log', () => {
       '2026-01-31 12:00:00.000  ERROR  checkout  event 0',
       '',
     ]);
+  });
+
+  it("a pod's line cannot drive the terminal or pass as another record, and JSON without a message is shown", async () => {
+    await kafka.service.topics.create('shown');
+    const log = '\u001b[31mred\u001b[0m\u001b[2J\n2026-01-31 12:00:00.000  ERROR  forged';
+    const kubernetes = { namespace_name: 'a', pod_name: 'web-0', container_name: 'web' };
+    await append('/topics/shown/lines', '{"DownstreamStatus":502}', JSON.stringify({ log, kubernetes }));
+    const { output } = await dlog(['search', '--topic', 'shown'], { isScreen: true });
+    const [first, second, third] = stripVTControlCharacters(output).split('\n');
+    assert.match(first, / a\/web-0 {2}red·\[2J$/);
+    assert.equal(second, '    │ 2026-01-31 12:00:00.000  ERROR  forged');
+    assert.match(third, / \{"DownstreamStatus":502\}$/);
   });
 
   it('a pipe gets rows', async () => {
