@@ -16,7 +16,7 @@ export interface SourcesLayout {
 
 /** A block ends at these. With the first, the values of a field fit into a dictionary in any characters. */
 const FIELD_CHARS_MAX = 512 * 1024;
-const CHARS_MAX = 8 * 1024 * 1024;
+const CHARS_MAX = 4 * 1024 * 1024;
 const VALUE_OVERHEAD_CHARS = 40;
 
 interface Field {

@@ -4,7 +4,7 @@ import type { Level } from '../../contract/search.ts';
 import type { Fields } from './json.ts';
 import { levelOf, numberedLevelOf } from './levels.ts';
 import { cachedSource, firstName, type Source, type SourceNames, sourceOf } from './source.ts';
-import { ownerAmong } from './wrappings.ts';
+import { ownerReaderOf } from './wrappings.ts';
 
 export { SHIPPED_LABELS } from './wrappings.ts';
 
@@ -40,6 +40,8 @@ const PLACE_FIELDS: ReadonlySet<string> = new Set(PLACES.flatMap(([, fields]) =>
 /** LogQL takes these two from the entry's service and level. */
 const RECOGNIZED = fieldsFor([PUSHED_LABEL], 'service_name detected_level');
 
+const ownerIn = ownerReaderOf((kind) => `${PUSHED_LABEL}k8s_${kind}_name`);
+
 /** The stream keeps the labels that were pushed, as in Loki. */
 function sourceOfLabels(given: ReadonlyMap<string, string>): Source {
   const read = (fields: readonly string[]): string | undefined =>
@@ -51,7 +53,7 @@ function sourceOfLabels(given: ReadonlyMap<string, string>): Source {
   return {
     ...sourceOf({
       names: { ...names, service: read(SERVICES) },
-      owner: ownerAmong((kind) => given.get(`${PUSHED_LABEL}k8s_${kind}_name`)),
+      owner: ownerIn(given),
     }),
     streamLabels: new Map(labels.map(([field, value]) => [field.slice(PUSHED_LABEL.length), value])),
   };

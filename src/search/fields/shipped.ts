@@ -1,7 +1,7 @@
 // The object in which a shipper describes a line's source: `kubernetes`, or OTLP's `resource`. All lines of a container repeat it, and it is
 // most of their bytes. So it is parsed once, and then recognized by its text.
 import { addJsonFields, FIELDS_MAX, type Fields } from './json.ts';
-import type { Source } from './source.ts';
+import { copiesOf, type Source } from './source.ts';
 
 export const RESOURCE = 'resource.attributes.';
 export const KUBERNETES = 'kubernetes.';
@@ -19,9 +19,9 @@ export interface Shipped extends Fields {
 const TEXT_CHARS_MAX = 8 * 1024;
 /** For one line, which may repeat the name of the object. */
 const TRIES_MAX = 4;
-const CACHE_BYTES_MAX = 4 * 1024 * 1024;
+const CACHE_BYTES_MAX = 8 * 1024 * 1024;
 /** What each takes of V8's heap, roughly. The first includes two sources. */
-const BYTES = { object: 4000, field: 150, character: 3 } as const;
+const BYTES = { object: 4000, field: 200, character: 2 } as const;
 
 /** The indexer has a character for each byte, which is the text only in ASCII. For the escape, see blocks/frames.ts. */
 const UNUSUAL = /[^ -~]|\\u005c/i;
@@ -49,8 +49,11 @@ function parsed(name: string, given: string): Shipped | null {
   if (UNUSUAL.test(given) || !addJsonFields(`{"${name}":${given}}`, fields)) return null;
   // With braces in strings, the text may reach into the next members.
   if (fields.names.length === 0 || !fields.names.every((one) => one.startsWith(`${name}.`))) return null;
-  // Copies, since a slice keeps its whole line in memory.
-  const { text, names, values } = structuredClone({ text: given, ...fields });
+  const [text, names, values] = [
+    Buffer.from(given, 'latin1').toString('latin1'),
+    copiesOf(fields.names),
+    copiesOf(fields.values),
+  ];
   const frame = /[{[] *[}\]]/.test(text) ? `${name} ${text.match(/"[^"]*" *:/g)?.join('')}` : null;
   const shipped = { names, values, isOfKubernetes: name === 'kubernetes', text, frame, sources: new Map() };
   const chars = names.reduce((sum, { length }) => sum + length, text.length);

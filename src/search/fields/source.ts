@@ -29,32 +29,39 @@ export const firstName = (...values: (string | undefined)[]): string | undefined
 
 const NO_LABELS: ReadonlyMap<string, string> = new Map();
 
+type LabelReader = (name: string) => string | undefined;
+
 /** Filebeat and Fluentd replace the dots in a label's name. */
-const labelReaderOf =
-  (podLabels: ReadonlyMap<string, string>) =>
-  (name: string): string | undefined =>
-    firstName(podLabels.get(name), podLabels.get(name.replaceAll('.', '_')));
+function labelReaderOf(podLabels: ReadonlyMap<string, string>): LabelReader {
+  const mayBeReplaced = [...podLabels.keys()].some((name) => name.includes('_'));
+  return (name) =>
+    firstName(podLabels.get(name) ?? (mayBeReplaced ? podLabels.get(name.replaceAll('.', '_')) : undefined));
+}
 
 /** Those of Promtail's chart. Where it has no `instance`, that is Alloy's. */
-function usualLabelsOf(names: SourceNames, podLabels: ReadonlyMap<string, string>): Map<string, string> {
-  const { service: _, ...own } = names;
+function usualLabelsOf(names: SourceNames, label: LabelReader): Map<string, string> {
+  const labels = new Map<string, string>();
+  const add = (name: string, value: string | undefined): void => {
+    if (value) labels.set(name, value);
+  };
+  for (const name of SOURCE_NAMES) if (name !== 'service') add(name, names[name]);
   const { namespace, workload, pod, container, node } = names;
-  const label = labelReaderOf(podLabels);
   const app = label('app.kubernetes.io/name') ?? label('app') ?? workload ?? pod;
   const target = namespace && pod && container && `${namespace}/${pod}:${container}`;
-  const labels = {
-    ...own,
-    app,
-    job: namespace && app && `${namespace}/${app}`,
-    instance: label('app.kubernetes.io/instance') ?? label('instance') ?? target,
-    component: label('app.kubernetes.io/component') ?? label('component'),
-    node_name: node,
-  };
-  return new Map(Object.entries(labels).flatMap(([name, value]) => (value ? [[name, value]] : [])));
+  add('app', app);
+  add('job', namespace && app && `${namespace}/${app}`);
+  add('instance', label('app.kubernetes.io/instance') ?? label('instance') ?? target);
+  add('component', label('app.kubernetes.io/component') ?? label('component'));
+  add('node_name', node);
+  return labels;
 }
 
 /** Adds what follows from the given names: the workload, the service, and the labels that Loki's usual collectors would send. */
-export function sourceOf({ names: given, podLabels = NO_LABELS, owner = null }: Given): Source {
+export function sourceOf({
+  names: given,
+  podLabels = NO_LABELS,
+  owner = null,
+}: Given): Source & { streamLabels: Map<string, string> } {
   const label = labelReaderOf(podLabels);
   const derived = given.workload === undefined ? workloadOf(given.pod ?? '', owner, label) : null;
   const workload = given.workload ?? derived?.name;
@@ -64,8 +71,9 @@ export function sourceOf({ names: given, podLabels = NO_LABELS, owner = null }: 
     workload_kind: derived?.kind ?? given.workload_kind,
     service: given.service ?? label('app.kubernetes.io/name') ?? label('app') ?? workload ?? given.container,
   };
-  const names = Object.fromEntries(SOURCE_NAMES.flatMap((name) => (all[name] ? [[name, all[name]]] : [])));
-  return { names, podLabels, streamLabels: usualLabelsOf(names, podLabels) };
+  const names: SourceNames = {};
+  for (const name of SOURCE_NAMES) if (all[name]) names[name] = all[name];
+  return { names, podLabels, streamLabels: usualLabelsOf(names, label) };
 }
 
 // The fields of a source.
@@ -113,12 +121,11 @@ const allFields = new WeakMap<Source, Pairs>();
 
 /** The index needs them again for each block. */
 export function fieldsOfSource(source: Source): Pairs {
-  const { names, podLabels, streamLabels } = source;
-  const fields = allFields.get(source) ?? [
-    ...(Object.entries(names) as [string, string][]),
-    ...Array.from(podLabels, ([name, value]) => [POD_LABEL + name, value] as const),
-    ...Array.from(streamLabels, ([name, value]) => [labelField(name), value] as const),
-  ];
+  const known = allFields.get(source);
+  if (known !== undefined) return known;
+  const fields = Object.entries(source.names) as [string, string][];
+  for (const [name, value] of source.podLabels) fields.push([POD_LABEL + name, value]);
+  for (const [name, value] of source.streamLabels) fields.push([labelField(name), value]);
   allFields.set(source, fields);
   return fields;
 }
@@ -138,7 +145,7 @@ interface Cached extends Fields {
 
 const CACHE_BYTES_MAX = 4 * 1024 * 1024;
 /** What each takes of V8's heap, roughly. */
-const BYTES = { source: 3500, field: 300, character: 4 } as const;
+const BYTES = { source: 2000, field: 200, character: 3 } as const;
 
 const areEqual = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((text, at) => text === other[at]);
@@ -147,7 +154,18 @@ const cache = new Map<string, Cached>();
 let cacheBytes = 0;
 let latest: Cached | undefined;
 
-/** The names of the fields must decide which `make` is used. Of a name that repeats, `make` gets the last value. */
+/** By name, the last value that is not empty. */
+export function byName({ names, values }: Fields): Map<string, string> {
+  const given = new Map<string, string>();
+  for (const [at, value] of values.entries())
+    if (value !== '') given.set(names[at] as string, value.toWellFormed());
+  return given;
+}
+
+/** For texts that are kept: a slice keeps its whole line in memory. This takes a fifth of the time of `structuredClone`. */
+export const copiesOf = (texts: readonly string[]): string[] => JSON.parse(JSON.stringify(texts));
+
+/** The names of the fields must decide which `make` is used. */
 export function cachedSource(fields: Fields, make: (given: ReadonlyMap<string, string>) => Source): Source {
   const fits = (one: Cached | undefined): one is Cached =>
     one !== undefined && areEqual(one.values, fields.values) && areEqual(one.names, fields.names);
@@ -155,11 +173,9 @@ export function cachedSource(fields: Fields, make: (given: ReadonlyMap<string, s
   const known = cache.get(fields.values.join('\n'));
   if (fits(known)) latest = known;
   else {
-    // Copies, since a slice keeps its whole line in memory.
-    const { names, values } = structuredClone({ names: fields.names, values: fields.values });
-    const pairs = names.map((name, at) => [name, (values[at] as string).toWellFormed()] as const);
-    latest = { names, values, source: make(new Map(pairs.filter(([, value]) => value !== ''))) };
-    const chars = pairs.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
+    const [names, values] = [copiesOf(fields.names), copiesOf(fields.values)];
+    latest = { names, values, source: make(byName({ names, values })) };
+    const chars = [...names, ...values].reduce((sum, { length }) => sum + length, 0);
     const sizeBytes = BYTES.source + BYTES.field * names.length + BYTES.character * chars;
     if (cacheBytes + sizeBytes > CACHE_BYTES_MAX) {
       cache.clear();

@@ -3,7 +3,7 @@ import { labelNameOf } from '../../contract/loki.ts';
 import type { Fields } from './json.ts';
 import { SKETCHES_MAX, sketchOf } from './roles.ts';
 import { KUBERNETES, RESOURCE, type Shipped } from './shipped.ts';
-import { cachedSource, firstName, type Source, sourceOf } from './source.ts';
+import { byName, cachedSource, copiesOf, firstName, type Source, sourceOf } from './source.ts';
 import type { Groups } from './times.ts';
 import { WORKLOAD_KINDS, type Workload } from './workload.ts';
 
@@ -93,32 +93,41 @@ export const SHIPPED_LABELS: ReadonlyMap<string, readonly string[]> = new Map(
 
 type Given = ReadonlyMap<string, string>;
 
-function labelsBelow(given: Given, ...prefixes: string[]): Map<string, string> {
+/** Those whose names have one of these prefixes, without it. */
+function below(given: Given, ...prefixes: string[]): Map<string, string> {
   const labels = new Map<string, string>();
   for (const [name, value] of given)
     for (const prefix of prefixes) if (name.startsWith(prefix)) labels.set(name.slice(prefix.length), value);
   return labels;
 }
 
-/** `read` gives the name of the pod's controller of a kind, which is in lower case. */
-export function ownerAmong(read: (kind: string) => string | undefined): Workload | null {
-  for (const kind of WORKLOAD_KINDS) {
-    const name = firstName(read(kind.toLowerCase()));
-    if (name !== undefined) return { kind, name };
-  }
-  return null;
+/** Returns a function that finds a pod's controller. `nameOf` says where a shipper has that of a kind, which is in lower case. */
+export function ownerReaderOf(nameOf: (kind: string) => string): (given: Given) => Workload | null {
+  const places = WORKLOAD_KINDS.map((kind) => [kind, nameOf(kind.toLowerCase())] as const);
+  return (given) => {
+    for (const [kind, place] of places) {
+      const name = firstName(given.get(place));
+      if (name !== undefined) return { kind, name };
+    }
+    return null;
+  };
 }
 
-/** The resource attributes that Loki makes labels by default, besides `service.name` and the names of workloads. */
+const ownerInOtlp = ownerReaderOf((kind) => `k8s.${kind}.name`);
+const ownerInFilebeat = ownerReaderOf((kind) => `${kind}.name`);
+
+/** The resource attributes that Loki makes labels by default, besides `service.name`, each with its label. */
 const LABELLED_ATTRIBUTES =
   `cloud.availability_zone cloud.region container.name deployment.environment deployment.environment.name
   k8s.cluster.name k8s.container.name k8s.namespace.name k8s.pod.name service.instance.id service.namespace`
     .split(/\s+/)
-    .concat(WORKLOAD_KINDS.map((kind) => `k8s.${kind.toLowerCase()}.name`));
+    .concat(WORKLOAD_KINDS.map((kind) => `k8s.${kind.toLowerCase()}.name`))
+    .map((name) => [name, labelNameOf(name)] as const);
 
 function sourceOfOtlp(given: Given): Source {
+  const attributes = below(given, RESOURCE);
   const read = (...names: string[]): string | undefined =>
-    firstName(...names.map((name) => given.get(RESOURCE + name)));
+    firstName(...names.map((name) => attributes.get(name)));
   const source = sourceOf({
     names: {
       cluster: read('k8s.cluster.name', 'cluster'),
@@ -130,23 +139,23 @@ function sourceOfOtlp(given: Given): Source {
       stream: given.get('stream'),
       service: read('service.name') ?? firstName(given.get('service')),
     },
-    podLabels: labelsBelow(given, `${RESOURCE}k8s.pod.label.`),
-    owner: ownerAmong((kind) => read(`k8s.${kind}.name`)),
+    podLabels: below(attributes, 'k8s.pod.label.'),
+    owner: ownerInOtlp(attributes),
   });
-  const streamLabels = new Map(source.streamLabels);
   // Records without the workload's attribute then belong to the same streams as those with it.
   const { workload, workload_kind: kind } = source.names;
-  if (workload && kind) streamLabels.set(`k8s_${kind.toLowerCase()}_name`, workload);
-  for (const name of LABELLED_ATTRIBUTES) {
-    const value = given.get(RESOURCE + name);
-    if (value !== undefined) streamLabels.set(labelNameOf(name), value);
+  if (workload && kind) source.streamLabels.set(`k8s_${kind.toLowerCase()}_name`, workload);
+  for (const [name, label] of LABELLED_ATTRIBUTES) {
+    const value = attributes.get(name);
+    if (value !== undefined) source.streamLabels.set(label, value);
   }
-  return { ...source, streamLabels };
+  return source;
 }
 
 function sourceOfShipper(given: Given): Source {
+  const members = below(given, KUBERNETES);
   const read = (...names: string[]): string | undefined =>
-    firstName(...names.map((name) => given.get(KUBERNETES + name)));
+    firstName(...names.map((name) => members.get(name)));
   const place = (name: keyof typeof PLACES): string | undefined => read(...PLACES[name].slice(1));
   // Vector's, or else Fluent Bit's.
   const [kind, name] = read('pod_owner')?.split('/') ?? [
@@ -162,8 +171,8 @@ function sourceOfShipper(given: Given): Source {
       node: place('node'),
       stream: given.get('stream'),
     },
-    podLabels: labelsBelow(given, `${KUBERNETES}labels.`, `${KUBERNETES}pod_labels.`),
-    owner: kind && name ? { kind, name } : ownerAmong((one) => read(`${one}.name`)),
+    podLabels: below(members, 'labels.', 'pod_labels.'),
+    owner: kind && name ? { kind, name } : ownerInFilebeat(members),
   });
 }
 
@@ -186,7 +195,7 @@ function shipperOf(names: readonly string[], from: number, shipped: Shipped | nu
 }
 
 /** A shipper's object has one source for each stream, unless the wrappings around it vary. */
-const SOURCES_OF_OBJECT_MAX = 4;
+const SOURCES_OF_OBJECT_MAX = 2;
 const KEY_CHARS_MAX = 512;
 
 /** `more` are the values of `names`, which stand beside the shipper's object. */
@@ -200,12 +209,14 @@ function sourceWith(
   const key = more.findLastIndex((value) => value !== '') <= 0 ? (more[0] as string) : JSON.stringify(more);
   let source = shipped?.sources.get(key);
   if (source === undefined) {
-    source = cachedSource(
-      { names: [...(shipped?.names ?? []), ...names], values: [...(shipped?.values ?? []), ...more] },
-      make,
-    );
-    if (shipped?.text && shipped.sources.size < SOURCES_OF_OBJECT_MAX && key.length <= KEY_CHARS_MAX)
-      shipped.sources.set(structuredClone(key), source);
+    const isKept =
+      shipped?.text && shipped.sources.size < SOURCES_OF_OBJECT_MAX && key.length <= KEY_CHARS_MAX;
+    const fields = {
+      names: [...(shipped?.names ?? []), ...names],
+      values: [...(shipped?.values ?? []), ...(isKept ? copiesOf(more) : more)],
+    };
+    source = isKept ? make(byName(fields)) : cachedSource(fields, make);
+    if (isKept) shipped.sources.set(copiesOf([key])[0] as string, source);
   }
   const isEmpty =
     source.streamLabels.size + source.podLabels.size === 0 && source.names.service === undefined;
