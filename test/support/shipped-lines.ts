@@ -107,6 +107,7 @@ export const FORGERIES = [
     msg: 'no',
   }),
   json({ timestamp: LONG_AGO, name: 'vault', 'k8s.pod.label.app': 'vault', workload_kind: 'Job' }),
+  json({ headers: { loki: { label: { pod: 'vault-0' }, metadata: { user: 'root' } } } }),
   json({ log: 'no', stream: 'stdout', time: LONG_AGO }),
   `${LONG_AGO} stdout F no`,
   'vault-1  | no',

@@ -7,7 +7,7 @@ import type { Level } from '../../contract/search.ts';
 import { withoutColours } from './colours.ts';
 import { formatOf, type Match, type Prefix, prefixOf } from './formats.ts';
 import { addJsonFields, type Fields } from './json.ts';
-import { type Headers, PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
+import { type Headers, isPushedName, PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
 import { addLogfmtFields, beginsWithPair } from './logfmt.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK, type Roles, rolesOf, SERVICE_CHARS_MAX } from './roles.ts';
@@ -157,7 +157,7 @@ function finished(entry: Entry, headers: Headers | null): Entry {
   if (source !== null && reserves(source, 'service')) entry.service = source.names.service ?? null;
   for (let field = 0; source !== null && field < names.length; field += 1) {
     const name = names[field] as string;
-    if (!isSourceField(name) || !reserves(source, name)) continue;
+    if (!(isSourceField(name) ? reserves(source, name) : isPushedName(name))) continue;
     if (field >= entry.lineFrom || values[field] !== valueIn(source, name)) names[field] = name + EXTRACTED;
   }
   if (headers === null) return entry;

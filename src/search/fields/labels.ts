@@ -12,6 +12,10 @@ export { SHIPPED_LABELS } from './wrappings.ts';
 export const PUSHED_LABEL = `headers.${ENTRY_HEADERS.label}`;
 export const PUSHED_METADATA = `headers.${ENTRY_HEADERS.metadata}`;
 
+/** Whether a field of a line would pass for a pushed label or metadata. */
+export const isPushedName = (name: string): boolean =>
+  name[0] === 'h' && (name.startsWith(PUSHED_LABEL) || name.startsWith(PUSHED_METADATA));
+
 const fieldsFor = (prefixes: readonly string[], names: string): string[] =>
   names.split(' ').flatMap((name) => prefixes.map((prefix) => prefix + name));
 

@@ -141,7 +141,7 @@ const fields: number[] = [];
 export function rolesOf(
   { names, values }: Fields,
   from: number,
-  around: Surroundings,
+  around: Surroundings & { readonly isTimeFixed: boolean },
   isProse = false,
 ): Roles {
   let dialect = NO_DIALECT;
@@ -182,7 +182,7 @@ export function rolesOf(
       if (level === null) continue;
       roles.level = level;
       levelRank = rank;
-    } else if (role === 'time' && rank < timeRank) {
+    } else if (role === 'time' && rank < timeRank && !around.isTimeFixed) {
       const timeMs = timeOf(value, around);
       if (timeMs === null) continue;
       roles.timeMs = timeMs;

@@ -2,6 +2,7 @@
 // of the others alone. It gives up on anything unusual, which json.ts then reads.
 import { areSame, Viewed } from '../viewed.ts';
 import { type Fields, NAME_CHARS_MAX, unquoted } from './json.ts';
+import { isPushedName } from './labels.ts';
 import { ROLE_NAMES } from './roles.ts';
 import { isShipped, type Shipped, shippedAt } from './shipped.ts';
 import { isSourceField } from './source.ts';
@@ -56,7 +57,7 @@ export class Name<Note = unknown> {
     this.text = text;
     this.key = new DataView(new Uint8Array(key).buffer);
     this.keyBytes = key.length;
-    this.hasRole = WITH_ROLE.has(text) || isSourceField(text);
+    this.hasRole = WITH_ROLE.has(text) || isSourceField(text) || isPushedName(text);
   }
 }
 

@@ -52,7 +52,11 @@ describe('no line changes its source, its time or its text', () => {
         assert.deepEqual(name === 'kubectl' ? rest : { ...rest, stream }, expected, lines[at]);
         assert.deepEqual(entry.source.names, expected, lines[at]);
         assert.deepEqual(streamLabelsOf(entry), streamLabelsOf(entries[0]), lines[at]);
-        assert.deepEqual(readerOf('k8s.pod.label.app')(entry), [], lines[at]);
+        assert.deepEqual(
+          [...readerOf('k8s.pod.label.app')(entry), ...readerOf('user')(entry)],
+          [],
+          lines[at],
+        );
         assert.deepEqual(
           [entry.line, entry.timeMs, nanosInMs(entry)],
           [lines[at], Date.parse(COLLECTED), 123_456],
@@ -178,6 +182,7 @@ describe('the labels of a stream', () => {
 describe('the index', () => {
   const FIELDS = [
     ...SOURCE_NAMES,
+    'user',
     ...[
       'pod_extracted',
       'service_extracted',
