@@ -10,7 +10,7 @@ export type Section = readonly [at: number, storedBytes: number, plainBytes: num
 
 export const CRC_BYTES = 4;
 /** To start zstd takes as long as to read many times this much. */
-const COMPRESSED_BYTES_MIN = 256;
+const COMPRESSED_BYTES_MIN = 768;
 const CHUNK_BYTES_MIN = 64;
 
 const PARAMETERS = {
