@@ -186,8 +186,10 @@ export class Stack {
     const { event, leads, started } = meaningOf(id, line, stream);
     const last = this.#lastLines.get(id) ?? [];
     this.#lastLines.set(id, [...last, line.slice(0, LAST_LINE_CHARS)].slice(-LAST_LINES));
+    // The demo's records would push the banner off the screen.
+    const isOfDemo = this.#flags.demo && event.event === 'record' && event.topic === POD_LOGS_TOPIC;
     if (leads !== null && leads > this.#epoch) this.#onLeader(id, leads);
-    else this.#emit(event);
+    else if (!isOfDemo) this.#emit(event);
     if (started) this.#serving.add(id);
     if (this.#serving.size === this.#loggers.size + (this.#producer ? 1 : 0)) this.#allServe.resolve();
   }

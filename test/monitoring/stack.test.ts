@@ -243,6 +243,7 @@ describe('monitoring', () => {
         .filter(
           (text) =>
             !/^distributed_logger_label_(wanted|observed)_leader/.test(text) && // only in pods
+            !text.includes('job="distributed-logger-collector"') && // in test/shippers
             (hasLeaderMetric(consulVersion) || !text.startsWith('consul_server_isLeader')),
         );
       for (const selector of selected) {

@@ -145,8 +145,9 @@ test('a short pod is collected while the collector is still reading another’s 
     async () => (await node.search('pods', 'invoices')).length > 0,
   );
   assert.deepEqual(await node.search('pods', '"request 119999"'), [], 'the burst was read first');
-  // The alert relies on this metric.
+  // The alert relies on these metrics.
   await node.reaches('fileconsumer_reading_files', 1);
+  await node.reaches('exporter_queue_capacity', 1);
 });
 
 test('each line is stored once, where the two receivers meet and through the kubelet’s compression', async (t) => {

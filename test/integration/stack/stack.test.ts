@@ -70,6 +70,7 @@ test('--demo stores the shop’s logs with present times, and leaves the default
   });
   await stack.event('sent', ({ message }) => numberIn(message) >= 20);
   assertEveryNumberOnce(await recordsUpTo([api], 20));
+  assert.ok(!stack.events.some((event) => event.event === 'record' && event.topic === 'pods'));
 });
 
 test('if the stack itself is killed, its processes end, even a frozen one', async (t) => {
