@@ -1,10 +1,13 @@
 // The commands on pages for newcomers work as written.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { POD_LOGS } from '../../support/pod-logs.ts';
 import { runPage } from './run-page.ts';
 
 test('README.md', async () => {
-  const [dlog = '', curl = '', logs = ''] = await runPage('README.md');
+  const [dlog = '', curl = '', logs = '', pods = ''] = await runPage('README.md', { demo: true });
+  assert.equal(pods.match(/^\{.*KeyError/gm)?.length, POD_LOGS.rollout.errors);
+  assert.match(pods, /^new .* certificate of the relay has expired$/m);
   assert.equal(logs.match(/^.*payment failed.*$/gm)?.length, 3);
   assert.match(dlog, /^1 record acknowledged, offset \d+\n[\s\S]*^leader +logger-\d at http/m);
   assert.match(curl, /^\{"offset":\d+,"count":1,"epoch":\d+\}\n\{"offset":0,/);

@@ -29,7 +29,7 @@ const PORT_ATTEMPTS = 500;
 const LAST_OFFSET_READ = 5;
 
 /** Resolves with the output of each block. Rejects if a command fails. */
-export async function runPage(page: string): Promise<string[]> {
+export async function runPage(page: string, { demo = false } = {}): Promise<string[]> {
   const ends: (() => Promise<unknown>)[] = [];
   const owner: Owner = { after: (end) => void ends.push(end) };
   try {
@@ -37,8 +37,10 @@ export async function runPage(page: string): Promise<string[]> {
     const distance = (await basePort()) - USUAL_PORT;
     const moved = (port: number | string): string => String(Number(port) + distance);
     const data = join(directory, 'data');
-    const stack = new StackProcess(owner, ['--base-port', moved(USUAL_PORT), '--data', data]);
+    const flags = ['--base-port', moved(USUAL_PORT), '--data', data, ...(demo ? ['--demo'] : [])];
+    const stack = new StackProcess(owner, flags);
     await stack.event('record', ({ offset }) => offset >= LAST_OFFSET_READ);
+    if (demo) await stack.event('note', ({ message }) => message.startsWith("the shop's logs are stored"));
 
     const environment = {
       CURL_HOME: directory,
