@@ -6,8 +6,6 @@ import { levelOf, numberedLevelOf } from './levels.ts';
 import { cachedSource, firstName, type Source, type SourceNames, sourceOf } from './source.ts';
 import { ownerReaderOf } from './wrappings.ts';
 
-export { SHIPPED_LABELS } from './wrappings.ts';
-
 /** What the names of these fields begin with. */
 export const PUSHED_LABEL = `headers.${ENTRY_HEADERS.label}`;
 export const PUSHED_METADATA = `headers.${ENTRY_HEADERS.metadata}`;
