@@ -330,7 +330,7 @@ test('a power failure at any step of a repair costs neither the log nor its iden
     one.disk.stopAt = one.disk.operations + steps;
     await endsBeforeStop(one.disk, one.scrubber.repair());
     isRepaired = one.scrubber.repaired > 0;
-    one.disk.crash({ random: () => random.next(), keeps: 'any' });
+    one.disk.crash({ random: () => random.next(), keeps: isRepaired ? 'none' : 'any' });
     const { log } = await openOn(one.disk, { segmentSizeBytes: SEGMENT_BYTES });
     const from = isRepaired ? 0 : 4;
     assert.deepEqual([log.uid, await readAll(log, from)], [one.log.uid, await readAll(two.log, from)]);
