@@ -1,5 +1,6 @@
 // A logger's bucket. Every logger reads old records from it and watches it; the leader also saves and sweeps. Each of these is a job
 // of its own, and nothing else in the logger waits for any of them.
+import { SILENT_BUCKET } from '../lib/queues.ts';
 import type { Job, Runner } from '../lib/runner.ts';
 import {
   type BucketState,
@@ -31,13 +32,6 @@ const DUE_SHARE = 0.8;
 /** The pause after a sweep, as a multiple of its duration. */
 const SWEEP_PAUSE = 20;
 const SWEEP_BACKOFF_MAX_MS = 60_000;
-/** Kafka's clients give up after 30 s. */
-const READ_MS = 10_000;
-/**
- * While a read is overdue. Those who wait hold memory and places that readers of recent records need too, and one request may ask for
- * many partitions in turn. The read goes on, so its repetition finds the bytes in the cache.
- */
-const STALLED_READ_MS = 250;
 
 export class Bucket implements OldRecords {
   readonly #parts: BucketParts;
@@ -48,8 +42,6 @@ export class Bucket implements OldRecords {
   readonly #probe: Probe;
   /** When everything was last seen to be saved, in log time. */
   #savedMs = 0;
-  /** The reads that have run for more than `READ_MS`, and still run. */
-  readonly #overdue = new Set<Promise<unknown>>();
   #unrivalledEpoch = 0;
   #swept = { horizon: '', nextMs: 0 };
 
@@ -148,18 +140,14 @@ export class Bucket implements OldRecords {
 
   #reading<T>(read: (pointer: Pointer) => Promise<T>, pointer = this.#pointer): Promise<T> {
     if (pointer === null) return Promise.reject(unavailable('this logger knows no backup yet'));
-    const { clock } = this.#parts;
-    const waitMs = this.#overdue.size > 0 ? STALLED_READ_MS : READ_MS;
+    const { waitMs } = SILENT_BUCKET;
     const result = read(pointer).catch((error: unknown) => this.#judge(error, pointer));
     return new Promise((resolve, reject) => {
-      const timers = [
-        clock.after(waitMs, () => reject(unavailable(`${pointer.url} has not answered within ${waitMs} ms`))),
-        clock.after(READ_MS, () => this.#overdue.add(result)),
-      ];
-      result.then(resolve, reject).finally(() => {
-        for (const cancel of timers) cancel();
-        this.#overdue.delete(result);
-      });
+      // The read goes on, so its repetition finds the bytes in the cache.
+      const cancel = this.#parts.clock.after(waitMs, () =>
+        reject(unavailable(`${pointer.url} has not answered within ${waitMs} ms`)),
+      );
+      result.then(resolve, reject).finally(cancel);
     });
   }
 

@@ -35,8 +35,14 @@ export type Resource = keyof typeof RESOURCES;
 /** Bodies over HTTP that wait for `appends`. Each has some bytes in memory that are not counted yet. */
 export const WAITING_BODIES = { max: 256, waitMs: 5 * seconds } as const;
 
-/** Once the bucket has not answered for this long, only so many readers wait for it: see bucket/silence.ts. */
-export const SILENT_BUCKET = { afterMs: 2 * seconds, afterMaxMs: 10 * seconds, readers: 2 } as const;
+export const SILENT_BUCKET = {
+  /** Once the bucket has not answered for this long, only so many readers wait for it: see bucket/silence.ts. */
+  afterMs: 2 * seconds,
+  afterMaxMs: 10 * seconds,
+  readers: 2,
+  /** For any reader. Kafka's clients give up after 30 s. */
+  waitMs: 10 * seconds,
+} as const;
 
 interface QueueSize {
   readonly atOnce: number;

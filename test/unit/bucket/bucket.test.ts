@@ -108,7 +108,7 @@ test('a backup whose own upload has an unknown outcome keeps its objects, becaus
   assert.deepEqual(await valuesIn(memory, (await findBackup(stores, URL)).backup), ['0', '1', '2']);
 });
 
-test('while one read is overdue, others do not wait long for the bucket', async () => {
+test('a read of a silent bucket has a deadline, and further ones do not wait', async () => {
   const { memory, leader } = await savedLog();
   const back = Promise.withResolvers<void>();
   const stores = (url) => ({
@@ -140,8 +140,8 @@ test('while one read is overdue, others do not wait long for the bucket', async 
   assert.equal(await outcomeAfter(10_000), 'bucket-unavailable');
   assert.equal(await outcomeAfter(1000), 'bucket-unavailable');
   back.resolve();
-  await eventually('all reads have ended', () => timers.size === 0);
-  assert.equal(await outcomeAfter(1000), 'read');
+  await eventually('it is read again', async () => (await outcomeAfter(1000)) === 'read');
+  await eventually('no timer is left', () => timers.size === 0);
 });
 
 test('a URL that lacks the last backup is not used, until the objects are copied there', async (t) => {
