@@ -1,4 +1,5 @@
 // Healthy clients beside many stalled ones of each kind, or beside a silent bucket whose records many clients ask for.
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../src/errors.ts';
@@ -22,8 +23,9 @@ const LINE = JSON.stringify({ service: 'mail', msg: 'x'.repeat(1000) });
 const BUCKET_CLIENTS = 60;
 const PAUSE_MS = 20;
 const TIMEOUT_MS = 30_000;
-/** Stalled clients are known as such after some seconds. Those that wait behind them reach their deadlines within the maximum. */
-const ONSET_MS = { min: 4000, max: 90_000 };
+/** The onset ends when no request has waited for this long, which is enough for clients to count as stalled. */
+const QUIET_SECONDS = 4;
+const ONSET_MAX_MS = 120_000;
 
 /** `follower` is `lines` on a follower, through which the healthy appends go too. */
 export const STALL_KINDS = [
@@ -68,8 +70,12 @@ async function measure(kind: string, { clients, seconds, isMemberDown }: StallsO
   const probes = await probesOf(target, leader, s3 === null, stack);
   await run(probes, sleep(1000));
   const alone = await run(probes, sleep(seconds * 1000));
-  stack.use(s3 ? silence(s3, leader) : stalledOf(kind, target, clients));
-  const onset = await run(probes, settled(target));
+  if (s3) stack.use(silence(s3, leader));
+  const connected = s3 ? sleep(0) : once(stack.use(stalledOf(kind, target, clients)), 'message');
+  const onset = await run(
+    probes,
+    connected.then(() => settled(target)),
+  );
   const beside = await run(probes, sleep(seconds * 1000));
   const ratios = Object.keys(probes).map((name) => [name, round(beside.p99Ms[name]! / alone.p99Ms[name]!)]);
   return {
@@ -176,7 +182,7 @@ async function run(probes: Probes, end: Promise<unknown>) {
 
 const kafkaPortOf = ({ kafka }: LoggerProcess): number => Number(kafka.split(':').at(-1));
 
-function stalledOf(kind: string, logger: LoggerProcess, clients: number): AsyncDisposable {
+function stalledOf(kind: string, logger: LoggerProcess, clients: number): Worker {
   const port = kind.startsWith('kafka') ? kafkaPortOf(logger) : Number(new URL(logger.api).port);
   const sender = STALLED_SENDERS[(kind === 'follower' ? 'lines' : kind) as keyof typeof STALLED_SENDERS];
   const bytes = sender?.(MiB) ?? STALLED_READERS[kind as keyof typeof STALLED_READERS](OLD);
@@ -211,9 +217,9 @@ async function metricSum({ api }: LoggerProcess, name: string): Promise<number> 
 }
 
 async function settled(logger: LoggerProcess): Promise<void> {
-  const endMs = performance.now() + ONSET_MS.max;
-  await sleep(ONSET_MS.min);
-  while (performance.now() < endMs && (await metricSum(logger, 'waiting_requests')) > 0) await sleep(1000);
+  const endMs = performance.now() + ONSET_MAX_MS;
+  for (let quiet = 0; quiet < QUIET_SECONDS && performance.now() < endMs; await sleep(1000))
+    quiet = (await metricSum(logger, 'waiting_requests')) === 0 ? quiet + 1 : 0;
 }
 
 export const stallsReport = ({ clients, seconds, isMemberDown, cases }: StallsResult): Report => ({
