@@ -71,6 +71,11 @@ test("OTLP is checked against its header's topic", async (t) => {
     return (await ask(token, 'POST /v1/logs', { headers, body: '{}' })).status;
   };
   assert.deepEqual([await statusFor('limited', 'mine'), await statusFor('default', 'secret')], [200, 403]);
+  const atLoki = async (tenant) => {
+    const headers = { 'x-scope-orgid': tenant, 'dlog-topic': 'mine', 'content-type': 'application/json' };
+    return (await ask('limited', 'POST /otlp/v1/logs', { headers, body: '{}' })).status;
+  };
+  assert.deepEqual([await atLoki('mine'), await atLoki('secret')], [204, 403]);
 });
 
 test('listings leave out the other topics and their groups', async (t) => {
