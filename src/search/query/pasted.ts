@@ -15,7 +15,7 @@ const FILTER_AFTER = new RegExp(
   'su',
 );
 const FILTER_BEFORE = new RegExp(
-  String.raw`^((?:level|service):${VALUE})\s+(?:AND\s|(?!OR\s|or\s|\|\||\s))`,
+  String.raw`^((?:level|service):${VALUE}|(?:NOT\s+)?(?:${NAME}:=|_pattern:)${QUOTED.source})\s+(?:AND\s|(?!OR\s|or\s|\|\||\s))`,
   'su',
 );
 

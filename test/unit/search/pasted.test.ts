@@ -103,6 +103,12 @@ it('a pasted message still works within the filters of the page and dlog', () =>
   );
 });
 
+it('a message may be pasted behind the filters that clicks have left', () => {
+  const text = 'user:="bob" AND NOT _pattern:"up" AND NOT kind:="a" dial tcp db:5432: connect: refused';
+  const lineOf = (user) => json({ msg: 'dial tcp db:5432: connect: refused', user });
+  assert.deepEqual([finds(text, lineOf('bob')), finds(text, lineOf('ann'))], [true, false]);
+});
+
 it('reading a query as pasted text never refuses one that is valid as it is', () => {
   const piece = fc.constantFrom(
     ...['level:[warn TO *]', 'level:{debug TO error}', 'level:>= warn', 'level:/err or/', 'service:[a TO b]'],
