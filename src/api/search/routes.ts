@@ -28,8 +28,8 @@ import {
 import { hintsOf, SearchRun } from './run.ts';
 import { nowOf, type Scope, scopeNow, scopeOf, stateOf } from './scope.ts';
 
-/** An empty answer waits at most this long for its hints. */
-const HINTS_MS = 2000;
+/** The work for hints is bounded. This limits the wait for them on a busy logger. */
+const HINTS_MS = 8000;
 
 export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service, bounds } = context;

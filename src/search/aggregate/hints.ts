@@ -17,8 +17,8 @@ import { parseQuery, presenceOf, type Syntax, type Term, wantedTermsOf } from '.
 import type { Sink, WalkParts } from '../scan/walk.ts';
 import { copyOf, newestFirst } from './aggregator.ts';
 
-/** For one small search. A step covers a block of the index, or one read of records. */
-const STEPS_MAX = { proof: 300, names: 20 } as const;
+/** For one small search. A step covers a block of the index or one read, and `records` are those that have to be parsed. */
+const BUDGETS = { proof: { steps: 300, records: 2000 }, names: { steps: 20, records: 1000 } } as const;
 const READ_BYTES_MAX = 1024 * 1024;
 const TERMS_MAX = 8;
 const HINTS_MAX = 3;
@@ -33,6 +33,7 @@ const ALWAYS_KNOWN = ['level', 'service', 'message', PATTERN_FIELD];
 /** Yields between two steps. */
 type Steps<Result> = AsyncGenerator<void, Result>;
 type FieldTerm = Term & { readonly field: string };
+type Budget = (typeof BUDGETS)[keyof typeof BUDGETS];
 type Found = 'some' | 'none' | 'none so far';
 
 /** How other tools write a range, alternatives or a wildcard, and the same here. */
@@ -56,8 +57,14 @@ class Diagnosis {
   }
 
   /** Gives the newest matches to `sink` until `isFull`. Returns whether it has seen all records. */
-  async *#walk(syntax: Syntax, sink: Sink, isFull: () => boolean, stepsMax: number): Steps<boolean> {
-    const query = compileAll(syntax, this.#text);
+  async *#walk(syntax: Syntax, sink: Sink, isFull: () => boolean, budget: Budget): Steps<boolean> {
+    const compiled = compileAll(syntax, this.#text);
+    let records = 0;
+    const matches = (entry: Entry): boolean => {
+      records += 1;
+      return compiled.matches(entry);
+    };
+    const query = { ...compiled, matches };
     const parts = this.#partitions.map(({ range, ...others }) => ({
       ...others,
       query,
@@ -67,7 +74,8 @@ class Diagnosis {
     const collector = newestFirst(parts, aggregator, () => 0);
     const readBytes = (): number => parts.reduce((sum, { reader }) => sum + reader.readBytes, 0);
     const maxBytes = readBytes() + READ_BYTES_MAX;
-    for (let steps = 0; steps < stepsMax && readBytes() < maxBytes && !isFull(); steps += 1) {
+    const mayGoOn = (): boolean => records < budget.records && readBytes() < maxBytes && !isFull();
+    for (let steps = 0; steps < budget.steps && mayGoOn(); steps += 1) {
       if ((await collector.next(() => true, false)).isDone)
         return parts.every(({ range: { partition } }) => partition.localFirst <= partition.first);
       yield;
@@ -85,7 +93,7 @@ class Diagnosis {
       isFound = true;
       mask.fill(NO);
     };
-    const isComplete = yield* this.#walk(syntax, { take, takeRows }, () => isFound, STEPS_MAX.proof);
+    const isComplete = yield* this.#walk(syntax, { take, takeRows }, () => isFound, BUDGETS.proof);
     return isFound ? 'some' : isComplete ? 'none' : 'none so far';
   }
 
@@ -95,7 +103,7 @@ class Diagnosis {
       value ??= readerOf(field)(entry).find((one) => !['', '-', 'null'].includes(one));
       return value === undefined;
     };
-    yield* this.#walk(presenceOf(field), { take }, () => value !== undefined, STEPS_MAX.proof);
+    yield* this.#walk(presenceOf(field), { take }, () => value !== undefined, BUDGETS.proof);
     return value && copyOf(value.slice(0, SAMPLE_CHARS_MAX));
   }
 
@@ -117,7 +125,7 @@ class Diagnosis {
         if (isField(layout) || layout.role === 'recognized') add(layout.name);
       mask.fill(NO);
     };
-    yield* this.#walk(parseQuery(''), { take, takeRows }, () => false, STEPS_MAX.names);
+    yield* this.#walk(parseQuery(''), { take, takeRows }, () => false, BUDGETS.names);
     this.#names = names;
     return names;
   }

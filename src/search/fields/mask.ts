@@ -72,15 +72,20 @@ function maskedLine(line: string): string {
   return text.replace(NAME, (name) => (ID.test(name) || isRandom(name) ? M : name)).replace(NEIGHBOURS, M);
 }
 
-/** Python names the error at the end of a stack trace, and the others at its start. */
-const PYTHON_TRACE = 'Traceback (most recent call last):';
+/** Messages whose first line says too little. The group is the line that says more. Masked words must not change what these match. */
+const TELLING_LINES = Object.values({
+  "Python's stack trace": /^Traceback \(most recent call last\):.*\n([^\n]*)$/s,
+  "Node.js's uncaught error": /^.*\n.*\n[ \t]*\^+\n+(.+)/,
+  ".NET's console": /^(?:\S+ ){0,2}(?:trce|dbug|info|warn|fail|crit): \S+\]\n +(.+)/,
+});
 
 /** The start of the first line, with MASK for each varying part. Its pieces between the masks are in the message, in this order. */
 export function maskOf(message: string): string {
   const text = message.trim();
   const end = text.indexOf('\n');
   let masked = maskedLine(end < 0 ? text : text.slice(0, end));
-  if (end >= 0 && masked === PYTHON_TRACE) masked += M + maskedLine(text.slice(text.lastIndexOf('\n') + 1));
+  const telling = end < 0 ? undefined : TELLING_LINES.map((one) => one.exec(text)?.[1]).find(Boolean);
+  if (telling !== undefined) masked = `${masked}${M}${maskedLine(telling)}`.replace(NEIGHBOURS, M);
   masked = masked.replaceAll(M, MASK);
   if (masked.length <= MASKED_CHARS_MAX) return masked;
   const start = masked.slice(0, MASKED_CHARS_MAX).replace(/(?<=[ ,])[^ ,]*$|<_?$|[\ud800-\udbff]$/, '');

@@ -46,6 +46,32 @@ describe("the collector's lines", () => {
     });
   });
 
+  it('show the cause of a flood as a new pattern, and alone once the flood is hidden', async () => {
+    const { since, until, retries, cause } = POD_LOGS.flood;
+    const period = { since: END_MS - 1000 * since, until: END_MS - 1000 * until };
+    const { patterns } = JSON.parse((await get('/patterns', { ...period, compare: '5m' })).text);
+    const [flood, ...others] = patterns.filter(({ change }) => change === 'new');
+    assert.partialDeepStrictEqual(flood, {
+      count: retries,
+      level: 'warn',
+      example: { source: { workload: 'mailer' } },
+    });
+    assert.equal(others.filter(({ pattern }) => pattern.includes(cause)).length, 1);
+    const rest = await rows({ ...period, q: `workload:mailer level:warn AND NOT ${flood.query}` });
+    assert.deepEqual(
+      rest.map(({ message }) => message.includes(cause)),
+      [true],
+    );
+  });
+
+  it('have slow requests by their unit, and a hint for a misspelled source', async () => {
+    assert.deepEqual(await countsBy('workload', { q: 'request_time:>1s' }), {
+      'ingress-nginx': POD_LOGS.slowMinute.requests,
+    });
+    const { hints } = JSON.parse((await get('/counts', { q: 'worklaod:cart' })).text);
+    assert.partialDeepStrictEqual(hints, [{ code: 'unknown-field', query: 'workload:cart' }]);
+  });
+
   it('have their traces in one line, and their container as context', async () => {
     const [{ source, line, offset }] = await rows({ q: 'workload:cart level:error KeyError', limit: 1 });
     assert.partialDeepStrictEqual(source, {

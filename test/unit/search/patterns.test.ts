@@ -7,8 +7,9 @@ import { familiesOf } from '../../../src/search/aggregate/families.ts';
 import { Patterns } from '../../../src/search/aggregate/patterns.ts';
 import { entryOf } from '../../../src/search/fields/entry.ts';
 import { MASK, maskOf } from '../../../src/search/fields/mask.ts';
-import { fitsWords, PATTERNS, patternQueryOf } from '../../../src/search/query/patterns.ts';
+import { fitsWords, PATTERNS, patternQueryOf, withPattern } from '../../../src/search/query/patterns.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
+import { parseQuery } from '../../../src/search/query/syntax.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { indexed } from '../../support/search-block.ts';
 import { history, live, loggerOf, RUNS, searched } from '../../support/search-engine.ts';
@@ -62,6 +63,12 @@ describe('the pattern of a line', () => {
     ],
     "Traceback (most recent call last):<_>KeyError: 'sku'": [
       'Traceback (most recent call last):\n  File "/app/a.py", line 3\nKeyError: \'sku\'\n',
+    ],
+    '/app/<_>RangeError: no stock': [
+      '/app/x.js:3\n  throw e;\n  ^\n\nRangeError: no stock\n    at f (x.js:3:1)',
+    ],
+    'fail: Shop.Cart[<_>]<_>no stock of <_>': [
+      'fail: Shop.Cart[0]\n      no stock of 7\n      at Cart.Add()',
     ],
     'GET /api/<_>/cart/<_> 502': [
       '10.0.0.5 - ann [31/Jan/2026:13:00:00 +0100] "GET /api/v1/cart/red?id=7 HTTP/1.1" 502 157 "-" "curl/8"',
@@ -148,7 +155,8 @@ describe('the pattern of a line', () => {
           for (const [row, entry] of one.entries.entries()) {
             const pattern = PATTERNS.ofEntry(entry);
             assert.equal(patternAt(row) ?? pattern, pattern);
-            const query = queryOf(patternQueryOf(pattern));
+            // Not `queryOf`, whose time limit for large records may expire on a busy machine.
+            const query = withPattern(parseQuery(patternQueryOf(pattern)).text);
             assert.ok(query.matches(entry));
             if (row < 3) one.check(query, pattern);
           }
