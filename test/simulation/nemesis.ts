@@ -151,6 +151,20 @@ const spoil: Deed = (cluster) => {
   }
 };
 
+/** A follower misses the last records, so the copy that is spoiled next may be one of a bare majority. */
+const spoilRareCopy: Deed = (cluster) => {
+  const leader = running(cluster).find(({ isLeader }) => isLeader);
+  if (!leader) return;
+  const { random } = cluster.world;
+  const link = `${leader.id}>${random.pick(cluster.machines).id}`;
+  cluster.network.cuts.add(link);
+  cluster.burst(leader, random.whole(1, 3), true);
+  later(cluster, 5, 50, () => {
+    spoil(cluster);
+    cluster.network.cuts.delete(link);
+  });
+};
+
 const failSync: Deed = (cluster) => {
   const machine = pickRunning(cluster);
   if (!machine) return;
@@ -302,8 +316,9 @@ export function torment(cluster: Cluster, paceMs: number, ended: () => boolean):
   const next = (): void => {
     if (ended()) return;
     const clock = cluster.clocks && cluster.world.random.chance(0.3);
-    const deed = clock ? clockLeaps : anyFault;
-    deed(cluster);
+    if (clock) clockLeaps(cluster);
+    else if (cluster.world.random.chance(0.1)) spoilRareCopy(cluster);
+    else anyFault(cluster);
     later(cluster, paceMs / 4, paceMs * 4, next);
   };
   later(cluster, paceMs, paceMs * 4, next);
