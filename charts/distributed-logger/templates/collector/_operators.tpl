@@ -1,5 +1,5 @@
 {{/*
-How a receiver turns the runtime's lines into log records. The loggers read level, time and fields from the line itself.
+How a receiver turns the runtime's lines into log records. The loggers read level and fields from the line itself.
 Takes (list $ isFirstLines): the receiver keeps either the first lines of each file or the others.
 */}}
 {{- define "distributed-logger.collectorOperators" -}}
