@@ -108,7 +108,7 @@ const EXPIRING: Faults = {
     POLICY,
     'maxBytes === 0 || copyBytes',
     'true || copyBytes',
-    bySize,
+    merger,
   ],
   'copies stay although the files are far above their size': [
     'src/cleaner/reclaim.ts',

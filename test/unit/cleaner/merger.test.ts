@@ -258,7 +258,7 @@ test("under the log's size, merged records fill most of it, and never go all at 
   assert.ok(kept.length > 20 && Math.min(...kept) > 0.6 * maxBytes, `it has kept ${kept}`);
 });
 
-/** Half of it is unwanted, and its oldest segment is beyond `maxBytes` and holds packs. Its volume has `roomBytes` left for copies. */
+/** Half of it is unwanted, and its oldest segment holds packs. Its volume has `roomBytes` left for copies. */
 async function crowdedLog(roomBytes: number) {
   const lines = await linesLog({ segmentSizeBytes: 10_000 });
   const { log, send, cleanLater, cleaner, partition } = lines;
@@ -270,12 +270,13 @@ async function crowdedLog(roomBytes: number) {
     roomForPacksBytes: { value: roomBytes },
     isTight: { value: true, writable: true },
   });
-  return { ...lines, keptBytes: await partition.bytesFrom(0), maxBytes: log.sizeBytes - 25_000 };
+  return { ...lines, keptBytes: await partition.bytesFrom(0) };
 }
 
 test('without room for copies, the size takes the oldest records until a segment can go', async () => {
-  const { log, clean, partition, keptBytes, maxBytes } = await crowdedLog(0);
+  const { log, clean, partition, keptBytes } = await crowdedLog(0);
   const { first } = log;
+  const maxBytes = log.sizeBytes - log.layout.segments[0].sizeBytes;
   await clean({ maxBytes });
   assert.ok(log.first > first && (await partition.bytesFrom(0)) > keptBytes / 3);
 });
@@ -294,6 +295,17 @@ test('a segment that is about to be deleted counts as room for copies', async ()
     firsts.push(partition.first);
   }
   assert.deepEqual([log.tables.committed.packs.floor.offset, firsts[1]], [next.base, firsts[0]]);
+});
+
+test('merging waits while its copies would take a tight volume beyond the size of the log', async () => {
+  const { log, send, cleaner, partition } = await linesLog({ segmentSizeBytes: 10_000 });
+  await send(300);
+  const mergedBelow = async (spareBytes: number) => {
+    Object.defineProperty(log, 'spareBytes', { value: spareBytes, configurable: true });
+    await cleaner.merge({ ...LINES, afterMs: 0 }, { maxBytes: log.sizeBytes, maxAgeMs: 0 });
+    return partition.committed.mergedBelow;
+  };
+  assert.deepEqual([await mergedBelow(0), await mergedBelow(Infinity)], [undefined, 299]);
 });
 
 test('a merged log frees an eighth of its size once it has rested', async () => {

@@ -323,6 +323,7 @@ test('a segment that is deleted during its check or its repair is no damage, and
 test('a power failure at any step of a repair costs neither the log nor its identity', async () => {
   const random = new Random(SEED);
   for (let steps = 1, isRepaired = false; !isRepaired; steps += 1) {
+    assert.ok(steps < 100, 'the repair never ends');
     const [one, two] = await members([SEGMENT_BYTES, SEGMENT_BYTES]);
     await one.log.saveMark();
     one.damage(3);
