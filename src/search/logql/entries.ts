@@ -1,7 +1,5 @@
 // The rows of a log query, as the entries of Loki's answers.
 import { hash } from 'node:crypto';
-import type { Entry } from '../fields/entry.ts';
-import { nanosInMs } from '../fields/nanos.ts';
 import type { LogqlRequest } from '../protocol/logql.ts';
 import type { Collector, Hit, SearchRequest, Slice, SortKey } from '../protocol/types.ts';
 import { TimeSearch } from '../scan/by-time.ts';
@@ -31,12 +29,6 @@ function membersOf({ labels, entry, line }: Row, isCategorized: boolean): string
     ? `,{"structuredMetadata":${objectOf('structuredMetadata')},"parsed":${objectOf('parsed')}}`
     : '';
   return `${objectOf('stream')}\n["${nanosOf(entry)}",${JSON.stringify(line)}${categories}]`;
-}
-
-class NanoSearch extends TimeSearch {
-  protected override tieOf(entry: Entry): number {
-    return nanosInMs(entry);
-  }
 }
 
 /** A sender repeats a request whose answer it did not get. This drops the repeats, and finds as many rows again in their place. */
@@ -97,7 +89,7 @@ export function entriesCollector(
   if (limit === null) return new RowSearch(partitions, false, Number.POSITIVE_INFINITY, hitOf);
   const output = { kind: 'rows-by-time', withFields: false, withHighlights: false } as const;
   return new DistinctRows(
-    (left, after) => new NanoSearch(partitions, request, { ...output, limit: left, after }, hitOf),
+    (left, after) => new TimeSearch(partitions, request, { ...output, limit: left, after }, hitOf),
     limit,
   );
 }

@@ -3,7 +3,6 @@
 //
 // It keeps only the first few matches. When those are sent and others were dropped, it starts a new pass after the last one.
 import { binarySearch } from '../../lib/binary-search.ts';
-import type { Entry } from '../fields/entry.ts';
 import { nanosInMs } from '../fields/nanos.ts';
 import {
   AHEAD_MS_MAX,
@@ -15,7 +14,6 @@ import {
   type Slice,
   type SortKey,
 } from '../protocol/types.ts';
-import type { Records } from '../records/records.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import { type Sink, Walk, type WalkParts } from './walk.ts';
 
@@ -83,11 +81,6 @@ export class TimeSearch implements Collector {
     const left = this.#pieces.reduce((sum, { from, to }) => sum + to - from, this.#kept.length);
     const byTime = { after: this.#after, left: left + (this.#dropped === null ? 0 : 1) };
     return { hits, byTime, isDone: this.#isDone };
-  }
-
-  /** Orders the matches of one millisecond. */
-  protected tieOf(_entry: Entry, records: Records): number {
-    return records.logMs;
   }
 
   get #isDone(): boolean {
@@ -172,7 +165,7 @@ export class TimeSearch implements Collector {
         const sortKey: SortKey = [
           entry.timeMs,
           entry.timeMs === this.#begunMs ? NO_NANOS : nanosInMs(entry),
-          this.tieOf(entry, records),
+          records.logMs,
           topicTag,
           partition.index,
           records.offsetAt(place),
