@@ -6,6 +6,8 @@ import { hasTime } from './line.js';
 /** @typedef {Marked & { isFrame: boolean }} TextLine */
 
 const TRACE_LINE = /^\s+\S|^(?:Caused by:|Traceback |goroutine \d)|^[\w.$]*(?:Exception|Error)(?::|$)/;
+/** Indented lines before this are text, as .NET writes each message below its level. */
+const FIRST_FRAME = /^\s+(?:at |File "|from \S+:\d)|^goroutine \d/;
 /** Frames are indented, except Go's functions and the marks that .NET and Node put between frames. */
 const FRAME =
   /^(?:\s(?!\s*(?:---> |Caused by:|Suppressed:))|$|goroutine \d|created by |--- End of |[\]}]+$|[\w./-]+\.[\w.*()[\]]+\(.*\)$|panic\()/;
@@ -13,13 +15,15 @@ const FRAME =
 /** The lines of a text, each with its part of the highlights. @param {Marked} marked @returns {TextLine[]} */
 export function linesOf({ text, highlights }) {
   let next = 0;
+  let isTrace = false;
   return text.split('\n').map((line, at) => {
     const start = next;
     next += line.length + 1;
     const within = highlights
       .map((range) => range.map((end) => Math.max(0, Math.min(line.length, end - start))))
       .filter(([from, to]) => from !== to);
-    return { text: line, highlights: within, isFrame: at > 0 && FRAME.test(line) };
+    isTrace ||= at > 0 && FIRST_FRAME.test(line);
+    return { text: line, highlights: within, isFrame: isTrace && FRAME.test(line) };
   });
 }
 
@@ -27,10 +31,11 @@ export function linesOf({ text, highlights }) {
  * The lines that say what failed, and the frames that the query matches. `folded` counts the frames left out after each.
  * @param {Marked} marked @returns {(TextLine & { folded: number })[]}
  */
-export function foldFrames({ text, highlights }) {
+export function foldFrames(marked) {
   /** @type {(TextLine & { folded: number })[]} */
   const kept = [];
-  for (const line of linesOf({ text: text.trimEnd(), highlights })) {
+  for (const line of linesOf(marked)) {
+    if (line.text.trim() === '') continue;
     const last = kept.at(-1);
     if (last !== undefined && line.isFrame && line.highlights.length === 0) last.folded += 1;
     else kept.push({ ...line, folded: 0 });

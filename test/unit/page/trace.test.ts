@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { continues, foldFrames, traceAtStart, withTracesUpright } from '../../../src/page/trace.js';
 
@@ -50,45 +51,36 @@ describe('a stack trace of many records', () => {
 
 describe('a stack trace in one record', () => {
   const fold = (lines: string[], highlights = []) => foldFrames({ text: lines.join('\n'), highlights });
-  // Each case has the lines of a trace. Those that stay have the number of lines folded after them.
-  const cases = {
-    Java: [
-      ['failed', 0],
-      ['a.B: no', 2],
-      '\tat a.B(B.java:1)',
-      '\tat a.C(C.java:2)',
-      ['Caused by: c.D', 1],
-      '\t... 2 more',
+  // Real programs printed these. For a record that contains the first text, the lines that stay begin with the others.
+  const cases = [
+    ['java', 'could not pay', ['2026', 'java.lang.IllegalStateException', 'Caused by', '\tSuppressed']],
+    [
+      'python',
+      'could not reserve',
+      ['2026', 'Traceback', 'KeyError', 'The above', 'Traceback', 'OutOfStock'],
     ],
-    Python: [
-      ['Traceback (most recent call last):', 2],
-      '  File "a.py", line 1',
-      '    b()',
-      ["KeyError: 'c'", 0],
-    ],
-    Go: [
-      ['panic: no', 6],
-      '',
-      'goroutine 1 [running]:',
-      'main.(*Cart).add(0x0, {0x1, 0x2})',
-      '\t/a.go:7 +0x1d',
-      'created by main.main in goroutine 1',
-      '\t/a.go:3',
-    ],
-    Node: [['Error: no', 3], '    at a (a.js:1:2) {', "  code: 'E'", '}'],
-    '.NET': [
-      ['System.Exception: no', 0],
-      [' ---> System.IO.IOException: full', 2],
-      '   at A.B()',
-      '   --- End of inner exception stack trace ---',
-    ],
-  };
-  for (const [runtime, lines] of Object.entries(cases))
-    it(`is folded to what failed: ${runtime}`, () =>
+    ['go', 'SIGSEGV', ['panic: runtime error', '[signal']],
+    ['node', 'no configuration', ['Error: no configuration']],
+    ['dotnet', 'Unhandled', ['Unhandled exception', ' ---> System.FormatException']],
+    ['dotnet', 'info:', ['info:', '      ']],
+  ] as const;
+  for (const [runtime, part, starts] of cases)
+    it(`is folded to what failed: ${runtime}, ${part}`, () => {
+      const records = readFileSync(new URL(`../../fixtures/traces/${runtime}.txt`, import.meta.url), 'utf8');
+      const lines = records
+        .split('=====\n')
+        .find((record) => record.includes(part))!
+        .split('\n');
+      const kept = fold(lines);
       assert.deepEqual(
-        fold(lines.map((line) => [line].flat()[0])).map(({ text, folded }) => [text, folded]),
-        lines.filter(Array.isArray),
-      ));
+        kept.map(({ text }, at) => text.slice(0, starts[at]?.length)),
+        starts,
+      );
+      assert.equal(
+        kept.reduce((sum, { folded }) => sum + 1 + folded, 0),
+        lines.filter((line) => line.trim() !== '').length,
+      );
+    });
 
   it('keeps a frame that the query matches, with its highlight', () =>
     assert.deepEqual(
