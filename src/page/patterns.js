@@ -60,10 +60,10 @@ export function showPatterns(answer) {
 function titleOf({ compared, complete }, changes) {
   if (!complete) return 'Time ran out: only the newest records were counted, and nothing was compared';
   if (compared === undefined) return 'Choose a time range to see what is new in it';
-  const period = `the ${span(compared.until - compared.since)} before ${moment(compared.until)}`;
+  const period = `from ${moment(compared.since)} to ${moment(compared.until)}`;
   if (compared.matches === 0)
-    return `Nothing to compare with: no match in ${period}. Drag over the chart to choose a time`;
-  return `${changes === 0 ? 'Nothing is new' : 'New'} or far more frequent than in ${period}`;
+    return `Nothing to compare with: no match ${period}. Choose a shorter range, or drag over the chart`;
+  return `${changes === 0 ? 'Nothing is new' : 'New'} or far more frequent than ${period}`;
 }
 
 /** @param {SearchPatterns} answer */

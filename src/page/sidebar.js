@@ -49,6 +49,8 @@ export function clearSidebar() {
 
 /** @param {View} view @param {AbortSignal} signal */
 export async function loadSidebar(view, signal) {
+  // The index has these counts, so they arrive long before the sample.
+  await loadSources(view, signal);
   const answer = await summaryOf('fields', view, SAMPLE, signal);
   learnFields(answer.fields);
   // The chart has the time, and `message` stands for `msg`.
@@ -60,7 +62,6 @@ export async function loadSidebar(view, signal) {
   const values = shown?.signal === signal ? shown.values : new Map();
   shown = { view, signal, sample: { ...answer, fields }, values };
   showFields();
-  await loadSources(view, (name) => !answer.complete || fields.some((field) => field.name === name), signal);
   for (const { name } of fields)
     if (isOpen(name)) await countValues(name);
     else values.delete(name);
@@ -119,13 +120,12 @@ function envelopeOf(fields) {
 /** @param {Field} field */
 function fieldOf(field) {
   const { name, type, distinct, exact } = field;
-  const isWhole = exact && shown?.sample.complete;
-  const amount = `${count(distinct)}${isWhole ? '' : '+'} ${distinct === 1 && isWhole ? 'value' : 'values'}`;
+  const amount = `${count(distinct)}${exact ? '' : '+'} ${distinct === 1 ? 'value' : 'values'}`;
   const summary = element(
     'summary',
     { title: inOrder(name) },
     element('bdi', {}, inOrder(name)),
-    element('span', { className: 'quiet' }, type === 'text' ? amount : type),
+    element('span', { className: 'quiet' }, type === 'text' && shown?.sample.complete ? amount : type),
   );
   const made = element(
     'details',

@@ -29,14 +29,15 @@ const widened = (query, name) => withoutFilters(query, PICKED.slice(PICKED.index
 
 /**
  * One request at a time: a browser has six connections to a logger, and the status needs one.
- * @param {View} view @param {(name: string) => boolean} mayExist Whether any match may have this field. @param {AbortSignal} signal
+ * @param {View} view @param {AbortSignal} signal
  */
-export async function loadSources(view, mayExist, signal) {
+export async function loadSources(view, signal) {
   /** @type {Map<string, SearchValues>} */
   const found = new Map();
   for (const field of PICKED) {
     const q = widened(view.q, field);
-    if (q === view.q && !mayExist(field)) continue;
+    // Lines without a namespace have no workload.
+    if (field === 'workload' && found.get('namespace')?.values.length === 0) continue;
     found.set(field, await summaryOf('values', { ...view, q }, { field, limit: VALUES_MAX }, signal));
   }
   answers.clear();
