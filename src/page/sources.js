@@ -37,7 +37,7 @@ export async function loadSources(view, signal) {
   for (const field of PICKED) {
     const q = widened(view.q, field);
     // Lines without a namespace have no workload.
-    if (field === 'workload' && found.get('namespace')?.values.length === 0) continue;
+    if (field === 'workload' && q === view.q && found.get('namespace')?.values.length === 0) continue;
     found.set(field, await summaryOf('values', { ...view, q }, { field, limit: VALUES_MAX }, signal));
   }
   answers.clear();
