@@ -2,8 +2,11 @@
 // its own content security policy, the test that opened it fails.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import { eventually } from '../support/eventually.ts';
 
 const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 /** Chromium then contacts only the pages that a test opens. */
@@ -55,6 +58,27 @@ export async function openPage(
   await page.goto(api);
   await page.locator(shown).first().waitFor();
   return { page, errors };
+}
+
+/** Waits until the elements have these texts. */
+export async function has(page: Page, selector: string, wanted: readonly string[]): Promise<void> {
+  const texts = () => page.locator(selector).allTextContents();
+  await eventually(selector, async () => isDeepStrictEqual(await texts(), wanted) || null).catch(() => {});
+  assert.deepEqual(await texts(), wanted);
+}
+
+export const press = (page: Page, name: string) =>
+  page.getByRole('button', { name, exact: true }).first().click();
+export const queryOf = (page: Page) => page.getByRole('combobox', { name: 'Query' });
+
+export async function search(page: Page, query: string): Promise<void> {
+  await queryOf(page).fill(query);
+  await page.keyboard.press('Enter');
+}
+
+export async function download(page: Page, format: string): Promise<string> {
+  const [file] = await Promise.all([page.waitForEvent('download'), press(page, `Download ${format}`)]);
+  return readFile(await file.path(), 'utf8');
 }
 
 interface Violation {

@@ -1,13 +1,20 @@
 // Tests what the Logs view offers in an incident, in a real Chromium: context, order, several topics, fields, statistics and downloads.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { isDeepStrictEqual } from 'node:util';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { sharedConsul } from '../support/consul.ts';
-import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
-import { assertAccessible, openPage, overflowing, startBrowser } from './browser.ts';
+import {
+  assertAccessible,
+  download,
+  has,
+  openPage,
+  overflowing,
+  press,
+  queryOf,
+  search,
+  startBrowser,
+} from './browser.ts';
 
 const START_MS = Date.UTC(2026, 0, 31, 12);
 const json = (minute: number, service: string, msg: string, more = {}): string =>
@@ -79,22 +86,7 @@ describe('the Logs view in an incident', () => {
     return page;
   }
 
-  async function has(page: Page, selector: string, wanted: readonly string[]): Promise<void> {
-    const texts = () => page.locator(selector).allTextContents();
-    await eventually(selector, async () => isDeepStrictEqual(await texts(), wanted) || null).catch(() => {});
-    assert.deepEqual(await texts(), wanted);
-  }
   const shows = (page: Page, ...messages: string[]) => has(page, '#log .message', messages);
-  const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).first().click();
-  const queryOf = (page: Page) => page.getByRole('combobox', { name: 'Query' });
-  async function search(page: Page, query: string): Promise<void> {
-    await queryOf(page).fill(query);
-    await page.keyboard.press('Enter');
-  }
-  async function download(page: Page, format: string): Promise<string> {
-    const [file] = await Promise.all([page.waitForEvent('download'), press(page, `Download ${format}`)]);
-    return readFile(await file.path(), 'utf8');
-  }
 
   it('orders by the time of the event, also live, and in both directions', async (t) => {
     const page = await open(t, 'topic=late');

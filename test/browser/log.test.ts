@@ -9,7 +9,7 @@ import { Producer } from '../../src/client/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
-import { assertAccessible, openPage, startBrowser } from './browser.ts';
+import { assertAccessible, openPage, press, queryOf, search, startBrowser } from './browser.ts';
 
 const RECORDS = 5000;
 const JSON_AT = 1234;
@@ -82,13 +82,6 @@ describe('the log on the status page', () => {
   const down = (from: number, length: number) => Array.from({ length }, (_, at) => from - at);
   const shows = (page: Page, wanted: readonly number[]) =>
     eventually(`it shows ${wanted}`, async () => (await offsets(page)).join() === wanted.join() || null);
-  const press = (page: Page, name: string): Promise<void> =>
-    page.getByRole('button', { name, exact: true }).click();
-  const queryOf = (page: Page) => page.getByRole('combobox', { name: 'Query' });
-  async function search(page: Page, query: string): Promise<void> {
-    await queryOf(page).fill(query);
-    await page.keyboard.press('Enter');
-  }
 
   it('follows the newest records, waits while one is read, and loads older ones on demand', async (t) => {
     const page = await open(t);

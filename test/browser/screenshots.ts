@@ -12,6 +12,7 @@ import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
+import { sendPodLogs } from '../support/pod-logs.ts';
 import { SteadyProducer } from '../support/steady-producer.ts';
 import { openPage, startBrowser } from './browser.ts';
 import { accessLines, javaLines, pinoLines } from './samples.ts';
@@ -48,6 +49,8 @@ async function take(
     await page.keyboard.press('Enter');
   }
   await page.locator('#levels b:visible, .uplot:visible, #topics-rows tr:visible').first().waitFor();
+  if ((await page.locator('#log .row').count()) > 0)
+    await page.locator('#line-fields summary').first().waitFor({ state: 'attached' });
   await sleep(SETTLE_MS);
   const path = join(directory, `${name}.png`);
   await page.screenshot({ path });
@@ -83,16 +86,20 @@ async function takeOwn(browser: Browser): Promise<void> {
   await send(api, 'shop', pinoLines());
   await send(api, 'orders', javaLines());
   await send(api, 'nginx', accessLines());
+  await sendPodLogs(api);
   await take(
     browser,
     'status-page',
-    `${api}/?topic=shop&q=failed+OR+invoice+OR+route:/orders&column=duration`,
+    `${api}/?topic=pods&since=15m&q=level:>=warn AND NOT workload:="mailer"`,
   );
   if (given === undefined) return;
   await sleep(WARM_MS);
   await changeLeaders(loggers, leader);
   await take(browser, 'cluster', `${api}/#cluster`);
   const views = {
+    pods: '?topic=pods&q=level:error',
+    patterns: '?topic=pods&since=5m&show=patterns',
+    hint: '?topic=pods&q=staus:500',
     json: '?topic=shop',
     java: '?topic=orders',
     access: '?topic=nginx&q=checkout',

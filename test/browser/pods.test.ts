@@ -1,0 +1,237 @@
+// Walks through incidents on the lines that the real collector sent from a shop's pods, in a real Chromium.
+import assert from 'node:assert/strict';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { sharedConsul } from '../support/consul.ts';
+import { Loggers } from '../support/loggers.ts';
+import { POD_LOGS, podLogRequests, sendPodLogs } from '../support/pod-logs.ts';
+import {
+  assertAccessible,
+  download,
+  has,
+  openPage,
+  overflowing,
+  press,
+  queryOf,
+  search,
+  startBrowser,
+} from './browser.ts';
+
+const END_MS = Date.now();
+/** The sidebar finds the names of fields in so many matches. */
+const SAMPLE = 5000;
+
+/** The recorded lines, read without the product's code. */
+const LINES: { namespace: string; pod: string; text: string }[] = (await podLogRequests(END_MS))
+  .flatMap((body) => JSON.parse(body).resourceLogs)
+  .flatMap(({ resource, scopeLogs }) => {
+    const named = (name: string) =>
+      resource.attributes.find(({ key }) => key === `k8s.${name}.name`).value.stringValue;
+    return scopeLogs
+      .flatMap(({ logRecords }) => logRecords)
+      .map(({ body }) => ({ namespace: named('namespace'), pod: named('pod'), text: body.stringValue }));
+  });
+const linesWith = (part: string) => LINES.filter(({ text }) => text.includes(part));
+const number = ({ length }: readonly unknown[]): string => length.toLocaleString('en');
+
+/** As the sidebar lists them. */
+const countsOf = (lines: typeof LINES, name: 'namespace' | 'pod'): string[] =>
+  [...Map.groupBy(lines, (line) => line[name])]
+    .toSorted(
+      ([oneName, one], [otherName, other]) => other.length - one.length || oneName.localeCompare(otherName),
+    )
+    .map(([value, all]) => `${value} ${number(all)}`);
+
+describe('the Logs view on the lines of pods', () => {
+  const consul = sharedConsul();
+  const ends: (() => Promise<void>)[] = [];
+  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
+  let browser: Browser;
+  let api: string;
+  before(async () => {
+    browser = await startBrowser(owner);
+    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 1 });
+    api = (await loggers.inSync()).api;
+    await sendPodLogs(api, END_MS);
+  });
+  after(async () => {
+    for (const end of ends.reverse()) await end();
+  });
+
+  async function open(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
+    const viewport = { width: 1280, height: 800 };
+    const { page, errors } = await openPage(
+      browser,
+      `${api}/${address}`,
+      { viewport, ...options },
+      '#levels b',
+    );
+    t.after(async () => {
+      await page.context().close();
+      assert.deepEqual(errors, []);
+    });
+    return page;
+  }
+  const listOf = (name: string) => `#sources details:has(summary bdi:text-is("${name}")) .value`;
+  const pick = (page: Page, name: string, value: string) =>
+    page.locator(listOf(name), { hasText: value }).first().click();
+  const matches = (page: Page, lines: readonly unknown[]) =>
+    has(page, '#levels b', [`${number(lines)} matches`]);
+
+  it('opens on the pods, but keeps the meaning of links to the default topic', async (t) => {
+    const page = await open(t, '');
+    await matches(page, LINES);
+    assert.equal(new URL(page.url()).search, '?topic=pods');
+    await page.goto(`${api}/?since=all`);
+    await page.locator('#log-empty').waitFor();
+  });
+
+  it('picks a namespace, a workload and a pod, with counts over more lines than its sample', async (t) => {
+    assert.ok(LINES.length > SAMPLE);
+    const page = await open(t, '?topic=pods');
+    await has(page, listOf('namespace'), countsOf(LINES, 'namespace'));
+    await page.locator('#line-fields summary[title="template"]').click();
+    const mails = ['receipt', 'shipped'].map((name) => `${name} ${number(linesWith(`template=${name}`))}`);
+    await has(page, '#line-fields [open] .value', mails);
+
+    await pick(page, 'namespace', 'shop');
+    await matches(
+      page,
+      LINES.filter(({ namespace }) => namespace === 'shop'),
+    );
+    await pick(page, 'workload', 'checkout');
+    const checkout = LINES.filter(({ pod }) => pod.startsWith('checkout-'));
+    await has(page, listOf('pod'), countsOf(checkout, 'pod'));
+    await pick(page, 'pod', checkout[0].pod);
+    await matches(
+      page,
+      checkout.filter(({ pod }) => pod === checkout[0].pod),
+    );
+    await has(page, listOf('namespace'), countsOf(LINES, 'namespace'));
+    await assertAccessible(page);
+
+    // The operator's lines name the shop's pods, but it runs in another namespace.
+    await pick(page, 'namespace', 'ops');
+    await matches(page, linesWith('"controller":"pod"'));
+    assert.equal(await queryOf(page).inputValue(), 'namespace:="ops"');
+    assert.match((await page.locator('#log .text').last().textContent()) ?? '', / namespace=shop pod=/);
+    await pick(page, 'namespace', 'ops');
+    await matches(page, LINES);
+  });
+
+  it('fits 18 short lines on a screen, each with its pod and without its envelope', async (t) => {
+    const page = await open(t, '?topic=pods&q=level:info "Loaded cart"');
+    const { y, height } = (await page.locator('#log .row').nth(17).boundingBox())!;
+    assert.ok(y + height <= 800, `the 18th row ends at ${y + height} px`);
+    const [, level, pod, text] = await page.locator('#log .line').first().locator('td').allTextContents();
+    assert.equal(level, 'info');
+    assert.match(pod, /^cart…\w{5}$/);
+    assert.match(text, /^\[cart\] Loaded cart user=\d+ items=\d total=[\d.]+EUR$/);
+  });
+
+  it('shows an error with its cause, and the frames and the envelope on demand', async (t) => {
+    const page = await open(t, '?topic=pods&q=level:error "Could not place"');
+    const row = page.locator('#log .row').first();
+    const lines = (await row.locator('.message').textContent())?.split('\n') ?? [];
+    assert.equal(lines.length, 3);
+    assert.match(lines[2], /^Caused by: java\.io\.IOException.*\+\d+ lines$/);
+    await row.click();
+    assert.equal(
+      await row.locator('.written').textContent(),
+      linesWith(/order=\d+ /.exec(lines[0])![0]).find(({ text }) => text.includes('Caused by'))?.text,
+    );
+    const uid = row.getByText('resource.attributes.k8s.pod.uid');
+    assert.equal(await uid.isVisible(), false);
+    await row.getByText('Labels and envelope').click();
+    await uid.waitFor();
+    await assertAccessible(page);
+    await row.getByRole('button', { name: 'Hide workload: checkout' }).click();
+    await page.locator('#log-no-match').waitFor();
+  });
+
+  it('puts the error that came with a rollout first among the patterns', async (t) => {
+    const page = await open(
+      t,
+      `?topic=pods&q=level:error&show=patterns&since=${END_MS - POD_LOGS.rollout.since * 1000}&until=${END_MS}`,
+    );
+    const errors = linesWith("KeyError: 'currency'");
+    await has(page, '#patterns-changed td.number', [`${number(errors)}new`]);
+    await page.locator('#patterns-others').getByText('card declined').first().waitFor();
+    await assertAccessible(page);
+    const [first] = (await download(page, 'NDJSON')).split('\n');
+    assert.partialDeepStrictEqual(JSON.parse(first), {
+      count: errors.length,
+      before: 0,
+      change: 'new',
+      level: 'error',
+    });
+    await page.getByRole('button', { name: /^Keep .*Could not price/ }).click();
+    await matches(page, errors);
+    await page.locator('#log .message').getByText("KeyError: 'currency'").first().waitFor();
+  });
+
+  it('goes from slow requests to the warning that began with them', async (t) => {
+    const { since, until, requests, poolWarnings } = POD_LOGS.slowMinute;
+    const page = await open(
+      t,
+      `?topic=pods&q=request_time:>1s&since=${END_MS - since * 1000}&until=${END_MS - until * 1000}`,
+    );
+    await has(page, listOf('workload'), [`ingress-nginx ${requests}`]);
+    await queryOf(page).fill('');
+    await press(page, 'Patterns');
+    const warning = page.locator('#patterns-changed tr', { hasText: 'connection pool exhausted' });
+    assert.equal(await warning.locator('.number').textContent(), `${poolWarnings}new`);
+    assert.equal(await warning.locator('.pod').textContent(), 'payments-0');
+  });
+
+  it('hides a flood, and finds the one line within it, dark and narrow', async (t) => {
+    const page = await open(t, '?topic=pods&q=level:warn', {
+      colorScheme: 'dark',
+      viewport: { width: 390, height: 800 },
+    });
+    await press(page, 'Filters');
+    await pick(page, 'workload', 'mailer');
+    await press(page, 'Patterns');
+    await has(page, '#patterns td.number', [number(linesWith('delivery failed')), '1']);
+    await assertAccessible(page);
+    assert.deepEqual(await overflowing(page), []);
+    await page.getByRole('button', { name: /^Hide delivery failed/ }).click();
+    await has(page, '#patterns .pattern', ['certificate of the relay has expired']);
+    await page.locator('#patterns .example').click();
+    await has(page, '#context .hit .message', ['certificate of the relay has expired']);
+  });
+
+  it('says why a mistaken query finds nothing, and tries the corrected one', async (t) => {
+    const page = await open(t, '?topic=pods');
+    await search(page, 'staus:500');
+    await page.locator('#log-hints').getByText('staus').waitFor();
+    await assertAccessible(page);
+    await press(page, 'Try status:500');
+    await matches(page, linesWith('HTTP/1.1" 500 '));
+    await has(page, '#log-hints p', []);
+  });
+
+  it('downloads the lines as the pods wrote them, the oldest first', async (t) => {
+    const page = await open(t, '?topic=pods&q=KeyError');
+    const written = linesWith('KeyError').map(({ text }) => `${text}\n`);
+    assert.equal(await download(page, 'text'), written.toSorted().join(''));
+    const [row] = (await download(page, 'NDJSON')).split('\n');
+    assert.equal(JSON.parse(JSON.parse(row).value).resource.attributes['k8s.namespace.name'], 'shop');
+  });
+
+  it('keeps markup in the names of pods, in patterns and in hints as text', async (t) => {
+    const hostile = '<img src=x onerror=alert(one)> "a\\b" OR *';
+    const kubernetes = { namespace_name: hostile, pod_name: hostile, container_name: 'app' };
+    const body = [hostile, 'other'].map((log) => JSON.stringify({ log, kubernetes })).join('\n');
+    await fetch(`${api}/api/v1/topics/hostile`, { method: 'PUT' });
+    await fetch(`${api}/api/v1/topics/hostile/lines`, { method: 'POST', body });
+    const page = await open(t, '?topic=hostile&show=patterns');
+    await pick(page, 'pod', hostile);
+    await has(page, '#sources [aria-pressed="true"]', [`${hostile} 2`]);
+    await page.getByRole('button', { name: /^Keep <img/ }).click();
+    await has(page, '#log .line td:not(.time)', [hostile, hostile]);
+    await search(page, 'pod:>1s');
+    await page.locator('#log-hints').getByText('<img src').first().waitFor();
+    assert.equal(await page.locator('img').count(), 0);
+  });
+});
