@@ -112,7 +112,11 @@ function tell({ leader, members, consul, label, id, role, epoch, obstacle, damag
       obstacle === null ? '' : `Reason: ${obstacle}.`,
     );
   if (damage !== null)
-    return notice(`The log of ${id} is damaged: ${damage}. Replace this logger’s volume.`, 'bad');
+    return notice(
+      `The log of ${id} is damaged: ${damage}.`,
+      'bad',
+      'See docs/how-to/runbooks/log-damaged.md.',
+    );
   if (!consul.reachable)
     return notice(
       'Consul does not answer. Reads and writes continue, but no other leader can be elected until it is back.',

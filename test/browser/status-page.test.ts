@@ -145,11 +145,12 @@ describe('the status page', () => {
 
   it('reports damage in the log of its logger', async (t) => {
     const environment = { DLOG_SEGMENT_SIZE_BYTES: String(1024 * 1024) };
-    const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment });
+    // With other members, the logger would repair the damage from their copies.
+    const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment, count: 1 });
     const producer = new Producer({ target: loggers.apis });
     for (let count = 0; count < 8; count += 1) await producer.send(`${count} `.padEnd(300_000, '.'));
     await producer.close();
-    const damaged = loggers.others(await loggers.inSync())[0]!;
+    const damaged = await loggers.inSync();
     await damaged.terminate();
     await damageFirstSegment(damaged.dataDir, 1000);
     damaged.start();
