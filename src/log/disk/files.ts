@@ -2,7 +2,7 @@
 // Kafka: the first offset with twenty digits.
 
 import { crc32c } from '@node-rs/crc32';
-import { type Disk, isBelowFile, isMissing, isNoSpace, vouched } from './disk.ts';
+import { type Disk, isBelowFile, isMissing, isNoSpace, isUnreadable, vouched } from './disk.ts';
 
 /** In the data directory: */
 export const LOG_DIRECTORY = 'log';
@@ -67,6 +67,13 @@ export async function readWhole(
     throw error;
   }
 }
+
+/** The index of a segment is only a hint, so one that the disk cannot read counts as missing. */
+export const readIndexFile = (disk: Disk, directory: string, base: number): Promise<Buffer | null> =>
+  readWhole(disk, `${directory}/${segmentFile(base, 'index')}`).catch((error: unknown) => {
+    if (isUnreadable(error)) return null;
+    throw error;
+  });
 
 /** Creates or replaces a file. The new content is durable when it resolves; until then the old content remains. */
 export async function writeWhole(disk: Disk, directory: string, name: string, bytes: Buffer): Promise<void> {

@@ -4,7 +4,7 @@
 import { batchProblem } from '../../batch/batch.ts';
 import type { BatchHeader } from '../../batch/index.ts';
 import type { Disk } from '../disk/disk.ts';
-import { readWhole, segmentFile, writeWhole } from '../disk/files.ts';
+import { readIndexFile, segmentFile, writeWhole } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
 import { ChunkReader, SCAN_CHUNK_BYTES, scan } from '../segments/scan.ts';
 import { OffsetIndex, Segment } from '../segments/segments.ts';
@@ -28,7 +28,7 @@ export async function openSealed(
     const segment = new Segment(base, null);
     segment.sizeBytes = await file.size();
     segment.writtenBytes = segment.sizeBytes;
-    const saved = await readWhole(disk, `${directory}/${segmentFile(base, 'index')}`);
+    const saved = await readIndexFile(disk, directory, base);
     const index = saved && OffsetIndex.decode(base, saved, segment.sizeBytes);
     const last =
       index && (await lastBatch(new ChunkReader(file, segment.sizeBytes, TAIL_CHUNK_BYTES), index));

@@ -12,7 +12,7 @@ import {
 import type { BatchHeader } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
 import { type Disk, type DiskFile, isMissing, isUnreadable } from '../disk/disk.ts';
-import { readWhole, segmentFile } from '../disk/files.ts';
+import { readIndexFile, segmentFile } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
 import type { EpochEntry, LogOffset, ReadLimits } from '../types.ts';
 import type { Content } from './content.ts';
@@ -140,9 +140,9 @@ export class LogReader {
     return index;
   }
 
-  /** Reads the index of a sealed segment from its file. Null if it is missing or invalid. */
+  /** Reads the index of a sealed segment from its file. Null if it is missing, unreadable or invalid. */
   async loadIndex(segment: Segment): Promise<OffsetIndex | null> {
-    const bytes = await readWhole(this.#disk, `${this.#directory}/${segmentFile(segment.base, 'index')}`);
+    const bytes = await readIndexFile(this.#disk, this.#directory, segment.base);
     return bytes && OffsetIndex.decode(segment.base, bytes, segment.sizeBytes);
   }
 

@@ -256,6 +256,14 @@ test('a sector that cannot be read is written again', async () => {
   assert.deepEqual([one.log.damage, one.scrubber.repaired], [null, 1]);
 });
 
+test('an index that cannot be read is no damage, and does not prevent a start', async () => {
+  const [one, two] = await members();
+  await one.log.close();
+  failAll(one.disk, 'EIO', 'read', '.index');
+  const { log } = await openOn(one.disk, { segmentSizeBytes: SEGMENT_BYTES, recentBytes: 0 });
+  assert.deepEqual([await readAll(log, 30), log.damage], [await readAll(two.log, 30), null]);
+});
+
 test('a full disk takes a repair, and one that refuses the write does not end the log', async () => {
   const all = await members();
   const [one] = all;
