@@ -108,7 +108,7 @@ export class Reader {
 
   async list(extent: Extent, objects: Objects): Promise<readonly Extent[]> {
     if (extent.partition === undefined) return objects.listIn(extent, await this.#cached(extent, objects));
-    if (this.#silence.isFull) throw silent();
+    if (this.#silence.isFull && !this.#silence.takeProbe()) throw silent();
     return await this.#silence.wait(this.#silence.watch(objects.list(extent)));
   }
 
@@ -180,7 +180,10 @@ export class Reader {
   }
 
   #cached(extent: Extent, objects: Objects): Promise<Buffer> {
-    if (this.#silence.isFull && !this.#cache.has(nameOf(extent))) return Promise.reject(silent());
+    if (this.#silence.isFull && !this.#cache.has(nameOf(extent))) {
+      if (this.#silence.takeProbe()) this.#entryOf(extent, objects);
+      return Promise.reject(silent());
+    }
     const { size, bytes } = this.#entryOf(extent, objects);
     return size > 0 ? bytes : this.#silence.wait(bytes);
   }

@@ -17,6 +17,7 @@ export class Silence {
   #isSilent = false;
   #allowedMs: number = SILENT_BUCKET.afterMs;
   #cancelTimer: (() => void) | null = null;
+  #probedMs = Number.NEGATIVE_INFINITY;
   /** Rejects each waiting reader. The oldest comes first. */
   readonly #readers = new Set<(error: Error) => void>();
 
@@ -28,6 +29,13 @@ export class Silence {
   /** True if one more reader would be rejected, so that its call need not begin. */
   get isFull(): boolean {
     return this.#isSilent && this.#readers.size >= SILENT_BUCKET.readers;
+  }
+
+  /** True at intervals. A rejected reader's call then begins all the same: one hung connection must not make a healthy bucket look silent. */
+  takeProbe(): boolean {
+    if (this.#clock.now() - this.#probedMs < SILENT_BUCKET.afterMs) return false;
+    this.#probedMs = this.#clock.now();
+    return true;
   }
 
   /** Notes when a call to the bucket is answered. A failure does not end the silence, since it may be a timeout. */

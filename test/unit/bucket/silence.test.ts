@@ -37,12 +37,16 @@ async function readerOf(t: TestContext) {
   const hang = () => {
     gate = Promise.withResolvers();
   };
+  /** Later downloads work, but those that hang stay so. */
+  const heal = () => {
+    gate = null;
+  };
   const pass = async (ms: number) => {
     await turn();
     t.mock.timers.tick(ms);
     await turn();
   };
-  return { read, states, hang, answer: () => gate?.resolve(), pass, memory, onSilent };
+  return { read, states, hang, answer: () => gate?.resolve(), heal, pass, memory, onSilent };
 }
 
 test('only two readers wait for a silent bucket, and they hold no memory', async (t) => {
@@ -62,6 +66,19 @@ test('only two readers wait for a silent bucket, and they hold no memory', async
   await Promise.all(reads);
   await Promise.all([4, 2, 4].map(read));
   assert.deepEqual([...states.slice(1, 3), ...states.slice(-3)], Array(5).fill('read'));
+});
+
+test('one download that hangs does not keep readers from a bucket that answers the others', async (t) => {
+  const { read, states, hang, heal, pass } = await readerOf(t);
+  await read(5);
+  hang();
+  void [3, 3].map(read);
+  await pass(SILENT_BUCKET.afterMs);
+  heal();
+  await read(1);
+  await pass(1);
+  await Promise.all([1, 0].map(read));
+  assert.deepEqual(states.slice(1), ['waiting', 'waiting', 'bucket-unavailable', 'read', 'read']);
 });
 
 test('a slow bucket is not a silent one', async (t) => {
