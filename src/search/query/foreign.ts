@@ -7,7 +7,7 @@ const { raw } = String;
 const QUOTED = /"(?:[^"\\]|\\.)*"|`[^`]*`|'[^']*'/gs;
 
 interface Language {
-  /** For the text in which all quoted parts are filled with underscores. */
+  /** For the text in which all quoted parts are filled with underscores. A repeated group must match in one way only, or time explodes. */
   readonly shows: RegExp;
   readonly detail: string;
   /** Null if it is too much for a simple translation. `at` is where `shows` has matched. */
@@ -70,7 +70,7 @@ const SQL_TEST = raw`[\w.]+\s+(?:(?:NOT\s+)?(?:I?LIKE|i?like)\s+'|(?:NOT\s+)?(?:
 const LANGUAGES: readonly Language[] = [
   {
     shows:
-      /^(?:\w+\s*(?:(?:by|without)\s*\([^)]*\)\s*)?\(\s*(?:[\d.]+\s*,\s*)?)*\{\s*\w+\s*(?:=~?|![=~])\s*["`]|^\|[=~]\s*["`]/,
+      /^(?:\w+\b\s*(?:(?:by|without)\s*\([^()]*\)\s*)?\(\s*(?:[\d.]+\s*,\s*)?)*\{\s*\w+\s*(?:=~?|![=~])\s*["`]|^\|[=~]\s*["`]/,
     detail: "This looks like LogQL, which only Loki's API takes. Here a label is written name:value.",
     translate: fromLogql,
   },
@@ -82,7 +82,7 @@ const LANGUAGES: readonly Language[] = [
   },
   {
     shows: new RegExp(
-      raw`^(?i:select\s.+\sfrom\s+${LOG_TABLE})|^(?:WHERE\s|where\s+[\w.]+\s*[=<>!])|^(?:[\w.]+\s*[=<>!]+\s*\S+\s+(?i:and|or)\s+)*${SQL_TEST}`,
+      raw`^(?i:select\s.+\sfrom\s+${LOG_TABLE})|^(?:WHERE\s|where\s+[\w.]+\s*[=<>!])|^(?:[\w.]+\s*[=<>!]+\s*[^\s=<>!]\S*\s+(?i:and|or)\s+)*${SQL_TEST}`,
     ),
     detail:
       'This looks like SQL. Write conditions such as level:error AND status:(500 OR 502), path:*cart*, ms:[1 TO 5] or NOT user:*.',

@@ -137,6 +137,17 @@ it('a long log is read only in part, and then only a field with a near name is c
   assert.ok(readBytes < 7_000_000, `${readBytes} bytes`);
 });
 
+it('a long query that only begins like SQL or LogQL is examined without endless backtracking', () => {
+  const chain = (part, between = '') => Array(60).fill(part).join(between);
+  for (const query of [
+    chain('status!=200', ' AND '),
+    chain('a>=1', ' or '),
+    chain('aby(aby()('),
+    chain('a by(by('),
+  ])
+    assert.equal(foreignHintOf(query), null);
+});
+
 it('a refusal names a foreign syntax too', () =>
   assert.throws(
     () => queryOf('{app=~"c.+"} !~ `a/b` | json | status >= 500'),
