@@ -19,7 +19,7 @@ const INVALID = -1;
 /** Python writes NaN and Infinity. */
 const SCALAR = /-?(?:\d[\d.eE+-]*|Infinity)|true|false|null|NaN/y;
 
-/** May add the fields of a member at the top, whose value is the object at `open`. Returns the position after that, or else null. */
+/** Adds the fields of a member at the top, whose value is the object at `open`, as `readMember` does. Null to leave that to the caller. */
 type Shortcut = (name: string, open: number) => number | null;
 
 /** Adds the fields of a line. If it is no JSON object, adds nothing and returns false. */
@@ -32,6 +32,50 @@ export function addJsonFields(line: string, fields: Fields, shortcut?: Shortcut)
   fields.names.length = before;
   fields.values.length = before;
   return false;
+}
+
+/** Adds the fields of a member at the top, whose value is at `at`. Returns the position after it, or -1. */
+export const readMember = (line: string, at: number, name: string, fields: Fields): number =>
+  readValue(line, at, name, 0, fields);
+
+/**
+ * For an object beyond the bounds: the same object, in which the members that exceed them are one text, `unparsed`. A member in `needed`
+ * may use the fields that the others must leave. Null if the line is no object.
+ */
+export function withinBounds(line: string, needed: ReadonlySet<string>): string | null {
+  const [kept, unparsed]: [string[], string[]] = [[], []];
+  const fields: Fields = { names: [], values: [] };
+  let at = skipSpace(line, 0);
+  if (line.charCodeAt(at) !== OPEN_OBJECT) return null;
+  do {
+    const start = skipSpace(line, at + 1);
+    const close = line.charCodeAt(start) === QUOTE ? closingQuote(line, start) : INVALID;
+    const colon = close === INVALID ? INVALID : skipSpace(line, close + 1);
+    at = line.charCodeAt(colon) === COLON ? memberEnd(line, colon) : INVALID;
+    if (at === INVALID) return null;
+    const [name, before] = [unquoted(line, start, close), fields.names.length];
+    const fits =
+      name.length <= NAME_CHARS_MAX &&
+      readMember(line, skipSpace(line, colon + 1), name, fields) !== INVALID &&
+      fields.names.length < (needed.has(name) ? FIELDS_MAX - 1 : FIELDS_MAX / 2);
+    (fits ? kept : unparsed).push(line.slice(start, at));
+    if (!fits) fields.names.length = fields.values.length = before;
+  } while (line.charCodeAt(at) === COMMA);
+  if (skipSpace(line, at + 1) !== line.length) return null;
+  return `{${[`"unparsed":${JSON.stringify(unparsed.join(','))}`, ...kept].join(',')}}`;
+}
+
+/** The position of the comma or brace that ends the member in which `from` is, outside of its strings. */
+function memberEnd(line: string, from: number): number {
+  for (let [at, depth] = [from, 0]; at < line.length; at += 1) {
+    const code = line.charCodeAt(at);
+    if (depth === 0 && (code === COMMA || code === CLOSE_OBJECT)) return at;
+    if (code === QUOTE) at = closingQuote(line, at);
+    else if (code === OPEN_OBJECT || code === OPEN_ARRAY) depth += 1;
+    else if (code === CLOSE_OBJECT || code === CLOSE_ARRAY) depth -= 1;
+    if (at === INVALID) break;
+  }
+  return INVALID;
 }
 
 function skipSpace(line: string, from: number): number {

@@ -1,6 +1,6 @@
 // The object in which a shipper describes a line's source: `kubernetes`, or OTLP's `resource`. All lines of a container repeat it, and it is
 // most of their bytes. So it is parsed once, and then recognized by its text.
-import { addJsonFields, FIELDS_MAX, type Fields } from './json.ts';
+import { addJsonFields, FIELDS_MAX, type Fields, readMember, withinBounds } from './json.ts';
 import { copiesOf, type Source } from './source.ts';
 
 export const RESOURCE = 'resource.attributes.';
@@ -93,20 +93,35 @@ export function shippedAmong({ names, values }: Fields, from: number): Shipped |
   return { ...found, isOfKubernetes, text: '', frame: null, sources: new Map() };
 }
 
+const OBJECTS: ReadonlySet<string> = new Set(['kubernetes', 'resource']);
+
 /** Like `addJsonFields`, for a line that may be a wrapping. Returns its shipper's fields, or false if it is no JSON object. */
 export function addWrappingFields(line: string, fields: Fields): Shipped | null | false {
   const from = fields.names.length;
+  const shipped = addWithinBounds(line, fields);
+  if (shipped !== false || line[0] !== '{' || !/"(?:kubernetes|resource)": ?\{/.test(line)) return shipped;
+  // Content beyond the bounds of JSON must not cost a line its source.
+  const found = addWithinBounds(withinBounds(line, OBJECTS) ?? '', fields);
+  if (found) return found;
+  fields.names.length = fields.values.length = from;
+  return false;
+}
+
+function addWithinBounds(line: string, fields: Fields): Shipped | null | false {
+  const from = fields.names.length;
   let [shipped, hasKubernetes, triesLeft] = [null as Shipped | null, false, TRIES_MAX];
   const isJson = addJsonFields(line, fields, (name, open) => {
-    if (name !== 'kubernetes' && name !== 'resource') return null;
-    const found = triesLeft-- > 0 ? shippedAt(line, open, name) : null;
+    if (!OBJECTS.has(name)) return null;
+    const start = fields.names.length;
+    const known = triesLeft-- > 0 ? shippedAt(line, open, name) : null;
+    const found = known !== null && start + known.names.length < FIELDS_MAX ? known : null;
+    fields.names.push(...(found?.names ?? []));
+    fields.values.push(...(found?.values ?? []));
+    const end = found === null ? readMember(line, open, name, fields) : open + found.text.length;
     // A shipper may merge the line's members into its own. It puts its `kubernetes` last, and OTLP has none.
     hasKubernetes ||= name === 'kubernetes';
-    if (name === (hasKubernetes ? 'kubernetes' : 'resource')) shipped = found;
-    if (found === null || fields.names.length + found.names.length >= FIELDS_MAX) return null;
-    fields.names.push(...found.names);
-    fields.values.push(...found.values);
-    return open + found.text.length;
+    if (name === (hasKubernetes ? 'kubernetes' : 'resource')) shipped = found ?? shippedAmong(fields, start);
+    return end;
   });
   return isJson && (shipped ?? shippedAmong(fields, from));
 }

@@ -246,7 +246,8 @@ export function envelopeOf(
   // Shippers are often configured to add `cluster`. One that the line has too was merged from there.
   const [added, line] = [read('cluster'), valueAt(lineField)];
   const isMerged = added !== '' && line.includes('"cluster"') && line.includes(`"${added}"`);
-  const cluster = read(FILEBEAT_CLUSTER) || (isMerged ? '' : added);
+  const isFilebeat = shipped?.names.includes(`${KUBERNETES}pod.name`) === true;
+  const cluster = (isFilebeat && read(FILEBEAT_CLUSTER)) || (isMerged ? '' : added);
   // Fluent Bit's `date` is when it read the line, unless it has parsed the runtime's format.
   if (stream === '' && timeField >= 0 && names[timeField] === 'date') timeField = -1;
   const source = sourceWith(

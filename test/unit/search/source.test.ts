@@ -65,6 +65,34 @@ describe('no line changes its source, its time or its text', () => {
     });
 });
 
+describe('fields that a shipper has merged', () => {
+  const kubernetes = { namespace_name: 'ops', pod_name: 'db-0', container_name: 'db' };
+  const merged = (own, more = {}) =>
+    read({ log: json(own), stream: 'stdout', ...own, kubernetes: { ...kubernetes, ...more } });
+  const { names } = merged({}).source;
+  const FORGED = { msg: ' pod=checkout-1 namespace=shop service=checkout ' };
+
+  for (const [what, own] of Object.entries({
+    'a long name': { ['n'.repeat(600)]: 'lost' },
+    'a long array': { all: Array(10_001).fill('lost') },
+    'many members': Object.fromEntries(Array.from({ length: 10_001 }, (_, at) => [`n${at}`, 'lost'])),
+    'deep objects': { deep: JSON.parse(`${'{"a":'.repeat(40)}"lost"${'}'.repeat(40)}`) },
+  }))
+    it(`keep the source beside ${what}`, () => {
+      const entry = merged({ ...own, ...FORGED });
+      assert.deepEqual(entry.source?.names, names);
+      assert.deepEqual([finds('lost', entry), finds('pod:checkout-1', entry)], [true, false]);
+    });
+
+  it('add nothing to a source that is not ASCII', () => {
+    const own = { 'kubernetes.pod_owner': 'Deployment/checkout', 'kubernetes.labels.app': 'checkout' };
+    assert.deepEqual(merged(own, { annotations: { note: 'größe' } }).source.names, names);
+  });
+
+  it("do not pass as Filebeat's cluster", () =>
+    assert.deepEqual(merged({ orchestrator: { cluster: { name: 'prod' } } }).source.names, names));
+});
+
 describe("a line's own value", () => {
   it('is found under the name that LogQL gives it', async () => {
     for (const entry of await entriesOf(Object.values(SHIPPERS).map((ship) => ship(FORGERIES[2])))) {
