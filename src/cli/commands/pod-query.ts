@@ -31,7 +31,10 @@ export interface PodQuery {
 
 export function podQueryOf(operands: readonly string[], namespace: string | null): PodQuery {
   const [word = '', next = ''] = operands;
-  const isOperand = /^(AND|OR|and|or|&&|\|\|)(\s|$)/.test(next);
+  // Before an operator the word is a term. Without a namespace, so it is in `a b OR c`, as in 0.4.0.
+  const isOperand =
+    /^(AND|OR|and|or|&&|\|\|)(\s|$)/.test(next) ||
+    (namespace === null && operands.some((one) => /^(OR|or|\|\|)$/.test(one)));
   const workload = isOperand ? null : termsFor(word);
   const text = operands.slice(workload === null ? 0 : 1).join(' ');
   // Without a namespace the word was a valid query in 0.4.0, so it still finds the lines that contain it.

@@ -56,6 +56,7 @@ describe("dlog on pods' logs", () => {
     assert.equal(await countOf('deploy/mailer'), POD_LOGS.byWorkload.mailer + 1);
     assert.equal(await countOf('deploy/mailer', '-n', 'shop'), POD_LOGS.byWorkload.mailer);
     assert.equal(await countOf('deploy/mailer', 'OR', 'KeyError'), 1);
+    assert.equal(await countOf('deploy/cart', 'failed', 'OR', 'restarted'), 1);
   });
 
   it('a terminal gets the pod, its container and the line with its trace', async () => {
