@@ -392,7 +392,8 @@ const compactedKey: Schedule = async (cluster) => {
     () => cluster.machines.map((machine) => machine.crash(false, true)),
   ];
   for (const [at, restart] of restarts.entries()) {
-    await play.write('state', keysOf(40, 20), 100);
+    // Two rounds can pass within the lag of compaction, and must fit into the share of kept records.
+    await play.write('state', keysOf(40, 20), 30);
     await play.flood(LOG_BYTES);
     await cluster.runFor(cluster.world.random.whole(0, 500));
     restart();
