@@ -6,11 +6,13 @@ import { fileURLToPath } from 'node:url';
 
 const START = fileURLToPath(new URL('../../../src/logger/start.ts', import.meta.url));
 const API = fileURLToPath(new URL('../../../src/api/index.ts', import.meta.url));
+const BUDGET = fileURLToPath(new URL('../../../src/lib/memory-budget.ts', import.meta.url));
 const LISTED = `
   import { createRequire } from 'node:module';
   await import(${JSON.stringify(START)});
   const { createApi } = await import(${JSON.stringify(API)});
-  createApi({ service: {}, limits: {}, log: {}, metrics: {}, metricsText: null, version: '' });
+  const { MemoryBudget } = await import(${JSON.stringify(BUDGET)});
+  createApi({ service: { memory: new MemoryBudget() }, limits: {}, log: {}, metrics: {}, metricsText: null, version: '' });
   const packages = Object.keys(createRequire(import.meta.url).cache);
   process.stdout.write(JSON.stringify({ node: process.moduleLoadList, packages }));
 `;
