@@ -22,6 +22,7 @@ const LINE = JSON.stringify({ service: 'mail', msg: 'x'.repeat(1000) });
 /** Of each kind, more than there are places for searches. Many more would measure the cost of their retries. */
 const BUCKET_CLIENTS = 60;
 const PAUSE_MS = 20;
+const WARM_UP_MS = 5000;
 const TIMEOUT_MS = 30_000;
 /** The onset ends when no request has waited for this long, which is enough for clients to count as stalled. */
 const QUIET_SECONDS = 4;
@@ -68,7 +69,8 @@ async function measure(kind: string, { clients, seconds, isMemberDown }: StallsO
   if (isMemberDown) await other.kill();
   const target = kind === 'follower' ? follower : leader;
   const probes = await probesOf(target, leader, s3 === null, stack);
-  await run(probes, sleep(1000));
+  // Cold code would slow the baseline, and so flatter the ratios.
+  await run(probes, sleep(WARM_UP_MS), 0);
   const alone = await run(probes, sleep(seconds * 1000));
   if (s3) stack.use(silence(s3, leader));
   const connected = s3 ? sleep(0) : once(stack.use(stalledOf(kind, target, clients)), 'message');
@@ -158,14 +160,14 @@ async function probesOf(
 }
 
 /** Repeats each probe until `end`. */
-async function run(probes: Probes, end: Promise<unknown>) {
+async function run(probes: Probes, end: Promise<unknown>, pauseMs = PAUSE_MS) {
   let isOver = false;
   const failures: string[] = [];
   const p99Ms: Record<string, number> = {};
   const maxMs: Record<string, number> = {};
   const loops = Object.entries(probes).map(async ([name, probe]) => {
     const tookMs: number[] = [];
-    for (; !isOver; await sleep(PAUSE_MS)) {
+    for (; !isOver; await sleep(pauseMs)) {
       const startMs = performance.now();
       await probe().catch((error) => failures.push(`${name}: ${messageOf(error)}`));
       tookMs.push(performance.now() - startMs);
