@@ -28,7 +28,7 @@ test("promtool reads samples, series and values from Loki's API", async (t) => {
     { metric: { app: 'web' }, value: [NOON + 100.5, '3'] },
   ]);
   assert.deepEqual(await instant('1 + 2 * 3'), [NOON + 100.5, '7']);
-  assert.deepEqual(await instant('vector(1) / 0'), [{ metric: {}, value: [NOON + 100.5, '+Inf'] }]);
+  assert.deepEqual(await instant('vector(1) / 0'), [{ metric: {}, value: [NOON + 100.5, 'NaN'] }]);
   assert.deepEqual(
     await query('range', [...period, '--step=1m'], 'avg_over_time({} | logfmt | unwrap ms [1m]) by (app)'),
     [
