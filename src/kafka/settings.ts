@@ -43,6 +43,7 @@ const NOT_IN_KAFKA: readonly string[] = [
   'message.downconversion.enable',
   'message.format.version',
   'message.timestamp.difference.max.ms',
+  'otlp.format',
   'search.pattern',
   'search.timezone',
 ];

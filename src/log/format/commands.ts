@@ -121,15 +121,21 @@ function levelIn(value: unknown, levels: LevelTree): number {
   return level;
 }
 
-/** True if it gives a topic a retention of its own, which a logger without packs would not honour. */
-function keepsRecords({ create, configure }: Command): boolean {
+/** An older logger would store such a setting without honouring it. */
+function levelOfSetting([name, value]: unknown[]): number {
+  if (typeof value !== 'string') return 0;
+  if (name === 'otlp.format' && value !== 'json') return FORMAT.pods;
+  const keepsRecords =
+    name === 'retention.ms' ||
+    name === 'retention.bytes' ||
+    (name === 'cleanup.policy' && value !== 'delete');
+  return keepsRecords ? FORMAT.packs : 0;
+}
+
+function levelOfSettings({ create, configure }: Command): number {
   const pairs: unknown = (create ?? configure)?.settings;
-  const keeps = ([name, value]: unknown[]): boolean =>
-    typeof value === 'string' &&
-    (name === 'retention.ms' ||
-      name === 'retention.bytes' ||
-      (name === 'cleanup.policy' && value !== 'delete'));
-  return Array.isArray(pairs) && pairs.some((pair) => Array.isArray(pair) && keeps(pair));
+  if (!Array.isArray(pairs)) return 0;
+  return pairs.filter(Array.isArray).reduce((level, pair) => Math.max(level, levelOfSetting(pair)), 0);
 }
 
 /** The level that a log needs for these commands. Throws UnknownFormatError. */
@@ -138,7 +144,7 @@ export function levelOfCommands(commands: readonly Command[]): number {
   for (const command of commands) {
     if (whole(command.format)) level = Math.max(level, command.format);
     assertKnownLevel(level, 'the log');
-    level = Math.max(level, levelIn(command, LEVELS), keepsRecords(command) ? FORMAT.packs : 0);
+    level = Math.max(level, levelIn(command, LEVELS), levelOfSettings(command));
   }
   return level;
 }

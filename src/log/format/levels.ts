@@ -19,6 +19,8 @@ export const FORMAT = {
   bucket: 6,
   /** Packs, and so the bucket, may hold merged batches. */
   merged: 7,
+  /** Collected lines in their compact form, and topics that share a budget. */
+  pods: 8,
 } as const;
 
 /** The highest level that this program reads. */

@@ -1,9 +1,10 @@
-// The settings of a topic, with Kafka's names, ranges and defaults, and two for search. Both front doors and the declared topics check them here. The
+// The settings of a topic, with Kafka's names, ranges and defaults, and a few of ours. Both front doors and the declared topics check them here. The
 // log stores them as texts, so a table never depends on what a version accepts.
 
 import { LoggerError } from '../../errors.ts';
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime';
+export type OtlpFormat = 'json' | 'line';
 /** Values by Kafka's names. */
 export type GivenSettings = Readonly<Record<string, string>>;
 /** Null takes a setting back. */
@@ -21,8 +22,10 @@ export interface TopicSettings {
   readonly deletes: boolean;
   /** `cleanup.policy` has `compact`. */
   readonly compacts: boolean;
-  /** Whether `compression.type` names a codec, so that small batches are merged. Null if it is not set. */
+  /** Whether `compression.type` names a codec, so that small batches are merged. If it is not set: true for `line`, otherwise null. */
   readonly merges: boolean | null;
+  /** How OpenTelemetry's log records are stored from now on. Earlier records keep their form. */
+  readonly otlpFormat: OtlpFormat;
   readonly deleteRetentionMs: number;
   /** Compaction leaves younger records alone. */
   readonly minCompactionLagMs: number;
@@ -160,6 +163,7 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     'message.timestamp.type': honoured(oneOf('CreateTime', 'LogAppendTime'), 'CreateTime'),
     'min.cleanable.dirty.ratio': honoured(RATIO, '0.5'),
     'min.compaction.lag.ms': honoured(long(0n), '0'),
+    'otlp.format': honoured(oneOf('json', 'line'), 'json'),
     'retention.bytes': honoured(long(-LONG_MAX - 1n), '-1'),
     'retention.ms': honoured(long(-1n), String(7 * DAY_MS)),
     // These need no format level of their own: a logger that does not know them keeps them, and only searches without them.
@@ -239,6 +243,7 @@ export function settingsOf(
     given[name] === undefined ? null : Math.max(-1, Number(given[name]));
   const policies = (given['cleanup.policy'] ?? 'delete').split(',');
   const compression = given['compression.type'];
+  const otlpFormat = given['otlp.format'] === 'line' ? 'line' : 'json';
   const timestampType =
     (given['message.timestamp.type'] as TimestampType | undefined) ?? defaultTimestampType;
   const differenceMs = numberOf('message.timestamp.difference.max.ms') ?? Number(LONG_MAX);
@@ -250,7 +255,8 @@ export function settingsOf(
     retentionBytes: numberOf('retention.bytes'),
     deletes: policies.includes('delete'),
     compacts: policies.includes('compact'),
-    merges: compression === undefined ? null : CODECS.includes(compression),
+    merges: compression === undefined ? otlpFormat === 'line' || null : CODECS.includes(compression),
+    otlpFormat,
     deleteRetentionMs: numberOf('delete.retention.ms') ?? DAY_MS,
     minCompactionLagMs: numberOf('min.compaction.lag.ms') ?? 0,
     maxCompactionLagMs: numberOf('max.compaction.lag.ms') ?? Number.POSITIVE_INFINITY,
