@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_SIZES } from '../../src/cleaner/index.ts';
 import { LogClient, Producer } from '../../src/client/index.ts';
+import { Random } from '../support/random.ts';
 import { type Quantiles, quantiles, round } from './numbers.ts';
 import { Rig } from './rig.ts';
 import { LINE_SETS, type LineSet } from './search/lines.ts';
-import { Random } from './search/random.ts';
 import { rssMiB } from './usage.ts';
 
 const MiB = 1024 * 1024;
@@ -66,7 +66,7 @@ export const keyedRecords =
 
 /** Each call of the result gives the next `count` log lines. */
 export function logLines(count: number): () => Buffer[] {
-  const lineAt = (LINE_SETS.pino as LineSet).lines(new Random());
+  const lineAt = (LINE_SETS.pino as LineSet).lines(new Random(1));
   let next = 0;
   return () => Array.from({ length: count }, () => Buffer.from(JSON.stringify(lineAt(next++))));
 }

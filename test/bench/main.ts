@@ -22,15 +22,17 @@ import { asked, usage, whole } from './options.ts';
 import { overload } from './overload.ts';
 import { PAGE, withSections } from './page.ts';
 import { partitions } from './partitions.ts';
+import { capacity } from './pods/capacity.ts';
+import { growth } from './pods/growth.ts';
+import { namespaces } from './pods/namespaces.ts';
+import { search } from './pods/search.ts';
 import { ready } from './ready.ts';
 import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
 import { built } from './rig.ts';
 import { arrival } from './search/arrival.ts';
-import { capacity } from './search/capacity.ts';
-import { growth } from './search/growth.ts';
+import { bulk } from './search/bulk.ts';
 import { LINE_SETS } from './search/lines.ts';
-import { search } from './search/search.ts';
 import { EXIT_MISSED, OFF_PAGE, runSeries, runWork, SERIES, type Series, TOUR, withFlags } from './series.ts';
 import { sparse } from './sparse.ts';
 import { STALL_KINDS, stalls } from './stalls.ts';
@@ -53,6 +55,10 @@ const load = (seconds: string) => ({
   seconds: whole('seconds', SECONDS, seconds),
   ...warmup(),
   members: members(),
+});
+const podsText = (megabytes: string) => ({
+  megabytes: whole('megabytes', [10, 100_000], megabytes),
+  logs: asked.flags.logs,
 });
 
 /** Standard output is kept for the result. */
@@ -200,14 +206,16 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       log,
     }),
   ready,
-  search: () =>
-    search({
+  search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
+  namespaces: () => namespaces(podsText('200')),
+  bulk: () =>
+    bulk({
       sets: only(Object.keys(LINE_SETS)),
       megabytes: whole('megabytes', [10, 100_000], '1000'),
       seconds: whole('seconds', SECONDS, '20'),
     }),
-  capacity: () => capacity(only(Object.keys(LINE_SETS)), whole('megabytes', [10, 100_000], '300')),
-  growth: () => growth(whole('megabytes', [10, 100_000], '1000')),
+  capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),
+  growth: () => growth(podsText('1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),
   'worst-case': () =>
     worstCase({ only: asked.only?.split(',') ?? null, hasBucket: asked.bucket, print: log }),
@@ -229,7 +237,7 @@ async function once(work: keyof Results): Promise<void> {
   }
   const counts: Record<string, unknown> = { ...result, ...(result as { readBack?: Checked }).readBack };
   if (work === 'stalls' && Number(counts.failed) > 0) process.exitCode = EXIT_MISSED;
-  for (const fault of ['lost', 'twice', 'repeated', 'misplaced', 'missed'])
+  for (const fault of ['lost', 'twice', 'repeated', 'misplaced', 'missed', 'differing'])
     if (Number(counts[fault]) > 0) {
       log(`${fault}: ${counts[fault]}`);
       process.exitCode = work === 'worst-case' ? EXIT_MISSED : 1;
@@ -261,7 +269,8 @@ async function several(series: Series): Promise<void> {
   process.exitCode = 1;
 }
 
-const name = asked.words.join(' ');
+// In the releases, `search --only` chooses among the line sets that `bulk` now has.
+const name = `${asked.words}` === 'search' && asked.only ? 'bulk' : asked.words.join(' ');
 if (asked.flags.peer && !WORKS_OF_PEERS.includes(name))
   usage(`--peer goes with ${WORKS_OF_PEERS.join(', ')}`);
 if (asked.flags.release && name === 'failover') usage('--release does not go with failover');

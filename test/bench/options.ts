@@ -14,9 +14,11 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   topics      [--topics N] [--groups N] [--rate N] [--seconds N]   many topics and consumer groups
   partitions  [--partitions N] [--size BYTES] [--seconds N]  many partitions against one
   sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
-  search      [--megabytes N] [--seconds N] [--only pino,pods]   log lines, beside VictoriaLogs
-  capacity    [--megabytes N] [--only pino,pods]             lines a second that three loggers store and index
-  growth      [--megabytes N]                                searches in these lines, and in ten times as many
+  search      [--megabytes N] [--logs FOLDER] [--seconds N]  pods' logs from the collector, beside VictoriaLogs
+  capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  how much of them three loggers store and index
+  growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
+  namespaces  [--megabytes N] [--logs FOLDER]                a topic for each of 100 namespaces, against one topic
+  bulk        [--megabytes N] [--seconds N] [--only pino,pods]   JSON lines in large bodies, beside VictoriaLogs
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
   compaction  [--mebibytes N] [--keys N]                     memory, and the delay of appends, during compaction
@@ -41,6 +43,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
 Without a work, it measures throughput, latency and failover in about a minute.
 The first seconds of each work are not counted: 3, or --warmup.
 --json prints one object a run; --write puts each table into the page as soon as it is measured.
+--logs makes the pods replay the *.log files of a folder, in place of generated text.
 --peer measures another product in place of the loggers. It is downloaded on first use.
 --release f669eaa|f2165e4|052873f1|d274a71d measures that release's loggers, except in failover, and in throughput also its client.
 BASELINE=…/checkout makes compare use another built checkout in place of the releases.
@@ -58,6 +61,7 @@ const OPTIONS = {
   bucket: { type: 'boolean', default: false },
   signal: { type: 'string', default: 'SIGKILL' },
   only: { type: 'string' },
+  logs: { type: 'string' },
   peer: { type: 'string' },
   release: { type: 'string' },
   runs: { type: 'string' },
@@ -129,7 +133,7 @@ export const asked = {
 
 type Flag = Exclude<
   keyof typeof OPTIONS,
-  'help' | 'json' | 'write' | 'bucket' | 'busy' | 'down' | 'signal' | 'only' | 'peer' | 'release'
+  'help' | 'json' | 'write' | 'bucket' | 'busy' | 'down' | 'signal' | 'only' | 'logs' | 'peer' | 'release'
 >;
 
 /** The integer given with `--NAME`, or its default, which can differ between benchmarks. */

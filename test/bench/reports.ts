@@ -13,12 +13,14 @@ import type { NatsLoadResult } from './nats/works.ts';
 import { median, type Quantiles, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
+import { capacityReport } from './pods/capacity.ts';
+import { growthReport } from './pods/growth.ts';
+import { namespacesReport } from './pods/namespaces.ts';
+import { searchReport } from './pods/search.ts';
 import type { ReadyResult } from './ready.ts';
 import type { RecoveryResult } from './recovery.ts';
 import { arrivalReport } from './search/arrival.ts';
-import { capacityReport } from './search/capacity.ts';
-import { growthReport } from './search/growth.ts';
-import { searchReport } from './search/search.ts';
+import { bulkReport } from './search/bulk.ts';
 import type { SparseResult } from './sparse.ts';
 import { stallsReport } from './stalls.ts';
 import type { Row } from './table.ts';
@@ -302,6 +304,8 @@ const REPORTS = {
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
   stalls: stallsReport,
   search: searchReport,
+  bulk: bulkReport,
+  namespaces: namespacesReport,
   capacity: capacityReport,
   growth: growthReport,
   arrival: arrivalReport,

@@ -1,5 +1,5 @@
 // Measures which processes used the CPU and how fast the disk syncs. Results cannot be compared without both.
-import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, fdatasyncSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { cpus, loadavg, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -86,6 +86,22 @@ export async function untilQuiet(pids: readonly number[]): Promise<void> {
 
 /** CPU time used by a process so far, in seconds. */
 export const processorSeconds = (pid: number): number => ticksOf(pid) / TICKS_PER_SECOND;
+
+/** CPU time of the living threads of a process. Ticks are too coarse for one request. */
+export function threadsMs(pid: number): number {
+  const nanosOf = (thread: string): number => {
+    try {
+      return Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
+    } catch {
+      return 0; // the thread has ended
+    }
+  };
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nanosOf(thread), 0) / 1e6;
+}
+
+/** What a process has written to the disk so far, in whole pages. */
+export const diskWrittenBytes = (pid: number): number =>
+  Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1] ?? 0);
 
 /** What a process has read from the disk so far, and not from the page cache. */
 export const diskReadBytes = (pid: number): number =>

@@ -37,6 +37,18 @@ export class Random {
     return picked;
   }
 
+  /** Prefers the first items, as Zipf's law does, and reaches all. */
+  skewed<T>(from: readonly T[]): T {
+    return from[Math.floor((from.length + 1) ** (this.below(2 ** 24) / 2 ** 24)) - 1] as T;
+  }
+
+  /** Eight digits. */
+  hex(): string {
+    return this.below(2 ** 32)
+      .toString(16)
+      .padStart(8, '0');
+  }
+
   bytes(size: number): Buffer {
     return Buffer.from(Array.from({ length: size }, () => this.below(256)));
   }

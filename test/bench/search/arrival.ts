@@ -71,7 +71,7 @@ function* piecesOf(lines: readonly string[], count: number): Generator<string[]>
   for (let at = 0; at < lines.length; at += count) yield lines.slice(at, at + count);
 }
 
-async function untilMerged(api: string): Promise<void> {
+export async function untilMerged(api: string): Promise<void> {
   for (let seconds = 0, settled = 0; settled < SETTLED_SECONDS; seconds += 1) {
     if (seconds > MERGING_MAX_SECONDS) throw new Error('the batches were not merged');
     await sleep(1000);

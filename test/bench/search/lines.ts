@@ -1,7 +1,7 @@
 // Two sets of log lines that answer the same questions. Both have a random trace id in each request, one error in 500 requests, and the
 // rare word in one line of 250,000.
 import { appendFileSync } from 'node:fs';
-import { Random } from './random.ts';
+import { Random } from '../../support/random.ts';
 
 export const RARE_WORD = 'reconciliation';
 const SERVICES = ['checkout', 'search', 'cart', 'gateway', 'billing', 'mailer', 'catalog', 'accounts'];
@@ -114,7 +114,7 @@ const pods: LineSet = {
 export const LINE_SETS: Readonly<Record<string, LineSet>> = { pino, pods };
 
 export function writeLines(path: string, set: LineSet, megabytes: number): Written {
-  const lineAt = set.lines(new Random());
+  const lineAt = set.lines(new Random(1));
   const written = { sizeBytes: 0, lines: 0, traceId: '' };
   while (written.sizeBytes < megabytes * 1e6) {
     let chunk = '';

@@ -112,9 +112,6 @@ export async function oneLogger(
   );
   const all = asks(api, set, written.traceId);
   const works = await allTimed(all, pid);
-  // Each search takes the questions in turn, so that the load has all kinds of them.
-  const questions = Object.values(all);
-  let asked = 0;
   return {
     works,
     logql: await logql(api, TOPIC, written, pid),
@@ -122,14 +119,14 @@ export async function oneLogger(
     ingestProcessorSeconds: usage.cores.servers * usage.seconds,
     diskBytes: diskBytesOf(dataDir),
     indexBytes: diskBytesOf(`${dataDir}/search`),
-    p99Ms: await appendsBeside(api, () => (questions[asked++ % questions.length] as Ask)(), seconds),
+    p99Ms: await appendsBeside(api, Object.values(all), seconds),
     peakMiB: peakMiB(pid),
   };
 }
 
-async function appendsBeside(
+export async function appendsBeside(
   target: string,
-  search: () => Promise<unknown>,
+  questions: readonly Ask[],
   seconds: number,
 ): Promise<OwnFigures['p99Ms']> {
   await using producer = new Producer({ target });
@@ -147,8 +144,10 @@ async function appendsBeside(
   await p99(WARMUP_SECONDS);
   const alone = await p99(seconds);
   let isOver = false;
+  // The searches take the questions in turn, so that the load has all kinds of them.
+  let asked = 0;
   const searching = Array.from({ length: SEARCHES }, async () => {
-    while (!isOver) await search();
+    while (!isOver) await (questions[asked++ % questions.length] as Ask)();
   });
   const measuring = p99(seconds).finally(() => {
     isOver = true;

@@ -51,13 +51,15 @@ function asks(url: string, { service, instance }: LineSet, traceId: string): Rec
   };
 }
 
-export async function victoriaLogs(
-  program: string,
-  path: string,
-  set: LineSet,
-  { traceId }: Written,
-): Promise<Figures> {
-  const [address, directory] = [await freeAddress(), `${path}.victorialogs`];
+export interface Peer extends AsyncDisposable {
+  readonly url: string;
+  readonly pid: number;
+  /** Runs `send`, and waits until the lines are on disk and merged. */
+  ingest(send: () => Promise<void>): Promise<Omit<Figures, 'works'>>;
+}
+
+export async function startVictoriaLogs(program: string, directory: string): Promise<Peer> {
+  const address = await freeAddress();
   const url = `http://${address}`;
   const flags = [
     `-httpListenAddr=${address}`,
@@ -69,29 +71,40 @@ export async function victoriaLogs(
   const child = spawn(program, flags, { stdio: ['ignore', 'ignore', 'inherit'] });
   const exited = once(child, 'exit');
   const pid = child.pid as number;
-  try {
-    for (
-      let tries = 0;
-      tries < START_TRIES && (await textAt(`${url}/health`).catch(() => null)) === null;
-      tries += 1
-    )
-      await sleep(100);
-    const fromMs = performance.now();
-    const fields = `_msg_field=msg,log&_time_field=time&_stream_fields=${set.service},${set.instance}`;
-    await post(path, `${url}/insert/jsonline?${fields}`);
-    await textAt(`${url}/internal/force_flush`);
-    const ingestSeconds = (performance.now() - fromMs) / 1000;
-    // It writes its last parts to disk after some seconds, and then merges them.
-    await sleep(10_000);
-    await untilQuiet([pid]);
-    return {
-      ingestSeconds,
-      ingestProcessorSeconds: processorSeconds(pid),
-      works: await allTimed(asks(url, set, traceId), pid),
-      diskBytes: diskBytesOf(directory),
-    };
-  } finally {
-    child.kill();
-    await exited;
-  }
+  const isUp = async (): Promise<boolean> => (await textAt(`${url}/health`).catch(() => null)) !== null;
+  for (let tries = 0; tries < START_TRIES && !(await isUp()); tries += 1) await sleep(100);
+  return {
+    url,
+    pid,
+    async ingest(send) {
+      const fromMs = performance.now();
+      await send();
+      await textAt(`${url}/internal/force_flush`);
+      const ingestSeconds = (performance.now() - fromMs) / 1000;
+      // It writes its last parts to disk after some seconds, and then merges them.
+      await sleep(10_000);
+      await untilQuiet([pid]);
+      return {
+        ingestSeconds,
+        ingestProcessorSeconds: processorSeconds(pid),
+        diskBytes: diskBytesOf(directory),
+      };
+    },
+    async [Symbol.asyncDispose]() {
+      child.kill();
+      await exited;
+    },
+  };
+}
+
+export async function victoriaLogs(
+  program: string,
+  path: string,
+  set: LineSet,
+  { traceId }: Written,
+): Promise<Figures> {
+  await using peer = await startVictoriaLogs(program, `${path}.victorialogs`);
+  const fields = `_msg_field=msg,log&_time_field=time&_stream_fields=${set.service},${set.instance}`;
+  const ingested = await peer.ingest(() => post(path, `${peer.url}/insert/jsonline?${fields}`));
+  return { ...ingested, works: await allTimed(asks(peer.url, set, traceId), peer.pid) };
 }

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import { median } from '../numbers.ts';
-import { measured } from '../usage.ts';
+import { threadsMs } from '../usage.ts';
 import { RARE_WORD } from './lines.ts';
 
 export const EXPRESSION = `${RARE_WORD} \\w+ed`;
@@ -29,7 +29,7 @@ export type Ask = () => Promise<number>;
 
 export interface Timed {
   readonly ms: number;
-  /** The mean, which says more than `ms` on a busy machine. */
+  /** It says more than `ms` on a busy machine. */
   readonly processorMs: number;
   readonly found: number;
 }
@@ -46,17 +46,14 @@ const BODY_BYTES = 4 * 1024 * 1024;
 
 /** The median of five runs. */
 export async function timed(ask: Ask, pid: number): Promise<Timed> {
-  const times: number[] = [];
-  const { result: found, usage } = await measured([pid], async () => {
-    let last = 0;
-    while (times.length < RUNS) {
-      const fromMs = performance.now();
-      last = await ask();
-      times.push(performance.now() - fromMs);
-    }
-    return last;
-  });
-  return { ms: median(times), processorMs: (1000 * usage.cores.servers * usage.seconds) / RUNS, found };
+  const runs: Timed[] = [];
+  while (runs.length < RUNS) {
+    const [fromProcessorMs, fromMs] = [threadsMs(pid), performance.now()];
+    const found = await ask();
+    runs.push({ found, ms: performance.now() - fromMs, processorMs: threadsMs(pid) - fromProcessorMs });
+  }
+  const of = (figure: keyof Timed): number => median(runs.map((run) => run[figure]));
+  return { ms: of('ms'), processorMs: of('processorMs'), found: of('found') };
 }
 
 export async function allTimed<Name extends string>(

@@ -1,4 +1,4 @@
-// Ingest and searches of log lines, beside VictoriaLogs. Fails if the two find different numbers.
+// Ingest and searches of JSON lines that arrive in large bodies, beside VictoriaLogs. Fails if the two find different numbers.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
@@ -10,7 +10,7 @@ import { LOGQL_WORKS, type LogqlFigures } from './logql.ts';
 import { victoriaLogs } from './victoria-logs.ts';
 import { type Figures, WORKS, type Work } from './work.ts';
 
-export interface SearchOptions {
+export interface BulkOptions {
   readonly sets: readonly string[];
   readonly megabytes: number;
   /** Of appends, alone and again beside searches. */
@@ -23,11 +23,11 @@ interface Run extends Written {
   readonly peer: Figures;
 }
 
-export interface SearchResult {
+export interface BulkResult {
   readonly runs: readonly Run[];
 }
 
-export async function search({ sets, megabytes, seconds }: SearchOptions): Promise<SearchResult> {
+export async function bulk({ sets, megabytes, seconds }: BulkOptions): Promise<BulkResult> {
   const program = await findVictoriaLogs();
   const runs: Run[] = [];
   for (const name of sets) {
@@ -45,7 +45,7 @@ export async function search({ sets, megabytes, seconds }: SearchOptions): Promi
   return { runs };
 }
 
-export function searchReport({ runs }: SearchResult): Report {
+export function bulkReport({ runs }: BulkResult): Report {
   const row = (figure: string, of: (run: Run) => readonly [own: number, peer?: number]): Row =>
     Object.assign(
       { figure },
@@ -64,7 +64,7 @@ export function searchReport({ runs }: SearchResult): Report {
     ({ set, lines, sizeBytes }) => `${set} has ${shown(lines)} lines in ${shown(sizeBytes / 1e6)} MB`,
   );
   return {
-    title: 'Search in log lines',
+    title: 'Search in JSON lines that arrived in large bodies',
     rows: [
       ...Object.entries(WORKS).map(([work, name]) =>
         both(`${name}, ms`, ({ works }) => works[work as Work].ms),

@@ -1,0 +1,128 @@
+// What the page and Grafana ask a logger, each beside the same question in VictoriaLogs' language.
+import { RARE_WORD } from '../search/lines.ts';
+import { type Ask, linesOf, sum, type Timed, textAt } from '../search/work.ts';
+import type { Terms } from './terms.ts';
+
+type Query = Record<string, string>;
+export type Asks = Record<string, Ask>;
+
+/** The two products name fields and labels differently, so these counts differ. */
+const UNCOMPARED = ['the list of fields', 'the labels'];
+
+const stepSeconds = ({ sinceMs, untilMs }: Terms): number => (untilMs - sinceMs > 3 * 3_600_000 ? 60 : 10);
+
+function loggerAt(api: string, topics: string, terms: Terms) {
+  const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
+  const search = (route: string, query: Query): Promise<string> =>
+    textAt(`${api}/api/v1/search${route}?${new URLSearchParams({ topics, since, until, ...query })}`);
+  const loki = async (route: string, query: Query = {}) => {
+    const parameters = new URLSearchParams({ start: `${since}000000`, end: `${until}000000`, ...query });
+    return JSON.parse(
+      await textAt(`${api}/loki/api/v1/${route}?${parameters}`, { headers: { 'x-scope-orgid': topics } }),
+    ).data;
+  };
+  const values = async (query: Query): Promise<[unknown, string][]> =>
+    (await loki('query_range', query)).result.flatMap((series: { values: unknown[] }) => series.values);
+  return {
+    rows: (q: string) => async () =>
+      linesOf(await search('', { q, sort: 'time', limit: '100', fields: 'true', highlight: 'true' })).filter(
+        (row) => !/^\{"(end|progress)"/.test(row),
+      ).length,
+    counts: (q: string) => async () => JSON.parse(await search('/counts', { q, buckets: '100' })).matches,
+    fields: async () =>
+      JSON.parse(await search('/fields', { limit: '200', values: '5', sample: '5000' })).fields.length,
+    entries: (query: string) => async () => (await values({ query, limit: '1000' })).length,
+    volume: (selection: string) => async () => {
+      const query = `sum by (level, detected_level) (count_over_time(${selection} | drop __error__ [${step}]))`;
+      return sum((await values({ query, step })).map(([, count]) => Number(count)));
+    },
+    list: (route: string) => async () => (await loki(route)).length,
+  };
+}
+
+function peerAt(url: string, terms: Terms) {
+  const select = (route: string, query: Query): Promise<string> =>
+    textAt(`${url}/select/logsql/${route}?${new URLSearchParams(query)}`);
+  const rows = async (query: string): Promise<string[]> => linesOf(await select('query', { query }));
+  return {
+    newest:
+      (filter: string, limit = 100) =>
+      async () =>
+        (await rows(`${filter} | sort by (_time desc) limit ${limit}`)).length,
+    counts: (filter: string) => async () =>
+      sum(
+        (await rows(`${filter} | stats by (_time:${stepSeconds(terms)}s, severity_text) count() n`)).map(
+          (row) => Number(JSON.parse(row).n),
+        ),
+      ),
+    fields: async () => (await rows('* | limit 5000 | facets 5')).length,
+    list:
+      (route: string, query: Query = {}) =>
+      async () =>
+        JSON.parse(await select(route, { query: '*', ...query })).values.length,
+  };
+}
+
+function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own: Ask, peer: Ask]> {
+  const [own, peer] = [loggerAt(url, topics, terms), peerAt(url, terms)];
+  const { busyPod, quietPod, namespace, jsonNamespace, word, phrase, address, commonText, text, traceId } =
+    terms;
+  const [ours, theirs] = [`{namespace="${namespace}"}`, `{k8s.namespace.name="${namespace}"}`];
+  return {
+    'the newest 100': [own.rows(''), peer.newest('*')],
+    "the page's histogram": [own.counts(''), peer.counts('*')],
+    'the list of fields': [own.fields, peer.fields],
+    "a busy pod's errors": [
+      own.rows(`pod:${busyPod} level:error`),
+      peer.newest(`{k8s.pod.name="${busyPod}"} severity_text:=error`),
+    ],
+    'a quiet pod on the page': [own.rows(`pod:${quietPod}`), peer.newest(`{k8s.pod.name="${quietPod}"}`)],
+    'a rare word': [own.rows(RARE_WORD), peer.newest(RARE_WORD)],
+    'a trace id': [own.rows(traceId), peer.newest(traceId)],
+    'counts of a word': [own.counts(word), peer.counts(`i(${word})`)],
+    'counts of a phrase with a number': [own.counts(`"${phrase}"`), peer.counts(`"${phrase}"`)],
+    'counts of an address': [own.counts(address), peer.counts(`"${address}"`)],
+    'a quiet pod in Grafana': [
+      own.entries(`{pod="${quietPod}"}`),
+      peer.newest(`{k8s.pod.name="${quietPod}"}`, 1000),
+    ],
+    'a namespace with a text': [
+      own.entries(`${ours} |= "${text}"`),
+      peer.newest(`${theirs} ~"${text}"`, 1000),
+    ],
+    "Grafana's volume by level": [own.volume(ours), peer.counts(theirs)],
+    'volume with a text': [
+      own.volume(`${ours} |= "${commonText}"`),
+      peer.counts(`${theirs} ~"${commonText}"`),
+    ],
+    'volume without a text': [
+      own.volume(`${ours} != "${commonText}"`),
+      peer.counts(`${theirs} !~"${commonText}"`),
+    ],
+    'volume by a field of JSON': [
+      own.volume(`{namespace="${jsonNamespace}"} | json | status="500"`),
+      peer.counts(`{k8s.namespace.name="${jsonNamespace}"} | unpack_json fields (status) | status:=500`),
+    ],
+    "a label's values": [
+      own.list('label/pod/values'),
+      peer.list('stream_field_values', { field: 'k8s.pod.name' }),
+    ],
+    'the labels': [own.list('labels'), peer.list('stream_field_names')],
+  };
+}
+
+const sideOf = (pairs: Record<string, [Ask, Ask]>, side: 0 | 1): Asks =>
+  Object.fromEntries(Object.entries(pairs).map(([name, pair]) => [name, pair[side]]));
+
+export const loggerAsks = (api: string, topics: string, terms: Terms): Asks =>
+  sideOf(pairsOf(api, topics, terms), 0);
+export const peerAsks = (url: string, terms: Terms): Asks => sideOf(pairsOf(url, '', terms), 1);
+
+/** Counts the questions for which the two sides found different numbers of lines, and prints them. Any fails the run. */
+export function differing(one: Record<string, Timed>, other: Record<string, Timed>): number {
+  const names = Object.keys(one).filter(
+    (name) => !UNCOMPARED.includes(name) && one[name].found !== other[name].found,
+  );
+  for (const name of names) console.error(`${name}: ${one[name].found} lines against ${other[name].found}`);
+  return names.length;
+}

@@ -1,0 +1,83 @@
+// Polls as the chart's collector sends them: OTLP in protobuf, with gzip. They are made in advance, so the sender needs little processor time.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { gzipSync } from 'node:zlib';
+import protobuf from 'protobufjs/minimal.js';
+import { Pool } from 'undici';
+import type { Pod, Poll } from './workload.ts';
+
+/** One for each node. */
+const SENDERS = 6;
+
+const delimited = (field: number): number => (field << 3) | 2;
+const fixed = (field: number): number => (field << 3) | 1;
+const longOf = (value: bigint) => ({
+  low: Number(value & 0xffffffffn),
+  high: Number(value >> 32n),
+  unsigned: true,
+});
+
+function keyValue(key: string, value: string): Uint8Array {
+  const writer = protobuf.Writer.create().uint32(delimited(1)).string(key);
+  return writer.uint32(delimited(2)).fork().uint32(delimited(1)).string(value).ldelim().finish();
+}
+
+const STDOUT = keyValue('log.iostream', 'stdout');
+const resources = new WeakMap<Pod, Uint8Array>();
+
+function resourceOf(pod: Pod): Uint8Array {
+  if (!resources.has(pod)) {
+    const writer = protobuf.Writer.create();
+    for (const [key, value] of Object.entries(pod.attributes))
+      writer.uint32(delimited(1)).bytes(keyValue(key, value));
+    resources.set(pod, writer.finish());
+  }
+  return resources.get(pod) as Uint8Array;
+}
+
+/** VictoriaLogs reads no level from a line, so it gets its requests `withSeverity`. */
+export function requestOf({ atMs, pods }: Poll, withSeverity = false): Buffer {
+  const writer = protobuf.Writer.create();
+  let observed = BigInt(atMs) * 1_000_000n;
+  for (const { pod, lines } of pods) {
+    writer.uint32(delimited(1)).fork().uint32(delimited(1)).bytes(resourceOf(pod));
+    writer.uint32(delimited(2)).fork().uint32(delimited(1)).string('');
+    for (const { nanos, text, level } of lines) {
+      observed += 5000n + (nanos % 4001n);
+      writer.uint32(delimited(2)).fork().uint32(fixed(1)).fixed64(longOf(nanos));
+      if (withSeverity && level !== null) writer.uint32(delimited(3)).string(level);
+      writer.uint32(delimited(5)).fork().uint32(delimited(1)).string(text).ldelim();
+      writer.uint32(delimited(6)).bytes(STDOUT).uint32(fixed(11)).fixed64(longOf(observed)).ldelim();
+    }
+    writer.ldelim().ldelim();
+  }
+  // The copy frees the rest of zlib's chunk.
+  return Buffer.from(gzipSync(writer.finish(), { level: 1 }));
+}
+
+export const requestsOf = (polls: Iterable<Poll>): Buffer[] => Array.from(polls, (poll) => requestOf(poll));
+
+/** As fast as they are answered, or at a fixed rate. */
+export async function send(
+  url: string,
+  topic: string,
+  requests: readonly Buffer[],
+  perSecond?: number,
+): Promise<void> {
+  const { origin, pathname: path } = new URL(url);
+  const pool = new Pool(origin);
+  const headers = {
+    'content-type': 'application/x-protobuf',
+    'content-encoding': 'gzip',
+    'dlog-topic': topic,
+  };
+  const [waiting, fromMs] = [requests.entries(), performance.now()];
+  const sender = async (): Promise<void> => {
+    for (const [at, body] of waiting) {
+      if (perSecond) await sleep(fromMs + (1000 * at) / perSecond - performance.now());
+      const answer = await pool.request({ path, method: 'POST', headers, body });
+      const text = await answer.body.text();
+      if (answer.statusCode >= 300) throw new Error(`${url}: ${text}`);
+    }
+  };
+  await Promise.all(Array.from({ length: SENDERS }, sender)).finally(() => pool.close());
+}
