@@ -5,7 +5,7 @@ import type { Kubernetes } from '../kubernetes/index.ts';
 import { watchFitness } from '../leadership/index.ts';
 import { everySecond } from '../lib/periodic.ts';
 import { infoOf, keepTopics, type Service } from '../service/index.ts';
-import type { Agreements } from './agreements.ts';
+import type { Agreements } from './agreements/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import { agreedTopics } from './declared-topics.ts';
 import { topicsCheck } from './health/checks.ts';

@@ -6,7 +6,7 @@ const BUCKET = 'src/bucket/bucket.ts';
 const SAVER = 'src/bucket/saver.ts';
 const STAND_IN = 'src/bucket/stand-in.ts';
 const STORAGE = 'src/logger/storage.ts';
-const MEMBERS = 'src/logger/member-settings.ts';
+const MEMBERS = 'src/logger/agreements/member-settings.ts';
 const PACE = 'src/cleaner/pace.ts';
 
 const policy: Command = { tests: ['test/unit/cleaner/policy.test.ts'] };

@@ -2,7 +2,7 @@
 import { contentCrc, encodeBatch, recordsOf } from '../../../src/batch/index.ts';
 import type { KeepSettings } from '../../../src/cleaner/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
-import { MemberProfiles } from '../../../src/logger/member-settings.ts';
+import { MemberProfiles } from '../../../src/logger/agreements/member-settings.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { Violation } from '../checker.ts';
 import type { Cluster } from '../cluster.ts';

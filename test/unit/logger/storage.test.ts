@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realClock } from '../../../src/lib/clock.ts';
-import { keepSettingsOf, MemberProfiles } from '../../../src/logger/member-settings.ts';
+import { keepSettingsOf, MemberProfiles } from '../../../src/logger/agreements/member-settings.ts';
 import { Storage } from '../../../src/logger/storage.ts';
 import { leaderIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';

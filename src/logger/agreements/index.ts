@@ -1,14 +1,14 @@
 // Connects what loggers agree on besides the log's order: the format level, the name of the default topic, and what is kept.
 import type { Logger as PinoLogger } from 'pino';
-import type { KeepSettings } from '../cleaner/index.ts';
-import type { LoggerConfig } from '../config.ts';
-import { messageOf } from '../errors.ts';
-import { topicIdOf } from '../kafka/index.ts';
-import { type DurableLog, FORMAT, FORMAT_MAX } from '../log/index.ts';
-import type { DefaultName, WireTransport } from '../peers/index.ts';
-import type { DeclaredTopic } from '../service/index.ts';
+import type { KeepSettings } from '../../cleaner/index.ts';
+import type { LoggerConfig } from '../../config.ts';
+import { messageOf } from '../../errors.ts';
+import { topicIdOf } from '../../kafka/index.ts';
+import { type DurableLog, FORMAT, FORMAT_MAX } from '../../log/index.ts';
+import type { DefaultName, WireTransport } from '../../peers/index.ts';
+import type { DeclaredTopic } from '../../service/index.ts';
+import type { ReplicationDriver } from '../driver/index.ts';
 import { DefaultTopic } from './default-topic.ts';
-import type { ReplicationDriver } from './driver/index.ts';
 import { FormatGate } from './format-gate.ts';
 import { digestOf, MemberProfiles } from './member-settings.ts';
 import { PeerNotes } from './peer-notes.ts';

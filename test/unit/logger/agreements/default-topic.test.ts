@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Topic } from '../../../src/log/index.ts';
-import { DefaultTopic } from '../../../src/logger/default-topic.ts';
-import type { Notes } from '../../../src/logger/peer-notes.ts';
-import { settle } from '../../support/log-fixture.ts';
+import type { Topic } from '../../../../src/log/index.ts';
+import { DefaultTopic } from '../../../../src/logger/agreements/default-topic.ts';
+import type { Notes } from '../../../../src/logger/agreements/peer-notes.ts';
+import { settle } from '../../../support/log-fixture.ts';
 
 const MEMBERS = ['a', 'b', 'c'];
 

@@ -3,11 +3,11 @@
 //
 // While the log holds nothing but the default topic, the name is not in the log, which keeps its format level. Later, a rename
 // is a command: it must be ordered with the creation of tables, and it takes the groups' offsets along.
-import { messageOf } from '../errors.ts';
-import { MEMBERS_MAX } from '../limits.ts';
-import { FORMAT, type LogTables } from '../log/index.ts';
-import type { DefaultName, Profile } from '../peers/index.ts';
-import { majorityOf } from '../replica/index.ts';
+import { messageOf } from '../../errors.ts';
+import { MEMBERS_MAX } from '../../limits.ts';
+import { FORMAT, type LogTables } from '../../log/index.ts';
+import type { DefaultName, Profile } from '../../peers/index.ts';
+import { majorityOf } from '../../replica/index.ts';
 import type { PeerNotes } from './peer-notes.ts';
 
 /** Leaves room for loggers that are no members. */

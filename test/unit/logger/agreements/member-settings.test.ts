@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemberProfiles } from '../../../src/logger/member-settings.ts';
+import { MemberProfiles } from '../../../../src/logger/agreements/member-settings.ts';
 
 test('new topics get the partitions that a majority is set to, or else those of this logger', () => {
   const profiles = new MemberProfiles('a', () => ['a', 'b', 'c']);

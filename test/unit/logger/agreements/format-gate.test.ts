@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { FormatGate } from '../../../src/logger/format-gate.ts';
-import { PeerNotes } from '../../../src/logger/peer-notes.ts';
+import { FormatGate } from '../../../../src/logger/agreements/format-gate.ts';
+import { PeerNotes } from '../../../../src/logger/agreements/peer-notes.ts';
 
 /** The leader of a, b and c, with a log at level 1. */
 async function leader(t: TestContext) {
