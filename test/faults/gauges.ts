@@ -1,6 +1,7 @@
 // Samples every logger's memory, open files and lag between the rounds of a soak test. A restart resets a
 // logger's values, so the check uses all samples of all loggers: they must not grow by more than noise.
 import assert from 'node:assert/strict';
+import { median } from '../bench/numbers.ts';
 import { API_PORT } from '../support/kube-stack.ts';
 import type { Arena } from './arena.ts';
 
@@ -82,11 +83,6 @@ export const relativeGrowth = (row: readonly number[]): number =>
   growth(row) / median(row.slice(0, thirdOf(row)));
 
 const thirdOf = (row: readonly number[]): number => Math.max(1, Math.floor(row.length / 3));
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN;
-}
 
 /** The value of a metric without labels in Prometheus' text format. */
 export function valueIn(text: string, metric: string): number {

@@ -1,5 +1,6 @@
 // Renders docs/reference/faults.md from the results of the suite. For several runs of a fault, it shows the
 // median and the longest time.
+import { median } from '../bench/numbers.ts';
 import type { Fault } from './fault.ts';
 import type { Result } from './result.ts';
 
@@ -23,7 +24,6 @@ const most = (values: readonly (number | null)[]): number | null => {
 };
 const sorted = (values: readonly (number | null)[]): number[] =>
   values.filter((value) => value !== null).toSorted((a, b) => a - b);
-const medianOf = (values: readonly number[]): number => values[Math.floor((values.length - 1) / 2)] ?? 0;
 const sum = (counts: Readonly<Record<string, number>>): number =>
   Object.values(counts).reduce((total, count) => total + count, 0);
 
@@ -46,7 +46,7 @@ export function medianAndLongest(times: readonly (number | null)[]): string {
   const values = sorted(times);
   const longest = values.at(-1);
   if (longest === undefined) return '';
-  return values.length === 1 ? time(longest) : `${time(medianOf(values))}, ${time(longest)}`;
+  return values.length === 1 ? time(longest) : `${time(median(values))}, ${time(longest)}`;
 }
 
 function missesGoal({ fault, runs, failed }: Row): boolean {
@@ -56,7 +56,7 @@ function missesGoal({ fault, runs, failed }: Row): boolean {
   return (
     runs.some((run) => run.gapMs > gapMs) ||
     (noFailure && failed > 0) ||
-    medianOf(plainGaps) > medianMs ||
+    median(plainGaps) > medianMs ||
     plainGaps.some((gap) => gap > longestMs)
   );
 }

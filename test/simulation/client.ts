@@ -6,9 +6,9 @@
 import { contentCrc, encodeBatch, type ProducerStamp } from '../../src/batch/index.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { gzipped, withAttributes } from '../support/kafka-batches.ts';
+import type { Random } from '../support/random.ts';
 import type { Checker } from './checker.ts';
 import type { Machine } from './machine.ts';
-import type { Random } from './random.ts';
 import type { World } from './world.ts';
 
 const PATIENCE_MS = 2000;

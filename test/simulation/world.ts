@@ -1,6 +1,6 @@
 // Simulated time: a heap of timed events, and the promises that wait for them. All promise reactions to an event run before the next event, so
 // the seed determines the order of everything. Events of a paused process wait, those of a dead one are dropped.
-import { Random } from './random.ts';
+import { Random } from '../support/random.ts';
 
 export interface Owner {
   readonly alive: boolean;

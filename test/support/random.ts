@@ -38,7 +38,7 @@ export class Random {
   }
 
   /** Prefers the first items, as Zipf's law does, and reaches all. */
-  skewed<T>(from: readonly T[]): T {
+  zipf<T>(from: readonly T[]): T {
     return from[Math.floor((from.length + 1) ** (this.below(2 ** 24) / 2 ** 24)) - 1] as T;
   }
 
@@ -47,6 +47,31 @@ export class Random {
     return this.below(2 ** 32)
       .toString(16)
       .padStart(8, '0');
+  }
+
+  /** A whole number from `low` to `high`, both included. */
+  whole(low: number, high: number): number {
+    return low + Math.floor(this.next() * (high - low + 1));
+  }
+
+  /** From `low` to `high`, mostly near `low`. */
+  skewed(low: number, high: number): number {
+    return low + (high - low) * this.next() ** 4;
+  }
+
+  /** Each choice with a chance in proportion to its weight. */
+  weighted<T>(choices: readonly (readonly [weight: number, T])[]): T {
+    let at = this.next() * choices.reduce((sum, [weight]) => sum + weight, 0);
+    const found = choices.find(([weight]) => {
+      at -= weight;
+      return at < 0;
+    });
+    return (found ?? choices[0]!)[1];
+  }
+
+  uuid(): string {
+    const hex = (): string => this.whole(0, 0xffff).toString(16).padStart(4, '0');
+    return `${hex()}${hex()}-${hex()}-4${hex().slice(1)}-8${hex().slice(1)}-${hex()}${hex()}${hex()}`;
   }
 
   bytes(size: number): Buffer {

@@ -33,8 +33,8 @@ export function generatedPrograms(random: Random): Program[] {
     () => String(random.below(10)),
     () => String(random.below(100_000)),
     () => `${random.below(2000)}ms`,
-    () => `${random.skewed(addresses)}:${random.pick([443, 5432, 32_768 + random.below(28_000)])}`,
-    () => `/${random.skewed(words)}/${random.below(1000)}`,
+    () => `${random.zipf(addresses)}:${random.pick([443, 5432, 32_768 + random.below(28_000)])}`,
+    () => `/${random.zipf(words)}/${random.below(1000)}`,
     (id) => id,
     (id) => `job_${id.slice(8)}`,
   ];
@@ -47,14 +47,14 @@ export function generatedPrograms(random: Random): Program[] {
       level: random.pick(LEVELS),
       origin: random.pick(classes),
       parts: Array.from({ length: 5 + random.below(14) }, (_, at) =>
-        at > 0 && random.chance(0.18) ? random.pick(values) : random.skewed(words),
+        at > 0 && random.chance(0.18) ? random.pick(values) : random.zipf(words),
       ),
     }));
     return () => {
       let id = '';
       return (time) => {
         if (id === '' || random.chance(0.3)) id = random.hex() + random.hex();
-        const { level, origin, parts } = random.skewed(templates);
+        const { level, origin, parts } = random.zipf(templates);
         const text = parts.map((part) => (typeof part === 'string' ? part : part(id))).join(' ');
         return {
           level,

@@ -64,11 +64,11 @@ function messages(random: Random, words: readonly string[]): (() => string)[] {
     () => `${random.below(2000)}ms`,
     () => random.hex(),
     () => `10.42.${random.below(4)}.${random.below(250)}:${random.pick([80, 443, 5432])}`,
-    () => `/${random.skewed(words)}/${random.below(1000)}`,
+    () => `/${random.zipf(words)}/${random.below(1000)}`,
   ];
   return Array.from({ length: MESSAGES_OF_A_SERVICE }, () => {
     const parts = Array.from({ length: 4 + random.below(10) }, () =>
-      random.below(6) === 0 ? random.pick(values) : random.skewed(words),
+      random.below(6) === 0 ? random.pick(values) : random.zipf(words),
     );
     return () => parts.map((part) => (typeof part === 'string' ? part : part())).join(' ');
   });
@@ -100,7 +100,7 @@ const pods: LineSet = {
       const service = random.pick(services);
       const time = new Date(FIRST_MS + n).toISOString();
       const wrapping = { time, stream: 'stdout', kubernetes: random.pick(service.pods) };
-      const message = isRare(n) ? `${RARE_WORD} skipped` : random.skewed(service.messages)();
+      const message = isRare(n) ? `${RARE_WORD} skipped` : random.zipf(service.messages)();
       if (!service.isJson) {
         const level = random.pick(['INFO', 'INFO', 'INFO', 'DEBUG', 'WARN']);
         return { ...wrapping, log: `${time} ${level} [pool-${random.below(8)}] ${message}` };

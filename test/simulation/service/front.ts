@@ -17,11 +17,11 @@ import { Storage, type StorageParts } from '../../../src/logger/storage.ts';
 import { Permissions } from '../../../src/security/index.ts';
 import type { Service } from '../../../src/service/index.ts';
 import { ADMIN_SOURCE } from '../../support/kafka-server.ts';
+import type { Random } from '../../support/random.ts';
 import { serviceOn } from '../../support/service.ts';
 import { Violation } from '../checker.ts';
 import type { Ledger } from '../ledger.ts';
 import { DEFAULT } from '../model.ts';
-import type { Random } from '../random.ts';
 import type { WatchedLog } from '../watched-log.ts';
 import { View } from './view.ts';
 

@@ -14,8 +14,8 @@ import {
   stampBatch,
   thinned,
 } from '../../../src/batch/index.ts';
-import { Random } from '../../simulation/random.ts';
 import { compressed } from '../../support/kafka-batches.ts';
+import { Random } from '../../support/random.ts';
 
 const BASE = 1000;
 const CRC_AT = 17;
