@@ -21,7 +21,7 @@ async function secondsToRebuild(rig: Rig, older: number): Promise<number> {
   const fromMs = performance.now();
   logger.start();
   await rig.leader();
-  await textAt(`${logger.api}/api/v1/search?topics=${ALL_TOPICS}&limit=1`);
+  await textAt(`${logger.api}/api/v1/search?topic=${ALL_TOPICS}&limit=1`);
   await untilUnindexedBelow(logger.api, older);
   return (performance.now() - fromMs) / 1000;
 }

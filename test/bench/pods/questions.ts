@@ -14,7 +14,7 @@ const stepSeconds = ({ sinceMs, untilMs }: Terms): number => (untilMs - sinceMs 
 function loggerAt(api: string, topics: string, terms: Terms) {
   const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
   const search = (route: string, query: Query): Promise<string> =>
-    textAt(`${api}/api/v1/search${route}?${new URLSearchParams({ topics, since, until, ...query })}`);
+    textAt(`${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...query })}`);
   const loki = async (route: string, query: Query = {}) => {
     const parameters = new URLSearchParams({ start: `${since}000000`, end: `${until}000000`, ...query });
     return JSON.parse(

@@ -27,7 +27,7 @@ export async function startLoggers(members: number): Promise<Rig> {
   await textAt(`${(await rig.leader()).api}/api/v1/topics/pods`, {
     method: 'PUT',
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ settings: { 'otlp.format': 'line' } }),
+    body: JSON.stringify({ settings: { 'otlp.format': 'line', 'budget.bytes': '-1' } }),
   });
   return rig;
 }
