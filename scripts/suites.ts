@@ -1,8 +1,10 @@
 // The test suites that scripts/test.ts runs. package.json has a script for each.
+import { globSync } from 'node:fs';
 
 export interface Suite {
-  /** A glob. */
-  readonly files: string;
+  /** Globs. */
+  readonly files: string | readonly string[];
+  readonly without?: readonly string[];
   /** Files that run at the same time. */
   readonly concurrency: number;
   readonly timeoutMs?: number;
@@ -32,9 +34,29 @@ const ROOMY_HEAP = [
   '--single-threaded-gc',
 ];
 
+/** `npm test` needs only Node and ends within four minutes. These unit tests need other programs, test the tools, or take long. */
+const SLOW_UNITS = [
+  'test/unit/{bench,faults}/**/*.test.ts',
+  'test/unit/scripts/tools/*.test.ts',
+  'test/unit/bucket/s3-store.test.ts',
+];
+
+export const filesOf = ({ files, without = [] }: Pick<Suite, 'files' | 'without'>): string[] => {
+  const excluded = globSync(without);
+  return globSync(files).filter((file) => !excluded.includes(file));
+};
+
 export const SUITES: Readonly<Record<string, Suite>> = {
   default: {
-    files: 'test/{unit,chart,compat,fuzz,integration,simulation}/**/*.test.ts',
+    files: 'test/{unit,smoke}/**/*.test.ts',
+    without: SLOW_UNITS,
+    concurrency: 4,
+    timeoutMs: 10 * MINUTE_MS,
+    bundled: true,
+    nodeOptions: ROOMY_HEAP,
+  },
+  rest: {
+    files: ['test/{chart,compat,fuzz,integration,simulation}/**/*.test.ts', ...SLOW_UNITS],
     concurrency: 4,
     timeoutMs: 10 * MINUTE_MS,
     bundled: true,

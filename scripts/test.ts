@@ -5,7 +5,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { SUITES } from './suites.ts';
+import { filesOf, SUITES } from './suites.ts';
 import { writeProcesses } from './test-processes.ts';
 
 const EXIT_USAGE = 64;
@@ -26,12 +26,13 @@ if (suite.bundled) {
 }
 
 const named = rest.filter((word) => !word.startsWith('-'));
-const files = (named.length > 0 ? named : [(short ?? suite).files]).flatMap((pattern) => {
+const chosen = named.flatMap((pattern) => {
   const found = globSync(pattern);
   if (found.length > 0) return found;
   console.error(`no file matches '${pattern}'`);
   return process.exit(EXIT_USAGE);
 });
+const files = named.length > 0 ? chosen : filesOf(short ? { files: short.files } : suite);
 // Not in node_modules, where the runner finds no tests.
 mkdirSync('.cache', { recursive: true });
 const entries = mkdtempSync('.cache/tests-');

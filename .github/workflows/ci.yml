@@ -28,6 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: npm ci && npm test
+      - run: npm run test:rest
 
   install:
     runs-on: ubuntu-24.04
