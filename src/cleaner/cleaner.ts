@@ -6,6 +6,7 @@ import { type Clock, realClock } from '../lib/clock.ts';
 import { isPassing } from '../lib/runner.ts';
 import { grouped } from '../lib/text.ts';
 import { hasOwnRetention } from '../log/index.ts';
+import { budgetOwnerOf } from './budgets.ts';
 import { Compactor } from './compactor.ts';
 import { Expiry } from './expiry.ts';
 import { type MergeOrder, Merger } from './merger.ts';
@@ -232,7 +233,14 @@ export class Cleaner {
     let totalBytes = 0;
     for (const { place, settings } of partitionsOf(this.#parts)) {
       if (!hasOwnRetention(settings) || this.#parts.log.tables.committed.bucket !== null) continue;
-      const topicId = this.#parts.log.tables.committed.partitionOf(place.number)?.topicId;
+      const { committed } = this.#parts.log.tables;
+      const topic = committed.numbered(place.number);
+      const topicId = topic?.id;
+      // A partition in a budget is never refused, and what it is about to lose must not get others refused.
+      if (budgetOwnerOf(topic, committed) !== undefined) {
+        totalBytes += this.#expiry.shares.get(place.number)?.keptBytes ?? 0;
+        continue;
+      }
       const sizeBytes = await this.#parts.log.partition(place).bytesFrom(0);
       partitions.set(place.number, { topicId, sizeBytes });
       totalBytes += sizeBytes;

@@ -12,12 +12,15 @@ import {
   type SegmentSpan,
   type TopicOffset,
 } from '../log/index.ts';
+import { measureShares, type Share } from './budgets.ts';
 import { type CleanerParts, partitionsOf, readCommitted, readStored } from './parts.ts';
 import { type Due, dueOf, type Limits, limitsOf, type Retention } from './policy.ts';
 import { expiryBySize, startAfter } from './size-expiry.ts';
 
 /** Merged records outlive the log's age by at most this share of it. Each new start costs a command. */
 const AGE_SLACK = 1 / 16;
+/** A partition may exceed its share of a budget by this part. Shares change with every append, and each cut reads a pack. */
+const SHARE_SLACK = 1 / 64;
 
 /** What was found out about a partition as long as its packs stay the same, so that a quiet one costs no reads. */
 interface Known {
@@ -27,6 +30,8 @@ interface Known {
   oldestMs?: number;
   /** The partition was within this size at this commit offset. A round that began earlier may have gone by older settings. */
   fitted?: { readonly commit: TopicOffset; readonly keptBytes: number };
+  /** The partition exceeded its share by this much, and yet had no whole batch to lose. */
+  uncutBytes?: number;
 }
 
 export class Expiry {
@@ -35,6 +40,8 @@ export class Expiry {
   readonly #known = new Map<number, Known>();
   /** The commit offset by whose settings the last round decided. */
   #decidedAt: LogOffset = -1;
+  /** As of the last round, by number. */
+  shares: ReadonlyMap<number, Share> = new Map();
 
   constructor(parts: CleanerParts) {
     this.#parts = parts;
@@ -43,6 +50,14 @@ export class Expiry {
   /** Resolves once the new starts are committed. A partition that cannot be read does not hold up the others. */
   async run(retention: Retention): Promise<Due> {
     const { log, replicated, appends } = this.#parts;
+    const failures: unknown[] = [];
+    const failed = (error: unknown): number => {
+      failures.push(error);
+      return 0;
+    };
+    // The budgets come first: the log's size must not take records for room that they are about to make.
+    const shares = await this.#keepBudgets(retention, failed);
+    this.shares = shares;
     const nowMs = Math.floor(replicated.time.certainMs());
     const { segments } = log.layout;
     const volume = {
@@ -63,14 +78,10 @@ export class Expiry {
     const sized = partitions.map(({ place }, at) => ({
       place,
       hasLimits: typeof decisions[at] !== 'number',
+      share: shares.get(place.number),
     }));
     const bySize = await expiryBySize(this.#parts, sized, { ...due, segments, maxBytes: retention.maxBytes });
     const commands: Command[] = [];
-    const failures: unknown[] = [];
-    const failed = (error: unknown): TopicOffset => {
-      failures.push(error);
-      return 0;
-    };
     for (const [at, { place, asOf }] of partitions.entries()) {
       const decision = decisions[at] as Limits | TopicOffset;
       const start =
@@ -87,6 +98,38 @@ export class Expiry {
     this.#decidedAt = partitions[0]?.asOf ?? this.#decidedAt;
     if (failures.length > 0) throw failures[0];
     return { ...due, bySizeBelow: bySize.below };
+  }
+
+  /** Cuts the partitions that exceed their share of a budget. With a bucket, saved-expiry.ts does that. */
+  async #keepBudgets(
+    { maxBytes }: Retention,
+    failed: (error: unknown) => number,
+  ): Promise<ReadonlyMap<number, Share>> {
+    const { log, appends } = this.#parts;
+    const { committed } = log.tables;
+    const partitions = partitionsOf(this.#parts);
+    const sizeOf = (place: PartitionPlace): Promise<number> =>
+      log.partition(place).bytesFrom(0).catch(failed);
+    const shares =
+      committed.bucket === null ? await measureShares(committed, maxBytes, sizeOf) : new Map<number, Share>();
+    const commands: Command[] = [];
+    for (const { place, asOf } of partitions) {
+      const share = shares.get(place.number);
+      const offset = share ? await this.#startByShare(place, share).catch(failed) : 0;
+      if (offset > 0 && this.#isWorthCommand(place, offset, log.layout.segments))
+        commands.push({ startAt: { ...place, asOf, offset } });
+    }
+    if (commands.length > 0) await appends.command(...commands);
+    return shares;
+  }
+
+  async #startByShare(place: PartitionPlace, { sizeBytes, keptBytes }: Share): Promise<TopicOffset> {
+    const known = this.#knownOf(place);
+    const excessBytes = sizeBytes - keptBytes;
+    if (excessBytes <= (known.uncutBytes ?? 0) + SHARE_SLACK * keptBytes) return 0;
+    const offset = await this.#firstWithin(place, keptBytes);
+    if (offset <= known.packs.start) known.uncutBytes = excessBytes;
+    return Math.min(offset, this.#parts.log.tables.commitOf(place.number));
   }
 
   /**

@@ -124,14 +124,45 @@ export interface Limits {
   readonly bytes: number;
 }
 
+const orUnlimited = (value: number | null): number => (value === null || value < 0 ? Infinity : value);
+
 /** The limits of each partition of a topic. Null if it has none of its own, and loses its records with the log's segments. */
 export function limitsOf(topic: TopicSettings, retention: Retention, hasBucket: boolean): Limits | null {
   if (!hasOwnRetention(topic) && !hasBucket) return null;
   if (!topic.deletes) return { ageMs: Infinity, bytes: Infinity };
   // As a broker's default does in Kafka. But the last value of a key goes only if the topic's settings say so.
   const defaultMs = topic.compacts ? 0 : hasBucket ? retention.bucketAgeMs : retention.maxAgeMs;
-  const limit = (value: number | null): number => (value === null || value < 0 ? Infinity : value);
-  return { ageMs: limit(topic.retentionMs ?? (defaultMs || null)), bytes: limit(topic.retentionBytes) };
+  return {
+    ageMs: orUnlimited(topic.retentionMs ?? (defaultMs || null)),
+    bytes: orUnlimited(topic.retentionBytes),
+  };
+}
+
+/** Of `DLOG_RETENTION_BYTES`, for all budgets together. It is below the share at which other topics are refused (cleaner.ts). */
+const BUDGETS_SHARE = 0.4;
+
+/** The size of each of these topics' budgets; Infinity for no limit. Topics in a budget are never refused, so it must fit into the log. */
+export function budgetsInForce(
+  owners: readonly Pick<TopicSettings, 'budgetBytes'>[],
+  logMaxBytes: number,
+): number[] {
+  const budgets = owners.map(({ budgetBytes }) => orUnlimited(budgetBytes));
+  const maxBytes = logMaxBytes === 0 ? Infinity : fairShareOf(budgets, BUDGETS_SHARE * logMaxBytes);
+  return budgets.map((budgetBytes) => Math.min(budgetBytes, maxBytes));
+}
+
+/**
+ * Max-min fairness: the size to which the largest are cut so that all fit into the budget; Infinity if they fit already. It is never less
+ * than an equal part of the budget, and does not fall when those above it grow.
+ */
+export function fairShareOf(sizes: readonly number[], budgetBytes: number): number {
+  let leftBytes = budgetBytes;
+  for (const [at, sizeBytes] of sizes.toSorted((one, other) => one - other).entries()) {
+    const shareBytes = leftBytes / (sizes.length - at);
+    if (sizeBytes > shareBytes) return Math.ceil(shareBytes);
+    leftBytes -= sizeBytes;
+  }
+  return Infinity;
 }
 
 /** The ends of the segments that are beyond the log's retention; 0 if none is. */
@@ -238,3 +269,5 @@ const BACKUP_MAX_BYTES = 64 * 1024 * 1024;
 /** A backup begins when this much is unsaved: the oldest segment must be saved before it is due. */
 export const backupBytesOf = (maxBytes: number): number =>
   Math.min(BACKUP_MAX_BYTES, maxBytes / 4 || Infinity);
+
+export const sumOf = (values: Iterable<number>): number => [...values].reduce((sum, value) => sum + value, 0);

@@ -3,6 +3,7 @@
 
 import { LoggerError } from '../errors.ts';
 import type { Command } from '../log/index.ts';
+import { measureShares, type Share } from './budgets.ts';
 import { type CleanerParts, partitionsOf } from './parts.ts';
 import { type Limits, limitsOf, type Retention } from './policy.ts';
 
@@ -22,6 +23,7 @@ export class SavedExpiry {
   readonly #parts: CleanerParts;
   /** When each number was last looked at, in log time. */
   #lookedMs = new Map<number, number>();
+  #measuredMs = -Infinity;
 
   constructor(parts: CleanerParts) {
     this.#parts = parts;
@@ -34,24 +36,41 @@ export class SavedExpiry {
     const nowMs = Math.floor(replicated.time.certainMs());
     const commands: Command[] = [];
     const lookedMs = new Map<number, number>();
-    for (const { place, settings, asOf } of partitionsOf(this.#parts)) {
-      const limits = limitsOf(settings, retention, true);
+    const partitions = partitionsOf(this.#parts);
+    const shares = await this.#sharesIfDue(startedMs);
+    for (const { place, settings, asOf } of partitions) {
+      const share = shares.get(place.number);
+      const givesWay = share !== undefined && share.keptBytes < share.sizeBytes;
+      const own = limitsOf(settings, retention, true);
+      const limits = own && givesWay ? { ...own, bytes: Math.min(own.bytes, share.keptBytes) } : own;
       if (limits === null || (limits.ageMs === Infinity && limits.bytes === Infinity)) continue;
       const lastMs = this.#lookedMs.get(place.number) ?? -Infinity;
-      const isDue = startedMs - lastMs >= periodMs(limits);
+      const isDue = givesWay || startedMs - lastMs >= periodMs(limits);
       lookedMs.set(place.number, isDue ? startedMs : lastMs);
       if (!isDue) continue;
       const partition = log.partition(place);
-      const offset = await partition
-        .savedStart(nowMs - limits.ageMs, limits.bytes)
-        .catch((error: unknown) => {
-          // The bucket reports damage. It may last, and must not hold up the other partitions.
-          if (error instanceof LoggerError && error.code === 'bucket-damaged') return 0;
-          throw error;
-        });
+      const offset = await partition.savedStart(nowMs - limits.ageMs, limits.bytes).catch(zeroIfDamaged);
       if (offset > partition.committed.start) commands.push({ startAt: { ...place, asOf, offset } });
     }
     if (commands.length > 0) await appends.command(...commands);
     this.#lookedMs = lookedMs;
   }
+
+  /** A budget counts what the bucket has. The log's size only bounds the volumes then. */
+  async #sharesIfDue(nowMs: number): Promise<ReadonlyMap<number, Share>> {
+    const { log } = this.#parts;
+    if (nowMs - this.#measuredMs < BY_SIZE_PERIOD_MS) return new Map();
+    this.#measuredMs = nowMs;
+    return await measureShares(log.tables.committed, 0, (place) => {
+      const partition = log.partition(place);
+      const span = { from: partition.committed.start, to: log.tables.commitOf(place.number) };
+      return partition.savedBytes(span).catch(zeroIfDamaged);
+    });
+  }
+}
+
+/** The bucket reports damage. It may last, and must not hold up the other partitions. */
+function zeroIfDamaged(error: unknown): number {
+  if (error instanceof LoggerError && error.code === 'bucket-damaged') return 0;
+  throw error;
 }

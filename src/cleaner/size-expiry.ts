@@ -2,8 +2,9 @@
 // the limit by the cleaner's copies until reclaiming frees those. Only a volume without room for that goes by the size of the files.
 
 import type { LogOffset, PartitionPlace, SegmentSpan, TopicOffset } from '../log/index.ts';
+import type { Share } from './budgets.ts';
 import type { CleanerParts } from './parts.ts';
-import { type BeyondSize, beyondSize, type Due, type Holding, olderFirst } from './policy.ts';
+import { type BeyondSize, beyondSize, type Due, type Holding, olderFirst, sumOf } from './policy.ts';
 import { PACK_OVERHEAD_BYTES, paysToReclaim, wantedIn } from './reclaim.ts';
 
 /** Of the size that the log may have. Each appended byte then costs up to three in copies. */
@@ -11,6 +12,8 @@ const UNWANTED_SHARE = 1 / 4;
 
 export interface Sized extends Pick<Holding, 'hasLimits'> {
   readonly place: PartitionPlace;
+  /** Set if the partition is in a budget. */
+  readonly share: Share | undefined;
 }
 
 /** The segments as of the call, and those of them that are due by the size of the files. */
@@ -45,9 +48,12 @@ export async function expiryBySize(
   const most = new Map(
     unlimited.map((place) => [place.number, startAfter(parts, place, segments, look.bySizeBelow)]),
   );
-  const holdings = await holdingsOf(parts, partitions, segments);
+  // A budget counts with what it keeps, not with what was appended to it. Otherwise a flood would push out the topics without limits.
+  const budgetedBytes = sumOf(partitions.map(({ share }) => share?.keptBytes ?? 0));
+  const unbudgeted = partitions.filter(({ share }) => share === undefined);
+  const holdings = await holdingsOf(parts, unbudgeted, segments);
   const due = segments.filter(({ end }) => end <= look.bySizeBelow);
-  const counted = beyondSize(holdings, due, look.maxBytes);
+  const counted = beyondSize(holdings, due, look.maxBytes - budgetedBytes);
   const missingBytes = await missingRoomBytes(parts, segments, look);
   const forRoom = missingBytes === null ? null : startsForRoom(parts, unlimited, most, missingBytes);
   const startOf = (place: PartitionPlace): TopicOffset =>
@@ -147,5 +153,3 @@ function startsForRoom(
   }
   return excessBytes <= 0 ? starts : most;
 }
-
-const sumOf = (values: Iterable<number>): number => [...values].reduce((sum, value) => sum + value, 0);

@@ -40,6 +40,8 @@ const BROKER_NAMES: Readonly<Record<string, string>> = {
 
 /** Kafka 4 refuses these: its older ones, and ours. They are shown only if they are set. */
 const NOT_IN_KAFKA: readonly string[] = [
+  'budget.bytes',
+  'budget.topic',
   'message.downconversion.enable',
   'message.format.version',
   'message.timestamp.difference.max.ms',

@@ -26,7 +26,7 @@ export async function declaredTopics({ topics, topicsFile }: Sources): Promise<D
 
 /** While the file cannot be used, nothing is created. */
 export const isDeclared = async (sources: Sources, topic: string): Promise<boolean> =>
-  (await declaredTopics(sources).catch(() => [])).some(({ name }) => name === topic);
+  (await declaredTopics(sources).catch(() => [])).some(({ name }) => name === topic || name === `${topic}.*`);
 
 /**
  * Settings can delete records, so no single logger's count: those topics wait until `declare` finds a majority with the same. Call it on

@@ -60,13 +60,18 @@ export function keepUp(
   if (config.topics.length > 0 || config.topicsFile !== '') {
     let obstacles: readonly string[] = [];
     health.add(topicsCheck(() => obstacles));
-    const onCreated = (topic: string): void =>
-      out.info({ event: 'declared-topic', topic }, `Created the declared topic ${topic}, which was missing`);
+    const onChange = (topic: string, change: 'created' | 'deleted'): void =>
+      out.info(
+        { event: 'declared-topic', topic },
+        change === 'created'
+          ? `Created the declared topic ${topic}, which was missing`
+          : `Deleted the topic ${topic}, which was empty`,
+      );
     everySecond(
       async () => {
         const topics = agreedTopics(config, declare);
         const { waiting } = await topics.catch(() => ({ waiting: [] }));
-        const found = await keepTopics(async () => (await topics).agreed, service, onCreated);
+        const found = await keepTopics(async () => (await topics).agreed, service, onChange);
         const isWaiting = waiting.length > 0 && service.cluster.leadership().leading;
         const wait = `${waiting.join(', ')}: a majority of the members must declare the same settings`;
         obstacles = isWaiting ? [wait, ...found] : found;

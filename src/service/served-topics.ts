@@ -4,6 +4,7 @@ import type { SettingChanges } from '../log/index.ts';
 import { majorityOf } from '../replica/index.ts';
 import { type AnnounceParts, announcing } from './announce.ts';
 import { AutoCreation, type AutoCreationParts } from './auto-creation.ts';
+import { Routing } from './routing.ts';
 import { TopicChanges, type TopicChangesParts } from './topic-changes.ts';
 import { CommittedTopics, type TopicsParts } from './topics.ts';
 import type { CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } from './types.ts';
@@ -19,6 +20,7 @@ export class ServedTopics extends CommittedTopics implements Topics {
   readonly #changes: TopicChanges;
   readonly #announce: () => Promise<void>;
   readonly #autoCreation: AutoCreation;
+  readonly #routing: Routing;
 
   constructor(parts: ServedTopicsParts) {
     super(parts);
@@ -29,6 +31,7 @@ export class ServedTopics extends CommittedTopics implements Topics {
     this.#changes = new TopicChanges({ ...parts, topics: this, settingBounds });
     this.#announce = announcing(parts);
     this.#autoCreation = new AutoCreation(parts, this);
+    this.#routing = new Routing(parts, this);
   }
 
   get defaultPartitions(): number {
@@ -57,6 +60,14 @@ export class ServedTopics extends CommittedTopics implements Topics {
 
   autoCreate(name: string, origin: Origin): Promise<ServedTopic | null> {
     return this.#autoCreation.create(name, origin);
+  }
+
+  route(parent: ServedTopic, key: string): Promise<ServedTopic> {
+    return this.#routing.route(parent, key);
+  }
+
+  deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]> {
+    return this.#routing.deleteUnused(topics);
   }
 
   renameDefault(to: string): Promise<void> {

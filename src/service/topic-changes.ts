@@ -91,6 +91,19 @@ async function requireLinePattern(pattern: string): Promise<void> {
     });
 }
 
+/** A budget deletes records, so the right to configure one topic must not be enough to take a share from unrelated ones. */
+function requireOwnBudget(name: string, changes: SettingChanges, isDefault: boolean): void {
+  const refusal = (setting: string, reason: string): LoggerError =>
+    new LoggerError('invalid-setting', `${name} cannot have this ${setting}: ${reason}`, {
+      extra: { setting },
+    });
+  const setting = ['budget.bytes', 'budget.topic'].find((one) => changes[one]);
+  if (isDefault && setting) throw refusal(setting, 'it is the default topic');
+  const parent = changes['budget.topic'];
+  if (parent && !name.startsWith(`${parent}.`))
+    throw refusal('budget.topic', `its name does not begin with "${parent}."`);
+}
+
 export class TopicChanges {
   readonly #parts: TopicChangesParts;
 
@@ -103,7 +116,7 @@ export class TopicChanges {
     const { partitions = 1, origin, validateOnly } = options;
     requireTopicName(name);
     requirePartitions(partitions);
-    const settings = withChanges({}, this.#checked(options.settings ?? {}));
+    const settings = withChanges({}, this.#checked(name, options.settings ?? {}));
     if (settings['search.pattern']) await requireLinePattern(settings['search.pattern']);
     const id = newTopicId();
     for (;;) {
@@ -208,7 +221,7 @@ export class TopicChanges {
     { replace = false, validateOnly }: Validation & { readonly replace?: boolean },
   ): Promise<void> {
     const { log, topics, appends, replicated } = this.#parts;
-    const checked = this.#checked(changes);
+    const checked = this.#checked(name, changes);
     if (checked['search.pattern']) await requireLinePattern(checked['search.pattern']);
     const settings = Object.entries(checked);
     const topic = await this.#existing(name);
@@ -247,7 +260,10 @@ export class TopicChanges {
     return topics.named(name);
   }
 
-  #checked(changes: SettingChanges): SettingChanges {
-    return Object.keys(changes).length === 0 ? changes : checkSettings(changes, this.#parts.settingBounds());
+  #checked(name: string, changes: SettingChanges): SettingChanges {
+    if (Object.keys(changes).length === 0) return changes;
+    const checked = checkSettings(changes, this.#parts.settingBounds());
+    requireOwnBudget(name, checked, name === this.#parts.topics.default.name);
+    return checked;
   }
 }

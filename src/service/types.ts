@@ -298,6 +298,13 @@ export interface Topics {
    * Rejects with unknown-topic if automatic creation is off, which also warns the operator; otherwise as `create`.
    */
   autoCreate(name: string, origin: Origin): Promise<ServedTopic | null>;
+  /**
+   * Resolves with the topic `PARENT.KEY`, which is created if the parent has a budget; with the parent if there can be no such topic.
+   * Rejects as `append`.
+   */
+  route(parent: ServedTopic, key: string): Promise<ServedTopic>;
+  /** Deletes those of the topics that every call of the last minute has found empty, and resolves with them. Rejects as `append`. */
+  deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]>;
   /** Resolves once the deletion is committed. Rejects with unknown-topic, default-topic, and as `append`. */
   delete(name: string): Promise<void>;
 }

@@ -124,6 +124,7 @@ function levelIn(value: unknown, levels: LevelTree): number {
 /** An older logger would store such a setting without honouring it. */
 function levelOfSetting([name, value]: unknown[]): number {
   if (typeof value !== 'string') return 0;
+  if (name === 'budget.bytes' || name === 'budget.topic') return FORMAT.pods;
   if (name === 'otlp.format' && value !== 'json') return FORMAT.pods;
   const keepsRecords =
     name === 'retention.ms' ||

@@ -2,6 +2,7 @@
 // log stores them as texts, so a table never depends on what a version accepts.
 
 import { LoggerError } from '../../errors.ts';
+import { TOPIC_NAME } from '../../lib/text.ts';
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime';
 export type OtlpFormat = 'json' | 'line';
@@ -18,7 +19,11 @@ export interface TopicSettings {
   readonly retentionMs: number | null;
   /** Of each partition. -1 is no limit. Null if it is not set. */
   readonly retentionBytes: number | null;
-  /** `cleanup.policy` has `delete`. Otherwise the two limits above do not apply. */
+  /** Of this topic and those that name it as their `budgetTopic`, together. -1 is no limit. Null if it is not set. */
+  readonly budgetBytes: number | null;
+  /** The topic whose budget this one shares. Null if it is not set. */
+  readonly budgetTopic: string | null;
+  /** `cleanup.policy` has `delete`. Otherwise the limits above do not apply. */
   readonly deletes: boolean;
   /** `cleanup.policy` has `compact`. */
   readonly compacts: boolean;
@@ -112,6 +117,12 @@ const VERSION: Values = {
   expected: 'a version of Kafka',
   parse: (text) => (/^\d[\w.-]*$/.test(text) ? text : null),
 };
+const TOPIC: Values = {
+  type: 'string',
+  expected: 'the name of a topic',
+  lengthMax: 249,
+  parse: (text) => (text === '' || TOPIC_NAME.test(text) ? text : null),
+};
 
 /** `TopicChanges` compiles it. */
 const PATTERN: Values = {
@@ -151,6 +162,8 @@ const only = (values: Values, value: string, because: string): SettingKind => ({
 
 export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
   Object.entries({
+    'budget.bytes': honoured(long(-1n), '-1'),
+    'budget.topic': honoured(TOPIC, ''),
     'cleanup.policy': honoured(POLICIES, 'delete'),
     'compression.type': honoured(oneOf('producer', 'uncompressed', ...CODECS), 'producer'),
     'delete.retention.ms': honoured(long(0n), String(DAY_MS)),
@@ -253,6 +266,8 @@ export function settingsOf(
     given,
     retentionMs: numberOf('retention.ms'),
     retentionBytes: numberOf('retention.bytes'),
+    budgetBytes: numberOf('budget.bytes'),
+    budgetTopic: given['budget.topic'] || null,
     deletes: policies.includes('delete'),
     compacts: policies.includes('compact'),
     merges: compression === undefined ? otlpFormat === 'line' || null : CODECS.includes(compression),

@@ -40,8 +40,9 @@ const UNTOUCHED: PartitionPacks = {
 };
 
 /** True if the log's retention does not decide about the topic's records. */
-export const hasOwnRetention = ({ retentionMs, retentionBytes, compacts }: TopicSettings): boolean =>
-  retentionMs !== null || retentionBytes !== null || compacts;
+export const hasOwnRetention = (settings: TopicSettings): boolean =>
+  settings.compacts ||
+  (settings.retentionMs ?? settings.retentionBytes ?? settings.budgetBytes ?? settings.budgetTopic) !== null;
 
 /** The lowest offset from which on the log itself holds a partition. Below it, what no pack holds is in the bucket. */
 export function localFirstOf({

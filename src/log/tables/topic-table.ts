@@ -295,6 +295,10 @@ export class TopicTable implements TablesAt {
     if (topic === null) this.#defaultSettings = changed;
     else this.#put({ ...topic, settings: changed });
     this.#packs.configure(topic?.partitions ?? [DEFAULT_PLACE], changed, offset);
+    if (topic === null || changed.budgetBytes === topic.settings.budgetBytes) return;
+    // A start that was decided by the former budget must not apply to the topics that share it either.
+    for (const { partitions, settings } of this.list())
+      if (settings.budgetTopic === topic.name) this.#packs.configure(partitions, settings, offset);
   }
 
   #areFree(numbers: readonly number[]): boolean {

@@ -1,0 +1,87 @@
+// Gives each key, such as a namespace, a topic `PARENT.KEY` in the budget of a parent topic, and deletes such topics once they are unused.
+// A sender has one queue for all keys, so a key that cannot get a topic is not refused: its records go to the parent.
+import { LoggerError } from '../errors.ts';
+import type { Clock } from '../lib/clock.ts';
+import { TOPIC_NAME } from '../lib/text.ts';
+import type { TopicParts } from './partition-access.ts';
+import type { ServedTopic, Topics } from './types.ts';
+
+/** Routing leaves this many partitions for the topics that people create. */
+export const SPARE_PARTITIONS = 100;
+/** Longer than a request takes from finding its topic to its append. */
+export const UNUSED_MS = 60_000;
+const WARNING_PERIOD_MS = 60_000;
+
+export interface RoutingParts extends Pick<TopicParts, 'log' | 'replicated' | 'appends'> {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly warn: (fields: object, text: string) => void;
+}
+
+export class Routing {
+  readonly #parts: RoutingParts;
+  readonly #topics: Pick<Topics, 'find' | 'create'>;
+  /** Since when a topic has been empty, and no key was routed to it. */
+  readonly #unusedSinceMs = new WeakMap<ServedTopic, number>();
+  #warnedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: RoutingParts, topics: Pick<Topics, 'find' | 'create'>) {
+    this.#parts = parts;
+    this.#topics = topics;
+  }
+
+  /** Implements `Topics.route`. */
+  async route(parent: ServedTopic, key: string): Promise<ServedTopic> {
+    const { log, replicated } = this.#parts;
+    const name = `${parent.name}.${key}`;
+    if (key === '' || !TOPIC_NAME.test(name)) return parent;
+    // The end of the log decides: a new leader may not have committed a creation, a deletion or the budget yet.
+    const { atEnd } = log.tables;
+    const newest = atEnd.named(name);
+    const topic = newest && this.#topics.find({ id: newest.id });
+    if (topic !== undefined) {
+      this.#unusedSinceMs.delete(topic);
+      // A compacted topic refuses records without keys.
+      return topic.settings.compacts ? parent : topic;
+    }
+    if (replicated.role.kind !== 'leader') throw new LoggerError('not-leader');
+    const { budgetBytes, otlpFormat } = atEnd.withId(parent.topicId)?.settings ?? parent.settings;
+    if (newest === undefined && (budgetBytes === null || !this.#hasRoomFor(name, parent))) return parent;
+    const settings = { 'budget.topic': parent.name, 'otlp.format': otlpFormat };
+    return (await this.#topics.create(name, { settings })).topic ?? parent;
+  }
+
+  /** Implements `Topics.deleteUnused`. */
+  async deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]> {
+    const { appends, clock } = this.#parts;
+    const nowMs = clock.now();
+    const unused: ServedTopic[] = [];
+    for (const topic of topics) {
+      const sinceMs = this.#unusedSinceMs.get(topic);
+      if (!this.#isEmpty(topic)) this.#unusedSinceMs.delete(topic);
+      else if (sinceMs === undefined) this.#unusedSinceMs.set(topic, nowMs);
+      else if (nowMs - sinceMs >= UNUSED_MS) unused.push(topic);
+    }
+    // Nothing is awaited between the check and the command, so no append comes between them.
+    if (unused.length > 0) await appends.command(...unused.map(({ topicId }) => ({ delete: topicId })));
+    return unused;
+  }
+
+  /** Uncommitted records and partitions count: they would be acknowledged, and then deleted. */
+  #isEmpty({ topicId }: ServedTopic): boolean {
+    const { tables } = this.#parts.log;
+    const partitions = tables.atEnd.withId(topicId)?.partitions;
+    return partitions?.every((one) => tables.atEnd.packs.of(one).start === tables.endOf(one.number)) ?? false;
+  }
+
+  #hasRoomFor(topic: string, parent: ServedTopic): boolean {
+    const { log, clock, warn } = this.#parts;
+    if (log.tables.freeNumbers(SPARE_PARTITIONS + 1) !== null) return true;
+    if (clock.now() - this.#warnedMs < WARNING_PERIOD_MS) return false;
+    this.#warnedMs = clock.now();
+    warn(
+      { event: 'missing-topic', topic },
+      `Too few partitions are left for topic ${topic}, so its records go to ${parent.name}: delete topics, or shorten their retention.ms`,
+    );
+    return false;
+  }
+}
