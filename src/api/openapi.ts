@@ -134,9 +134,9 @@ const withReferences = (value: object): object =>
 
 // What operations consist of
 
-export const parameter = (
+export const parameter = <Name extends string>(
   place: 'query' | 'header' | 'path',
-  name: string,
+  name: Name,
   description: string,
   schema: object,
 ) => ({ name, in: place, description, schema, ...(place === 'path' && { required: true }) });

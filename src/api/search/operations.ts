@@ -1,4 +1,4 @@
-// The search routes in the OpenAPI document.
+// The search routes in the OpenAPI document. request.ts accepts exactly the parameters that are listed here.
 import { EVENTS, linesOf, NDJSON } from '../../contract/index.ts';
 import {
   CONTEXT_LINE,
@@ -79,7 +79,7 @@ const ERRORS = [
   'bucket-damaged',
 ] as const;
 
-export const SEARCH: Operation = {
+export const SEARCH = {
   operationId: 'search',
   summary: 'Search or follow the records that match a query',
   description: 'From any logger, in all partitions. `Accept: text/event-stream` follows the matches live.',
@@ -105,9 +105,9 @@ export const SEARCH: Operation = {
     },
   },
   errors: [...ERRORS, 'offset-out-of-range'],
-};
+} satisfies Operation;
 
-export const COUNTS: Operation = {
+export const COUNTS = {
   operationId: 'searchCounts',
   summary: 'Count the matches of a query over time, by level or another field',
   ...READING,
@@ -125,9 +125,9 @@ export const COUNTS: Operation = {
   ],
   responses: { '200': json('The counts', SEARCH_COUNTS) },
   errors: ERRORS,
-};
+} satisfies Operation;
 
-export const VALUES: Operation = {
+export const VALUES = {
   operationId: 'searchValues',
   summary: 'Find the most frequent values of a field among the matches of a query',
   ...READING,
@@ -139,9 +139,9 @@ export const VALUES: Operation = {
   ],
   responses: { '200': json('The values', SEARCH_VALUES) },
   errors: ERRORS,
-};
+} satisfies Operation;
 
-export const STATS: Operation = {
+export const STATS = {
   operationId: 'searchStats',
   summary: 'Count the matches of a query by fields, and measure a number, duration or size',
   ...READING,
@@ -169,9 +169,9 @@ export const STATS: Operation = {
   ],
   responses: { '200': json('The groups', SEARCH_STATS) },
   errors: ERRORS,
-};
+} satisfies Operation;
 
-export const FIELDS: Operation = {
+export const FIELDS = {
   operationId: 'searchFields',
   summary: 'List the fields of the matches of a query, with their most frequent values',
   ...READING,
@@ -194,9 +194,9 @@ export const FIELDS: Operation = {
   ],
   responses: { '200': json('The fields', SEARCH_FIELDS) },
   errors: ERRORS,
-};
+} satisfies Operation;
 
-export const PATTERNS: Operation = {
+export const PATTERNS = {
   operationId: 'searchPatterns',
   summary: 'Group the matches of a query by their message without its varying parts',
   ...READING,
@@ -214,9 +214,9 @@ export const PATTERNS: Operation = {
   ],
   responses: { '200': json('The patterns', SEARCH_PATTERNS) },
   errors: ERRORS,
-};
+} satisfies Operation;
 
-export const CONTEXT: Operation = {
+export const CONTEXT = {
   operationId: 'searchContext',
   summary: 'Read the lines before and after a record that come from its source',
   ...READING,
@@ -248,4 +248,4 @@ export const CONTEXT: Operation = {
     },
   },
   errors: [...ERRORS, 'unknown-partition', 'invalid-offset', 'offset-gone', 'offset-out-of-range'],
-};
+} satisfies Operation;

@@ -22,6 +22,7 @@ import {
   wholeNumber,
 } from '../request/parameters.ts';
 import { partitionIndexOf } from '../request/topics.ts';
+import { CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
 import { listOf } from './scope.ts';
 
 export interface ParsedSearch extends Period {
@@ -46,7 +47,6 @@ export interface ContextRequest extends ParsedSearch {
   readonly partition: number;
 }
 
-const COMMON = ['q', 'since', 'until', 'topic', 'timeout', 'consistency'] as const;
 /** These may repeat. */
 const LISTS = ['topic', 'by', 'percentiles', 'same'];
 const FIELD_CHARS_MAX = 512;
@@ -74,16 +74,16 @@ function periodOf({ since, until }: Query<'since' | 'until'>, nowMs: number): Pe
 }
 
 /** As `readQuery`. The values of a list that repeats are joined by commas. */
-function parametersOf<const Names extends readonly string[]>(
+function parametersOf<Name extends string>(
   { query }: FastifyRequest,
-  names: Names,
-): Query<Names[number]> {
+  { parameters }: { parameters: readonly { name: Name; in: string }[] },
+): Query<Name> {
   const given = Object.entries(query as Record<string, string | string[]>);
   return readQuery(
     Object.fromEntries(
       given.map(([name, value]) => [name, LISTS.includes(name) ? listOf(value).join() : value]),
     ),
-    names,
+    parameters.filter((one) => one.in === 'query').map(({ name }) => name),
   );
 }
 
@@ -119,7 +119,10 @@ function requireFewPoints(limit: number, name: string, each: number): void {
 }
 
 /** A search of the whole period, the newest records first. */
-const commonOf = (query: Query<(typeof COMMON)[number]>, maxMs: number): Omit<ParsedSearch, 'output'> => ({
+const commonOf = (
+  query: Query<'q' | 'since' | 'until' | 'timeout'>,
+  maxMs: number,
+): Omit<ParsedSearch, 'output'> => ({
   query: query.q ?? '',
   ...periodOf(query, Date.now()),
   isBackward: true,
@@ -129,16 +132,7 @@ const commonOf = (query: Query<(typeof COMMON)[number]>, maxMs: number): Omit<Pa
 
 export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs: number): RowsRequest {
   const { headers } = request;
-  const query = parametersOf(request, [
-    ...COMMON,
-    'limit',
-    'order',
-    'sort',
-    'cursor',
-    'progress',
-    'fields',
-    'highlight',
-  ]);
+  const query = parametersOf(request, SEARCH);
   const isLive = wantsEvents(headers.accept);
   const order = query.order === undefined ? null : choiceOf('order', query.order, SEARCH_ORDERS);
   const sort = query.sort === undefined ? null : choiceOf('sort', query.sort, SEARCH_SORTS);
@@ -170,19 +164,7 @@ export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs
 }
 
 export function contextRequestOf(request: FastifyRequest, maxMs: number): ContextRequest {
-  const query = parametersOf(request, [
-    'offset',
-    'partition',
-    'before',
-    'after',
-    'same',
-    'topic',
-    'timeout',
-    'consistency',
-    'q',
-    'fields',
-    'highlight',
-  ]);
+  const query = parametersOf(request, CONTEXT);
   if (query.offset === undefined) throw invalid('offset must be that of the record');
   return {
     ...commonOf(query, maxMs),
@@ -209,7 +191,7 @@ function timingOf(query: Query<'since' | 'until' | 'buckets'>, { sinceMs, untilM
 }
 
 export function countsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
-  const query = parametersOf(request, [...COMMON, 'buckets', 'by', 'limit']);
+  const query = parametersOf(request, COUNTS);
   const common = commonOf(query, maxMs);
   const timing = timingOf(query, common);
   if (query.by === undefined && query.limit === undefined)
@@ -223,14 +205,14 @@ export function countsRequestOf(request: FastifyRequest, maxMs: number): ParsedS
 }
 
 export function valuesRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
-  const query = parametersOf(request, [...COMMON, 'field', 'limit']);
+  const query = parametersOf(request, VALUES);
   const field = fieldOf('field', query.field);
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.values);
   return { ...commonOf(query, maxMs), output: { kind: 'values', field, limit } };
 }
 
 export function fieldsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
-  const query = parametersOf(request, [...COMMON, 'limit', 'values', 'sample']);
+  const query = parametersOf(request, FIELDS);
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.fields);
   const values = numberOf('values', query.values, SEARCH_PARAMETERS.fieldValues, 0);
   requireFewPoints(limit, 'values', values);
@@ -258,7 +240,7 @@ function comparedOf(
 }
 
 export function patternsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
-  const query = parametersOf(request, [...COMMON, 'limit', 'buckets', 'compare']);
+  const query = parametersOf(request, PATTERNS);
   const common = commonOf(query, maxMs);
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.patterns);
   // Without `buckets`, any limit is allowed: the trends get coarser.
@@ -293,7 +275,7 @@ function sortOf(text = 'count'): OutputOf<'stats'>['sort'] {
 }
 
 export function statsRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
-  const query = parametersOf(request, [...COMMON, 'field', 'by', 'percentiles', 'sort', 'limit', 'buckets']);
+  const query = parametersOf(request, STATS);
   const common = commonOf(query, maxMs);
   const field = query.field === undefined ? null : fieldOf('field', query.field);
   const [sort, percents] = [sortOf(query.sort), percentsOf(query.percentiles)];
