@@ -4,15 +4,17 @@ import { parseDurationMs } from './duration.ts';
 const WHOLE = /^\d+$/;
 /** No `m`: to Kubernetes, 500m is half a byte. */
 const SIZE = /^(\d{1,15}(?:\.\d{1,9})?) ?(?:B|([kKMGT])(i?)B?)$/;
-const PREFIXES = 'KMGT';
+
+/** Of a prefix from k to e in any case, or of none. */
+export const bytesPer = (prefix: string | undefined, isBinary: boolean): number =>
+  prefix ? (isBinary ? 1024 : 1000) ** (1 + 'kmgtpe'.indexOf(prefix.toLowerCase())) : 1;
 
 /** Bytes of `1000`, `6Gi`, `1.5GiB` or `500MB`, rounded down. Null for anything else. */
 export function bytesOf(text: string): number | null {
   if (WHOLE.test(text)) return Number(text);
   const [, amount, prefix, binary] = SIZE.exec(text) ?? [];
   if (amount === undefined) return null;
-  const power = prefix === undefined ? 0 : PREFIXES.indexOf(prefix.toUpperCase()) + 1;
-  return wholeOf(Number(amount) * (binary ? 1024 : 1000) ** power);
+  return wholeOf(Number(amount) * bytesPer(prefix, Boolean(binary)));
 }
 
 /** Milliseconds of `1000`, `7d` or `1h30m`, rounded down. Null for anything else. */

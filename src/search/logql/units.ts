@@ -1,22 +1,12 @@
 // Numbers, durations and sizes as LogQL writes them, in queries and in the values of labels. Each reader returns null for other text.
+import { UNITS_MS } from '../../lib/duration.ts';
+import { bytesPer } from '../../lib/units.ts';
 import type { Unit } from '../protocol/logql.ts';
 
 const CHARS_MAX = 64;
-const NANOS: Readonly<Record<string, number>> = {
-  ns: 1,
-  us: 1e3,
-  µs: 1e3,
-  μs: 1e3,
-  ms: 1e6,
-  s: 1e9,
-  m: 60e9,
-  h: 3600e9,
-  d: 86_400e9,
-  w: 7 * 86_400e9,
-  y: 365 * 86_400e9,
-};
+const MS: Readonly<Record<string, number>> = { ...UNITS_MS, µs: 1e-3, μs: 1e-3, y: 365 * UNITS_MS.d };
 const DECIMAL = String.raw`(?:\d+(?:\.\d*)?|\.\d+)`;
-const PART = `(${DECIMAL})(${Object.keys(NANOS).join('|')})`;
+const PART = `(${DECIMAL})(${Object.keys(MS).join('|')})`;
 const [PARTS, DURATION] = [new RegExp(PART, 'g'), new RegExp(`^[+-]?(?:${PART})+$`)];
 const NUMBER = new RegExp(String.raw`^[+-]?${DECIMAL}(?:e[+-]?\d+)?$`, 'i');
 const SIZE = new RegExp(`^(${DECIMAL}) ?(?:([kmgtpe])(i?))?b?$`, 'i');
@@ -29,15 +19,14 @@ function secondsOf(text: string): number | null {
   if (text.length > CHARS_MAX || !DURATION.test(text)) return null;
   let nanos = 0;
   for (const [, count, unit = ''] of text.matchAll(PARTS))
-    nanos += Math.round(Number(count) * (NANOS[unit] as number));
+    nanos += Math.round(Number(count) * Math.round(1e6 * (MS[unit] as number)));
   return (text[0] === '-' ? -nanos : nanos) / 1e9;
 }
 
 function bytesOf(text: string): number | null {
   const [, count, prefix, binary] = (text.length <= CHARS_MAX && SIZE.exec(text)) || [];
   if (count === undefined) return null;
-  const power = prefix === undefined ? 0 : 1 + 'kmgtpe'.indexOf(prefix.toLowerCase());
-  return Math.floor(Number(count) * (binary ? 1024 : 1000) ** power);
+  return Math.floor(Number(count) * bytesPer(prefix, Boolean(binary)));
 }
 
 export const UNITS: Readonly<Record<Unit, (text: string) => number | null>> = {

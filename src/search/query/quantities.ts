@@ -1,4 +1,6 @@
 // Reads a value as a number, a duration or a size. Ranges and statistics share these rules.
+import { UNITS_MS } from '../../lib/duration.ts';
+import { bytesPer } from '../../lib/units.ts';
 
 export interface Quantity {
   readonly kind: 'number' | 'duration' | 'size';
@@ -13,22 +15,22 @@ const unitsOf = (spellings: Readonly<Record<string, number>>): ReadonlyMap<strin
   new Map(Object.entries(spellings).flatMap(([all, factor]) => all.split(' ').map((one) => [one, factor])));
 
 const DURATIONS_MS = unitsOf({
-  'ns nsec nanos nanosecond nanoseconds': 1e-6,
-  'us \u00b5s \u03bcs usec micros microsecond microseconds': 1e-3,
-  'ms msec msecs millis millisecond milliseconds': 1,
-  's sec secs second seconds': 1000,
-  'm min mins minute minutes': 60_000,
-  'h hr hrs hour hours': 3_600_000,
-  'd day days': 86_400_000,
-  'w week weeks': 604_800_000,
+  'ns nsec nanos nanosecond nanoseconds': UNITS_MS.ns,
+  'us \u00b5s \u03bcs usec micros microsecond microseconds': UNITS_MS.us,
+  'ms msec msecs millis millisecond milliseconds': UNITS_MS.ms,
+  's sec secs second seconds': UNITS_MS.s,
+  'm min mins minute minutes': UNITS_MS.m,
+  'h hr hrs hour hours': UNITS_MS.h,
+  'd day days': UNITS_MS.d,
+  'w week weeks': UNITS_MS.w,
 });
 
 const SIZES_BYTES = unitsOf({
   'b byte bytes': 1,
   ...Object.fromEntries(
-    [...'kmgtp'].flatMap((prefix, at) => [
-      [`${prefix} ${prefix}b`, 1000 ** (at + 1)],
-      [`${prefix}i ${prefix}ib`, 1024 ** (at + 1)],
+    [...'kmgtp'].flatMap((prefix) => [
+      [`${prefix} ${prefix}b`, bytesPer(prefix, false)],
+      [`${prefix}i ${prefix}ib`, bytesPer(prefix, true)],
     ]),
   ),
 });
