@@ -42,6 +42,7 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
     'logql',
     'aggregate',
     'scan',
+    'summaries',
     'query',
     'blocks',
     'records',

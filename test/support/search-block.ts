@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { encodeBatch, readHeader } from '../../src/batch/index.ts';
 import { atOnce } from '../../src/lib/turns.ts';
-import { codedOf } from '../../src/search/aggregate/rows.ts';
 import { OpenBlock, readBlock } from '../../src/search/blocks/block.ts';
 import { BlockWriter, SIZES } from '../../src/search/blocks/block-writer.ts';
 import { readerOf } from '../../src/search/fields/entry.ts';
 import { USUAL_READING } from '../../src/search/fields/reading.ts';
 import { NO, spread, UNSURE, YES } from '../../src/search/query/match-mask.ts';
 import { Records } from '../../src/search/records/records.ts';
+import { codedOf } from '../../src/search/summaries/coded.ts';
 import { START_MS } from './search-model.ts';
 
 /** `inputs` are those of `encodeBatch`. */

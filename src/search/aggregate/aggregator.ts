@@ -1,5 +1,6 @@
 // What counts, statistics and lists of values share: the walk through all partitions.
 
+import { binarySearch } from '../../lib/binary-search.ts';
 import type { Aggregation, Collector } from '../protocol/types.ts';
 import { type Sink, Walk, type WalkParts } from '../scan/walk.ts';
 
@@ -20,11 +21,9 @@ export function newestFirst(
   roomBytes: () => number,
 ): Collector {
   const walks = partitions.map((parts) => new Walk(parts));
-  const newest = (): Walk | null =>
-    (aggregator.isFull ? [] : walks).reduce<Walk | null>(
-      (best, walk) => (!walk.isDone && walk.frontierMs >= (best?.frontierMs ?? 0) ? walk : best),
-      null,
-    );
+  /** Those that are not done, the newest last. */
+  const queue = walks.filter(({ isDone }) => !isDone);
+  const isDone = (): boolean => queue.length === 0 || aggregator.isFull === true;
   let maxBytes = 0;
   const bounded = <Answer>(answer: Answer): Answer => {
     while (aggregator.sizeBytes > maxBytes) aggregator.shrink();
@@ -32,14 +31,20 @@ export function newestFirst(
   };
   const sink: Sink = {
     take: (entry, records, place, range) => bounded(aggregator.take(entry, records, place, range)),
+    takeStreams: (summary, mask, period) => bounded(aggregator.takeStreams?.(summary, mask, period) ?? false),
     takeRows: (block, mask) => bounded(aggregator.takeRows?.(block, mask)),
   };
   return {
     async next(isOver) {
       maxBytes = roomBytes();
-      do await newest()?.step(sink);
-      while (newest() !== null && !isOver());
-      return { hits: [], positions: walks.map(({ position }) => position), isDone: newest() === null };
+      while (!isDone()) {
+        const walk = queue.pop() as Walk;
+        await walk.step(sink);
+        const place = binarySearch(queue.length, (at) => (queue[at] as Walk).frontierMs > walk.frontierMs);
+        if (!walk.isDone) queue.splice(place, 0, walk);
+        if (isOver()) break;
+      }
+      return { hits: [], positions: walks.map(({ position }) => position), isDone: isDone() };
     },
     aggregation: () => aggregator.result(),
   };

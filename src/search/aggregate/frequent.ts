@@ -2,10 +2,12 @@
 import type { SearchFields, SearchValues } from '../../contract/search.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, isEnvelope, readerOf } from '../fields/entry.ts';
-import type { Aggregation, OutputOf } from '../protocol/types.ts';
+import type { Aggregation, OutputOf, Period } from '../protocol/types.ts';
+import { codedOf, keepKnown, keysOf, valueAt } from '../summaries/coded.ts';
+import type { Summary } from '../summaries/summary.ts';
+import { type AddCell, tallyRows } from '../summaries/tally.ts';
 import { type Aggregator, compareTexts, copyOf, shortened } from './aggregator.ts';
 import { quantityReaderOf } from './measure.ts';
-import { codedOf, keepKnown, keysOf, RowCounter, valueAt } from './rows.ts';
 
 /** With more different values of a field, the rarer half is forgotten. */
 const VALUES_MAX = 10_000;
@@ -64,16 +66,25 @@ export class FrequentValues implements Aggregator {
     return true;
   }
 
+  #adderOf(value: string | null): AddCell {
+    return (_, count) => {
+      if (value !== null) this.#counter.add(shortened(value), count);
+      this.#matches += count;
+    };
+  }
+
+  takeStreams(summary: Summary, mask: Uint8Array, period: Period): boolean {
+    const field = summary.coded(this.#output.field);
+    if (field === null) return false;
+    const tally = summary.tally(mask, keysOf(mask, [field]), period);
+    tally?.handOver((stream) => this.#adderOf(valueAt(field, stream)));
+    return tally !== null;
+  }
+
   takeRows(block: OpenBlock, mask: Uint8Array): void {
     const field = codedOf(block, this.#output.field);
     keepKnown(mask, field);
-    const counter = new RowCounter(mask, keysOf(mask, [field]));
-    counter.count(0, mask.length, (row, count) => {
-      const value = valueAt(field, row);
-      if (value !== null) this.#counter.add(shortened(value), count);
-      this.#matches += count;
-    });
-    counter.settle();
+    tallyRows(block, mask, keysOf(mask, [field])).settle(mask, (row) => this.#adderOf(valueAt(field, row)));
   }
 
   shrink(): void {

@@ -2,12 +2,14 @@
 // two views of this. To stay within its memory it rounds the measured numbers, or forgets the lower half of the groups.
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
-import type { OutputOf, Timing } from '../protocol/types.ts';
-import { UNSURE, YES } from '../query/match-mask.ts';
+import type { OutputOf, Period, Timing } from '../protocol/types.ts';
+import { NO, YES } from '../query/match-mask.ts';
 import type { Quantity } from '../query/quantities.ts';
+import { areKnown, type Coded, codedOf, keepKnown, keysOf, valueAt } from '../summaries/coded.ts';
+import type { Summary } from '../summaries/summary.ts';
+import { type AddCell, tallyRows } from '../summaries/tally.ts';
 import { compareTexts, copyOf, shortened } from './aggregator.ts';
 import { Measure, PRECISIONS, quantityReaderOf } from './measure.ts';
-import { codedOf, forEachRun, keepKnown, keysOf, RowCounter, valueAt } from './rows.ts';
 
 export type Plan = Pick<OutputOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'> & {
   /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
@@ -123,11 +125,8 @@ export class Groups {
     return Array.from({ length }, (_, at) => first + at);
   }
 
-  #bucketOf(timeMs: number): number {
-    return this.#plan.timing === null
-      ? (this.#plan.bucketOf?.(timeMs) ?? 0)
-      : Math.floor(timeMs / this.stepMs);
-  }
+  readonly #bucketOf = (timeMs: number): number =>
+    this.#plan.timing === null ? (this.#plan.bucketOf?.(timeMs) ?? 0) : Math.floor(timeMs / this.stepMs);
 
   /** Widens the buckets until they reach this time too. */
   #cover(timeMs: number): void {
@@ -200,44 +199,60 @@ export class Groups {
     return combinations;
   }
 
+  /** Buckets only widen, so times that shared one in a tally can stand for each other. */
+  #adderOf(group: Group, quantity: Quantity | null): AddCell {
+    return (timeMs, count) => {
+      this.matches += count;
+      this.#cover(timeMs);
+      const cell = this.#count(group, timeMs, count);
+      if (quantity === null) return;
+      this.#measured[quantity.kind] += count;
+      this.#measure(cell, quantity, count);
+    };
+  }
+
+  #groupAt(fields: readonly Coded[], row: number): Group {
+    return this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && shortened(value)));
+  }
+
+  takeStreams(summary: Summary, mask: Uint8Array, period: Period): boolean {
+    const fields = this.#plan.by.map((name) => summary.coded(name));
+    if (this.#plan.field !== null || !areKnown(fields)) return false;
+    for (const timeMs of mask.includes(NO) ? [] : [summary.head.minMs, summary.head.maxMs])
+      if (timeMs >= period.sinceMs && timeMs < period.untilMs) this.#cover(timeMs);
+    const tally = summary.tally(mask, keysOf(mask, fields), period, this.#bucketOf);
+    tally?.handOver((stream) => this.#adderOf(this.#groupAt(fields, stream), null));
+    return tally !== null;
+  }
+
+  /** Widens the buckets before a block is counted, which would otherwise take a cell for each millisecond. */
+  #coverEnds(block: OpenBlock, mask: Uint8Array): void {
+    const { minMs, maxMs } = block.head;
+    if (maxMs - minMs < this.stepMs * (this.#plan.timing?.buckets ?? Number.POSITIVE_INFINITY)) return;
+    for (const row of [mask.indexOf(YES), mask.lastIndexOf(YES)]) {
+      const part = block.timedParts.findLast(({ from }) => from <= row);
+      if (part !== undefined) this.#cover(part.timesMs()[row - part.from] as number);
+    }
+  }
+
   takeRows(block: OpenBlock, mask: Uint8Array): void {
     const { by, field } = this.#plan;
     const fields = by.map((name) => codedOf(block, name));
     const measured = field === null ? null : codedOf(block, field);
-    const { minMs, maxMs } = block.head;
-    const bucketOf = (timeMs: number): number => this.#bucketOf(timeMs);
-    // Buckets only widen, so times that share one now can stand for each other.
-    const parts = bucketOf(minMs) === bucketOf(maxMs) ? null : block.timedParts;
     for (const one of measured === null ? fields : [...fields, measured]) keepKnown(mask, one);
+    this.#coverEnds(block, mask);
     const ofGroups = keysOf(mask, fields);
     const all = measured === null ? ofGroups : keysOf(mask, [measured], ofGroups);
-    const counter = new RowCounter(mask, all);
     const groups = new Map<number, Group>();
     const quantities = measured?.values.map((value) => (value ? this.#quantityOf(value) : null));
     const maxBytes = this.#groupBytes + BLOCK_GROWTH_BYTES_MAX;
-    const takeRun = (from: number, to: number, timeMs: number): void => {
-      const left = new Set<number>();
-      counter.count(from, to, (row, count) => {
-        if (this.#groupBytes > maxBytes) return void left.add(all.keys[row] as number);
-        const key = ofGroups.keys[row] as number;
-        const group =
-          groups.get(key) ??
-          this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && shortened(value)));
-        groups.set(key, group);
-        this.matches += count;
-        this.#cover(timeMs);
-        const cell = this.#count(group, timeMs, count);
-        const quantity = quantities?.[measured?.codes?.[row] ?? 0];
-        if (!quantity) return;
-        this.#measured[quantity.kind] += count;
-        this.#measure(cell, quantity, count);
-      });
-      for (let row = from; left.size > 0 && row < to; row += 1)
-        if (mask[row] === YES && left.has(all.keys[row] as number)) mask[row] = UNSURE;
-    };
-    if (parts === null) takeRun(0, mask.length, minMs);
-    else forEachRun(parts, mask, bucketOf, takeRun);
-    counter.settle();
+    tallyRows(block, mask, all, this.#bucketOf).settle(mask, (row) => {
+      if (this.#groupBytes > maxBytes) return null;
+      const key = ofGroups.keys[row] as number;
+      const group = groups.get(key) ?? this.#groupAt(fields, row);
+      groups.set(key, group);
+      return this.#adderOf(group, quantities?.[measured?.codes?.[row] ?? 0] ?? null);
+    });
   }
 
   /** The largest first, by the plan's `sort`. Those without a measured value come last. */

@@ -11,10 +11,11 @@ import { ANY_WORD, fitsWords, PATTERNS, type PatternReader, patternQueryOf } fro
 import type { Records } from '../records/records.ts';
 import { rowSourceOf } from '../scan/hits.ts';
 import type { WalkParts } from '../scan/walk.ts';
+import { codedOf, keepKnown, valueAt } from '../summaries/coded.ts';
+import { forEachRun } from '../summaries/tally.ts';
 import { type Aggregator, compareTexts, copyOf, newestFirst } from './aggregator.ts';
 import { familiesOf, type Words } from './families.ts';
 import { stepMsOf } from './groups.ts';
-import { codedOf, forEachRun, keepKnown, valueAt } from './rows.ts';
 
 export type PatternsPlan = Pick<OutputOf<'patterns'>, 'limit' | 'timing' | 'compared'> & {
   /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */

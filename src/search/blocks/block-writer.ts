@@ -1,4 +1,5 @@
 // Makes a block of records: sorts their fields into columns, and keeps the whole within its share of their size.
+
 import type { Steps } from '../../lib/turns.ts';
 import type { Entry } from '../fields/entry.ts';
 import type { Shipped } from '../fields/shipped.ts';
@@ -11,6 +12,7 @@ import { framesOf } from './frames.ts';
 import { type ColumnLayout, type Role, UNKNOWN } from './layout.ts';
 import { SectionWriter } from './sections.ts';
 import { SourceWriter } from './source-writer.ts';
+import { writeSummary } from './summary-layout.ts';
 import { writeTimes } from './times.ts';
 import { PARTS } from './word-table.ts';
 
@@ -248,12 +250,14 @@ export class BlockWriter {
     }
   }
 
-  *#writeColumns(sections: SectionWriter, rows: number): Steps<ColumnLayout[]> {
+  /** Adds the codes that tell streams apart to `keys`. */
+  *#writeColumns(sections: SectionWriter, rows: number, keys: Uint16Array[]): Steps<ColumnLayout[]> {
     const codesWriter = new CodesWriter(sections, this.#sources.baseOf(rows));
     const layouts: ColumnLayout[] = [];
     for (const column of this.#columns.sort((a, b) => b.size - a.size)) {
       const { name, role, isMasked } = column;
       const { pages, isInVocabulary, codes } = column.finish(sections, rows, this.#sizes.pageBytes);
+      if (role === 'recognized') keys.push(codes);
       const isCommon = COMMON_RARITY_MAX * column.uses >= rows;
       const isSmall =
         (column.uses === rows ? column.estimateBytes() : column.uses) < SMALL_BYTES_PER_ROW * rows;
@@ -283,8 +287,13 @@ export class BlockWriter {
     const budgetBytes = Math.max(plainBytes, this.#sizes.budgetBytesMin);
     const sections = new SectionWriter(HEAD_BYTES);
     yield* this.#fit(budgetBytes);
+    const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
     const contents: Contents = {
-      columns: yield* this.#writeColumns(sections, rows),
+      columns: yield* this.#writeColumns(sections, rows, keys),
+      summary: writeSummary(
+        { keys, timesMs: this.#timesMs, lineBytes: this.#lineBytes.subarray(0, rows) },
+        sections,
+      ),
       sources: yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes),
       lineBytes: planesOf(this.#lineBytes.subarray(0, rows), LINE_BYTES_MAX + 1, sections),
       vocabulary: hidden.writeVocabulary(sections, SHARES.vocabulary * budgetBytes),

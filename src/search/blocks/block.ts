@@ -9,11 +9,12 @@ import { Column, Page } from './column.ts';
 import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SourcesLayout } from './source-writer.ts';
+import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { type Places, placesOf } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 8;
+export const INDEX_VERSION = 9;
 
 /** Stands for a line of this size or more. */
 export const LINE_BYTES_MAX = 0xffff;
@@ -59,6 +60,7 @@ export interface Contents {
   /** The first row of each part. */
   readonly parts: readonly number[];
   readonly times: TimesLayout;
+  readonly summary: SummaryLayout | null;
   /** The characters of the fields with the role `time`. */
   readonly timeCharacters: string;
   /** The different words of the large dictionaries, which a substring is looked for in first. Null if there are too many. */
@@ -121,6 +123,10 @@ export class OpenBlock implements Disposable {
 
   [Symbol.dispose](): void {
     this.#file[Symbol.dispose]();
+  }
+
+  read(section: Section): Buffer {
+    return this.#file.read(section);
   }
 
   placesOf(hash: number): Places {

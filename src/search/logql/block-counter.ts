@@ -1,70 +1,71 @@
-// Counts the rows of a block, and the bytes of their lines, by labels and buckets of time. It reads no record.
-import { codedOf, forEachRun, keepKnown, keysOf, RowCounter, valueAt } from '../aggregate/rows.ts';
+// Counts the lines of a block, and their bytes, by labels and buckets of time: from its summary, or else from its columns.
 import { LINE_BYTES_MAX, type OpenBlock } from '../blocks/block.ts';
-import type { Labels } from '../protocol/logql.ts';
-import { NO, spread, UNSURE, YES } from '../query/match-mask.ts';
+import type { Period } from '../protocol/types.ts';
+import { both, either, type MatchMask, NO, opposite, UNSURE } from '../query/match-mask.ts';
 import { compileAll } from '../query/query.ts';
+import { areKnown, type Coded, codedOf, keepKnown, keysOf, valueAt } from '../summaries/coded.ts';
+import { streamFilterOf } from '../summaries/filter-streams.ts';
+import type { Summary } from '../summaries/summary.ts';
+import { type AddCell, type BucketOf, tallyRows } from '../summaries/tally.ts';
 import type { LabelFields } from './labels.ts';
-import { sorted } from './row.ts';
 import { any } from './terms.ts';
 
-/** Adds rows to one series. False leaves them to the scan. */
-type Add = (bucket: number, count: number, bytes: number | undefined) => boolean;
+/** A summary is taken whole, so its streams times the labels must be few enough for the memory. */
+const SUMMARY_VALUES_MAX = 32 * 1024;
 
-/** Works as `Sink.takeRows`. */
-export type BlockCounter = (block: OpenBlock, mask: Uint8Array, seriesOf: (labels: Labels) => Add) => void;
+/** Turns YES into UNSURE where an exception may hold. */
+const leave = (mask: Uint8Array, excepted: MatchMask): unknown =>
+  excepted !== NO && both(mask, either(opposite(excepted), UNSURE));
 
-function leave(mask: Uint8Array, from: number, to: number, isLeft: (row: number) => boolean): void {
-  for (let row = from; row < to; row += 1) if (mask[row] === YES && isLeft(row)) mask[row] = UNSURE;
-}
+export class BlockCounter {
+  readonly #labels: readonly LabelFields[];
+  readonly #exceptions: ReturnType<typeof compileAll>;
+  readonly #bucketOf: BucketOf;
+  readonly #measuresBytes: boolean;
 
-/** Null if the fields of a label are not known. */
-export function blockCounterOf(
-  indexed: readonly (readonly [string, LabelFields | null])[],
-  bucketOf: (timeMs: number) => number,
-  measuresBytes: boolean,
-): BlockCounter | null {
-  const labels = indexed.flatMap(([name, fields]) => (fields === null ? [] : { name, ...fields }));
-  if (labels.length < indexed.length) return null;
-  const exceptions = compileAll(any(labels.flatMap(({ exception }) => exception ?? [])), '');
-  return (block, mask, seriesOf) => {
-    const { rows, minMs, maxMs } = block.head;
-    const columns = labels.map(({ fields }) => fields.map((field) => codedOf(block, field)));
-    const parts = bucketOf(minMs) === bucketOf(maxMs) ? null : block.timedParts;
-    const sizes = measuresBytes ? block.lineBytes : null;
-    const excepted = exceptions.filterBlock({ block, isOver: () => false });
-    if (excepted !== NO) {
-      const verdicts = spread(excepted, rows);
-      leave(mask, 0, rows, (row) => verdicts[row] !== NO);
-    }
-    if (sizes !== null) leave(mask, 0, rows, (row) => sizes[row] === LINE_BYTES_MAX);
+  constructor(labels: readonly LabelFields[], bucketOf: BucketOf, measuresBytes: boolean) {
+    this.#labels = labels;
+    this.#exceptions = compileAll(any(labels.flatMap(({ exception }) => exception ?? [])), '');
+    this.#bucketOf = bucketOf;
+    this.#measuresBytes = measuresBytes;
+  }
+
+  #valuesAt(columns: readonly (readonly Coded[])[], row: number): string[] {
+    return this.#labels.map(({ fallback }, at) => {
+      for (const column of columns[at] as Coded[]) {
+        const value = valueAt(column, row);
+        if (value) return value;
+      }
+      return fallback;
+    });
+  }
+
+  /** Works as `Sink.takeStreams`. `seriesOf` gets the value of each label. */
+  takeStreams(
+    summary: Summary,
+    mask: Uint8Array,
+    period: Period,
+    seriesOf: (values: string[]) => AddCell,
+  ): boolean {
+    if (summary.size * this.#labels.length > SUMMARY_VALUES_MAX) return false;
+    leave(mask, streamFilterOf(this.#exceptions.syntax).filter(summary));
+    const columns = this.#labels.map(({ fields }) => fields.map((field) => summary.coded(field)));
+    if (mask.includes(UNSURE) || !columns.every(areKnown)) return false;
+    const keys = keysOf(mask, columns.flat());
+    const tally = summary.tally(mask, keys, period, this.#bucketOf, this.#measuresBytes);
+    tally?.handOver((stream) => seriesOf(this.#valuesAt(columns, stream)));
+    return tally !== null;
+  }
+
+  /** Works as `Sink.takeRows`. If `seriesOf` returns null, the rows of that series are left to the scan. */
+  takeRows(block: OpenBlock, mask: Uint8Array, seriesOf: (values: string[]) => AddCell | null): void {
+    const columns = this.#labels.map(({ fields }) => fields.map((field) => codedOf(block, field)));
+    const sizes = this.#measuresBytes ? block.lineBytes : null;
+    leave(mask, this.#exceptions.filterBlock({ block, isOver: () => false }));
+    for (let row = 0; sizes !== null && row < mask.length; row += 1)
+      if (sizes[row] === LINE_BYTES_MAX) (mask[row] as number) &= UNSURE;
     for (const column of columns.flat()) keepKnown(mask, column);
-    const { keys, size } = keysOf(mask, columns.flat());
-    const counter = new RowCounter(mask, { keys, size });
-    const sums = sizes && new Float64Array(size);
-    const series = new Map<number, Add>();
-    const labelsAt = (row: number): Labels =>
-      sorted(
-        labels.map(({ name, fallback }, at) => [
-          name,
-          columns[at]?.map((column) => valueAt(column, row)).find((value) => value) ?? fallback,
-        ]),
-      );
-    const takeRun = (from: number, to: number, timeMs: number): void => {
-      for (let row = from; sums !== null && row < to; row += 1)
-        if (mask[row] === YES) (sums[keys[row] as number] as number) += sizes?.[row] as number;
-      const left = new Set<number>();
-      counter.count(from, to, (row, count) => {
-        const key = keys[row] as number;
-        const add = series.get(key) ?? seriesOf(labelsAt(row));
-        series.set(key, add);
-        if (!add(bucketOf(timeMs), count, sums?.[key])) left.add(key);
-        sums?.fill(0, key, key + 1);
-      });
-      if (left.size > 0) leave(mask, from, to, (row) => left.has(keys[row] as number));
-    };
-    if (parts === null) takeRun(0, rows, minMs);
-    else forEachRun(parts, mask, bucketOf, takeRun);
-    counter.settle();
-  };
+    const tally = tallyRows(block, mask, keysOf(mask, columns.flat()), this.#bucketOf, sizes);
+    tally.settle(mask, (row) => seriesOf(this.#valuesAt(columns, row)));
+  }
 }

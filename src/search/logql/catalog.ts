@@ -1,14 +1,15 @@
 // What there is to ask about: the names of labels, the streams, and the fields of the newest lines.
 import { labelNameOf } from '../../contract/loki.ts';
 import { copyOf, shortened } from '../aggregate/aggregator.ts';
-import { keepKnown } from '../aggregate/rows.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import { MISSING } from '../blocks/layout.ts';
 import { withoutColours } from '../fields/colours.ts';
-import { labelOfField, streamLabelsOf } from '../fields/source.ts';
+import { labelField, labelOfField, streamLabelsOf } from '../fields/source.ts';
 import type { Answers, DetectedField, LogqlRequest, Path } from '../protocol/logql.ts';
 import type { Period } from '../protocol/types.ts';
 import { dropSure, YES } from '../query/match-mask.ts';
+import { areKnown, keepKnown, valueAt } from '../summaries/coded.ts';
+import type { Summary } from '../summaries/summary.ts';
 import { type Gathering, gather } from './gather.ts';
 import { isRecognized, SERVICE, streamFieldsOf } from './labels.ts';
 import { logfmtFieldsOf, visitJsonLabels } from './parsers.ts';
@@ -40,6 +41,21 @@ class Names implements Collector {
     for (const name of streamLabelsOf(entry).keys()) this.#add(name);
     return true;
   };
+
+  takeStreams(summary: Summary, mask: Uint8Array, period: Period): boolean {
+    const names = summary.labels?.filter((name) => !this.names.has(name));
+    if (names === undefined) return false;
+    if (names.length === 0 && this.names.has(SERVICE)) return true;
+    const fields = names.map((name) => summary.coded(labelField(name)));
+    if (!areKnown(fields)) return false;
+    const streams = { keys: new Uint16Array(summary.size).map((_, stream) => stream), size: summary.size };
+    const tally = summary.tally(mask, streams, period);
+    if (tally === null) return false;
+    if (tally.rows.length > 0) this.names.add(SERVICE);
+    for (const [at, field] of fields.entries())
+      if (tally.rows.some((stream) => valueAt(field, stream))) this.#add(names[at] as string);
+    return true;
+  }
 
   takeRows(block: OpenBlock, mask: Uint8Array): void {
     for (const column of block.columns)

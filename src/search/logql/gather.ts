@@ -1,15 +1,15 @@
-// Counts or measures the rows of a query by labels and buckets of time. After `| json`, each line may be a series. If the series do not
-// fit into memory together, each of several walks gathers those with some hashes.
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { copyOf } from '../aggregate/aggregator.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Grouping, Labels } from '../protocol/logql.ts';
 import type { Period } from '../protocol/types.ts';
-import { type BlockCounter, blockCounterOf } from './block-counter.ts';
+import type { Summary } from '../summaries/summary.ts';
+import type { AddCell } from '../summaries/tally.ts';
+import { BlockCounter } from './block-counter.ts';
 import type { LabelFields } from './labels.ts';
 import type { Plan } from './plan.ts';
-import type { Row } from './row.ts';
+import { type Row, sorted } from './row.ts';
 import { type Collector, labelBytesOf, refuseToShrink, type Scans } from './scans.ts';
 
 /** The rows of one series in one bucket. It has only what is measured. */
@@ -57,6 +57,8 @@ const SLOTS = 256;
 const BLOCK_GROWTH_BYTES_MAX = 2 * 1024 * 1024;
 /** A longer key is replaced by its digest. */
 const KEY_CHARS_MAX = 64;
+/** For the shortcut from the values in a block to their series. */
+const ADDERS_BYTES_MAX = 512 * 1024;
 
 const copied = (labels: Labels): Labels => labels.map(([name, value]) => [copyOf(name), copyOf(value)]);
 
@@ -73,6 +75,9 @@ class Series implements Collector {
   readonly #counter: BlockCounter | null;
   /** The kept labels, which many series share. */
   readonly #shared = new Map<string, Labels>();
+  /** By the values of the indexed labels. Most blocks have the same series. */
+  readonly #adders = new Map<string, AddCell>();
+  #addersBytes = 0;
   readonly byKey = new Map<string, Sized>();
   to: number;
   sizeBytes = 0;
@@ -82,13 +87,16 @@ class Series implements Collector {
     this.#gathering = gathering;
     this.#from = from;
     const { indexed, measure, bucketOf } = gathering;
-    const isCounted = indexed !== null && (measure === null || measure === 'bytes');
-    this.#counter = isCounted ? blockCounterOf(indexed, bucketOf, measure === 'bytes') : null;
+    const labels = indexed?.flatMap(([, fields]) => fields ?? []) ?? [];
+    const isCounted = labels.length === indexed?.length && (measure === null || measure === 'bytes');
+    this.#counter = isCounted ? new BlockCounter(labels, bucketOf, measure === 'bytes') : null;
     this.to = to;
   }
 
   shrink(): void {
     if (this.to - this.#from === 1) refuseToShrink();
+    this.#adders.clear();
+    this.#addersBytes = 0;
     this.to -= Math.ceil((this.to - this.#from) / 4);
     for (const [key, { slot, sizeBytes }] of this.byKey)
       if (slot >= this.to && this.byKey.delete(key)) this.sizeBytes -= sizeBytes;
@@ -156,19 +164,38 @@ class Series implements Collector {
     return true;
   };
 
+  readonly #adderOf = (values: readonly string[]): AddCell => {
+    const key = values.length === 1 ? (values[0] as string) : JSON.stringify(values);
+    const known = this.#adders.get(key);
+    if (known !== undefined) return known;
+    const names = this.#gathering.indexed ?? [];
+    const add = this.#adderTo(
+      this.#seriesOf(sorted(names.map(([name], at) => [name, values[at] as string]))),
+    );
+    this.#addersBytes += BYTES.cell + 2 * key.length;
+    if (this.#addersBytes < ADDERS_BYTES_MAX) this.#adders.set(copyOf(key), add);
+    return add;
+  };
+
+  #adderTo(series: Sized | null): AddCell {
+    const { bucketOf, measure } = this.#gathering;
+    return (timeMs, count, bytes) => {
+      if (series === null) return;
+      const cell = this.#cellOf(series, bucketOf(timeMs));
+      cell.count += count;
+      if (measure === 'bytes') cell.sum = (cell.sum ?? 0) + bytes;
+    };
+  }
+
+  takeStreams(summary: Summary, mask: Uint8Array, period: Period): boolean {
+    return this.#counter?.takeStreams(summary, mask, period, this.#adderOf) ?? false;
+  }
+
   takeRows(block: OpenBlock, mask: Uint8Array): void {
     const maxBytes = this.sizeBytes + BLOCK_GROWTH_BYTES_MAX;
-    this.#counter?.(block, mask, (labels) => {
-      const series = this.sizeBytes > maxBytes ? undefined : this.#seriesOf(labels);
-      return (bucket, count, bytes) => {
-        if (series === undefined || this.sizeBytes > maxBytes) return false;
-        if (series === null) return true;
-        const cell = this.#cellOf(series, bucket);
-        cell.count += count;
-        if (bytes !== undefined) cell.sum = (cell.sum ?? 0) + bytes;
-        return true;
-      };
-    });
+    this.#counter?.takeRows(block, mask, (values) =>
+      this.sizeBytes > maxBytes ? null : this.#adderOf(values),
+    );
   }
 }
 

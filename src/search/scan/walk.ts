@@ -1,5 +1,6 @@
 // Goes through the offsets of one partition, forward or backward. In a block it reads only the batches with a record that the index
 // leaves, and elsewhere all. Each record that is read is tested again.
+
 import { type BatchHeader, batchesOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
@@ -10,12 +11,15 @@ import { DamagedBlock } from '../blocks/sections.ts';
 import type { Span } from '../blocks/spans.ts';
 import type { Entry } from '../fields/entry.ts';
 import { readingOf } from '../fields/reading.ts';
-import { AHEAD_MS_MAX, type Range, type SearchRequest } from '../protocol/types.ts';
+import { AHEAD_MS_MAX, type Period, type Range, type SearchRequest } from '../protocol/types.ts';
 import { both, forRows, NO, spread, UNSURE, YES } from '../query/match-mask.ts';
 import { allowanceOf, paced } from '../query/pace.ts';
 import type { Query } from '../query/query.ts';
+import type { Syntax } from '../query/syntax.ts';
 import type { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
+import { streamFilterOf } from '../summaries/filter-streams.ts';
+import { Summary } from '../summaries/summary.ts';
 import { dropOutside, isWithin, Wanted } from './wanted.ts';
 
 export interface Sink {
@@ -26,12 +30,14 @@ export interface Sink {
    * If it throws DamagedBlock, it must have taken none.
    */
   takeRows?(block: OpenBlock, mask: Uint8Array): void;
+  /** Takes all lines in the period of the streams with YES, or none of them and returns false. No stream is unsure. */
+  takeStreams?(summary: Summary, mask: Uint8Array, period: Period): boolean;
 }
 
 export interface WalkParts {
   /** The period may narrow during a walk. */
   readonly request: Pick<SearchRequest, 'sinceMs' | 'untilMs' | 'isBackward'>;
-  readonly query: Pick<Query, 'matches' | 'prefilter' | 'filterBlock'>;
+  readonly query: Pick<Query, 'matches' | 'prefilter' | 'filterBlock'> & { readonly syntax?: Syntax };
   readonly range: Range;
   readonly index: PartitionIndex;
   readonly reader: PartitionReader;
@@ -179,9 +185,28 @@ export class Walk {
     }
   }
 
+  /** Whether the summary rules out the block, or gives the sink all its matches. */
+  #isSettledBySummary(block: OpenBlock, sink: Sink): boolean {
+    const { query, request, range } = this.#parts;
+    const { from, rows, records } = block.head;
+    const { filter, selects, mayDecide } = streamFilterOf(query.syntax);
+    const summary = selects || (mayDecide && sink.takeStreams !== undefined) ? Summary.of(block) : null;
+    if (summary === null) return false;
+    const filtered = filter(summary);
+    if (filtered === NO) return true;
+    const mask = spread(filtered, summary.size);
+    if (mask.includes(UNSURE)) return false;
+    if (!mask.includes(YES)) return true;
+    // A summary still counts the records that retention or compaction has removed.
+    const isWhole =
+      records === rows && Math.max(this.#low, range.partition.gapsBelow) <= from && from + rows <= this.#high;
+    return isWhole && sink.takeStreams?.(summary, mask, request) === true;
+  }
+
   #wantedOf(block: OpenBlock, sink: Sink): Wanted | null {
     const { query, request, range } = this.#parts;
     const { from, rows, records } = block.head;
+    if (this.#isSettledBySummary(block, sink)) return null;
     const filtered = query.filterBlock({ block, isOver: allowanceOf(FILTER_MS) });
     if (filtered === NO) return null;
     const mask = spread(filtered, rows)

@@ -1,5 +1,6 @@
 // The searches in progress and the indexer. It runs in the search thread. A search works only while the logger asks for its next slice,
 // so one whose client is slow or gone costs nothing.
+
 import { shrinkHeap } from '../../engine.ts';
 import { LoggerError } from '../../errors.ts';
 import { newestFirst } from '../aggregate/aggregator.ts';
@@ -27,6 +28,7 @@ import { ContextSearch } from '../scan/context.ts';
 import { hitMakerOf } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
 import type { WalkParts } from '../scan/walk.ts';
+import { forgetSummaries } from '../summaries/summary.ts';
 
 const SLICE_MS = 50;
 /** The heap that one aggregation may fill, and that all of them share. */
@@ -125,7 +127,9 @@ export class Engine implements EngineCalls {
   }
 
   async shrink(): Promise<void> {
-    if (this.#searches.size === 0 && !this.indexer.isWorking) shrinkHeap();
+    if (this.#searches.size > 0 || this.indexer.isWorking) return;
+    forgetSummaries();
+    shrinkHeap();
   }
 
   async updateIndex(update: IndexUpdate): Promise<IndexState> {

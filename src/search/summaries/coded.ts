@@ -1,8 +1,7 @@
-// Counts the rows of a block by the values of some fields, in one pass over their codes.
+// A field as codes, for the rows of a block or the streams of its summary, and keys that combine several fields.
 import type { OpenBlock } from '../blocks/block.ts';
 import { MISSING, UNKNOWN } from '../blocks/layout.ts';
-import type { TimedPart } from '../blocks/times.ts';
-import { dropSure, UNSURE, YES } from '../query/match-mask.ts';
+import { forRows, type MatchMask, NO, UNSURE, YES } from '../query/match-mask.ts';
 
 /** A field in a block. */
 export interface Coded {
@@ -15,8 +14,8 @@ export interface Coded {
 }
 
 const CODES_MAX = 2 ** 16;
-/** With more combinations of codes, only those that occur get a key. */
-const KEYS_MAX = 2 ** 18;
+/** With more combinations of codes for each row, only those that occur get a key. */
+const KEYS_PER_ROW_MAX = 4;
 
 /** Throws DamagedBlock. */
 export function codedOf(block: OpenBlock, field: string): Coded {
@@ -42,6 +41,16 @@ export function codedOf(block: OpenBlock, field: string): Coded {
 export const valueAt = ({ codes, values }: Coded, row: number): string | null =>
   values[codes?.[row] ?? MISSING] ?? null;
 
+export const areKnown = (fields: readonly (Coded | null)[]): fields is Coded[] => !fields.includes(null);
+
+/** Gives each row the verdict of its code. */
+export function maskOf(codes: Uint16Array, verdicts: readonly number[]): MatchMask {
+  if (verdicts.every((verdict) => verdict === NO)) return NO;
+  const mask = forRows(codes.length);
+  for (let row = 0; row < codes.length; row += 1) mask[row] = verdicts[codes[row] as number] as number;
+  return mask;
+}
+
 /** Rows with the same values have the same key, which is below `size`. */
 export interface Keys {
   readonly keys: Uint16Array | Int32Array;
@@ -65,7 +74,7 @@ export function keysOf(mask: Uint8Array, fields: readonly Coded[], start: Keys |
     result =
       result === null
         ? own
-        : result.size * own.size > KEYS_MAX
+        : result.size * own.size > KEYS_PER_ROW_MAX * mask.length
           ? numbered(mask, result, own)
           : multiplied(result, own);
   }
@@ -90,80 +99,4 @@ function numbered(mask: Uint8Array, { keys: highs }: Keys, { keys: lows, size }:
     if (known === undefined) numbers.set(pair, numbers.size);
   }
   return { keys, size: Math.max(1, numbers.size) };
-}
-
-export class RowCounter {
-  readonly #mask: Uint8Array;
-  readonly #keys: Keys['keys'];
-  /** By key. All are 0 between two calls. */
-  readonly #counts: Int32Array;
-
-  constructor(mask: Uint8Array, { keys, size }: Keys) {
-    this.#mask = mask;
-    this.#keys = keys;
-    this.#counts = new Int32Array(size);
-  }
-
-  /** Calls `add` for each key of the rows with YES in [from, to), with the first such row and their number. */
-  count(from: number, to: number, add: (row: number, count: number) => void): void {
-    const [keys, counts] = [this.#keys, this.#counts];
-    for (const row of firstRows(this.#mask, keys, counts, from, to)) {
-      const key = keys[row] as number;
-      add(row, counts[key] as number);
-      counts[key] = 0;
-    }
-  }
-
-  /** Marks all rows with YES as answered. */
-  settle(): void {
-    dropSure(this.#mask);
-  }
-}
-
-function firstRows(
-  mask: Uint8Array,
-  keys: Keys['keys'],
-  counts: Int32Array,
-  from: number,
-  to: number,
-): number[] {
-  const rows: number[] = [];
-  for (let row = from; row < to; row += 1) {
-    const key = keys[row] as number;
-    const before = counts[key] as number;
-    // No branch on the verdict, which could not be predicted.
-    const isSure = (mask[row] as number) >>> 1;
-    counts[key] = before + isSure;
-    if (before < isSure) rows.push(row);
-  }
-  return rows;
-}
-
-/**
- * Cuts the rows into runs whose rows with YES share a bucket, and calls `take` with each and a time in that bucket. `bucketOf` never
- * falls as the time rises, and `take` may join buckets.
- */
-export function forEachRun(
-  parts: readonly TimedPart[],
-  mask: Uint8Array,
-  bucketOf: (timeMs: number) => number,
-  take: (from: number, to: number, timeMs: number) => void,
-): void {
-  let [from, runMs] = [0, parts[0]?.minMs ?? 0];
-  let bucket = bucketOf(runMs);
-  const reach = (row: number, timeMs: number): void => {
-    if (bucketOf(timeMs) === bucket) return;
-    take(from, row, runMs);
-    from = row;
-    runMs = timeMs;
-    bucket = bucketOf(timeMs);
-  };
-  for (const part of parts)
-    if (bucketOf(part.minMs) === bucketOf(part.maxMs)) reach(part.from, part.minMs);
-    else if (mask.subarray(part.from, part.to).includes(YES)) {
-      const timesMs = part.timesMs();
-      for (let row = part.from; row < part.to; row += 1)
-        if (mask[row] === YES) reach(row, timesMs[row - part.from] as number);
-    }
-  take(from, mask.length, runMs);
 }

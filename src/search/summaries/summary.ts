@@ -1,0 +1,187 @@
+// Reads the summary of a block (blocks/summary-layout.ts). A search treats its streams as it treats rows: it gives each a verdict, and
+// counts them by their fields. The streams of recently used blocks stay in memory, so most searches open no file for them.
+import { type Block, isField, type OpenBlock } from '../blocks/block.ts';
+import { type SlotsLayout, slotStartMs, UNKNOWN_BYTES } from '../blocks/summary-layout.ts';
+import { decodeTimes } from '../blocks/times.ts';
+import { labelOfField } from '../fields/source.ts';
+import type { Period } from '../protocol/types.ts';
+import { YES } from '../query/match-mask.ts';
+import { type Coded, codedOf, type Keys } from './coded.ts';
+import { type BucketOf, Tally } from './tally.ts';
+
+/** What has been read of a summary. It depends on no query. */
+interface Streams {
+  readonly firstRows: Uint32Array;
+  readonly lines: Uint32Array;
+  readonly bytes: Uint32Array;
+  readonly slots: SlotsLayout | null;
+  /** Of the fields in the records. Null if some got no column. */
+  readonly names: readonly string[] | null;
+  readonly labels: readonly string[];
+  readonly fields: Map<string, Coded | null>;
+  sizeBytes: number;
+  usedMs: number;
+}
+
+const KEPT_BYTES_MAX = 12 * 1024 * 1024;
+/** Streams that were used so recently do not give way. Otherwise a search of more blocks than fit would evict each before its next use. */
+const RECENT_MS = 60_000;
+/** What each takes of the memory, roughly. */
+const BYTES = { list: 400, text: 32, character: 2 } as const;
+
+const bytesOf = (texts: Coded['values']): number =>
+  texts.reduce<number>((sum, text) => sum + BYTES.text + BYTES.character * (text?.length ?? 0), BYTES.list);
+
+/** The least recently used first. */
+const kept = new Map<Block, Streams>();
+let keptBytes = 0;
+
+function forget(head: Block): void {
+  keptBytes -= kept.get(head)?.sizeBytes ?? 0;
+  kept.delete(head);
+}
+
+function keep(head: Block, streams: Streams, moreBytes: number): void {
+  forget(head);
+  streams.sizeBytes += moreBytes;
+  streams.usedMs = performance.now();
+  while (keptBytes + streams.sizeBytes > KEPT_BYTES_MAX) {
+    const [oldest] = kept;
+    if (oldest === undefined || oldest[1].usedMs > streams.usedMs - RECENT_MS) return;
+    forget(oldest[0]);
+  }
+  kept.set(head, streams);
+  keptBytes += streams.sizeBytes;
+}
+
+export function forgetSummaries(): void {
+  for (const head of kept.keys()) forget(head);
+}
+
+function readStreams(block: OpenBlock): Streams | null {
+  const { summary } = block.contents;
+  if (summary === null) return null;
+  const totals = new Uint32Array(new Uint8Array(block.read(summary.streams)).buffer);
+  const count = totals.length / 3;
+  const layouts = block.columns.map(({ layout }) => layout);
+  const names = [...new Set(layouts.filter(isField).map(({ name }) => name))];
+  const labels = block.sourceColumns.flatMap(({ layout }) => labelOfField(layout.name) ?? []);
+  return {
+    firstRows: totals.subarray(0, count),
+    lines: totals.subarray(count, 2 * count),
+    bytes: totals.subarray(2 * count),
+    slots: summary.slots,
+    names: layouts.some(({ role }) => role === 'rest') ? null : names,
+    labels,
+    fields: new Map(),
+    sizeBytes: totals.byteLength + bytesOf(names) + bytesOf(labels),
+    usedMs: 0,
+  };
+}
+
+/** During one step of a search. All reads throw DamagedBlock. */
+export class Summary {
+  readonly #block: OpenBlock;
+  readonly #streams: Streams;
+
+  /** Null if the block has none. */
+  static of(block: OpenBlock): Summary | null {
+    const streams = kept.get(block.head) ?? readStreams(block);
+    if (streams === null) return null;
+    keep(block.head, streams, 0);
+    return new Summary(block, streams);
+  }
+
+  private constructor(block: OpenBlock, streams: Streams) {
+    this.#block = block;
+    this.#streams = streams;
+  }
+
+  get head(): Block {
+    return this.#block.head;
+  }
+
+  /** The number of streams. */
+  get size(): number {
+    return this.#streams.lines.length;
+  }
+
+  /** The names of LogQL's labels. Null if some may have no column. */
+  get labels(): readonly string[] | null {
+    return this.#streams.names && this.#streams.labels;
+  }
+
+  mayHaveField(isNamed: (name: string) => boolean): boolean {
+    return this.#streams.names?.some(isNamed) ?? true;
+  }
+
+  /** With a code for each stream. Null unless each stream has one known value, or none. */
+  coded(field: string): Coded | null {
+    const known = this.#streams.fields.get(field);
+    if (known !== undefined) return known;
+    const coded = this.#read(field);
+    this.#streams.fields.set(field, coded);
+    keep(
+      this.head,
+      this.#streams,
+      bytesOf([field, ...(coded?.values ?? [])]) + (coded?.codes?.byteLength ?? 0),
+    );
+    return coded;
+  }
+
+  #read(field: string): Coded | null {
+    if (this.#block.columnsOf(field).some(({ layout }) => layout.role !== 'recognized')) return null;
+    const { codes: byRow, values } = codedOf(this.#block, field);
+    const codes = byRow && Uint16Array.from(this.#streams.firstRows, (row) => byRow[row] as number);
+    return codes?.some((code) => values[code] === undefined) ? null : { codes, values, isComplete: true };
+  }
+
+  /** Of the streams with YES. Null if only the rows tell, as when the edge of a bucket or of the period cuts a slot with such lines. */
+  tally(
+    mask: Uint8Array,
+    keys: Keys,
+    period: Period,
+    bucketOf: BucketOf = () => 0,
+    withBytes = false,
+  ): Tally | null {
+    const { minMs, maxMs } = this.head;
+    const { lines, bytes, slots } = this.#streams;
+    const tally = new Tally(keys);
+    if (minMs < period.sinceMs || maxMs >= period.untilMs || bucketOf(minMs) !== bucketOf(maxMs))
+      return slots !== null && !withBytes && this.#addSlots(tally, slots, mask, period, bucketOf)
+        ? tally
+        : null;
+    for (let stream = 0; stream < mask.length; stream += 1) {
+      if (mask[stream] !== YES) continue;
+      if (withBytes && bytes[stream] === UNKNOWN_BYTES) return null;
+      tally.add(stream, 0, minMs, lines[stream] as number, bytes[stream] as number);
+    }
+    return tally;
+  }
+
+  #addSlots(
+    tally: Tally,
+    slots: SlotsLayout,
+    mask: Uint8Array,
+    { sinceMs, untilMs }: Period,
+    bucketOf: BucketOf,
+  ): boolean {
+    const cells = this.#block.read(slots.cells);
+    let at = 0;
+    for (const slot of decodeTimes(this.#block.read(slots.numbers), slots.count)) {
+      const firstMs = Math.max(this.head.minMs, slotStartMs(slot, slots.widthMs));
+      const lastMs = Math.min(this.head.maxMs, slotStartMs(slot + 1, slots.widthMs) - 1);
+      const bucket = bucketOf(firstMs);
+      const isOutside = lastMs < sinceMs || firstMs >= untilMs;
+      const isCut = firstMs < sinceMs || lastMs >= untilMs || bucketOf(lastMs) !== bucket;
+      for (let stream = 0; ((cells[at] as number) | (cells[at + 1] as number)) !== 0; at += 2) {
+        stream += cells[at] as number;
+        if (mask[stream] !== YES || isOutside || cells[at + 1] === 0) continue;
+        if (isCut) return false;
+        tally.add(stream, bucket, firstMs, cells[at + 1] as number, 0);
+      }
+      at += 2;
+    }
+    return true;
+  }
+}
