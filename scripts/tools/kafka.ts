@@ -40,7 +40,7 @@ const kcat: Tool = {
   sources: [],
 };
 
-type Artifact = readonly [group: string, name: string, version: string];
+export type Artifact = readonly [group: string, name: string, version: string];
 
 const KAFKA: readonly Artifact[] = [
   ['org.apache.kafka', 'kafka_2.13', KAFKA_VERSION],
@@ -79,7 +79,7 @@ ${artifacts.map(([group, name, version]) => `    <dependency><groupId>${group}</
 `;
 
 /** Resolves with a directory of these jars and those that they need. */
-const jarsOf = (name: string, artifacts: readonly Artifact[]): Promise<string> =>
+export const jarsOf = (name: string, artifacts: readonly Artifact[]): Promise<string> =>
   cached(name, async (directory) => {
     const pom = join(directory, 'pom.xml');
     await writeFile(pom, projectOf(artifacts));
@@ -107,7 +107,7 @@ export const findJava = (): Promise<string> => findTool(java);
 export const findPython = (): Promise<string> => findTool(python);
 export const findKcat = (): Promise<string> => findTool(kcat);
 
-async function pip(command: string, ...parameters: string[]): Promise<void> {
+export async function pip(command: string, ...parameters: string[]): Promise<void> {
   const options = ['--quiet', '--disable-pip-version-check'];
   await run(await findTool(python), ['-m', 'pip', command, ...options, ...parameters], {
     timeoutMs: DOWNLOAD_TIMEOUT_MS,
