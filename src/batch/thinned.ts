@@ -1,4 +1,5 @@
 // A batch without some of its records, as compaction leaves it. The others keep their bytes, and so their offsets and timestamps.
+// Only a compact line changes: it gets the labels that it shared with a removed one.
 
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
@@ -7,6 +8,7 @@ import { inTurns, type Share, type Steps } from '../lib/turns.ts';
 import { baseOffsetOf, batchesOf, codecAt, FIELD, HEADER_SIZE_BYTES, isCompressed } from './batch.ts';
 import { compressedBatch, ZSTD_LEVELS } from './compress.ts';
 import { CODEC } from './compression.ts';
+import { LineReader, OWN, standaloneLine } from './lines.ts';
 import { isMerged, mergedBatch, unmerged } from './merged.ts';
 import { ABSENT, plainBatch, readBlob, VarintReader } from './records.ts';
 
@@ -55,7 +57,7 @@ export async function thinned(
   const { kept, count, lastOffset } = await inTurns(select(plain, keeps), share);
   if (count === 0) return null;
   if (count === batch.readInt32BE(FIELD.count)) return batch;
-  const records = Buffer.concat(kept.map(({ from, to }) => plain.subarray(from, to)));
+  const records = Buffer.concat(kept.map(({ bytes, from, to }) => bytes.subarray(from, to)));
   // Of Kafka's codecs, all of its clients read only gzip. But it can be a hundred times larger than zstd, and burst a pack.
   const isZstd = codecAt(batch, 0) === CODEC.zstd;
   const zipped = isCompressed(batch) && !isZstd ? await promisify(gzip)(records) : records;
@@ -88,7 +90,7 @@ async function thinnedMerged(
 
 interface Selection {
   /** Ranges of bytes. */
-  readonly kept: { from: number; to: number }[];
+  readonly kept: { readonly bytes: Buffer; readonly from: number; to: number }[];
   readonly count: number;
   readonly lastOffset: number;
 }
@@ -98,12 +100,20 @@ function* select(plain: Buffer, keeps: (record: KeyedRecord) => boolean): Steps<
   let count = 0;
   let lastOffset = 0;
   let seen = 0;
+  let keptTo = 0;
+  const lines = new LineReader(plain, FIELD.records);
   for (const record of keyedRecordsOf(plain)) {
     if (seen++ % KEYS_PER_STEP === 0) yield;
+    lines.next();
     if (!keeps(record)) continue;
     const last = kept.at(-1);
-    if (last?.to === record.from) last.to = record.to;
-    else kept.push({ from: record.from, to: record.to });
+    const orphan = keptTo !== record.from && lines.own !== OWN.all ? lines.line : null;
+    if (orphan !== null) {
+      const bytes = standaloneLine(orphan, lines.offsetDelta, record.deltaMs);
+      kept.push({ bytes, from: 0, to: bytes.length });
+    } else if (last?.bytes === plain && last.to === record.from) last.to = record.to;
+    else kept.push({ bytes: plain, from: record.from, to: record.to });
+    keptTo = record.to;
     count += 1;
     lastOffset = record.offset;
   }

@@ -1,5 +1,6 @@
 // Encodes a batch record by record, for input that is parsed as it is written. No object per record or header outlives its step.
 import { type BatchOptions, HEADER_SIZE_BYTES, writeHeader } from './batch.ts';
+import { type Line, type LineLabels, lineSize, ownAfter, writeLine } from './lines.ts';
 import { ABSENT, varintSize, varlongSize, writeVarint, writeVarlong } from './records.ts';
 
 const NO_BYTES = Buffer.alloc(0);
@@ -70,6 +71,8 @@ export class BatchWriter {
   readonly #encoding: Encoding;
   /** That of the first record. */
   #createTimeMs: number | undefined;
+  /** Those of the last record, if it is a compact line. */
+  #labels: LineLabels | null = null;
   count = 0;
 
   constructor(expectedBytes: number) {
@@ -99,7 +102,20 @@ export class BatchWriter {
     encoding.blob(value);
     encoding.varint(headers.count);
     if (headers.count > 0) encoding.raw(encoded);
+    this.#labels = null;
     this.count += 1;
+  }
+
+  /** Adds a compact line, and returns the size of its record. */
+  addLine(line: Line): number {
+    const encoding = this.#encoding;
+    const own = ownAfter(this.#labels, line.labels);
+    const sizeBytes = lineSize(line, own, this.count);
+    encoding.reserve(sizeBytes);
+    encoding.end = writeLine(encoding.bytes, encoding.end, line, own, this.count);
+    this.#labels = line.labels;
+    this.count += 1;
+    return sizeBytes;
   }
 
   /** The batch. It needs at least one record. */

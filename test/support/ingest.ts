@@ -1,8 +1,9 @@
 // Runs the parsers of the routes for shippers without a server.
-import type { RecordSink } from '../../src/api/ingest/batches.ts';
+import { Batches, type RecordSink } from '../../src/api/ingest/batches.ts';
+import type { Destination, Router } from '../../src/api/ingest/destinations.ts';
 import { readLines } from '../../src/api/ingest/lines.ts';
 import type { OtlpEncoding } from '../../src/api/ingest/otlp/encoding.ts';
-import { readLogs } from '../../src/api/ingest/otlp/index.ts';
+import { JSON_ENCODING, readLogs } from '../../src/api/ingest/otlp/index.ts';
 import { atOnce, type Steps } from '../../src/lib/turns.ts';
 
 const RECORD_BYTES = 1024 * 1024;
@@ -17,7 +18,51 @@ export const linesIn = (body: string | Buffer, type = '', recordBytes = RECORD_B
   collect((sink) => readLines(Buffer.from(body), type, recordBytes, sink));
 
 export const logsIn = (encoding: OtlpEncoding, body: string | Buffer, recordBytes = RECORD_BYTES) =>
-  collect((sink) => readLogs(encoding, Buffer.from(body), recordBytes, sink));
+  collect((sink) =>
+    readLogs(encoding, Buffer.from(body), routerTo({ sink, recordBytes, takesLines: false } as Destination)),
+  );
+
+const routerTo = (main: Destination): Router => ({
+  main,
+  *of() {
+    yield;
+    return main;
+  },
+});
+
+/** The batches of a request, without compression, offsets or log times. */
+export function otlpBatches(encoding: OtlpEncoding, body: string | Buffer, takesLines = true): Buffer[] {
+  const sink = new Batches(null, body.length);
+  atOnce(readLogs(encoding, Buffer.from(body), routerTo({ sink, recordBytes: RECORD_BYTES, takesLines })));
+  sink.close();
+  return sink.full.map(({ bytes }) => bytes);
+}
+
+export interface CollectedLine {
+  /** The attributes of its resource, such as `k8s.pod.name`. */
+  readonly resource: Readonly<Record<string, string>>;
+  /** Since 1970. A time before September 2001 gives the JSON form. */
+  readonly nanos: bigint;
+  readonly line: string;
+  /** Further members of its log record, in OTLP's JSON. */
+  readonly more?: object;
+}
+
+const attributesOf = (given: Readonly<Record<string, string>>): object[] =>
+  Object.entries(given).map(([key, stringValue]) => ({ key, value: { stringValue } }));
+
+/** A request in JSON, as from a collector. */
+export const collectedRequest = (lines: readonly CollectedLine[]): string =>
+  JSON.stringify({
+    resourceLogs: lines.map(({ resource, nanos, line, more }) => {
+      const attributes = attributesOf({ 'log.iostream': 'stdout' });
+      const record = { timeUnixNano: String(nanos), body: { stringValue: line }, attributes, ...more };
+      return { resource: { attributes: attributesOf(resource) }, scopeLogs: [{ logRecords: [record] }] };
+    }),
+  });
+
+export const collectedBatches = (lines: readonly CollectedLine[], takesLines = true): Buffer[] =>
+  otlpBatches(JSON_ENCODING, collectedRequest(lines), takesLines);
 
 /** A field of protobuf with a length, encoded without the library. */
 export function field(id: number, ...parts: (Buffer | string)[]): Buffer {

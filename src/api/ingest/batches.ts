@@ -5,6 +5,9 @@ import {
   compressedBatch,
   HEADER_SIZE_BYTES,
   HeaderWriter,
+  type Line,
+  labelBytesOf,
+  OWN,
   type ProducerStamp,
   ZSTD_LEVELS,
 } from '../../batch/index.ts';
@@ -30,6 +33,14 @@ export interface RecordSink {
   add(value: Uint8Array, headers?: HeaderWriter): void;
 }
 
+export interface LineSink extends RecordSink {
+  /** Returns the size of the record. */
+  addLine(line: Line): number;
+}
+
+/** The most that a line's key, value and headers take. */
+export const lineBytesOf = ({ labels, value }: Line): number => value.length + labelBytesOf(labels, OWN.all);
+
 const NO_HEADERS = new HeaderWriter();
 /** The most that a batch needs for a record with one header, besides their contents. */
 const RECORD_OVERHEAD_BYTES = 17;
@@ -38,7 +49,7 @@ const RECORD_OVERHEAD_BYTES = 17;
 export const recordRoom = (batchBytes: number): number =>
   Math.max(1, batchBytes - HEADER_SIZE_BYTES - RECORD_OVERHEAD_BYTES);
 
-export class Batches implements RecordSink {
+export class Batches implements LineSink {
   /** Complete batches without compression, until they are taken. */
   readonly full: OfferedBatch[] = [];
   readonly #producer: ProducerStamp | null;
@@ -63,11 +74,34 @@ export class Batches implements RecordSink {
   add(value: Uint8Array, headers = NO_HEADERS): void {
     const headerBytes = headers.count > 1 ? headers.encoded.length : headers.contentBytes;
     const sizeBytes = value.length + headerBytes + RECORD_OVERHEAD_BYTES;
+    this.#writerFor(sizeBytes).add(null, value, headers);
+    this.#sizeBytes += sizeBytes;
+  }
+
+  addLine(line: Line): number {
+    const sizeBytes = this.#writerFor(lineBytesOf(line) + RECORD_OVERHEAD_BYTES).addLine(line);
+    this.#sizeBytes += sizeBytes;
+    return sizeBytes;
+  }
+
+  /** Of the open batch. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  get hasFull(): boolean {
+    return this.full.length > 0;
+  }
+
+  takeFull(): OfferedBatch[] {
+    return this.full.splice(0);
+  }
+
+  #writerFor(sizeBytes: number): BatchWriter {
     if (this.#sizeBytes + sizeBytes > this.#maxBytes || this.#writer?.count === RECORDS_PER_APPEND_MAX)
       this.close();
     this.#writer ??= new BatchWriter(this.#expectedBytes);
-    this.#writer.add(null, value, headers);
-    this.#sizeBytes += sizeBytes;
+    return this.#writer;
   }
 
   /** Completes the open batch. Throws invalid-producer or body-too-large if a repeat of the request could not be recognized. */
@@ -96,6 +130,15 @@ export class Batches implements RecordSink {
   }
 }
 
+/** The batches of one partition, or of several. */
+export interface Filling<Batch> {
+  readonly hasFull: boolean;
+  /** Set if it must be awaited before the next step. */
+  readonly waiting?: (() => Promise<void>) | null;
+  takeFull(): Batch[];
+  close(): void;
+}
+
 export interface Encoding {
   readonly compresses: boolean;
   /** Called with the size of all finished batches whenever it grows, and may throw to stop. */
@@ -111,11 +154,11 @@ let bodies = 0;
 const levelNow = (): number => (bodies > BODIES_AT_ONCE ? ZSTD_LEVELS.fast : ZSTD_LEVELS.small);
 
 /** Runs `steps`, which add records to `batches`. Returns their result, and the batches as they are to be stored. */
-export async function encode<Result>(
+export async function encode<Result, Batch extends OfferedBatch>(
   steps: Steps<Result>,
-  batches: Batches,
+  batches: Filling<Batch>,
   options: Encoding,
-): Promise<{ result: Result; stored: OfferedBatch[] }> {
+): Promise<{ result: Result; stored: Batch[] }> {
   bodies += 1;
   try {
     return await encoding.run(() => encodeNow(steps, batches, options));
@@ -124,14 +167,14 @@ export async function encode<Result>(
   }
 }
 
-async function encodeNow<Result>(
+async function encodeNow<Result, Batch extends OfferedBatch>(
   steps: Steps<Result>,
-  batches: Batches,
+  batches: Filling<Batch>,
   { compresses, onSize }: Encoding,
-): Promise<{ result: Result; stored: OfferedBatch[] }> {
-  const stored: OfferedBatch[] = [];
+): Promise<{ result: Result; stored: Batch[] }> {
+  const stored: Batch[] = [];
   let sizeBytes = 0;
-  const keep = async (full: readonly OfferedBatch[]): Promise<void> => {
+  const keep = async (full: readonly Batch[]): Promise<void> => {
     for (const batch of full) {
       const bytes = compresses ? await compressedBatch(batch.bytes, levelNow()) : batch.bytes;
       if (bytes !== batch.bytes) discard(batch);
@@ -140,15 +183,21 @@ async function encodeNow<Result>(
       onSize(sizeBytes);
     }
   };
-  const fill = async () => inTurns(untilFull(steps, batches));
+  const fill = async (): Promise<IteratorResult<void, Result>> => {
+    for (;;) {
+      const step = await inTurns(untilFull(steps, batches));
+      await batches.waiting?.();
+      if (step.done || batches.hasFull) return step;
+    }
+  };
   try {
     for (;;) {
-      const [kept, filled] = await Promise.allSettled([keep(batches.full.splice(0)), fill()]);
+      const [kept, filled] = await Promise.allSettled([keep(batches.takeFull()), fill()]);
       if (kept.status === 'rejected') throw kept.reason;
       if (filled.status === 'rejected') throw filled.reason;
       if (!filled.value.done) continue;
       batches.close();
-      await keep(batches.full.splice(0));
+      await keep(batches.takeFull());
       return { result: filled.value.value, stored };
     }
   } catch (error) {
@@ -162,10 +211,13 @@ function discard({ bytes: { buffer } }: OfferedBatch): void {
   if (buffer.byteLength > Buffer.poolSize) free(Buffer.from(buffer));
 }
 
-function* untilFull<Result>(steps: Steps<Result>, batches: Batches): Steps<IteratorResult<void, Result>> {
+function* untilFull<Result>(
+  steps: Steps<Result>,
+  batches: Filling<unknown>,
+): Steps<IteratorResult<void, Result>> {
   for (;;) {
     const step = steps.next();
-    if (step.done || batches.full.length > 0) return step;
+    if (step.done || batches.hasFull || batches.waiting) return step;
     yield;
   }
 }

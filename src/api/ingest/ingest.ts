@@ -14,7 +14,8 @@ import { redirectTarget } from '../leader/redirect.ts';
 import { type Answer, loggerErrorOf, problemAnswer, sendEarly } from '../problems.ts';
 import { codingOf, receiveBody, refuseDeclaredSize } from '../request/body.ts';
 import { partitionIn, topicToWrite } from '../request/topics.ts';
-import { Batches, encode, type RecordSink, recordRoom } from './batches.ts';
+import { encode } from './batches.ts';
+import { Destinations, type Router } from './destinations.ts';
 import { store } from './store.ts';
 
 export interface Ingest {
@@ -25,8 +26,8 @@ export interface Ingest {
   /** Undefined for the default topic. */
   readonly topic: string | undefined;
   readonly partition: number;
-  /** Adds the records of the body to `sink`, and returns how many exceeded `recordBytes`. */
-  readonly read: (body: Buffer, recordBytes: number, sink: RecordSink) => Steps<number>;
+  /** Adds the records of the body to their destinations, and returns how many were too large. */
+  readonly read: (body: Buffer, router: Router) => Steps<number>;
   readonly answer: (stored: AppendResult, oversized: number, recordBytes: number) => Answer;
 }
 
@@ -80,11 +81,14 @@ async function storeBody(
 ): Promise<{ answer: Answer; count: number }> {
   const log = await partitionIn(await topicToWrite(topic, service), partition, service);
   const { pendingBytes = limits.bodyBytes } = limits;
-  const batchBytes = log.settings.maxMessageBytes ?? Number.POSITIVE_INFINITY;
-  const recordBytes = Math.min(limits.recordBytes, recordRoom(batchBytes));
-  const batches = new Batches(producer, body.length, batchBytes);
+  const destinations = new Destinations(log, {
+    producer,
+    bodyBytes: body.length,
+    recordBytes: limits.recordBytes,
+    route: null,
+  });
   const compresses = service.cluster.storesCompressed;
-  const { result: oversized, stored } = await encode(read(body, recordBytes, batches), batches, {
+  const { result: oversized, stored } = await encode(read(body, destinations), destinations, {
     compresses,
     onSize(sizeBytes) {
       if (left.aborted) throw new LoggerError('invalid-request', 'the connection ended before the answer');
@@ -97,10 +101,10 @@ async function storeBody(
   const result =
     stored.length === 0
       ? { offset: log.offsets.commit, count: 0, epoch: service.cluster.epoch }
-      : await store(log, stored);
-  searches.indexTopic(log.topicId);
+      : await store(stored);
+  for (const topicId of new Set(stored.map((batch) => batch.log.topicId))) searches.indexTopic(topicId);
   if (oversized > 0) onOversized(format, oversized);
-  return { answer: answer(result, oversized, recordBytes), count: result.count };
+  return { answer: answer(result, oversized, destinations.main.recordBytes), count: result.count };
 }
 
 /** Answers a request that failed, never with a redirect. `shape` may replace the problem document. */

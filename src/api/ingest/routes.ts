@@ -55,7 +55,8 @@ function postLines(request: FastifyRequest, reply: FastifyReply, context: ApiCon
     producer: stampAfter(stampOf(headers), headers),
     topic: (request.params as { readonly topic?: string }).topic,
     partition: partitionOf('partition', partition),
-    read: (body, recordBytes, sink) => readLines(body, headers['content-type'] ?? '', recordBytes, sink),
+    read: (body, { main: { recordBytes, sink } }) =>
+      readLines(body, headers['content-type'] ?? '', recordBytes, sink),
     answer: (stored, truncated) =>
       success(JSON_TYPE, Buffer.from(jsonOf({ ...stored, truncated } satisfies LinesResult))),
   });
@@ -81,7 +82,7 @@ async function postLogs(
     producer: null,
     topic: isLoki ? tenantOf(request) : headers['dlog-topic']?.toString(),
     partition: partitionOf('Dlog-Partition', headers['dlog-partition']?.toString()),
-    read: (body, recordBytes, sink) => otlp.readLogs(encoding, body, recordBytes, sink),
+    read: (body, router) => otlp.readLogs(encoding, body, router),
     answer: (_stored, rejected, recordBytes) =>
       isLoki && rejected === 0 ? NO_CONTENT : success(type, otlp.responseOf(encoding, rejected, recordBytes)),
   });

@@ -4,16 +4,17 @@ import { HEADER_SIZE_BYTES, isCompressed, plainBatch, readHeader } from '../../b
 import type { AppendResult } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import type { OfferedBatch, PartitionLog } from '../../service/index.ts';
+import type { RoutedBatch } from './destinations.ts';
 
 /** Resolves with the offset and epoch of the first batch, of which there must be one, and the count of all. */
-export async function store(log: PartitionLog, batches: readonly OfferedBatch[]): Promise<AppendResult> {
+export async function store(batches: readonly RoutedBatch[]): Promise<AppendResult> {
   const results: AppendResult[] = [];
   // One at a time: if other records have these sequences, nothing of this request may be stored.
   for (const batch of batches) {
-    if (!isSequenceTaken(log, batch)) break;
-    results.push(await repeat(log, batch));
+    if (!isSequenceTaken(batch.log, batch)) break;
+    results.push(await repeat(batch.log, batch));
   }
-  const appends = batches.slice(results.length).map(async (batch) => log.appendBatch(batch));
+  const appends = batches.slice(results.length).map(async (batch) => batch.log.appendBatch(batch));
   const settled = await Promise.allSettled(appends);
   const failures = settled.flatMap((one) => (one.status === 'rejected' ? [one.reason] : []));
   if (failures.length > 0) throw failureOf(failures, failures.length < settled.length);

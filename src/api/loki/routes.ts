@@ -83,7 +83,7 @@ async function push(
     producer: null,
     topic: tenantOf(request),
     partition: 0,
-    *read(body, recordBytes, sink) {
+    *read(body, { main: { recordBytes, sink } }) {
       const writer = new PushWriter(recordBytes, sink);
       yield* readPush(body, writer, bodyBytes);
       return writer.truncated;

@@ -9,6 +9,7 @@ import { formatOf, type Match, type Prefix, prefixOf } from './formats.ts';
 import { addJsonFields, type Fields } from './json.ts';
 import { type Headers, isPushedName, PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
 import { addLogfmtFields, beginsWithPair } from './logfmt.ts';
+import type { Origin } from './origin.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK, type Roles, rolesOf, SERVICE_CHARS_MAX } from './roles.ts';
 import { addWrappingFields, type Shipped } from './shipped.ts';
@@ -146,6 +147,47 @@ export function entryOf(
   const plain = withoutColours(line);
   if (addLayer(plain, context) === 'text') addMessage(plain, context.entry);
   return finished(context.entry, headers);
+}
+
+/**
+ * The entry of a compact line, as `entryOf` gives it for OTLP's JSON form. `time` is the value of that field. Without it, the entry lacks
+ * the origin's fields too.
+ */
+export function compactEntryOf(
+  text: string,
+  origin: Origin,
+  timeMs: number,
+  time: string | null,
+  reading: Reading,
+): Entry {
+  const context = contextOf(timeMs, reading, null);
+  const { entry } = context;
+  if (time !== null) {
+    entry.names.push('time', ...origin.names);
+    entry.values.push(time, ...origin.values);
+    entry.timeField = 0;
+  }
+  const messageField = entry.names.length;
+  entry.text = text;
+  entry.source = origin.source;
+  addMessage(withoutColours(text), entry);
+  takeLine(entry.message, 'otlp', context);
+  context.layers = 1;
+  context.isTimeFixed = true;
+  const { level } = origin;
+  recognize(
+    {
+      level,
+      timeMs,
+      timeField: -1,
+      serviceField: -1,
+      serviceRank: NO_RANK,
+      messageField,
+      isTransport: false,
+    },
+    context,
+  );
+  return finished(entry, null);
 }
 
 const NANOS_PER_MS_DIGITS = 6;

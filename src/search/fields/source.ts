@@ -106,9 +106,9 @@ export const isSourceField = (field: string): boolean =>
 
 const DERIVED_LABELS = ['workload_kind', 'job', 'instance'];
 
-/** Whether the bytes of a record contain each value of this field. Recognized and derived values are not there. */
+/** Whether the bytes of a record contain each value of this field. Recognized and derived values are not there, nor is a compact line's time. */
 export const isInRecord = (field: string): boolean =>
-  field !== 'level' && field !== 'workload_kind' && !DERIVED_LABELS.includes(labelOfField(field) ?? '');
+  !['level', 'workload_kind', 'time'].includes(field) && !DERIVED_LABELS.includes(labelOfField(field) ?? '');
 
 export function valueIn({ names, podLabels, streamLabels }: Source, field: string): string | undefined {
   if (isSourceName(field)) return names[field];

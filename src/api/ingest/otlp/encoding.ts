@@ -24,6 +24,20 @@ export interface Encoded {
   each(name: keyof typeof LISTS, visit: (item: Encoded) => Steps<void>): Steps<void>;
   /** Its fields besides the list; null if they are too many, too large or nested too deeply. */
   decode<Name extends keyof Decoded>(name: Name): Steps<Decoded[Name] | null>;
+  /** Equal for messages that `decode` gives the same for, and far cheaper. Null for an unusual message. */
+  fingerprint?(name: 'ResourceLogs' | 'ScopeLogs'): string | null;
+  /** For a log record with a text as its body. Null for an unusual one. */
+  split?(): SplitRecord | null;
+}
+
+/** The parts in which the lines of a container differ. */
+export interface SplitRecord {
+  readonly timeMs: number;
+  readonly nanos: number;
+  /** UTF-8. */
+  readonly value: Uint8Array;
+  /** Of all other fields but the observed time. */
+  readonly fingerprint: string;
 }
 
 export interface OtlpEncoding {

@@ -1,10 +1,22 @@
-// Turns an ExportLogsServiceRequest into records, one for each log record.
+// Turns an ExportLogsServiceRequest into records, one for each log record: JSON, or a compact line (batch/lines.ts).
+import { LINE_TIME_MIN_MS, type Line } from '../../../batch/index.ts';
 import { LoggerError } from '../../../errors.ts';
+import { BoundedCache } from '../../../lib/bounded-cache.ts';
 import type { Steps } from '../../../lib/turns.ts';
 import { BODY_MAX_BYTES } from '../../../limits.ts';
-import type { RecordSink } from '../batches.ts';
-import { type Encoded, FIELDS_MAX, Malformed, type OtlpEncoding } from './encoding.ts';
-import { type Origin, originOf, RecordWriter, scopeOf } from './record.ts';
+import { lineBytesOf } from '../batches.ts';
+import type { Destination, Router } from '../destinations.ts';
+import { type Encoded, FIELDS_MAX, Malformed, type OtlpEncoding, type SplitRecord } from './encoding.ts';
+import type { LogRecord } from './messages.ts';
+import {
+  fieldsHeaderOf,
+  type Origin,
+  originOf,
+  RecordWriter,
+  resourceHeaderOf,
+  scopeOf,
+  textIn,
+} from './record.ts';
 
 export { JSON_ENCODING } from './json.ts';
 export { PROTOBUF_ENCODING } from './protobuf.ts';
@@ -13,18 +25,23 @@ export { PROTOBUF_ENCODING } from './protobuf.ts';
 const RECORDS_MAX_BYTES = BODY_MAX_BYTES;
 /** Counts towards that size for each message, so that millions of empty ones are refused too. */
 const MESSAGE_BYTES = 64;
+/** A line that needs no decoding takes less time than the end of a step, so a step has several. */
+const STEP_BYTES = 4096;
 
-/** Adds the records to `sink`, and returns how many were rejected for their size. Throws invalid-request or body-too-large. */
-export function* readLogs(
-  encoding: OtlpEncoding,
-  body: Buffer,
-  recordBytes: number,
-  sink: RecordSink,
-): Steps<number> {
+// By fingerprint. Each request of a collector repeats the resources of its pods, which are most of its fields.
+const MiB = 1024 * 1024;
+const origins = new BoundedCache<Origin>(8 * MiB);
+const scopes = new BoundedCache<Buffer>(MiB / 4);
+const fieldHeaders = new BoundedCache<Buffer>(MiB / 4);
+/** What a cached buffer takes besides its bytes, roughly. */
+const BUFFER_BYTES = 200;
+
+/** Adds the records to their destinations, and returns how many were rejected for their size. Throws invalid-request or body-too-large. */
+export function* readLogs(encoding: OtlpEncoding, body: Buffer, router: Router): Steps<number> {
   if (body.length === 0) return 0;
-  const logs = new Logs(recordBytes, sink);
+  const logs = new Logs(router);
   try {
-    const request = yield* encoding.open(body, recordBytes);
+    const request = yield* encoding.open(body, router.main.recordBytes);
     yield* request.each('ExportLogsServiceRequest', (item) => logs.addResource(item));
   } catch (cause) {
     if (!(cause instanceof Malformed)) throw cause;
@@ -35,46 +52,124 @@ export function* readLogs(
   return logs.rejected;
 }
 
+/** What the records of one scope share. */
+interface Shared {
+  readonly destination: Destination;
+  readonly origin: Origin;
+  readonly scope: Buffer;
+  /** The header `otlp.resource`. Null until a line needs it. */
+  header: Buffer | null;
+}
+
+type TimedText = Omit<SplitRecord, 'fingerprint'>;
+
+function timedTextOf({ body, timeUnixNano }: LogRecord): TimedText | null {
+  const text = textIn(body);
+  if (!text?.isWellFormed()) return null;
+  const digits = timeUnixNano?.toString() ?? '0';
+  return { timeMs: Number(digits.slice(0, -6)), nanos: Number(digits.slice(-6)), value: Buffer.from(text) };
+}
+
+const isLine = (text: TimedText | null): text is TimedText =>
+  text !== null && text.timeMs >= LINE_TIME_MIN_MS && text.timeMs < 10 * LINE_TIME_MIN_MS;
+
+function* decodeOrigin(item: Encoded, fingerprint: string | null): Steps<Origin | null> {
+  const fields = yield* item.decode('ResourceLogs');
+  const origin = fields && originOf(fields);
+  if (origin === null || fingerprint === null) return origin;
+  return origins.set(fingerprint, origin, 4 * BUFFER_BYTES + fingerprint.length + 2 * origin.header.length);
+}
+
+function* decodeScope(item: Encoded, fingerprint: string | null): Steps<Buffer | null> {
+  const fields = yield* item.decode('ScopeLogs');
+  const scope = fields && scopeOf(fields);
+  if (scope === null || fingerprint === null) return scope;
+  return scopes.set(fingerprint, scope, BUFFER_BYTES + fingerprint.length + scope.length);
+}
+
 class Logs {
   rejected = 0;
-  readonly #recordBytes: number;
-  readonly #sink: RecordSink;
-  readonly #writer: RecordWriter;
+  readonly #router: Router;
+  readonly #writer = new RecordWriter();
   #sizeBytes = 0;
 
-  constructor(recordBytes: number, sink: RecordSink) {
-    this.#recordBytes = recordBytes;
-    this.#sink = sink;
-    this.#writer = new RecordWriter(recordBytes);
+  constructor(router: Router) {
+    this.#router = router;
   }
 
   *addResource(item: Encoded): Steps<void> {
-    const fields = yield* item.decode('ResourceLogs');
-    const origin = fields && originOf(fields);
-    yield* this.#count(0);
-    yield* item.each('ResourceLogs', (scope) => this.#addScope(scope, origin));
-  }
-
-  *#addScope(item: Encoded, origin: Origin | null): Steps<void> {
-    const fields = yield* item.decode('ScopeLogs');
-    const scope = fields && scopeOf(fields);
-    yield* this.#count(0);
-    yield* item.each('ScopeLogs', (record) => this.#addRecord(record, origin, scope));
-  }
-
-  *#addRecord(item: Encoded, origin: Origin | null, scope: Buffer | null): Steps<void> {
-    const fits =
-      origin !== null && scope !== null && origin.resource.length + scope.length <= this.#recordBytes;
-    const fields = fits ? yield* item.decode('LogRecord') : null;
+    const fingerprint = item.fingerprint?.('ResourceLogs') ?? null;
+    const origin =
+      (fingerprint !== null && origins.get(fingerprint)) || (yield* decodeOrigin(item, fingerprint));
+    const destination = yield* this.#router.of(origin?.namespace ?? '');
+    this.#count(0);
     yield;
-    const written = fits && fields !== null ? this.#writer.write(fields, origin, scope) : null;
-    if (written?.value) this.#sink.add(written.value);
-    else this.rejected += 1;
-    yield* this.#count(written?.sizeBytes ?? 0);
+    yield* item.each('ResourceLogs', (scope) => this.#addScope(scope, origin, destination));
   }
 
-  /** Also ends the step. */
-  *#count(sizeBytes: number): Steps<void> {
+  *#addScope(item: Encoded, origin: Origin | null, destination: Destination): Steps<void> {
+    const fingerprint = item.fingerprint?.('ScopeLogs') ?? null;
+    const scope =
+      (fingerprint !== null && scopes.get(fingerprint)) || (yield* decodeScope(item, fingerprint));
+    const fits =
+      origin !== null && scope !== null && origin.resource.length + scope.length <= destination.recordBytes;
+    const shared = fits
+      ? { destination, origin, scope, header: scope.length === 0 ? origin.header : null }
+      : null;
+    this.#count(0);
+    yield;
+    yield* item.each('ScopeLogs', (record) => this.#addRecord(record, shared));
+  }
+
+  *#addRecord(item: Encoded, shared: Shared | null): Steps<void> {
+    const split = (shared?.destination.takesLines && item.split?.()) || null;
+    const known = split && fieldHeaders.get(split.fingerprint);
+    if (shared !== null && known && isLine(split)) {
+      const before = this.#sizeBytes;
+      this.#addLine(split, known, shared);
+      if (Math.floor(before / STEP_BYTES) < Math.floor(this.#sizeBytes / STEP_BYTES)) yield;
+      return;
+    }
+    const record = shared && (yield* item.decode('LogRecord'));
+    yield;
+    if (shared === null || record === null) this.#reject(0);
+    else this.#addDecoded(record, split, shared);
+    yield;
+  }
+
+  #addDecoded(record: LogRecord, split: SplitRecord | null, shared: Shared): void {
+    const { sink, recordBytes, takesLines } = shared.destination;
+    const text = takesLines ? (split ?? timedTextOf(record)) : null;
+    if (isLine(text)) {
+      const fields = fieldsHeaderOf(record);
+      if (split !== null)
+        fieldHeaders.set(split.fingerprint, fields, BUFFER_BYTES + split.fingerprint.length + fields.length);
+      this.#addLine(text, fields, shared);
+      return;
+    }
+    const { value, sizeBytes } = this.#writer.write(record, shared.origin, shared.scope, recordBytes);
+    if (value === null) this.rejected += 1;
+    else sink.add(value);
+    this.#count(sizeBytes);
+  }
+
+  #addLine({ timeMs, nanos, value }: TimedText, fields: Buffer, shared: Shared): void {
+    const { destination, origin, scope } = shared;
+    if (shared.header === null) {
+      shared.header = resourceHeaderOf(origin, scope);
+      this.#count(shared.header.length);
+    }
+    const line: Line = { labels: { key: origin.key, resource: shared.header, fields }, timeMs, nanos, value };
+    if (lineBytesOf(line) > destination.recordBytes) this.#reject(value.length);
+    else this.#count(destination.sink.addLine(line));
+  }
+
+  #reject(sizeBytes: number): void {
+    this.rejected += 1;
+    this.#count(sizeBytes);
+  }
+
+  #count(sizeBytes: number): void {
     this.#sizeBytes += MESSAGE_BYTES + sizeBytes;
     if (this.#sizeBytes > RECORDS_MAX_BYTES)
       throw new LoggerError(
@@ -84,7 +179,6 @@ class Logs {
           extra: { limitBytes: RECORDS_MAX_BYTES },
         },
       );
-    yield;
   }
 }
 

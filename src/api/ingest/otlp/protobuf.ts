@@ -1,9 +1,16 @@
-// OTLP's binary encoding, by protobufjs.
+// OTLP's binary encoding, by protobufjs. A collector repeats everything but times and lines, so those are also found without decoding.
 import { isUtf8 } from 'node:buffer';
 import protobuf from 'protobufjs/light.js';
 import { messageOf } from '../../../errors.ts';
 import type { Steps } from '../../../lib/turns.ts';
-import { type Encoded, FIELDS_MAX, LISTS, Malformed, type OtlpEncoding } from './encoding.ts';
+import {
+  type Encoded,
+  FIELDS_MAX,
+  LISTS,
+  Malformed,
+  type OtlpEncoding,
+  type SplitRecord,
+} from './encoding.ts';
 import { type Decoded, fieldsOf, MESSAGES, type MessageName } from './messages.ts';
 
 const root = protobuf.Root.fromJSON({
@@ -17,7 +24,8 @@ const root = protobuf.Root.fromJSON({
 const types = new Map(Object.keys(MESSAGES).map((name) => [name, root.lookupType(name)]));
 const typeOf = (name: MessageName): protobuf.Type => types.get(name) as protobuf.Type;
 
-const LENGTH_DELIMITED = 2;
+const [FIXED_64, LENGTH_DELIMITED, GROUP] = [1, 2, 3];
+const FINGERPRINT_BYTES_MAX = 8 * 1024;
 const STEP_FIELDS = 1024;
 
 /** The most that one byte of a string takes in JSON, as in \u0001. */
@@ -73,31 +81,109 @@ function longEscapesIn(text: string): number {
   return count;
 }
 
+const tagOf = (name: MessageName, field: string, wireType = LENGTH_DELIMITED): number =>
+  ((fieldsOf(name)[field]?.id ?? 0) << 3) | wireType;
+
+const listTagsOf = (name: keyof typeof LISTS): number[] => LISTS[name].map((list) => tagOf(name, list));
+
+const LIST_TAGS = {
+  ExportLogsServiceRequest: listTagsOf('ExportLogsServiceRequest'),
+  ResourceLogs: listTagsOf('ResourceLogs'),
+  ScopeLogs: listTagsOf('ScopeLogs'),
+};
+const TIME_TAG = tagOf('LogRecord', 'timeUnixNano', FIXED_64);
+const OBSERVED_TIME_TAG = tagOf('LogRecord', 'observedTimeUnixNano', FIXED_64);
+const BODY_TAG = tagOf('LogRecord', 'body');
+const STRING_TAG = tagOf('AnyValue', 'stringValue');
+
+/** Goes through the fields of one message, without a copy or a view of any. */
+class FieldReader {
+  readonly #reader: protobuf.Reader;
+  /** The fields so far. */
+  count = 0;
+  tag = 0;
+  /** Where the current field begins, where its content does, and where both end. */
+  start = 0;
+  from = 0;
+  to = 0;
+
+  constructor(body: Buffer, from: number, to: number) {
+    this.#reader = new protobuf.Reader(body);
+    this.#reader.pos = from;
+    this.#reader.len = to;
+  }
+
+  /** False after the last field. Throws Malformed. */
+  next(): boolean {
+    const reader = this.#reader;
+    if (reader.pos >= reader.len) return false;
+    this.count += 1;
+    this.start = reader.pos;
+    try {
+      this.tag = reader.tag();
+      const wireType = this.tag & 7;
+      const length = wireType === LENGTH_DELIMITED && this.tag >= 8 ? reader.uint32() : null;
+      this.from = reader.pos;
+      if (length !== null) reader.skip(length);
+      else if (wireType !== GROUP) reader.skipType(wireType, 0, this.tag >>> 3);
+      else this.#skipGroup(reader);
+    } catch (cause) {
+      throw new Malformed(messageOf(cause), { cause });
+    }
+    this.to = reader.pos;
+    return true;
+  }
+
+  /** It has no length, so its fields are read, and must be counted. */
+  #skipGroup(reader: protobuf.Reader): void {
+    const group = new BoundedReader(reader.buf.subarray(reader.pos, reader.len) as Buffer);
+    group.skipType(GROUP, 0, this.tag >>> 3);
+    reader.pos += group.pos;
+    this.count += group.fields;
+  }
+
+  endsStep(): boolean {
+    if (this.count < STEP_FIELDS) return false;
+    this.count = 0;
+    return true;
+  }
+}
+
+const MILLION = 1e6;
+
 class Message implements Encoded {
-  readonly #bytes: Buffer;
+  readonly #body: Buffer;
+  readonly #from: number;
+  readonly #to: number;
   readonly #maxBytes: number;
 
-  constructor(bytes: Buffer, maxBytes: number) {
-    this.#bytes = bytes;
+  constructor(body: Buffer, from: number, to: number, maxBytes: number) {
+    this.#body = body;
+    this.#from = from;
+    this.#to = to;
     this.#maxBytes = maxBytes;
   }
 
+  #fields(): FieldReader {
+    return new FieldReader(this.#body, this.#from, this.#to);
+  }
+
   *each(name: keyof typeof LISTS, visit: (item: Encoded) => Steps<void>): Steps<void> {
-    for (const listTag of listTagsOf(name)) {
-      const reader = new BoundedReader(this.#bytes);
+    for (const listTag of LIST_TAGS[name]) {
       let hasItems = false;
-      while (reader.pos < reader.len) {
-        const item = passField(reader, [listTag]);
-        hasItems ||= item !== null;
-        if (item !== null) yield* visit(new Message(item, this.#maxBytes));
-        if (endsStep(reader)) yield;
+      for (const field = this.#fields(); field.next(); ) {
+        hasItems ||= field.tag === listTag;
+        if (field.tag === listTag)
+          yield* visit(new Message(this.#body, field.from, field.to, this.#maxBytes));
+        if (field.endsStep()) yield;
       }
       if (hasItems) return;
     }
   }
 
   *decode<Name extends keyof Decoded>(name: Name): Steps<Decoded[Name] | null> {
-    const bytes = name === 'LogRecord' ? this.#bytes : yield* this.#withoutList(name);
+    const bytes =
+      name === 'LogRecord' ? this.#body.subarray(this.#from, this.#to) : yield* this.#withoutList(name);
     if (bytes === null || bytes.length > this.#maxBytes) return null;
     try {
       return typeOf(name).decode(new BoundedReader(bytes, this.#maxBytes)) as Decoded[Name];
@@ -109,44 +195,64 @@ class Message implements Encoded {
 
   /** Fields may come in any order, also between the items of the list. Null if they are too many. */
   *#withoutList(name: keyof typeof LISTS): Steps<Buffer | null> {
-    const reader = new BoundedReader(this.#bytes);
-    const listTags = listTagsOf(name);
-    const fields: Buffer[] = [];
-    while (reader.pos < reader.len) {
-      const from = reader.pos;
-      if (passField(reader, listTags) === null) fields.push(this.#bytes.subarray(from, reader.pos));
-      if (fields.length > FIELDS_MAX) return null;
-      if (endsStep(reader)) yield;
+    const others: Buffer[] = [];
+    for (const field = this.#fields(); field.next(); ) {
+      if (!LIST_TAGS[name].includes(field.tag)) others.push(this.#body.subarray(field.start, field.to));
+      if (others.length > FIELDS_MAX) return null;
+      if (field.endsStep()) yield;
     }
-    return Buffer.concat(fields);
+    return Buffer.concat(others);
   }
-}
 
-const listTagsOf = (name: keyof typeof LISTS): number[] =>
-  LISTS[name].map((list) => ((fieldsOf(name)[list]?.id ?? 0) << 3) | LENGTH_DELIMITED);
+  fingerprint(name: 'ResourceLogs' | 'ScopeLogs'): string | null {
+    let fingerprint: string | null = '';
+    for (const field = this.#fields(); fingerprint !== null && field.next(); ) {
+      if (field.endsStep()) return null;
+      if (!LIST_TAGS[name].includes(field.tag)) fingerprint = this.#extended(fingerprint, field);
+    }
+    return fingerprint;
+  }
 
-function endsStep(reader: BoundedReader): boolean {
-  if (reader.fields < STEP_FIELDS) return false;
-  reader.fields = 0;
-  return true;
-}
+  #extended(fingerprint: string, { start, to }: FieldReader): string | null {
+    const fits = fingerprint.length + to - start <= Math.min(FINGERPRINT_BYTES_MAX, this.#maxBytes);
+    return fits ? fingerprint + this.#body.toString('latin1', start, to) : null;
+  }
 
-/** Returns the content of the next field if it has one of these tags. */
-function passField(reader: BoundedReader, wanted: readonly number[]): Buffer | null {
-  try {
-    const tag = reader.tag();
-    if (wanted.includes(tag)) return reader.bytes() as Buffer;
-    reader.skipType(tag & 7, 0, tag >>> 3);
-    return null;
-  } catch (cause) {
-    throw new Malformed(messageOf(cause), { cause });
+  split(): SplitRecord | null {
+    if (this.#to - this.#from > this.#maxBytes) return null;
+    let fingerprint: string | null = '';
+    let value: Uint8Array | null = null;
+    let timeAt = -1;
+    for (const field = this.#fields(); field.next(); ) {
+      if (field.tag === TIME_TAG) timeAt = field.from;
+      else if (field.tag === BODY_TAG) {
+        value = value === null ? this.#textIn(field) : null;
+        if (value === null) return null;
+      } else if (field.tag !== OBSERVED_TIME_TAG) fingerprint = this.#extended(fingerprint, field);
+      if (fingerprint === null || field.endsStep()) return null;
+    }
+    if (value === null || timeAt < 0) return null;
+    // A long division of the two halves. Each step is exact.
+    const high = this.#body.readUInt32LE(timeAt + 4);
+    const rest = (high % MILLION) * 2 ** 32 + this.#body.readUInt32LE(timeAt);
+    const restMs = Math.floor(rest / MILLION);
+    const timeMs = Math.floor(high / MILLION) * 2 ** 32 + restMs;
+    return { timeMs, nanos: rest - restMs * MILLION, value, fingerprint };
+  }
+
+  /** Null unless this AnyValue is a string in UTF-8, and nothing else. */
+  #textIn({ from, to }: FieldReader): Uint8Array | null {
+    const field = new FieldReader(this.#body, from, to);
+    if (!field.next() || field.tag !== STRING_TAG || field.to !== to) return null;
+    const text = this.#body.subarray(field.from, to);
+    return isUtf8(text) ? text : null;
   }
 }
 
 export const PROTOBUF_ENCODING: OtlpEncoding = {
   *open(body, maxBytes) {
     yield;
-    return new Message(body, maxBytes);
+    return new Message(body, 0, body.length, maxBytes);
   },
   encode: (name, message) => Buffer.from(typeOf(name).encode(typeOf(name).fromObject(message)).finish()),
 };

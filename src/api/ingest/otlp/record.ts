@@ -13,19 +13,55 @@ import type {
 } from './messages.ts';
 import { LEVELS, NUMBERS_PER_LEVEL } from './messages.ts';
 
-/** What the records of one resource share, as members. */
+/** What the records of one resource share. */
 export interface Origin {
+  /** These two are members. */
   readonly service: string;
   readonly resource: Buffer;
+  /** Empty if it has none. */
+  readonly namespace: string;
+  /** The key of its compact lines, and their header `otlp.resource` if they have no scope. */
+  readonly key: Buffer | null;
+  readonly header: Buffer;
 }
 
+const NO_BYTES = Buffer.alloc(0);
+
 export function originOf({ resource, schemaUrl }: Decoded['ResourceLogs']): Origin {
-  const service = resource?.attributes?.find(({ key }) => key === 'service.name')?.value?.stringValue;
+  const attributes = resource?.attributes ?? [];
+  // Of a repeated attribute, a search shows the last.
+  const nameOf = (name: string): string =>
+    attributes.findLast(({ key }) => key === name)?.value?.stringValue?.toString() ?? '';
+  const service = text('service', attributes.find(({ key }) => key === 'service.name')?.value?.stringValue);
   const members =
     attributesOf(resource ?? {}) +
     list('entityRefs', resource?.entityRefs, entityOf) +
     text('schemaUrl', schemaUrl);
-  return { service: text('service', service), resource: sharedMember('resource', members) };
+  const [namespace, pod] = [nameOf('k8s.namespace.name'), nameOf('k8s.pod.name')];
+  const key = pod ? `${namespace}/${pod}/${nameOf('k8s.container.name')}` : nameOf('service.name');
+  const shared = { service, resource: sharedMember('resource', members) };
+  return {
+    ...shared,
+    namespace,
+    key: key ? unpooled(key) : null,
+    header: resourceHeaderOf(shared, NO_BYTES),
+  };
+}
+
+export const resourceHeaderOf = (
+  { service, resource }: Pick<Origin, 'service' | 'resource'>,
+  scope: Buffer,
+): Buffer => unpooled(objectOf(`${service}${resource}${scope}`));
+
+/** The header `otlp.fields` of a compact line. */
+export const fieldsHeaderOf = (record: LogRecord): Buffer =>
+  unpooled(objectOf(levelOf(record) + detailsOf(record)));
+
+/** For bytes that may be cached: a part of Node's pool would keep all of that in memory. */
+function unpooled(content: string): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(content));
+  bytes.write(content);
+  return bytes;
 }
 
 export function scopeOf({ scope, schemaUrl }: Decoded['ScopeLogs']): Buffer {
@@ -39,30 +75,25 @@ export function scopeOf({ scope, schemaUrl }: Decoded['ScopeLogs']): Buffer {
 
 /** Encoded once for all the records that repeat it. */
 const sharedMember = (name: string, members: string): Buffer =>
-  Buffer.from(members && `,"${name}":${objectOf(members)}`);
+  members ? unpooled(`,"${name}":${objectOf(members)}`) : NO_BYTES;
 
 /** Puts records together, each in the memory of the one before. */
 export class RecordWriter {
-  readonly #maxBytes: number;
-  #bytes = Buffer.alloc(0);
-
-  constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
-  }
+  #bytes = NO_BYTES;
 
   /** The value is valid until the next call. It is null if it would be too large. */
   write(
     record: LogRecord,
     { service, resource }: Origin,
     scope: Buffer,
+    maxBytes: number,
   ): { value: Buffer | null; sizeBytes: number } {
     const own = membersOf(record, service);
     const membersBytes = Buffer.byteLength(own) + resource.length + scope.length;
     // The opening brace takes the place of the first comma.
     const sizeBytes = Math.max(1, membersBytes) + 1;
-    if (sizeBytes > this.#maxBytes) return { value: null, sizeBytes };
-    if (sizeBytes > this.#bytes.length)
-      this.#bytes = Buffer.allocUnsafe(Math.min(2 * sizeBytes, this.#maxBytes));
+    if (sizeBytes > maxBytes) return { value: null, sizeBytes };
+    if (sizeBytes > this.#bytes.length) this.#bytes = Buffer.allocUnsafe(Math.min(2 * sizeBytes, maxBytes));
     const value = this.#bytes.subarray(0, sizeBytes);
     const ownEnd = value.write(own);
     value.set(resource, ownEnd);
@@ -73,23 +104,25 @@ export class RecordWriter {
   }
 }
 
-function membersOf(record: LogRecord, service: string): string {
-  const { severityNumber = 0, severityText } = record;
-  return (
-    time('time', record.timeUnixNano) +
-    text('level', LEVELS[Math.floor((severityNumber - 1) / NUMBERS_PER_LEVEL)] ?? severityText) +
-    service +
-    bodyOf(record.body) +
-    text('eventName', record.eventName) +
-    attributesOf(record) +
-    id('traceId', record.traceId) +
-    id('spanId', record.spanId) +
-    number('flags', record.flags) +
-    number('severityNumber', severityNumber) +
-    text('severityText', severityText) +
-    time('observedTime', record.observedTimeUnixNano)
-  );
-}
+const membersOf = (record: LogRecord, service: string): string =>
+  time('time', record.timeUnixNano) +
+  levelOf(record) +
+  service +
+  bodyOf(record.body) +
+  detailsOf(record) +
+  time('observedTime', record.observedTimeUnixNano);
+
+const levelOf = ({ severityNumber = 0, severityText }: LogRecord): string =>
+  text('level', LEVELS[Math.floor((severityNumber - 1) / NUMBERS_PER_LEVEL)] ?? severityText);
+
+const detailsOf = (record: LogRecord): string =>
+  text('eventName', record.eventName) +
+  attributesOf(record) +
+  id('traceId', record.traceId) +
+  id('spanId', record.spanId) +
+  number('flags', record.flags) +
+  number('severityNumber', record.severityNumber) +
+  text('severityText', record.severityText);
 
 // Members. Each begins with a comma, or is empty.
 
@@ -130,9 +163,13 @@ function time(name: string, nanoseconds: Int64 | undefined): string {
 function bodyOf(body: AnyValue | null | undefined): string {
   const value = anyOf(body);
   if (!body || value === 'null') return '';
-  const isText = Object.hasOwn(body, 'stringValue') && typeof body.stringValue === 'string';
-  return `,"${isText ? 'message' : 'body'}":${value}`;
+  return `,"${textIn(body) === null ? 'body' : 'message'}":${value}`;
 }
+
+export const textIn = (body: AnyValue | null | undefined): string | null =>
+  body && Object.hasOwn(body, 'stringValue') && typeof body.stringValue === 'string'
+    ? body.stringValue
+    : null;
 
 const attributesOf = ({ attributes, droppedAttributesCount }: Attributed): string =>
   (attributes?.length ? `,"attributes":${mapOf(attributes)}` : '') +

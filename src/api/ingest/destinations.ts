@@ -1,0 +1,117 @@
+// Where the records of one request go: to one partition, or to that of each namespace.
+import type { ProducerStamp } from '../../batch/index.ts';
+import type { Steps } from '../../lib/turns.ts';
+import type { OfferedBatch, PartitionLog } from '../../service/index.ts';
+import { Batches, type Filling, type LineSink, recordRoom } from './batches.ts';
+
+export interface Destination {
+  readonly sink: LineSink;
+  /** The size of the largest record. */
+  readonly recordBytes: number;
+  /** Whether OpenTelemetry's log records are stored as compact lines. */
+  readonly takesLines: boolean;
+}
+
+export interface Router {
+  /** That of the topic which the request names. */
+  readonly main: Destination;
+  /** Only the latest result may get records. */
+  of(namespace: string): Steps<Destination>;
+}
+
+export interface RoutedBatch extends OfferedBatch {
+  readonly log: PartitionLog;
+}
+
+interface Options {
+  readonly producer: ProducerStamp | null;
+  readonly bodyBytes: number;
+  readonly recordBytes: number;
+  /** Finds or creates the partition of a namespace. Null if all records go to the main one. */
+  readonly route: ((namespace: string) => Promise<PartitionLog>) | null;
+}
+
+interface Opened extends Destination {
+  readonly sink: Batches;
+  readonly log: PartitionLog;
+}
+
+/** More than a log has partitions. The lines of further ones go to the main topic. */
+const NAMESPACES_MAX = 1024;
+/** For the open batches of all namespaces together. */
+const OPEN_BYTES_MAX = 4 * 1024 * 1024;
+/** Most namespaces have a few lines in a request. */
+const ROUTED_EXPECTED_BYTES = 3000;
+
+export class Destinations implements Router, Filling<RoutedBatch> {
+  readonly main: Opened;
+  waiting: (() => Promise<void>) | null = null;
+  readonly #options: Options;
+  readonly #byNamespace = new Map<string, Opened>();
+  readonly #byTopic = new Map<PartitionLog['topicId'], Opened>();
+  readonly #full: RoutedBatch[] = [];
+  #current: Opened;
+  /** The size of the open batches, without that of `#current`. */
+  #otherBytes = 0;
+
+  constructor(log: PartitionLog, options: Options) {
+    this.#options = options;
+    this.main = this.#current = this.#open(log);
+  }
+
+  *of(namespace: string): Steps<Destination> {
+    const { route } = this.#options;
+    if (route === null) return this.main;
+    if (!this.#byNamespace.has(namespace) && this.#byNamespace.size < NAMESPACES_MAX) {
+      this.waiting = async () => {
+        this.waiting = null;
+        const log = await route(namespace);
+        this.#byNamespace.set(namespace, this.#byTopic.get(log.topicId) ?? this.#open(log));
+      };
+      yield;
+    }
+    const next = this.#byNamespace.get(namespace) ?? this.main;
+    this.#collect(this.#current);
+    this.#otherBytes += this.#current.sink.sizeBytes - next.sink.sizeBytes;
+    this.#current = next;
+    if (this.#otherBytes > OPEN_BYTES_MAX) this.close();
+    return next;
+  }
+
+  get hasFull(): boolean {
+    return this.#full.length > 0 || this.#current.sink.hasFull;
+  }
+
+  takeFull(): RoutedBatch[] {
+    this.#collect(this.#current);
+    return this.#full.splice(0);
+  }
+
+  close(): void {
+    for (const opened of this.#byTopic.values()) {
+      opened.sink.close();
+      this.#collect(opened);
+    }
+    this.#otherBytes = 0;
+  }
+
+  #collect({ sink, log }: Opened): void {
+    for (const { bytes, count, producer } of sink.takeFull())
+      this.#full.push({ bytes, count, producer, log });
+  }
+
+  #open(log: PartitionLog): Opened {
+    const { producer, bodyBytes, recordBytes, route } = this.#options;
+    const { maxMessageBytes, otlpFormat, compacts } = log.settings;
+    const batchBytes = maxMessageBytes ?? Number.POSITIVE_INFINITY;
+    const opened = {
+      log,
+      sink: new Batches(producer, route === null ? bodyBytes : ROUTED_EXPECTED_BYTES, batchBytes),
+      recordBytes: Math.min(recordBytes, recordRoom(batchBytes)),
+      // Compaction would keep one line of each container. The JSON form has no keys, so such a topic refuses it.
+      takesLines: otlpFormat === 'line' && !compacts,
+    };
+    this.#byTopic.set(log.topicId, opened);
+    return opened;
+  }
+}

@@ -1,0 +1,222 @@
+// Compact lines: OpenTelemetry's log records in a topic with `otlp.format=line`. Each is an ordinary record, whose value is the line and
+// whose key names its source. Its headers are, in this order:
+//
+//   otlp.time      nanoseconds since 1970, in 19 digits
+//   otlp.resource  a JSON object with the service, the resource and the scope
+//   otlp.fields    a JSON object with the level, the attributes and the ids
+//
+// A line omits the last two, or only the resource, if the record before it in the batch has the same key and the same values. So a batch
+// never depends on another, and code that removes records from a batch must give their headers to the next line.
+import { ABSENT, VarintReader, varintSize, varlongSize, writeVarint, writeVarlong } from './records.ts';
+
+/** What consecutive lines share. */
+export interface LineLabels {
+  readonly key: Buffer | null;
+  readonly resource: Buffer;
+  readonly fields: Buffer;
+}
+
+export interface Line {
+  readonly labels: LineLabels;
+  /** At least LINE_TIME_MIN_MS, and below ten times that. */
+  readonly timeMs: number;
+  /** Beyond the millisecond. */
+  readonly nanos: number;
+  readonly value: Uint8Array;
+}
+
+/** Which labels a line has in its own headers. Each number is also its count of headers. */
+export const OWN = { none: 1, fields: 2, all: 3 } as const;
+export type Own = (typeof OWN)[keyof typeof OWN];
+
+export const LINE_TIME_MIN_MS = 1e12;
+const TIME_DIGITS = 19;
+const MILLION = 1e6;
+const ZERO = 0x30;
+
+/** With its length, as a record has it. */
+const encodedName = (name: string): Buffer => Buffer.from([2 * name.length, ...Buffer.from(name)]);
+const TIME = Buffer.from([...encodedName('otlp.time'), 2 * TIME_DIGITS]);
+const RESOURCE = encodedName('otlp.resource');
+const FIELDS = encodedName('otlp.fields');
+
+const areEqual = (one: Buffer | null, other: Buffer | null): boolean =>
+  one === other || (one !== null && one.length === other?.length && one.equals(other));
+
+/** What a line needs after a record with the labels `before`. */
+export function ownAfter(before: LineLabels | null, { key, resource, fields }: LineLabels): Own {
+  if (before === null || !areEqual(before.key, key) || !areEqual(before.resource, resource)) return OWN.all;
+  return areEqual(before.fields, fields) ? OWN.none : OWN.fields;
+}
+
+const blobSize = (blob: Uint8Array | null): number =>
+  blob === null ? varintSize(ABSENT) : varintSize(blob.length) + blob.length;
+
+/** The size of a line's key and headers. */
+export function labelBytesOf({ key, resource, fields }: LineLabels, own: Own): number {
+  let size = blobSize(key) + varintSize(own) + TIME.length + TIME_DIGITS;
+  if (own === OWN.all) size += RESOURCE.length + blobSize(resource);
+  return own === OWN.none ? size : size + FIELDS.length + blobSize(fields);
+}
+
+const lengthOf = ({ labels, value }: Line, own: Own, offsetDelta: number, deltaMs: number): number =>
+  1 + varlongSize(deltaMs) + varintSize(offsetDelta) + blobSize(value) + labelBytesOf(labels, own);
+
+/** The size of what `writeLine` writes. */
+export function lineSize(line: Line, own: Own, offsetDelta: number, deltaMs = 0): number {
+  const length = lengthOf(line, own, offsetDelta, deltaMs);
+  return varintSize(length) + length;
+}
+
+function writeBytes(target: Buffer, bytes: Uint8Array, at: number): number {
+  target.set(bytes, at);
+  return at + bytes.length;
+}
+
+const writeBlob = (target: Buffer, blob: Uint8Array | null, at: number): number =>
+  blob === null
+    ? writeVarint(target, ABSENT, at)
+    : writeBytes(target, blob, writeVarint(target, blob.length, at));
+
+function writeDigits(target: Buffer, value: number, digits: number, at: number): number {
+  for (let digit = digits - 1, rest = value | 0; digit >= 0; digit -= 1, rest = (rest / 10) | 0)
+    target[at + digit] = ZERO + (rest % 10);
+  return at + digits;
+}
+
+/** Writes a whole record, and returns the position after it. */
+export function writeLine(
+  target: Buffer,
+  from: number,
+  line: Line,
+  own: Own,
+  offsetDelta: number,
+  deltaMs = 0,
+): number {
+  const { labels, timeMs, nanos, value } = line;
+  let at = writeVarint(target, lengthOf(line, own, offsetDelta, deltaMs), from);
+  target[at] = 0; // the attributes
+  at = writeVarint(target, offsetDelta, writeVarlong(target, deltaMs, at + 1));
+  at = writeBlob(target, value, writeBlob(target, labels.key, at));
+  at = writeBytes(target, TIME, writeVarint(target, own, at));
+  // In parts of 32 bits, which divide far faster.
+  const millions = Math.floor(timeMs / MILLION);
+  at = writeDigits(target, millions, 7, at);
+  at = writeDigits(target, timeMs - millions * MILLION, 6, at);
+  at = writeDigits(target, nanos, 6, at);
+  if (own === OWN.all) at = writeBlob(target, labels.resource, writeBytes(target, RESOURCE, at));
+  return own === OWN.none ? at : writeBlob(target, labels.fields, writeBytes(target, FIELDS, at));
+}
+
+/** A record that depends on no other. */
+export function standaloneLine(line: Line, offsetDelta: number, deltaMs = 0): Buffer {
+  const record = Buffer.allocUnsafe(lineSize(line, OWN.all, offsetDelta, deltaMs));
+  writeLine(record, 0, line, OWN.all, offsetDelta, deltaMs);
+  return record;
+}
+
+/** NaN unless all are digits. */
+function readDigits(bytes: Buffer, from: number, to: number): number {
+  let value = 0;
+  for (let at = from; at < to; at += 1) {
+    const digit = (bytes[at] as number) - ZERO;
+    if (digit < 0 || digit > 9) return Number.NaN;
+    value = 10 * value + digit;
+  }
+  return value;
+}
+
+function isAt(bytes: Buffer, at: number, wanted: Buffer): boolean {
+  for (let index = 0; index < wanted.length; index += 1)
+    if (bytes[at + index] !== wanted[index]) return false;
+  return true;
+}
+
+/** Goes through the records of one batch, of any form. Its fields describe the current record. */
+export class LineReader {
+  readonly #bytes: Buffer;
+  readonly #reader: VarintReader;
+  /** Where the record is, with its length. */
+  from: number;
+  to: number;
+  offsetDelta = 0;
+  valueFrom = 0;
+  valueTo = 0;
+  /** Null unless it is a compact line. Lines that omit their labels have the same object as the line before. Its buffers are views. */
+  labels: LineLabels | null = null;
+  // Only for a compact line.
+  own: Own = OWN.all;
+  timeMs = 0;
+  nanos = 0;
+
+  /** The records begin at `from`, and end with `bytes`. */
+  constructor(bytes: Buffer, from: number) {
+    this.#bytes = bytes;
+    this.#reader = new VarintReader(bytes, from, bytes.length);
+    this.from = from;
+    this.to = from;
+  }
+
+  get line(): Line | null {
+    const { labels, timeMs, nanos } = this;
+    return labels && { labels, timeMs, nanos, value: this.#bytes.subarray(this.valueFrom, this.valueTo) };
+  }
+
+  /** False after the last record. Throws RangeError if a record's length is wrong. */
+  next(): boolean {
+    const reader = this.#reader;
+    if (this.to === reader.limit) return false;
+    this.from = reader.position = this.to;
+    const start = reader.skip(reader.next());
+    this.valueFrom = this.valueTo = this.to = reader.position;
+    reader.position = start + 1;
+    try {
+      this.labels = this.#read(reader);
+    } catch (error) {
+      // Earlier versions have stored malformed records.
+      if (!(error instanceof RangeError)) throw error;
+      this.labels = null;
+    }
+    return true;
+  }
+
+  #read(reader: VarintReader): LineLabels | null {
+    const bytes = this.#bytes;
+    reader.next();
+    this.offsetDelta = reader.next();
+    const keyBytes = reader.next();
+    const keyFrom = reader.skip(Math.max(0, keyBytes));
+    const valueBytes = reader.next();
+    this.valueFrom = reader.skip(Math.max(0, valueBytes));
+    this.valueTo = reader.position;
+    const own = reader.next();
+    if (valueBytes < 0 || own < OWN.none || own > OWN.all || !this.#readTime(reader)) return null;
+    this.own = own as Own;
+    const before = this.labels;
+    const resource = own === OWN.all ? this.#header(reader, RESOURCE) : before?.resource;
+    const fields = own === OWN.none ? before?.fields : this.#header(reader, FIELDS);
+    if (resource === undefined || fields === undefined || reader.position !== this.to) return null;
+    if (own === OWN.all)
+      return { key: keyBytes < 0 ? null : bytes.subarray(keyFrom, keyFrom + keyBytes), resource, fields };
+    // A program that copies records may have left some out. Their labels must not go to the lines of another source.
+    const { key } = before as LineLabels;
+    if (key === null ? keyBytes >= 0 : keyBytes !== key.length || !isAt(bytes, keyFrom, key)) return null;
+    return own === OWN.none ? before : { key, resource, fields };
+  }
+
+  #readTime(reader: VarintReader): boolean {
+    if (!isAt(this.#bytes, reader.position, TIME)) return false;
+    const from = reader.skip(TIME.length + TIME_DIGITS) + TIME.length;
+    const nanosFrom = reader.position - 6;
+    this.timeMs = readDigits(this.#bytes, from, nanosFrom);
+    this.nanos = readDigits(this.#bytes, nanosFrom, reader.position);
+    return this.timeMs >= LINE_TIME_MIN_MS && this.nanos >= 0;
+  }
+
+  #header(reader: VarintReader, name: Buffer): Buffer | undefined {
+    if (!isAt(this.#bytes, reader.position, name)) return undefined;
+    reader.skip(name.length);
+    const length = reader.next();
+    return length < 0 ? undefined : this.#bytes.subarray(reader.skip(length), reader.position);
+  }
+}

@@ -1,0 +1,148 @@
+// Unpacked bytes with one cell for each of their records. Parsing a record takes a hundred times as long as looking for a text in its bytes,
+// so most records are ruled out here, with one pass over many cells for each text.
+import { binarySearch } from '../../lib/binary-search.ts';
+import type { Needle } from './prefilter.ts';
+
+/** Of a longer key or value, only this much is searched. */
+export const SEARCHED_BYTES_MAX = 1024 * 1024;
+/** A page is made into text in pieces of about this size. V8 allocates larger texts three times as slowly. */
+const PIECE_BYTES = 96 * 1024;
+const PIECES_MAX = 4;
+
+/** What can hide a needle: the escape of one of its characters or of a backslash, and the colours that are removed from a line. */
+const HIDING_ESCAPE = /\\u00(?:1b|(?!2[267bf]|3[cde]|60)[2-7])/iy;
+
+const patterns = new WeakMap<Needle, RegExp>();
+
+/** A literal, so V8 never backtracks far. */
+export function patternOf(needle: Needle): RegExp {
+  const pattern = patterns.get(needle) ?? new RegExp(needle.text.replace(/[$()*.?[\]^{|}]/g, '\\$&'), 'gi');
+  patterns.set(needle, pattern);
+  pattern.lastIndex = 0;
+  return pattern;
+}
+
+const isAlphanumeric = (byte: number): boolean =>
+  (byte >= 0x30 && byte <= 0x39) || ((byte | 0x20) >= 0x61 && (byte | 0x20) <= 0x7a);
+
+/** Consecutive cells as text, and which of them contain each needle. */
+interface Piece {
+  readonly from: number;
+  readonly to: number;
+  readonly text: string;
+  readonly hiding: ReadonlySet<number>;
+  readonly marks: Map<Needle, Uint8Array>;
+}
+
+/** Where the value is within a cell. */
+interface Values {
+  valueFrom(cell: number): number;
+  valueTo(cell: number): number;
+}
+
+export class Page {
+  readonly bytes: Buffer;
+  readonly #starts: Int32Array;
+  readonly #cells: number;
+  readonly #values: Values;
+  readonly #pieces: Piece[] = [];
+  #containing: Map<Buffer, Uint8Array> | undefined;
+
+  /** `starts` has where each cell begins, and where the last one ends. */
+  constructor(bytes: Buffer, starts: Int32Array, values: Values) {
+    this.bytes = bytes;
+    this.#starts = starts;
+    this.#cells = starts.length - 1;
+    this.#values = values;
+  }
+
+  startOf(cell: number): number {
+    return this.#starts[cell] as number;
+  }
+
+  sizeOf(cell: number): number {
+    return this.startOf(cell + 1) - this.startOf(cell);
+  }
+
+  /** Whether the cell's value has exactly these bytes. */
+  contains(cell: number, wanted: Buffer): boolean {
+    return wanted.length === 0 || (this.#containing?.get(wanted) ?? this.#find(wanted))[cell] === 1;
+  }
+
+  #find(wanted: Buffer): Uint8Array {
+    const marks = new Uint8Array(this.#cells);
+    for (let cell = 0, at = this.bytes.indexOf(wanted); at >= 0; ) {
+      while (this.startOf(cell + 1) <= at) cell += 1;
+      const from = this.#values.valueFrom(cell);
+      if (at >= from && at + wanted.length <= this.#values.valueTo(cell)) marks[cell] = 1;
+      at = this.bytes.indexOf(wanted, at < from ? from : this.startOf(cell + 1));
+    }
+    this.#containing ??= new Map();
+    this.#containing.set(wanted, marks);
+    return marks;
+  }
+
+  /** False only if no field of the cell can have the needle. With `cutsWords`, a field may end within a word. */
+  mayHave(cell: number, needle: Needle, cutsWords: boolean): boolean {
+    // A word may end where the searched part does.
+    if (this.sizeOf(cell) > SEARCHED_BYTES_MAX) return true;
+    const index = Math.floor(this.startOf(cell) / PIECE_BYTES);
+    // The lines of several sources are visited in turns, so a few pieces are kept.
+    const last = this.#pieces[index % PIECES_MAX];
+    const piece = last !== undefined && cell >= last.from && cell < last.to ? last : this.#pieceAt(index);
+    const marks = piece.marks.get(needle) ?? this.#mark(piece, needle, needle.endsWord && !cutsWords);
+    return marks[cell - piece.from] === 1;
+  }
+
+  /** The cells that begin in the same PIECE_BYTES. */
+  #pieceAt(index: number): Piece {
+    const edge = index * PIECE_BYTES;
+    const [from, to] = [edge, edge + PIECE_BYTES].map((at) =>
+      binarySearch(this.#cells, (cell) => this.startOf(cell) >= at),
+    ) as [number, number];
+    const start = this.startOf(from);
+    const text = this.bytes.toString(
+      'latin1',
+      start,
+      Math.min(this.startOf(to), edge + PIECE_BYTES + SEARCHED_BYTES_MAX),
+    );
+    const hiding = new Set<number>();
+    const hide = (at: number): number => {
+      const found = binarySearch(this.#cells, (cell) => this.startOf(cell + 1) > start + at);
+      hiding.add(found);
+      return this.startOf(found + 1) - start;
+    };
+    for (let at = text.indexOf('\\u00'); at >= 0; ) {
+      HIDING_ESCAPE.lastIndex = at;
+      at = text.indexOf('\\u00', HIDING_ESCAPE.test(text) ? hide(at) : at + 1);
+    }
+    for (let at = text.indexOf('\u001b['); at >= 0; ) at = text.indexOf('\u001b[', hide(at));
+    const piece = { from, to, text, hiding, marks: new Map() };
+    this.#pieces[index % PIECES_MAX] = piece;
+    return piece;
+  }
+
+  #mark(piece: Piece, needle: Needle, endsWord: boolean): Uint8Array {
+    const marks = new Uint8Array(piece.to - piece.from);
+    for (const cell of piece.hiding) marks[cell - piece.from] = 1;
+    const start = this.startOf(piece.from);
+    const pattern = patternOf(needle);
+    for (let cell = piece.from; pattern.test(piece.text); ) {
+      const end = start + pattern.lastIndex;
+      while (this.startOf(cell + 1) < end) cell += 1;
+      const continues = endsWord && isAlphanumeric(this.bytes[end] ?? 0) && this.#isInValue(cell, end);
+      if (!continues) marks[cell - piece.from] = 1;
+      // The next one may overlap this one.
+      pattern.lastIndex = continues
+        ? pattern.lastIndex - needle.text.length + 1
+        : this.startOf(cell + 1) - start;
+    }
+    piece.marks.set(needle, marks);
+    return marks;
+  }
+
+  /** Outside of the value, a byte that looks like a letter may be a length. */
+  #isInValue(cell: number, position: number): boolean {
+    return position > this.#values.valueFrom(cell) && position < this.#values.valueTo(cell);
+  }
+}
