@@ -5,7 +5,7 @@ import type { AppendResult } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
 import type { Steps } from '../../lib/turns.ts';
-import type { AppendTicket, LoggerService } from '../../service/index.ts';
+import type { AppendTicket, LoggerService, PartitionLog } from '../../service/index.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, IngestFormat } from '../context.ts';
@@ -25,6 +25,8 @@ export interface Ingest {
   readonly producer: ProducerStamp | null;
   /** Undefined for the default topic. */
   readonly topic: string | undefined;
+  /** The records of each namespace go to its own topic below `topic`. */
+  readonly isByNamespace?: boolean;
   readonly partition: number;
   /** Adds the records of the body to their destinations, and returns how many were too large. */
   readonly read: (body: Buffer, router: Router) => Steps<number>;
@@ -75,17 +77,20 @@ export async function ingest(
 
 async function storeBody(
   body: Buffer,
-  { format, producer, topic, partition, read, answer }: Ingest,
+  { format, producer, topic, isByNamespace, partition, read, answer }: Ingest,
   { ticket, left }: { readonly ticket: AppendTicket; readonly left: AbortSignal },
   { service, limits, searches, onOversized }: ApiContext,
 ): Promise<{ answer: Answer; count: number }> {
-  const log = await partitionIn(await topicToWrite(topic, service), partition, service);
+  const main = await topicToWrite(topic, service);
+  const log = await partitionIn(main, partition, service);
+  const route = async (namespace: string): Promise<PartitionLog> =>
+    partitionIn(await service.topics.route(main, namespace), partition, service);
   const { pendingBytes = limits.bodyBytes } = limits;
   const destinations = new Destinations(log, {
     producer,
     bodyBytes: body.length,
     recordBytes: limits.recordBytes,
-    route: null,
+    route: isByNamespace ? route : null,
   });
   const compresses = service.cluster.storesCompressed;
   const { result: oversized, stored } = await encode(read(body, destinations), destinations, {
@@ -101,10 +106,16 @@ async function storeBody(
   const result =
     stored.length === 0
       ? { offset: log.offsets.commit, count: 0, epoch: service.cluster.epoch }
-      : await store(stored);
+      : await store(stored).catch(isByNamespace ? throwRetryable : null);
   for (const topicId of new Set(stored.map((batch) => batch.log.topicId))) searches.indexTopic(topicId);
   if (oversized > 0) onOversized(format, oversized);
   return { answer: answer(result, oversized, destinations.main.recordBytes), count: result.count };
+}
+
+/** An empty topic of a namespace may be deleted at any time. A repeat of the request creates it again. */
+function throwRetryable(cause: unknown): never {
+  const isDeleted = cause instanceof LoggerError && cause.code === 'unknown-topic';
+  throw isDeleted ? new LoggerError('not-ready', cause.message, { cause }) : cause;
 }
 
 /** Answers a request that failed, never with a redirect. `shape` may replace the problem document. */

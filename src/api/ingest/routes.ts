@@ -14,6 +14,7 @@ import { answerShipper, ingest, NO_CONTENT } from './ingest.ts';
 import { readLines } from './lines.ts';
 
 const PARTITION_MAX = 2 ** 31 - 1;
+const BY_NAMESPACE = '.{namespace}';
 const PROTOBUF = 'application/x-protobuf';
 /** Loads the protobuf library with the first request that needs it. */
 const loadOtlp = () => import('./otlp/index.ts');
@@ -76,11 +77,14 @@ async function postLogs(
     throw new LoggerError('invalid-producer', 'OTLP has no producers: omit the header fields');
   const otlp = await loadOtlp();
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
+  const topic = isLoki ? tenantOf(request) : headers['dlog-topic']?.toString();
+  const isByNamespace = !isLoki && topic !== undefined && topic.endsWith(BY_NAMESPACE);
   return ingest(request, reply, context, {
     format: 'otlp',
     bodyBytes: otlpBodyBytes(context.limits),
     producer: null,
-    topic: isLoki ? tenantOf(request) : headers['dlog-topic']?.toString(),
+    topic: isByNamespace ? topic.slice(0, -BY_NAMESPACE.length) : topic,
+    isByNamespace,
     partition: partitionOf('Dlog-Partition', headers['dlog-partition']?.toString()),
     read: (body, router) => otlp.readLogs(encoding, body, router),
     answer: (_stored, rejected, recordBytes) =>
@@ -158,12 +162,18 @@ const otlpContent = (message: string, example?: object) => ({
 const OTLP: Operation = {
   operationId: 'exportLogs',
   summary: 'Append OpenTelemetry logs (OTLP/HTTP)',
-  description: 'Each log record becomes one record, as JSON. Any logger takes this request.',
+  description:
+    'Each log record becomes one record: JSON, or its line if the topic has `otlp.format=line`. Any logger takes this request.',
   tags: ['log'],
   roles: ['produce'],
   limitedBy: { topicHeader: 'dlog-topic' },
   parameters: [
-    parameter('header', 'Dlog-Topic', 'The topic; without it, the default one', { type: 'string' }),
+    parameter(
+      'header',
+      'Dlog-Topic',
+      'The topic; without it, the default one. `NAME.{namespace}` gives each namespace its own',
+      { type: 'string' },
+    ),
     parameter('header', 'Dlog-Partition', 'The partition; 0 by default', whole(0, PARTITION_MAX)),
     parameter('header', 'Dlog-Retry-Refusals', 'Answer 503 in place of 401, 403, 404, 408 and 500', {
       type: 'boolean',

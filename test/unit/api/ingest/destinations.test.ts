@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { rowsOf, send, startApi } from '../../../support/api.ts';
+import { podOf } from '../../../support/collected-lines.ts';
+import { type CollectedLine, collectedRequest } from '../../../support/ingest.ts';
+
+const JSON_BODY = { 'content-type': 'application/json' };
+const NANOS = 1_769_860_800_000_000_123n;
+const lineOf = (namespace: string, line: string): CollectedLine => ({
+  resource: podOf(namespace, 'a'),
+  nanos: NANOS,
+  line,
+});
+
+async function startPods(t: TestContext, topics: Record<string, object> = {}) {
+  const api = await startApi(t, { limits: { bodyBytes: 2 ** 22 }, pending: { maxPendingBytes: 2 ** 23 } });
+  for (const [name, settings] of Object.entries({
+    pods: { 'otlp.format': 'line', 'budget.bytes': '-1' },
+    ...topics,
+  })) {
+    const body = JSON.stringify({ settings });
+    const { status, text } = await send(`${api.url}/api/v1/topics/${name}`, {
+      method: 'PUT',
+      headers: JSON_BODY,
+      body,
+    });
+    assert.equal(status, 201, text);
+  }
+  const rows = async (topic: string) => rowsOf(await send(`${api.url}/api/v1/topics/${topic}/log`));
+  return {
+    api,
+    rows,
+    values: async (topic: string) => (await rows(topic)).map(({ value }) => value),
+    post: (lines: CollectedLine[], topic = 'pods.{namespace}', url = api.url) =>
+      send(`${url}/v1/logs`, {
+        body: collectedRequest(lines),
+        headers: { ...JSON_BODY, 'dlog-topic': topic },
+      }),
+  };
+}
+
+test('a compact record has the line, its pod and its time, and the resource stands once', async (t) => {
+  const { post, rows } = await startPods(t);
+  await post([lineOf('shop', 'one'), lineOf('shop', 'two')], 'pods');
+  const time = { key: 'otlp.time', value: String(NANOS) };
+  const resource = {
+    key: 'otlp.resource',
+    value: JSON.stringify({ resource: { attributes: podOf('shop', 'a') } }),
+  };
+  const fields = { key: 'otlp.fields', value: '{"attributes":{"log.iostream":"stdout"}}' };
+  assert.deepEqual(
+    (await rows('pods')).map(({ key, value, headers }) => [key, value, headers]),
+    [
+      ['shop/a/main', 'one', [time, resource, fields]],
+      ['shop/a/main', 'two', [time]],
+    ],
+  );
+});
+
+test('each namespace gets its lines in order, also through a follower, and the parent gets the others', async (t) => {
+  const { api, post, values } = await startPods(t, { 'pods.old': {} });
+  const follower = await startApi(t);
+  follower.logger.follow({ id: 'logger-1', api: api.url });
+  const claim = '{"resource":{"attributes":{"k8s.namespace.name":"shop"}}}';
+  const lines = [
+    lineOf('shop', '1'),
+    lineOf('data', claim),
+    lineOf('', '2'),
+    lineOf('shop', '3'),
+    lineOf('no name', '4'),
+    lineOf('old', '5'),
+  ];
+  assert.equal((await post(lines, undefined, follower.url)).status, 200);
+  assert.deepEqual(await Promise.all(['pods.shop', 'pods.data', 'pods'].map(values)), [
+    ['1', '3'],
+    [claim],
+    ['2', '4'],
+  ]);
+  assert.equal(JSON.parse((await values('pods.old'))[0]).message, '5');
+});
+
+test("each batch has the resource, and keeps to its own topic's limit", async (t) => {
+  const { post, rows, values } = await startPods(t, {
+    'pods.small': { 'otlp.format': 'line', 'max.message.bytes': '700' },
+  });
+  const [short, long] = ['x'.repeat(300), 'x'.repeat(500)];
+  const answer = await post([
+    lineOf('small', short),
+    lineOf('small', long),
+    lineOf('small', short),
+    lineOf('shop', long),
+  ]);
+  assert.equal(JSON.parse(answer.text).partialSuccess.rejectedLogRecords, '1');
+  assert.deepEqual(
+    (await rows('pods.small')).map(({ headers }) => headers.length),
+    [3, 3],
+  );
+  assert.deepEqual(await values('pods.shop'), [long]);
+});
+
+test('a compacted topic refuses lines, of which it would keep one for each container', async (t) => {
+  const { post } = await startPods(t, { table: { 'otlp.format': 'line', 'cleanup.policy': 'compact' } });
+  assert.match((await post([lineOf('shop', 'one')], 'table')).text, /key-required/);
+});
