@@ -19,7 +19,7 @@ export const TENANT = 'x-scope-orgid';
 export const TENANT_PARAMETER = parameter(
   'header',
   'X-Scope-OrgID',
-  'The topic; without it, the default one',
+  'The topic; without it, the default one. A query may also have a prefix with `*`, and several with `|` between them',
   { type: 'string' },
 );
 export const FORM = 'application/x-www-form-urlencoded';
@@ -38,11 +38,10 @@ const invalid = (detail: string): LoggerError => new LoggerError('invalid-reques
 export const msOf = (nanos: bigint): number => Number(nanos / NANOS_PER_MS);
 export const nowNs = (): bigint => BigInt(Date.now()) * NANOS_PER_MS;
 
-/** The topic; undefined for the default one. */
+/** The topic of a push; undefined for the default one. */
 export function tenantOf({ headers }: FastifyRequest): string | undefined {
   const tenant = headers[TENANT]?.toString();
-  if (tenant?.includes('|'))
-    throw invalid('X-Scope-OrgID must name one topic: several tenants are not supported');
+  if (tenant?.includes('|')) throw invalid('X-Scope-OrgID of a push must name one topic');
   return tenant;
 }
 

@@ -5,8 +5,8 @@ import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
 import { SearchRun } from '../search/run.ts';
-import type { Scope } from '../search/scope.ts';
-import { msOf, NANOS_PER_MS, type Span, tenantOf } from './parameters.ts';
+import { type Scope, scopeOfTenant } from '../search/scope.ts';
+import { msOf, NANOS_PER_MS, type Span, TENANT } from './parameters.ts';
 
 export type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 
@@ -18,13 +18,8 @@ export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> 
   untilMs: endNs === null ? Number.POSITIVE_INFINITY : msOf(endNs + NANOS_PER_MS - 1n),
 });
 
-/** Rejects with unknown-topic: an empty answer would hide the mistake, and silence alerts. */
-export async function tenantScopeOf(request: FastifyRequest, { service }: ApiContext): Promise<Scope> {
-  const name = tenantOf(request);
-  await service.cluster.caughtUp();
-  const topic = name === undefined ? service.topics.default : service.topics.named(name);
-  return { topicId: topic.topicId, topics: [topic] };
-}
+export const tenantScopeOf = (request: FastifyRequest, { service }: ApiContext): Promise<Scope> =>
+  scopeOfTenant(request.headers[TENANT]?.toString() ?? service.topics.default.name, request, service);
 
 /** The JSON of a list of streams. Each has its entries in the order of the hits. */
 export function streamsJsonOf(hits: readonly Pick<Hit, 'members'>[]): string {

@@ -6,7 +6,7 @@ import { LoggerError } from '../../errors.ts';
 import type { Hit, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf } from '../problems.ts';
-import { nowOf, type Scope, stateOf } from '../search/scope.ts';
+import { nowOf, type Scope, scopeNow, stateOf } from '../search/scope.ts';
 import { Parameters } from './parameters.ts';
 import { type Entries, LokiQueries, periodOf, streamsJsonOf, tenantScopeOf } from './queries.ts';
 
@@ -62,29 +62,27 @@ export async function tail(
   const ws = await accept(request, head);
   // `ws` has sent the answer. This tells the metrics, which count the request when the tail ends.
   reply.hijack().raw.writeHead(101);
-  void new Tail(ws, queries, left, context).run(
+  void new Tail(ws, left, context).run(
     newest.reverse(),
     { ...logqlRequest, limit: null },
-    scope,
+    () => scopeNow(scope, request, context.service),
     positions,
   );
 }
 
 class Tail {
   readonly #ws: WebSocket;
-  readonly #queries: LokiQueries;
   readonly #left: AbortSignal;
   readonly #context: ApiContext;
 
-  constructor(ws: WebSocket, queries: LokiQueries, left: AbortSignal, context: ApiContext) {
+  constructor(ws: WebSocket, left: AbortSignal, context: ApiContext) {
     this.#ws = ws;
-    this.#queries = queries;
     this.#left = left;
     this.#context = context;
   }
 
   /** Does not reject. `newest` is emptied. */
-  async run(newest: Hit[], logqlRequest: Entries, scope: Scope, from: Positions): Promise<void> {
+  async run(newest: Hit[], logqlRequest: Entries, presentScope: () => Scope, from: Positions): Promise<void> {
     const [ws, left, { bounds }] = [this.#ws, this.#left, this.#context];
     ws.on('error', () => ws.terminate());
     ws.on('ping', (data) => ws.bufferedAmount < UNSENT_PONGS_MAX_BYTES && ws.pong(data));
@@ -95,11 +93,13 @@ class Tail {
     try {
       await this.#send(newest.splice(0));
       for (let [positions, searched] = [from, '']; !left.aborted; await sleep(bounds.searchPauseMs)) {
+        const scope = presentScope();
         for (const topic of scope.topics) topic.partition(0).requireCurrentCommit();
         if (stateOf(scope) === searched) continue;
         searched = stateOf(scope);
-        using run = await this.#queries.begin(logqlRequest, periodOf(logqlRequest), false, positions);
-        while (!run.isDone) await this.#send(await this.#queries.slice(run));
+        const queries = new LokiQueries(this.#context, scope, left);
+        using run = await queries.begin(logqlRequest, periodOf(logqlRequest), false, positions);
+        while (!run.isDone) await this.#send(await queries.slice(run));
         positions = run.positions;
       }
       end();

@@ -148,6 +148,8 @@ function limitRefusal(
   const isLeftToHandler =
     limitedBy === 'handler' || (limitedBy === 'handler-with-topic' && 'topic' in (query as object));
   if (named === undefined && isLeftToHandler) return undefined;
+  // A query's tenant may select several topics, which `scopeOfTenant` checks.
+  if (typeof limitedBy === 'object' && needed[0] === 'read' && /[|*]/.test(named ?? '')) return undefined;
   const topic = named ?? defaultTopic();
   return permissions.onTopic(needed, topic)
     ? undefined

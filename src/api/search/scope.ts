@@ -13,9 +13,8 @@ import { CONSISTENCY } from '../routes/read-operations.ts';
 
 export type Scope = CursorScope & { readonly topics: readonly ServedTopic[] };
 
-/** A cursor has a position for each partition, and must fit into a URL. */
-const TOPICS_MAX = 256;
-const PARTITIONS_MAX = 1024;
+/** More than a log can have. */
+const TOPICS_MAX = 512;
 const READ = ['read'] as const;
 
 const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
@@ -29,12 +28,27 @@ function patternsOf({ query, params }: FastifyRequest): string[] | null {
   const { topic } = query as { readonly topic?: string | string[] };
   if (topic === undefined) return null;
   if ('topic' in (params as object)) throw invalid('the path names a topic: use `topic` with /api/v1/search');
-  const patterns = [...new Set(listOf(topic))].sort();
+  return checkedPatterns('topic', listOf(topic));
+}
+
+/** `field` is where the request has them. */
+function checkedPatterns(field: string, given: readonly string[]): string[] {
+  const patterns = [...new Set(given)].sort();
   const wrong = patterns.find((one) => !TOPIC_NAME.test(one) && !/^[\w.-]{0,249}\*$/.test(one));
   if (wrong !== undefined)
-    throw invalid(`topic is ${JSON.stringify(wrong)}: expected a name, a prefix with *, or * for all topics`);
-  if (patterns.length > TOPICS_MAX) throw invalid(`topic has more than ${TOPICS_MAX} names`);
+    throw invalid(
+      `${field} is ${JSON.stringify(wrong)}: expected a name, a prefix with *, or * for all topics`,
+    );
+  if (patterns.length > TOPICS_MAX) throw invalid(`${field} has more than ${TOPICS_MAX} names`);
   return patterns;
+}
+
+/** The patterns that are names. Throws forbidden, whether or not the topic exists. */
+function readableNamesOf(patterns: readonly string[], request: FastifyRequest): string[] {
+  const names = patterns.filter((one) => !isPrefix(one));
+  const hidden = names.find((name) => !permissionsOf(request).onTopic(READ, name));
+  if (hidden !== undefined) throw forbidden(READ, `for the topic ${JSON.stringify(hidden)}`);
+  return names;
 }
 
 /** Rejects with invalid-request, forbidden, unknown-topic, and as `confirmLeadership`. */
@@ -49,15 +63,30 @@ export async function scopeOf(request: FastifyRequest, service: LoggerService): 
     await service.cluster.caughtUp();
     return { topicId: topic.topicId, topics: [topic] };
   }
-  const names = patterns.filter((one) => !isPrefix(one));
-  const hidden = names.find((name) => !permissionsOf(request).onTopic(READ, name));
-  if (hidden !== undefined) throw forbidden(READ, `for the topic ${JSON.stringify(hidden)}`);
+  const names = readableNamesOf(patterns, request);
   await service.cluster.caughtUp();
   if (names.some((name) => service.topics.find({ name }) === undefined)) await confirmLeadership(service);
   return scopeNow({ patterns, topics: [] }, request, service);
 }
 
-/** With the topics that its patterns select by now. Throws invalid-request, unknown-topic. */
+/**
+ * For Loki's API, whose tenant is a name, a prefix with `*`, or several with `|` between them. Rejects with invalid-request, forbidden,
+ * not-ready, and unknown-topic: an empty answer would hide the mistake, and silence alerts.
+ */
+export async function scopeOfTenant(
+  tenant: string,
+  request: FastifyRequest,
+  service: LoggerService,
+): Promise<Scope> {
+  const patterns = /[|*]/.test(tenant) ? checkedPatterns('X-Scope-OrgID', tenant.split('|')) : null;
+  readableNamesOf(patterns ?? [tenant], request);
+  await service.cluster.caughtUp();
+  if (patterns !== null) return scopeNow({ patterns, topics: [] }, request, service);
+  const topic = service.topics.named(tenant);
+  return { topicId: topic.topicId, topics: [topic] };
+}
+
+/** With the topics that its patterns select by now. Throws unknown-topic. */
 export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerService): Scope {
   if ('topicId' in scope) return scope;
   const { patterns } = scope;
@@ -68,11 +97,6 @@ export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerS
     .filter(({ name }) => !named.includes(name) && prefixes.some((prefix) => name.startsWith(prefix)))
     .filter(({ name }) => permissions.onTopic(READ, name));
   const topics = [...named.map((name) => service.topics.named(name)), ...selected];
-  const partitions = topics.reduce((sum, topic) => sum + topic.partitions.length, 0);
-  if (topics.length > TOPICS_MAX || (topics.length > 1 && partitions > PARTITIONS_MAX))
-    throw invalid(
-      `topic selects ${topics.length} topics with ${partitions} partitions: a search covers at most ${TOPICS_MAX} and ${PARTITIONS_MAX}`,
-    );
   return { patterns, topics };
 }
 

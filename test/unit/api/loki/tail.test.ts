@@ -86,3 +86,32 @@ test('a token is the password, and its topics hold for each call and for a runni
   assert.deepEqual(await tail.closed, [1008, 'forbidden: the token lacks the role read for the topic "a"']);
   assert.deepEqual(linesOf(tail.streams), ['one']);
 });
+
+test('a tenant may be a list or a prefix, which covers the readable topics, also those that appear during a tail', async (t) => {
+  const tokens = new Tokens([
+    { token: 'writer', role: 'produce' },
+    { token: 'team', role: 'read', topics: ['pods.a', 'pods.b', 'pods.new'] },
+  ]);
+  const { url, service } = await startApi(t, { access: { tokens: () => tokens, metricsNeedToken: false } });
+  const as = (token, tenant) => ({ ...basic(token), 'x-scope-orgid': tenant });
+  const create = async (name) => {
+    await service.topics.create(name);
+    await write(url, [name], as('writer', name));
+  };
+  const ask = (tenant) =>
+    call(url, 'query_range', { query: '{app="web"}', start: nanos(0), end: nanos(10) }, as('team', tenant));
+  const found = async (tenant) => linesOf(JSON.parse((await ask(tenant)).text).data.result).sort();
+  assert.deepEqual(await found('pods*'), []);
+  for (const name of ['pods', 'pods.a', 'pods.b', 'pods.secret']) await create(name);
+  for (const tenant of ['pods*', 'pods.a|pods.b', '*|pods.a'])
+    assert.deepEqual(await found(tenant), ['pods.a', 'pods.b']);
+  assertProblem(await ask('pods.a|pods.secret'), 'forbidden');
+  assertProblem(await ask('pods.a|pods.new'), 'unknown-topic');
+  for (const tenant of ['pods.a|', 'p*s']) assertProblem(await ask(tenant), 'invalid-request');
+  const tail = follow(t, url, { query: '{app="web"}' }, as('team', 'pods*'));
+  await tail.has(2);
+  await service.topics.delete('pods.a');
+  for (const name of ['pods.hidden', 'pods.new']) await create(name);
+  await tail.has(3);
+  assert.deepEqual(linesOf(tail.streams).sort(), ['pods.a', 'pods.b', 'pods.new']);
+});
