@@ -33,6 +33,11 @@ export function quantityText(value: number, unit: string | null): string {
   return short(value / factor) + name;
 }
 
+const DAY_MS = 86_400_000;
+
+export const ageText = (ms: number): string =>
+  ms < DAY_MS ? quantityText(Math.max(0, ms), 'ms') : `${short(ms / DAY_MS)}d`;
+
 const HEIGHTS = '▁▂▃▄▅▆▇█';
 
 /** One character for each value, from zero to `max`. A space stands for no value. */

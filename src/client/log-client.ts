@@ -79,6 +79,7 @@ const TOPIC = {
   commit: whole,
   partitions: optional(listOf(isPartition, Number.POSITIVE_INFINITY)),
   settings: optional(isObject),
+  usage: optional(isObject),
 } satisfies ShapeOf<TopicInfo>;
 const isTopic = (value: unknown): boolean => badField(value, TOPIC) === null;
 
@@ -234,10 +235,14 @@ export class LogClient implements AsyncDisposable {
     return frequentValues(this.connection, field, options);
   }
 
-  /** Returns the topics, the default one first. */
-  async topics({ signal }: CallOptions = {}): Promise<readonly TopicInfo[]> {
+  /** Returns the topics, the default one first. `usage` adds how much each gets and keeps. */
+  async topics({
+    signal,
+    usage,
+  }: CallOptions & { readonly usage?: boolean } = {}): Promise<readonly TopicInfo[]> {
     const shape = { topics: (value: unknown) => Array.isArray(value) && value.every(isTopic) };
-    const call = jsonCall<{ topics: readonly TopicInfo[] }>('/api/v1/topics', this.#timeoutMs, shape);
+    const path = usage ? '/api/v1/topics?usage=true' : '/api/v1/topics';
+    const call = jsonCall<{ topics: readonly TopicInfo[] }>(path, this.#timeoutMs, shape);
     const { value } = await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
     return value.topics;
   }

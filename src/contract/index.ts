@@ -134,6 +134,17 @@ const PARTITION = object({
   commit: { ...count, description: 'Offset after the last committed record' },
 });
 
+const TOPIC_USAGE = object({
+  storedBytes: { ...count, description: 'About the size of its records on the volume' },
+  recordsPerSecond: { type: 'number', description: 'Appended in the last minute' },
+  oldestTime: {
+    type: ['integer', 'null'],
+    description:
+      'When its oldest record was appended, in milliseconds since 1970. Null if it has none, or that is not known yet',
+  },
+});
+export interface TopicUsage extends ValueOf<typeof TOPIC_USAGE> {}
+
 /** Older loggers omit the optional fields. */
 export const TOPIC = object(
   {
@@ -147,8 +158,9 @@ export const TOPIC = object(
       enum: ['LogAppendTime', 'CreateTime'],
       description: 'With CreateTime, records keep their `createTime`',
     },
+    usage: TOPIC_USAGE,
   },
-  ['partitions', 'settings', 'timestampType'],
+  ['partitions', 'settings', 'timestampType', 'usage'],
 );
 
 export const TOPIC_CHANGE = object(

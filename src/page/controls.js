@@ -5,7 +5,7 @@ import { zone } from './format.js';
 import { inOrder } from './line.js';
 import { currentView, go, viewButton } from './navigation.js';
 import { addressOf } from './record.js';
-import { between, TABS } from './view.js';
+import { ALL_PODS, between, hasNamespaceTopics, TABS } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @import { SearchHint } from '../contract/search.ts' */
@@ -53,11 +53,16 @@ export function makeControls() {
 export function offerTopics(all, chosen, named) {
   chosenNames = chosen.map(({ name }) => name);
   const several = named.split(',').length;
-  const text = named === '*' ? 'All topics' : several > 2 ? `${several} topics` : named.replace(',', ', ');
+  const groups = new Map([['*', 'All topics']]);
+  if (hasNamespaceTopics(all)) groups.set(ALL_PODS, 'All pods');
+  const text = groups.get(named) ?? (several > 2 ? `${several} topics` : named.replace(',', ', '));
   say(byId('log-topic-names'), text);
-  fill(menu, [choiceOf('*', 'All topics'), ...all.map(({ name }) => choiceOf(name, name))]);
+  fill(menu, [
+    ...Array.from(groups, (group) => choiceOf(...group)),
+    ...all.map(({ name }) => choiceOf(name, name)),
+  ]);
   for (const box of menu.querySelectorAll('input'))
-    box.checked = box.value === '*' ? named === '*' : chosenNames.includes(box.value);
+    box.checked = groups.has(box.value) ? named === box.value : chosenNames.includes(box.value);
   const partitions = chosen[0]?.partitions?.length ?? 1;
   byId('log-offset-form').hidden = chosen.length !== 1;
   byId('log-partitions').hidden = partitions === 1;
@@ -69,11 +74,11 @@ export function offerTopics(all, chosen, named) {
 function choiceOf(name, text) {
   const box = element('input', { type: 'checkbox', value: name, ariaLabel: text });
   box.addEventListener('change', () => {
-    if (name === '*') return go({ topic: box.checked ? '*' : '' });
+    if (name.endsWith('*')) return go({ topic: box.checked ? name : '' });
     const others = chosenNames.filter((one) => one !== name);
     go({ topic: (box.checked ? [...others, name] : others).join() });
   });
-  const only = viewButton(name === '*' ? text : `Only ${text}`, text, 'name', () => {
+  const only = viewButton(name.endsWith('*') ? text : `Only ${text}`, text, 'name', () => {
     menu.hidePopover();
     return { topic: name };
   });

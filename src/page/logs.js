@@ -14,6 +14,7 @@ import { findRows, slim } from './search.js';
 import { clearSidebar, loadSidebar, makeSidebar } from './sidebar.js';
 import { showSources } from './sources.js';
 import { loadChart, loadTable, makeStatistics, showChoices, showTable } from './statistics.js';
+import { ALL_PODS, hasNamespaceTopics, PODS_TOPIC } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @import { SearchEnd } from '../contract/search.ts' */
@@ -23,8 +24,6 @@ const PAGE_ROWS = 100;
 const MAX_ROWS = 1000;
 const RETRY_MS = 2000;
 const SUMMARY_MS = 5000;
-/** Where the chart's collector sends the pods' lines, unless it is told otherwise. */
-const PODS_TOPIC = 'pods';
 /** A change of only these properties of the view keeps the rows. */
 const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by'];
 const LIVE_TEXTS = {
@@ -95,10 +94,12 @@ export function logsSee(present) {
       .join();
   const [formerIds, isFirst] = [ids(), topics.length === 0];
   topics = present;
-  if (isFirst && topics.some(({ name }) => name === PODS_TOPIC)) landOn(PODS_TOPIC);
+  if (isFirst && hasNamespaceTopics(topics)) landOn(ALL_PODS);
+  else if (isFirst && topics.some(({ name }) => name === PODS_TOPIC)) landOn(PODS_TOPIC);
   offerTopics(topics, chosenTopics(), named().topic);
-  // A topic was created or deleted.
-  if (isFirst || ids() !== formerIds) searchAgain();
+  // Namespaces come and go all the time, which must not replace the rows that somebody reads. A live search finds new topics itself.
+  const keepsRows = named().topic === ALL_PODS && rowCount() > 0;
+  if (isFirst || (ids() !== formerIds && !keepsRows)) searchAgain();
 }
 
 /** Also called after a token was entered. */

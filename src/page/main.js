@@ -54,6 +54,7 @@ makeToken(() => {
 every(STATUS_MS, askStatus);
 every(STATS_MS, askStats);
 every(TOPICS_MS, askTopics);
+addEventListener('hashchange', () => byId('topics').hidden || askTopics());
 every(GROUPS_MS, askGroups);
 
 /**
@@ -158,9 +159,11 @@ async function askStats() {
 }
 
 async function askTopics() {
+  // The usage costs the logger reads, so it is only asked for while it is shown.
+  const path = byId('topics').hidden ? 'api/v1/topics' : 'api/v1/topics?usage=true';
   // The status shows that the logger does not answer.
   /** @type {{ topics: TopicInfo[] } | null} */
-  const answer = await getJson('api/v1/topics').catch(() => null);
+  const answer = await getJson(path).catch(() => null);
   if (answer === null) return;
   logsSee(answer.topics);
   showTopics(answer.topics);

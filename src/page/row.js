@@ -6,6 +6,7 @@ import { count, exactMoment, momentMs } from './format.js';
 import { fieldsNamed, inOrder, otherFields, shortMessage, writtenName } from './line.js';
 import { currentView, toggledColumn, viewButton } from './navigation.js';
 import { foldFrames } from './trace.js';
+import { ALL_PODS } from './view.js';
 
 /** @import { Row } from './search.js' */
 /**
@@ -34,7 +35,7 @@ export function layoutOf(rows) {
       .filter(([, all]) => new Set(all.map((source) => source[part])).size > 1)
       .map(([value]) => value);
   return {
-    hasTopic: /[,*]/.test(topic),
+    hasTopic: topic !== ALL_PODS && /[,*]/.test(topic),
     hasLevel: rows.some(({ level }) => level !== undefined),
     source: sources.length > 0 ? (hasService ? 'Source' : 'Pod') : hasService ? 'Service' : null,
     hasNamespace: ambiguous('workload', 'namespace').length > 0,

@@ -1,17 +1,32 @@
-// The topics, with their partitions and settings.
+// The topics, with their usage, partitions and settings.
 import { byId, element, fill } from './dom.js';
-import { count } from './format.js';
+import { count, exactMoment, measure, rate, span } from './format.js';
 import { searchOf, viewIn } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 
 /** @param {readonly TopicInfo[]} topics */
 export function showTopics(topics) {
-  fill(byId('topics-rows'), topics.map(topicRow));
+  // The topics of a budget may be hundreds. They come last, the largest first.
+  const own = topics.filter(({ settings }) => !settings?.['budget.topic']);
+  const sharing = topics.filter(({ settings }) => settings?.['budget.topic']);
+  sharing.sort((one, other) => (other.usage?.storedBytes ?? 0) - (one.usage?.storedBytes ?? 0));
+  fill(byId('topics-rows'), [...own, ...sharing].map(topicRow));
+}
+
+/** @param {TopicInfo['usage']} usage */
+function usageCells(usage) {
+  const oldest = usage?.oldestTime;
+  const title = oldest ? `Since ${exactMoment(oldest)}` : '';
+  return [
+    element('td', { className: 'number' }, usage ? measure(usage.storedBytes, 'bytes') : '–'),
+    element('td', { className: 'number' }, usage ? rate(usage.recordsPerSecond) : '–'),
+    element('td', { className: 'number', title }, oldest ? span(Math.max(1000, Date.now() - oldest)) : '–'),
+  ];
 }
 
 /** @param {TopicInfo} topic */
-function topicRow({ name, partitions = [], settings = {}, timestampType }) {
+function topicRow({ name, partitions = [], settings = {}, timestampType, usage }) {
   const kept = partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
   const offsets = partitions.map(({ partition, first, commit }) => {
     const range = first === commit ? `empty at ${count(commit)}` : `${count(first)}–${count(commit - 1)}`;
@@ -24,6 +39,7 @@ function topicRow({ name, partitions = [], settings = {}, timestampType }) {
     'tr',
     {},
     element('th', { scope: 'row' }, element('a', { href: searchOf({ ...viewIn(''), topic: name }) }, name)),
+    ...usageCells(usage),
     element('td', { className: 'number wide' }, count(partitions.length)),
     element('td', { className: 'number wide' }, count(kept)),
     element('td', {}, offsets.join(' · ')),

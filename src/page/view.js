@@ -65,3 +65,15 @@ export const between = (fromMs, toMs) => ({
   until: new Date(toMs).toISOString(),
   live: false,
 });
+
+/** Where the chart's collector sends the pods' lines, unless it is told otherwise. */
+export const PODS_TOPIC = 'pods';
+/** That topic and those of the namespaces, as far as the user may read them. */
+export const ALL_PODS = 'pods*';
+
+/** @param {readonly import('../contract/index.ts').TopicInfo[]} topics */
+export const hasNamespaceTopics = (topics) =>
+  topics.some(
+    ({ name, settings = {} }) =>
+      settings['budget.topic'] === PODS_TOPIC || (name === PODS_TOPIC && 'budget.bytes' in settings),
+  );

@@ -8,6 +8,7 @@ import { Routing } from './routing.ts';
 import { TopicChanges, type TopicChangesParts } from './topic-changes.ts';
 import { CommittedTopics, type TopicsParts } from './topics.ts';
 import type { CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } from './types.ts';
+import { Usage } from './usage.ts';
 
 export type ServedTopicsParts = TopicsParts &
   AnnounceParts &
@@ -21,6 +22,7 @@ export class ServedTopics extends CommittedTopics implements Topics {
   readonly #announce: () => Promise<void>;
   readonly #autoCreation: AutoCreation;
   readonly #routing: Routing;
+  readonly #usage: Usage;
 
   constructor(parts: ServedTopicsParts) {
     super(parts);
@@ -32,6 +34,7 @@ export class ServedTopics extends CommittedTopics implements Topics {
     this.#announce = announcing(parts);
     this.#autoCreation = new AutoCreation(parts, this);
     this.#routing = new Routing(parts, this);
+    this.#usage = new Usage(parts, this);
   }
 
   get defaultPartitions(): number {
@@ -68,6 +71,10 @@ export class ServedTopics extends CommittedTopics implements Topics {
 
   deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]> {
     return this.#routing.deleteUnused(topics);
+  }
+
+  usage(): ReturnType<Topics['usage']> {
+    return this.#usage.read();
   }
 
   renameDefault(to: string): Promise<void> {

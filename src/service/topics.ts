@@ -83,7 +83,12 @@ export class CommittedTopics {
 const lookUp = (topics: TopicSet, key: TopicKey): Topic | undefined =>
   'name' in key ? topics.named(key.name) : topics.withId(key.id);
 
-export function infoOf({ name, topicId, partitions, settings }: ServedTopic): Required<TopicInfo> {
+export function infoOf({
+  name,
+  topicId,
+  partitions,
+  settings,
+}: ServedTopic): Required<Omit<TopicInfo, 'usage'>> {
   const each = partitions.map(({ index, offsets: { first, commit } }) => ({
     partition: index,
     first,

@@ -9,6 +9,7 @@ import type {
   Membership,
   Stats,
   Status,
+  TopicUsage,
 } from '../contract/index.ts';
 import type { LoggerError } from '../errors.ts';
 import type { Coordinator } from '../groups/index.ts';
@@ -290,6 +291,8 @@ export interface Topics {
     changes: SettingChanges,
     options?: Validation & { readonly replace?: boolean },
   ): Promise<void>;
+  /** Figures that are a few seconds old, so a new topic has none. Does not reject. */
+  usage(): Promise<{ get(topic: ServedTopic): TopicUsage | undefined }>;
   readonly autoCreates: boolean;
   /** Of a topic that is created automatically, or by a Kafka client that leaves the number to the cluster. */
   readonly defaultPartitions: number;

@@ -6,10 +6,10 @@ import { ROLES } from '../../security/index.ts';
 import { infoOf } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
-import { json, type Operation } from '../openapi.ts';
+import { json, type Operation, parameter } from '../openapi.ts';
 import { permissionsOf } from '../request/access.ts';
 import { hasBody, refuseBody } from '../request/body.ts';
-import { readQuery } from '../request/parameters.ts';
+import { choiceOf, readQuery } from '../request/parameters.ts';
 import { topicChangeOf } from '../request/topic-change.ts';
 import { TOPIC_NAME_PARAMETER, TOPIC_ROUTE, topicOf } from '../request/topics.ts';
 import { commandOf } from './operate.ts';
@@ -17,11 +17,14 @@ import { commandOf } from './operate.ts';
 export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service } = context;
   app.get('/api/v1/topics', { config: { operation: GET_TOPICS } }, async (request, reply) => {
-    readQuery(request.query, []);
+    const { usage = 'false' } = readQuery(request.query, ['usage']);
+    const wantsUsage = choiceOf('usage', usage, ['true', 'false']) === 'true';
     reply.header('cache-control', 'no-store');
     await service.cluster.caughtUp();
+    const figures = wantsUsage ? await service.topics.usage() : undefined;
     const permissions = permissionsOf(request);
-    return { topics: service.topics.all.map(infoOf).filter(({ name }) => permissions.onTopic(ROLES, name)) };
+    const shown = service.topics.all.filter(({ name }) => permissions.onTopic(ROLES, name));
+    return { topics: shown.map((topic) => ({ ...infoOf(topic), usage: figures?.get(topic) })) };
   });
   app.get(TOPIC_ROUTE, { config: { operation: GET_TOPIC } }, async (request, reply) => {
     readQuery(request.query, []);
@@ -75,6 +78,12 @@ const GET_TOPICS: Operation = {
   tags: ['log'],
   roles: ['read', 'produce'],
   limitedBy: 'handler',
+  parameters: [
+    parameter('query', 'usage', 'Adds how much each topic gets and keeps, as of a few seconds ago', {
+      type: 'boolean',
+      default: false,
+    }),
+  ],
   responses: { '200': json('All topics', TOPICS) },
   errors: ['not-ready'],
 };

@@ -1,6 +1,6 @@
 // What dlog search, stats, fields and patterns share: the query, its period, its pods and its topics.
 import { type Command, Option } from '@commander-js/extra-typings';
-import { ClientError } from '../../client/index.ts';
+import { ClientError, type TopicInfo } from '../../client/index.ts';
 import type { SearchHint } from '../../contract/search.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import { type Behaviour, type CommandContext, deadlineOf, type Given } from '../context.ts';
@@ -29,7 +29,7 @@ export const withMatchOptions = (command: Command) =>
     .option('--until <time>', 'only events before this age, time or date', moment)
     .option(
       '--topic <name>',
-      `topic, or a prefix such as 'app-*'; repeatable (default: the default topic, and with a namespace or workload also ${PODS_TOPIC})`,
+      `topic, or a prefix such as 'app-*'; repeatable (default: the default topic, and with a namespace or workload also ${PODS_TOPIC}; where namespaces have topics, all that you may read)`,
       listOf(topicPattern),
     )
     .addOption(new Option('--all-topics', 'all topics that the token may read').conflicts('topic'));
@@ -89,11 +89,35 @@ async function topicsOf(
   const { allTopics, topic: named } = context.invocation.options;
   if (allTopics) return ['*'];
   if (named !== undefined) return named.length === 1 && TOPIC_NAME.test(named[0] ?? '') ? undefined : named;
-  if (!selectsPods) return undefined;
+  const { podNamespace } = context.invocation;
   const topics = await context.client.topics({ signal: deadlineOf(context) });
-  if (!topics.some(({ name }) => name === PODS_TOPIC)) return undefined;
+  const hasPods = topics.some(({ name }) => name === PODS_TOPIC);
   // The default topic is the first.
-  return topics.filter(({ name }, at) => at === 0 || name === PODS_TOPIC).map(({ name }) => name);
+  const shared = topics
+    .filter(({ name }, at) => hasPods && (at === 0 || name === PODS_TOPIC))
+    .map(({ name }) => name);
+  const isByNamespace = topics.some(isInPodsBudget);
+  // The reader of a new namespace sees no topic yet.
+  if (podNamespace !== null && (isByNamespace || topics.length === 0))
+    return [...shared, await namespaceTopicOf(context, `${PODS_TOPIC}.${podNamespace}`, topics)];
+  if (isByNamespace) return ['*'];
+  return selectsPods && hasPods ? shared : undefined;
+}
+
+const isInPodsBudget = ({ name, settings = {} }: TopicInfo): boolean =>
+  settings['budget.topic'] === PODS_TOPIC || (name === PODS_TOPIC && 'budget.bytes' in settings);
+
+/** A prefix, since the topic comes and goes with its lines. A prefix hides a missing right, so this asks for a topic that is not listed. */
+async function namespaceTopicOf(
+  context: CommandContext,
+  name: string,
+  listed: readonly TopicInfo[],
+): Promise<string> {
+  if (!listed.some((one) => one.name === name))
+    await context.client.topic(name, { signal: deadlineOf(context) }).catch((error: unknown) => {
+      if (!(error instanceof ClientError && error.code === 'unknown-topic')) throw error;
+    });
+  return `${name}*`;
 }
 
 /** Says that nothing matches, and the likely reasons. */

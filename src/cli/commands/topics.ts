@@ -8,6 +8,7 @@ import { withoutUnit } from '../../lib/units.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { ageText, quantityText } from '../numbers.ts';
 import { all, header, topic } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
 
@@ -96,6 +97,16 @@ export function addTopicCommands(dlog: Parent): void {
       .addHelpText('after', example('dlog topics describe orders')),
     { act: describeTopic, roles: ['read'] },
   );
+  runs(
+    topics
+      .command('usage')
+      .summary('show who writes how much, and how far back each topic reaches')
+      .description(
+        'Lists the topics, the largest first: their size on the volume, their records a second in the last minute, and the age of their oldest record.',
+      )
+      .addHelpText('after', example('dlog topics usage')),
+    { act: showUsage, roles: ['read'] },
+  );
   runs(createCommand(topics), { act: createTopics, roles: ['operate'], writes: true });
   runs(alterCommand(topics), { act: alterTopic, roles: ['operate'], writes: true, check: checkAlter });
   runs(trimCommand(topics), { act: trimTopic, roles: ['operate'], writes: true });
@@ -118,6 +129,22 @@ async function listTopics(context: CommandContext): Promise<void> {
   const { client, invocation, terminal } = context;
   const topics = await client.topics({ signal: deadlineOf(context) });
   terminal.out(invocation.json ? jsonLine({ topics }) : tableOf(topics));
+}
+
+async function showUsage(context: CommandContext): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const sizeOf = ({ usage }: TopicInfo): number => usage?.storedBytes ?? 0;
+  const listed = await client.topics({ usage: true, signal: deadlineOf(context) });
+  const topics = listed.toSorted((one, other) => sizeOf(other) - sizeOf(one));
+  const rows = topics.map(({ name, usage }) => [
+    name,
+    usage ? quantityText(usage.storedBytes, 'bytes') : '-',
+    usage ? quantityText(usage.recordsPerSecond, null) : '-',
+    usage?.oldestTime ? ageText(Date.now() - usage.oldestTime) : '-',
+  ]);
+  terminal.out(
+    invocation.json ? jsonLine({ topics }) : table([['TOPIC', 'SIZE', 'RECORDS/S', 'HISTORY'], ...rows]),
+  );
 }
 
 async function describeTopic(context: CommandContext, name: string): Promise<void> {
