@@ -7,7 +7,7 @@ import { Arbiters } from '../src/lib/arbiter.ts';
 import { createInstruments } from '../src/lib/metrics.ts';
 import { createBucketGauges } from '../src/logger/bucket.ts';
 import { bucketMeter } from '../src/logger/metrics/bucket-meter.ts';
-import { cleaningMetrics } from '../src/logger/metrics/cleaning.ts';
+import { budgetMetrics, cleaningMetrics } from '../src/logger/metrics/cleaning.ts';
 import { createGauges, type GaugedParts } from '../src/logger/metrics/gauges.ts';
 import { createMetrics } from '../src/logger/metrics/metrics.ts';
 import { watchStalls } from '../src/logger/metrics/stalls.ts';
@@ -110,6 +110,7 @@ function loggerRegistry(): Registry {
   createBucketGauges(instruments, () => null, 0);
   bucketMeter(instruments);
   watchStalls(instruments, new Arbiters(), { warn() {} });
+  budgetMetrics(instruments, {} as Parameters<typeof budgetMetrics>[1]);
   cleaningMetrics(instruments, { figures: {} as CleanerFigures });
   scrubMetrics(instruments, { completedMs: null, repaired: 0 });
   createMetrics(instruments);

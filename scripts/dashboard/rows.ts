@@ -1,6 +1,6 @@
 // The contents of the dashboard, row by row. Queries for metrics that exist only after a problem end with `or vector(0)`, so an empty panel
-// always means that nothing was collected. Exceptions: certificates exist only with TLS, backups with a bucket, and Consul's
-// servers if the chart runs them.
+// always means that nothing was collected. Exceptions: certificates exist only with TLS, backups with a bucket, topics with a budget,
+// and Consul's servers if the chart runs them.
 import type { LogsRow, Mark, Panel, Query, Row } from './grafana.ts';
 
 const PREFIX = 'distributed_logger_';
@@ -206,6 +206,32 @@ const commit: Row = {
       'Since it last answered the leader.',
       's',
       query(loggers('follower_silent_seconds'), '{{follower}}'),
+    ),
+  ],
+};
+
+const ofTopics = (metric: string): string => `max by (topic) (${loggers(metric)})`;
+
+const budgets: Row = {
+  title: 'Namespaces and other topics in a budget',
+  panels: [
+    graph(
+      'Who writes most',
+      'Records a second of the ten busiest topics. Empty without a budget.',
+      'short',
+      query(`topk(10, ${ofTopics('topic_records_per_second')})`, '{{topic}}'),
+    ),
+    graph(
+      'Who keeps most',
+      'The ten largest topics on the volume. When the budget is full, the largest lose their oldest records.',
+      'bytes',
+      query(`topk(10, ${ofTopics('topic_stored_bytes')})`, '{{topic}}'),
+    ),
+    graph(
+      'Shortest histories',
+      'Age of the oldest record, for the ten topics that reach back least.',
+      's',
+      query(`bottomk(10, time() - ${ofTopics('topic_oldest_timestamp_seconds')})`, '{{topic}}'),
     ),
   ],
 };
@@ -495,6 +521,7 @@ export const ROWS: readonly (Row | LogsRow)[] = [
   leadership,
   OWN_LINES,
   commit,
+  budgets,
   disk,
   api,
   producer,

@@ -40,7 +40,7 @@ import { keptCheck } from './health/checks.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, kafkaWarnings, serveKafka } from './kafka.ts';
 import { materialOf } from './material.ts';
-import { cleaningMetrics } from './metrics/cleaning.ts';
+import { budgetMetrics, cleaningMetrics } from './metrics/cleaning.ts';
 import { createGauges, fileSystemOf } from './metrics/gauges.ts';
 import { apiMetrics, createMetrics, kafkaMetrics, kubernetesHooks, onRecovered } from './metrics/metrics.ts';
 import { watchStalls } from './metrics/stalls.ts';
@@ -165,6 +165,7 @@ async function build(
   const wantedBelow = (): number => backups.wantedBelow;
   const bucketStatus = keepBucket(context, bucket, { storage, instruments, defaultTopic, wantedBelow });
   cleaningMetrics(instruments, storage.cleaner);
+  budgetMetrics(instruments, service);
   const scrubber = await scrubberOf(context, cluster, stack);
   scrubMetrics(instruments, scrubber);
   health.add(keptCheck(storage.cleaner));

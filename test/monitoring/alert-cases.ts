@@ -202,6 +202,7 @@ const fullSoon = about('DiskFullSoon');
 const full = about('DiskFull');
 const nearLimit = about('KeptNearLimit');
 const overLimit = about('KeptOverLimit');
+const flooded = about('TopicFlooded');
 const damaged = about('LogDamaged');
 const bucketUnusable = about('BucketUnusable');
 const backupOld = about('BackupOld');
@@ -211,6 +212,7 @@ const behind = about('CollectorBehind');
 const missing = about('ScrapeMissing');
 
 const isLeader = (pod: string): string => name('is_leader', pod);
+const shopRate = (pod = LEADER): string => name('topic_records_per_second', pod, ',topic="pods.shop"');
 const room = (pod: string): string => name('log_disk_free_bytes', pod);
 const backupAge = (seconds: number): SeriesSet => ({
   ...each((pod) => name('bucket_backup_age_seconds', pod), always(seconds), PODS),
@@ -362,6 +364,15 @@ export const CASES: readonly AlertCase[] = [
     [name('kept_bytes', LEADER)]: since(0, 3.1 * GIGABYTE, GIGABYTE),
   }),
   overLimit(0, 'at the limit', { [name('kept_bytes', LEADER)]: always(3 * GIGABYTE) }),
+
+  flooded(1, 'a hundred times the usual for 15 minutes', { [shopRate()]: since(15, 2000, 20) }),
+  flooded(1, 'a new topic, through a failover', {
+    [shopRate()]: `_x${STEPS - 60} 2000+0x28 stale`,
+    [shopRate(second)]: `_x${STEPS - 28} 2000+0x28`,
+  }),
+  flooded(0, 'for 5 minutes', { [shopRate()]: since(5, 2000, 20) }),
+  flooded(0, 'a busy topic doubles', { [shopRate()]: since(15, 4000, 2000) }),
+  flooded(0, 'a quiet topic wakes up', { [shopRate()]: since(15, 100, 0) }),
 
   damaged(1, 'damage has lasted 2 minutes', { [name('log_damaged', first)]: since(2, 1, 0) }),
   damaged(0, 'damage is being repaired', { [name('log_damaged', first)]: since(1, 1, 0) }),

@@ -94,6 +94,8 @@ describe('monitoring', () => {
     producer = await startProducer(owner, loggers.apis, RATE);
     await using client = new LogClient({ target: loggers.apis });
     await client.createTopic('audit', { settings: { 'retention.ms': '-1' } });
+    await client.createTopic('pods', { settings: { 'budget.bytes': '1000000' } });
+    await fetch(`${loggers.apis[0]}/api/v1/topics/pods/lines`, { method: 'POST', body: 'a line' });
     await client.setGroupOffset('stalled', loggers.cluster, 0);
     void readOn(loggers, reading.signal);
     const text = await renderAlerts([

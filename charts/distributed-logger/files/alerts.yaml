@@ -319,6 +319,23 @@ groups:
           description: They keep more than half of the log's retention by size. Nothing that they keep is deleted.
           runbook_url: <runbooks>/kept-limit.md
 
+      - alert: DistributedLoggerTopicFlooded
+        expr: |-
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{<loggers>}[2m])) > 500
+          unless
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{<loggers>}[2m]))
+          < 10 * max by (namespace, logger_cluster, topic) (
+            quantile_over_time(0.5, distributed_logger_topic_records_per_second{<loggers>}[1d] offset 1h)
+          )
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The topic {{ $labels.topic }} is flooded
+          description: >-
+            It gets {{ $value | humanize }} records a second, far more than usual. Once the budget is full, its own history gets shorter.
+          runbook_url: <runbooks>/flood.md
+
       - alert: DistributedLoggerBucketUnusable
         expr: |-
           distributed_logger_bucket_usable{<loggers>} == 0

@@ -253,6 +253,21 @@ groups:
         expr: distributed_logger_kept_bytes{job="distributed-logger",logger_cluster="distributed-logger"} > distributed_logger_kept_limit_bytes{job="distributed-logger",logger_cluster="distributed-logger"}
         labels:
           severity: critical
+      - alert: DistributedLoggerTopicFlooded
+        annotations:
+          description: It gets {{ $value | humanize }} records a second, far more than usual. Once the budget is full, its own history gets shorter.
+          runbook_url: docs/how-to/runbooks/flood.md
+          summary: The topic {{ $labels.topic }} is flooded
+        expr: |-
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[2m])) > 500
+          unless
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[2m]))
+          < 10 * max by (namespace, logger_cluster, topic) (
+            quantile_over_time(0.5, distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[1d] offset 1h)
+          )
+        for: 10m
+        labels:
+          severity: warning
       - alert: DistributedLoggerBucketUnusable
         annotations:
           description: Old records cannot be read, and the volumes keep everything that is not saved.

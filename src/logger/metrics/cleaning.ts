@@ -1,6 +1,8 @@
-// The metrics of retention by topic, compaction and merging, read from the cleaner at a scrape.
+// The metrics of retention by topic, budgets, compaction and merging, read at a scrape.
 import type { CleanerFigures } from '../../cleaner/index.ts';
+import type { TopicUsage } from '../../contract/index.ts';
 import type { Instruments } from '../../lib/metrics.ts';
+import type { LoggerService } from '../../service/index.ts';
 
 export function cleaningMetrics(
   { read, readCount }: Instruments,
@@ -41,5 +43,34 @@ export function cleaningMetrics(
     'compacted_records_total',
     'Records that compaction has removed',
     () => cleaner.figures.compactedRecords,
+  );
+}
+
+/** Only the leader has them, since there may be hundreds of topics. */
+export function budgetMetrics({ readEach }: Instruments, { topics, cluster }: LoggerService): void {
+  const gauge = (name: string, help: string, read: (usage: TopicUsage) => number | null): void => {
+    readEach(name, `On the leader, for each topic in a budget: ${help}`, ['topic'], async () => {
+      const shown = topics.all.filter(
+        ({ settings }) => (settings.budgetBytes ?? settings.budgetTopic) !== null,
+      );
+      if (shown.length === 0 || !cluster.leadership().leading) return [];
+      const figures = await topics.usage();
+      return shown.flatMap((topic) => {
+        const usage = figures.get(topic);
+        const value = usage ? read(usage) : null;
+        return value === null ? [] : [[topic.name, value] as const];
+      });
+    });
+  };
+  gauge('topic_stored_bytes', 'size of its records on the volume', ({ storedBytes }) => storedBytes);
+  gauge(
+    'topic_records_per_second',
+    'appended in the last minute',
+    ({ recordsPerSecond }) => recordsPerSecond,
+  );
+  gauge(
+    'topic_oldest_timestamp_seconds',
+    'when its oldest record was appended',
+    ({ oldestTime }) => oldestTime && oldestTime / 1000,
   );
 }
