@@ -22,6 +22,8 @@ export class SearchRun implements Disposable {
   readonly #scope: Scope;
   readonly #request: SearchRequest;
   readonly #open: OpenSearch;
+  /** The places of the ranges that the thread has. A live search of many topics finds most of them empty. */
+  readonly #sent: readonly number[];
   /** By range. In a search by time they stay at its end. */
   #positions: number[];
   #byTime: Slice['byTime'];
@@ -46,14 +48,17 @@ export class SearchRun implements Disposable {
     }
     ranges.sort((one, other) => one.topicTag - other.topicTag);
     const request = { query, output, isBackward, sinceMs, untilMs, ranges };
-    return new SearchRun(scope, request, await searches.open(request));
+    const sent = ranges.flatMap(({ low, high }, at) => (low < high || ranges.length === 1 ? at : []));
+    const open = await searches.open({ ...request, ranges: sent.map((at) => ranges[at] as Range) });
+    return new SearchRun(scope, request, open, sent);
   }
 
-  private constructor(scope: Scope, request: SearchRequest, open: OpenSearch) {
+  private constructor(scope: Scope, request: SearchRequest, open: OpenSearch, sent: readonly number[]) {
     const { output, isBackward, ranges } = request;
     this.#scope = scope;
     this.#request = request;
     this.#open = open;
+    this.#sent = sent;
     this.#positions = ranges.map(({ low, high }) =>
       isBackward || output.kind === 'rows-by-time' ? high : low,
     );
@@ -130,13 +135,15 @@ export class SearchRun implements Disposable {
   async *slice(signal: AbortSignal, isLate = false): AsyncGenerator<Hit, void> {
     const slice = await unlessAborted(this.#open.next(isLate), signal);
     if (slice === null) return;
-    for (const hit of slice.hits) {
+    for (const found of slice.hits) {
+      const hit = { ...found, rangeIndex: this.#sent[found.rangeIndex] as number };
       if (slice.positions !== undefined)
         this.#positions[hit.rangeIndex] = hit.offset + (this.#request.isBackward ? 0 : 1);
       this.hasHits = true;
       yield hit;
     }
-    this.#positions = [...(slice.positions ?? this.#positions)];
+    for (const [at, position] of slice.positions?.entries() ?? [])
+      this.#positions[this.#sent[at] as number] = position;
     this.#byTime = slice.byTime;
     this.#readBytes = slice.readBytes;
     this.#isDone = slice.isDone;

@@ -2,7 +2,9 @@
 // block, so the search reads the most promising piece first, and sends a match once no unread piece can hold an earlier one.
 //
 // It keeps only the first few matches. When those are sent and others were dropped, it starts a new pass after the last one.
+
 import { binarySearch } from '../../lib/binary-search.ts';
+import type { OpenBlock } from '../blocks/block.ts';
 import { nanosInMs } from '../fields/nanos.ts';
 import {
   AHEAD_MS_MAX,
@@ -14,6 +16,7 @@ import {
   type Slice,
   type SortKey,
 } from '../protocol/types.ts';
+import { Cutoff } from './cutoff.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import { type Sink, Walk, type WalkParts } from './walk.ts';
 
@@ -26,13 +29,18 @@ interface Piece {
   /** None of its events comes before this time in the order of the search. */
   readonly boundMs: number;
   /** Once it has begun. */
-  readonly walk?: Walk;
+  walk?: Walk;
 }
 
 interface Match {
   readonly sortKey: SortKey;
   readonly hit: Hit;
 }
+
+/** With a higher limit, the matches do not fit into one pass anyway. */
+const CUTOFF_ROWS_MAX = 10_000;
+/** Each block that is filtered ahead holds a bit for each of its rows. */
+const AHEAD_BLOCKS_MAX = 512;
 
 export class TimeSearch implements Collector {
   readonly #partitions: readonly WalkParts[];
@@ -45,7 +53,7 @@ export class TimeSearch implements Collector {
   #left: number;
   /** All matches up to this mark are sent. */
   #after: SortKey | null;
-  /** The first match that this pass has dropped. It keeps none beyond it. */
+  /** The first match that this pass has dropped, or the end of the cutoff. It keeps none beyond it. */
   #dropped: SortKey | null = null;
   /** The times between those two marks. The walks share this object, and skip by it. */
   readonly #window = { isBackward: false, sinceMs: 0, untilMs: 0 };
@@ -54,6 +62,8 @@ export class TimeSearch implements Collector {
   /** In order. */
   readonly #kept: Match[] = [];
   #keptBytes = 0;
+  /** For the first pass only: if retention has removed the matches that it counted, another pass must reach further. */
+  #cutoff: Cutoff | null = null;
 
   constructor(
     partitions: readonly WalkParts[],
@@ -69,12 +79,15 @@ export class TimeSearch implements Collector {
     this.#after = output.after;
     this.#begunMs = output.after?.[1] === NO_NANOS ? output.after[0] : null;
     this.#beginPass();
+    // One more than the limit, which shows that the search is not complete.
+    if (output.limit <= CUTOFF_ROWS_MAX)
+      this.#cutoff = new Cutoff(this.#sign, output.limit + 1, output.after?.[0] ?? null);
   }
 
   async next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>> {
     let hits = this.#release(isLate);
     while (hits.length === 0 && !this.#isDone && !isLate) {
-      await this.#step();
+      await this.#step(isOver);
       hits = this.#release(false);
       if (isOver()) break;
     }
@@ -94,6 +107,7 @@ export class TimeSearch implements Collector {
 
   #beginPass(): void {
     this.#dropped = null;
+    this.#cutoff = null;
     this.#narrow();
     this.#pieces = this.#partitions
       .flatMap((parts) => this.#piecesOf(parts))
@@ -143,15 +157,54 @@ export class TimeSearch implements Collector {
     pieces.splice(binarySearch(pieces.length, isBetter), 0, piece);
   }
 
-  async #step(): Promise<void> {
-    if (this.#kept.length === 0 && this.#dropped !== null) this.#beginPass();
+  #isBeyond({ boundMs }: Piece, timeMs: number | undefined): boolean {
+    return timeMs !== undefined && this.#sign * (boundMs - timeMs) > 0;
+  }
+
+  #walkOf(piece: Piece): Walk {
+    const { parts, from: low, to: high } = piece;
+    piece.walk ??= new Walk({ ...parts, request: this.#window, range: { ...parts.range, low, high } });
+    return piece.walk;
+  }
+
+  /** Before a block is read, filters it and the blocks that overlap its matches in time, which may narrow the window. */
+  #filterAhead(cutoff: Cutoff, isOver: () => boolean): void {
+    const next = this.#pieces.findLastIndex(({ kind }) => kind === 'block');
+    let reachMs: number | undefined;
+    const takeRows = (block: OpenBlock, mask: Uint8Array): void => {
+      const lastMs = cutoff.add(block, mask);
+      reachMs ??= lastMs;
+      if (cutoff.timeMs === null) return;
+      const end: SortKey = [cutoff.timeMs, this.#sign * Number.MAX_SAFE_INTEGER, 0, 0, 0, 0];
+      if (this.#dropped === null || this.#precedes(end, this.#dropped)) this.#dropFrom(end);
+    };
+    for (let at = next; at >= Math.max(0, next - AHEAD_BLOCKS_MAX); at -= 1) {
+      const piece = this.#pieces[at] as Piece;
+      if (this.#isBeyond(piece, reachMs) || this.#isBeyond(piece, this.#dropped?.[0])) return;
+      if (piece.kind === 'block' && piece.walk === undefined) this.#walkOf(piece).filter({ takeRows });
+      if (reachMs === undefined || isOver()) return;
+    }
+  }
+
+  #dropFrom(sortKey: SortKey): void {
+    const kept = this.#kept;
+    while (kept.length > 0 && !this.#precedes((kept.at(-1) as Match).sortKey, sortKey))
+      this.#keptBytes -= sizeOf((kept.pop() as Match).hit);
+    this.#dropped = sortKey;
+    this.#narrow();
+  }
+
+  async #step(isOver: () => boolean): Promise<void> {
+    const next = this.#pieces.at(-1);
+    const isPassOver =
+      this.#dropped !== null && (next === undefined || this.#isBeyond(next, this.#dropped[0]));
+    if (this.#kept.length === 0 && isPassOver) this.#beginPass();
+    if (this.#cutoff !== null) this.#filterAhead(this.#cutoff, isOver);
     const piece = this.#pieces.pop();
     if (piece === undefined) return;
-    const { kind, parts, from, to } = piece;
-    const walk =
-      piece.walk ??
-      new Walk({ ...parts, request: this.#window, range: { ...parts.range, low: from, high: to } });
-    await walk.step(this.#sinkOf(parts));
+    const { kind, parts, from } = piece;
+    const walk = this.#walkOf(piece);
+    if (!walk.isDone) await walk.step(this.#sinkOf(parts));
     if (walk.isDone) return;
     if (!this.#request.isBackward) return this.#add({ ...piece, walk, from: walk.position });
     const boundMs = Math.min(piece.boundMs, walk.frontierMs + AHEAD_MS_MAX);
@@ -187,12 +240,8 @@ export class TimeSearch implements Collector {
     );
     kept.splice(place, 0, match);
     this.#keptBytes += sizeOf(match.hit);
-    while (kept.length > this.#left || (kept.length > 1 && this.#keptBytes > WAITING_BYTES_MAX)) {
-      const { sortKey, hit } = kept.pop() as Match;
-      this.#keptBytes -= sizeOf(hit);
-      this.#dropped = sortKey;
-      this.#narrow();
-    }
+    while (kept.length > this.#left || (kept.length > 1 && this.#keptBytes > WAITING_BYTES_MAX))
+      this.#dropFrom((kept.at(-1) as Match).sortKey);
   }
 
   /** Takes the matches that no unread piece can precede, or all of them, and moves `#after`. */

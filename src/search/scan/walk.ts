@@ -20,7 +20,7 @@ import type { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Summary } from '../summaries/summary.ts';
-import { dropOutside, isWithin, Wanted } from './wanted.ts';
+import { dropOutside, isOutside, isWithin, Wanted } from './wanted.ts';
 
 export interface Sink {
   /** Takes a match. Returns false if the step should end after it. */
@@ -33,6 +33,8 @@ export interface Sink {
   /** Takes all lines in the period of the streams with YES, or none of them and returns false. No stream is unsure. */
   takeStreams?(summary: Summary, mask: Uint8Array, period: Period): boolean;
 }
+
+type IndexSink = Omit<Sink, 'take'>;
 
 export interface WalkParts {
   /** The period may narrow during a walk. */
@@ -113,26 +115,44 @@ export class Walk {
     return this.#isBackward ? this.#high : this.#low;
   }
 
-  /** Always advances. */
-  async step(sink: Sink): Promise<void> {
+  get #offset(): number {
+    return this.#isBackward ? this.#high - 1 : this.#low;
+  }
+
+  /** The part of a step that reads no record. Returns the offsets to scan next, or null if it has advanced. */
+  filter(sink: IndexSink): Span | null {
     const { request, index } = this.#parts;
     if (this.#isBackward && this.frontierMs < request.sinceMs - AHEAD_MS_MAX) {
       this.#high = this.#low;
-      return;
+      return null;
     }
-    const offset = this.#isBackward ? this.#high - 1 : this.#low;
+    const offset = this.#offset;
     if (this.#wanted !== null && (offset < this.#wanted.block.from || offset >= this.#wanted.block.to))
       this.#wanted = null;
     const block = this.#wanted?.block ?? index.blockAt(offset);
-    const isIndexed = block !== null && this.#filterBlock(block, sink);
-    if (isIndexed && this.#leaves(block)) return;
+    if (block === null) return index.gapAt(offset);
+    if (!this.#filterBlock(block, sink) || !this.#leaves(block)) return block;
+    // In one go, so that a short period costs little in a long log.
+    for (
+      let next = index.blockAt(this.#offset);
+      !this.isDone && next !== null && isOutside(next, request);
+    ) {
+      this.#leaves(next);
+      next = index.blockAt(this.#offset);
+    }
+    return null;
+  }
+
+  /** Always advances. */
+  async step(sink: Sink): Promise<void> {
+    // Now, since the indexer may fill a gap while the scan waits for its turn.
+    const span = this.filter(sink);
+    if (span === null) return;
     const wanted = this.#wanted;
-    // Now, since the indexer may fill the gap while the scan waits for its turn.
-    const span = block ?? index.gapAt(offset);
     const scan =
       wanted === null ? () => this.#scanGap(this.#clipped(span), sink) : () => this.#scanBlock(wanted, sink);
     const { localFirst, hasLargeBatches } = this.#parts.range.partition;
-    const steps = STEPS[offset < localFirst ? 'bucket' : 'volume'][hasLargeBatches ? 'large' : 'usual'];
+    const steps = STEPS[this.#offset < localFirst ? 'bucket' : 'volume'][hasLargeBatches ? 'large' : 'usual'];
     try {
       await paced(() => steps.run(scan));
     } catch (error) {
@@ -162,21 +182,17 @@ export class Walk {
   }
 
   /** Brings `#wanted` up to date, which stays null if nothing is. False if the block turns out to be damaged before that. */
-  #filterBlock(head: Block, sink: Sink): boolean {
+  #filterBlock(head: Block, sink: IndexSink): boolean {
     const { request, index } = this.#parts;
     const wanted = this.#wanted;
-    if (head.maxMs < request.sinceMs || head.minMs >= request.untilMs) {
+    if (isOutside(head, request)) {
       this.#wanted = null;
       return true;
     }
     using block = new OpenBlock(head);
     try {
       if (wanted === null) this.#wanted = this.#wantedOf(block, sink);
-      else if (
-        !isWithin(head, request) &&
-        (request.sinceMs !== wanted.period.sinceMs || request.untilMs !== wanted.period.untilMs)
-      )
-        wanted.narrow(block, request);
+      else if (!isWithin(head, request) && this.#hasNarrowed(wanted.period)) wanted.narrow(block, request);
       return true;
     } catch (error) {
       if (!(error instanceof DamagedBlock)) throw error;
@@ -185,8 +201,14 @@ export class Walk {
     }
   }
 
+  /** At the end that the walk goes to. The other end moves with each row that is sent, and rules out little. */
+  #hasNarrowed({ sinceMs, untilMs }: Period): boolean {
+    const { request } = this.#parts;
+    return this.#isBackward ? request.sinceMs !== sinceMs : request.untilMs !== untilMs;
+  }
+
   /** Whether the summary rules out the block, or gives the sink all its matches. */
-  #isSettledBySummary(block: OpenBlock, sink: Sink): boolean {
+  #isSettledBySummary(block: OpenBlock, sink: IndexSink): boolean {
     const { query, request, range } = this.#parts;
     const { from, rows, records } = block.head;
     const { filter, selects, mayDecide } = streamFilterOf(query.syntax);
@@ -203,7 +225,7 @@ export class Walk {
     return isWhole && sink.takeStreams?.(summary, mask, request) === true;
   }
 
-  #wantedOf(block: OpenBlock, sink: Sink): Wanted | null {
+  #wantedOf(block: OpenBlock, sink: IndexSink): Wanted | null {
     const { query, request, range } = this.#parts;
     const { from, rows, records } = block.head;
     if (this.#isSettledBySummary(block, sink)) return null;
@@ -212,12 +234,15 @@ export class Walk {
     const mask = spread(filtered, rows)
       .fill(NO, 0, Math.max(0, this.#low - from))
       .fill(NO, this.#high - from);
-    if (!isWithin(block.head, request)) dropOutside(block, request, (low, high) => mask.fill(NO, low, high));
+    const period = { sinceMs: request.sinceMs, untilMs: request.untilMs };
+    const drop = (low: number, high: number): unknown => mask.fill(NO, low, high);
+    if (!isWithin(block.head, period)) dropOutside(block, period, drop);
     // Only the log knows which of these records still exist.
     const doubtful = records < rows ? rows : range.partition.gapsBelow - from;
     if (doubtful > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, doubtful));
     if (mask.includes(YES)) sink.takeRows?.(block, mask);
-    return new Wanted(block.head, mask, request);
+    if (this.#hasNarrowed(period)) dropOutside(block, request, drop);
+    return mask.includes(YES) || mask.includes(UNSURE) ? new Wanted(block.head, mask, request) : null;
   }
 
   async #scanBlock(wanted: Wanted, sink: Sink): Promise<void> {

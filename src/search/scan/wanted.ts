@@ -9,6 +9,11 @@ export const isWithin = (
   { sinceMs, untilMs }: Period,
 ): boolean => minMs >= sinceMs && maxMs < untilMs;
 
+export const isOutside = (
+  { minMs, maxMs }: Pick<Block, 'minMs' | 'maxMs'>,
+  { sinceMs, untilMs }: Period,
+): boolean => maxMs < sinceMs || minMs >= untilMs;
+
 /** Calls `drop` with the rows [from, to) whose times are outside of the period. */
 export function dropOutside(
   block: OpenBlock,
@@ -18,11 +23,14 @@ export function dropOutside(
   const { sinceMs, untilMs } = period;
   for (const part of block.timedParts) {
     if (isWithin(part, period)) continue;
-    if (part.maxMs < sinceMs || part.minMs >= untilMs) drop(part.from, part.to);
-    else
-      part.timesMs().forEach((timeMs, at) => {
-        if (timeMs < sinceMs || timeMs >= untilMs) drop(part.from + at, part.from + at + 1);
-      });
+    const timesMs = isOutside(part, period) ? [] : part.timesMs();
+    let from = part.from;
+    for (let at = 0; at < timesMs.length; at += 1) {
+      if ((timesMs[at] as number) < sinceMs || (timesMs[at] as number) >= untilMs) continue;
+      if (from < part.from + at) drop(from, part.from + at);
+      from = part.from + at + 1;
+    }
+    drop(from, part.to);
   }
 }
 

@@ -1,0 +1,50 @@
+// Finds, from the index alone, the time beyond which a search by time has enough matches. Records beyond it are then never read.
+import type { OpenBlock } from '../blocks/block.ts';
+import { YES } from '../query/match-mask.ts';
+
+/** Times are multiplied by the sign of the order, so the lowest comes first. */
+export class Cutoff {
+  readonly #sign: number;
+  readonly #needed: number;
+  readonly #after: number;
+  #times: number[] = [];
+  #last = Number.POSITIVE_INFINITY;
+
+  /** Matches up to the millisecond `afterMs` may have been sent, and do not count. */
+  constructor(sign: number, needed: number, afterMs: number | null) {
+    this.#sign = sign;
+    this.#needed = needed;
+    this.#after = afterMs === null ? Number.NEGATIVE_INFINITY : sign * afterMs;
+  }
+
+  /** The needed matches are at this time or before it in the order. Null while too few are known. */
+  get timeMs(): number | null {
+    return Number.isFinite(this.#last) ? this.#sign * this.#last : null;
+  }
+
+  /** Counts the rows with YES. Returns the last of their times in the order, or a later one. Throws DamagedBlock. */
+  add(block: OpenBlock, mask: Uint8Array): number {
+    const sign = this.#sign;
+    let reach = Number.NEGATIVE_INFINITY;
+    for (const { from, to, minMs, maxMs, timesMs: decode } of sign > 0
+      ? block.timedParts
+      : block.timedParts.toReversed()) {
+      const [first, last] = sign > 0 ? [minMs, maxMs] : [-maxMs, -minMs];
+      if (first > this.#last || !mask.subarray(from, to).includes(YES)) continue;
+      reach = Math.max(reach, last);
+      const timesMs = decode();
+      for (let row = from; row < to; row += 1) {
+        const time = sign * (timesMs[row - from] as number);
+        if (mask[row] === YES && time > this.#after && time < this.#last) this.#times.push(time);
+      }
+      if (this.#times.length >= 2 * this.#needed) this.#trim();
+    }
+    if (this.#times.length >= this.#needed) this.#trim();
+    return sign * reach;
+  }
+
+  #trim(): void {
+    this.#times = Array.from(new Float64Array(this.#times).sort().subarray(0, this.#needed));
+    this.#last = this.#times.at(-1) as number;
+  }
+}
