@@ -74,9 +74,19 @@ export const loggerSettings = {
   apiTokensDir: text(
     'DLOG_API_TOKENS_DIR',
     '',
-    'Directory of bearer tokens: a file for each role (produce, read, operate) with one token per line; empty: the API needs no token',
+    'Directory of bearer tokens: a file for each role (produce, read, operate, proxy) with one token per line; empty: the API needs no token',
     /^[\s\S]*$/,
     'a directory or nothing',
+  ),
+  kubernetesAccess: flag(
+    'DLOG_KUBERNETES_ACCESS',
+    false,
+    "Whether Kubernetes' RBAC decides about tokens that are in no file. The API and /metrics then need a token, and pods' lines are not printed",
+  ),
+  audit: flag(
+    'DLOG_AUDIT',
+    false,
+    'Whether each search, refusal and change is logged; changes that can delete records always are',
   ),
   apiTlsCertFile: file(
     'DLOG_API_TLS_CERT_FILE',

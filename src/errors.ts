@@ -80,6 +80,7 @@ export const ERRORS = {
   overloaded: kind(503, 'Too many bytes of appends are waiting', 1000),
   'shutting-down': kind(503, 'This logger is shutting down', 100),
   'not-ready': kind(503, 'This logger is not ready', 1000, 'none'),
+  'access-unavailable': kind(503, 'Kubernetes cannot be asked about access now', 1000),
   'bucket-unavailable': kind(503, 'The records are in a bucket that cannot be read now', 1000, 'none'),
   'bucket-damaged': kind(503, 'The records are in an object that is missing or damaged', 5000, 'none'),
   'backup-unfinished': kind(503, 'The backup is not in the bucket yet', 1000, 'none'),

@@ -13,7 +13,7 @@ import { noticeHttp2 } from './connections/http2.ts';
 import { refuseEarly } from './connections/overload.ts';
 import { type ApiContext, type ApiMetrics, countWhenClosed } from './context.ts';
 import { answerClientError, answerError, type ProblemParts } from './problems.ts';
-import { headProblem } from './request/access.ts';
+import { headProblem } from './request/head.ts';
 import { PROBE_ROUTES } from './routes/status.ts';
 
 /** Routes have no schemas for Fastify to compile. Its own compilers would load ajv for nothing. */

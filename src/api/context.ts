@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Logger } from 'pino';
-import type { BackupMade } from '../contract/index.ts';
+import type { BackupMade, Opening } from '../contract/index.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService, RecordSource } from '../service/index.ts';
@@ -12,7 +12,7 @@ import type { Forwarder } from './leader/forwarder.ts';
 import type { CatchUpThrottle } from './reading/catch-up.ts';
 import type { Chunks } from './reading/chunks.ts';
 import type { Readers } from './reading/readers.ts';
-import type { KnownHosts } from './request/access.ts';
+import type { KnownHosts } from './request/head.ts';
 
 /** How an append ended: `left` if the client closed the connection before the answer, `forwarded` if the leader gave the answer. */
 export type AppendCode = 'ok' | 'redirected' | 'forwarded' | 'left' | ErrorCode;
@@ -67,6 +67,7 @@ export interface ApiContext {
   readonly connections: Connections;
   readonly hosts: KnownHosts;
   readonly isDeclared: (topic: string) => Promise<boolean>;
+  readonly openings: () => Opening[];
   readonly forwarder: Forwarder;
   readonly onOversized: (format: IngestFormat, count: number) => void;
 }

@@ -1,6 +1,6 @@
 // The HTTP API of a logger. docs/reference/api.md describes it, src/contract has its JSON, and it calls src/service alone.
 //
-// - server.ts builds the API. A request passes app.ts (hooks), request/access.ts (origin and token) and a file of routes/. Each route
+// - server.ts builds the API. A request passes app.ts (hooks), request/access.ts (who may) and a file of routes/. Each route
 //   declares its OpenAPI operation beside its handler.
 // - request/ reads parameters and bodies; reading/ writes records to readers; stream/ takes appends over a WebSocket.
 // - ingest/ takes lines and OTLP; leader/ redirects or forwards what only the leader may answer.
@@ -10,5 +10,6 @@
 export type { ApiLimits } from './bounds.ts';
 export type { ApiMetrics, AppendCode } from './context.ts';
 export { chunkOf, LINES } from './reading/rows.ts';
-export { type Access, knownHosts } from './request/access.ts';
+export type { Access } from './request/access.ts';
+export { knownHosts } from './request/head.ts';
 export { type Api, createApi } from './server.ts';

@@ -11,8 +11,8 @@ import { STATUS_CODES } from '../lib/node-http.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Connections } from './connections/connections.ts';
 import { locationAt, redirectTarget } from './leader/redirect.ts';
-import { isFromOwnPage } from './request/access.ts';
 import { awaitsContinue } from './request/body.ts';
+import { isFromOwnPage } from './request/head.ts';
 
 export interface Answer {
   readonly status: number;

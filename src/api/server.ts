@@ -9,6 +9,7 @@ import type { Logger } from 'pino';
 import { LoggerError } from '../errors.ts';
 import { RESOURCES, type Resource } from '../lib/queues.ts';
 import type { Searches } from '../search/index.ts';
+import type { Audit } from '../security/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import { createApp, type ServerTls } from './app.ts';
 import { type ApiLimits, BOUNDS, type Bounds } from './bounds.ts';
@@ -23,7 +24,9 @@ import { pageRoutes } from './page.ts';
 import { CatchUpThrottle } from './reading/catch-up.ts';
 import { Chunks } from './reading/chunks.ts';
 import { Readers, type ReadersOptions } from './reading/readers.ts';
-import { type Access, guard, type KnownHosts } from './request/access.ts';
+import { type Access, guard } from './request/access.ts';
+import { auditRequests } from './request/audit.ts';
+import type { KnownHosts } from './request/head.ts';
 import { appendRoute } from './routes/append.ts';
 import { backupRoutes } from './routes/backups.ts';
 import { deleteRecordsRoutes } from './routes/delete-records.ts';
@@ -46,6 +49,9 @@ export interface ApiOptions {
   readonly version: string;
   /** Null lets everyone call everything. */
   readonly access?: Access | null;
+  readonly audit?: Audit;
+  /** For the status. */
+  readonly openings?: ApiContext['openings'];
   /** Null for plain HTTP. Called for each connection, so that certificates can be renewed. */
   readonly tls?: ServerTls | null;
   /** For requests that are passed on to the leader over TLS. */
@@ -85,9 +91,10 @@ export function createApi(options: ApiOptions): Api {
   app.addHook('onRequest', (_request, _reply, done) => {
     done(closing.signal.aborted ? new LoggerError('shutting-down') : undefined);
   });
+  if (options.audit) auditRequests(app, options.audit, context.service);
   if (options.access)
     guard(app, options.access, {
-      defaultTopic: () => context.service.topics.default.name,
+      service: context.service,
       onChange() {
         for (const readers of allReaders) readers.endRevoked();
       },
@@ -140,6 +147,7 @@ function contextOf(options: ApiOptions): ApiContext {
     limits,
     bounds,
     isDeclared: options.isDeclared ?? (async () => false),
+    openings: options.openings ?? (() => []),
     log,
     version,
     hosts: options.hosts ?? null,

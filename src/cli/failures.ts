@@ -175,6 +175,8 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'no-bucket': 'set DLOG_BUCKET_URL: docs/how-to/use-a-bucket.md',
   'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/use-a-bucket.md',
   'bucket-damaged': 'see docs/how-to/runbooks/bucket-damaged.md',
+  'access-unavailable':
+    "the loggers get no answer from Kubernetes' API server: retry, and look for review-failed in their output",
   'not-ready': 'the logger is starting or has no leader: retry in a moment, or use another one with --url',
   'disk-full':
     'the disks of a majority of the loggers are full: delete a topic or records, keep records for less time, or enlarge the disks',

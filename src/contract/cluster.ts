@@ -78,6 +78,13 @@ const WARNING = object({
 });
 export interface Warning extends ValueOf<typeof WARNING> {}
 
+const OPENING = object({
+  what: { ...text, description: 'api, kafka, metrics, replication, consul or output' },
+  to: text,
+  allows: text,
+});
+export interface Opening extends ValueOf<typeof OPENING> {}
+
 export const STATUS = object(
   {
     id: text,
@@ -111,6 +118,11 @@ export const STATUS = object(
     consul: object({ reachable: flag, address: textOrNull, session: textOrNull, error: textOrNull }),
     label: object({ enabled: flag, wanted: role, observed: textOrNull, inSync: flag, error: textOrNull }),
     bucket: BUCKET,
+    open: {
+      type: 'array',
+      items: OPENING,
+      description: "Where this logger's settings leave pods' logs unprotected. Omitted if nowhere",
+    },
     warnings: {
       type: 'array',
       items: WARNING,
@@ -118,7 +130,7 @@ export const STATUS = object(
         'What needs an operator, on this logger and on those connected to it. Older loggers omit it',
     },
   },
-  ['warnings', 'bucket'],
+  ['warnings', 'bucket', 'open'],
 );
 export interface Status extends ValueOf<typeof STATUS> {}
 

@@ -5,6 +5,8 @@ import { sizeOf } from '../groups/index.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import type { MemoryBudget } from '../lib/memory-budget.ts';
 import { inTurns, type WorkQueue } from '../lib/turns.ts';
+import type { Audit } from '../security/index.ts';
+import { auditEntryOf, prepareAccess } from './access.ts';
 import { errorCodeIn, errorIn, errorNameOf, KAFKA_ERRORS, REFUSALS, Refusal } from './errors.ts';
 import { offeredApis } from './handlers/metadata.ts';
 import { ProduceOrder } from './produce-order.ts';
@@ -39,6 +41,7 @@ const LONG_RESPONSES: ReadonlySet<ApiName> = new Set([
 
 export interface ResponderOptions {
   readonly session: Session;
+  readonly audit?: Audit | undefined;
   readonly handlers: Handlers;
   readonly context: Omit<
     KafkaContext,
@@ -144,11 +147,14 @@ export class Responder {
   }
 
   async #handle({ name, version, clientId, isSmall }: Call, request: object): Promise<AnyResponse> {
-    const { session, handlers, context, onRequest } = this.#options;
+    const { session, audit, handlers, context, onRequest } = this.#options;
     const handler = handlers[name] as Handler<ApiName>;
     if (name === 'ApiVersions') this.#clientSoftware = softwareIn(request as RequestOf<'ApiVersions'>);
     if (!isSmall && loopShare.spent()) await loopShare.turn();
-    const { permissions } = session;
+    const preparing = prepareAccess(session, name, request, context.service);
+    if (preparing !== null) await preparing;
+    const audited = audit && auditEntryOf(name, request, context.service, audit.isOn);
+    const { permissions, identity } = session;
     const response = await handler(request as never, {
       ...context,
       version,
@@ -165,6 +171,8 @@ export class Responder {
       throw new Refusal('unauthenticated', 'its token was removed or limited during a Fetch');
     const error = errorNameOf(errorCodeIn(response ?? {}));
     onRequest({ api: name, error });
+    const entry = audited?.(error);
+    if (entry) audit?.record({ ...entry, identity, address: this.#clientHost });
     if (REFUSALS.has(error)) {
       const { groupId: group } = request as { readonly groupId?: string };
       const detail = errorIn(response ?? {})?.errorMessage ?? undefined;

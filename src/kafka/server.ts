@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { createServer as createTlsServer } from 'node:tls';
 import { queueOf } from '../lib/queues.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
-import type { Tokens } from '../security/index.ts';
+import type { Audit, Reviews, Tokens } from '../security/index.ts';
 import { Connection, type ConnectionOptions, type ConnectionTimeouts } from './connection.ts';
 import { type KafkaPeer, nodeIdOf, nodesOf, type Side } from './nodes.ts';
 import { ReadAhead } from './read-ahead.ts';
@@ -45,6 +45,8 @@ export interface KafkaOptions extends Pick<KafkaContext, 'cluster' | 'service' |
   readonly election: ConnectionOptions['election'];
   /** Null: anyone may do anything. */
   readonly tokens: (() => Tokens) | null;
+  readonly reviews?: Reviews | undefined;
+  readonly audit?: Audit;
   /** Called for each connection; returns the same object until the certificate changes. Null: no TLS. */
   readonly tls: (() => { readonly cert: string; readonly key: string }) | null;
   /** The memory for all requests, and for the appends over HTTP. */
@@ -172,11 +174,12 @@ export class KafkaServer {
     const client = this.#clients.get(endsOf(socket));
     // It left, or was refused, during the TLS handshake.
     if (client === undefined || client.socket.destroyed) return void socket.destroy();
-    const { handlers, election, tokens, maxPendingBytes, metrics, service } = this.#options;
+    const { handlers, election, tokens, reviews, audit, maxPendingBytes, metrics, service } = this.#options;
     const { remoteAddress } = socket;
-    const session = new Session(tokens);
+    const session = new Session(tokens && { tokens, reviews }, remoteAddress ?? '', audit);
     const connection = new Connection(socket, {
       session,
+      audit,
       memory: service.memory,
       longResponses: this.#longResponses,
       election,

@@ -3,9 +3,12 @@
 export {
   ApiException,
   AppsV1Api,
+  AuthenticationV1Api,
+  AuthorizationV1Api,
   CoreV1Api,
   KubeConfig,
   Observable,
   PatchStrategy,
   PortForward,
+  RbacAuthorizationV1Api,
 } from '@kubernetes/client-node';

@@ -33,7 +33,8 @@ const HTTP_TOO_MANY_REQUESTS = 429;
 const HTTP_SERVER_ERROR = 500;
 
 /** The `operation` label in metrics. */
-export type KubernetesOperation = 'pods_list' | 'pod_patch' | 'event_create' | 'statefulset_get';
+export type KubernetesOperation =
+  'pods_list' | 'pod_patch' | 'event_create' | 'statefulset_get' | 'token_review' | 'access_review' | 'login';
 
 /** One call. `refused`: the API server answered with an error; `error`: there was no answer. */
 export interface KubernetesCall {
@@ -66,7 +67,8 @@ export function isRefusal(error: unknown): boolean {
 export interface ClientOptions {
   /** Default: that of the kubeconfig's current context, else `default`. */
   readonly namespace: string | null;
-  readonly podSelector: string;
+  /** Needed for the calls about pods. */
+  readonly podSelector?: string;
   /** Ignore pods of other StatefulSets: after a rename the old one has the same labels until it is deleted. Empty: take all. */
   readonly statefulSet?: string;
   readonly callTimeoutMs?: number;
@@ -109,12 +111,9 @@ export class ApiClient {
   /** The pods that the selector matches. */
   async listPods(signal: AbortSignal): Promise<readonly V1Pod[]> {
     const { core, namespace } = await this.loaded();
-    const { podSelector: labelSelector } = this.#options;
-    const { items } = await this.#call(
-      'pods_list',
-      `list pods in namespace ${namespace}`,
-      signal,
-      (options) => core.listNamespacedPod({ namespace, labelSelector }, options),
+    const { podSelector: labelSelector = '' } = this.#options;
+    const { items } = await this.call('pods_list', `list pods in namespace ${namespace}`, signal, (options) =>
+      core.listNamespacedPod({ namespace, labelSelector }, options),
     );
     return items;
   }
@@ -136,7 +135,7 @@ export class ApiClient {
         ...(epoch > 0 ? { annotations: { [EPOCH_ANNOTATION]: String(epoch) } } : {}),
       },
     };
-    const patched = await this.#call(
+    const patched = await this.call(
       'pod_patch',
       `patch pod ${pod.name}`,
       signal,
@@ -151,7 +150,7 @@ export class ApiClient {
     const { core, namespace } = await this.loaded();
     const body = objectOf(pod, event, namespace);
     try {
-      await this.#call('event_create', 'create event', signal, (options) =>
+      await this.call('event_create', 'create event', signal, (options) =>
         core.createNamespacedEvent({ namespace, body }, options),
       );
     } catch (error) {
@@ -162,11 +161,8 @@ export class ApiClient {
   /** `spec.replicas` of the StatefulSet. */
   async replicas(statefulSet: string, signal: AbortSignal): Promise<number> {
     const { apps, namespace } = await this.loaded();
-    const { spec } = await this.#call(
-      'statefulset_get',
-      `get statefulset ${statefulSet}`,
-      signal,
-      (options) => apps.readNamespacedStatefulSet({ namespace, name: statefulSet }, options),
+    const { spec } = await this.call('statefulset_get', `get statefulset ${statefulSet}`, signal, (options) =>
+      apps.readNamespacedStatefulSet({ namespace, name: statefulSet }, options),
     );
     // The API server's default.
     return spec?.replicas ?? 1;
@@ -196,7 +192,8 @@ export class ApiClient {
     };
   }
 
-  async #call<T>(
+  /** Makes one call with the deadline and on the connections of this client. */
+  async call<T>(
     operation: KubernetesOperation,
     what: string,
     signal: AbortSignal,

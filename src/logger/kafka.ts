@@ -16,7 +16,7 @@ import { asSettingError } from '../lib/program.ts';
 import { EXPANDED_MAX_BYTES, KAFKA_RECORDS_PER_BATCH_MAX, MESSAGE_MAX_BYTES } from '../limits.ts';
 import type { DurableLog } from '../log/index.ts';
 import type { WireTransport } from '../peers/index.ts';
-import type { Certificate, Tokens } from '../security/index.ts';
+import type { Audit, Certificate, Reviews, Tokens } from '../security/index.ts';
 import { type LoggerService, type ReplicatedLog, Waiters } from '../service/index.ts';
 import type { FileSystem } from './metrics/gauges.ts';
 
@@ -74,6 +74,8 @@ export interface KafkaParts {
   readonly service: LoggerService;
   readonly transport: Pick<WireTransport, 'kafkaAddresses' | 'absentMs' | 'calls'>;
   readonly tokens: (() => Tokens) | null;
+  readonly reviews: Reviews | undefined;
+  readonly audit: Audit;
   readonly tls: (() => Certificate) | null;
   readonly disk: () => Promise<FileSystem>;
   readonly out: PinoLogger;
@@ -84,7 +86,7 @@ export interface KafkaParts {
 const FORWARDED_COMMIT_WAIT_MS = 1000;
 
 export async function serveKafka(parts: KafkaParts): Promise<KafkaServer> {
-  const { config, replicated, service, tokens, tls, out, metrics } = parts;
+  const { config, replicated, service, tokens, reviews, audit, tls, out, metrics } = parts;
   const { id, cluster } = config;
   const { ElectionHold, forwarding, kafkaHandlers, KafkaServer } = await loadKafka();
   const commits = new Waiters();
@@ -128,6 +130,8 @@ export async function serveKafka(parts: KafkaParts): Promise<KafkaServer> {
     },
     election,
     tokens,
+    reviews,
+    audit,
     tls,
     maxPendingBytes: config.maxPendingBytes,
     log: out,

@@ -51,6 +51,8 @@ export interface PrinterOptions {
   readonly stdout: { write(line: string): unknown; on(event: 'drain', run: () => void): unknown };
   /** Records printed per second; 0: all. */
   readonly linesPerSecond: number;
+  /** Topics of which nothing is printed, not even a summary. The default topic has no name here. */
+  readonly hides?: (topic: string | undefined) => boolean;
   /** Values up to this size are printed as one line. */
   readonly recordBytes?: number;
   /** Monotonic milliseconds. */
@@ -185,8 +187,8 @@ export class Printer {
       const below = this.#below;
       const limits = { maxBytes: READ_BYTES, below };
       const stored = log.readRecent(from, limits) ?? (await log.read(from, limits));
-      const batches = await plainBatches(stored, READ_BYTES);
-      const printed = await this.#printAll(batches, from, Math.min(below, from + most));
+      const batches = await plainBatches(this.#skipHidden(stored), READ_BYTES);
+      const printed = await this.#printAll(batches, from, Math.min(below, Math.max(from, this.#next) + most));
       [...stored, ...batches].forEach(release);
       if (this.#next <= from) throw new Error(`no record at log offset ${from} below commit`);
       this.#lines += printed;
@@ -218,6 +220,19 @@ export class Printer {
         }
       }
     return printed;
+  }
+
+  /** Moves past hidden batches without decompressing them, and returns the others up to the next hidden one. */
+  #skipHidden(stored: readonly Buffer[]): readonly Buffer[] {
+    const { hides, log } = this.#options;
+    if (hides === undefined) return stored;
+    const shown: Buffer[] = [];
+    for (const buffer of stored)
+      for (const { header, bytes } of batchesOf(buffer))
+        if (!hides(log.tables.atEnd.numbered(header.topic)?.name)) shown.push(bytes);
+        else if (shown.length > 0) return shown;
+        else this.#next = header.baseOffset + header.count;
+    return shown;
   }
 
   #drained(): Promise<void> {
@@ -265,7 +280,7 @@ export class Printer {
     for (const [topic, end] of this.#endsAtStepDown ?? this.#commits()) {
       const from = this.#nextInTopic.get(topic.id) ?? 0;
       const [to, records] = [end - 1, end - from];
-      if (records <= 0) continue;
+      if (records <= 0 || this.#options.hides?.(topic.name)) continue;
       this.#nextInTopic.set(topic.id, end);
       const { name, partition } = topic;
       const where =

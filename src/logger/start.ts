@@ -6,6 +6,7 @@ import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/inde
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
+import { isPodTopic } from '../contract/rbac.ts';
 import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
@@ -26,9 +27,10 @@ import {
 import { FORMAT } from '../log/index.ts';
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
-import { followSetting, readTokens, type Tokens } from '../security/index.ts';
+import type { Audit } from '../security/index.ts';
 import { type Appends, Operator, randomTopicId, Service } from '../service/index.ts';
 import { VERSION } from '../version.ts';
+import { accessOf, auditOf, openingsOf } from './access.ts';
 import { type Agreements, agree } from './agreements/index.ts';
 import { keepSettingsOf } from './agreements/member-settings.ts';
 import { Backups } from './backups.ts';
@@ -267,6 +269,7 @@ function serviceOf(
       out,
       stdout,
       linesPerSecond: config.printRate,
+      ...(config.kubernetesAccess && { hides: (topic) => isPodTopic(topic ?? defaultTopic.name) }),
       recordBytes: config.recordLimitBytes,
       now: realClock.now,
       after: realClock.after,
@@ -324,10 +327,11 @@ async function serve(
 ): Promise<void> {
   const { config, out, opened, metrics, material } = context;
   const { election, transport, replicated } = cluster;
-  const access = await accessOf(context, stack);
+  const access = await accessOf(context, service, stack);
+  const audit = auditOf(context);
   const searches = startSearches({ dataDir: config.dataDir, service, transport, instruments, out }, stack);
   storage.getsLines = (id) => searches.linesTopics.includes(id ?? service.topics.default.topicId);
-  const api = apiOf(context, { service, searches, backups }, access);
+  const api = apiOf(context, { service, searches, backups, audit }, access);
   createGauges(instruments, {
     log: opened.log,
     replicated,
@@ -351,6 +355,8 @@ async function serve(
       service,
       transport,
       tokens: access?.tokens ?? null,
+      reviews: access?.reviews,
+      audit,
       tls: material.apiTls,
       disk: () => fileSystemOf(config.dataDir),
       out,
@@ -358,19 +364,6 @@ async function serve(
     });
     stack.defer(() => kafka.close(config.shutdownTimeoutMs / 4));
   }
-}
-
-/** Null if there is no directory of tokens. */
-async function accessOf({ config, out }: LoggerContext, stack: AsyncDisposableStack): Promise<Access | null> {
-  const directory = config.apiTokensDir;
-  if (directory === '') return null;
-  const tokens = await followSetting((last: Tokens | null) => readTokens(directory, last), {
-    variable: 'DLOG_API_TOKENS_DIR',
-    what: 'API tokens',
-    log: out,
-  });
-  stack.defer(() => tokens.stop());
-  return { tokens: () => tokens.current, metricsNeedToken: config.metricsNeedToken };
 }
 
 /** For appends over either protocol. */
@@ -384,7 +377,12 @@ function onAppend({ metrics, recent }: LoggerContext): ApiMetrics['onAppend'] {
 
 function apiOf(
   context: LoggerContext,
-  parts: { readonly service: Service; readonly searches: Searches; readonly backups: Backups },
+  parts: {
+    readonly service: Service;
+    readonly searches: Searches;
+    readonly backups: Backups;
+    readonly audit: Audit;
+  },
   access: Access | null,
 ): ReturnType<typeof createApi> {
   const { config, out, metrics, material, apiUrl } = context;
@@ -392,6 +390,11 @@ function apiOf(
   return createApi({
     ...parts,
     access,
+    openings: () =>
+      openingsOf(
+        config,
+        parts.service.topics.all.map(({ name }) => name),
+      ),
     tls: material.apiTls,
     leaderTrust: material.leaderTrust,
     hosts: knownHosts(config.apiHost, apiUrl, config.apiHostNames),

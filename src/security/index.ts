@@ -1,4 +1,5 @@
-// Certificates and secrets in files, which may change while a program runs.
+// Who a client is, what it may do, and the audit of that; certificates and secrets in files, which may change while a program runs.
+export { Audit, type AuditEntry, type AuditKind } from './audit.ts';
 export { type Certificate, readAuthorities, readCertificate } from './certificates.ts';
 export {
   type ConsulTrust,
@@ -7,5 +8,9 @@ export {
   followFile,
   followSetting,
 } from './followed.ts';
-export { type AccessRole, Permissions, ROLES } from './permissions.ts';
+export { type Authorities, identify } from './identify.ts';
+export { type AccessRole, type Identity, Permissions, REALM, ROLES } from './permissions.ts';
+export { inOrder } from './preparing.ts';
+export { Reviews } from './reviews.ts';
+export { ALL_TOPICS, METRICS } from './rules.ts';
 export { readToken, readTokens, Tokens, tokenWith } from './tokens.ts';

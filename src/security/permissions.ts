@@ -1,4 +1,5 @@
 // What a token allows: its roles, each for everything or limited to some topics and groups.
+import { LoggerError } from '../errors.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 
 export const ROLES = ['produce', 'read', 'operate'] as const;
@@ -10,10 +11,34 @@ export interface Limits {
   readonly groups?: readonly string[];
 }
 
-/** One line of a token file. */
+/** One line of a token file, or what RBAC allows. */
 export interface Grant extends Limits {
   readonly role: AccessRole;
+  /** Topics that it does not cover. */
+  readonly except?: readonly string[];
 }
+
+/** Who makes a request. Only identities about which Kubernetes decides have the optional methods. */
+export interface Identity {
+  /** Null until the token has been accepted. */
+  readonly name: string | null;
+  /** The proxy that has named this user, and in which header fields. */
+  readonly proxy?: { readonly name: string; readonly headers: readonly string[] };
+  /** What it may do now, or unauthorized, or access-unavailable. An open stream must call this every few seconds to keep it valid. */
+  current(): Permissions | LoggerError;
+  /**
+   * Makes `current` complete for a request with these names and patterns of topics; for all topics if there is none. Returns null if
+   * it is complete already. Rejects with access-unavailable.
+   */
+  prepare?(roles: readonly AccessRole[], topics: readonly string[]): Promise<void> | null;
+  /** The RBAC rule that would give it the role. */
+  ruleFor?(role: AccessRole, topic: string): string;
+}
+
+export const REALM = 'Bearer realm="distributed-logger"';
+
+export const invalidToken = (detail = 'the token is not valid'): LoggerError =>
+  new LoggerError('unauthorized', detail, { extra: { wwwAuthenticate: `${REALM}, error="invalid_token"` } });
 
 const PATTERNS_MAX = 100;
 const GROUP_NAME = /^[^*]{1,249}$/;
@@ -25,9 +50,15 @@ export class Permissions {
   static readonly NONE: Permissions = new Permissions([]);
 
   readonly #grants: readonly Grant[];
+  /** The metrics name all topics. */
+  readonly readsMetrics: boolean;
+  /** Whether it may see sums over all topics, and messages for operators, which may name any topic. */
+  readonly seesTotals: boolean;
 
-  constructor(grants: readonly Grant[]) {
+  constructor(grants: readonly Grant[], { readsMetrics = false, seesTotals = true } = {}) {
     this.#grants = grants;
+    this.readsMetrics = readsMetrics || this.everywhere(['read']);
+    this.seesTotals = seesTotals;
   }
 
   /** For at least one topic. */
@@ -37,11 +68,14 @@ export class Permissions {
 
   /** Without any limit. Needed for what concerns the whole cluster. */
   everywhere(roles: readonly AccessRole[]): boolean {
-    return this.#grants.some(({ role, topics, groups }) => roles.includes(role) && !topics && !groups);
+    return this.#grants.some(
+      ({ role, topics, groups, except }) => roles.includes(role) && !topics && !groups && !except,
+    );
   }
 
+  /** `name` may be a prefix with `*`, which asks for all such topics. */
   onTopic(roles: readonly AccessRole[], name: string): boolean {
-    return this.#grants.some(({ role, topics }) => roles.includes(role) && allows(topics, name));
+    return this.#grants.some((grant) => roles.includes(grant.role) && covers(grant, name));
   }
 
   /**
@@ -50,19 +84,27 @@ export class Permissions {
    */
   onGroup(roles: readonly AccessRole[], id: string, topics: Iterable<string> = []): boolean {
     const granting = this.#grants.filter(({ role, groups }) => roles.includes(role) && allows(groups, id));
-    for (const name of topics) if (!granting.some((grant) => allows(grant.topics, name))) return false;
+    for (const name of topics) if (!granting.some((grant) => covers(grant, name))) return false;
     return granting.length > 0;
   }
 
   /** True if a token with these permissions has lost none of the `former` ones. */
   includes(former: Permissions): boolean {
-    return former.#grants.every(({ role, topics, groups }) =>
-      this.#grants.some(
-        (grant) => grant.role === role && allowsAll(grant.topics, topics) && allowsAll(grant.groups, groups),
-      ),
-    );
+    if (former === this) return true;
+    return former.#grants.every(({ role, topics = ['*'], groups, except }) => {
+      const granting = this.#grants.filter((grant) => grant.role === role && allowsAll(grant.groups, groups));
+      return topics.every((topic) =>
+        granting.some((grant) =>
+          grant.except === except ? allows(grant.topics, topic) : covers(grant, topic),
+        ),
+      );
+    });
   }
 }
+
+/** A prefix is not covered if it includes an exception. */
+const covers = ({ topics, except }: Grant, name: string): boolean =>
+  allows(topics, name) && !except?.some((one) => allows([one], name) || allows([name], one));
 
 const allows = (patterns: readonly string[] | undefined, name: string): boolean =>
   patterns?.some((one) => (one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : name === one)) ?? true;

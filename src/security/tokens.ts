@@ -1,11 +1,12 @@
 // Bearer tokens of the HTTP API. They are in a directory, which can be a mounted Secret, with one or more files per role, such as
 // `read`, `read.grafana` and `read.backup`, and one token per line, perhaps with limits (permissions.ts).
-// To rotate a token, add the new one, change its users, and
-// remove the old one. Only digests are kept in memory, and every comparison takes the same time.
-import { createHash, timingSafeEqual } from 'node:crypto';
+// A token in a file `proxy` has no permissions by that, but may name a user (identify.ts).
+// To rotate a token, add the new one, change its users, and remove the old one.
+// Only digests are kept in memory, and only they are compared, so the time of a lookup reveals nothing about a token.
+import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type AccessRole, type Grant, type Limits, limitsIn, Permissions, ROLES } from './permissions.ts';
+import { type AccessRole, type Grant, limitsIn, Permissions, ROLES } from './permissions.ts';
 
 const MAX_TOKENS = 256;
 const MAX_FILE_BYTES = 64 * 1024;
@@ -13,47 +14,61 @@ const MAX_FILE_BYTES = 64 * 1024;
 const TOKEN = /^[A-Za-z0-9\-._~+/]+=*$/;
 const MIN_TOKEN_CHARS = 16;
 const MAX_TOKEN_CHARS = 1024;
+/** A client may also send the token of a ServiceAccount. */
+const MAX_SENT_CHARS = 8000;
+const FILE_ROLES = [...ROLES, 'proxy'] as const;
 
-interface Granted extends Grant {
-  readonly token: string;
+/** Where a proxy names its user. Each token has its own fields, because a proxy passes on those that it does not set itself. */
+export interface ProxyHeaders {
+  readonly user: string;
+  readonly groups: string | undefined;
+  /** Put before the user and each group. */
+  readonly prefix: string;
 }
 
-interface Known {
-  readonly digest: Buffer;
+/** A line of a file. `holder` is the file's suffix. */
+type Granted = { readonly token: string; readonly holder?: string } & (
+  | Grant
+  | { readonly proxy: ProxyHeaders }
+);
+
+export interface FileToken {
+  readonly name: string;
   readonly permissions: Permissions;
+  readonly proxy: ProxyHeaders | null;
 }
 
-const digestOf = (token: string): Buffer => createHash('sha256').update(token).digest();
+export const digestOf = (token: string): string => hash('sha256', token, 'base64');
 
 export class Tokens {
-  readonly #known: readonly Known[];
+  /** By digest. */
+  readonly #known = new Map<string, FileToken>();
   /** Differs between sets of tokens, and does not reveal them. */
   readonly fingerprint: string;
 
   /** The same token may have several grants, which add up. */
   constructor(tokens: readonly Granted[]) {
-    const grants = new Map<string, Grant[]>();
-    for (const { token, ...grant } of tokens) grants.set(token, [...(grants.get(token) ?? []), grant]);
-    this.#known = Array.from(grants, ([token, of]) => ({
-      digest: digestOf(token),
-      permissions: new Permissions(of),
-    }));
-    const words = tokens.map(({ token, role, topics, groups }) =>
-      JSON.stringify([digestOf(token).toString('hex'), role, topics, groups]),
-    );
-    this.fingerprint = digestOf([...new Set(words)].sort().join('\n')).toString('hex');
+    const lines = tokens.map(({ token, ...line }) => ({ ...line, digest: digestOf(token) }));
+    for (const [digest, own] of Map.groupBy(lines, (line) => line.digest))
+      this.#known.set(digest, {
+        name: `token:${[...new Set(own.map(({ holder }) => holder))].join()}`,
+        permissions: new Permissions(own.filter((line) => 'role' in line)),
+        proxy: own.find((line) => 'proxy' in line)?.proxy ?? null,
+      });
+    this.fingerprint = digestOf([...new Set(lines.map((line) => JSON.stringify(line)))].sort().join('\n'));
   }
 
   get size(): number {
-    return this.#known.length;
+    return this.#known.size;
   }
 
-  /** What a token allows, or null if it is unknown. Always compares all tokens, so that the time reveals nothing. */
+  find(digest: string): FileToken | null {
+    return this.#known.get(digest) ?? null;
+  }
+
+  /** What a token allows, or null if it is unknown. */
   permissionsOf(token: string): Permissions | null {
-    const digest = digestOf(token);
-    let found: Permissions | null = null;
-    for (const known of this.#known) if (timingSafeEqual(known.digest, digest)) found = known.permissions;
-    return found;
+    return this.find(digestOf(token))?.permissions ?? null;
   }
 }
 
@@ -78,11 +93,18 @@ async function grantedIn(directory: string): Promise<Granted[]> {
   // Kubernetes keeps versions of the files in the same directory, with names that begin with two dots.
   const names = (await readdir(directory)).filter((name) => !name.startsWith('.')).sort();
   for (const name of names) {
-    const role = ROLES.find((one) => name === one || name.startsWith(`${one}.`));
+    const role = FILE_ROLES.find((one) => name === one || name.startsWith(`${one}.`));
     if (role === undefined)
-      throw new Error(`${join(directory, name)}: the name does not begin with a role (${ROLES.join(', ')})`);
-    for (const line of linesOf(join(directory, name), await readFile(join(directory, name))))
-      tokens.push({ ...line, role });
+      throw new Error(
+        `${join(directory, name)}: the name does not begin with a role (${FILE_ROLES.join(', ')})`,
+      );
+    const [file, holder] = [join(directory, name), name.slice(role.length + 1) || role];
+    const content = await readFile(file);
+    const lines =
+      role === 'proxy'
+        ? linesOf(file, content, proxyIn)
+        : linesOf(file, content, limitsIn).map((line) => ({ ...line, role }));
+    for (const line of lines) tokens.push({ ...line, holder });
   }
   if (tokens.length === 0) throw new Error(`${directory} contains no files of tokens (${ROLES.join(', ')})`);
   if (tokens.length > MAX_TOKENS)
@@ -90,22 +112,38 @@ async function grantedIn(directory: string): Promise<Granted[]> {
   return tokens;
 }
 
-type TokenLine = Limits & { readonly token: string };
+const PROXY_WORD = /^(?:(?:user|groups)-header=(?!authorization$)[a-z0-9-]{1,64}|prefix=[^=]{1,200})$/i;
 
-function linesOf(file: string, content: Buffer): TokenLine[] {
+/** As `limitsIn`, for the token of a proxy. */
+function proxyIn(words: readonly string[]): { readonly proxy: ProxyHeaders } | string {
+  const given = new Map(words.map((word) => word.split('=') as [string, string]));
+  const [user, groups, prefix] = ['user-header', 'groups-header', 'prefix'].map((key) => given.get(key));
+  const isEachKnown = [user, groups, prefix].filter(Boolean).length === words.length;
+  if (user === undefined || !isEachKnown || !words.every((word) => PROXY_WORD.test(word)))
+    return "a proxy's token is followed by user-header=…, and perhaps by groups-header=… and prefix=…";
+  return { proxy: { user: user.toLowerCase(), groups: groups?.toLowerCase(), prefix: prefix ?? '' } };
+}
+
+/** `parse` reads the words after a token, or returns their problem. */
+function linesOf<Rest extends object>(
+  file: string,
+  content: Buffer,
+  parse: (words: readonly string[]) => Rest | string,
+  maxChars = MAX_TOKEN_CHARS,
+): (Rest & { token: string })[] {
   if (content.length > MAX_FILE_BYTES) throw new Error(`${file} is larger than ${MAX_FILE_BYTES} bytes`);
   if (content.includes(0)) throw new Error(`${file} contains zero bytes, as UTF-16 does: save it as UTF-8`);
-  const tokens: TokenLine[] = [];
+  const tokens: (Rest & { token: string })[] = [];
   for (const [index, line] of content.toString('utf8').split('\n').entries()) {
     const [token = '', ...words] = line.trim().split(/\s+/);
     if (token === '' || token.startsWith('#')) continue;
-    if (!TOKEN.test(token) || token.length < MIN_TOKEN_CHARS || token.length > MAX_TOKEN_CHARS)
+    if (!TOKEN.test(token) || token.length < MIN_TOKEN_CHARS || token.length > maxChars)
       throw new Error(
-        `${file}, line ${index + 1}: a token has ${MIN_TOKEN_CHARS} to ${MAX_TOKEN_CHARS} letters, digits and -._~+/`,
+        `${file}, line ${index + 1}: a token has ${MIN_TOKEN_CHARS} to ${maxChars} letters, digits and -._~+/`,
       );
-    const limits = limitsIn(words);
-    if (typeof limits === 'string') throw new Error(`${file}, line ${index + 1}: ${limits}`);
-    tokens.push({ token, ...limits });
+    const rest = parse(words);
+    if (typeof rest === 'string') throw new Error(`${file}, line ${index + 1}: ${rest}`);
+    tokens.push({ token, ...rest });
   }
   // Probably the file is just being written: a role without tokens has no file.
   if (tokens.length === 0) throw new Error(`${file} contains no token`);
@@ -114,7 +152,7 @@ function linesOf(file: string, content: Buffer): TokenLine[] {
 
 /** Reads the token that a client sends, from a file with only this token. */
 export async function readToken(file: string, last: string | null = null): Promise<string> {
-  const [line, more] = linesOf(file, await readFile(file));
+  const [line, more] = linesOf(file, await readFile(file), limitsIn, MAX_SENT_CHARS);
   if (line === undefined || more !== undefined) throw new Error(`${file} must contain exactly one token`);
   return line.token === last ? last : line.token;
 }

@@ -15,6 +15,7 @@ import type { LeadershipEpoch, StatsSample } from '../../src/contract/index.ts';
 import { ERRORS, type ErrorCode, type Problem } from '../../src/errors.ts';
 import { realClock } from '../../src/lib/clock.ts';
 import type { Searches } from '../../src/search/index.ts';
+import type { Audit } from '../../src/security/index.ts';
 import type { AdmissionLimits } from '../../src/service/admission.ts';
 import type { Service } from '../../src/service/service.ts';
 import { eventually } from './eventually.ts';
@@ -84,6 +85,7 @@ export async function startApi(
     bounds?: Partial<Bounds>;
     expectsErrors?: boolean;
     access?: Access;
+    audit?: Audit;
     tls?: ServerTls;
     leaderTrust?: () => string;
     port?: number;
@@ -128,6 +130,7 @@ export async function startApi(
     metricsText: async () => ({ contentType: 'text/plain; version=0.0.4', body: 'up 1\n' }),
     version: '1.2.3',
     ...(options.access && { access: options.access }),
+    ...(options.audit && { audit: options.audit }),
     ...(options.leaderTrust && { leaderTrust: options.leaderTrust }),
     ...(options.tls && { tls: options.tls }),
   });

@@ -7,6 +7,7 @@ import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
 import { TENANT, TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
+import { BY_NAMESPACE } from '../request/access.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
 import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
 import { withTopics } from '../request/topics.ts';
@@ -14,7 +15,6 @@ import { answerShipper, ingest, NO_CONTENT } from './ingest.ts';
 import { readLines } from './lines.ts';
 
 const PARTITION_MAX = 2 ** 31 - 1;
-const BY_NAMESPACE = '.{namespace}';
 const PROTOBUF = 'application/x-protobuf';
 /** Loads the protobuf library with the first request that needs it. */
 const loadOtlp = () => import('./otlp/index.ts');

@@ -4,13 +4,13 @@ import { once } from 'node:events';
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { LeaderAddress } from '../../contract/index.ts';
 import { isCertificateError, LoggerError, messageOf } from '../../errors.ts';
+import { identityOf } from '../request/access.ts';
 import { locationAt } from './redirect.ts';
 
 /** Marks a request that a follower has passed on. It is never passed on again, so it cannot go round in circles. */
 export const FORWARDED = 'dlog-forwarded';
 
 const REQUEST_FIELDS = [
-  'authorization',
   'content-type',
   'producer-id',
   'producer-epoch',
@@ -56,6 +56,7 @@ export class Forwarder {
     let isSent = false;
     try {
       const outgoing = this.#open(locationAt(leader, url), signal, {
+        ...credentialsIn(headers),
         ...fieldsOf(headers, REQUEST_FIELDS),
         [FORWARDED]: '1',
         'content-length': String(body.length),
@@ -82,7 +83,7 @@ export class Forwarder {
   async get(leader: LeaderAddress, { url, headers }: Omit<Forwarded, 'body'>, signal: AbortSignal) {
     try {
       const target = locationAt(leader, url);
-      const fields = { ...fieldsOf(headers, ['authorization']), [FORWARDED]: '1' };
+      const fields = { ...credentialsIn(headers), [FORWARDED]: '1' };
       const request = clientFor(target).get(target, {
         ...this.#tls(target),
         agent: false,
@@ -124,6 +125,10 @@ const fieldsOf = (headers: IncomingHttpHeaders, names: readonly string[]): Recor
   Object.fromEntries(
     names.flatMap((name) => (headers[name] === undefined ? [] : [[name, String(headers[name])]])),
   );
+
+/** The leader checks them again. */
+const credentialsIn = (headers: IncomingHttpHeaders): Record<string, string> =>
+  fieldsOf(headers, ['authorization', ...(identityOf(headers)?.proxy?.headers ?? [])]);
 
 async function answerOf(response: IncomingMessage): Promise<Answer> {
   const chunks: Buffer[] = [];

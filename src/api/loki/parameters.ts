@@ -4,6 +4,7 @@ import { LoggerError } from '../../errors.ts';
 import { dateMs } from '../../lib/moments.ts';
 import { type LogQuery, parseLogql, type Steps, UNITS } from '../../search/index.ts';
 import { parameter } from '../openapi.ts';
+import { noteForAudit } from '../request/audit.ts';
 import { hasBody, receiveBody } from '../request/body.ts';
 import { choiceOf, contentType, wholeNumber } from '../request/parameters.ts';
 
@@ -61,12 +62,15 @@ function nanosIn(text: string): bigint | null {
 export class Parameters {
   readonly #given: URLSearchParams;
 
-  static async of({ raw, url, headers, method }: FastifyRequest, reply: FastifyReply): Promise<Parameters> {
+  static async of(request: FastifyRequest, reply: FastifyReply): Promise<Parameters> {
+    const { raw, url, headers, method } = request;
     const query = url.includes('?') ? url.slice(url.indexOf('?') + 1) : '';
     if (method !== 'POST' || !hasBody(raw)) return new Parameters(query);
     contentType(headers, [FORM], FORM);
     const form = await receiveBody(raw, reply.raw, { bytes: LOKI_MAX.formBytes, code: 'body-too-large' });
-    return new Parameters(`${form}&${query}`);
+    const parameters = new Parameters(`${form}&${query}`);
+    noteForAudit(request, { form: parameters.#given });
+    return parameters;
   }
 
   private constructor(text: string) {

@@ -13,8 +13,11 @@ import { LoggerError } from '../../errors.ts';
 import type { ApiContext } from '../context.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
+import { permissionsOf } from '../request/access.ts';
+import { noteForAudit } from '../request/audit.ts';
 import { type BodyLimit, receiveBody, refuseBody, refuseDeclaredSize } from '../request/body.ts';
 import { choiceOf, contentType, fieldOf, isLoggerId, readQuery } from '../request/parameters.ts';
+import { redactedMembers } from './redaction.ts';
 
 export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service } = context;
@@ -27,7 +30,8 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
     refuseUnlessLeading(service);
     readQuery(request.query, []);
     reply.header('cache-control', 'no-store');
-    return service.cluster.membership();
+    const { wanted, members } = service.cluster.membership();
+    return { wanted, members: permissionsOf(request).seesTotals ? members : redactedMembers(members) };
   });
   app.put('/api/v1/members', { config: { operation: PUT_MEMBERS } }, async (request, reply) => {
     const ids = idsOf(await commandOf(request, reply, context));
@@ -57,7 +61,7 @@ const limitOf = ({ bounds }: ApiContext): BodyLimit => ({
 });
 
 /** The body of a command in JSON, which only the leader takes. */
-export function commandOf(
+export async function commandOf(
   request: FastifyRequest,
   reply: FastifyReply,
   context: ApiContext,
@@ -68,7 +72,9 @@ export function commandOf(
   readQuery(request.query, parameters);
   contentType(request.headers, [JSON_TYPE], JSON_TYPE);
   refuseDeclaredSize(request.raw, limit);
-  return receiveBody(request.raw, reply.raw, limit);
+  const command = await receiveBody(request.raw, reply.raw, limit);
+  noteForAudit(request, { command });
+  return command;
 }
 
 /** The logger named in `{"to": …}`. Null, which means the most caught-up follower, for an empty body or object. */

@@ -8,8 +8,10 @@ import type { ApiContext } from '../context.ts';
 import { confirmLeadership, refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
+import { permissionsOf } from '../request/access.ts';
 import { duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
 import { partitionOf, withPartitions } from '../request/topics.ts';
+import { redactedStatus } from './redaction.ts';
 
 /** Answered even when all other requests are refused because too many connections are open. */
 export const PROBE_ROUTES: readonly string[] = ['/livez', '/readyz', '/ready', '/leaderz', '/metrics'];
@@ -50,18 +52,27 @@ export function statusRoutes(app: FastifyInstance, context: ApiContext): void {
     const query = readQuery(request.query, ['wait', 'epoch-above']);
     reply.header('cache-control', 'no-store');
     await waitForLeader(query, reply, context);
-    return context.service.cluster.status();
+    const { cluster, topics } = context.service;
+    const [permissions, open] = [permissionsOf(request), context.openings()];
+    const status = { ...cluster.status(), ...(open.length > 0 && { open }) };
+    return permissions.seesTotals
+      ? status
+      : redactedStatus(status, permissions.onTopic(['read'], topics.default.name));
   });
   app.get('/api/v1/stats', { config: { operation: GET_STATS } }, async (request, reply) => {
     const { since = '0' } = readQuery(request.query, ['since']);
     const after = wholeNumber('since', since, [0, Number.MAX_SAFE_INTEGER]);
     reply.header('cache-control', 'no-store');
-    return context.service.cluster.stats(after);
+    const stats = context.service.cluster.stats(after);
+    return permissionsOf(request).seesTotals ? stats : { ...stats, samples: [] };
   });
   app.get('/api/v1/history', { config: { operation: GET_HISTORY } }, async (request, reply) => {
     readQuery(request.query, []);
     reply.header('cache-control', 'no-store');
-    return { epochs: await context.service.cluster.history() };
+    const epochs = await context.service.cluster.history();
+    return {
+      epochs: permissionsOf(request).seesTotals ? epochs : epochs.map((one) => ({ ...one, start: null })),
+    };
   });
   for (const [path, operation] of withPartitions('/producers/:id', GET_PRODUCER))
     app.get<{ Params: { id: string } }>(path, { config: { operation } }, async (request, reply) => {

@@ -6,7 +6,8 @@ import { TOPIC_NAME } from '../../lib/text.ts';
 import { type CursorScope, type Positions, topicTagOf } from '../../search/index.ts';
 import type { LoggerService, ServedTopic } from '../../service/index.ts';
 import { confirmLeadership } from '../leader/redirect.ts';
-import { forbidden, permissionsOf } from '../request/access.ts';
+import { forbiddenTopic, permissionsOf } from '../request/access.ts';
+import { noteForAudit } from '../request/audit.ts';
 import { choiceOf } from '../request/parameters.ts';
 import { topicOf } from '../request/topics.ts';
 import { CONSISTENCY } from '../routes/read-operations.ts';
@@ -47,7 +48,7 @@ function checkedPatterns(field: string, given: readonly string[]): string[] {
 function readableNamesOf(patterns: readonly string[], request: FastifyRequest): string[] {
   const names = patterns.filter((one) => !isPrefix(one));
   const hidden = names.find((name) => !permissionsOf(request).onTopic(READ, name));
-  if (hidden !== undefined) throw forbidden(READ, `for the topic ${JSON.stringify(hidden)}`);
+  if (hidden !== undefined) throw forbiddenTopic(request, READ, hidden);
   return names;
 }
 
@@ -97,6 +98,7 @@ export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerS
     .filter(({ name }) => !named.includes(name) && prefixes.some((prefix) => name.startsWith(prefix)))
     .filter(({ name }) => permissions.onTopic(READ, name));
   const topics = [...named.map((name) => service.topics.named(name)), ...selected];
+  noteForAudit(request, { topics });
   return { patterns, topics };
 }
 

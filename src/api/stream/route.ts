@@ -8,7 +8,7 @@ import { ServerResponse } from '../../lib/node-http.ts';
 import type { Connections } from '../connections/connections.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import type { Operation } from '../openapi.ts';
-import { crossSiteProblem } from '../request/access.ts';
+import { crossSiteProblem } from '../request/head.ts';
 import type { StreamContext } from './append-stream.ts';
 
 const STREAM_ROUTE = '/api/v1/log/stream';

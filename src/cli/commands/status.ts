@@ -61,6 +61,7 @@ function statusText(status: Status): string {
     ['consul', reached],
     ...(label.enabled ? [['label', label.inSync ? `${label.observed}` : `out of sync: ${label.error}`]] : []),
     ...(status.warnings ?? []).map(({ message, runbook }) => ['warning', `${message}. See ${runbook}`]),
+    ...(status.open ?? []).map(({ what, to, allows }) => ['open', `${what}: ${to} can ${allows}`]),
   ];
   return `${table(rows)}\n${memberTable(status.members)}`;
 }

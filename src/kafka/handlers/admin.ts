@@ -88,7 +88,8 @@ export const adminHandlers = (source: AdminSource) =>
 
     DescribeQuorum({ topics }, context) {
       const refused = (errorCode: number) => ({ errorCode, errorMessage: null, topics: [], nodes: [] });
-      if (!mayDescribe(context)) return refused(KAFKA_ERRORS.CLUSTER_AUTHORIZATION_FAILED);
+      if (!mayDescribe(context) || !context.permissions.seesTotals)
+        return refused(KAFKA_ERRORS.CLUSTER_AUTHORIZATION_FAILED);
       if (topics.length !== 1 || topics[0]?.topicName !== QUORUM_TOPIC)
         return refused(KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION);
       const leader = context.leader();

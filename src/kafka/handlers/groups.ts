@@ -246,8 +246,7 @@ function subscriptionDenial(
   if (!permissions.onGroup(['read'], groupId)) return null; // `coordinate` refuses the group
   if (!permissions.onGroup(['read'], groupId, subscribedTopicNames ?? []))
     return 'The token does not cover all of these topics';
-  // Only a grant for all topics covers the empty name.
-  if (subscribedTopicRegex && !permissions.onGroup(['read'], groupId, ['']))
+  if (subscribedTopicRegex && !permissions.onGroup(['read'], groupId, ['*']))
     return 'A token that is limited to topics must name them, or match its pattern in the client';
   return null;
 }

@@ -1,7 +1,7 @@
 // Tokens and roles: every call of the table with every token.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Access, knownHosts } from '../../../../src/api/request/access.ts';
+import { type Access, knownHosts } from '../../../../src/api/index.ts';
 import { type AccessRole, ROLES, Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, post, RawClient, send, startApi, until } from '../../../support/api.ts';
 

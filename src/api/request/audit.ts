@@ -1,0 +1,81 @@
+// The audit lines of the HTTP API. What a request is follows from its route's operation, so a new route is covered without any change here.
+// Successful appends have no line: the collector appends these lines too.
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { Audit, AuditKind } from '../../security/index.ts';
+import type { LoggerService } from '../../service/index.ts';
+import type { Operation } from '../openapi.ts';
+import { identityOf, targetOf } from './access.ts';
+import { READS } from './head.ts';
+
+/** A request that lasts longer, such as a live tail, gets a line with the outcome `open` besides that at its end. */
+const OPEN_AFTER_MS = 5000;
+/** A topic's settings include its retention. */
+const DELETING = /^(deleteTopic|deleteRecords|alterTopic|rebuildRegister)/;
+const SEARCHING = /^(search|loki)/;
+const REFUSALS: readonly string[] = ['unauthorized', 'forbidden', 'access-unavailable'];
+/** Only these are logged, since a client may put a token into another. */
+const PARAMETERS = ['q', 'query', 'match[]', 'field', 'name', 'group', 'partition', 'below', 'empty'];
+
+/** What only a handler finds out. */
+interface Notes {
+  /** Those that its patterns have selected. */
+  topics?: readonly { readonly name: string }[];
+  form?: URLSearchParams;
+  command?: Buffer;
+}
+
+const notes = new WeakMap<FastifyRequest, Notes>();
+
+export function noteForAudit(request: FastifyRequest, more: Notes): void {
+  const noted = notes.get(request);
+  if (noted !== undefined) Object.assign(noted, more);
+}
+
+/** Null if only a refusal is logged. */
+function kindOf({ operationId, roles, tags }: Operation, method: string): AuditKind | null {
+  if (roles[0] === 'produce') return null;
+  if (SEARCHING.test(operationId)) return 'search';
+  if (READS.includes(method)) return tags[0] === 'log' ? 'use' : null;
+  return DELETING.test(operationId) ? 'deletion' : 'change';
+}
+
+/** Must be called before `guard`, whose refusals end the hooks. */
+export function auditRequests(app: FastifyInstance, audit: Audit, service: LoggerService): void {
+  app.addHook('onRequest', (request, reply, done) => {
+    const { operation } = request.routeOptions.config;
+    if (operation === undefined) return done();
+    const usual = kindOf(operation, request.method);
+    if (!audit.isOn && usual !== 'deletion') return done();
+    const address = request.raw.socket.remoteAddress ?? '';
+    const noted: Notes = {};
+    const record = (outcome: string): void => {
+      const kind = REFUSALS.includes(outcome) ? 'refusal' : usual;
+      if (kind === null || outcome === 'redirected') return;
+      const topics = noted.topics?.map(({ name }) => name) ?? targetOf(request, service).topics;
+      const [identity, detail] = [identityOf(request.raw.headers), detailOf(request, noted)];
+      audit.record({ kind, identity, address, action: operation.operationId, topics, detail, outcome });
+    };
+    if (usual !== null) notes.set(request, noted);
+    const timer = usual === null ? undefined : setTimeout(record, OPEN_AFTER_MS, 'open');
+    reply.raw.once('close', () => {
+      clearTimeout(timer);
+      record(outcomeOf(request, reply));
+    });
+    done();
+  });
+}
+
+/** `left`: the client did not wait for the answer. A change may have been made all the same. */
+function outcomeOf({ sample }: FastifyRequest, { raw }: FastifyReply): string {
+  if (sample.code !== 'left' || !raw.headersSent) return sample.code;
+  return raw.statusCode < 400 ? 'ok' : String(raw.statusCode);
+}
+
+function detailOf({ query, params }: FastifyRequest, { form, command }: Notes): string | undefined {
+  const given: Record<string, unknown> = { ...(query as object), ...(params as object) };
+  const words = PARAMETERS.flatMap((name) => {
+    const value = form?.has(name) ? form.getAll(name) : given[name];
+    return value === undefined ? [] : `${name}=${value}`;
+  });
+  return [...words, ...(command ? [command] : [])].join(' ') || undefined;
+}

@@ -1,0 +1,19 @@
+// What the routes about the cluster show to an identity that may read only some namespaces. Log positions count the lines of all, and
+// messages for operators can name any topic. Roles, addresses and lag stay, because clients need them.
+import type { MemberStatus, Status } from '../../contract/index.ts';
+
+const HIDDEN = 'the details need the right to read all namespaces';
+
+export const redactedMembers = (members: readonly MemberStatus[]): MemberStatus[] =>
+  members.map((member) => ({ ...member, end: member.end && 0 }));
+
+export const redactedStatus = ({ bucket: _, ...status }: Status, readsDefaultTopic: boolean): Status => ({
+  ...status,
+  offsets: readsDefaultTopic ? status.offsets : { first: 0, commit: 0, end: 0 },
+  damage: status.damage && HIDDEN,
+  members: redactedMembers(status.members),
+  warnings: (status.warnings ?? []).map((warning) => ({
+    ...warning,
+    message: `${warning.logger} reports ${warning.code}; ${HIDDEN}`,
+  })),
+});

@@ -1,0 +1,39 @@
+// The names by which Kubernetes' RBAC decides about topics. Loggers, dlog and the chart share them.
+
+/** The API group of the resource `topics`, and the audience of tokens that only loggers accept. */
+export const API_GROUP = 'distributed-logger';
+export const AUDIENCE = 'distributed-logger';
+
+/** Holds lines of any namespace. `pods.NAMESPACE` holds those of one. */
+export const PODS_TOPIC = 'pods';
+export const POD_TOPICS: readonly string[] = [PODS_TOPIC, `${PODS_TOPIC}.*`];
+export const isPodTopic = (name: string): boolean => name === PODS_TOPIC || name.startsWith(`${PODS_TOPIC}.`);
+
+/** A user or ServiceAccount, in the fields of a SubjectAccessReview. */
+export interface Subject {
+  readonly user: string;
+  readonly groups: string[];
+  readonly uid?: string;
+  readonly extra?: Record<string, string[]>;
+}
+
+/** What a subject wants to do, in the fields of a SubjectAccessReview. */
+export type Attributes =
+  | { readonly nonResourceAttributes: { readonly verb: string; readonly path: string } }
+  | {
+      readonly resourceAttributes: {
+        readonly verb: string;
+        readonly group: string;
+        readonly resource: string;
+        readonly subresource?: string;
+        readonly namespace?: string;
+        readonly name?: string;
+      };
+    };
+
+/** The API server. Calls reject if it gives no decision. */
+export interface Reviewer {
+  /** Null for a token that is not valid. Without `audience`, the token must be one for the API server itself. */
+  reviewToken(token: string, audience?: string): Promise<Subject | null>;
+  reviewAccess(subject: Subject, attributes: Attributes): Promise<boolean>;
+}

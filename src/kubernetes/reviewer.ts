@@ -1,0 +1,58 @@
+// TokenReview and SubjectAccessReview. They have a client of their own, so that the patch of the pod label never waits for a connection
+// behind them, and is not broken off when one of them gets no answer.
+import { ConfigError } from '../config.ts';
+import type { Reviewer } from '../contract/rbac.ts';
+import { ApiClient, type KubernetesCall } from './client.ts';
+
+/** The API server may ask a webhook, as on EKS and GKE. */
+const CALL_TIMEOUT_MS = 5000;
+
+export interface ConnectedReviewer extends Reviewer {
+  /** That of the loggers. */
+  readonly namespace: string;
+  close(): Promise<void>;
+}
+
+/** Uses $KUBECONFIG if it is set, else the pod's ServiceAccount. Makes no call yet. Rejects with ConfigError. */
+export async function connectReviewer(
+  givenNamespace: string,
+  onCall: (call: KubernetesCall) => void,
+): Promise<ConnectedReviewer> {
+  const { KUBECONFIG, KUBERNETES_SERVICE_HOST } = process.env;
+  if (!KUBECONFIG && !KUBERNETES_SERVICE_HOST)
+    throw new ConfigError([
+      'DLOG_KUBERNETES_ACCESS needs an API server: run the logger in a pod, or set KUBECONFIG',
+    ]);
+  const api = new ApiClient({
+    namespace: givenNamespace || null,
+    callTimeoutMs: CALL_TIMEOUT_MS,
+    onCall,
+    load: (kubeConfig) => (KUBECONFIG ? kubeConfig.loadFromDefault() : kubeConfig.loadFromCluster()),
+  });
+  const { clientNode, kubeConfig, namespace } = await api.loaded();
+  const authentication = kubeConfig.makeApiClient(clientNode.AuthenticationV1Api);
+  const authorization = kubeConfig.makeApiClient(clientNode.AuthorizationV1Api);
+  const closed = new AbortController();
+  return {
+    namespace,
+    async reviewToken(token, audience) {
+      const body = { spec: { token, ...(audience && { audiences: [audience] }) } };
+      const { status } = await api.call('token_review', 'review a token', closed.signal, (options) =>
+        authentication.createTokenReview({ body }, options),
+      );
+      const { username, groups = [], uid = '', extra = {} } = status?.user ?? {};
+      return status?.authenticated === true && username ? { user: username, groups, uid, extra } : null;
+    },
+    async reviewAccess(subject, attributes) {
+      const body = { spec: { ...subject, ...attributes } };
+      const { status } = await api.call('access_review', 'review access', closed.signal, (options) =>
+        authorization.createSubjectAccessReview({ body }, options),
+      );
+      return status?.allowed === true;
+    },
+    close() {
+      closed.abort(new Error('the logger stops'));
+      return api.close();
+    },
+  };
+}

@@ -1,0 +1,105 @@
+// Builds what decides about access, for both protocols, and finds the ways to pods' lines that the configuration leaves open.
+import type { Access } from '../api/index.ts';
+import type { LoggerConfig } from '../config.ts';
+import type { Opening } from '../contract/index.ts';
+import { isPodTopic } from '../contract/rbac.ts';
+import { connectReviewer } from '../kubernetes/index.ts';
+import { isLoopback } from '../lib/addresses.ts';
+import { realClock } from '../lib/clock.ts';
+import { RateLimitedLog } from '../lib/rate-limited-log.ts';
+import { Audit, followSetting, Reviews, readTokens, Tokens } from '../security/index.ts';
+import type { Service } from '../service/index.ts';
+import type { LoggerContext } from './cluster.ts';
+import { kubernetesHooks } from './metrics/metrics.ts';
+
+/** Null if no tokens are required. */
+export async function accessOf(
+  context: LoggerContext,
+  service: Service,
+  stack: AsyncDisposableStack,
+): Promise<Access | null> {
+  const { apiTokensDir, kubernetesAccess, metricsNeedToken } = context.config;
+  if (apiTokensDir === '' && !kubernetesAccess) return null;
+  return {
+    tokens: await tokensOf(context, stack),
+    reviews: kubernetesAccess ? await reviewsOf(context, service, stack) : undefined,
+    metricsNeedToken: metricsNeedToken || kubernetesAccess,
+  };
+}
+
+/** DLOG_LOG_LEVEL does not silence it. */
+export const auditOf = ({ config, out }: LoggerContext): Audit =>
+  new Audit(out.child({}, { level: 'info' }), config.audit, realClock.now);
+
+async function tokensOf({ config, out }: LoggerContext, stack: AsyncDisposableStack): Promise<() => Tokens> {
+  const none = new Tokens([]);
+  if (config.apiTokensDir === '') return () => none;
+  const tokens = await followSetting((last: Tokens | null) => readTokens(config.apiTokensDir, last), {
+    variable: 'DLOG_API_TOKENS_DIR',
+    what: 'API tokens',
+    log: out,
+  });
+  stack.defer(() => tokens.stop());
+  return () => tokens.current;
+}
+
+async function reviewsOf(
+  { config, out, metrics, opened }: LoggerContext,
+  { topics }: Service,
+  stack: AsyncDisposableStack,
+): Promise<Reviews> {
+  const reviewer = await connectReviewer(config.namespace, kubernetesHooks(metrics, out).onCall);
+  stack.defer(() => reviewer.close());
+  const warnings = new RateLimitedLog(out);
+  let listed: unknown;
+  let names: string[] = [];
+  return new Reviews({
+    reviewer,
+    namespace: reviewer.namespace,
+    now: realClock.now,
+    onFailure: (reason) =>
+      warnings.warn('', { event: 'review-failed', reason }, 'Kubernetes cannot be asked about access'),
+    topics() {
+      const list = opened.log.tables.committed.list();
+      if (list !== listed || names[0] !== topics.default.name) names = topics.all.map(({ name }) => name);
+      listed = list;
+      return names;
+    },
+  });
+}
+
+/** Empty unless the log has pods' lines and other machines can connect. A logger cannot know what a NetworkPolicy prevents. */
+export function openingsOf(config: LoggerConfig, topics: readonly string[]): Opening[] {
+  if (isLoopback(config.apiHost) || !topics.some(isPodTopic)) return [];
+  const needsTokens = config.apiTokensDir !== '' || config.kubernetesAccess;
+  const anyone = (port: number): string => `anyone who reaches port ${port}`;
+  const all: readonly (readonly [isOpen: boolean, what: string, to: string, allows: string])[] = [
+    [!needsTokens, 'api', anyone(config.apiPort), 'read and delete all logs'],
+    [!needsTokens && config.kafkaPort !== 0, 'kafka', anyone(config.kafkaPort), 'read and delete all logs'],
+    [
+      needsTokens && !config.kubernetesAccess && !config.metricsNeedToken,
+      'metrics',
+      anyone(config.apiPort),
+      'see the names and sizes of topics',
+    ],
+    [
+      config.peerTlsCertFile === '',
+      'replication',
+      anyone(config.peerPort),
+      'act as a logger and copy all logs',
+    ],
+    [
+      config.consulToken + config.consulTokenFile === '',
+      'consul',
+      'anyone who reaches Consul',
+      'disturb elections',
+    ],
+    [
+      config.printRecords && !config.kubernetesAccess,
+      'output',
+      "anyone who may read the loggers' own output",
+      'see lines of all namespaces',
+    ],
+  ];
+  return all.filter(([isOpen]) => isOpen).map(([, what, to, allows]) => ({ what, to, allows }));
+}

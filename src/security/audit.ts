@@ -1,0 +1,92 @@
+// The audit lines: who did what to which topics, and with which outcome. They go to the logger's own output, and never contain a token.
+import type { Identity } from './permissions.ts';
+
+/** A `deletion` is a change that can delete records. A `use` reads or writes records by offset, which clients do all the time. */
+export type AuditKind = 'search' | 'use' | 'login' | 'refusal' | 'change' | 'deletion';
+
+export interface AuditEntry {
+  readonly kind: AuditKind;
+  readonly identity: Identity | null;
+  readonly address: string;
+  /** The id of an operation of the HTTP API, or the name of one of Kafka's APIs. */
+  readonly action: string;
+  readonly topics: readonly string[];
+  /** The query, or what is changed. */
+  readonly detail?: string | undefined;
+  /** `ok`, or the code of the error. */
+  readonly outcome: string;
+}
+
+const TOPICS_MAX = 32;
+const NAME_CHARS_MAX = 256;
+const DETAIL_CHARS_MAX = 4096;
+/** Anybody can cause refusals. The next line counts those that were left out. */
+export const REFUSALS_PER_SECOND = 100;
+/** The same use by the same client is logged once in this time. */
+const USE_PERIOD_MS = 10 * 60_000;
+const USES_MAX = 4096;
+
+interface AuditLog {
+  info(fields: object, text: string): void;
+}
+
+export class Audit {
+  /** If false, only deletions are logged. */
+  readonly isOn: boolean;
+  readonly #log: AuditLog;
+  readonly #now: () => number;
+  readonly #uses = new Set<string>();
+  #usesSinceMs = 0;
+  /** Those without a user are counted apart, so that strangers cannot hide the refusals of users. */
+  readonly #refusals = { known: { second: 0, count: 0 }, unknown: { second: 0, count: 0 } };
+  #refusalsLeftOut = 0;
+
+  constructor(log: AuditLog, isOn: boolean, now: () => number) {
+    this.isOn = isOn;
+    this.#log = log;
+    this.#now = now;
+  }
+
+  record({ kind, identity, address, action, topics: all, detail, outcome }: AuditEntry): void {
+    if (!this.isOn && kind !== 'deletion') return;
+    const user = identity?.name ?? null;
+    const isNew = (topic: string): boolean =>
+      this.#isNewUse(`${user} ${address} ${action} ${outcome} ${topic.slice(0, NAME_CHARS_MAX)}`);
+    const topics = kind === 'use' ? all.filter(isNew) : all;
+    if ((kind === 'use' && topics.length === 0) || (kind === 'refusal' && !this.#admitsRefusal(user))) return;
+    const fields = {
+      event: 'audit',
+      kind,
+      user,
+      proxy: identity?.proxy?.name,
+      address,
+      action,
+      topics: topics.slice(0, TOPICS_MAX).map((topic) => topic.slice(0, NAME_CHARS_MAX)),
+      moreTopics: topics.length > TOPICS_MAX ? topics.length - TOPICS_MAX : undefined,
+      detail: detail?.slice(0, DETAIL_CHARS_MAX),
+      outcome,
+      refusalsLeftOut: this.#refusalsLeftOut || undefined,
+    };
+    this.#refusalsLeftOut = 0;
+    this.#log.info(fields, `${action} by ${user ?? address}: ${outcome}`);
+  }
+
+  #isNewUse(key: string): boolean {
+    if (this.#uses.size >= USES_MAX || this.#now() - this.#usesSinceMs >= USE_PERIOD_MS) {
+      this.#uses.clear();
+      this.#usesSinceMs = this.#now();
+    }
+    if (this.#uses.has(key)) return false;
+    this.#uses.add(key);
+    return true;
+  }
+
+  #admitsRefusal(user: string | null): boolean {
+    const refusals = this.#refusals[user === null ? 'unknown' : 'known'];
+    const second = Math.floor(this.#now() / 1000);
+    refusals.count = second === refusals.second ? refusals.count + 1 : 1;
+    refusals.second = second;
+    if (refusals.count > REFUSALS_PER_SECOND) this.#refusalsLeftOut += 1;
+    return refusals.count <= REFUSALS_PER_SECOND;
+  }
+}
