@@ -9,6 +9,7 @@ import { addCompletionCommand } from './commands/completion.ts';
 import { addGroupCommands } from './commands/groups.ts';
 import { addHealthCommands } from './commands/health.ts';
 import { addKafkaCommands } from './commands/kafka.ts';
+import { addPageCommand } from './commands/page.ts';
 import { addPatternsCommand } from './commands/patterns.ts';
 import { addProduceCommand } from './commands/produce.ts';
 import { addRestoreCommands } from './commands/restore.ts';
@@ -34,6 +35,7 @@ const FAMILIES = [
   addSearchCommands,
   addPatternsCommand,
   addStatsCommands,
+  addPageCommand,
   addKafkaCommands,
   addBucketCommands,
   addRestoreCommands,

@@ -27,7 +27,12 @@ export async function run(
   const hopeless = new AbortController();
   const terminal = { ...given, signal: AbortSignal.any([given.signal, hopeless.signal]) };
   const { invocation, kube } = await withKube(located, terminal, (error) => hopeless.abort(error));
-  const found = kube && { target: kube.targets, dial: kube.dial, ...KUBE_LIMITS };
+  const found = kube && {
+    target: kube.targets,
+    dial: kube.dial,
+    ...(kube.token && { token: kube.token }),
+    ...KUBE_LIMITS,
+  };
   const options = retryLog.watch({ ...invocation.client, ...found }, (error) => hopeless.abort(error));
   const client = new LogClient(options);
   const explaining = setTimeout(() => explainWait(invocation, terminal, retryLog), EXPLAIN_AFTER_MS);
@@ -95,14 +100,16 @@ async function withKube(
 }
 
 async function openKube(
-  { kube, timeoutMs }: Invocation,
+  { kube, timeoutMs, client, behaviour }: Invocation,
   { signal }: Terminal,
   onHopeless: (error: CliError) => void,
 ): Promise<KubeLoggers | null> {
   if (kube === null) return null;
   const deadline = AbortSignal.timeout(timeoutMs);
   try {
-    const loggers = await KubeLoggers.open(kube, AbortSignal.any([signal, deadline]));
+    const either = AbortSignal.any([signal, deadline]);
+    const loggers = await KubeLoggers.open(kube, either);
+    if (client.token === undefined && behaviour.roles.length > 0) await loggers.logIn(either);
     loggers.onRefused = onHopeless;
     return loggers;
   } catch (cause) {

@@ -106,7 +106,7 @@ async function firstVisit(
   address: string,
   context: CommandContext,
 ): Promise<{ access: Access; visit: Visit }> {
-  const { token, ca } = accessOf(context.invocation.client);
+  const { token, ca } = accessOf(context.options);
   const authorities = ca();
   const plain: Access = { tls: null, token: token(), signal: deadlineOf(context) };
   const secure: Access = { ...plain, tls: authorities === undefined ? {} : { ca: authorities } };

@@ -8,6 +8,7 @@ import { ApiClient, ApiServerError } from '../../kubernetes/index.ts';
 import { CliError } from '../failures.ts';
 import { ForwardRefused, forward } from './forwarded-stream.ts';
 import { configure, loadDefault, useProxy } from './kubeconfig.ts';
+import { LOGIN_ANNOTATION, logIn } from './login.ts';
 
 const CALL_TIMEOUT_MS = 10_000;
 /** Another pod may have taken over an address, so it is looked up for each connection, at most this often. */
@@ -20,6 +21,8 @@ export class KubeLoggers {
   #pods: readonly LoggerPod[] = [];
   #listedMs = Number.NEGATIVE_INFINITY;
   #listing: Promise<void> | null = null;
+  /** The client option `token`, after `logIn`; null if the loggers do not ask Kubernetes. */
+  token: (() => string) | null = null;
   /** Called with an error that a retry cannot fix. */
   onRefused: (error: CliError) => void = () => {};
 
@@ -57,6 +60,17 @@ export class KubeLoggers {
       throw error;
     }
     return loggers;
+  }
+
+  /** Rejects as `open`, and is closed then. */
+  async logIn(signal: AbortSignal): Promise<void> {
+    const account = this.#pods.find(({ loginAccount }) => loginAccount)?.loginAccount;
+    try {
+      if (account) this.token = await logIn(this.#api, account, signal, this.#ended.signal);
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
   }
 
   /** URLs for `dial`. */
@@ -124,6 +138,7 @@ export interface LoggerPod {
   /** Null until the pod has an address. */
   readonly ip: string | null;
   readonly release: string | null;
+  readonly loginAccount?: string | undefined;
   readonly ready: boolean;
   /** Base URL of the API, with a name that is stable for the StatefulSet. Only `KubeLoggers.dial` can resolve it. */
   readonly url: string;
@@ -162,6 +177,7 @@ function loggerPod({ metadata, spec, status }: V1Pod): LoggerPod | null {
     name,
     ip: status?.podIP ?? null,
     release: metadata?.labels?.[RELEASE_LABEL] ?? null,
+    loginAccount: metadata?.annotations?.[LOGIN_ANNOTATION],
     ready: status?.conditions?.some((each) => each.type === 'Ready' && each.status === 'True') ?? false,
     url: `${scheme}://${host}:${port}`,
   };

@@ -1,0 +1,127 @@
+// dlog page: serves the loggers' page on this machine, and adds dlog's token to its requests, so the browser never holds one. The address
+// has a random path, without which other users of the machine and pages of other sites get nothing.
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { accessOf, Http, type HttpResponse } from '../../client/internal.ts';
+import { PROBLEM } from '../../contract/index.ts';
+import { LoggerError, messageOf, problemOf } from '../../errors.ts';
+import { wholeNumber } from '../../lib/option-values.ts';
+import { type CommandContext, deadlineOf } from '../context.ts';
+import { example, type Parent, runs } from '../definition.ts';
+import { CliError } from '../failures.ts';
+import { jsonLine, line } from '../output.ts';
+
+const HOST = '127.0.0.1';
+const CONNECT_TIMEOUT_MS = 5000;
+/** For live tails. The page has its own deadlines for other calls. */
+const ANSWER_TIMEOUT_MS = 24 * 3_600_000;
+const BODY_MAX_BYTES = 1024 * 1024;
+const REQUEST_FIELDS = ['accept', 'content-type', 'if-none-match', 'last-event-id'];
+const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding'];
+const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' };
+
+export function addPageCommand(dlog: Parent): void {
+  runs(
+    dlog
+      .command('page')
+      .summary('open the page in a browser, with your identity')
+      .description(
+        'Serves the page at 127.0.0.1 until it is interrupted, and prints its address. In a terminal it also opens a browser. The page can do what dlog can, and continues at another logger if one fails.',
+      )
+      .option('--port <n>', 'local port; 0 takes a free one', wholeNumber(0, 65_535), 0)
+      .addHelpText('after', example('dlog page --kube')),
+    { act: page, roles: ['read'] },
+  );
+}
+
+async function page(context: CommandContext<{ port: number }>): Promise<void> {
+  const { client, options, invocation, terminal } = context;
+  const { members } = await client.status({ signal: deadlineOf(context) });
+  const given = [options.target ?? []].flat();
+  const http = new Http(CONNECT_TIMEOUT_MS, accessOf(options), options.dial ?? null);
+  const proxy = new PageProxy(http, given.length > 0 ? given : members.flatMap(({ api }) => api ?? []));
+  const server = createServer((request, response) => void proxy.answer(request, response));
+  try {
+    await once(server.listen(invocation.options.port, HOST), 'listening').catch((cause) => {
+      throw new CliError('failed', messageOf(cause), { cause, hint: 'choose another port with --port' });
+    });
+    const url = `http://${HOST}:${(server.address() as AddressInfo).port}${proxy.prefix}/`;
+    terminal.out(invocation.json ? jsonLine({ url }) : line(url));
+    if (terminal.isScreen && !invocation.json)
+      spawn(OPENERS[process.platform] ?? 'xdg-open', [url], { stdio: 'ignore', detached: true })
+        .on('error', () => terminal.note('dlog: open this address in a browser'))
+        .unref();
+    if (!terminal.signal.aborted) await once(terminal.signal, 'abort');
+  } finally {
+    server.close().closeAllConnections();
+    await http.close();
+  }
+}
+
+class PageProxy {
+  readonly prefix = `/${randomBytes(16).toString('hex')}`;
+  readonly #http: Http;
+  /** The one that answered last comes first. */
+  #loggers: readonly string[];
+
+  constructor(http: Http, loggers: readonly string[]) {
+    this.#http = http;
+    this.#loggers = loggers;
+  }
+
+  /** Does not reject. */
+  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { url = '', method, headers } = request;
+    if (!url.startsWith(`${this.prefix}/`))
+      return refuse(response, new LoggerError('not-found', 'use the address that dlog page has printed'));
+    if ('transfer-encoding' in headers || Number(headers['content-length']) > BODY_MAX_BYTES)
+      return refuse(response, new LoggerError('body-too-large'));
+    let failure: unknown;
+    for (const logger of this.#loggers)
+      try {
+        return await this.#pass(logger, request, response);
+      } catch (error) {
+        if (response.headersSent || response.closed) return void response.destroy();
+        this.#loggers = [...this.#loggers.filter((other) => other !== logger), logger];
+        if (method !== 'GET') return refuse(response, new LoggerError('outcome-unknown', messageOf(error)));
+        failure = error;
+      }
+    refuse(response, new LoggerError('not-ready', `no logger answers: ${messageOf(failure)}`));
+  }
+
+  /** Follows one redirect, since the browser cannot reach the leader. */
+  async #pass(logger: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const left = new AbortController();
+    response.once('close', () => left.abort());
+    const fields = Object.entries(request.headers).filter(([name]) => REQUEST_FIELDS.includes(name));
+    const call = {
+      method: request.method as 'GET',
+      path: String(request.url).slice(this.prefix.length),
+      headers: Object.fromEntries(fields) as Record<string, string>,
+      toLogger: true,
+      ...(request.method !== 'GET' && { body: await buffer(request) }),
+    };
+    const limits = { timeoutMs: ANSWER_TIMEOUT_MS, signal: left.signal };
+    const relay = ({ status, headers, body }: HttpResponse): Promise<void> => {
+      const kept = Object.entries(headers).filter(([name]) => !HOP_FIELDS.includes(name));
+      response.writeHead(status, Object.fromEntries(kept)).flushHeaders();
+      return pipeline(body, response);
+    };
+    await this.#http.request(logger, call, limits, (answer) => {
+      const leader = answer.status === 307 ? URL.parse(String(answer.headers.location)) : null;
+      // With another scheme, the token might travel unencrypted.
+      return leader !== null && logger.startsWith(leader.protocol)
+        ? this.#http.request(leader.origin, call, limits, relay)
+        : relay(answer);
+    });
+  }
+}
+
+function refuse(response: ServerResponse, error: LoggerError): void {
+  response.writeHead(error.kind.status, { 'content-type': PROBLEM }).end(JSON.stringify(problemOf(error)));
+}
