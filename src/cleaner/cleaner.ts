@@ -13,7 +13,7 @@ import { type MergeOrder, Merger } from './merger.ts';
 import { type Pace, Pacer } from './pace.ts';
 import { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
-import { backupBytesOf, hasRoomForCopy, type LogRetention, type Retention } from './policy.ts';
+import { backupBytesOf, hasRoomForCopy, type LogRetention, type Retention, sumOf } from './policy.ts';
 import { Reclaimer } from './reclaim.ts';
 import { SavedExpiry } from './saved-expiry.ts';
 
@@ -42,6 +42,8 @@ export interface CleanerFigures {
 
 interface Kept {
   readonly totalBytes: number;
+  /** The part of it that is in budgets. Their partitions are not listed below. */
+  readonly budgetedBytes: number;
   readonly limitBytes: number;
   /** The lowest total since it went above the limit; null while it is within. */
   readonly exceededAtBytes: number | null;
@@ -54,6 +56,7 @@ interface Kept {
 
 const NOTHING_KEPT: Kept = {
   totalBytes: 0,
+  budgetedBytes: 0,
   limitBytes: Infinity,
   exceededAtBytes: null,
   partitions: new Map(),
@@ -103,14 +106,14 @@ export class Cleaner {
 
   /** The error for an append to a partition that keeps its records by its own settings, if there is no room for more. */
   lackOfRoom(number: number, isTombstones = false): LoggerError | null {
-    const { totalBytes, limitBytes, exceededAtBytes, partitions } = this.#kept;
+    const { totalBytes, budgetedBytes, limitBytes, exceededAtBytes, partitions } = this.#kept;
     if (exceededAtBytes === null) return null;
     if (isTombstones && totalBytes <= exceededAtBytes + TOMBSTONES_SHARE * limitBytes) return null;
     const kept = partitions.get(number);
     // The number may belong to another partition by now.
     if (kept === undefined || kept.topicId !== this.#parts.log.tables.atEnd.partitionOf(number)?.topicId)
       return null;
-    const isSmall = kept.sizeBytes < limitBytes / partitions.size;
+    const isSmall = kept.sizeBytes < (limitBytes - budgetedBytes) / partitions.size;
     if (isSmall && totalBytes <= (limitBytes * KEPT_SHARE_MAX) / KEPT_SHARE) return null;
     return new LoggerError(
       'disk-full',
@@ -230,17 +233,15 @@ export class Cleaner {
 
   async #measure({ maxBytes }: LogRetention): Promise<void> {
     const partitions = new Map<number, { topicId: string | undefined; sizeBytes: number }>();
-    let totalBytes = 0;
+    // What a budget is about to lose must not get other topics refused.
+    const budgetedBytes = sumOf(Array.from(this.#expiry.shares.values(), ({ keptBytes }) => keptBytes));
+    let totalBytes = budgetedBytes;
     for (const { place, settings } of partitionsOf(this.#parts)) {
       if (!hasOwnRetention(settings) || this.#parts.log.tables.committed.bucket !== null) continue;
       const { committed } = this.#parts.log.tables;
       const topic = committed.numbered(place.number);
       const topicId = topic?.id;
-      // A partition in a budget is never refused, and what it is about to lose must not get others refused.
-      if (budgetOwnerOf(topic, committed) !== undefined) {
-        totalBytes += this.#expiry.shares.get(place.number)?.keptBytes ?? 0;
-        continue;
-      }
+      if (budgetOwnerOf(topic, committed) !== undefined) continue;
       const sizeBytes = await this.#parts.log.partition(place).bytesFrom(0);
       partitions.set(place.number, { topicId, sizeBytes });
       totalBytes += sizeBytes;
@@ -248,7 +249,7 @@ export class Cleaner {
     const limitBytes = maxBytes === 0 ? Infinity : maxBytes * KEPT_SHARE;
     const exceededAtBytes =
       totalBytes > limitBytes ? Math.min(this.#kept.exceededAtBytes ?? Infinity, totalBytes) : null;
-    this.#kept = { totalBytes, limitBytes, exceededAtBytes, partitions };
+    this.#kept = { totalBytes, budgetedBytes, limitBytes, exceededAtBytes, partitions };
   }
 }
 

@@ -11,16 +11,22 @@ import {
   type PartitionPlace,
   type SegmentSpan,
   type TopicOffset,
+  type TopicSettings,
 } from '../log/index.ts';
 import { measureShares, type Share } from './budgets.ts';
 import { type CleanerParts, partitionsOf, readCommitted, readStored } from './parts.ts';
-import { type Due, dueOf, type Limits, limitsOf, type Retention } from './policy.ts';
+import {
+  AGE_SLACK,
+  ageSlackMsOf,
+  type Due,
+  dueOf,
+  type Limits,
+  limitsOf,
+  packsBeyondAge,
+  type Retention,
+  SHARE_SLACK,
+} from './policy.ts';
 import { expiryBySize, startAfter } from './size-expiry.ts';
-
-/** Merged records outlive the log's age by at most this share of it. Each new start costs a command. */
-const AGE_SLACK = 1 / 16;
-/** A partition may exceed its share of a budget by this part. Shares change with every append, and each cut reads a pack. */
-const SHARE_SLACK = 1 / 64;
 
 /** What was found out about a partition as long as its packs stay the same, so that a quiet one costs no reads. */
 interface Known {
@@ -82,12 +88,12 @@ export class Expiry {
     }));
     const bySize = await expiryBySize(this.#parts, sized, { ...due, segments, maxBytes: retention.maxBytes });
     const commands: Command[] = [];
-    for (const [at, { place, asOf }] of partitions.entries()) {
+    for (const [at, { place, settings, asOf }] of partitions.entries()) {
       const decision = decisions[at] as Limits | TopicOffset;
       const start =
         typeof decision === 'number'
           ? decision
-          : await this.#startWithin(place, decision, nowMs).catch(failed);
+          : await this.#startWithin(place, settings, decision, nowMs).catch(failed);
       const byAge =
         typeof decision === 'number' ? await this.#packedSince(place, retention, nowMs).catch(failed) : 0;
       const offset = Math.max(start, byAge, bySize.starts.get(place.number) ?? 0, log.partition(place).first);
@@ -117,7 +123,7 @@ export class Expiry {
       const share = shares.get(place.number);
       const offset = share ? await this.#startByShare(place, share).catch(failed) : 0;
       if (offset > 0 && this.#isWorthCommand(place, offset, log.layout.segments))
-        commands.push({ startAt: { ...place, asOf, offset } });
+        commands.push({ startAt: { ...place, offset, asOf } });
     }
     if (commands.length > 0) await appends.command(...commands);
     return shares;
@@ -154,12 +160,7 @@ export class Expiry {
   ): TopicOffset {
     const { tables } = this.#parts.log;
     const unpacked = startAfter(this.#parts, place, segments, below);
-    const { packs } = tables.committed.packs.of(place);
-    // A pack that compaction has emptied has no time.
-    const lastDue = packs.findLast(
-      (pack) => pack.logOffset < below || (pack.sizeBytes > 0 && pack.maxTimestampMs < oldMs),
-    );
-    return Math.max(unpacked, lastDue?.to ?? 0);
+    return Math.max(unpacked, packsBeyondAge(tables.committed.packs.of(place).packs, below, oldMs));
   }
 
   /** A pack of a quiet partition may gather records for years, so it cannot wait until the last of them is old. */
@@ -170,11 +171,17 @@ export class Expiry {
     return Math.min(offset, this.#parts.log.partition(place).committed.packedBelow);
   }
 
-  async #startWithin(place: PartitionPlace, { ageMs, bytes }: Limits, nowMs: number): Promise<TopicOffset> {
+  async #startWithin(
+    place: PartitionPlace,
+    settings: TopicSettings,
+    { ageMs, bytes }: Limits,
+    nowMs: number,
+  ): Promise<TopicOffset> {
     const held = this.#parts.log.partition(place).committed;
     // Its first records are in the bucket, which nothing here waits for: see saved-expiry.ts.
     if (localFirstOf(held) > held.start) return 0;
-    const byAge = ageMs === Infinity ? 0 : await this.#firstSince(place, nowMs - ageMs);
+    const byAge =
+      ageMs === Infinity ? 0 : await this.#firstSince(place, nowMs - ageMs, ageSlackMsOf(settings, ageMs));
     const bySize = bytes === Infinity ? 0 : await this.#firstWithin(place, bytes);
     return Math.min(Math.max(byAge, bySize), this.#parts.log.tables.commitOf(place.number));
   }

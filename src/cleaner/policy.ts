@@ -1,9 +1,12 @@
 // Decides what is kept. Every deletion that no client has asked for follows from these pure functions:
 //   1. `agreedRetention`: the log's retention, from the settings of all members. No single logger can shorten it.
 //   2. `limitsOf`: how much of a topic stays readable. expiry.ts and saved-expiry.ts find the offsets, and raise the starts.
-//   3. `dueOf`: which segments the log's retention is done with. They cost a topic without limits its records, unless there is a bucket.
-//   4. `beyondSize`: the same for the log's size once there are packs. It counts each record once, however many copies the log holds.
-//   5. `takesBucket`, `leavesBucket`: whether the log has a bucket. Leaving gives up the records that only the bucket has.
+//   3. `budgetsInForce`, `fairShareOf`: how much stays of the topics that share a budget. The largest give way.
+//   4. `dueOf`: which segments the log's retention is done with. They cost a topic without limits its records, unless there is a bucket.
+//      The rule itself is `dueSegments` in log/retention.ts, because a log without packs applies it without the cleaner.
+//   5. `packsBeyondAge`, `beyondSize`: the same once there are packs. Each record counts once, however many copies the log holds.
+//   6. `excessOnTightVolume`, `startsForRoom`: what the log's size takes when the volume has no room for those copies.
+//   7. `takesBucket`, `leavesBucket`: whether the log has a bucket. Leaving gives up the records that only the bucket has.
 // Compaction (compactor.ts) removes only what a later record with the same key replaces.
 
 import {
@@ -138,6 +141,17 @@ export function limitsOf(topic: TopicSettings, retention: Retention, hasBucket: 
   };
 }
 
+/** Merged records outlive the log's age by at most this share of it. Each new start costs a command. */
+export const AGE_SLACK = 1 / 16;
+/** A partition may exceed its share of a budget by this part. Shares change with every append, and each cut reads a pack. */
+export const SHARE_SLACK = 1 / 64;
+
+const AGE_SLACK_MAX_MS = 10 * 60_000;
+
+/** How long records may outlive `ageMs`. A budget has hundreds of topics, which must not all be read and cut every second. */
+export const ageSlackMsOf = ({ budgetTopic }: TopicSettings, ageMs: number): number =>
+  budgetTopic === null ? 0 : Math.min(AGE_SLACK_MAX_MS, AGE_SLACK * ageMs);
+
 /** Of `DLOG_RETENTION_BYTES`, for all budgets together. It is below the share at which other topics are refused (cleaner.ts). */
 const BUDGETS_SHARE = 0.4;
 
@@ -195,6 +209,15 @@ export function dueOf(
   return { bySizeBelow: endOfDue(maxBytes, 0), byAgeBelow: endOfDue(0, retention.maxAgeMs) };
 }
 
+/** The end of the last pack that lies in the log below `below`, or is older than `oldMs`; 0 if there is none. */
+export function packsBeyondAge(packs: readonly Pack[], below: LogOffset, oldMs: number): TopicOffset {
+  // A pack that compaction has emptied has no time.
+  const lastDue = packs.findLast(
+    (pack) => pack.logOffset < below || (pack.sizeBytes > 0 && pack.maxTimestampMs < oldMs),
+  );
+  return lastDue?.to ?? 0;
+}
+
 /** The records of one partition, each in one place. */
 export interface Holding {
   readonly number: number;
@@ -247,7 +270,47 @@ export function beyondSize(
   return { below, starts };
 }
 
-export const olderFirst = (one: Pick<Pack, 'maxTimestampMs'>, other: Pick<Pack, 'maxTimestampMs'>): number =>
+/** About what a pack takes besides its batches. It counts as wanted, or small packs would look like space to be won. */
+export const PACK_OVERHEAD_BYTES = 256;
+/** Of the size that the log may have. Each appended byte then costs up to three in copies. */
+const UNWANTED_SHARE = 1 / 4;
+
+/** By how much the wanted bytes must shrink before reclaiming pays within `allowedBytes`, and can copy those of the oldest segment. */
+export const excessOnTightVolume = (
+  wantedBySegment: readonly number[],
+  allowedBytes: number,
+  roomBytes: number,
+): number =>
+  Math.max(
+    sumOf(wantedBySegment) - (1 - UNWANTED_SHARE) * allowedBytes,
+    (wantedBySegment[0] ?? 0) - roomBytes,
+  );
+
+/**
+ * A start for each of the partitions, by number, and none above `most`. Reclaiming moves packs, so the oldest segment may hold recent
+ * records, and a partition that lost all up to those could lose nearly everything at once. Instead, its oldest packs go.
+ */
+export function startsForRoom(
+  partitions: readonly { readonly number: number; readonly packs: readonly Pack[] }[],
+  most: ReadonlyMap<number, TopicOffset>,
+  missingBytes: number,
+): ReadonlyMap<number, TopicOffset> {
+  const starts = new Map(most);
+  const packs = partitions.flatMap(({ number, packs }) => {
+    if (packs.length > 0) starts.set(number, 0);
+    const isDue = ({ to, sizeBytes }: Pack): boolean => sizeBytes > 0 && to <= (most.get(number) ?? 0);
+    return packs.filter(isDue).map((pack) => ({ ...pack, number }));
+  });
+  let excessBytes = missingBytes;
+  for (const { number, to, sizeBytes } of packs.sort(olderFirst)) {
+    if (excessBytes <= 0) break;
+    starts.set(number, to);
+    excessBytes -= sizeBytes + PACK_OVERHEAD_BYTES;
+  }
+  return excessBytes <= 0 ? starts : most;
+}
+
+const olderFirst = (one: Pick<Pack, 'maxTimestampMs'>, other: Pick<Pack, 'maxTimestampMs'>): number =>
   one.maxTimestampMs - other.maxTimestampMs;
 
 /**

@@ -6,10 +6,8 @@ import { FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../l
 import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
-import type { Due, LogRetention } from './policy.ts';
+import { type Due, type LogRetention, PACK_OVERHEAD_BYTES } from './policy.ts';
 
-/** About what a pack takes besides its batches. It counts as wanted, or small packs would look like space to be won. */
-export const PACK_OVERHEAD_BYTES = 256;
 /** About what a pack takes in the snapshot of each later segment. */
 const PACK_LISTED_BYTES = 100;
 /** When space is short, this many bytes are copied to free one. Otherwise only one. */

@@ -1,14 +1,19 @@
-// What `DLOG_RETENTION_BYTES` takes from a log with packs. It counts each record once (`beyondSize` in policy.ts), so the files can exceed
+// Measures a log with packs for the rules of `DLOG_RETENTION_BYTES` in policy.ts. They count each record once, so the files can exceed
 // the limit by the cleaner's copies until reclaiming frees those. Only a volume without room for that goes by the size of the files.
 
 import type { LogOffset, PartitionPlace, SegmentSpan, TopicOffset } from '../log/index.ts';
 import type { Share } from './budgets.ts';
 import type { CleanerParts } from './parts.ts';
-import { type BeyondSize, beyondSize, type Due, type Holding, olderFirst, sumOf } from './policy.ts';
-import { PACK_OVERHEAD_BYTES, paysToReclaim, wantedIn } from './reclaim.ts';
-
-/** Of the size that the log may have. Each appended byte then costs up to three in copies. */
-const UNWANTED_SHARE = 1 / 4;
+import {
+  type BeyondSize,
+  beyondSize,
+  type Due,
+  excessOnTightVolume,
+  type Holding,
+  startsForRoom,
+  sumOf,
+} from './policy.ts';
+import { paysToReclaim, wantedIn } from './reclaim.ts';
 
 export interface Sized extends Pick<Holding, 'hasLimits'> {
   readonly place: PartitionPlace;
@@ -55,7 +60,8 @@ export async function expiryBySize(
   const due = segments.filter(({ end }) => end <= look.bySizeBelow);
   const counted = beyondSize(holdings, due, look.maxBytes - budgetedBytes);
   const missingBytes = await missingRoomBytes(parts, segments, look);
-  const forRoom = missingBytes === null ? null : startsForRoom(parts, unlimited, most, missingBytes);
+  const packed = unlimited.map((place) => ({ ...place, packs: parts.log.partition(place).committed.packs }));
+  const forRoom = missingBytes === null ? null : startsForRoom(packed, most, missingBytes);
   const startOf = (place: PartitionPlace): TopicOffset =>
     Math.max(
       startAfter(parts, place, segments, counted.below),
@@ -104,10 +110,7 @@ async function holdingsOf(
   return holdings;
 }
 
-/**
- * Null if the volume has room, or if reclaiming will make room. Otherwise, by how much the wanted bytes must shrink before reclaiming pays,
- * and has room to copy those of the oldest segment.
- */
+/** Null if the volume has room, or if reclaiming will make room. */
 async function missingRoomBytes(
   parts: CleanerParts,
   segments: readonly SegmentSpan[],
@@ -123,33 +126,6 @@ async function missingRoomBytes(
   const oldestBytes = weighed[0]?.wantedBytes ?? 0;
   const pressure = { ...due, bySizeBelow: 0, isTight: true, reclaimMinBytes: sizes.reclaimMinBytes };
   if (!log.full && oldestBytes <= roomBytes && paysToReclaim(weighed, pressure)) return null;
-  const wantedBytes = sumOf(weighed.map((one) => one.wantedBytes));
-  return Math.max(wantedBytes - (1 - UNWANTED_SHARE) * bytesAbove(due.bySizeBelow), oldestBytes - roomBytes);
-}
-
-/**
- * A start for each of the partitions, by number, and none above `most`. Reclaiming moves packs, so the oldest segment may hold recent
- * records, and a partition that lost all up to those could lose nearly everything at once. Instead, its oldest packs go.
- */
-function startsForRoom(
-  { log }: CleanerParts,
-  places: readonly PartitionPlace[],
-  most: ReadonlyMap<number, TopicOffset>,
-  missingBytes: number,
-): ReadonlyMap<number, TopicOffset> {
-  const starts = new Map(most);
-  const packs = places.flatMap((place) => {
-    const { packs } = log.partition(place).committed;
-    if (packs.length > 0) starts.set(place.number, 0);
-    const isDue = ({ to, sizeBytes }: (typeof packs)[number]): boolean =>
-      sizeBytes > 0 && to <= (most.get(place.number) ?? 0);
-    return packs.filter(isDue).map((pack) => ({ ...pack, ...place }));
-  });
-  let excessBytes = missingBytes;
-  for (const { number, to, sizeBytes } of packs.sort(olderFirst)) {
-    if (excessBytes <= 0) break;
-    starts.set(number, to);
-    excessBytes -= sizeBytes + PACK_OVERHEAD_BYTES;
-  }
-  return excessBytes <= 0 ? starts : most;
+  const wantedBySegment = weighed.map((one) => one.wantedBytes);
+  return excessOnTightVolume(wantedBySegment, bytesAbove(due.bySizeBelow), roomBytes);
 }

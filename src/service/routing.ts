@@ -21,7 +21,7 @@ export class Routing {
   readonly #parts: RoutingParts;
   readonly #topics: Pick<Topics, 'find' | 'create'>;
   /** Since when a topic has been empty, and no key was routed to it. */
-  readonly #unusedSinceMs = new WeakMap<ServedTopic, number>();
+  readonly #unusedSince = new WeakMap<ServedTopic, { readonly timeMs: number; readonly logEnd: number }>();
   #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: RoutingParts, topics: Pick<Topics, 'find' | 'create'>) {
@@ -39,7 +39,7 @@ export class Routing {
     const newest = atEnd.named(name);
     const topic = newest && this.#topics.find({ id: newest.id });
     if (topic !== undefined) {
-      this.#unusedSinceMs.delete(topic);
+      this.#unusedSince.delete(topic);
       // A compacted topic refuses records without keys.
       return topic.settings.compacts ? parent : topic;
     }
@@ -52,14 +52,16 @@ export class Routing {
 
   /** Implements `Topics.deleteUnused`. */
   async deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]> {
-    const { appends, clock } = this.#parts;
+    const { log, appends, clock } = this.#parts;
+    // A backup must show the topic empty, or the export would take its deletion for a user's, and drop its rows.
+    const savedBelow = log.tables.committed.bucket?.savedBelow ?? Number.POSITIVE_INFINITY;
     const nowMs = clock.now();
     const unused: ServedTopic[] = [];
     for (const topic of topics) {
-      const sinceMs = this.#unusedSinceMs.get(topic);
-      if (!this.#isEmpty(topic)) this.#unusedSinceMs.delete(topic);
-      else if (sinceMs === undefined) this.#unusedSinceMs.set(topic, nowMs);
-      else if (nowMs - sinceMs >= UNUSED_MS) unused.push(topic);
+      const since = this.#unusedSince.get(topic);
+      if (!this.#isEmpty(topic)) this.#unusedSince.delete(topic);
+      else if (since === undefined) this.#unusedSince.set(topic, { timeMs: nowMs, logEnd: log.end });
+      else if (nowMs - since.timeMs >= UNUSED_MS && savedBelow >= since.logEnd) unused.push(topic);
     }
     // Nothing is awaited between the check and the command, so no append comes between them.
     if (unused.length > 0) await appends.command(...unused.map(({ topicId }) => ({ delete: topicId })));

@@ -118,7 +118,7 @@ const EXPIRING: Faults = {
   ],
   'a volume without room keeps all that is within the size': [BY_SIZE, '!log.isTight', 'true', bySize],
   'the size of the log takes all up to its newest moved pack': [
-    BY_SIZE,
+    POLICY,
     'excessBytes <= 0 ? starts : most',
     'most',
     merger,
@@ -129,7 +129,12 @@ const EXPIRING: Faults = {
     '',
     merger,
   ],
-  'a merged log without room for copies stays full': [BY_SIZE, 'oldestBytes - roomBytes', '0', merger],
+  'a merged log without room for copies stays full': [
+    POLICY,
+    '(wantedBySegment[0] ?? 0) - roomBytes',
+    '0',
+    merger,
+  ],
   'a merged log outgrows its size': [BY_SIZE, 'look.bySizeBelow <= packs.floor.offset', 'true', merger],
   'a pack keeps its old records until the last is old': [EXPIRY, 'maxAgeMs === 0', 'true', merger],
 };

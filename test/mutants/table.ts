@@ -4,6 +4,7 @@
 
 import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
+import { BUDGET_MUTANTS } from './budgets.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
 import { MERGING_MUTANTS } from './merging.ts';
@@ -379,6 +380,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...BUCKET_MUTANTS,
   ...BACKUP_MUTANTS,
   ...KEEPING_MUTANTS,
+  ...BUDGET_MUTANTS,
   ...RESTORE_MUTANTS,
   ...SCRUB_MUTANTS,
   ...PACK_MUTANTS,

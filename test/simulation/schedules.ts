@@ -751,6 +751,8 @@ export const MACHINES: Readonly<Record<ScheduleName, number>> = {
   keptBeyondRetention: 3,
   compactedKey: 3,
   tombstones: 3,
+  floodInBudget: 3,
+  budgetOnItsWay: 3,
   failoverDuringMerging: 3,
   offsetAfterTruncation: 3,
   replacedCoordinator: 3,

@@ -26,7 +26,7 @@ export interface RunOptions {
   readonly log?: 'disk' | 'model' | undefined;
   /** Clients use the service and Kafka's handlers, with several topics and groups. Needs the product's log. */
   readonly service?: boolean | undefined;
-  /** With `service`: the topics have their own retention and compaction, and packs/shelf.ts is the model. Every third seed merges too. */
+  /** With `service`: the topics have their own retention and compaction, and packs/shelf.ts is the model. Every third seed merges, and every fourth has a budget. */
   readonly packs?: boolean | undefined;
   /** With `packs`: the loggers have a bucket. */
   readonly bucket?: boolean | undefined;
@@ -99,11 +99,11 @@ export async function simulate(options: RunOptions): Promise<RunResult> {
     clusters.push(cluster);
     return cluster;
   };
-  const merges = seed % 3 === 0;
+  const variant = { merges: seed % 3 === 0, hasBudget: seed % 4 === 0 };
   try {
     if (options.schedule) await SCHEDULES[options.schedule](cluster);
-    else if (options.bucket) await saveAndRestore(cluster, steps, merges, seed % 2 === 1 ? replace : null);
-    else if (options.packs) await keep(new Keeping(cluster), steps, merges);
+    else if (options.bucket) await saveAndRestore(cluster, steps, variant, seed % 2 === 1 ? replace : null);
+    else if (options.packs) await keep(new Keeping(cluster), steps, variant);
     else if (options.service) await serve(cluster, steps);
     else await trouble(cluster, shape.paceMs, steps);
     await recover(cluster);
@@ -149,11 +149,17 @@ async function serve(cluster: Cluster, steps: number): Promise<void> {
   cluster.addClient();
 }
 
-async function keep(keeping: Keeping, steps: number, merges: boolean): Promise<void> {
+interface Variant {
+  readonly merges: boolean;
+  readonly hasBudget: boolean;
+}
+
+async function keep(keeping: Keeping, steps: number, variant: Variant): Promise<void> {
   const { cluster } = keeping;
   const lastStep = cluster.world.steps + steps;
   const ended = (): boolean => cluster.world.steps >= lastStep;
-  if (merges) keeping.merge(cluster.world.random.pick([0, 300, 1e9]));
+  if (variant.merges) keeping.merge(cluster.world.random.pick([0, 300, 1e9]));
+  keeping.hasBudget = variant.hasBudget;
   keepRandomly(keeping, ended);
   for (const machine of cluster.machines) cluster.start(machine);
   await cluster.runUntil(ended, Number.POSITIVE_INFINITY);
@@ -169,13 +175,13 @@ async function keep(keeping: Keeping, steps: number, merges: boolean): Promise<v
 async function saveAndRestore(
   cluster: Cluster,
   steps: number,
-  merges: boolean,
+  variant: Variant,
   replace: (() => Cluster) | null,
 ): Promise<void> {
   const original = new Saving(cluster);
-  await keep(original, steps, merges);
+  await keep(original, steps, variant);
   const restored = replace && (await original.restoreInto(replace));
-  if (restored) await keep(restored, steps / 2, merges);
+  if (restored) await keep(restored, steps / 2, variant);
 }
 
 async function answersAll(cluster: Cluster): Promise<void> {

@@ -10,6 +10,7 @@ import {
 } from '../../src/batch/index.ts';
 import type { LeaderAddress, LeadershipEpoch, MemberStatus, StatsSample } from '../../src/contract/index.ts';
 import { LoggerError } from '../../src/errors.ts';
+import { type Clock, realClock } from '../../src/lib/clock.ts';
 import { type Command, DEFAULT_TOPIC, encodeCommands, type OpenedLog } from '../../src/log/index.ts';
 import { Proposals } from '../../src/logger/driver/proposals.ts';
 import type { AdmissionLimits } from '../../src/service/admission.ts';
@@ -29,6 +30,7 @@ interface Options {
   /** All but the first are not connected. */
   readonly members?: number;
   readonly segmentSizeBytes?: number;
+  readonly clock?: Clock;
 }
 
 const OWN_API = 'http://127.0.0.1:8080';
@@ -69,6 +71,7 @@ export class TestLogger {
       autoCreateTopics = false,
       defaultTopic = TOPIC,
       members = 3,
+      clock = realClock,
     } = options;
     this.log = log;
     this.#proposals = new Proposals(log, (end) => {
@@ -80,6 +83,7 @@ export class TestLogger {
     this.service = serviceOn({
       log,
       replicated,
+      clock,
       limits: { maxPendingRequests: 100, maxPendingBytes: 2 ** 20, appendTimeoutMs, ...pending },
       autoCreateTopics,
       defaultTopic,

@@ -262,6 +262,7 @@ export class TopicTable implements TablesAt {
     const gone = id === undefined ? undefined : this.withId(id);
     if (!gone) return;
     this.#remove(gone);
+    this.#endBudget(gone, offset);
     for (const { number } of gone.partitions) this.#close(number, offset);
     this.#groups.deleteTopic(gone.name);
   }
@@ -295,8 +296,11 @@ export class TopicTable implements TablesAt {
     if (topic === null) this.#defaultSettings = changed;
     else this.#put({ ...topic, settings: changed });
     this.#packs.configure(topic?.partitions ?? [DEFAULT_PLACE], changed, offset);
-    if (topic === null || changed.budgetBytes === topic.settings.budgetBytes) return;
-    // A start that was decided by the former budget must not apply to the topics that share it either.
+    if (topic !== null && changed.budgetBytes !== topic.settings.budgetBytes) this.#endBudget(topic, offset);
+  }
+
+  /** A start that was decided by a topic's former budget must not apply to the topics that share it. */
+  #endBudget(topic: Topic, offset: LogOffset): void {
     for (const { partitions, settings } of this.list())
       if (settings.budgetTopic === topic.name) this.#packs.configure(partitions, settings, offset);
   }

@@ -24,6 +24,8 @@ export class Keeping {
   readonly shelf: Shelf;
   /** Whether the cleaners' jobs do their work. */
   isCleaning = true;
+  /** Whether the topics of a random run share a budget. */
+  hasBudget = false;
   /** Null until `merge` is called. */
   #mergeAfterMs: number | null = null;
   /** The variables of each logger, by its id. */

@@ -19,11 +19,22 @@ const SETTINGS: readonly Record<string, string>[] = [
   { 'cleanup.policy': 'compact,delete', 'delete.retention.ms': '0' },
   { 'cleanup.policy': 'compact,delete', 'retention.ms': '2000', 'retention.bytes': '3000' },
 ];
+/** The first one has the budget. */
+const POD_TOPICS = ['pods', 'pods.a', 'pods.b'];
+const BUDGETS = ['-1', '3000', '3000', '12000'].map((bytes) => ({ 'budget.bytes': bytes }));
+const SHARING = [{}, {}, {}, ...SETTINGS.slice(1, 6)].map((own) => ({ ...own, 'budget.topic': 'pods' }));
 const RETENTIONS = [{}, {}, { maxBytes: 30_000 }, { maxBytes: 80_000 }, { maxAgeMs: 1000 }];
 const MISTAKES = [{ maxBytes: 0, maxAgeMs: 0 }, { maxBytes: 8000 }, { maxAgeMs: 1 }];
 const KEYS = 25;
 
 type Act = (keeping: Keeping, leader: Machine, name: string) => unknown;
+
+const topicsOf = ({ hasBudget }: Keeping): string[] => (hasBudget ? POD_TOPICS : TOPICS);
+
+function settingsFor(name: string): readonly Record<string, string>[] {
+  if (POD_TOPICS.includes(name)) return [{}, ...(name === 'pods' ? BUDGETS : SHARING)];
+  return name === DEFAULT.name ? SETTINGS.slice(0, 5) : SETTINGS;
+}
 
 const partitionOf = ({ cluster }: Keeping, leader: Machine, name: string) =>
   cluster.world.random.pick(leader.service.topics.named(name).partitions);
@@ -39,17 +50,13 @@ const append: Act = (keeping, leader, name) => {
 const create: Act = ({ cluster: { world } }, leader, name) =>
   leader.service.topics.create(name, {
     partitions: world.random.whole(1, 2),
-    settings: world.random.pick(SETTINGS),
+    settings: world.random.pick(settingsFor(name)),
   });
 
 const configure: Act = ({ cluster: { world } }, leader, name) =>
   name === DEFAULT.name && world.random.chance(0.7)
     ? undefined
-    : leader.service.topics.configure(
-        name,
-        { ...world.random.pick(SETTINGS.slice(0, name === DEFAULT.name ? 5 : undefined)) },
-        { replace: true },
-      );
+    : leader.service.topics.configure(name, { ...world.random.pick(settingsFor(name)) }, { replace: true });
 
 const deleteRecords: Act = async (keeping, leader, name) => {
   const partition = partitionOf(keeping, leader, name);
@@ -82,7 +89,9 @@ function returns(keeping: Keeping, machine: Machine, afterMs: number, back: () =
   world.after(afterMs, null, () => {
     back();
     for (let look = 0; look < 8; look += 1)
-      world.after(world.random.skewed(1, 400), null, () => keeping.probe(machine, world.random.pick(TOPICS)));
+      world.after(world.random.skewed(1, 400), null, () =>
+        keeping.probe(machine, world.random.pick(topicsOf(keeping))),
+      );
     world.after(world.random.whole(50, 400), null, () =>
       machines
         .find(({ isLeader }) => isLeader)
@@ -131,7 +140,9 @@ export function keepRandomly(keeping: Keeping, ended: () => boolean): void {
   const plainRecords = random.pick([0, 0, 150]);
   repeat(8, (leader) => {
     const isPlain = cluster.checker.end < plainRecords;
-    const name = isPlain ? DEFAULT.name : random.pick([DEFAULT.name, ...TOPICS, ...TOPICS]);
+    const name = isPlain
+      ? DEFAULT.name
+      : random.pick([DEFAULT.name, ...topicsOf(keeping), ...topicsOf(keeping)]);
     const act = async () => (isPlain ? append : random.weighted(ACTS))(keeping, leader, name);
     act().catch((error: Error) => {
       if (!(error instanceof LoggerError || cluster.excused.has(leader) || leader.storage.full))

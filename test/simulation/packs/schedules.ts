@@ -459,6 +459,47 @@ const failoverDuringMerging: Schedule = async (cluster) => {
   for (const machine of cluster.machines) assert.equal((await play.keysIn('lines', machine)).length, 200);
 };
 
+const BUDGET_BYTES = 8000;
+const IN_BUDGET = { 'budget.topic': 'pods' };
+const PODS = {
+  pods: { 'budget.bytes': String(BUDGET_BYTES) },
+  'pods.quiet': IN_BUDGET,
+  'pods.loud': IN_BUDGET,
+};
+
+/** A flood of several times the log's size is never refused, and costs only itself records, whoever leads. */
+const floodInBudget: Schedule = async (cluster) => {
+  const play = await Play.of(cluster, { ...PODS, plain: {} });
+  play.retain({ maxBytes: LOG_BYTES });
+  for (const name of ['pods.quiet', 'plain']) await play.write(name, keysOf(5));
+  await play.flood(2 * LOG_BYTES, 'pods.loud');
+  const { leader } = play;
+  leader.crash(false);
+  await leaderOf(cluster);
+  await play.flood(2 * LOG_BYTES, 'pods.loud');
+  cluster.start(leader);
+  await until(cluster, 'its return', () => settled(cluster));
+  await until(cluster, 'small logs', () =>
+    cluster.machines.every(({ log }) => log!.sizeBytes < 1.5 * LOG_BYTES),
+  );
+  await play.examine();
+  for (const machine of cluster.machines)
+    for (const name of ['pods.quiet', 'plain']) assert.deepEqual(await play.keysIn(name, machine), keysOf(5));
+};
+
+/** A cut that is on its way does not count once the budget is raised or gone. */
+const budgetOnItsWay: Schedule = async (cluster) => {
+  const play = await Play.of(cluster, PODS);
+  const raise = () => play.configure('pods', { 'budget.bytes': '-1' });
+  await raise();
+  await play.flood(2 * BUDGET_BYTES, 'pods.loud');
+  for (const change of [raise, () => answerTo(cluster, play.leader.service.topics.delete('pods'))]) {
+    await play.overtake('startAt', () => play.configure('pods', PODS.pods), change);
+    await cluster.runFor(500);
+    assert.equal(play.partition('pods.loud').offsets.first, 0);
+  }
+};
+
 export const PACK_SCHEDULES = {
   quietTopic,
   shortRetention,
@@ -476,4 +517,6 @@ export const PACK_SCHEDULES = {
   compactedKey,
   tombstones,
   failoverDuringMerging,
+  floodInBudget,
+  budgetOnItsWay,
 } as const satisfies Record<string, Schedule>;

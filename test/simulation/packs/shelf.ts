@@ -47,10 +47,13 @@ const INTERNAL = 511;
 
 const numberIn = ({ settings }: Row, name: string): number | null =>
   (settings[name] ?? null) === null ? null : Number(settings[name]);
+const limitIn = (row: Row, name: string): number =>
+  (numberIn(row, name) ?? -1) < 0 ? Infinity : numberIn(row, name)!;
 const policyOf = ({ settings }: Row): string => settings['cleanup.policy'] ?? 'delete';
 export const compacts = (row: Row): boolean => policyOf(row).includes('compact');
 const isOwn = (row: Row): boolean =>
-  compacts(row) || numberIn(row, 'retention.ms') !== null || numberIn(row, 'retention.bytes') !== null;
+  compacts(row) ||
+  ['retention.ms', 'retention.bytes', 'budget.bytes', 'budget.topic'].some((name) => row.settings[name]);
 
 export class Shelf {
   readonly #checker: Checker;
@@ -196,6 +199,17 @@ export class Shelf {
     row.mayStart = Math.max(row.mayStart, Math.min(offset, allowed));
   }
 
+  /** What a budget leaves a partition whatever the others do. The runs have one budget. */
+  #equalShareOf(row: Row, hasBucket: boolean): number {
+    const rows = [...this.#rows.values()];
+    const owner = rows.find(({ name }) => name === (row.settings['budget.topic'] ?? row.name));
+    if (!owner?.settings['budget.bytes']) return Infinity;
+    const logBytes = hasBucket ? Infinity : this.consent.lowest.maxBytes;
+    const topics = new Set(this.#all.map(({ name }) => name).filter((name) => name.startsWith(owner.name)));
+    const partitions = rows.filter(({ id }) => id === row.id);
+    return Math.min(limitIn(owner, 'budget.bytes'), 0.4 * logBytes) / topics.size / partitions.length;
+  }
+
   #expiredBelow(row: Row, nowMs: number, hasBucket: boolean): number {
     const { records } = row;
     const { lowest } = this.consent;
@@ -204,8 +218,8 @@ export class Shelf {
     if (!policyOf(row).includes('delete')) return 0;
     const ageMs = numberIn(row, 'retention.ms') ?? (compacts(row) ? -1 : maxAgeMs);
     const byAge = ageMs < 0 ? 0 : records.findLastIndex(({ timeMs }) => timeMs < nowMs - ageMs) + 1;
-    let missingBytes = numberIn(row, 'retention.bytes') ?? -1;
-    if (missingBytes < 0) return byAge;
+    let missingBytes = Math.min(limitIn(row, 'retention.bytes'), this.#equalShareOf(row, hasBucket));
+    if (missingBytes === Infinity) return byAge;
     let bySizeBelow = records.length;
     while (missingBytes > 0 && bySizeBelow > 0) missingBytes -= records[--bySizeBelow]!.sizeBytes;
     return Math.max(byAge, bySizeBelow);

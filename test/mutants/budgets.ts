@@ -1,0 +1,73 @@
+// Faults in budgets, and in the topics that are created and deleted on demand.
+import { mutantsOf, unit } from './faults.ts';
+
+const POLICY = 'src/cleaner/policy.ts';
+const BUDGETS = 'src/cleaner/budgets.ts';
+const TABLE = 'src/log/tables/topic-table.ts';
+const ROUTING = 'src/service/routing.ts';
+
+const budgets = unit('cleaner/budgets');
+const routing = unit('service/routing');
+
+export const BUDGET_MUTANTS = mutantsOf({
+  'a budget cuts below the fair share': [
+    POLICY,
+    'Math.ceil(shareBytes)',
+    'Math.ceil(shareBytes / 4)',
+    { mode: 'packs', seeds: 8 },
+  ],
+  'a budget may exceed the log': [POLICY, 'Math.min(budgetBytes, maxBytes)', 'budgetBytes', budgets],
+  'a budget cuts a compacted topic': [BUDGETS, '!topic?.settings.deletes', '!topic', budgets],
+  "each partition gets its topic's share of a budget": [
+    BUDGETS,
+    'fairShareOf(sizes, topicMaxBytes)',
+    'topicMaxBytes',
+    budgets,
+  ],
+  'a topic in a budget is refused': [
+    'src/cleaner/cleaner.ts',
+    'budgetOwnerOf(topic, committed) !== undefined',
+    'false',
+    budgets,
+  ],
+  "a flood in a budget counts towards the log's size": [
+    'src/cleaner/size-expiry.ts',
+    'share === undefined',
+    'true',
+    budgets,
+  ],
+  "the log's size lowers a budget in a bucket": [
+    'src/cleaner/expiry.ts',
+    'committed.bucket === null',
+    'true',
+    budgets,
+  ],
+  'a budget ignores the bucket': ['src/cleaner/saved-expiry.ts', 'own && givesWay', 'false', budgets],
+  'a cut does not say by which budget it went': [
+    'src/cleaner/expiry.ts',
+    '...place, offset, asOf',
+    '...place, offset',
+    'budgetOnItsWay',
+  ],
+  'a cut outlives a raised budget': [TABLE, 'this.#endBudget(topic, offset)', '{}', 'budgetOnItsWay'],
+  'a cut outlives a deleted budget': [TABLE, 'this.#endBudget(gone, offset);', '', 'budgetOnItsWay'],
+  'a budget needs no format level': [
+    'src/log/format/commands.ts',
+    "name === 'budget.bytes' || ",
+    '',
+    routing,
+  ],
+  'a topic of a budget is deleted with an uncommitted record': [
+    ROUTING,
+    'tables.endOf(',
+    'tables.commitOf(',
+    routing,
+  ],
+  'a declared topic of a budget is deleted': [
+    'src/service/declared-topics.ts',
+    ' && !names.has(name)',
+    '',
+    routing,
+  ],
+  'a budget takes the last partitions': [ROUTING, 'SPARE_PARTITIONS + 1', '1', routing],
+});

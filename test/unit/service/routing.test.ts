@@ -1,0 +1,104 @@
+// Topics that a declared pattern creates on demand, configures and deletes.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { realClock } from '../../../src/lib/clock.ts';
+import { FORMAT, PARTITIONS_MAX } from '../../../src/log/index.ts';
+import { keepTopics, parseDeclaredTopics } from '../../../src/service/index.ts';
+import { SPARE_PARTITIONS, UNUSED_MS } from '../../../src/service/routing.ts';
+import { appendTo } from '../../support/service.ts';
+import { TestLogger } from '../../support/test-logger.ts';
+
+const PATTERN = {
+  name: 'pods.*',
+  settings: { 'budget.bytes': '1Mi', 'otlp.format': 'line', 'retention.ms': '1s' },
+};
+const SHARED = { 'budget.topic': 'pods', 'otlp.format': 'line', 'retention.ms': '1000' };
+const write = (topic) => appendTo(topic.partition(0), [{ value: Buffer.from('a line') }]);
+
+async function declaring(...more) {
+  let nowMs = 0;
+  const logger = await TestLogger.open({ clock: { ...realClock, now: () => nowMs } });
+  const { topics } = logger.service;
+  const declared = parseDeclaredTopics(JSON.stringify([PATTERN, ...more]));
+  return {
+    logger,
+    topics,
+    names: () => topics.all.slice(1).map(({ name }) => name),
+    route: (key: string) => topics.route(topics.named('pods'), key),
+    keep(afterMs = 0) {
+      nowMs += afterMs;
+      return keepTopics(
+        async () => declared,
+        logger.service,
+        () => {},
+      );
+    },
+  };
+}
+
+test("a key gets one topic with the pattern's settings, which a declaration by name overrides", async () => {
+  const { logger, route, keep } = await declaring({ name: 'pods.bank', settings: { 'retention.ms': -1 } });
+  await keep();
+  const [shop, again] = await Promise.all([route('shop'), route('shop')]);
+  assert.equal(shop, again);
+  assert.partialDeepStrictEqual(shop.settings, { budgetTopic: 'pods', otlpFormat: 'line', merges: true });
+  assert.deepEqual(await keep(), []);
+  assert.deepEqual(shop.settings.given, SHARED);
+  assert.deepEqual((await route('bank')).settings.given, { ...SHARED, 'retention.ms': '-1' });
+  for (const key of ['', 'a/b', '*', 'x'.repeat(250)]) assert.equal((await route(key)).name, 'pods');
+  const { end } = logger.log;
+  await keep();
+  assert.equal(logger.log.end, end);
+});
+
+test('the parent takes all records while a member is too old for budgets', async () => {
+  const { logger, topics, route, keep } = await declaring();
+  Object.assign(logger, { agreedFormat: FORMAT.merged, formatObstacle: 'upgrade it' });
+  assert.deepEqual(await keep(), ['pods: upgrade it']);
+  assert.equal((await route('shop')).name, 'pods');
+  for (const settings of [{ 'budget.bytes': '1' }, { 'budget.topic': 'pods' }, { 'otlp.format': 'line' }])
+    await assert.rejects(topics.create('pods.early', { settings }), { code: 'topics-unsupported' });
+  logger.formatObstacle = null;
+  await keep();
+  assert.deepEqual([(await route('shop')).name, logger.log.format], ['pods.shop', FORMAT.pods]);
+});
+
+test('600 namespaces leave partitions for other topics, and give theirs back once they are empty', async () => {
+  const { topics, names, route, keep } = await declaring();
+  await keep();
+  for (const wave of ['a', 'b']) {
+    const routed = await Promise.all(Array.from({ length: 600 }, (_, at) => route(`${wave}${at}`)));
+    await Promise.all(routed.map(write));
+    assert.equal(new Set(routed).size, PARTITIONS_MAX - SPARE_PARTITIONS);
+    await topics.create('orders', { partitions: SPARE_PARTITIONS, validateOnly: true });
+    await Promise.all(routed.map((topic) => topic.partition(0).deleteBelow(1)));
+    await keep();
+    await keep(UNUSED_MS);
+    assert.deepEqual(names(), ['pods']);
+  }
+});
+
+test('a topic stays if it is declared, was just routed to, or has a record, even an uncommitted one', async () => {
+  const { logger, names, route, keep } = await declaring('pods.declared');
+  await keep();
+  const [full, pending] = await Promise.all(['full', 'pending', 'routed', 'unused'].map(route));
+  await write(full);
+  await keep();
+  await keep(UNUSED_MS - 1);
+  assert.ok(names().includes('pods.unused'));
+  await route('routed');
+  logger.commits = false;
+  const written = write(pending);
+  logger.commits = true;
+  await Promise.all([keep(1), written]);
+  assert.deepEqual(names(), ['pods', 'pods.declared', 'pods.full', 'pods.pending', 'pods.routed']);
+});
+
+test('a pattern needs a budget, which only the topics named after it can share', async () => {
+  const { topics } = await declaring();
+  assert.throws(() => parseDeclaredTopics('["pods.*"]'), /needs the setting budget.bytes/);
+  assert.throws(() => parseDeclaredTopics(JSON.stringify([{ ...PATTERN, partitions: 2 }])), /no partitions/);
+  const invalid = { code: 'invalid-setting' };
+  await assert.rejects(topics.create('podsy', { settings: { 'budget.topic': 'pods' } }), invalid);
+  await assert.rejects(topics.configure(topics.default.name, { 'budget.bytes': '1' }), invalid);
+});
