@@ -4,7 +4,7 @@ gitignore: true
 config:
   # .editorconfig has the line length; long table rows may exceed it.
   MD013: false
-  # Every version in CHANGELOG.md has the headings Added, Changed and Fixed.
+  # Every version in CHANGELOG.md has the same headings.
   MD024: { siblings_only: true }
   # An anchor keeps old links to a section working.
   MD033: { allowed_elements: [a] }

@@ -39,11 +39,11 @@ volumes; the notes that \`helm install\` prints explain how to delete them.
 
 | to | read |
 | --- | --- |
-| install it for the first time | [run on kind](../../docs/how-to/run-on-kind.md) |
-| turn on TLS, tokens, access control and NetworkPolicies (\`--values values-secure.yaml\`) | [secure on Kubernetes](../../docs/how-to/secure-on-kubernetes.md) |
+| install it for the first time | [install](../../docs/how-to/install.md) |
+| turn on TLS, tokens, access control and NetworkPolicies (\`--values values-secure.yaml\`) | [secure](../../docs/how-to/secure.md) |
 | collect metrics and get alerts (\`monitoring.enabled\`, \`monitoring.rules.enabled\`) | [monitor](../../docs/how-to/monitor.md) |
 | delete old records | [retention](../../docs/how-to/retention.md) |
-| change volumes or the number of loggers | [resize](../../docs/how-to/resize.md) |
+| change volumes or the number of loggers | [resize](../../docs/how-to/install.md#resize) |
 | upgrade | [upgrade](../../docs/how-to/upgrade.md) |
 | set what has no value (\`logger.extraEnv\`, \`producer.extraEnv\`) | [configuration](../../docs/reference/configuration.md) |
 

@@ -1,4 +1,4 @@
-// Prints the last half hour of three made-up services, each in another format. See find-errors.md.
+// Prints the last half hour of three made-up services, each in another format. See get-started.md.
 const SECONDS = 1800;
 const PINO_LEVELS = { info: 30, warn: 40, error: 50 };
 

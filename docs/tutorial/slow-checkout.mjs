@@ -1,4 +1,4 @@
-// Writes the last half hour of a made-up shop to edge.log, checkout.log and inventory.log in a directory. See slow-checkout.md.
+// Writes the last half hour of a made-up shop to edge.log, checkout.log and inventory.log in a directory. See docs/how-to/find-logs.md.
 import { mkdirSync, writeFileSync } from 'node:fs';
 
 const SECONDS = 1800;

@@ -46,15 +46,15 @@ export const SERIES: Readonly<Record<string, Series>> = {
       'http --seconds 5',
     ],
     'peers-takeover': Object.values(TAKEOVERS),
-    'nats-latency': ['compare --only nats-latency'],
     search: ['search --seconds 4'],
+    'kafka-tools': ['kafka'],
+  },
+  // The page has at most a row about each of these.
+  details: {
+    'nats-latency': ['compare --only nats-latency'],
     arrival: ['arrival --megabytes 50'],
     cleaning: five('compaction --mebibytes 64 --keys 50000', 'merging --mebibytes 24'),
     bucket: five('bucket --mebibytes 200'),
-    'kafka-tools': ['kafka'],
-  },
-  // The page has only a sentence or a row about each of these.
-  details: {
     groups: ['compare --only groups'],
     overload: five('overload --seconds 8'),
     stalls: ['stalls', 'stalls --down'],

@@ -29,15 +29,15 @@ describe('Chart.yaml', () => {
     assert.equal(annotation<boolean | string>('prerelease'), chart.version.startsWith('0.'));
   });
 
-  it('lists the changes of this version, and the page on upgrades has a section about it', async () => {
+  it('lists the changes of this version, and the changelog has a section about it', async () => {
     const changes = annotation<{ kind: string; description: string }[]>('changes');
     assert.ok(changes.length > 0);
     for (const { kind, description } of changes) {
       assert.match(kind, /^(added|changed|deprecated|removed|fixed|security)$/);
       assert.ok(description.length > 10);
     }
-    const page = await readFile('docs/how-to/upgrade.md', 'utf8');
-    assert.ok(page.includes(`\n## To chart ${chart.version}`), 'docs/how-to/upgrade.md');
+    const page = await readFile('CHANGELOG.md', 'utf8');
+    assert.ok(page.includes(`chart ${chart.version}.\n\n### Upgrade steps`), 'CHANGELOG.md');
   });
 
   it('links to pages by https', () => {

@@ -3,7 +3,7 @@ import type { ReleaseName } from '../support/releases.ts';
 
 /** Lines of f669eaa that f2165e4 changed for good. This list never grows. */
 const EXCUSED: readonly RegExp[] = [
-  // In docs/how-to/upgrade.md.
+  // In CHANGELOG.md.
   /^outcome-unknown 503$/,
   /^dlog transfer nobody: output\.error\.outcome: string$/,
   // Empty means all addresses, of IPv6 too.
@@ -16,7 +16,7 @@ const EXCUSED: readonly RegExp[] = [
   /query offset=(earliest|latest)$/,
 ];
 
-/** A default that has grown: it keeps more backups, and deletes nothing sooner. In docs/how-to/upgrade.md. */
+/** A default that has grown: it keeps more backups, and deletes nothing sooner. In CHANGELOG.md. */
 const LONGER_HISTORY = 'loggerSettings DLOG_BUCKET_HISTORY_MS is "3600000" by default';
 
 /** Asserts that today's lines include the release's. `known` is a line that shows that the release was really examined. */

@@ -54,8 +54,8 @@ for (const [at, version] of VERSIONS.entries())
     assert.deepEqual(wrong, []);
   });
 
-test('the upgrade notes describe each change of meaning', () => {
-  const notes = textOf('../../docs/how-to/upgrade.md').replace(/\s+/g, ' ');
+test('the changelog describes each change of meaning', () => {
+  const notes = textOf('../../CHANGELOG.md').replace(/\s+/g, ' ');
   const changes = corpus.flatMap(({ earlier }) => earlier);
   assert.ok(changes.length > 0);
   assert.deepEqual(

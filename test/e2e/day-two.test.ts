@@ -158,7 +158,7 @@ describe('day two', () => {
   step('the manual’s restore works twice', async () => {
     const [stop = '', claim = '', identity = '', start = ''] = await blocksOf(
       'docs/how-to/back-up-and-restore.md',
-      '### On Kubernetes',
+      '### Restore the whole log',
     );
     const saved = await logOfLeader();
     await kubectl('scale', stack.loggerSet, '--replicas=0');

@@ -5,17 +5,18 @@
 //   -- --runs N        each so many times
 //   -- --strikes N     so many times within each run, for faults that take no node and no disk away
 //   -- --results FILE  where results are gathered, beside those that are there
-//   -- --write         writes docs/reference/faults.md from them
+//   -- --write         writes the table in docs/reference/performance.md from them
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, cpus, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { PAGE, withSections } from '../bench/page.ts';
 import { Arena } from './arena.ts';
 import type { Fault } from './fault.ts';
 import { FAULTS, PAIRS } from './nemesis/index.ts';
 import { optionsOf } from './options.ts';
-import { clientsPart, type Measurement, missedGoals, PAGE, renderPage } from './page.ts';
+import { type Measurement, missedGoals, renderTable } from './page.ts';
 import type { Result } from './result.ts';
 import { healStanding, runFault } from './run-fault.ts';
 
@@ -69,8 +70,9 @@ describe('faults', { concurrency: false }, () => {
     else console.log(`The histories are kept in ${directory}`);
     const all = await gathered();
     for (const name of missedGoals(options.faults, all.results)) console.log(`Slower than its goal: ${name}`);
-    if (options.write)
-      await writeFile(PAGE, renderPage(all, FAULTS, PAIRS) + clientsPart(await readFile(PAGE, 'utf8')));
+    if (!options.write) return;
+    const table = renderTable(all, [...FAULTS, ...PAIRS]);
+    await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [{ name: 'faults', table }]));
   });
 
   const strike = async (fault: Fault): Promise<void> => {

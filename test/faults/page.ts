@@ -1,4 +1,4 @@
-// Renders docs/reference/faults.md from the results of the suite. For several runs of a fault, it shows the
+// Renders the faults of docs/reference/performance.md from the results of the suite. For several runs of a fault, it shows the
 // median and the longest time.
 import { median } from '../bench/numbers.ts';
 import type { Fault } from './fault.ts';
@@ -10,9 +10,6 @@ export interface Measurement {
   readonly results: readonly Result[];
 }
 
-export const PAGE = new URL('../../docs/reference/faults.md', import.meta.url);
-/** From here on the page is written by hand, with rows from test/faults/clients. */
-const CLIENTS_HEADING = '\n## New connections to the Service\n';
 const MS_PER_SECOND = 1000;
 
 const time = (ms: number): string =>
@@ -94,48 +91,6 @@ function verdict(results: readonly Result[]): string {
   return `**${acknowledged} appends acknowledged: 0 lost, 0 twice, 0 out of order** in the runs below.`;
 }
 
-/** The part of a page that `renderPage` does not make. */
-export function clientsPart(page: string): string {
-  const at = page.indexOf(CLIENTS_HEADING);
-  return at === -1 ? '' : page.slice(at);
-}
-
-/** `faults` and `pairs` determine the order. Faults without a result are left out. */
-export function renderPage(
-  { machine, command, results }: Measurement,
-  faults: readonly Fault[],
-  pairs: readonly Fault[],
-): string {
-  const single = rowsOf(faults, results);
-  const paired = rowsOf(pairs, results);
-  return `# Faults
-
-What producers notice of faults on a real cluster.
-Command: \`${command}\`.
-${machine}.
-
-${verdict(results)}
-
-On every node an exactly-once producer appends 50 records a second through the \`leader\` Service, and one node has a plain
-client. After each fault, [\`dlog verify\`](verify.md) checks the recorded calls and the logs of all loggers.
-
-- *Gap*: the longest time between two acknowledgements of a producer that the fault itself does not touch; about 20 ms
-  without a fault. *Failed*: appends that the client gave up after 10 s of retries.
-- *Label and route*: the time until the Service routed only to the new leader.
-- *Plain client*: the gap of a client that follows redirects but never retries, and waits 10 s for an answer.
-  *Unknown*: its appends whose connection broke before the answer.
-
-A row with several runs shows their median and the longest. \`npm run test:faults\` without \`--short\` has more faults.
-
-A takeover needs Consul. If Consul's own leader is lost together with the loggers' leader, writes pause until Consul has
-elected another one.
-
-## Each alone
-
-${table(single)}
-
-## In pairs
-
-${paired.length === 0 ? 'Not measured.' : table(paired)}
-`;
-}
+/** `faults` determines the order. Faults without a result are left out. */
+export const renderTable = ({ machine, command, results }: Measurement, faults: readonly Fault[]): string =>
+  [verdict(results), table(rowsOf(faults, results)), `Command: \`${command}\`.\n${machine}.`].join('\n\n');

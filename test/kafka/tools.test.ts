@@ -142,9 +142,9 @@ test("Kafka's command line tools", { timeout: 10 * TIMEOUT_MS }, async (t) => {
   });
 });
 
-test('docs/how-to/dump-a-segment.md', async () => {
+test('docs/reference/on-disk-format.md', async () => {
   // The tool fails at the zeros after the last record, as the page says.
-  await assert.rejects(runPage('docs/how-to/dump-a-segment.md'), ({ message }: Error) => {
+  await assert.rejects(runPage('docs/reference/on-disk-format.md'), ({ message }: Error) => {
     assert.match(message, /^baseOffset: 0 .* isvalid: true$/m);
     assert.match(message, /^\| offset: 0 .* payload: Message: 1$/m);
     assert.match(message, /CorruptRecordException: Found record size 0 smaller than minimum record overhead/);
@@ -152,8 +152,8 @@ test('docs/how-to/dump-a-segment.md', async () => {
   });
 });
 
-test('docs/how-to/use-kafka-clients.md', async () => {
-  const [checked = '', read = ''] = await runPage('docs/how-to/use-kafka-clients.md');
+test('docs/how-to/topics.md', async () => {
+  const [, , checked = '', read = ''] = await runPage('docs/how-to/topics.md');
   assert.match(checked, /^security\.protocol +PLAINTEXT$/m);
   assert.match(read, /^Message: 1$[\s\S]*^hello$/m);
 });

@@ -4,7 +4,12 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Namespace, run } from './cluster.ts';
-import { IMAGE, RELEASE } from './kube-stack.ts';
+import { IMAGE, NAME, RELEASE } from './kube-stack.ts';
+
+// In the guides, the release and its objects have the name of the chart.
+const RELEASE_NAME = /(?<=helm upgrade |instance=|instance: )distributed-logger/g;
+const OBJECT_NAME =
+  /(?<=(?:statefulset|deployment|exec|logs|pod)[ /]|data-|distributed-logger\/)distributed-logger/g;
 
 /** The shell blocks between a heading and the next one, with the tests' release and image. */
 export async function blocksOf(path: string, heading: string): Promise<string[]> {
@@ -12,7 +17,10 @@ export async function blocksOf(path: string, heading: string): Promise<string[]>
   assert.ok(rest, `${path} has no heading ${heading}`);
   const [section = ''] = rest.split(/^#+ /m);
   return [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) =>
-    block.replaceAll(/\bdemo\b/g, RELEASE).replaceAll(/(?<=image: )distributed-logger:\S+/g, IMAGE),
+    block
+      .replaceAll(RELEASE_NAME, RELEASE)
+      .replaceAll(OBJECT_NAME, NAME)
+      .replaceAll(/(?<=image: )distributed-logger:\S+/g, IMAGE),
   );
 }
 

@@ -62,3 +62,6 @@ function addAnchor(anchors: Set<string>, slug: string): void {
   for (let number = 1; anchors.has(name); number++) name = `${slug}-${number}`;
   anchors.add(name);
 }
+
+/** Whether a page only points to the new place of its content. */
+export const isMoved = (text: string): boolean => /^# Moved\n\n.*\n$/.test(text);

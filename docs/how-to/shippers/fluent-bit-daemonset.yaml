@@ -1,4 +1,4 @@
-# Fluent Bit on every node, with fluent-bit.yaml from the ConfigMap `ship-logs`. See docs/how-to/ship-logs.md.
+# Fluent Bit on every node, with fluent-bit.yaml from the ConfigMap `ship-logs`. See docs/reference/shippers.md.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:

@@ -1,4 +1,4 @@
-# Fluent Bit outside Kubernetes: appends the lines of files through Kafka's protocol. See docs/how-to/ship-logs.md.
+# Fluent Bit outside Kubernetes: appends the lines of files through Kafka's protocol. See docs/reference/shippers.md.
 pipeline:
   inputs:
     - name: tail

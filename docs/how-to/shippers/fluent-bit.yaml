@@ -1,4 +1,4 @@
-# Container logs of a Kubernetes node, line by line, into distributed-logger. See docs/how-to/ship-logs.md.
+# Container logs of a Kubernetes node, line by line, into distributed-logger. See docs/reference/shippers.md.
 service:
   flush: 1
   # Lines that are not acknowledged yet wait on the node's disk, and outlive a restart of Fluent Bit.

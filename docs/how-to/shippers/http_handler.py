@@ -1,4 +1,4 @@
-# Python without any package: import this, then use `logging` as usual. See docs/how-to/ship-logs.md.
+# Python without any package: import this, then use `logging` as usual. See docs/reference/shippers.md.
 import atexit
 import logging
 import queue

@@ -1,4 +1,4 @@
-# OpenTelemetry Collector (contrib): appends the lines of files through OTLP/HTTP. See docs/how-to/ship-logs.md.
+# OpenTelemetry Collector (contrib): appends the lines of files through OTLP/HTTP. See docs/reference/shippers.md.
 extensions:
   # Keeps positions in files, and lines that are not acknowledged yet.
   file_storage:

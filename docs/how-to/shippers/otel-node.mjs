@@ -1,4 +1,4 @@
-// OpenTelemetry's SDK for Node. See docs/how-to/ship-logs.md.
+// OpenTelemetry's SDK for Node. See docs/reference/shippers.md.
 // npm install @opentelemetry/sdk-logs @opentelemetry/exporter-logs-otlp-proto @opentelemetry/resources
 import { OTLPLogExporter } from '@opentelemetry/exporter-logs-otlp-proto';
 import { resourceFromAttributes } from '@opentelemetry/resources';

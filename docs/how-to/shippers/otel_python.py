@@ -1,4 +1,4 @@
-# OpenTelemetry's SDK for Python: import this, then use `logging` as usual. See docs/how-to/ship-logs.md.
+# OpenTelemetry's SDK for Python: import this, then use `logging` as usual. See docs/reference/shippers.md.
 # pip install opentelemetry-sdk opentelemetry-exporter-otlp-proto-http opentelemetry-instrumentation-logging
 import logging
 

@@ -1,4 +1,4 @@
-# Vector: appends the lines of files over HTTP. See docs/how-to/ship-logs.md.
+# Vector: appends the lines of files over HTTP. See docs/reference/shippers.md.
 data_dir: /var/lib/vector
 
 sources:

@@ -1,6 +1,6 @@
 // `npm run bench:lost-node`: how long each of Kafka's producers stands still when the leader's node loses power, with its defaults and
 // with short timeouts. All run at once, on this machine, and reach the pods by their addresses. Needs IMAGE and LAB, as the faults do.
-//   -- --write   writes the rows to docs/reference/faults.md
+//   -- --write   writes the rows to docs/reference/performance.md
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { CLIENTS, type KafkaClient, type Producing, produce } from '../../kafka/client.ts';

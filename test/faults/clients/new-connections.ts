@@ -3,7 +3,7 @@
 //   -- --only TEXT     faults whose name has this in it; may be repeated
 //   -- --changing      while another Service keeps changing
 //   -- --runs N        each so many times
-//   -- --write         writes the rows to docs/reference/faults.md
+//   -- --write         writes the rows to docs/reference/performance.md
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';

@@ -1,8 +1,8 @@
-// The tables of docs/reference/faults.md that are measured row by row.
+// The tables of docs/reference/performance.md that are measured row by row.
 import { readFile, writeFile } from 'node:fs/promises';
-import { PAGE } from '../page.ts';
+import { PAGE } from '../../bench/page.ts';
 
-/** Prints a row; with `write`, it replaces the page's row that has the same first cell. */
+/** Prints a row; with `write`, it replaces the page's last row that has the same first cell. */
 export async function report(cells: readonly (string | number)[], write: boolean): Promise<void> {
   const row = `| ${cells.join(' | ')} |`;
   console.log(row);

@@ -1,4 +1,4 @@
-// HAProxy with the configuration of docs/how-to/load-balancer.md finds the leader, also after a failover.
+// HAProxy with the configuration of docs/how-to/install.md finds the leader, also after a failover.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ const skip = spawnSync('haproxy', ['-v']).status !== 0 && 'HAProxy is not instal
 
 /** The configuration of the page, with the addresses of a test. */
 async function configurationFor(port: number, apis: readonly string[]): Promise<string> {
-  const page = await readFile('docs/how-to/load-balancer.md', 'utf8');
+  const page = await readFile('docs/how-to/install.md', 'utf8');
   const [, example] = /^```haproxy\n(.*?)^```$/ms.exec(page) ?? [];
   assert.ok(example !== undefined);
   return example

@@ -5,34 +5,30 @@ import { POD_LOGS } from '../../support/pod-logs.ts';
 import { runPage } from './run-page.ts';
 
 test('README.md', async () => {
-  const [dlog = '', curl = '', logs = '', pods = ''] = await runPage('README.md', { demo: true });
-  assert.equal(pods.match(/^\{.*KeyError/gm)?.length, POD_LOGS.rollout.errors);
-  assert.match(pods, /^new .* certificate of the relay has expired$/m);
-  assert.equal(logs.match(/^.*payment failed.*$/gm)?.length, 3);
-  assert.match(dlog, /^1 record acknowledged, offset \d+\n[\s\S]*^leader +logger-\d at http/m);
-  assert.match(curl, /^\{"offset":\d+,"count":1,"epoch":\d+\}\n\{"offset":0,/);
+  const [errors = ''] = await runPage('README.md', { demo: true });
+  assert.equal(errors.match(/^\{.*KeyError/gm)?.length, POD_LOGS.rollout.errors);
 });
 
-test('docs/tutorial/first-failover.md', async () => {
-  const [appended = '', read = '', first = '', verified = ''] = await runPage(
-    'docs/tutorial/first-failover.md',
+test('docs/tutorial/get-started.md', async () => {
+  const [appended = '', read = '', errors = '', verified = ''] = await runPage(
+    'docs/tutorial/get-started.md',
   );
   assert.match(appended, /^\{"offset":\d+,"count":1,"epoch":\d+\}\n$/);
-  assert.match(read, /^\{"offset":4,.*\}\n$/);
-  assert.equal(first.match(/\n/g)?.length, 6);
+  assert.equal(read.match(/^\{"offset":\d,.*\}$/gm)?.length, 6);
+  const orders = errors.split('\n').flatMap((row) => /payment failed for order (\d+)/.exec(row)?.[1] ?? []);
+  assert.deepEqual(orders.sort(), ['2390', '2590', '2790']);
   assert.match(verified, /Valid: no anomaly was found\./);
 });
 
-test('docs/tutorial/find-errors.md', async () => {
-  const [, errors = '', order = '', slow = ''] = await runPage('docs/tutorial/find-errors.md');
-  const orders = errors
-    .trim()
-    .split('\n')
-    .map((row) => /payment failed for order (\d+)/.exec(row)?.[1]);
-  assert.deepEqual(orders.sort(), ['2390', '2590', '2790']);
-  assert.match(order, /the bank timed out/);
-  assert.match(order, /payment failed for order 2790/);
-  assert.equal(slow.match(/^.*the bank timed out.*$/gm)?.length, 3);
+test('docs/how-to/find-logs.md', async () => {
+  const [pods = '', , upstreams = '', context = '', trace = ''] = await runPage('docs/how-to/find-logs.md', {
+    demo: true,
+  });
+  assert.match(pods, /KeyError/);
+  assert.match(pods, /^new .* certificate of the relay has expired$/m);
+  assert.match(upstreams, /inventory-2[\s\S]*inventory-1[\s\S]*payments/);
+  assert.match(context, /pool resized from 50 to 2 connections/);
+  assert.match(trace, /order received[\s\S]*no connection[\s\S]*answered \/checkout/);
 });
 
 test('docs/how-to/secure.md', async () => {

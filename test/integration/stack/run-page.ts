@@ -1,5 +1,5 @@
 // Runs the shell blocks of a page, one after the other, against a real `npm start`, as a reader would enter them. Only
-// the ports differ, since the usual ones may be in use: all ports of this machine are moved by the same distance.
+// /tmp and the ports differ, since they may be in use: all ports of this machine are moved by the same distance.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -51,10 +51,9 @@ export async function runPage(page: string, { demo = false } = {}): Promise<stri
     };
     const outputs: string[] = [];
     for (const block of shellBlocks(await readFile(join(ROOT, page), 'utf8'))) {
-      const commands = block.replaceAll(
-        /(127\.0\.0\.1|localhost):(\d+)/g,
-        (_, host, port) => `${host}:${moved(port)}`,
-      );
+      const commands = block
+        .replaceAll(' /tmp/', ` ${directory}/`)
+        .replaceAll(/(127\.0\.0\.1|localhost):(\d+)/g, (_, host, port) => `${host}:${moved(port)}`);
       const shell = startShell(owner, commands, directory, environment);
       if (!SERVER.test(commands)) outputs.push(await shell);
     }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { PAGE } from '../../bench/page.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS, PAIRS } from '../../faults/nemesis/index.ts';
-import { missedGoals, renderPage } from '../../faults/page.ts';
+import { missedGoals, renderTable } from '../../faults/page.ts';
 import type { Result } from '../../faults/result.ts';
 
 const fault = (name: string, gapMs?: number): Fault => ({
@@ -28,7 +29,7 @@ const result = (name: string, gapMs: number, given: Partial<Result> = {}): Resul
   ...given,
 });
 const page = (results: Result[], faults: Fault[]) =>
-  renderPage({ machine: 'a machine', command: 'npm test', results }, faults, []);
+  renderTable({ machine: 'a machine', command: 'npm test', results }, faults);
 
 test('shows the median and the longest gap of several runs', () => {
   const steps = { voteMs: 5, registerMs: 20, promiseMs: 10 };
@@ -69,11 +70,9 @@ test('an invalid history comes first, and faults that did not run are left out',
 });
 
 test('every row of the page is a fault of the suite', () => {
-  const path = new URL('../../../docs/reference/faults.md', import.meta.url);
-  assert.ok(existsSync(path), 'npm run test:faults -- --write makes it');
-  const text = readFileSync(path, 'utf8');
+  const [, text] = readFileSync(PAGE, 'utf8').split(/<!-- (?:end of )?faults\b/);
   const names = [...FAULTS, ...PAIRS].map(({ name }) => name);
-  const rows = [...text.split('## New connections')[0].matchAll(/^\| (.*?) \| \d+ \|/gm)];
+  const rows = [...text.matchAll(/^\| (.*?) \| \d+ \|/gm)];
   assert.ok(rows.length > 10);
   for (const [, name] of rows) assert.ok(names.includes(name), name);
 });
