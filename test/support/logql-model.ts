@@ -15,7 +15,7 @@ const MS = one(5, 12, 2.5, 700, 'slow');
 
 export const record = fc
   .record({
-    way: one('push', 'push', 'otlp', 'fluent-bit', 'plain'),
+    way: one('push', 'push', 'otlp', 'compact', 'compact', 'fluent-bit', 'plain'),
     format: one('json', 'json', 'json', 'cut', 'logfmt', 'text'),
     afterMs: fc.oneof(
       fc.nat(40).map((count) => 500 * count),
@@ -54,7 +54,23 @@ function lineOf({ format, level, msg, ms, id, ownPod: pod }, time) {
   return { line: `${pairs.join('')}msg=${JSON.stringify(msg)}`, logfmt: { ...flat, msg } };
 }
 
+/** The record of OTLP with the line as its value, and all else in headers. */
+function compactOf(otlp) {
+  const { service, resource, attributes } = JSON.parse(otlp.value);
+  const headers = {
+    time: String(otlp.ns),
+    resource: JSON.stringify({ service, resource }),
+    fields: JSON.stringify({ attributes }),
+  };
+  return {
+    ...otlp,
+    value: otlp.line,
+    headers: Object.entries(headers).map(([key, text]) => ({ key: `otlp.${key}`, value: Buffer.from(text) })),
+  };
+}
+
 function recordOf(given) {
+  if (given.way === 'compact') return compactOf(recordOf({ ...given, way: 'otlp' }));
   const { way, afterMs, zoneIsLabel } = given;
   const level = given.format === 'cut' && way !== 'plain' ? undefined : given.level;
   const [isPlain, isStamped] = [way === 'plain', way === 'push' || way === 'otlp'];
@@ -325,6 +341,8 @@ const matchers = fc.array(matcher(['pod', 'app', 'zone', 'service_name', 'k8s_po
 const stages = fc.oneof(
   fc.array(fc.oneof(lineFilter, labelFilter, one(DROP_ERRORS)), { maxLength: 1 }),
   fc.tuple(parser, labelFilter),
+  fc.array(lineFilter, { minLength: 1, maxLength: 2 }),
+  fc.tuple(one(JSON_STAGE), fc.oneof(labelFilter, lineFilter), one(DROP_ERRORS)),
   fc.array(fc.oneof(lineFilter, labelFilter, parser, change), { maxLength: 4 }),
 );
 export const selector = fc.tuple(matchers, one([])).map(logOf);

@@ -31,6 +31,7 @@ export function newestFirst(
   };
   const sink: Sink = {
     take: (entry, records, place, range) => bounded(aggregator.take(entry, records, place, range)),
+    countsRows: aggregator.countsRows === true,
     takeStreams: (summary, mask, period) => bounded(aggregator.takeStreams?.(summary, mask, period) ?? false),
     takeRows: (block, mask) => bounded(aggregator.takeRows?.(block, mask)),
   };

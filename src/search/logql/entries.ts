@@ -1,12 +1,15 @@
 // The rows of a log query, as the entries of Loki's answers.
+
 import { hash } from 'node:crypto';
+import type { Origin as LineOrigin } from '../fields/origin.ts';
 import type { LogqlRequest } from '../protocol/logql.ts';
 import type { Collector, Hit, SearchRequest, Slice, SortKey } from '../protocol/types.ts';
 import { TimeSearch } from '../scan/by-time.ts';
 import type { HitMaker } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
 import type { WalkParts } from '../scan/walk.ts';
-import { planOf } from './plan.ts';
+import { LEVEL } from './labels.ts';
+import { type Plan, planOf } from './plan.ts';
 import { nanosOf, type Origin, type Row } from './row.ts';
 
 type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
@@ -16,7 +19,10 @@ const NANOS_PER_MS = 1_000_000n;
 /** For the hits that may be repeats, what makes two of them equal. */
 const identities = new WeakMap<Hit, string>();
 
-function membersOf({ labels, entry, line }: Row, isCategorized: boolean): string {
+/** The JSON of a row's labels: before its time and line, and after them. */
+type Frame = readonly [before: string, after: string];
+
+function frameOf({ labels }: Row, isCategorized: boolean): Frame {
   // As text, which takes half the time of objects with so many shapes.
   const parts: Record<Origin, string> = { stream: '', structuredMetadata: '', parsed: '' };
   for (const name of [...labels.keys()].sort()) {
@@ -28,7 +34,56 @@ function membersOf({ labels, entry, line }: Row, isCategorized: boolean): string
   const categories = isCategorized
     ? `,{"structuredMetadata":${objectOf('structuredMetadata')},"parsed":${objectOf('parsed')}}`
     : '';
-  return `${objectOf('stream')}\n["${nanosOf(entry)}",${JSON.stringify(line)}${categories}]`;
+  return [`${objectOf('stream')}\n[`, `${categories}]`];
+}
+
+const digestOf = (parts: readonly unknown[]): string => hash('sha1', JSON.stringify(parts), 'base64');
+
+/** What the compact lines of one origin have in common. `frames` is by level. */
+interface Shared {
+  readonly digest: string;
+  readonly frames: Map<string, Frame>;
+}
+
+function entryMakerOf({ ranges }: SearchRequest, plan: Plan, { limit, isCategorized }: Entries): HitMaker {
+  const rangeIndexes = new Map(ranges.map((range, rangeIndex) => [range, rangeIndex]));
+  const byOrigin = new WeakMap<LineOrigin, Shared>();
+  const sharedOf = (origin: LineOrigin): Shared => {
+    const shared = byOrigin.get(origin) ?? {
+      digest: digestOf([origin.names, origin.values]),
+      frames: new Map(),
+    };
+    byOrigin.set(origin, shared);
+    return shared;
+  };
+  return (range, entry, records, place) => {
+    const row = plan.rowOf(entry);
+    const origin = records.originAt(place);
+    const shared = origin && sharedOf(origin);
+    const frames =
+      row.hasOnlyOwnLabels && entry.service === origin?.source.names.service ? shared?.frames : null;
+    const frame = frames?.get(row.get(LEVEL)) ?? frameOf(row, isCategorized);
+    frames?.set(row.get(LEVEL), frame);
+    const time = String(nanosOf(entry));
+    const hit = {
+      rangeIndex: rangeIndexes.get(range) as number,
+      offset: records.offsetAt(place),
+      batch: NO_BATCH,
+      members: `${frame[0]}"${time}",${JSON.stringify(row.line)}${frame[1]}`,
+    };
+    // The query may have dropped what tells two records apart.
+    if (limit !== null && row.isStamped)
+      identities.set(
+        hit,
+        digestOf([
+          entry.text,
+          shared === null
+            ? [entry.nanos, entry.names, entry.values]
+            : shared.digest + entry.values[entry.timeField],
+        ]),
+      );
+    return hit;
+  };
 }
 
 /** A sender repeats a request whose answer it did not get. This drops the repeats, and finds as many rows again in their place. */
@@ -63,29 +118,13 @@ export function entriesCollector(
   request: SearchRequest,
   logqlRequest: Entries,
 ): Collector {
-  const { log, limit, startNs, endNs, isCategorized } = logqlRequest;
+  const { log, limit, startNs, endNs } = logqlRequest;
   const isInPeriod = ({ entry }: Row): boolean =>
     nanosOf(entry) >= startNs && (endNs === null || nanosOf(entry) < endNs);
   const isInWholeMs = startNs % NANOS_PER_MS === 0n && (endNs ?? 0n) % NANOS_PER_MS === 0n;
   const plan = planOf(log, { first: isInWholeMs ? null : isInPeriod });
   const partitions = all.map((parts) => ({ ...parts, query: plan.query }));
-  const hitOf: HitMaker = (range, entry, records, place) => {
-    const row = plan.rowOf(entry);
-    const members = membersOf(row, isCategorized);
-    const hit = {
-      rangeIndex: request.ranges.indexOf(range),
-      offset: records.offsetAt(place),
-      batch: NO_BATCH,
-      members,
-    };
-    // The query may have dropped what tells two records apart.
-    if (limit !== null && row.isStamped)
-      identities.set(
-        hit,
-        hash('sha1', JSON.stringify([entry.nanos, entry.text, entry.names, entry.values]), 'base64'),
-      );
-    return hit;
-  };
+  const hitOf = entryMakerOf(request, plan, logqlRequest);
   if (limit === null) return new RowSearch(partitions, false, Number.POSITIVE_INFINITY, hitOf);
   const output = { kind: 'rows-by-time', withFields: false, withHighlights: false } as const;
   return new DistinctRows(

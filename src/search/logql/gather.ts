@@ -93,6 +93,10 @@ class Series implements Collector {
     this.to = to;
   }
 
+  get countsRows(): boolean {
+    return this.#counter !== null;
+  }
+
   shrink(): void {
     if (this.to - this.#from === 1) refuseToShrink();
     this.#adders.clear();

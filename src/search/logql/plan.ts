@@ -1,11 +1,14 @@
 // Compiles a log query to a query of the engine. Selectors, and filters on labels that no stage has changed, become terms on fields, for
 // which the index can answer alone. The other stages run on each record, and tell the index what such a record must contain.
+
 import type { Entry } from '../fields/entry.ts';
 import { labelField } from '../fields/source.ts';
 import { timeOf } from '../fields/times.ts';
 import type { LabelFilter, LogQuery, Matcher, Stage, Unit } from '../protocol/logql.ts';
+import { both, NO } from '../query/match-mask.ts';
 import { compileAll, type Query } from '../query/query.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
+import type { WalkQuery } from '../scan/walk.ts';
 import {
   ERROR,
   ERROR_DETAILS,
@@ -15,6 +18,7 @@ import {
   mayGive,
   streamFieldsOf,
 } from './labels.ts';
+import { LineFilters, type LineStage, lineTerm } from './line-filters.ts';
 import { Row } from './row.ts';
 import { COMPARISONS, Compiler, literalsOf, type Step } from './stages.ts';
 import {
@@ -22,7 +26,6 @@ import {
   any,
   containing,
   EVERYTHING,
-  expressionOf,
   inFields,
   NOTHING,
   not,
@@ -34,7 +37,7 @@ import {
 import { quantityIn } from './units.ts';
 
 export interface Plan {
-  readonly query: Query;
+  readonly query: WalkQuery;
   /** For an entry that matches. */
   rowOf(entry: Entry): Row;
 }
@@ -170,19 +173,25 @@ const flawedJsonWith = (name: string): Syntax =>
 
 const isTime = (text: string): boolean => timeOf(text, { nearMs: Date.now(), zone: null }) !== null;
 
-const LINE_TERMS = {
-  text: containing,
-  expression: expressionOf,
-  pattern: (pattern: string) => all(pattern.split('<_>').slice(0, LOOKED_UP_VALUES_MAX).map(containing)),
-};
-
-const lineTerm = ({ texts, syntax, isNegated }: Extract<Stage, { kind: 'line' }>): Syntax =>
-  isNegated ? EVERYTHING : any(texts.map(LINE_TERMS[syntax]));
-
 /** Grafana adds both to the queries that it writes. */
 const changesNothing = (stage: Stage, change: Change): boolean =>
   (stage.kind === 'line' && stage.syntax !== 'pattern' && !stage.isNegated && stage.texts.includes('')) ||
   (stage.kind === 'drop' && change === CHANGES.none && stage.labels.every(isAboutErrors));
+
+/** What lets a walk accept rows without running the stages on them. Null unless the index and the bytes of a line can answer all stages. */
+function settledOf(terms: readonly Syntax[], stages: readonly Stage[]): Partial<WalkQuery> | null {
+  const lineStages = stages.filter((stage): stage is LineStage => stage.kind === 'line');
+  if (lineStages.length < stages.length) return null;
+  const lines = new LineFilters(lineStages);
+  const filterOthers = compileAll(all(terms), '').filterBlock;
+  return {
+    filterBlock(filter) {
+      const others = filterOthers(filter);
+      return others === NO ? NO : both(others, lines.filterBlock(filter));
+    },
+    lines: { filterOthers, verdictAt: (records, place) => lines.verdictAt(records, place) },
+  };
+}
 
 interface Options {
   /** One more condition. */
@@ -200,6 +209,7 @@ export function planOf(
   const terms = matchers.map((matcher) => labelTerm(matcher, streamFieldsOf(matcher.name), compiler));
   const steps = first === null ? [] : [first];
   const hints: Syntax[] = [];
+  const run: Stage[] = [];
   let change: Change = CHANGES.none;
   for (const stage of stages) {
     if (changesNothing(stage, change)) continue;
@@ -207,9 +217,10 @@ export function planOf(
       terms.push(filterTerm(stage.filter, change, compiler));
       continue;
     }
+    run.push(stage);
     steps.push(compiler.stage(stage));
     if (stage.kind === 'filter') hints.push(filterTerm(stage.filter, change, compiler));
-    if (stage.kind === 'line' && change < CHANGES.rewritten) hints.push(lineTerm(stage));
+    if (stage.kind === 'line' && !stage.isNegated && change < CHANGES.rewritten) hints.push(lineTerm(stage));
     change = Math.max(change, changeBy(stage)) as Change;
   }
   let last: Row | null = null;
@@ -223,9 +234,10 @@ export function planOf(
       all(steps.length === 0 ? terms : [...terms, { kind: 'check', matches, like, cost: compiler.cost }]),
       '',
     );
-  let query: Query;
+  let query: WalkQuery;
   try {
     query = queryWith(all(hints));
+    if (first === null && run.length > 0) query = { ...query, ...settledOf(terms, run) };
   } catch {
     // The expressions of very many filters are too large together. Without them, the query only reads more.
     query = queryWith(EVERYTHING);

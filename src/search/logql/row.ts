@@ -2,7 +2,7 @@
 // the same in terms of fields.
 import { labelNameOf } from '../../contract/loki.ts';
 import type { Entry } from '../fields/entry.ts';
-import { PUSHED_METADATA } from '../fields/labels.ts';
+import { isPushedName, PUSHED_METADATA } from '../fields/labels.ts';
 import { nanosInMs } from '../fields/nanos.ts';
 import { streamLabelsOf } from '../fields/source.ts';
 import type { Labels } from '../protocol/logql.ts';
@@ -43,6 +43,11 @@ export class Row {
   get isStamped(): boolean {
     const { nanos, wrapping, names, lineFrom } = this.entry;
     return nanos !== null || (wrapping === 'otlp' && names.slice(0, lineFrom).includes('time'));
+  }
+
+  /** Its labels follow from its wrapping, its service and its level. */
+  get hasOnlyOwnLabels(): boolean {
+    return this.#labels === undefined && !this.entry.names.some(isPushedName);
   }
 
   get labels(): LabelMap {

@@ -168,16 +168,14 @@ export class Compiler {
     };
   }
 
-  #line({ texts, syntax, isNegated, position }: Extract<Stage, { kind: 'line' }>): Step {
+  /** Whether a line without colours has one of the texts. */
+  lineTest({ texts, syntax, position }: Extract<Stage, { kind: 'line' }>): Test {
     const tests = texts.map((text): Test => {
       if (syntax === 'expression') return this.#expression(text, position, false);
       this.#spend(text.length / TEXT_CHARS_PER_STEP);
       return syntax === 'pattern' ? patternTest(text) : (line) => line.includes(text);
     });
-    return (row) => {
-      const line = withoutColours(row.line);
-      return tests.some((test) => test(line)) !== isNegated;
-    };
+    return (line) => tests.some((test) => test(line));
   }
 
   #choice({ kind, labels }: Extract<Stage, { kind: 'drop' | 'keep' }>): Parser {
@@ -221,7 +219,10 @@ export class Compiler {
   }
 
   stage(stage: Stage): Step {
-    if (stage.kind === 'line') return this.#line(stage);
+    if (stage.kind === 'line') {
+      const test = this.lineTest(stage);
+      return (row) => test(withoutColours(row.line)) !== stage.isNegated;
+    }
     if (stage.kind === 'filter') return this.#filter(stage.filter);
     if (stage.kind === 'unwrap')
       return (row) => {

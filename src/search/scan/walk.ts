@@ -1,9 +1,7 @@
 // Goes through the offsets of one partition, forward or backward. In a block it reads only the batches with a record that the index
 // leaves, and elsewhere all. Each record that is read is tested again.
 
-import { type BatchHeader, batchesOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
-import { release } from '../../lib/buffers.ts';
 import { queueOf } from '../../lib/queues.ts';
 import { type Block, OpenBlock } from '../blocks/block.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
@@ -20,6 +18,7 @@ import type { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Summary } from '../summaries/summary.ts';
+import { endOf, HELD_BYTES_MAX, type Read, readSpan, releaseAll } from './reads.ts';
 import { dropOutside, isOutside, isWithin, Wanted } from './wanted.ts';
 
 export interface Sink {
@@ -30,38 +29,43 @@ export interface Sink {
    * If it throws DamagedBlock, it must have taken none.
    */
   takeRows?(block: OpenBlock, mask: Uint8Array): void;
+  /** `takeRows` takes most rows, so it pays to test the unsure lines first. */
+  readonly countsRows?: boolean;
   /** Takes all lines in the period of the streams with YES, or none of them and returns false. No stream is unsure. */
   takeStreams?(summary: Summary, mask: Uint8Array, period: Period): boolean;
 }
 
 type IndexSink = Omit<Sink, 'take'>;
 
+export interface WalkQuery extends Query {
+  /** For the summaries. */
+  readonly syntax?: Syntax;
+  /** The query's conditions on the text of a line, which cost far less than `matches`. */
+  readonly lines?: {
+    verdictAt(records: Records, place: number): number;
+    /** For all other conditions. */
+    readonly filterOthers: Query['filterBlock'];
+  };
+}
+
+/** The rows of a block whose lines are being tested, before the sink takes the matches from the columns. */
+interface LineTest {
+  readonly block: Block;
+  readonly mask: Uint8Array;
+  readonly walk: Walk;
+}
+
 export interface WalkParts {
   /** The period may narrow during a walk. */
   readonly request: Pick<SearchRequest, 'sinceMs' | 'untilMs' | 'isBackward'>;
-  readonly query: Pick<Query, 'matches' | 'prefilter' | 'filterBlock'> & { readonly syntax?: Syntax };
+  readonly query: WalkQuery;
   readonly range: Range;
   readonly index: PartitionIndex;
   readonly reader: PartitionReader;
 }
 
-interface Stored {
-  readonly header: BatchHeader;
-  readonly bytes: Buffer;
-}
-
-/** All batches that have offsets in [from, to), in the direction of the walk. */
-interface Read extends Span {
-  readonly batches: readonly Stored[];
-  readonly sizeBytes: number;
-  /** It covers less than was asked for. */
-  readonly isCut: boolean;
-}
-
 const KiB = 1024;
 const READ_BYTES = 256 * KiB;
-/** Of the batches of one step. A single read may exceed it. */
-const HELD_BYTES_MAX = 2048 * KiB;
 /** In a block, a step covers records of about this size, times its stride. Wanted records this near are read together. */
 const STRIDE_BYTES = 128 * KiB;
 const STRIDE_MAX = 16;
@@ -69,18 +73,14 @@ const STRIDE_MAX = 16;
 const STEP_MS = 100;
 /** To scan a block instead takes about as long. */
 const FILTER_MS = 300;
+/** Of lines, between two looks at the clock. */
+const TESTS_IN_A_ROW = 16;
 
 /** Bounds the batches in memory. Steps that wait for the bucket do not delay those on the volume. */
 const STEPS = {
   volume: { usual: queueOf('searchStep'), large: queueOf('searchStepLarge') },
   bucket: { usual: queueOf('searchStep'), large: queueOf('searchStepLarge') },
 };
-
-const endOf = ({ baseOffset, lastOffsetDelta }: BatchHeader): number => baseOffset + lastOffsetDelta + 1;
-
-function releaseAll(batches: readonly Stored[]): void {
-  for (const { bytes } of batches) release(bytes);
-}
 
 export class Walk {
   readonly #parts: WalkParts;
@@ -90,6 +90,9 @@ export class Walk {
   #high: number;
   /** Of the block that the walk is in. */
   #wanted: Wanted | null = null;
+  #lineTest: LineTest | null = null;
+  /** In the walk of a LineTest: the mask that gets the verdicts, in place of a sink. */
+  #verdicts: Uint8Array | null = null;
   /** How many reads a step in a block starts at once. It doubles while the sink takes all. */
   #stride = 1;
   /** How far to go back for one read, where there is no index. */
@@ -131,7 +134,9 @@ export class Walk {
       this.#wanted = null;
     const block = this.#wanted?.block ?? index.blockAt(offset);
     if (block === null) return index.gapAt(offset);
-    if (!this.#filterBlock(block, sink) || !this.#leaves(block)) return block;
+    if (!this.#filterBlock(block, sink)) return block;
+    if (this.#lineTest !== null) return null;
+    if (!this.#leaves(block)) return block;
     // In one go, so that a short period costs little in a long log.
     for (
       let next = index.blockAt(this.#offset);
@@ -145,6 +150,7 @@ export class Walk {
 
   /** Always advances. */
   async step(sink: Sink): Promise<void> {
+    if (this.#lineTest !== null) return await this.#testLines(this.#lineTest, sink);
     // Now, since the indexer may fill a gap while the scan waits for its turn.
     const span = this.filter(sink);
     if (span === null) return;
@@ -240,9 +246,42 @@ export class Walk {
     // Only the log knows which of these records still exist.
     const doubtful = records < rows ? rows : range.partition.gapsBelow - from;
     if (doubtful > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, doubtful));
+    else if (sink.countsRows && mask.includes(UNSURE)) this.#lineTest = this.#lineTestOf(block, mask);
+    if (this.#lineTest !== null) return null;
     if (mask.includes(YES)) sink.takeRows?.(block, mask);
     if (this.#hasNarrowed(period)) dropOutside(block, request, drop);
     return mask.includes(YES) || mask.includes(UNSURE) ? new Wanted(block.head, mask, request) : null;
+  }
+
+  /** For the unsure rows that only their lines keep from being sure. Null if there are none. */
+  #lineTestOf(block: OpenBlock, mask: Uint8Array): LineTest | null {
+    const { query, request, range } = this.#parts;
+    if (query.lines === undefined) return null;
+    const tested = spread(query.lines.filterOthers({ block, isOver: allowanceOf(FILTER_MS) }), mask.length);
+    for (let row = 0; row < mask.length; row += 1)
+      if (tested[row] !== YES || mask[row] !== UNSURE) tested[row] = NO;
+    if (!tested.includes(YES)) return null;
+    const { from: low, to: high } = this.#clipped(block.head);
+    const walk = new Walk({ ...this.#parts, range: { ...range, low, high } });
+    walk.#wanted = new Wanted(block.head, tested, request);
+    walk.#verdicts = mask;
+    walk.#stride = STRIDE_MAX;
+    return { block: block.head, mask, walk };
+  }
+
+  async #testLines({ block: head, mask, walk }: LineTest, sink: Sink): Promise<void> {
+    await walk.step(sink);
+    if (!walk.isDone) return;
+    using block = new OpenBlock(head);
+    try {
+      if (mask.includes(YES)) sink.takeRows?.(block, mask);
+    } catch (error) {
+      // The block may have been replaced meanwhile. Its matches are then read again.
+      if (!(error instanceof DamagedBlock)) throw error;
+      this.#parts.index.remove(head);
+    }
+    this.#lineTest = null;
+    this.#wanted = new Wanted(head, mask, this.#parts.request);
   }
 
   async #scanBlock(wanted: Wanted, sink: Sink): Promise<void> {
@@ -263,7 +302,13 @@ export class Walk {
     );
     const reads = await Promise.all(
       runs.map((run) =>
-        this.#read(run, Math.ceil(((run.to - run.from) * block.storedBytes) / block.rows), runs.length),
+        readSpan(
+          this.#parts.reader,
+          this.#isBackward,
+          run,
+          Math.ceil(((run.to - run.from) * block.storedBytes) / block.rows),
+          runs.length,
+        ),
       ),
     );
     const endMs = performance.now() + STEP_MS;
@@ -281,36 +326,12 @@ export class Walk {
     const asked = this.#isBackward
       ? { from: Math.max(from, to - this.#spanOffsets, to > localFirst ? localFirst : 0), to }
       : { from, to: from + 1 };
-    const read = await this.#read(asked, READ_BYTES, 1);
+    const read = await readSpan(this.#parts.reader, this.#isBackward, asked, READ_BYTES, 1);
     const covered = to - Math.min(read.from, read.batches.at(-1)?.header.baseOffset ?? to);
     this.#spanOffsets = Math.ceil(covered * Math.min(8, READ_BYTES / (read.sizeBytes + 1)));
     await this.#scan(read, gap, null, sink, performance.now() + STEP_MS);
     const [low, high] = this.#isBackward ? [this.#high, to] : [from, this.#low];
     index.fetched.add(low, Math.min(high, localFirst));
-  }
-
-  /** The log is only read forward. So to stay within its share of the memory, a backward read drops what it has read first. */
-  async #read(asked: Span, expectedBytes: number, shares: number): Promise<Read> {
-    const heldBytesMax = HELD_BYTES_MAX / shares;
-    let { from, to } = asked;
-    let batches: Stored[] = [];
-    let sizeBytes = 0;
-    for (let at = from, maxBytes = expectedBytes; at < to; maxBytes = Math.max(maxBytes, sizeBytes)) {
-      const read = [...batchesOf(await this.#parts.reader.read(at, Math.min(maxBytes, heldBytesMax)))];
-      const useful = this.#isBackward ? read.filter(({ header }) => header.baseOffset < to) : read;
-      if (sizeBytes > heldBytesMax && useful.length > 0) {
-        releaseAll(batches);
-        [batches, sizeBytes, from] = [[], 0, at];
-      }
-      for (const batch of useful) {
-        batches.push(batch);
-        sizeBytes += batch.bytes.length;
-      }
-      at = endOf((read.at(-1) as Stored).header);
-      if (sizeBytes > heldBytesMax && !this.#isBackward) to = Math.min(to, at);
-    }
-    if (this.#isBackward) batches.reverse();
-    return { from, to, batches, sizeBytes, isCut: from !== asked.from || to !== asked.to };
   }
 
   /** Goes through the batches as far as they lie in `within`. False if it ended early. */
@@ -333,6 +354,13 @@ export class Walk {
     return true;
   }
 
+  /** A compact line shows its time without being parsed. */
+  #isRuledOut(records: Records, place: number): boolean {
+    const { sinceMs, untilMs } = this.#parts.request;
+    if (this.#wanted !== null || records.originAt(place) === null) return false;
+    return records.timeMsAt(place) < sinceMs || records.timeMsAt(place) >= untilMs;
+  }
+
   /** False if it ended early. */
   #scanRecords(records: Records, low: number, high: number, wanted: Wanted | null, sink: Sink): boolean {
     const { query, request, range } = this.#parts;
@@ -340,10 +368,18 @@ export class Walk {
     const endMs = performance.now() + STEP_MS;
     const from = records.placeOf(wanted?.firstIn(low, high, false) ?? low);
     const to = records.placeOf((wanted?.firstIn(low, high, true) ?? high - 1) + 1);
-    for (let done = 0; done < to - from; done += 1) {
+    for (let done = 0, tested = 0; done < to - from; done += 1) {
       const place = this.#isBackward ? to - 1 - done : from + done;
       const offset = records.offsetAt(place);
-      if (wanted?.has(offset) === false || !records.mayMatch(place, prefilter)) continue;
+      if (wanted?.has(offset) === false) continue;
+      if (this.#verdicts !== null && wanted !== null) {
+        this.#verdicts[offset - wanted.block.from] = query.lines?.verdictAt(records, place) ?? UNSURE;
+        this.#pass(offset, offset + 1);
+        tested += 1;
+        if (tested % TESTS_IN_A_ROW === 0 && performance.now() > endMs) return false;
+        continue;
+      }
+      if (!records.mayMatch(place, prefilter) || this.#isRuledOut(records, place)) continue;
       const entry = records.entryAt(place);
       const isMatch =
         entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs && query.matches(entry);

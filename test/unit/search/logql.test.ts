@@ -22,6 +22,7 @@ const log = fc.record({
   }),
   partitions: fc.constantFrom(1, 2),
   indexed: fc.constantFrom(0, 8, 99, 99),
+  first: fc.constantFrom(0, 0, 3),
   sliceMs: fc.constantFrom(0, 50),
 });
 
@@ -52,6 +53,8 @@ async function forAll(questions, check) {
       topic.partition(at % given.partitions).append({ records, codec: 'none' }, NOON_MS + 60_000 + at);
       if (at < given.indexed) await logger.index();
     }
+    const { offsets } = topic.partition(0);
+    offsets.first = Math.min(given.first, offsets.commit);
     const records = topic.partitions.flatMap((partition) => partition.records);
     for (const question of asked) await check(question, records, askerOf(logger));
   }
@@ -79,7 +82,7 @@ test('log queries give the first rows in the order of time', () =>
       const identityOf = ({ value, headers }) => JSON.stringify([value, headers]);
       const rows = query
         .rows(records.filter(({ ns }) => ns >= BigInt(given.start) && ns < BigInt(given.end)))
-        .sort((a, b) => Number(a.ns - b.ns) || a.partition - b.partition || a.offset - b.offset);
+        .sort((a, b) => Number(a.ns - b.ns) || a.logMs - b.logMs || a.offset - b.offset);
       if (given.direction === 'backward') rows.reverse();
       const expected = rows
         .filter(

@@ -1,0 +1,85 @@
+// The line filters of a query, without parsing: the index settles them where it can, and the bytes of the lines settle the rest.
+
+import { withoutColours } from '../fields/colours.ts';
+import type { Stage } from '../protocol/logql.ts';
+import type { BlockFilter } from '../query/filter-block.ts';
+import { both, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../query/match-mask.ts';
+import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
+import { compileAll, type Query } from '../query/query.ts';
+import type { Syntax } from '../query/syntax.ts';
+import type { Records } from '../records/records.ts';
+import { Compiler } from './stages.ts';
+import { all, any, containing, expressionOf } from './terms.ts';
+
+export type LineStage = Extract<Stage, { kind: 'line' }>;
+
+const PATTERN_TEXTS_MAX = 16;
+
+const TERMS = {
+  text: containing,
+  expression: expressionOf,
+  pattern: (pattern: string) => all(pattern.split('<_>').slice(0, PATTERN_TEXTS_MAX).map(containing)),
+};
+
+/** Matches at least the lines that have one of the texts. */
+export const lineTerm = ({ texts, syntax }: LineStage): Syntax => any(texts.map(TERMS[syntax]));
+
+/** Bytes that are no UTF-8 are read as U+FFFD, so only the decoded line shows whether it has that character. */
+const isFoundInBytes = (text: string): boolean =>
+  text !== '' && text.isWellFormed() && !text.includes('\ufffd');
+
+interface Filter {
+  readonly stage: LineStage;
+  readonly like: Query;
+  /** Whether a line has one of the texts. */
+  readonly test: (line: string) => boolean;
+  /** The texts, if they can be looked for as bytes. */
+  readonly needles: readonly Buffer[] | null;
+}
+
+export class LineFilters {
+  readonly #filters: readonly Filter[];
+  /** A longer line is left to the query, which runs under a time limit. */
+  readonly #lineBytesMax: number;
+
+  /** Throws LoggerError: invalid-query. */
+  constructor(stages: readonly LineStage[]) {
+    const compiler = new Compiler();
+    this.#filters = stages.map((stage) => ({
+      stage,
+      like: compileAll(lineTerm(stage), ''),
+      test: compiler.lineTest(stage),
+      needles:
+        stage.syntax === 'text' && stage.texts.every(isFoundInBytes)
+          ? stage.texts.map((text) => Buffer.from(text))
+          : null,
+    }));
+    this.#lineBytesMax = UNLIMITED_STEPS_MAX / compiler.cost;
+  }
+
+  /** Throws DamagedBlock. */
+  filterBlock(filter: BlockFilter): MatchMask {
+    return joined(true, this.#filters, ({ stage, like }) => {
+      const found = both(like.filterBlock(filter), UNSURE);
+      return stage.isNegated ? opposite(found) : found;
+    });
+  }
+
+  /** Only a record in another form than the compact one is parsed, and only if its bytes may have a text. */
+  verdictAt(records: Records, place: number): number {
+    if (records.plainBytesAt(place) > this.#lineBytesMax) return UNSURE;
+    const isLine = records.isLineAt(place);
+    let line: string | undefined;
+    for (const { stage, like, test, needles } of this.#filters) {
+      let isFound = false;
+      if (isLine && needles !== null)
+        for (const needle of needles) isFound ||= records.contains(place, needle);
+      else if (records.mayMatch(place, like.prefilter)) {
+        line ??= isLine ? String(records.valueAt(place) ?? '') : withoutColours(records.entryAt(place).line);
+        isFound = test(line);
+      }
+      if (isFound === stage.isNegated) return NO;
+    }
+    return YES;
+  }
+}
