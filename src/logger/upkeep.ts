@@ -60,13 +60,8 @@ export function keepUp(
   if (config.topics.length > 0 || config.topicsFile !== '') {
     let obstacles: readonly string[] = [];
     health.add(topicsCheck(() => obstacles));
-    const onChange = (topic: string, change: 'created' | 'deleted'): void =>
-      out.info(
-        { event: 'declared-topic', topic },
-        change === 'created'
-          ? `Created the declared topic ${topic}, which was missing`
-          : `Deleted the topic ${topic}, which was empty`,
-      );
+    const onChange = (topic: string, text: string): void =>
+      out.info({ event: 'declared-topic', topic }, text);
     everySecond(
       async () => {
         const topics = agreedTopics(config, declare);

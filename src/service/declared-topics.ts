@@ -76,7 +76,8 @@ function expanded(declared: readonly DeclaredTopic[], existing: readonly string[
   return [...topics.values()];
 }
 
-type OnChange = (name: string, change: 'created' | 'deleted') => void;
+/** `text` is for the logger's output. */
+type OnChange = (name: string, text: string) => void;
 
 /** Resolves with the obstacles; one topic's obstacle does not hold up the others. Does nothing on a follower. */
 export async function keepTopics(
@@ -104,7 +105,7 @@ export async function keepTopics(
   const isGenerated = ({ name, settings: { budgetTopic, budgetBytes } }: ServedTopic): boolean =>
     budgetTopic !== null && budgetBytes === null && names.has(`${budgetTopic}.*`) && !names.has(name);
   const deleted = await topics.deleteUnused(topics.all.filter(isGenerated)).catch(add);
-  for (const { name } of deleted ?? []) onChange(name, 'deleted');
+  for (const { name } of deleted ?? []) onChange(name, `Deleted the topic ${name}, which was empty`);
   return [...obstacles].slice(0, OBSTACLES_MAX);
 }
 
@@ -116,13 +117,19 @@ async function apply(
   const topic = service.topics.find({ name });
   if (topic === undefined) {
     await service.topics.create(name, { partitions: partitions ?? 1, settings });
-    return onChange(name, 'created');
+    return onChange(name, `Created the declared topic ${name}, which was missing`);
   }
   const { given } = topic.settings;
   const changes = Object.entries(checkSettings(settings)).filter(
     ([key, value]) => (given[key] ?? null) !== value,
   );
-  if (changes.length > 0) await service.topics.configure(name, Object.fromEntries(changes));
+  if (changes.length > 0) {
+    await service.topics.configure(name, Object.fromEntries(changes));
+    onChange(
+      name,
+      `Gave the topic ${name} its declared ${changes.map(([key, value]) => `${key}=${value}`).join(', ')}`,
+    );
+  }
   if (partitions !== undefined && partitions !== topic.partitions.length)
     await service.topics.addPartitions(name, partitions);
 }

@@ -4,6 +4,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { sharedConsul } from '../support/consul.ts';
 import { Loggers } from '../support/loggers.ts';
+import { PODS_SETTINGS, sendLines } from '../support/namespaces.ts';
 import { POD_LOGS, podLogRequests, sendPodLogs } from '../support/pod-logs.ts';
 import {
   assertAccessible,
@@ -233,5 +234,25 @@ describe('the Logs view on the lines of pods', () => {
     await search(page, 'pod:>1s');
     await page.locator('#log-hints').getByText('<img src').first().waitFor();
     assert.equal(await page.locator('img').count(), 0);
+  });
+
+  // Last, since it changes the topics.
+  it('opens on all namespaces once each has a topic, follows new ones, and shows their usage', async (t) => {
+    const body = JSON.stringify({ settings: { ...PODS_SETTINGS, 'budget.bytes': -1 } });
+    await fetch(`${api}/api/v1/topics/pods`, {
+      method: 'PATCH',
+      headers: { 'content-type': 'application/json' },
+      body,
+    });
+    await sendLines(api, 'small', ['one line']);
+    const page = await open(t, '');
+    await has(page, '#log-topic-names', ['All pods']);
+    await matches(page, [...LINES, 'one line']);
+    await has(page, '#log-state', ['Live']);
+    await sendLines(api, 'large', ['a namespace that is new', 'and has more lines']);
+    await page.locator('#log .row', { hasText: 'a namespace that is new' }).waitFor();
+    await page.getByRole('link', { name: 'Topics', exact: true }).click();
+    await has(page, '#topics-rows tr:nth-last-child(-n + 2) th', ['pods.large', 'pods.small']);
+    assert.match(await page.locator('#topics-rows tr').last().innerText(), /\d+ B\s+0\/s\s+[\d.]+ (s|min)/);
   });
 });

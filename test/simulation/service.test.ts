@@ -7,7 +7,7 @@ import { simulate } from './simulation.ts';
 const test = testsInThread(import.meta.url);
 
 const STEPS = 20_000;
-const PACK_SEEDS = [1, 2, 3];
+const PACK_SEEDS = [1, 2, 3, 8];
 /** A run that makes no progress in this many records checks nothing. */
 const RECORDS_MIN = 100;
 

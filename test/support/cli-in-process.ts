@@ -4,7 +4,7 @@ import { parseArguments } from '../../src/cli/arguments.ts';
 import { run } from '../../src/cli/run.ts';
 
 /** `done` resolves with the command's error, or null. */
-export function runInProcess(args, { isScreen = false } = {}) {
+export function runInProcess(args, { isScreen = false, environment = {} } = {}) {
   const ending = new AbortController();
   const ran = { output: '', notes: [], ending };
   const terminal = {
@@ -16,7 +16,7 @@ export function runInProcess(args, { isScreen = false } = {}) {
     },
     note: (text) => ran.notes.push(text),
   };
-  const done = run(parseArguments(args, {}), terminal).then(
+  const done = run(parseArguments(args, environment), terminal).then(
     () => null,
     (error) => error,
   );

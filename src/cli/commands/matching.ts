@@ -1,11 +1,12 @@
 // What dlog search, stats, fields and patterns share: the query, its period, its pods and its topics.
 import { type Command, Option } from '@commander-js/extra-typings';
 import { ClientError, type TopicInfo } from '../../client/index.ts';
+import { PODS_TOPIC } from '../../contract/rbac.ts';
 import type { SearchHint } from '../../contract/search.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import { type Behaviour, type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { all, moment, topic, utf8 } from '../option-values.ts';
-import { PODS_TOPIC, podQueryOf } from './pod-query.ts';
+import { podQueryOf } from './pod-query.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
 /** For an option that may be repeated, and may have commas. */

@@ -1,8 +1,5 @@
 // Selects pods as kubectl and stern do, by -n and a word such as deploy/checkout, and adds that to the query.
 
-/** The chart's default for `collector.topic`. */
-export const PODS_TOPIC = 'pods';
-
 /** By kubectl's names. */
 const KINDS: readonly (readonly [names: RegExp, kind: string])[] = [
   [/^(deploy|deployments?)$/, 'Deployment'],

@@ -102,3 +102,18 @@ test('a pattern needs a budget, which only the topics named after it can share',
   await assert.rejects(topics.create('podsy', { settings: { 'budget.topic': 'pods' } }), invalid);
   await assert.rejects(topics.configure(topics.default.name, { 'budget.bytes': '1' }), invalid);
 });
+
+test('with a bucket, an empty topic stays until a backup shows it empty', async () => {
+  const { logger, names, route, keep } = await declaring();
+  const bucket = { url: 's3://logs', folder: 'one', owners: [], backup: null, timeMs: 0 };
+  const save = () => logger.command({ bucket: { ...bucket, savedBelow: logger.log.end } });
+  await keep();
+  await save();
+  await route('gone');
+  await keep();
+  await keep(UNUSED_MS);
+  assert.deepEqual(names(), ['pods', 'pods.gone']);
+  await save();
+  await keep();
+  assert.deepEqual(names(), ['pods']);
+});

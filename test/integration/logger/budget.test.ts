@@ -1,0 +1,66 @@
+// Real loggers with a topic for each namespace, under one budget.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { sharedConsul } from '../../support/consul.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Loggers } from '../../support/loggers.ts';
+import { PODS_SETTINGS, sendLines } from '../../support/namespaces.ts';
+
+const consul = sharedConsul();
+const BUDGET_BYTES = Number(PODS_SETTINGS['budget.bytes']);
+const get = async ({ api }, path: string) => (await fetch(`${api}${path}`)).text();
+
+/** Five times the budget, after compression. */
+async function flood({ api }): Promise<void> {
+  for (let request = 0; request < 40; request += 1)
+    await sendLines(
+      api,
+      'loud',
+      Array.from({ length: 64 }, () => randomBytes(4096).toString('base64')),
+    );
+}
+
+test("a flood through a failover leaves another namespace's oldest line, and its space is freed", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'budget-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const declare = async (name: string, settings: object) => {
+    await writeFile(join(directory, name), JSON.stringify([{ name: 'pods.*', settings }]));
+    return { DLOG_TOPICS_FILE: join(directory, name) };
+  };
+  const environment = { DLOG_SEGMENT_SIZE_BYTES: String(2 ** 20), ...(await declare('all', PODS_SETTINGS)) };
+  const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment });
+  const first = await loggers.inSync();
+  await eventually('the budget', async () => (await get(first, '/api/v1/topics')).includes('budget.bytes'));
+  await sendLines(first.api, 'quiet', ['the oldest line']);
+  await flood(first);
+  await first.kill();
+  const second = await loggers.inSync(loggers.all.map(({ id }) => id));
+  await flood(second);
+
+  // It returns without its data, and leads with a budget that no other member declares.
+  await first.wipe();
+  first.start(undefined, await declare('odd', { 'budget.bytes': 0 }));
+  await eventually('the odd one leads', async () => {
+    const leader = await loggers.inSync();
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ to: first.id }),
+    };
+    if (leader !== first) await fetch(`${leader.api}/api/v1/leader/transfer`, request);
+    return leader === first;
+  });
+  await flood(first);
+  for (const logger of loggers.all) {
+    await eventually(`${logger.id} has freed the space`, async () => {
+      const [, sizeBytes] = /^distributed_logger_log_size_bytes (\d+)/m.exec(await get(logger, '/metrics'));
+      return Number(sizeBytes) < 4 * BUDGET_BYTES;
+    });
+    assert.match(await get(logger, '/api/v1/search?topic=pods.quiet'), /the oldest line/);
+  }
+  assert.match(await get(first, '/metrics'), /topic_stored_bytes\{topic="pods.loud"\} \d{7}/);
+});
