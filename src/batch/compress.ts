@@ -18,9 +18,17 @@ const compress = (bytes: Buffer, options: ZstdOptions): Promise<Buffer> =>
   promisify(zstdCompress)(bytes, options);
 
 /** Made by zlib's threads, unless there are at most `inlineBytes`. */
-export async function zstdFrame(bytes: Buffer, level: number, inlineBytes = 0): Promise<Buffer> {
+export async function zstdFrame(
+  bytes: Buffer,
+  level: number,
+  inlineBytes = 0,
+  params: ZstdOptions['params'] = {},
+): Promise<Buffer> {
   const run = bytes.length <= inlineBytes ? zstdCompressSync : compress;
-  const options = { pledgedSrcSize: bytes.length, params: { [constants.ZSTD_c_compressionLevel]: level } };
+  const options = {
+    pledgedSrcSize: bytes.length,
+    params: { ...params, [constants.ZSTD_c_compressionLevel]: level },
+  };
   const chunkSize = Math.max(constants.Z_MIN_CHUNK, Math.min(bytes.length, CHUNK_MAX_BYTES));
   const frame = await run(bytes, { ...options, chunkSize });
   // See EMPTY_FRAME. The records may end with the same bytes, so they cannot be cut off.

@@ -22,6 +22,8 @@ export {
   topicOf,
   writeHeader,
 } from './batch.ts';
+export { hasColumns } from './columns/reader.ts';
+export { ColumnsWriter } from './columns/writer.ts';
 export { compressedBatch, ZSTD_LEVELS } from './compress.ts';
 export { createTimeRange, type TimeRange } from './create-times.ts';
 export { LINE_TIME_MIN_MS, type Line, type LineLabels, labelBytesOf, OWN } from './lines.ts';

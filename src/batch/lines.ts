@@ -7,7 +7,16 @@
 //
 // A line omits the last two, or only the resource, if the record before it in the batch has the same key and the same values. So a batch
 // never depends on another, and code that removes records from a batch must give their headers to the next line.
-import { ABSENT, VarintReader, varintSize, varlongSize, writeVarint, writeVarlong } from './records.ts';
+import {
+  ABSENT,
+  blobSize,
+  VarintReader,
+  varintSize,
+  varlongSize,
+  writeBlob,
+  writeVarint,
+  writeVarlong,
+} from './records.ts';
 
 /** What consecutive lines share. */
 export interface LineLabels {
@@ -49,9 +58,6 @@ export function ownAfter(before: LineLabels | null, { key, resource, fields }: L
   return areEqual(before.fields, fields) ? OWN.none : OWN.fields;
 }
 
-const blobSize = (blob: Uint8Array | null): number =>
-  blob === null ? varintSize(ABSENT) : varintSize(blob.length) + blob.length;
-
 /** The size of a line's key and headers. */
 export function labelBytesOf({ key, resource, fields }: LineLabels, own: Own): number {
   let size = blobSize(key) + varintSize(own) + TIME.length + TIME_DIGITS;
@@ -72,11 +78,6 @@ function writeBytes(target: Buffer, bytes: Uint8Array, at: number): number {
   target.set(bytes, at);
   return at + bytes.length;
 }
-
-const writeBlob = (target: Buffer, blob: Uint8Array | null, at: number): number =>
-  blob === null
-    ? writeVarint(target, ABSENT, at)
-    : writeBytes(target, blob, writeVarint(target, blob.length, at));
 
 function writeDigits(target: Buffer, value: number, digits: number, at: number): number {
   for (let digit = digits - 1, rest = value | 0; digit >= 0; digit -= 1, rest = (rest / 10) | 0)
@@ -115,6 +116,28 @@ export function standaloneLine(line: Line, offsetDelta: number, deltaMs = 0): Bu
   return record;
 }
 
+// A bare record has a value, and neither key nor headers. Those in OTLP's JSON form stand between compact lines.
+
+const bareLengthOf = (value: Uint8Array, offsetDelta: number): number =>
+  4 + varintSize(offsetDelta) + blobSize(value);
+
+export function bareRecordSize(value: Uint8Array, offsetDelta: number): number {
+  const length = bareLengthOf(value, offsetDelta);
+  return varintSize(length) + length;
+}
+
+export function writeBareRecord(
+  target: Buffer,
+  from: number,
+  value: Uint8Array,
+  offsetDelta: number,
+): number {
+  // The attributes and the timestamp delta are 0.
+  const at = target.writeUInt16BE(0, writeVarint(target, bareLengthOf(value, offsetDelta), from));
+  const valueAt = writeBlob(target, null, writeVarint(target, offsetDelta, at));
+  return writeVarint(target, 0, writeBlob(target, value, valueAt));
+}
+
 /** NaN unless all are digits. */
 function readDigits(bytes: Buffer, from: number, to: number): number {
   let value = 0;
@@ -142,6 +165,9 @@ export class LineReader {
   offsetDelta = 0;
   valueFrom = 0;
   valueTo = 0;
+  /** Its attributes and its timestamp delta are 0. */
+  isUntimed = false;
+  isBare = false;
   /** Null unless it is a compact line. Lines that omit their labels have the same object as the line before. Its buffers are views. */
   labels: LineLabels | null = null;
   // Only for a compact line.
@@ -170,6 +196,8 @@ export class LineReader {
     const start = reader.skip(reader.next());
     this.valueFrom = this.valueTo = this.to = reader.position;
     reader.position = start + 1;
+    this.isUntimed = this.#bytes[start] === 0 && this.#bytes[start + 1] === 0;
+    this.isBare = false;
     try {
       this.labels = this.#read(reader);
     } catch (error) {
@@ -190,7 +218,9 @@ export class LineReader {
     this.valueFrom = reader.skip(Math.max(0, valueBytes));
     this.valueTo = reader.position;
     const own = reader.next();
-    if (valueBytes < 0 || own < OWN.none || own > OWN.all || !this.#readTime(reader)) return null;
+    this.isBare = keyBytes === ABSENT && valueBytes >= 0 && own === 0 && reader.position === this.to;
+    if (keyBytes < ABSENT || valueBytes < 0 || own < OWN.none || own > OWN.all || !this.#readTime(reader))
+      return null;
     this.own = own as Own;
     const before = this.labels;
     const resource = own === OWN.all ? this.#header(reader, RESOURCE) : before?.resource;

@@ -72,7 +72,7 @@ function assertProducer({ id, epoch, sequence }: ProducerStamp): void {
     throw new RangeError(`sequence ${sequence} is not a whole number from 0 to ${SEQUENCE_MODULUS - 1}`);
 }
 
-const blobSize = (blob: Uint8Array | null | undefined): number =>
+export const blobSize = (blob: Uint8Array | null | undefined): number =>
   blob ? varintSize(blob.length) + blob.length : varintSize(ABSENT);
 
 function bodySize({ key, value, headers }: RecordInput, delta: number, deltaMs: number): number {
@@ -86,7 +86,7 @@ function bodySize({ key, value, headers }: RecordInput, delta: number, deltaMs: 
   return size;
 }
 
-function writeBlob(batch: Buffer, blob: Uint8Array | null | undefined, at: number): number {
+export function writeBlob(batch: Buffer, blob: Uint8Array | null | undefined, at: number): number {
   if (!blob) return writeVarint(batch, ABSENT, at);
   const position = writeVarint(batch, blob.length, at);
   batch.set(blob, position);

@@ -6,6 +6,8 @@ import { gzip } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { inTurns, type Share, type Steps } from '../lib/turns.ts';
 import { baseOffsetOf, batchesOf, codecAt, FIELD, HEADER_SIZE_BYTES, isCompressed } from './batch.ts';
+import { hasColumns } from './columns/reader.ts';
+import { ColumnsWriter } from './columns/writer.ts';
 import { compressedBatch, ZSTD_LEVELS } from './compress.ts';
 import { CODEC } from './compression.ts';
 import { LineReader, OWN, standaloneLine } from './lines.ts';
@@ -85,7 +87,12 @@ async function thinnedMerged(
     isSame &&= kept === bytes;
   }
   if (left.length === 0) return null;
-  return isSame ? merged : await mergedBatch(left, share);
+  if (isSame) return merged;
+  if (!hasColumns(merged)) return await mergedBatch(left, share);
+  const columns = new ColumnsWriter();
+  for (const plain of left)
+    if (!(await inTurns(columns.add(plain), share))) return await mergedBatch(left, share);
+  return await columns.finish(share);
 }
 
 interface Selection {

@@ -1,15 +1,20 @@
 // Encodes a batch record by record, for input that is parsed as it is written. No object per record or header outlives its step.
 import { type BatchOptions, HEADER_SIZE_BYTES, writeHeader } from './batch.ts';
 import { type Line, type LineLabels, lineSize, ownAfter, writeLine } from './lines.ts';
-import { ABSENT, varintSize, varlongSize, writeVarint, writeVarlong } from './records.ts';
+import {
+  ABSENT,
+  blobSize,
+  VARLONG_MAX_BYTES,
+  varintSize,
+  varlongSize,
+  writeVarint,
+  writeVarlong,
+} from './records.ts';
 
 const NO_BYTES = Buffer.alloc(0);
 
-const blobSize = (blob: Uint8Array | null): number =>
-  blob === null ? varintSize(ABSENT) : varintSize(blob.length) + blob.length;
-
 /** Varints and blobs, in a buffer that grows as needed. */
-class Encoding {
+export class Encoding {
   bytes: Buffer;
   end = 0;
 
@@ -24,6 +29,22 @@ class Encoding {
     this.bytes.copy(grown, 0, 0, this.end);
     this.bytes = grown;
   }
+
+  get written(): Buffer {
+    return this.bytes.subarray(0, this.end);
+  }
+
+  addNumber(value: number): void {
+    this.reserve(VARLONG_MAX_BYTES);
+    this.end = writeVarlong(this.bytes, value, this.end);
+  }
+
+  addBlob(blob: Uint8Array | null): void {
+    this.reserve(blobSize(blob));
+    this.blob(blob);
+  }
+
+  // These need their room reserved.
 
   varint(value: number): void {
     this.end = writeVarint(this.bytes, value, this.end);
@@ -56,7 +77,7 @@ export class HeaderWriter {
   }
 
   get encoded(): Uint8Array {
-    return this.count === 0 ? NO_BYTES : this.#encoding.bytes.subarray(0, this.#encoding.end);
+    return this.count === 0 ? NO_BYTES : this.#encoding.written;
   }
 
   clear(): void {

@@ -21,6 +21,8 @@ const GAIN_MIN = 1 / 6;
 const SAMPLES = 8;
 /** Records that were not worth merging are sampled again once there are this many more, as a share. */
 const GROWTH_MIN = 1 / 8;
+/** Of `mergeMinBytes`, for compact lines. Hundreds of namespaces may wait, and the batches of a quiet one are mostly labels. */
+const LINES_MIN_SHARE = 1 / 4;
 
 export interface MergeOrder {
   /** Records of the open segment are merged at this age. */
@@ -34,6 +36,11 @@ export class Merger {
   readonly #packer: Packer;
   /** By number: the partition was not worth merging, and is left alone until it reaches `againAt`. */
   readonly #declined = new Map<number, PartitionPlace & { readonly againAt: TopicOffset }>();
+  /** By number: the log time of the first record that is not merged. It saves a read in each round. */
+  readonly #oldest = new Map<
+    number,
+    PartitionPlace & { readonly offset: TopicOffset; readonly logMs: number }
+  >();
 
   constructor(parts: CleanerParts, packer: Packer) {
     this.#parts = parts;
@@ -47,7 +54,9 @@ export class Merger {
     if (!this.#isWanted(partition, order) || this.#isDeclined(place, log.tables.commitOf(place.number)))
       return 0;
     const sizeBytes = await log.partition(place).bytesFrom(this.#unmergedFrom(place));
-    return sizeBytes < sizes.mergeMinBytes ? 0 : sizeBytes;
+    return sizeBytes < (this.#usesColumns(partition) ? LINES_MIN_SHARE : 1) * sizes.mergeMinBytes
+      ? 0
+      : sizeBytes;
   }
 
   /** Merges the records that are due, as far as the pace allows. */
@@ -55,13 +64,11 @@ export class Merger {
     const { log, appends, sizes } = this.#parts;
     const { place } = partition;
     if (!log.hasRoomToMerge || !pace.mayWrite()) return;
-    const until = await this.#dueBelow(place, afterMs);
-    const span = { from: this.#unmergedFrom(place), to: until };
-    if (span.from >= until || this.#isDeclined(place, until)) return;
-    if (!(await this.#pays(place, span, pace.share()))) {
-      this.#declined.set(place.number, { ...place, againAt: until + GROWTH_MIN * (until - span.from) });
-      return;
-    }
+    const usesColumns = this.#usesColumns(partition);
+    const until = await (usesColumns
+      ? this.#linesDueBelow(place, afterMs)
+      : this.#payingBelow(place, afterMs, pace));
+    if (until === null) return;
     const { format, packs } = log.tables.committed;
     if (format < FORMAT.merged || !packs.isUsed)
       await appends.command({ format: FORMAT.merged }, BEGIN_PACKS);
@@ -72,10 +79,39 @@ export class Merger {
         from: this.#unmergedFrom(place),
         until,
         isSmall: !pace.isPressed(),
-        merging: new Merging(sizes.mergedBytes, pace.share()),
+        merging: new Merging(sizes.mergedBytes, pace.share(), usesColumns),
       });
       await pace.rest();
     }
+  }
+
+  #usesColumns({ settings }: Partition): boolean {
+    return settings.otlpFormat === 'line' && this.#parts.log.tables.committed.format >= FORMAT.pods;
+  }
+
+  /** Columns always pay, and most in large batches. So once the oldest line is due, all are. Null before that. */
+  async #linesDueBelow(place: PartitionPlace, afterMs: number): Promise<TopicOffset | null> {
+    const { log, replicated } = this.#parts;
+    const [offset, commit] = [this.#unmergedFrom(place), log.tables.commitOf(place.number)];
+    if (offset >= commit) return null;
+    if (offset < (log.layout.segments.at(-1)?.startOf(place) ?? 0)) return commit;
+    let oldest = this.#oldest.get(place.number);
+    if (oldest?.createdAt !== place.createdAt || oldest.offset !== offset) {
+      const { maxTimestampMs } = readHeader(await readStored(this.#parts, place, offset, 1), 0);
+      oldest = { ...place, offset, logMs: maxTimestampMs };
+      this.#oldest.set(place.number, oldest);
+    }
+    return oldest.logMs < replicated.time.certainMs() - afterMs ? commit : null;
+  }
+
+  /** The end of the records that are due; null if there are none, or if merging them does not pay. */
+  async #payingBelow(place: PartitionPlace, afterMs: number, pace: Pace): Promise<TopicOffset | null> {
+    const until = await this.#dueBelow(place, afterMs);
+    const span = { from: this.#unmergedFrom(place), to: until };
+    if (span.from >= until || this.#isDeclined(place, until)) return null;
+    if (await this.#pays(place, span, pace.share())) return until;
+    this.#declined.set(place.number, { ...place, againAt: until + GROWTH_MIN * (until - span.from) });
+    return null;
   }
 
   /** Only memory knows that a topic gets lines, so one that has been merged counts as such. */

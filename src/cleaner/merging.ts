@@ -2,6 +2,7 @@
 
 import {
   baseOffsetOf,
+  ColumnsWriter,
   endOffsetOf,
   isCompressed,
   isMergeable,
@@ -9,23 +10,31 @@ import {
   mergedBatch,
   plainBatch,
 } from '../batch/index.ts';
-import type { Share } from '../lib/turns.ts';
+import { inTurns, type Share } from '../lib/turns.ts';
 
 /** Every read of a merged batch copies it on the event loop. */
 const PLAIN_MAX_BYTES = 8 * 1024 * 1024;
 /** A header counts its offsets in 31 bits, and compaction can leave larger gaps. */
 const OFFSETS_MAX = 2 ** 31 - 1;
+/** Batches with columns have this many times the usual size: readers unpack them by page, and each holds its sources once. */
+const COLUMNS_FACTOR = 8;
+/** Bounds the memory for short lines. */
+const COLUMNS_RECORDS_MAX = 32_768;
 
 export class Merging {
   readonly #mergedBytes: number;
   readonly #share: Share;
+  readonly usesColumns: boolean;
   /** The batches that wait for more, as they are stored and without compression. */
   #stored: Buffer[] = [];
   #plain: Buffer[] = [];
   #plainBytes = 0;
+  /** Has the same batches, unless they are merged by row. */
+  #columns: ColumnsWriter | null = null;
 
   /** `mergedBytes` is the size of a merged batch before compression. */
-  constructor(mergedBytes: number, share: Share) {
+  constructor(mergedBytes: number, share: Share, usesColumns = false) {
+    this.usesColumns = usesColumns;
     this.#mergedBytes = mergedBytes;
     this.#share = share;
   }
@@ -37,31 +46,54 @@ export class Merging {
     const offsets = endOffsetOf(batch) - baseOffsetOf(this.#stored[0] ?? batch);
     // A view would keep all that was read in memory.
     if (plain === null || offsets > OFFSETS_MAX) return [...(await this.finish()), Buffer.from(batch)];
+    const complete = this.usesColumns ? await this.#addToColumns(plain) : [];
     this.#stored.push(batch);
     this.#plain.push(plain);
     this.#plainBytes += plain.length;
-    return this.#plainBytes >= this.#mergedBytes ? await this.finish() : [];
+    return this.#isFull ? [...complete, ...(await this.finish())] : complete;
+  }
+
+  /** If the batch needs another layout than those that wait, resolves with them. */
+  async #addToColumns(plain: Buffer): Promise<Buffer[]> {
+    const writer = this.#columns ?? new ColumnsWriter();
+    const fits =
+      plain.length <= COLUMNS_FACTOR * this.#mergedBytes && (await inTurns(writer.add(plain), this.#share));
+    const columns = fits ? writer : null;
+    const complete = columns === this.#columns ? [] : await this.finish();
+    this.#columns = columns;
+    return complete;
+  }
+
+  get #isFull(): boolean {
+    if (this.#columns === null) return this.#plainBytes >= this.#mergedBytes;
+    const { sizeBytes, count } = this.#columns;
+    return (
+      sizeBytes >= COLUMNS_FACTOR * this.#mergedBytes ||
+      count >= COLUMNS_RECORDS_MAX ||
+      this.#plainBytes >= PLAIN_MAX_BYTES
+    );
   }
 
   /** Resolves with the rest. */
   async finish(): Promise<Buffer[]> {
-    const [stored, plain] = [this.#stored, this.#plain];
-    [this.#stored, this.#plain, this.#plainBytes] = [[], [], 0];
+    const [stored, plain, columns] = [this.#stored, this.#plain, this.#columns];
+    [this.#stored, this.#plain, this.#plainBytes, this.#columns] = [[], [], 0, null];
     if (stored.length === 0) return [];
-    const merged = await mergedBatch(plain, this.#share);
+    const merged = await (columns?.finish(this.#share) ?? mergedBatch(plain, this.#share));
     return merged.length < sizeOf(stored) ? [merged] : stored;
   }
 
   /** Null if the batch stays as it is. A large compressed one would gain little, and its readers would get it without compression. */
   async #plainOf(batch: Buffer): Promise<Buffer | null> {
     if (!isCompressed(batch)) return batch.length <= PLAIN_MAX_BYTES && isMergeable(batch) ? batch : null;
-    if (isMerged(batch) || batch.length >= this.#mergedBytes / 8) return null;
+    const mergedBytes = (this.usesColumns ? COLUMNS_FACTOR : 1) * this.#mergedBytes;
+    if (isMerged(batch) || batch.length >= mergedBytes / 8) return null;
     const plain = await plainBatch(batch).catch((error: unknown) => {
       // Earlier versions have stored malformed frames.
       if (error instanceof RangeError) return null;
       throw error;
     });
-    return plain !== null && plain.length < this.#mergedBytes / 4 && isMergeable(plain) ? plain : null;
+    return plain !== null && plain.length < mergedBytes / 4 && isMergeable(plain) ? plain : null;
   }
 }
 

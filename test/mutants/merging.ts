@@ -1,7 +1,7 @@
 // Merging: what readers get back, which records are merged, and what retention does to them.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const MERGED = 'src/batch/merged.ts';
+const MERGED = 'src/batch/originals.ts';
 const MERGING = 'src/cleaner/merging.ts';
 const MERGER = 'src/cleaner/merger.ts';
 const PACKER = 'src/cleaner/packer.ts';

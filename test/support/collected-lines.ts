@@ -1,5 +1,7 @@
 // Random lines of a few sources, in every recognized format, and their batches as a log holds them.
-import { endOffsetOf, stampBatch, stampTime } from '../../src/batch/index.ts';
+import assert from 'node:assert/strict';
+import { ColumnsWriter, endOffsetOf, stampBatch, stampTime } from '../../src/batch/index.ts';
+import { atOnce } from '../../src/lib/turns.ts';
 import { FORMAT_LINES, NOON_MS } from './format-lines.ts';
 import { type CollectedLine, collectedBatches } from './ingest.ts';
 import type { Random } from './random.ts';
@@ -55,4 +57,10 @@ export function storedLines(lines: readonly CollectedLine[], takesLines = true):
       offset = endOffsetOf(batch);
     }
   return batches;
+}
+
+export function columnsOf(batches: readonly Buffer[]): Promise<Buffer> {
+  const writer = new ColumnsWriter();
+  for (const batch of batches) assert.ok(atOnce(writer.add(batch)));
+  return writer.finish();
 }

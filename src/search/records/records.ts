@@ -1,7 +1,7 @@
 // The records of one batch, by their place in it. Everything but the entries is known without parsing a record.
 import { FIELD, writeLong } from '../../batch/batch.ts';
 import { CODEC_MASK } from '../../batch/compression.ts';
-import { type BatchHeader, HEADER_SIZE_BYTES } from '../../batch/index.ts';
+import { type BatchHeader, HEADER_SIZE_BYTES, hasColumns } from '../../batch/index.ts';
 import { type LineLabels, labelBytesOf, OWN } from '../../batch/lines.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import { free } from '../../lib/buffers.ts';
@@ -10,6 +10,7 @@ import { jsonFormOf, type Origin, originOf, timeTextOf } from '../fields/origin.
 import type { Reading } from '../fields/reading.ts';
 import type { Skimmed } from '../fields/skim.ts';
 import { AHEAD_MS_MAX } from '../protocol/types.ts';
+import { ColumnTable } from './column-table.ts';
 import { patternOf, SEARCHED_BYTES_MAX } from './page.ts';
 import type { Needle, Prefilter } from './prefilter.ts';
 import { plainOf, RowTable } from './row-table.ts';
@@ -37,7 +38,10 @@ export class Records implements Disposable {
   readonly #origins = new Map<LineLabels, Origin | null>();
 
   static async of(stored: Buffer, header: BatchHeader, reading: Reading): Promise<Records> {
-    return new Records(new RowTable(stored, header, await plainOf(stored)), header.count, reading);
+    const table = hasColumns(stored)
+      ? new ColumnTable(stored, header)
+      : new RowTable(stored, header, await plainOf(stored));
+    return new Records(table, header.count, reading);
   }
 
   private constructor(table: Table, count: number, reading: Reading) {

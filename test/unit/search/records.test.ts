@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { readHeader, thinned } from '../../../src/batch/index.ts';
+import { batchesOf, readHeader, thinned, unmerged } from '../../../src/batch/index.ts';
 import { type Entry, isEnvelope } from '../../../src/search/fields/entry.ts';
 import { nanosInMs } from '../../../src/search/fields/nanos.ts';
 import { USUAL_READING } from '../../../src/search/fields/reading.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
 import { Records } from '../../../src/search/records/records.ts';
-import { randomLines, storedLines } from '../../support/collected-lines.ts';
+import { columnsOf, randomLines, storedLines } from '../../support/collected-lines.ts';
 import { Random, SEED } from '../../support/random.ts';
 
 async function each<Value>(
@@ -48,7 +48,10 @@ function shown(records: Records, place: number) {
 const lines = randomLines(new Random(SEED), 600);
 const asJson = storedLines(lines, false);
 const expected = await each(asJson, shown);
-const FORMS = { 'as appended': storedLines(lines) };
+const FORMS = {
+  'as appended': storedLines(lines),
+  'merged by column': [await columnsOf(storedLines(lines))],
+};
 
 for (const [name, batches] of Object.entries(FORMS))
   describe(`compact lines, ${name}`, () => {
@@ -95,14 +98,17 @@ for (const [name, batches] of Object.entries(FORMS))
     });
 
     test('keep their labels when others are removed', async () => {
-      const keeps = ({ offset }: { offset: number }): boolean => offset > 41 && offset % 7 > 1;
-      const left = await Promise.all(batches.map((batch) => thinned(batch, keeps)));
-      assert.deepEqual(
-        await each(
-          left.filter((batch) => batch !== null),
-          shown,
-        ),
-        expected.filter(keeps),
-      );
+      for (const step of [1, 3]) {
+        const keeps = ({ offset }: { offset: number }): boolean => offset > 41 && offset % step === 0;
+        const left = await Promise.all(batches.map((batch) => thinned(batch, keeps)));
+        const read = await unmerged(Buffer.concat(left.filter((batch) => batch !== null)), 0, Infinity, true);
+        assert.deepEqual(
+          await each(
+            Array.from(batchesOf(read), ({ bytes }) => bytes),
+            shown,
+          ),
+          expected.filter(keeps),
+        );
+      }
     });
   });

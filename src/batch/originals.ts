@@ -1,0 +1,175 @@
+// What both layouts of a merged batch have (merged.ts): its own header, and the headers of the original batches as a table of varlongs.
+// Its header has the codec `MERGED`, the offsets and the count of all records, and the first and the last log time.
+import { crc32c } from '@node-rs/crc32';
+import type { Steps } from '../lib/turns.ts';
+import {
+  baseOffsetOf,
+  codecAt,
+  FIELD,
+  HEADER_SIZE_BYTES,
+  MAGIC,
+  readLong,
+  readSignedLong,
+  writeHeader,
+  writeLong,
+} from './batch.ts';
+import { MERGED } from './compression.ts';
+import { VARLONG_MAX_BYTES, VarintReader } from './records.ts';
+import { Encoding } from './writer.ts';
+
+/** A batch's epoch, attributes, producer id and producer epoch. Few different ones occur, so the table lists each once. */
+const KIND_PARTS = [
+  [FIELD.leaderEpoch, FIELD.magic],
+  [FIELD.attributes, FIELD.lastOffsetDelta],
+  [FIELD.producerId, FIELD.baseSequence],
+] as const;
+const KIND_BYTES = 16;
+/** Each holds one number of every batch. Most are differences to what the earlier batches predict, and so 0. */
+const COLUMNS = ['kind', 'gap', 'count', 'missing', 'logTime', 'baseTime', 'sequence'] as const;
+type Row = Record<(typeof COLUMNS)[number], number>;
+const BATCHES_PER_STEP = 128;
+/** Handing less to a thread costs about as much as compressing it. The simulation, which has no threads, stays below. */
+export const INLINE_MAX_BYTES = 8 * 1024;
+
+export const isMerged = (batches: Buffer, at = 0): boolean => codecAt(batches, at) === MERGED;
+
+export const countOf = (batch: Buffer): number => batch.readInt32BE(FIELD.count);
+export const spanAt = (batches: Buffer, at: number): number =>
+  batches.readInt32BE(at + FIELD.lastOffsetDelta) + 1;
+
+export function withMergedHeader(body: Buffer, plains: readonly Buffer[]): Buffer {
+  const first = plains[0] as Buffer;
+  const last = plains.at(-1) as Buffer;
+  const merged = Buffer.concat([Buffer.alloc(HEADER_SIZE_BYTES), body]);
+  const count = plains.reduce((sum, plain) => sum + countOf(plain), 0);
+  writeHeader(merged, count, { timestampMs: readLong(last, FIELD.maxTimestamp), producer: null });
+  writeLong(merged, baseOffsetOf(first), FIELD.baseOffset);
+  merged.writeUInt16BE(MERGED, FIELD.attributes);
+  merged.writeInt32BE(baseOffsetOf(last) + spanAt(last, 0) - 1 - baseOffsetOf(first), FIELD.lastOffsetDelta);
+  writeLong(merged, readLong(first, FIELD.maxTimestamp), FIELD.baseTimestamp);
+  merged.writeUInt32BE(crc32c(merged.subarray(FIELD.attributes)), FIELD.crc);
+  return merged;
+}
+
+/** The originals get new CRCs, so damage must be found before. */
+export function requireIntact(merged: Buffer): void {
+  if (crc32c(merged.subarray(FIELD.attributes)) !== merged.readUInt32BE(FIELD.crc))
+    throw new RangeError(`merged batch ${baseOffsetOf(merged)} has a wrong CRC`);
+}
+
+export function* tableOf(plains: readonly Buffer[]): Steps<Encoding> {
+  const first = plains[0] as Buffer;
+  const kinds = new Map<string, number>();
+  const sequences: number[] = [];
+  const rows: Row[] = [];
+  let offset = baseOffsetOf(first);
+  let timeMs = readLong(first, FIELD.maxTimestamp);
+  for (const plain of plains) {
+    const text = KIND_PARTS.reduce((text, [from, to]) => text + plain.toString('latin1', from, to), '');
+    const kind = kinds.get(text) ?? kinds.size;
+    kinds.set(text, kind);
+    const count = countOf(plain);
+    const logMs = readLong(plain, FIELD.maxTimestamp);
+    const sequence = plain.readInt32BE(FIELD.baseSequence);
+    rows.push({
+      kind,
+      gap: baseOffsetOf(plain) - offset,
+      count,
+      missing: spanAt(plain, 0) - count,
+      logTime: logMs - timeMs,
+      baseTime: readSignedLong(plain, FIELD.baseTimestamp) - logMs,
+      sequence: sequence - (sequences[kind] ?? 0),
+    });
+    sequences[kind] = sequenceAfter(sequence, count);
+    offset = baseOffsetOf(plain) + spanAt(plain, 0);
+    timeMs = logMs;
+    if (rows.length % BATCHES_PER_STEP === 0) yield;
+  }
+  const table = new Encoding(2 * VARLONG_MAX_BYTES + kinds.size * KIND_BYTES);
+  table.addNumber(rows.length);
+  table.addNumber(kinds.size);
+  table.raw(Buffer.from([...kinds.keys()].join(''), 'latin1'));
+  for (const column of COLUMNS) {
+    for (const row of rows) table.addNumber(row[column]);
+    yield;
+  }
+  return table;
+}
+
+/** Batches without a producer all have -1. */
+const sequenceAfter = (sequence: number, count: number): number =>
+  sequence < 0 ? sequence : sequence + count;
+
+export interface Original {
+  readonly offset: number;
+  readonly span: number;
+  readonly count: number;
+  readonly logMs: number;
+  readonly baseMs: number;
+  readonly sequence: number;
+  /** How many records come before it. */
+  readonly place: number;
+  readonly kind: Uint8Array;
+}
+
+/** Leaves the reader after the table. */
+export function originalsIn(merged: Buffer, reader: VarintReader): Original[] {
+  const rows = reader.next();
+  const kinds = reader.next();
+  const kindsAt = reader.skip(kinds * KIND_BYTES);
+  const kindViews: Uint8Array[] = [];
+  const originals: Original[] = [];
+  const columns = Object.fromEntries(
+    COLUMNS.map((name) => {
+      const { position } = reader;
+      for (let row = 0; row < rows; row += 1) reader.next();
+      return [name, new VarintReader(reader.bytes, position, reader.position)];
+    }),
+  ) as Record<keyof Row, VarintReader>;
+  const sequences: number[] = [];
+  let end = baseOffsetOf(merged);
+  let records = 0;
+  let logMs = readLong(merged, FIELD.baseTimestamp);
+  for (let row = 0; row < rows; row += 1) {
+    const kind = columns.kind.next();
+    if (kind < 0 || kind >= kinds) throw new RangeError(`a merged batch has no kind ${kind}`);
+    const offset = end + columns.gap.next();
+    const count = columns.count.next();
+    const span = count + columns.missing.next();
+    if (offset < end || count < 1 || span < count) throw malformed(merged);
+    const sequence = (sequences[kind] ?? 0) + columns.sequence.next();
+    sequences[kind] = sequenceAfter(sequence, count);
+    end = offset + span;
+    logMs += columns.logTime.next();
+    const baseMs = logMs + columns.baseTime.next();
+    kindViews[kind] ??= reader.bytes.subarray(kindsAt + kind * KIND_BYTES);
+    originals.push({ offset, span, count, logMs, baseMs, sequence, place: records, kind: kindViews[kind] });
+    records += count;
+  }
+  // Otherwise a reader would skip records, or never get past this batch.
+  const isWhole = end === baseOffsetOf(merged) + spanAt(merged, 0) && records === countOf(merged);
+  if (rows < 1 || !isWhole) throw malformed(merged);
+  return originals;
+}
+
+export const malformed = (merged: Buffer): RangeError =>
+  new RangeError(`the table of merged batch ${baseOffsetOf(merged)} does not match its header`);
+
+/** Writes all of the header but its CRC. */
+export function restoreHeader(
+  { offset, span, count, logMs, baseMs, sequence, kind }: Original,
+  batch: Buffer,
+): void {
+  let kindAt = 0;
+  for (const [from, to] of KIND_PARTS)
+    for (let at: number = from; at < to; at += 1) batch[at] = kind[kindAt++] as number;
+  writeLong(batch, offset, FIELD.baseOffset);
+  batch.writeInt32BE(batch.length - FIELD.leaderEpoch, FIELD.length);
+  batch[FIELD.magic] = MAGIC;
+  batch.writeInt32BE(span - 1, FIELD.lastOffsetDelta);
+  if (baseMs < 0) batch.writeBigInt64BE(BigInt(baseMs), FIELD.baseTimestamp);
+  else writeLong(batch, baseMs, FIELD.baseTimestamp);
+  writeLong(batch, logMs, FIELD.maxTimestamp);
+  batch.writeInt32BE(sequence, FIELD.baseSequence);
+  batch.writeInt32BE(count, FIELD.count);
+}

@@ -1,0 +1,110 @@
+// A merged batch with columns, read in place. Each line is a cell of a page, which is unpacked when one of its lines is asked for.
+import { Columns } from '../../batch/columns/reader.ts';
+import { type BatchHeader, HEADER_SIZE_BYTES, type LineLabels, NO_TIME } from '../../batch/index.ts';
+import { type Original, restoreHeader } from '../../batch/originals.ts';
+import { binarySearch } from '../../lib/binary-search.ts';
+import { Page } from './page.ts';
+import type { Table } from './table.ts';
+
+export class ColumnTable implements Table {
+  readonly #columns: Columns;
+  readonly #pages: (Page | undefined)[];
+  /** Null if some offsets have no record. */
+  readonly #baseOffset: number | null;
+  #latest: Original;
+
+  constructor(merged: Buffer, { baseOffset, lastOffsetDelta, count }: BatchHeader) {
+    this.#columns = new Columns(merged);
+    this.#pages = new Array(this.#columns.pageCount);
+    this.#baseOffset = lastOffsetDelta === count - 1 ? baseOffset : null;
+    this.#latest = this.#columns.originals[0] as Original;
+  }
+
+  [Symbol.dispose](): void {
+    this.#columns.free();
+  }
+
+  #originalAt(place: number): Original {
+    const { originals } = this.#columns;
+    if (place < this.#latest.place || place >= this.#latest.place + this.#latest.count) {
+      const after = binarySearch(originals.length, (at) => (originals[at] as Original).place > place);
+      this.#latest = originals[after - 1] as Original;
+    }
+    return this.#latest;
+  }
+
+  offsetAt(place: number): number {
+    if (this.#baseOffset !== null) return this.#baseOffset + place;
+    const original = this.#originalAt(place);
+    return original.offset + original.span - original.count + place - original.place;
+  }
+
+  logMsAt(place: number): number {
+    return this.#originalAt(place).logMs;
+  }
+
+  createMsAt(): number {
+    return NO_TIME;
+  }
+
+  keyAt(place: number): Buffer | null {
+    return this.labelsAt(place)?.key ?? null;
+  }
+
+  valueAt(place: number): Buffer {
+    return this.#columns.valueAt(place);
+  }
+
+  pageAt(place: number): Page {
+    const index = this.#columns.pageAt(place);
+    return this.#pages[index] ?? this.#open(index);
+  }
+
+  #open(index: number): Page {
+    const { bytes, starts } = this.#columns.textOf(index);
+    const page = new Page(bytes, starts, {
+      valueFrom: (cell) => starts[cell] as number,
+      valueTo: (cell) => (starts[cell + 1] as number) - 1,
+    });
+    this.#pages[index] = page;
+    return page;
+  }
+
+  cellAt(place: number): number {
+    return this.#columns.cellAt(place);
+  }
+
+  valueFrom(place: number): number {
+    return this.pageAt(place).startOf(this.cellAt(place));
+  }
+
+  valueTo(place: number): number {
+    return this.pageAt(place).startOf(this.cellAt(place) + 1) - 1;
+  }
+
+  labelsAt(place: number): LineLabels | null {
+    return this.#columns.labelsAt(place);
+  }
+
+  timeMsAt(place: number): number {
+    return this.#columns.timeMsAt(place);
+  }
+
+  nanosAt(place: number): number {
+    return this.#columns.nanosAt(place);
+  }
+
+  headersAt(): null {
+    return null;
+  }
+
+  headAt(place: number): Buffer {
+    const head = Buffer.alloc(HEADER_SIZE_BYTES);
+    restoreHeader(this.#originalAt(place), head);
+    return head;
+  }
+
+  recordAt(place: number): Buffer {
+    return this.#columns.recordsAt(place, 1, 0);
+  }
+}
