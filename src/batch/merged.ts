@@ -119,6 +119,8 @@ interface Opened {
   readonly merged: Buffer;
   readonly originals: readonly Original[];
   readonly isCached: boolean;
+  /** Does in steps what the first `recordsOf` would do at once. */
+  prepare?(): Steps<void>;
   recordsOf(original: Original, index: number): Buffer;
 }
 
@@ -160,11 +162,18 @@ function openColumns(merged: Buffer): Opened {
     merged,
     originals: columns.originals,
     isCached: true,
+    *prepare() {
+      for (let page = 0; page < columns.pageCount; page += 1) {
+        columns.textOf(page);
+        yield;
+      }
+    },
     recordsOf: ({ place, count, span }) => columns.recordsAt(place, count, span - count),
   };
 }
 
-function* restoring({ originals, recordsOf }: Opened, from: number, output: Output): Steps<void> {
+function* restoring({ originals, prepare, recordsOf }: Opened, from: number, output: Output): Steps<void> {
+  if (prepare) yield* prepare();
   let restored = 0;
   for (let index = 0; index < originals.length && !output.isFull; index += 1) {
     const original = originals[index] as Original;

@@ -134,10 +134,12 @@ export class Packer {
     const draft: Draft = { from, to: from, batches: [], sizeBytes: 0, inputBytes: 0, isThinned: false };
     const limit =
       order.isSmall && this.#hasFewPacks ? Math.ceil(SMALL_SHARE * this.#packBytes) : this.#packBytes;
+    // A batch with columns nearly fills a pack. The end of the pack would cut the next one short.
+    const nextBytes = order.merging?.usesColumns ? limit / 2 : 0;
     const takes = (sizeBytes: number): boolean =>
       draft.to === from ||
       (draft.to < order.until &&
-        draft.sizeBytes + sizeBytes <= limit &&
+        draft.sizeBytes + (nextBytes || sizeBytes) <= limit &&
         draft.inputBytes < INPUT_PACKS_MAX * limit);
     // What lies before a pack that does not continue the draft is in the bucket.
     let below = Number.POSITIVE_INFINITY;

@@ -25,6 +25,8 @@ export interface ReadLimits {
   readonly maxBytes: number;
   /** No batch that ends above this offset is returned. */
   readonly below: LogOffset;
+  /** For `StoredPartition.read`: merged batches with columns stay merged. */
+  readonly keepsColumns?: boolean;
 }
 
 /** Result of checking a producer's batch against the log before it is appended. */

@@ -204,12 +204,12 @@ export class PartitionAccess implements PartitionLog {
     return { batches, commit, next };
   }
 
-  async readBatches(offset: TopicOffset, maxBytes: number): Promise<readonly Buffer[]> {
+  async readBatches(offset: TopicOffset, maxBytes: number, keepsColumns = false): Promise<readonly Buffer[]> {
     this.#requireExisting();
     const { replicated } = this.#parts;
     if (offset >= this.offsets.commit) return [];
     this.#requireReadable();
-    return await this.#stored.read(offset, { maxBytes, below: replicated.commit });
+    return await this.#stored.read(offset, { maxBytes, below: replicated.commit, keepsColumns });
   }
 
   async endOfEpoch(epoch: number): Promise<{ readonly epoch: number; readonly end: TopicOffset } | null> {

@@ -177,8 +177,9 @@ export interface PartitionLog {
   /**
    * Committed batches as they are stored, from the one that holds `offset`: at least one if `offset` is below the commit, then
    * up to about `maxBytes`. Empty at the commit or above. Rejects with offset-gone below the first offset.
+   * Merged batches come as their originals, except for those with columns if `keepsColumns` is set.
    */
-  readBatches(offset: TopicOffset, maxBytes: number): Promise<readonly Buffer[]>;
+  readBatches(offset: TopicOffset, maxBytes: number, keepsColumns?: boolean): Promise<readonly Buffer[]>;
   /**
    * The last epoch up to `epoch` that the log has, and where it ends in this topic: at the start of the next one, or at `end`. Null for
    * an epoch later than all in the log.

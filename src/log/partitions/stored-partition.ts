@@ -48,7 +48,9 @@ export class PartitionView implements StoredPartition {
     const stored = await this.readStored(offset, limits);
     // Packs and the bucket give one buffer.
     const [first] = stored;
-    return first && stored.length === 1 ? [await unmerged(first, offset, limits.maxBytes)] : stored;
+    return first && stored.length === 1
+      ? [await unmerged(first, offset, limits.maxBytes, limits.keepsColumns)]
+      : stored;
   }
 
   async readStored(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]> {

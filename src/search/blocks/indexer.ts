@@ -160,9 +160,9 @@ export class Indexer {
         if (to === known.to) break;
         const offsets = Math.max(0, to - Math.max(known.to, header.baseOffset));
         known.storedBytes += (bytes.length * offsets) / (header.lastOffsetDelta + 1);
+        known.firstLogMs = Math.min(known.firstLogMs, records.logMsFrom(known.to));
+        known.lastLogMs = records.logMsFrom(to - 1);
         known.to = to;
-        known.firstLogMs = Math.min(known.firstLogMs, header.maxTimestampMs);
-        known.lastLogMs = header.maxTimestampMs;
         known.batchBytesMax = Math.max(known.batchBytesMax, bytes.length);
       }
       release(read);

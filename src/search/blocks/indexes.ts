@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto';
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { batchesOf } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import type { PartitionState } from '../protocol/types.ts';
 import type { PartitionReader } from '../records/reader.ts';
@@ -140,8 +139,7 @@ async function belongsTo(index: PartitionIndex, reader: PartitionReader): Promis
   const last = index.blocks.at(-1);
   if (last === undefined) return true;
   try {
-    const [batch] = batchesOf(await reader.read(last.to - 1, 1));
-    return batch?.header.maxTimestampMs === last.lastLogMs;
+    return (await reader.logMsFrom(last.to - 1)) === last.lastLogMs;
   } catch (error) {
     // Retention has deleted all indexed records meanwhile.
     if (error instanceof LoggerError && error.code === 'offset-gone') return false;

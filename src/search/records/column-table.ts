@@ -3,17 +3,30 @@ import { Columns } from '../../batch/columns/reader.ts';
 import { type BatchHeader, HEADER_SIZE_BYTES, type LineLabels, NO_TIME } from '../../batch/index.ts';
 import { type Original, restoreHeader } from '../../batch/originals.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
+import { isReleasable } from '../../lib/buffers.ts';
 import { Page } from './page.ts';
 import type { Table } from './table.ts';
 
+/** Tables that nobody uses now, newest first. The next step of a search mostly needs the pages that the last one has unpacked. */
+const idle: ColumnTable[] = [];
+const IDLE_MAX = 3;
+
 export class ColumnTable implements Table {
+  readonly #merged: Buffer;
   readonly #columns: Columns;
   readonly #pages: (Page | undefined)[];
   /** Null if some offsets have no record. */
   readonly #baseOffset: number | null;
   #latest: Original;
 
-  constructor(merged: Buffer, { baseOffset, lastOffsetDelta, count }: BatchHeader) {
+  static open(merged: Buffer, header: BatchHeader): ColumnTable {
+    const at = idle.findIndex((table) => table.#merged.equals(merged));
+    if (at >= 0) return idle.splice(at, 1)[0] as ColumnTable;
+    return new ColumnTable(isReleasable(merged) ? Buffer.from(merged) : merged, header);
+  }
+
+  private constructor(merged: Buffer, { baseOffset, lastOffsetDelta, count }: BatchHeader) {
+    this.#merged = merged;
     this.#columns = new Columns(merged);
     this.#pages = new Array(this.#columns.pageCount);
     this.#baseOffset = lastOffsetDelta === count - 1 ? baseOffset : null;
@@ -21,7 +34,8 @@ export class ColumnTable implements Table {
   }
 
   [Symbol.dispose](): void {
-    this.#columns.free();
+    if (!idle.includes(this)) idle.unshift(this);
+    for (const table of idle.splice(IDLE_MAX)) table.#columns.free();
   }
 
   #originalAt(place: number): Original {

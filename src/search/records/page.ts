@@ -31,7 +31,7 @@ interface Piece {
   readonly to: number;
   readonly text: string;
   readonly hiding: ReadonlySet<number>;
-  readonly marks: Map<Needle, Uint8Array>;
+  readonly marks: WeakMap<Needle, Uint8Array>;
 }
 
 /** Where the value is within a cell. */
@@ -46,7 +46,7 @@ export class Page {
   readonly #cells: number;
   readonly #values: Values;
   readonly #pieces: Piece[] = [];
-  #containing: Map<Buffer, Uint8Array> | undefined;
+  #containing: WeakMap<Buffer, Uint8Array> | undefined;
 
   /** `starts` has where each cell begins, and where the last one ends. */
   constructor(bytes: Buffer, starts: Int32Array, values: Values) {
@@ -77,7 +77,7 @@ export class Page {
       if (at >= from && at + wanted.length <= this.#values.valueTo(cell)) marks[cell] = 1;
       at = this.bytes.indexOf(wanted, at < from ? from : this.startOf(cell + 1));
     }
-    this.#containing ??= new Map();
+    this.#containing ??= new WeakMap();
     this.#containing.set(wanted, marks);
     return marks;
   }
@@ -117,7 +117,7 @@ export class Page {
       at = text.indexOf('\\u00', HIDING_ESCAPE.test(text) ? hide(at) : at + 1);
     }
     for (let at = text.indexOf('\u001b['); at >= 0; ) at = text.indexOf('\u001b[', hide(at));
-    const piece = { from, to, text, hiding, marks: new Map() };
+    const piece = { from, to, text, hiding, marks: new WeakMap() };
     this.#pieces[index % PIECES_MAX] = piece;
     return piece;
   }

@@ -1,11 +1,21 @@
 // Reads the stored batches of one partition from the logger, and counts the bytes.
+import { type BatchHeader, batchesOf, hasColumns, readHeader } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
-import { releasable } from '../../lib/buffers.ts';
+import { isReleasable, releasable } from '../../lib/buffers.ts';
+import { USUAL_READING } from '../fields/reading.ts';
 import type { PartitionState, ReadBatches } from '../protocol/types.ts';
+import { Records } from './records.ts';
+
+/** The batches with columns that were read last, newest first. Each has thousands of records, so a search comes back to it in many steps. */
+const recent: { readonly reader: PartitionReader; readonly header: BatchHeader; readonly bytes: Buffer }[] =
+  [];
+const RECENT_MAX = 8;
 
 export class PartitionReader {
   readonly #read: ReadBatches;
   readonly #partition: PartitionState;
+  /** The read that the next one waits for, since both may want the same batch. Null unless the last one found columns. */
+  #turn: Promise<unknown> | null = null;
   readBytes = 0;
 
   constructor(read: ReadBatches, partition: PartitionState) {
@@ -14,11 +24,45 @@ export class PartitionReader {
   }
 
   /** At least one batch. `offset` must be below the commit. Rejects as `PartitionLog.readBatches`. */
-  async read(offset: number, maxBytes: number): Promise<Buffer> {
+  read(offset: number, maxBytes: number): Promise<Buffer> {
+    const read = async (): Promise<Buffer> => this.#recentAt(offset) ?? (await this.#fetch(offset, maxBytes));
+    if (this.#turn === null) return read();
+    const result = this.#turn.then(read);
+    // Without the batches, which it would keep in memory.
+    this.#turn = Promise.allSettled([result]).then(() => null);
+    return result;
+  }
+
+  /** The log time of the first record at `offset` or above. */
+  async logMsFrom(offset: number): Promise<number> {
+    const read = await this.read(offset, 1);
+    const header = readHeader(read, 0);
+    if (!hasColumns(read)) return header.maxTimestampMs;
+    using records = await Records.of(read.subarray(0, header.sizeBytes), header, USUAL_READING);
+    return records.logMsFrom(offset);
+  }
+
+  #recentAt(offset: number): Buffer | undefined {
+    return recent.find(
+      ({ reader, header: { baseOffset, lastOffsetDelta } }) =>
+        reader === this && offset >= baseOffset && offset <= baseOffset + lastOffsetDelta,
+    )?.bytes;
+  }
+
+  async #fetch(offset: number, maxBytes: number): Promise<Buffer> {
     const { topicId, index } = this.#partition;
     const { buffer, byteOffset, length } = await this.#read(topicId, index, offset, maxBytes);
     if (length === 0) throw new LoggerError('not-ready', `this logger does not have offset ${offset} now`);
     this.readBytes += length;
-    return releasable(Buffer.from(buffer, byteOffset, length));
+    const batches = releasable(Buffer.from(buffer, byteOffset, length));
+    if (!hasColumns(batches) || isReleasable(batches)) {
+      this.#turn = null;
+      return batches;
+    }
+    this.#turn ??= Promise.resolve();
+    for (const batch of batchesOf(batches))
+      if (hasColumns(batch.bytes)) recent.unshift({ ...batch, reader: this });
+    recent.splice(RECENT_MAX);
+    return batches;
   }
 }

@@ -39,7 +39,7 @@ export class Records implements Disposable {
 
   static async of(stored: Buffer, header: BatchHeader, reading: Reading): Promise<Records> {
     const table = hasColumns(stored)
-      ? new ColumnTable(stored, header)
+      ? ColumnTable.open(stored, header)
       : new RowTable(stored, header, await plainOf(stored));
     return new Records(table, header.count, reading);
   }
@@ -55,8 +55,9 @@ export class Records implements Disposable {
     this.#table[Symbol.dispose]();
   }
 
-  get logMs(): number {
-    return this.logMsAt(this.count - 1);
+  /** The log time of the first record at `offset` or above, or else of the last one. */
+  logMsFrom(offset: number): number {
+    return this.logMsAt(Math.min(this.placeOf(offset), this.count - 1));
   }
 
   logMsAt(place: number): number {

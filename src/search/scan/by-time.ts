@@ -218,7 +218,7 @@ export class TimeSearch implements Collector {
         const sortKey: SortKey = [
           entry.timeMs,
           entry.timeMs === this.#begunMs ? NO_NANOS : nanosInMs(entry),
-          records.logMs,
+          records.logMsAt(place),
           topicTag,
           partition.index,
           records.offsetAt(place),

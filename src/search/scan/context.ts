@@ -89,8 +89,8 @@ export class ContextSearch implements Collector {
       EVERY_LINE,
       (entry, records, place) => {
         if (logMs === null && records.offsetAt(place) !== offset) return false;
-        logMs ??= records.logMs;
-        if (logMs - records.logMs > TRACE_MS_MAX) return false;
+        logMs ??= records.logMsAt(place);
+        if (logMs - records.logMsAt(place) > TRACE_MS_MAX) return false;
         this.#source = this.#sourceOf(entry);
         this.#headOffset = records.offsetAt(place);
         return this.#continues(entry, records, place);
@@ -168,7 +168,7 @@ export class ContextSearch implements Collector {
     const mayContinue =
       this.#source.length > 0 &&
       (next === records.count || this.#continues(records.entryAt(next), records, next));
-    return { offset: records.offsetAt(place), logMs: records.logMs, mayContinue };
+    return { offset: records.offsetAt(place), logMs: records.logMsAt(place), mayContinue };
   }
 
   async *#traceOf({ offset, logMs }: Head): Steps<number[]> {
@@ -179,7 +179,8 @@ export class ContextSearch implements Collector {
       false,
       EVERY_LINE,
       (entry, records, place) => {
-        if (records.logMs - logMs > TRACE_MS_MAX || !this.#continues(entry, records, place)) return false;
+        if (records.logMsAt(place) - logMs > TRACE_MS_MAX || !this.#continues(entry, records, place))
+          return false;
         offsets.push(records.offsetAt(place));
         return true;
       },

@@ -83,7 +83,7 @@ export class RowSearch implements Collector {
       take: (entry, records, place) => {
         const isLarge = this.#ranges.length > 1 && records.sizeAt(place) > maxBytes;
         const hit = isLarge ? null : this.#hitOf(range.parts.range, entry, records, place);
-        matches.push({ offset: records.offsetAt(place), logMs: records.logMs, hit });
+        matches.push({ offset: records.offsetAt(place), logMs: records.logMsAt(place), hit });
         sizeBytes += hit === null ? HIT_BYTES : sizeOf(hit);
         return sizeBytes < maxBytes && matches.length < this.#left;
       },

@@ -1,6 +1,7 @@
 // Goes through the offsets of one partition, forward or backward. In a block it reads only the batches with a record that the index
 // leaves, and elsewhere all. Each record that is read is tested again.
 
+import { isMerged } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { queueOf } from '../../lib/queues.ts';
 import { type Block, OpenBlock } from '../blocks/block.ts';
@@ -341,7 +342,8 @@ export class Walk {
       const low = Math.max(within.from, this.#low, header.baseOffset);
       const high = Math.min(within.to, this.#high, endOf(header));
       if (low >= high) continue;
-      this.frontierMs = header.maxTimestampMs;
+      // The base timestamp of a merged batch is its first log time.
+      this.frontierMs = !this.#isBackward && isMerged(bytes) ? header.baseTimestampMs : header.maxTimestampMs;
       if (wanted?.firstIn(low, high, false) !== null) {
         using records = await Records.of(bytes, header, readingOf(this.#parts.range.partition.reading));
         if (!this.#scanRecords(records, low, high, wanted, sink)) return false;
