@@ -43,7 +43,7 @@ function kindOf({ operationId, roles, tags }: Operation, method: string): AuditK
 export function auditRequests(app: FastifyInstance, audit: Audit, service: LoggerService): void {
   app.addHook('onRequest', (request, reply, done) => {
     const { operation } = request.routeOptions.config;
-    if (operation === undefined) return done();
+    if (operation === undefined || operation.roles.length === 0) return done();
     const usual = kindOf(operation, request.method);
     if (!audit.isOn && usual !== 'deletion') return done();
     const address = request.raw.socket.remoteAddress ?? '';
@@ -57,7 +57,8 @@ export function auditRequests(app: FastifyInstance, audit: Audit, service: Logge
     };
     if (usual !== null) notes.set(request, noted);
     const timer = usual === null ? undefined : setTimeout(record, OPEN_AFTER_MS, 'open');
-    reply.raw.once('close', () => {
+    // A response that is piped has as many listeners as Node allows without a warning.
+    reply.raw.setMaxListeners(reply.raw.getMaxListeners() + 1).once('close', () => {
       clearTimeout(timer);
       record(outcomeOf(request, reply));
     });

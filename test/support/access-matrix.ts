@@ -1,0 +1,140 @@
+// Asks every reading route of the OpenAPI document, and Kafka's port, as one identity. The lines of each namespace must contain its name,
+// so that any of its lines, fields, labels, patterns and topics shows in an answer as that name.
+import assert from 'node:assert/strict';
+import { KafkaConnection } from '../../src/kafka/client.ts';
+import { errorCodeIn, errorNameOf } from '../../src/kafka/errors.ts';
+import { NO_TOPIC } from '../../src/kafka/wire/schema-topics.ts';
+import type { HostPort } from '../../src/lib/addresses.ts';
+import { type Answer, send } from './api.ts';
+
+export interface Reader {
+  readonly token: string;
+  /** Whether it may read each namespace. */
+  readonly may: Readonly<Record<string, boolean>>;
+}
+
+interface Operation {
+  readonly operationId: string;
+  readonly security: readonly { token?: string[] }[];
+  readonly parameters?: readonly { name: string; in: string; required?: true }[];
+}
+type Route = Operation & { readonly method: string; readonly path: string };
+
+const SELECTOR = '{namespace=~".+"}';
+const VALUES: Readonly<Record<string, string>> = {
+  field: 'namespace',
+  name: 'namespace',
+  offset: '0',
+  id: '1',
+  timestamp: '0',
+};
+
+async function readingRoutes(url: string): Promise<Route[]> {
+  const paths: Record<string, Record<string, Operation>> = JSON.parse(
+    (await send(`${url}/docs/json`)).text,
+  ).paths;
+  return Object.entries(paths)
+    .flatMap(([path, methods]) => Object.entries(methods).map(([method, one]) => ({ ...one, method, path })))
+    .filter(
+      ({ method, security }) => method === 'get' || (method === 'post' && security[0]?.token?.[0] === 'read'),
+    );
+}
+
+/** Where the route takes a topic, if anywhere. */
+const placeOf = ({ parameters = [] }: Route): string | undefined =>
+  parameters.find(({ name }) => name === 'topic' || name === 'X-Scope-OrgID')?.in;
+
+function ask(url: string, route: Route, token: string, topic: string | null, more = {}): Promise<Answer> {
+  const { method, path, operationId, parameters = [] } = route;
+  const query = new URLSearchParams(more);
+  const headers: Record<string, string> = { authorization: `Bearer ${token}` };
+  for (const { name, in: place, required } of parameters) {
+    if (place === 'query' && (required || name === 'timestamp'))
+      query.set(name, VALUES[name] ?? assert.fail(`no value for ${name}`));
+    if (name === 'usage') query.set(name, 'true');
+  }
+  if (topic !== null && placeOf(route) === 'query') query.set('topic', topic);
+  if (topic !== null && placeOf(route) === 'header') headers['x-scope-orgid'] = topic;
+  if (operationId.startsWith('loki')) {
+    query.set('query', path.endsWith('/query') ? `count_over_time(${SELECTOR}[1h])` : SELECTOR);
+    query.set('match[]', SELECTOR);
+  }
+  const target =
+    url + path.replace(/\{(\w+)\}/g, (_, name) => String(name === 'topic' ? topic : VALUES[name]));
+  if (method === 'get') return send(`${target}?${query}`, { headers });
+  return send(target, {
+    headers: { ...headers, 'content-type': 'application/x-www-form-urlencoded' },
+    body: `${query}`,
+  });
+}
+
+/** `url` is the leader's. Resolves with the number of routes. */
+export async function assertHttpAccess(url: string, { token, may }: Reader): Promise<number> {
+  const namespaces = Object.keys(may);
+  const routes = await readingRoutes(url);
+  for (const route of routes) {
+    const { operationId } = route;
+    const place = placeOf(route);
+    for (const namespace of place === undefined ? [] : namespaces) {
+      const { status, text } = await ask(url, route, token, `pods.${namespace}`);
+      const expected = may[namespace] ? (operationId === 'producerInTopic' ? 404 : 200) : 403;
+      assert.equal(status, expected, `${operationId} in ${namespace}: ${text}`);
+      if (status === 403)
+        assert.ok(text.includes(`[pods/log], verbs: [get]} in the namespace ${namespace}`), text);
+    }
+    for (const topic of place === undefined ? [null] : [null, '*', 'pods*', 'pods']) {
+      const { status, text } = await ask(url, route, token, topic);
+      assert.ok(status < 500, `${operationId}: ${text}`);
+      for (const namespace of namespaces.filter((one) => !may[one]))
+        assert.ok(!text.includes(namespace), `${operationId} of ${topic} reveals ${namespace}: ${text}`);
+    }
+  }
+  const values = routes.find(({ operationId }) => operationId === 'searchValues') as Route;
+  const { text } = await ask(url, values, token, 'pods*', { limit: '100' });
+  for (const namespace of namespaces) assert.equal(text.includes(namespace), may[namespace], text);
+  return routes.length;
+}
+
+export async function kafkaAs(address: HostPort, token: string): Promise<KafkaConnection> {
+  const connection = await KafkaConnection.open(address, null, AbortSignal.timeout(300_000));
+  await connection.ask('SaslHandshake', 1, { mechanism: 'PLAIN' });
+  const { errorCode } = await connection.ask('SaslAuthenticate', 2, {
+    authBytes: Buffer.from(`\0any\0${token}`),
+  });
+  assert.equal(errorNameOf(errorCode), 'NONE');
+  return connection;
+}
+
+/** The name of the error, and whether records came. */
+export async function fetchFrom(connection: KafkaConnection, topic: string): Promise<[string, boolean]> {
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 100_000 }];
+  const request = {
+    maxWaitMs: 0,
+    minBytes: 0,
+    topics: [{ topic, topicId: NO_TOPIC, partitions }],
+    forgottenTopicsData: [],
+  };
+  const response = await connection.ask('Fetch', 12, request);
+  return [errorNameOf(errorCodeIn(response)), Boolean(response.responses[0]?.partitions[0]?.records?.length)];
+}
+
+export async function assertKafkaAccess(leader: HostPort, { token, may }: Reader): Promise<void> {
+  const connection = await kafkaAs(leader, token);
+  try {
+    const { topics } = await connection.ask('Metadata', 1, { topics: null } as never);
+    for (const [namespace, isAllowed] of Object.entries(may)) {
+      const topic = `pods.${namespace}`;
+      assert.equal(
+        topics.some(({ name }) => name === topic),
+        isAllowed,
+        `${topic} in the metadata`,
+      );
+      assert.deepEqual(await fetchFrom(connection, topic), [
+        isAllowed ? 'NONE' : 'TOPIC_AUTHORIZATION_FAILED',
+        isAllowed,
+      ]);
+    }
+  } finally {
+    connection.close();
+  }
+}

@@ -1,0 +1,91 @@
+// The reviews of an API server, for tests without a cluster. A token is valid if it is the name of a user that the test has added.
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import type { Attributes, Reviewer, Subject } from '../../src/contract/rbac.ts';
+import { Reviews } from '../../src/security/index.ts';
+
+/** Such as `get pods/log shop`, `get pods/log` for all namespaces, `read topics logs orders` and `get /metrics`. */
+function ruleIn(attributes: Attributes): string {
+  if ('nonResourceAttributes' in attributes) return `get ${attributes.nonResourceAttributes.path}`;
+  const { verb, resource, subresource, namespace, name } = attributes.resourceAttributes;
+  return [verb, subresource ? `${resource}/${subresource}` : resource, namespace, name]
+    .filter(Boolean)
+    .join(' ');
+}
+
+export class RbacDouble implements Reviewer {
+  /** By user or group. */
+  readonly rules: Map<string, string[]>;
+  readonly asked: string[] = [];
+  tokenReviews = 0;
+  isDown = false;
+  /** Reviews of tokens wait for it. */
+  gate: (token: string) => Promise<void> | void = () => {};
+  /** The clock of `reviews`. */
+  nowMs = 0;
+
+  constructor(rules: Record<string, string[]>) {
+    this.rules = new Map(Object.entries(rules));
+  }
+
+  /** What follows a dot in a token tells the tokens of one user apart. */
+  async reviewToken(token: string): Promise<Subject | null> {
+    this.tokenReviews += 1;
+    await this.gate(token);
+    if (this.isDown) throw new Error('no answer');
+    const [user = '', id = ''] = token.split('.');
+    const extra = { 'authentication.kubernetes.io/credential-id': [id] };
+    return this.rules.has(user) ? { user, groups: [], extra } : null;
+  }
+
+  async reviewAccess({ user, groups }: Subject, attributes: Attributes): Promise<boolean> {
+    const wanted = ruleIn(attributes);
+    this.asked.push(wanted);
+    if (this.isDown) throw new Error('no answer');
+    return [user, ...groups].some((name) =>
+      this.rules.get(name)?.some((rule) => `${wanted} `.startsWith(`${rule} `)),
+    );
+  }
+
+  reviews(names: () => readonly string[]): Reviews {
+    let last: readonly string[] = [];
+    const topics = (): readonly string[] => {
+      if (`${names()}` !== `${last}`) last = [...names()];
+      return last;
+    };
+    return new Reviews({ reviewer: this, namespace: 'logs', topics, now: () => this.nowMs, onFailure() {} });
+  }
+
+  /** Serves real loggers over HTTP, and writes the kubeconfig for them. */
+  async serve(kubeconfig: string): Promise<Disposable> {
+    const statusOf = async (spec: Subject & Attributes & { token?: string }): Promise<object> => {
+      if (spec.token === undefined) return { allowed: await this.reviewAccess(spec, spec) };
+      const subject = await this.reviewToken(spec.token);
+      return subject === null ? {} : { authenticated: true, user: { username: subject.user } };
+    };
+    const server = createServer((request, response) => {
+      json(request)
+        .then((body) => statusOf((body as { spec: never }).spec))
+        .then((status) =>
+          response.writeHead(201, { 'content-type': 'application/json' }).end(JSON.stringify({ status })),
+        )
+        .catch(() => response.destroy());
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const cluster = {
+      server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      'insecure-skip-tls-verify': true,
+    };
+    const config = {
+      clusters: [{ name: 'double', cluster }],
+      users: [{ name: 'logger', user: {} }],
+      contexts: [{ name: 'test', context: { cluster: 'double', user: 'logger', namespace: 'logs' } }],
+      'current-context': 'test',
+    };
+    await writeFile(kubeconfig, JSON.stringify(config));
+    return { [Symbol.dispose]: () => server.close().closeAllConnections() };
+  }
+}
