@@ -10,8 +10,8 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { cli: [] },
   { stack: [] },
   { logger: [], producer: [] },
-  { api: ['index.ts'], kafka: ['index.ts', 'client.ts', 'forwarder.ts'] },
-  { search: ['index.ts'] },
+  { api: ['index.ts'], kafka: ['index.ts', 'client.ts', 'forwarder.ts'], export: ['index.ts'] },
+  { search: ['index.ts', 'entries.ts'] },
   { service: ['index.ts'] },
   { leadership: ['index.ts'], cleaner: ['index.ts'] },
   {

@@ -1,7 +1,7 @@
 // Finds the backup that a URL means, for a restore or an export. It never guesses between logs.
 import { LoggerError } from '../errors.ts';
 import { type Backup, readBackup } from './backup.ts';
-import { folderOf, isFolder, sourceOf, stampOf } from './keys.ts';
+import { folderOf, isFolder, pinKey, sourceOf, stampOf } from './keys.ts';
 import { heirsOf, isBlank, recordsEverIn } from './lineage.ts';
 import { isDamage, type Store, type Stores, unavailable } from './store.ts';
 
@@ -153,6 +153,21 @@ export async function heirsIn(stores: Stores, url: string, cluster: string): Pro
     all.map(({ backup }) => backup),
   );
   return all.filter(({ backup }) => heirs.includes(backup));
+}
+
+/** The backups that a log and its origins were restored from, the latest first, as far as their pins still exist. */
+export async function originsOf(stores: Stores, { url, backup }: Found): Promise<Backup[]> {
+  const origins: Backup[] = [];
+  for (let heir = backup; heir.origin !== null && origins.length < FOLDERS_MAX; origins.push(heir)) {
+    const folder = folderOf(heir.origin);
+    try {
+      heir = await readBackup(stores(backup.sources[folder] ?? url), pinKey(folder, folderOf(heir.key)));
+    } catch (error) {
+      if (isDamage(error) && error.isMissing) break;
+      throw error;
+    }
+  }
+  return origins;
 }
 
 function onlyOf(from: string, choices: readonly Found[]): Found | null {

@@ -5,10 +5,11 @@
 //   - damage: probe.ts, repair.ts, stand-in.ts;
 //   - deleting: sweep.ts;
 //   - a restore: find.ts, lineage.ts, restore.ts; other logs beside this one: rivals.ts, dependents.ts.
-export type { SavedPartition } from './backup.ts';
+export { type Backup, readBackup, type SavedPartition } from './backup.ts';
 export { Bucket } from './bucket.ts';
 export { dependentsOf } from './dependents.ts';
 export {
+  backupsIn,
   described,
   type Found,
   findBackup,
@@ -17,11 +18,13 @@ export {
   heirsIn,
   listBackups,
   newestBackups,
+  originsOf,
 } from './find.ts';
-export { folderOf, sourceOf } from './keys.ts';
-export { isBlank, isReplaced } from './lineage.ts';
+export { folderOf, isFolder, sourceOf } from './keys.ts';
+export { heirsOf, isBlank, isReplaced } from './lineage.ts';
+export { Objects } from './objects.ts';
 export type { BucketParts } from './parts.ts';
 export { Reader } from './reader.ts';
 export { seedOf } from './restore.ts';
 export { type Meter, s3Stores } from './s3-store.ts';
-export type { Store, Stores } from './store.ts';
+export { isDamage, type Store, type Stores } from './store.ts';

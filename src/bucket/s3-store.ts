@@ -107,11 +107,12 @@ class S3Store implements Store {
     );
   }
 
-  async *list(folder: string): AsyncGenerator<string, void, void> {
+  async *list(folder: string, recursive = false): AsyncGenerator<string, void, void> {
     const Prefix = this.#prefix + folder;
+    const Delimiter = recursive ? undefined : '/';
     let token: string | undefined;
     do {
-      const input = { Bucket: this.#bucket, Prefix, Delimiter: '/', ContinuationToken: token };
+      const input = { Bucket: this.#bucket, Prefix, Delimiter, ContinuationToken: token };
       const page = await this.#call('list', folder, (client, abortSignal) =>
         client.send(new ListObjectsV2Command(input), { abortSignal }),
       );

@@ -18,8 +18,11 @@ export interface Store {
   get(key: string, range?: Range): Promise<Buffer | null>;
   /** Succeeds also if there is no such object. */
   remove(key: string): Promise<void>;
-  /** The names directly in a folder, in any order. `folder` is empty or ends with a slash, and so do the names of folders. */
-  list(folder: string): AsyncIterable<string>;
+  /**
+   * The names directly in a folder, in any order. `folder` is empty or ends with a slash, and so do the names of folders.
+   * With `recursive`, the paths of all objects below it.
+   */
+  list(folder: string, recursive?: boolean): AsyncIterable<string>;
 }
 
 /** The store of a URL. All share the endpoint and the credentials. */

@@ -112,7 +112,7 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
   const problem =
     behaviour.check?.({ command, operands, options, global: given }) ??
     conflictIn(parsed, given) ??
-    (given.json && options.format ? `${command} takes --format or --json, not both` : null);
+    (given.json && Array.isArray(options.format) ? `${command} takes --format or --json, not both` : null);
   if (problem !== null) throw new UsageError(problem, command);
   try {
     const access = tokenOf(given, environment);
@@ -141,6 +141,7 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
       tokensDir: (!namesLoggers && !namesToken && environment.DLOG_API_TOKENS_DIR) || null,
       kube: given.kube ? given : null,
       podNamespace: (behaviour.searches && !given.kube && given.namespace) || null,
+      cluster: given.cluster,
       json: given.json === true,
       timeoutMs: given.timeout,
     };
@@ -153,7 +154,8 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
 function conflictIn(command: Parent, given: GlobalOptions): string | null {
   const { consul, kube } = given;
   if (kube) return null;
-  if (given.cluster !== undefined && !consul) return '--cluster needs --consul';
+  if (given.cluster !== undefined && !consul && !behaviourOf(command)?.choosesCluster)
+    return '--cluster needs --consul';
   if (given.namespace !== undefined && !behaviourOf(command)?.searches)
     return takes(command, '--last')
       ? '-n takes a number of records or, with --kube, a namespace'

@@ -23,6 +23,8 @@ export interface Behaviour<Options = unknown, Values extends unknown[] = unknown
   readonly writes?: true;
   /** Searches lines, so -n may name the namespace of their pods. */
   readonly searches?: true;
+  /** Takes --cluster without --consul. */
+  readonly choosesCluster?: true;
   /** Returns a usage error that commander cannot express, or null. */
   readonly check?: (given: Given<Options>) => string | null;
 }
@@ -47,6 +49,7 @@ export interface Invocation<Options = unknown> {
   readonly kube: KubeOptions | null;
   /** A search covers only the lines of this namespace. With `--kube`, `run` decides whether -n means that. */
   readonly podNamespace: string | null;
+  readonly cluster: string | undefined;
   readonly json: boolean;
   readonly timeoutMs: number;
 }

@@ -20,7 +20,10 @@ export const withGlobalOptions = (dlog: Command) =>
       ).argParser(all(baseUrl)),
     )
     .addOption(
-      new Option('--cluster <name>', 'cluster to look up in Consul (default: default)').argParser(id),
+      new Option(
+        '--cluster <name>',
+        'cluster to look up in Consul (default: default), or to export from a bucket',
+      ).argParser(id),
     )
     .addOption(
       new Option(

@@ -50,7 +50,13 @@ export {
   type Quarantine,
   type Recovery,
 } from './open-log.ts';
-export { type Cut, type CutPartition, type LogPartition, restoredTables } from './partitions/cut.ts';
+export {
+  type Cut,
+  type CutPartition,
+  type LogPartition,
+  restoredTables,
+  topicsIn,
+} from './partitions/cut.ts';
 export { renewIdentity, unquarantine } from './repairs.ts';
 export { dueSegments } from './retention.ts';
 export { hasOwnRetention, localFirstOf } from './tables/pack-table.ts';

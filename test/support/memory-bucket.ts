@@ -20,10 +20,11 @@ export class MemoryBucket {
         return objects.get(`${url}/${key}`)?.subarray(at, at + size) ?? null;
       },
       remove: async (key) => void objects.delete(`${url}/${key}`),
-      async *list(folder) {
+      async *list(folder, recursive = false) {
         const prefix = `${url}/${folder}`;
         const below = [...objects.keys()].filter((key) => key.startsWith(prefix));
-        yield* new Set(below.map((key) => key.slice(prefix.length).replace(/\/.*/, '/')));
+        const paths = below.map((key) => key.slice(prefix.length));
+        yield* recursive ? paths : new Set(paths.map((path) => path.replace(/\/.*/, '/')));
       },
     };
   };

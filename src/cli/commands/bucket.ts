@@ -1,15 +1,20 @@
 // dlog backup, and the commands that read a bucket and need no logger: dlog bucket list, dlog bucket export and dlog restore --from.
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
+import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
 import { LoggerError } from '../../errors.ts';
-import { wholeNumber } from '../../lib/option-values.ts';
+import type { Exported } from '../../export/index.ts';
+import { parseDurationMs, UNITS_MS } from '../../lib/duration.ts';
+import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped, printableJson } from '../../lib/text.ts';
-import { type CommandContext, deadlineOf, type Terminal } from '../context.ts';
-import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
+import { type CommandContext, deadlineOf, type Given, type Terminal } from '../context.ts';
+import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
-import { bucketUrl, moment, topic } from '../option-values.ts';
+import { all, bucketUrl, moment } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
+import { ERASE_LINE, Progress } from '../progress.ts';
+import { topicPattern } from './matching.ts';
 
 const READ_BYTES = 1024 * 1024;
 
@@ -41,16 +46,57 @@ const offsetsIn = ({ backup }: Found): number =>
 const exportCommand = (bucket: Parent) =>
   bucket
     .command('export')
-    .summary('print a topic from a backup as JSON lines')
+    .summary('print a topic as JSON lines, or write topics as a Parquet table')
     .description(
-      'Prints the records of a topic in the newest backup as rows of the API, one partition after another.',
+      'Prints the records of a topic in the newest backup as rows of the API, one partition after another. With --format parquet, adds what is new to a table for Spark, Trino or DuckDB, and removes the files of deleted topics. If the URL has several releases, --cluster chooses one for the table.',
     )
     .argument('<url>', 'the URL of a bucket, of a log in it, or of one backup', bucketUrl)
-    .option('--topic <name>', 'topic to export (default: the default topic)', topic)
+    .option(
+      '--topic <name>',
+      "topic to export (default: the default topic); for a table also a prefix such as 'pods*', and repeatable (default: all)",
+      all(topicPattern),
+    )
     .option('--partition <n>', 'only this partition', wholeNumber(0, 999_999))
-    .addHelpText('after', example('dlog bucket export s3://my-bucket/logs --topic orders > orders.jsonl'));
+    .addOption(new Option('--format <format>', 'write a table').choices(['parquet']).conflicts('partition'))
+    .option('--to <place>', 'folder or S3 prefix of the table', place)
+    .option(
+      '--retention <time>',
+      "remove the table's days that are older, such as 365d (default: keep all)",
+      retention,
+    )
+    .option('--worker <i/n>', 'do only the share of one of n workers, such as 0/2 and 1/2', worker)
+    .addHelpText(
+      'after',
+      examples(
+        'dlog bucket export s3://my-bucket/logs --topic orders > orders.jsonl',
+        'dlog bucket export s3://my-bucket/logs --format parquet --to s3://my-bucket/table',
+      ),
+    );
 
 type ExportOptions = OptionsOf<typeof exportCommand>;
+
+const place = (text: string): string =>
+  /^\w{2,}:\//.test(text) ? bucketUrl(text).replace(/\/$/, '') : resolve(notEmpty(text));
+
+function retention(text: string): number {
+  const retentionMs = parseDurationMs(text) ?? 0;
+  // 12m could be meant as months, and would empty the table.
+  if (retentionMs >= UNITS_MS.d) return retentionMs;
+  throw new InvalidArgumentError('Expected at least a day, such as 30d.');
+}
+
+function worker(text: string): { index: number; count: number } {
+  const [, index = 0, count = 0] = /^(\d{1,4})\/(\d{1,4})$/.exec(text)?.map(Number) ?? [];
+  if (index < count) return { index, count };
+  throw new InvalidArgumentError('Expected an index from 0 and the number of workers, such as 0/2.');
+}
+
+function exportProblem({ options, global }: Given<ExportOptions>): string | null {
+  if (options.format) return options.to ? null : '--format parquet needs --to';
+  if (global.cluster && !global.consul) return '--cluster needs --format parquet';
+  const forTable = (['to', 'retention', 'worker'] as const).find((name) => options[name] !== undefined);
+  return forTable ? `--${forTable} needs --format parquet` : null;
+}
 
 const listCommand = (bucket: Parent) =>
   bucket
@@ -87,7 +133,13 @@ export function addBucketCommands(dlog: Parent): void {
     .addHelpText('after', example('dlog bucket list s3://my-bucket/logs'))
     .helpCommand(false);
   runs(listCommand(bucket), { act: listBucket, roles: [] });
-  runs(exportCommand(bucket), { act: exportTopic, roles: [] });
+  runs(exportCommand(bucket), {
+    act: (context, source) =>
+      (context.invocation.options.format ? exportTable : exportTopic)(context, source),
+    roles: [],
+    choosesCluster: true,
+    check: exportProblem,
+  });
 }
 
 async function backUp(context: CommandContext): Promise<void> {
@@ -143,7 +195,7 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
     const { endOffsetOf, plainBatches, unmerged } = await import('../../batch/index.ts');
     const reader = new code.Reader(stores);
     reader.remember(url, backup);
-    for (const { id, start, end, partition: index } of chosen(backup.partitions, topic, partition)) {
+    for (const { id, start, end, partition: index } of chosen(backup.partitions, topic?.at(-1), partition)) {
       const format = { ...LINES, end: `,"partition":${index}${LINES.end}` };
       for (let offset = start; offset < end; ) {
         const stored = await reader.read(
@@ -162,6 +214,62 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
     }
   });
 }
+
+function exportTable({ invocation, terminal }: CommandContext<ExportOptions>, source: string): Promise<void> {
+  const {
+    to = '',
+    topic = ['*'],
+    retention = Infinity,
+    worker = { index: 0, count: 1 },
+  } = invocation.options;
+  return withBucket(terminal, async (code, stores) => {
+    const isInBucket = to.startsWith('s3://');
+    if (isInBucket && to.split('/').some(code.isFolder))
+      throw new CliError('usage', `${to} is in a log's folder`, { hint: 'put the table beside it' });
+    const tables = await import('../../export/index.ts');
+    let done = 0;
+    const progress = terminal.progress && new Progress(terminal.progress, { part: () => done });
+    const problems: string[] = [];
+    try {
+      const results = tables.exportTable({
+        stores,
+        source,
+        cluster: invocation.cluster,
+        place: isInBucket ? stores(to) : await tables.folderAt(to),
+        topics: topic,
+        retentionMs: retention,
+        worker,
+        now: Date.now,
+        onProgress(records, part) {
+          terminal.signal.throwIfAborted();
+          progress?.advance({ records, bytes: 0 });
+          done = part;
+        },
+      });
+      for await (const result of results) {
+        terminal.progress?.write(ERASE_LINE);
+        terminal.out(invocation.json ? jsonLine(result) : line(summaryOf(result)));
+        problems.push(...result.problems);
+      }
+    } catch (error) {
+      if (!(error instanceof Error && 'syscall' in error)) throw error;
+      throw new CliError('file-error', `cannot write ${to}: ${error.message}`, {
+        hint: 'the next run continues where this one stopped',
+      });
+    } finally {
+      progress?.end();
+    }
+    if (problems.length > 0)
+      throw new CliError('bucket-failed', `the table lacks records: ${problems.join('; ')}`, {
+        hint: 'see docs/reference/export.md#errors',
+      });
+  });
+}
+
+const counted = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+
+const summaryOf = ({ release, records, files, removed, backupTime, backupAgeMs }: Exported): string =>
+  `${release}: wrote ${counted(records, 'record')} in ${counted(files, 'file')}, removed ${counted(removed, 'file')}; the backup is from ${backupTime}, ${grouped(Math.round(backupAgeMs / 1000))} s ago`;
 
 function chosen(all: readonly SavedPartition[], topic?: string, partition?: number): SavedPartition[] {
   const ofTopic = all.filter((saved) => (topic === undefined ? saved.isDefault : saved.topic === topic));

@@ -17,7 +17,7 @@ export const listOf =
     ...text.split(',').map(parse),
   ];
 
-const topicPattern = (text: string): string => (/^[\w.-]{0,249}\*$/.test(text) ? text : topic(text));
+export const topicPattern = (text: string): string => (/^[\w.-]{0,249}\*$/.test(text) ? text : topic(text));
 
 export const withMatchOptions = (command: Command) =>
   command

@@ -7,7 +7,7 @@ import type { BucketState } from '../format/bucket-state.ts';
 import { DEFAULT_TOPIC } from '../format/commands.ts';
 import type { TopicSettings } from '../format/topic-settings.ts';
 import type { Content } from '../segments/content.ts';
-import { decodingOf, encodingOf } from '../tables/snapshot.ts';
+import { decodeSnapshot, decodingOf, encodingOf } from '../tables/snapshot.ts';
 import type {
   EpochEntry,
   LogOffset,
@@ -88,6 +88,13 @@ export function cutOf(
     partitions,
     tables: tables.snapshot(end),
   };
+}
+
+/** The topics in the tables of a cut. */
+export function topicsIn(snapshot: Buffer): TopicSet {
+  const decoded = decodeSnapshot(snapshot);
+  if (decoded === null) throw new RefusedError('the tables of the backup cannot be read');
+  return decoded.topics;
 }
 
 /** Turns the tables of a cut into those of a new log, which has all its records in the bucket. */

@@ -9,14 +9,15 @@ import { isReleasable } from '../../lib/buffers.ts';
 import { hasLargeBatches } from '../../limits.ts';
 import type { LoggerService, PartitionLog } from '../../service/index.ts';
 import { Calls } from '../protocol/calls.ts';
-import type {
-  Aggregation,
-  EngineCalls,
-  IndexState,
-  PartitionState,
-  ReadBatches,
-  SearchRequest,
-  Slice,
+import {
+  type Aggregation,
+  type EngineCalls,
+  type IndexState,
+  type PartitionState,
+  type ReadBatches,
+  readingSettingsOf,
+  type SearchRequest,
+  type Slice,
 } from '../protocol/types.ts';
 
 export interface SearchesOptions {
@@ -57,12 +58,6 @@ interface Thread {
   unansweredTicks: number;
 }
 
-function readingSettingsOf({ settings }: PartitionLog): PartitionState['reading'] {
-  const pattern = settings.given['search.pattern'] || null;
-  const zone = settings.given['search.timezone'] || null;
-  return pattern === null && zone === null ? null : { pattern, zone };
-}
-
 export const stateOf = (partition: PartitionLog): PartitionState => ({
   topicId: partition.topicId,
   index: partition.index,
@@ -70,7 +65,7 @@ export const stateOf = (partition: PartitionLog): PartitionState => ({
   localFirst: partition.localFirst,
   commit: partition.offsets.commit,
   gapsBelow: partition.gapsBelow,
-  reading: readingSettingsOf(partition),
+  reading: readingSettingsOf(partition.settings.given),
   hasLargeBatches: hasLargeBatches(partition.settings),
 });
 

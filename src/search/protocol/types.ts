@@ -17,6 +17,12 @@ export interface ReadingSettings {
   readonly zone: string | null;
 }
 
+export function readingSettingsOf(given: Readonly<Record<string, string>>): ReadingSettings | null {
+  const pattern = given['search.pattern'] || null;
+  const zone = given['search.timezone'] || null;
+  return pattern === null && zone === null ? null : { pattern, zone };
+}
+
 /** A partition at one moment. */
 export interface PartitionState {
   readonly topicId: string;

@@ -285,6 +285,22 @@ step('dlog exports a topic without a logger, as the API shows it', async () => {
   assert.deepEqual([value, partition], [RARE, 1]);
 });
 
+step('dlog writes a table once, and fails if it cannot', async () => {
+  const table = s3.newUrl();
+  const exportTo = (place: string) =>
+    dlog('bucket', 'export', url, '--format=parquet', '--topic=au*', '--to', place);
+  assert.match(
+    (await exportTo(table)).output,
+    /wrote 1 record in 1 file, removed 0 files; the backup is from 2/,
+  );
+  assert.match((await exportTo(table)).output, /wrote 0 records/);
+  assert.match(String(await s3.keys(table)), /^[^,]+\/topic=audit\/date=[^,]+\.0-1\.parquet$/);
+  const refused = await exportTo(`${import.meta.filename}/table`);
+  assert.deepEqual([refused.code, refused.output], [1, '']);
+  assert.match(refused.errors, /cannot write .*ENOTDIR/);
+  assert.match((await exportTo(`${url}/log-20260131-5f2c09ab31de/shared`)).errors, /is in a log's folder/);
+});
+
 step(
   'a restore finds the backup beside that of an empty cluster, continues it, and changes none of its objects',
   async () => {

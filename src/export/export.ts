@@ -1,0 +1,217 @@
+// One run of one worker. It compares the table's files with the newest backup, removes those that must go, and writes those that are
+// missing. Each step is complete in itself, so a run may be killed at any time, and the next may have another number of workers.
+import { isDamage, type SavedPartition, type Stores } from '../bucket/index.ts';
+import { LoggerError } from '../errors.ts';
+import type { OffsetSpan as Span } from '../log/index.ts';
+import { ParquetFile } from './columns.ts';
+import { dateOf, duplicatesIn, fileAt, gapsIn, keyOf, owns, type TableFile, type Worker } from './files.ts';
+import type { Place } from './folder.ts';
+import { Rows } from './rows.ts';
+import { currentLogs, SavedLog } from './saved-log.ts';
+
+const PROBLEMS_MAX = 10;
+const ROUNDS_MAX = 5;
+
+export interface ExportOptions {
+  readonly stores: Stores;
+  readonly source: string;
+  readonly cluster: string | undefined;
+  readonly place: Place;
+  /** Names, and prefixes with a star. The files of other topics are left alone. */
+  readonly topics: readonly string[];
+  readonly retentionMs: number;
+  readonly worker: Worker;
+  readonly now: () => number;
+  /** With the records since the last call, and the completed fraction of a log. It may throw to end the run. */
+  readonly onProgress: (records: number, part: number) => void;
+}
+
+export interface Exported {
+  readonly release: string;
+  readonly records: number;
+  readonly files: number;
+  readonly removed: number;
+  readonly backupTime: string;
+  readonly backupAgeMs: number;
+  /** The first few reasons why records are not in the table. The rest of the work is done. */
+  readonly problems: readonly string[];
+}
+
+/** Yields a result for each log at the source. */
+export async function* exportTable(options: ExportOptions): AsyncGenerator<Exported, void, void> {
+  const { stores, source, cluster } = options;
+  for (const found of await currentLogs(stores, source, cluster))
+    yield await new Run(options, await SavedLog.open(stores, found)).run();
+}
+
+const matches = (pattern: string, topic: string): boolean =>
+  pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
+
+interface Gap extends Span {
+  readonly partition: SavedPartition;
+  /** The records expired before they were exported. */
+  readonly isLost: boolean;
+}
+
+class Run {
+  readonly #options: ExportOptions;
+  readonly #log: SavedLog;
+  readonly #counts = { records: 0, files: 0, removed: 0 };
+  readonly #problems = new Set<string>();
+  readonly #writtenFolders = new Set<string>();
+  readonly #offsets = { done: 0, all: 0 };
+
+  constructor(options: ExportOptions, log: SavedLog) {
+    this.#options = options;
+    this.#log = log;
+  }
+
+  async run(): Promise<Exported> {
+    let gaps: Gap[] = [];
+    for (let round = 1; ; round += 1) {
+      gaps = await this.#plan();
+      const missing = gaps.filter(({ isLost }) => !isLost);
+      this.#offsets.all += missing.reduce((sum, { from, to }) => sum + to - from, 0);
+      for (const gap of missing) await this.#fill(gap).catch((error) => this.#noteDamage(error));
+      if (!(await this.#removeDuplicates())) break;
+      if (round === ROUNDS_MAX)
+        throw new LoggerError('bucket-unavailable', 'another export keeps writing the same records');
+    }
+    // A loss is reported only once. It comes last, so that no other failure hides the report.
+    for (const gap of gaps) if (gap.isLost) await this.#noteLoss(gap);
+    const { cluster, timeMs } = this.#log.backup;
+    return {
+      release: cluster,
+      ...this.#counts,
+      backupTime: new Date(timeMs).toISOString(),
+      backupAgeMs: Math.max(0, this.#options.now() - timeMs),
+      problems: [...this.#problems].slice(0, PROBLEMS_MAX),
+    };
+  }
+
+  /** One damaged object must not keep other records out of the table until they expire. */
+  #noteDamage(error: unknown): void {
+    if (!isDamage(error)) throw error;
+    this.#problems.add(error.message);
+  }
+
+  get #firstDate(): string {
+    return dateOf(Math.max(0, this.#options.now() - this.#options.retentionMs));
+  }
+
+  /** Those of the backup and those of the table. */
+  async #topics(): Promise<string[]> {
+    const { place, topics } = this.#options;
+    const names = new Set(this.#log.backup.partitions.map(({ topic }) => topic));
+    for await (const name of place.list(''))
+      if (/^topic=.+\/$/.test(name)) names.add(name.slice('topic='.length, -1));
+    for (const name of topics)
+      if (!name.endsWith('*') && !names.has(name)) this.#problems.add(`the backup has no topic ${name}`);
+    return [...names].filter((name) => topics.some((pattern) => matches(pattern, name)));
+  }
+
+  /** Cleans each topic's folder, and returns this worker's gaps. */
+  async #plan(): Promise<Gap[]> {
+    const topics = await this.#topics();
+    const partitions = this.#log.backup.partitions.filter(({ topic }) => topics.includes(topic));
+    const gaps: Gap[][] = [];
+    const add = async (partition: SavedPartition, files: readonly TableFile[] = []): Promise<void> => {
+      gaps.push((await this.#gapsOf(partition, files).catch((error) => this.#noteDamage(error))) ?? []);
+    };
+    // The default topic can be renamed, so its files may be in several folders.
+    const renamable = partitions.find(({ isDefault }) => isDefault);
+    const itsFiles: TableFile[][] = [];
+    for (const topic of topics) {
+      const files = await this.#clean(`topic=${topic}/`);
+      itsFiles.push(files.get(renamable?.id ?? '') ?? []);
+      for (const partition of partitions)
+        if (partition.topic === topic && partition !== renamable)
+          await add(partition, files.get(partition.id));
+    }
+    if (renamable) await add(renamable, itsFiles.flat());
+    return gaps.flat();
+  }
+
+  /** Of two simultaneous runs, the later to finish sees the files of both. True if it removed some, which may leave a gap. */
+  async #removeDuplicates(): Promise<boolean> {
+    const { removed } = this.#counts;
+    for (const folder of this.#writtenFolders) await this.#clean(folder);
+    this.#writtenFolders.clear();
+    return this.#counts.removed > removed;
+  }
+
+  /** Returns the log's files that stay, by partition. */
+  async #clean(folder: string): Promise<Map<string, TableFile[]>> {
+    const [log, { place, worker }] = [this.#log, this.#options];
+    const files: TableFile[] = [];
+    for await (const name of place.list(folder, true)) {
+      const file = fileAt(folder + name);
+      if (file?.release === log.backup.cluster) files.push(file);
+    }
+    // Retention also covers the logs of earlier installations, which nobody exports any more.
+    const firstDate = this.#firstDate;
+    const unwanted = new Set(files.filter(({ date }) => date < firstDate));
+    const own = files.filter((file) => log.isOwn(file));
+    for (const file of own)
+      if (log.isUndone(file) || (await log.isDeleted(file).catch((error) => this.#noteDamage(error))))
+        unwanted.add(file);
+    const kept = (): Map<string, TableFile[]> =>
+      Map.groupBy(
+        own.filter((file) => !unwanted.has(file)),
+        ({ id }) => id,
+      );
+    for (const file of [...kept().values()].flatMap(duplicatesIn)) unwanted.add(file);
+    for (const file of unwanted) {
+      if (!owns(worker, file.id, file.from)) continue;
+      await place.remove(keyOf(file));
+      this.#counts.removed += 1;
+    }
+    return kept();
+  }
+
+  async #gapsOf(partition: SavedPartition, files: readonly TableFile[]): Promise<Gap[]> {
+    const { id, start, end } = partition;
+    const first = files.reduce(
+      (least, { from, isMarker }) => (isMarker ? least : Math.min(least, from)),
+      start,
+    );
+    const from = await this.#log.offsetAt(partition, Date.parse(this.#firstDate));
+    return [...gapsIn(files, { from: first, to: start }), ...gapsIn(files, { from, to: end })]
+      .filter((span) => owns(this.#options.worker, id, span.from))
+      .map((span) => ({ ...span, partition, isLost: span.from < start }));
+  }
+
+  async #noteLoss({ partition, from, to }: Gap): Promise<void> {
+    await this.#mark(partition, { from, to });
+    const where = `topic ${partition.topic}, partition ${partition.partition}`;
+    this.#problems.add(`offsets ${from} to ${to - 1} of ${where} left the bucket before they were exported`);
+  }
+
+  async #fill({ partition, from, to }: Gap): Promise<void> {
+    for (let next = from; next < to; ) next = await this.#write(partition, { from: next, to });
+  }
+
+  async #mark(partition: SavedPartition, span: Span): Promise<void> {
+    const { place, now } = this.#options;
+    await place.put(keyOf(this.#log.fileOf(partition, span, dateOf(now()), true)), Buffer.alloc(0));
+  }
+
+  /** Writes one file from the start of a span, and returns where it ends. */
+  async #write(partition: SavedPartition, { from, to }: Span): Promise<number> {
+    const [log, { place, onProgress }, offsets] = [this.#log, this.#options, this.#offsets];
+    using rows = new Rows();
+    const span = { from, to: await rows.read(log, partition, { from, to }) };
+    if (rows.count === 0) await this.#mark(partition, span);
+    else {
+      const file = new ParquetFile(log.backup.cluster, partition.partition);
+      rows.writeTo(file);
+      await place.put(keyOf(log.fileOf(partition, span, rows.date, false)), file.finish());
+      this.#writtenFolders.add(`topic=${partition.topic}/date=${rows.date}/`);
+      this.#counts.records += rows.count;
+      this.#counts.files += 1;
+    }
+    offsets.done += span.to - from;
+    onProgress(rows.count, offsets.done / offsets.all);
+    return span.to;
+  }
+}

@@ -1,0 +1,9 @@
+// Writes the topics in a bucket as a table of Parquet files, without a logger. Load this only for that command.
+// docs/reference/export.md describes the table.
+//   - export.ts: one run of one worker;
+//   - files.ts: the names of the files, which are the only state;
+//   - saved-log.ts: what the bucket knows about a log;
+//   - rows.ts, columns.ts: the content of a file;
+//   - folder.ts: a table on a disk.
+export { type Exported, exportTable } from './export.ts';
+export { folderAt } from './folder.ts';

@@ -1,0 +1,158 @@
+// What the bucket knows about a log: its records, its topics' settings, the logs that it was restored from, and how a topic ended.
+import {
+  type Backup,
+  backupsIn,
+  described,
+  type Found,
+  folderOf,
+  heirsOf,
+  newestBackups,
+  Objects,
+  originsOf,
+  Reader,
+  readBackup,
+  type SavedPartition,
+  type Stores,
+} from '../bucket/index.ts';
+import { LoggerError } from '../errors.ts';
+import { MemoryBudget } from '../lib/memory-budget.ts';
+import { DEFAULT_TOPIC, type OffsetSpan, type TopicSet, topicsIn } from '../log/index.ts';
+import { type Reading, readingOf, readingSettingsOf } from '../search/entries.ts';
+import type { TableFile } from './files.ts';
+
+/** The reader's cache gets a third, which holds the blocks that it fetches ahead. */
+const BUDGET_BYTES = 24 * 1024 * 1024;
+
+/** Of an earlier backup. */
+interface Outline {
+  readonly offset: number;
+  readonly hasRecords: ReadonlyMap<string, boolean>;
+}
+
+const partitionIn = ({ partitions }: Backup, id: string): SavedPartition | undefined =>
+  partitions.find((partition) => partition.id === id);
+
+const lineageOf = ({ backup }: Found): string[] => [folderOf(backup.key), ...Object.keys(backup.sources)];
+
+/** The logs at a URL that no restore has replaced. */
+export async function currentLogs(stores: Stores, url: string, cluster?: string): Promise<Found[]> {
+  const all = await newestBackups(stores, url);
+  const backups = all.map(({ backup }) => backup);
+  const logs = all.filter(({ backup }) => heirsOf(cluster ?? backup.cluster, backups).includes(backup));
+  if (logs.length === 0)
+    throw new LoggerError(
+      'bucket-unavailable',
+      `there is no backup${cluster ? ` of ${cluster}` : ''} in ${url}`,
+    );
+  for (const log of logs) {
+    if (log.damage) throw log.damage;
+    const related = logs.filter((other) =>
+      lineageOf(other).some((folder) => lineageOf(log).includes(folder)),
+    );
+    if (related.length > 1) {
+      const choices = related.map(described).join(', ');
+      throw new LoggerError('bucket-unavailable', `these logs share records; name one of them: ${choices}`);
+    }
+  }
+  return logs;
+}
+
+export class SavedLog {
+  readonly backup: Backup;
+  readonly folder: string;
+  readonly #stores: Stores;
+  readonly #url: string;
+  readonly #topics: TopicSet;
+  readonly #origins: readonly Backup[];
+  readonly #reader: Reader;
+  #history: readonly string[] | undefined;
+  readonly #outlines = new Map<string, Outline>();
+
+  static async open(stores: Stores, found: Found): Promise<SavedLog> {
+    const tables = await new Objects(stores, found.url, found.backup).read(found.backup.tables);
+    return new SavedLog(stores, found, topicsIn(tables), await originsOf(stores, found));
+  }
+
+  private constructor(stores: Stores, { url, backup }: Found, topics: TopicSet, origins: readonly Backup[]) {
+    this.backup = backup;
+    this.folder = folderOf(backup.key);
+    this.#stores = stores;
+    this.#url = url;
+    this.#topics = topics;
+    this.#origins = origins;
+    this.#reader = new Reader(stores, undefined, new MemoryBudget(BUDGET_BYTES));
+    this.#reader.remember(url, backup);
+  }
+
+  /** The first block of stored batches in a span. Empty if compaction has left none. */
+  read({ id }: SavedPartition, span: OffsetSpan): Promise<Buffer> {
+    return this.#reader.read({ url: this.#url, backup: this.backup.key }, id, span, Infinity);
+  }
+
+  /** The first offset with this log time or a later one. */
+  async offsetAt({ id, start }: SavedPartition, timeMs: number): Promise<number> {
+    const pointer = { url: this.#url, backup: this.backup.key };
+    return Math.max(start, await this.#reader.startWithin(pointer, id, timeMs, Infinity));
+  }
+
+  readingOf({ topic }: SavedPartition): Reading {
+    const settings = this.#topics.named(topic)?.settings ?? this.#topics.settingsOf(DEFAULT_TOPIC);
+    return readingOf(readingSettingsOf(settings.given));
+  }
+
+  fileOf(
+    { topic, partition, id }: SavedPartition,
+    span: OffsetSpan,
+    date: string,
+    isMarker: boolean,
+  ): TableFile {
+    const { partitions, settings } = this.#topics.named(topic) ?? {};
+    const kind = { createdAt: partitions?.[partition]?.createdAt ?? 0, isGenerated: !!settings?.budgetTopic };
+    return { topic, date, release: this.backup.cluster, log: this.folder, id, ...kind, ...span, isMarker };
+  }
+
+  /** Whether the file is from this log, or from one that it was restored from. */
+  isOwn({ log }: TableFile): boolean {
+    return log === this.folder || Object.hasOwn(this.backup.sources, log);
+  }
+
+  /** Whether a restore went back behind the end of this file. Its offsets may now belong to other records. */
+  isUndone({ log, id, createdAt, to }: TableFile): boolean {
+    const restores = this.#origins.findIndex(({ key }) => folderOf(key) === log) + 1;
+    return this.#origins
+      .slice(0, restores)
+      .some((origin) => createdAt >= origin.offset || to > (partitionIn(origin, id)?.end ?? Infinity));
+  }
+
+  /**
+   * Whether somebody has deleted the topic of a file. If the leader has, because a namespace's last records had expired, the table keeps
+   * them. It also does if the bucket's history is too short to tell.
+   */
+  async isDeleted({ id, createdAt, isGenerated }: TableFile): Promise<boolean> {
+    // A worker that started later may know a newer topic.
+    if (partitionIn(this.backup, id) || createdAt >= this.backup.offset) return false;
+    if (!isGenerated) return true;
+    this.#history ??= await backupsIn(this.#stores(this.#url), this.folder);
+    // A binary search for the last backup before the deletion.
+    let hadRecords = false;
+    for (let [low, high] = [0, this.#history.length]; low < high; ) {
+      const middle = Math.floor((low + high) / 2);
+      const { offset, hasRecords } = await this.#outlineOf(this.#history[middle] as string);
+      if (createdAt < offset && !hasRecords.has(id)) high = middle;
+      else [low, hadRecords] = [middle + 1, hasRecords.get(id) ?? false];
+    }
+    return hadRecords;
+  }
+
+  async #outlineOf(key: string): Promise<Outline> {
+    const known = this.#outlines.get(key);
+    if (known) return known;
+    const { offset, partitions } = await readBackup(this.#stores(this.#url), key);
+    const outline = {
+      offset,
+      hasRecords: new Map(partitions.map(({ id, start, end }) => [id, start < end])),
+    };
+    this.#outlines.set(key, outline);
+    return outline;
+  }
+}
