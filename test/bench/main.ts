@@ -23,6 +23,7 @@ import { overload } from './overload.ts';
 import { PAGE, withSections } from './page.ts';
 import { partitions } from './partitions.ts';
 import { capacity } from './pods/capacity.ts';
+import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
 import { namespaces } from './pods/namespaces.ts';
 import { search } from './pods/search.ts';
@@ -208,6 +209,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   ready,
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
   namespaces: () => namespaces(podsText('200')),
+  export: () => tableExport(podsText('1000')),
   bulk: () =>
     bulk({
       sets: only(Object.keys(LINE_SETS)),

@@ -14,6 +14,7 @@ import { median, type Quantiles, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
 import { capacityReport } from './pods/capacity.ts';
+import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
 import { namespacesReport } from './pods/namespaces.ts';
 import { searchReport } from './pods/search.ts';
@@ -306,6 +307,7 @@ const REPORTS = {
   search: searchReport,
   bulk: bulkReport,
   namespaces: namespacesReport,
+  export: exportReport,
   capacity: capacityReport,
   growth: growthReport,
   arrival: arrivalReport,
