@@ -177,7 +177,7 @@ export class Searches {
     const topic = this.#options.service.topics.find({ id });
     if (topic === undefined) throw new LoggerError('unknown-topic', 'the topic was deleted');
     const partition = topic.partition(index);
-    const batches = await partition.readBatches(offset, maxBytes).catch((error: unknown) => {
+    const batches = await partition.readBatches(offset, maxBytes, true).catch((error: unknown) => {
       if (!(error instanceof LoggerError) || error.code !== 'offset-gone') throw error;
       throw new LoggerError('offset-gone', error.message, { extra: { first: partition.offsets.first } });
     });
