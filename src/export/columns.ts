@@ -2,15 +2,7 @@
 import { zstdCompressSync } from 'node:zlib';
 import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from 'hyparquet-writer';
 import { SOURCE_NAMES } from '../contract/search.ts';
-import {
-  type Entry,
-  type Fields,
-  nanosInMs,
-  type Origin,
-  type Records,
-  readerOf,
-  type Source,
-} from '../search/entries.ts';
+import { type Entry, nanosInMs, type Origin, type Records, readerOf } from '../search/entries.ts';
 
 /** A row group ends at this weight, which is about its memory while it is written. */
 const GROUP_BYTES = 8 * 1024 * 1024;
@@ -66,7 +58,7 @@ const COLUMNS: readonly Column[] = [
     'labels',
     TEXT,
     { ...REPEATING, statistics: false },
-    ({ entry, origin }) => (origin ? partsOf(origin).labels : labelsOf(entry, entry.source)),
+    ({ entry, origin }) => (origin ? partsOf(origin).labels : labelsOf(entry)),
   ],
   ['fields', MAP, { statistics: false }, fieldsOf],
   ['key', BINARY, {}, ({ records, place }) => records.keyAt(place)],
@@ -91,11 +83,13 @@ const LABEL = /^(?:resource\.attributes\.|headers\.loki\.label\.)/;
 /** Other columns have these. */
 const REPEATED: ReadonlySet<string> = new Set(['attributes.log.iostream', 'observedTime']);
 
-/** As JSON: a dictionary stores that once for a pod, while a map would cost time and space in each row. */
-function labelsOf({ names, values }: Fields, source: Source | null): string | null {
+type Labelled = Pick<Entry, 'names' | 'values' | 'source' | 'lineFrom' | 'lineTo'>;
+
+/** A line cannot set labels. They are JSON: a dictionary stores that once for a pod, while a map would cost time and space in each row. */
+function labelsOf({ names, values, source, lineFrom, lineTo }: Labelled): string | null {
   if (source === null) return null;
   const labels = names.flatMap((name, at) =>
-    LABEL.test(name) ? [[name.replace(LABEL, ''), values[at]]] : [],
+    (at < lineFrom || at >= lineTo) && LABEL.test(name) ? [[name.replace(LABEL, ''), values[at]]] : [],
   );
   for (const [name, value] of source.podLabels) labels.push([`k8s.pod.label.${name}`, value]);
   return JSON.stringify(Object.fromEntries(labels));
@@ -115,7 +109,7 @@ function partsOf(origin: Origin): OriginParts {
   const fields = origin.names
     .map((name, at) => [name, origin.values[at] as string] as const)
     .filter(([name]) => !isOfSource(name));
-  const parts = { labels: labelsOf(origin, origin.source), fields };
+  const parts = { labels: labelsOf({ ...origin, lineFrom: 0, lineTo: 0 }), fields };
   originParts.set(origin, parts);
   return parts;
 }
@@ -124,7 +118,7 @@ const isOfSource = (name: string): boolean => LABEL.test(name) || REPEATED.has(n
 
 /** Without the message, the whole line and the time. The keys of a map must differ, so several values of a name become a JSON array. */
 function fieldsOf({ entry, origin }: Row): { key: string; value: string }[] {
-  const { names, values, message, line, timeField, source } = entry;
+  const { names, values, message, line, timeField, source, lineFrom, lineTo } = entry;
   const byName = new Map<string, string[]>();
   const add = (name: string, value: string): unknown =>
     byName.get(name)?.push(value) ?? byName.set(name, [value]);
@@ -133,7 +127,8 @@ function fieldsOf({ entry, origin }: Row): { key: string; value: string }[] {
   for (let at = 0; at < names.length; at += 1) {
     const [name, value] = [names[at] as string, values[at] as string];
     if (at === messageField || at === timeField || value === line) continue;
-    if (origin !== null || source === null || !isOfSource(name)) add(name.toWellFormed(), value);
+    if ((at >= lineFrom && at < lineTo) || source === null || !isOfSource(name))
+      add(name.toWellFormed(), value);
   }
   const fields = [];
   for (const [key, all] of byName)

@@ -31,7 +31,7 @@ export class Rows implements Disposable {
       const block = await log.read(partition, { from: next, to });
       if (block.length === 0) break;
       for (const stored of batchesOf(block))
-        for (const { header, bytes } of batchesOf(await unmerged(stored.bytes, next))) {
+        for (const { header, bytes } of batchesOf(await unmerged(stored.bytes, next, Infinity, true))) {
           const records = await Records.of(bytes, header, reading);
           this.#open.push(records);
           const stop = this.#take(records, { from: next, to });
