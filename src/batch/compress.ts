@@ -38,10 +38,10 @@ export async function zstdFrame(
 }
 
 /** The batch with its records as one zstd frame; the batch itself if that is not smaller. */
-export async function compressedBatch(plain: Buffer, level: number): Promise<Buffer> {
+export async function compressedBatch(plain: Buffer, level: number, inlineBytes = 0): Promise<Buffer> {
   const records = plain.subarray(FIELD.records);
   if (records.length < COMPRESSED_MIN_BYTES) return plain;
-  const frame = await zstdFrame(records, level);
+  const frame = await zstdFrame(records, level, inlineBytes);
   const isSmaller = frame.length < records.length;
   const batch = isSmaller ? Buffer.concat([plain.subarray(0, HEADER_SIZE_BYTES), frame]) : plain;
   free(frame);

@@ -141,10 +141,14 @@ export interface Filling<Batch> {
 
 export interface Encoding {
   readonly compresses: boolean;
+  /** Merging compresses the batches again, so speed counts more than size. */
+  readonly isMergedSoon?: boolean;
   /** Called with the size of all finished batches whenever it grows, and may throw to stop. */
   readonly onSize: (sizeBytes: number) => void;
 }
 
+/** This much of a request is compressed on the event loop, at the fast level. Handing it to a thread would cost more. */
+const INLINE_MAX_BYTES = 64 * 1024;
 const BODIES_AT_ONCE = atOnceOf('encodeLines');
 const encoding = queueOf('encodeLines');
 /** Those that are encoded, or wait for that. */
@@ -170,13 +174,18 @@ export async function encode<Result, Batch extends OfferedBatch>(
 async function encodeNow<Result, Batch extends OfferedBatch>(
   steps: Steps<Result>,
   batches: Filling<Batch>,
-  { compresses, onSize }: Encoding,
+  { compresses, isMergedSoon, onSize }: Encoding,
 ): Promise<{ result: Result; stored: Batch[] }> {
   const stored: Batch[] = [];
-  let sizeBytes = 0;
+  let [sizeBytes, plainBytes] = [0, 0];
+  const compress = (plain: Buffer): Promise<Buffer> => {
+    plainBytes += plain.length;
+    if (!isMergedSoon) return compressedBatch(plain, levelNow());
+    return compressedBatch(plain, ZSTD_LEVELS.fast, plainBytes <= INLINE_MAX_BYTES ? plain.length : 0);
+  };
   const keep = async (full: readonly Batch[]): Promise<void> => {
     for (const batch of full) {
-      const bytes = compresses ? await compressedBatch(batch.bytes, levelNow()) : batch.bytes;
+      const bytes = compresses ? await compress(batch.bytes) : batch.bytes;
       if (bytes !== batch.bytes) discard(batch);
       stored.push({ ...batch, bytes });
       sizeBytes += bytes.length;

@@ -95,6 +95,7 @@ async function storeBody(
   const compresses = service.cluster.storesCompressed;
   const { result: oversized, stored } = await encode(read(body, destinations), destinations, {
     compresses,
+    isMergedSoon: destinations.main.takesLines,
     onSize(sizeBytes) {
       if (left.aborted) throw new LoggerError('invalid-request', 'the connection ended before the answer');
       // A body within the limit always fits an empty queue.

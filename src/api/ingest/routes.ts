@@ -16,8 +16,15 @@ import { readLines } from './lines.ts';
 
 const PARTITION_MAX = 2 ** 31 - 1;
 const PROTOBUF = 'application/x-protobuf';
-/** Loads the protobuf library with the first request that needs it. */
-const loadOtlp = () => import('./otlp/index.ts');
+
+type Otlp = typeof import('./otlp/index.ts');
+let loadedOtlp: Otlp | undefined;
+
+/** Loads the protobuf library with the first request that needs it. Each `import` resolves its path again. */
+async function loadOtlp(): Promise<Otlp> {
+  loadedOtlp ??= await import('./otlp/index.ts');
+  return loadedOtlp;
+}
 
 export function ingestRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [path, operation] of withTopics('/lines', LINES)) {

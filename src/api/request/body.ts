@@ -4,7 +4,14 @@
 // Log collectors send gzip, zstd and deflate (RFC 9110, 8.4); records are stored decoded.
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { Transform } from 'node:stream';
-import { constants, createGunzip, createInflate, createInflateRaw, createZstdDecompress } from 'node:zlib';
+import {
+  constants,
+  createGunzip,
+  createInflate,
+  createInflateRaw,
+  createZstdDecompress,
+  gunzipSync,
+} from 'node:zlib';
 import { type ErrorCode, LoggerError, messageOf } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
 import { queueOf } from '../../lib/queues.ts';
@@ -64,8 +71,35 @@ export function receiveBody(
       check(size);
       if (size > body.length) ticket?.resize(size);
     };
-    return decoding.run(() => decode(body, coding, checkDecoded));
+    return decoding.run(() => {
+      const small = coding === 'gzip' ? gunzippedIfSmall(body) : null;
+      if (small === null) return decode(body, coding, checkDecoded);
+      checkDecoded(small.length);
+      return small;
+    });
   });
+}
+
+/** This much takes about half a millisecond. For a collector's usual request, a stream and its threads cost several times the decoding. */
+const INLINE_MAX_BYTES = 128 * 1024;
+const GZIP_SIZE_BYTES = 4;
+
+/** Null unless the body is valid, and as small as its last bytes declare. `decode` deals with all others. */
+function gunzippedIfSmall(body: Buffer): Buffer | null {
+  if (body.length < GZIP_SIZE_BYTES || body.length > INLINE_MAX_BYTES) return null;
+  const size = body.readUInt32LE(body.length - GZIP_SIZE_BYTES);
+  if (size === 0 || size > INLINE_MAX_BYTES) return null;
+  // One chunk, outside of Node's pool: see `joined`.
+  const options = { info: true, maxOutputLength: size, chunkSize: Math.max(size + 1, Buffer.poolSize / 2) };
+  try {
+    const { buffer, engine } = gunzipSync(body, options) as unknown as {
+      buffer: Buffer;
+      engine: { bytesWritten: number };
+    };
+    return engine.bytesWritten === body.length ? buffer : null;
+  } catch {
+    return null;
+  }
 }
 
 const decoding = queueOf('decodeBody');
