@@ -77,6 +77,9 @@ rules:
 Prefer \`--token-file\` or \`$DLOG_TOKEN\`: \`--token\` is visible in the process list. \`bench\` and \`load\` need the
 [roles](api.md#access) \`produce\` and \`read\`.
 
+Where [Kubernetes decides](api.md#access), \`--kube\` sends your kubeconfig's token, but only to a release that has its ClusterRole. Otherwise,
+as with a certificate, it requests a token of the release's ServiceAccount for administrators.
+
 ### In a pod
 
 \`kubectl exec POD -- dlog COMMAND\` needs no options, even with TLS and tokens: dlog reads the container's variables.

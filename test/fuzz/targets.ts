@@ -15,6 +15,7 @@ import { logql, push } from './targets/loki.ts';
 import { merged } from './targets/merged.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
+import { proxy } from './targets/proxy.ts';
 import { fields, search } from './targets/search.ts';
 import { settings } from './targets/settings.ts';
 import { subscriptions } from './targets/subscriptions.ts';
@@ -34,6 +35,7 @@ export const TARGETS: readonly AnyTarget[] = [
   search,
   fields,
   settings,
+  proxy,
   kafka,
   subscriptions,
   peers,

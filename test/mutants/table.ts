@@ -2,6 +2,7 @@
 // detect it. Faults that a named rule of the core prevents are in test/simulation/mutants.ts; this table has
 // the others.
 
+import { ACCESS_MUTANTS } from './access.ts';
 import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
@@ -386,6 +387,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...STALL_MUTANTS,
+  ...ACCESS_MUTANTS,
   ...CLEANER_MUTANTS,
   ...MERGING_MUTANTS,
 };

@@ -1,6 +1,7 @@
 // Asks every reading route of the OpenAPI document, and Kafka's port, as one identity. The lines of each namespace must contain its name,
 // so that any of its lines, fields, labels, patterns and topics shows in an answer as that name.
 import assert from 'node:assert/strict';
+import { globalAgent as agent } from 'node:http';
 import { KafkaConnection } from '../../src/kafka/client.ts';
 import { errorCodeIn, errorNameOf } from '../../src/kafka/errors.ts';
 import { NO_TOPIC } from '../../src/kafka/wire/schema-topics.ts';
@@ -24,7 +25,6 @@ const SELECTOR = '{namespace=~".+"}';
 const VALUES: Readonly<Record<string, string>> = {
   field: 'namespace',
   name: 'namespace',
-  offset: '0',
   id: '1',
   timestamp: '0',
 };
@@ -44,13 +44,16 @@ async function readingRoutes(url: string): Promise<Route[]> {
 const placeOf = ({ parameters = [] }: Route): string | undefined =>
   parameters.find(({ name }) => name === 'topic' || name === 'X-Scope-OrgID')?.in;
 
-function ask(url: string, route: Route, token: string, topic: string | null, more = {}): Promise<Answer> {
+function ask(url: string, route: Route, token: string, topic: string | null, offset = 0): Promise<Answer> {
   const { method, path, operationId, parameters = [] } = route;
-  const query = new URLSearchParams(more);
+  const query = new URLSearchParams();
   const headers: Record<string, string> = { authorization: `Bearer ${token}` };
   for (const { name, in: place, required } of parameters) {
     if (place === 'query' && (required || name === 'timestamp'))
-      query.set(name, VALUES[name] ?? assert.fail(`no value for ${name}`));
+      query.set(
+        name,
+        name === 'offset' ? `${offset}` : (VALUES[name] ?? assert.fail(`no value for ${name}`)),
+      );
     if (name === 'usage') query.set(name, 'true');
   }
   if (topic !== null && placeOf(route) === 'query') query.set('topic', topic);
@@ -61,8 +64,9 @@ function ask(url: string, route: Route, token: string, topic: string | null, mor
   }
   const target =
     url + path.replace(/\{(\w+)\}/g, (_, name) => String(name === 'topic' ? topic : VALUES[name]));
-  if (method === 'get') return send(`${target}?${query}`, { headers });
+  if (method === 'get') return send(`${target}?${query}`, { agent, headers });
   return send(target, {
+    agent,
     headers: { ...headers, 'content-type': 'application/x-www-form-urlencoded' },
     body: `${query}`,
   });
@@ -72,11 +76,15 @@ function ask(url: string, route: Route, token: string, topic: string | null, mor
 export async function assertHttpAccess(url: string, { token, may }: Reader): Promise<number> {
   const namespaces = Object.keys(may);
   const routes = await readingRoutes(url);
+  const listed = await send(`${url}/api/v1/topics`, { headers: { authorization: `Bearer ${token}` } });
+  const { topics = [] } = JSON.parse(listed.text) as { topics?: { name: string; commit: number }[] };
+  const lastOffsetOf = (namespace: string): number =>
+    (topics.find(({ name }) => name === `pods.${namespace}`)?.commit ?? 1) - 1;
   for (const route of routes) {
     const { operationId } = route;
     const place = placeOf(route);
     for (const namespace of place === undefined ? [] : namespaces) {
-      const { status, text } = await ask(url, route, token, `pods.${namespace}`);
+      const { status, text } = await ask(url, route, token, `pods.${namespace}`, lastOffsetOf(namespace));
       const expected = may[namespace] ? (operationId === 'producerInTopic' ? 404 : 200) : 403;
       assert.equal(status, expected, `${operationId} in ${namespace}: ${text}`);
       if (status === 403)
@@ -90,7 +98,7 @@ export async function assertHttpAccess(url: string, { token, may }: Reader): Pro
     }
   }
   const values = routes.find(({ operationId }) => operationId === 'searchValues') as Route;
-  const { text } = await ask(url, values, token, 'pods*', { limit: '100' });
+  const { text } = await ask(url, values, token, 'pods*');
   for (const namespace of namespaces) assert.equal(text.includes(namespace), may[namespace], text);
   return routes.length;
 }
@@ -106,8 +114,12 @@ export async function kafkaAs(address: HostPort, token: string): Promise<KafkaCo
 }
 
 /** The name of the error, and whether records came. */
-export async function fetchFrom(connection: KafkaConnection, topic: string): Promise<[string, boolean]> {
-  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 100_000 }];
+export async function fetchFrom(
+  connection: KafkaConnection,
+  topic: string,
+  fetchOffset = 0,
+): Promise<[string, boolean]> {
+  const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 100_000 }];
   const request = {
     maxWaitMs: 0,
     minBytes: 0,
@@ -129,7 +141,11 @@ export async function assertKafkaAccess(leader: HostPort, { token, may }: Reader
         isAllowed,
         `${topic} in the metadata`,
       );
-      assert.deepEqual(await fetchFrom(connection, topic), [
+      const latest = [{ name: topic, partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
+      const ends = await connection.ask('ListOffsets', 7, { replicaId: -1, topics: latest } as never);
+      const end = ends.topics[0]?.partitions[0]?.offset ?? 0;
+      assert.equal(end > 0, isAllowed, `the end of ${topic}`);
+      assert.deepEqual(await fetchFrom(connection, topic, Math.max(0, end - 1)), [
         isAllowed ? 'NONE' : 'TOPIC_AUTHORIZATION_FAILED',
         isAllowed,
       ]);

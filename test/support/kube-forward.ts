@@ -24,6 +24,7 @@ export interface ForwardedPod {
   readonly release?: string;
   readonly scheme?: 'HTTPS';
   readonly phase?: string;
+  readonly loginAccount?: string;
   ready?: boolean;
 }
 
@@ -36,6 +37,8 @@ export class KubeForwardDouble {
   readonly forwards: string[] = [];
   /** The label selectors of all requests to list pods. */
   readonly selectors: string[] = [];
+  /** Further answers, by path. */
+  readonly objects: Record<string, object> = {};
   listFault: ForwardFault | null = null;
   forwardFault: ForwardFault | null = null;
   readonly #server: Server;
@@ -50,6 +53,11 @@ export class KubeForwardDouble {
     this.#server = createServer((request, response) => {
       const url = new URL(request.url ?? '', 'http://double');
       if (this.listFault === 'hang') return;
+      const object = this.objects[url.pathname];
+      if (object)
+        return void response
+          .writeHead(200, { 'content-type': 'application/json' })
+          .end(JSON.stringify(object));
       const [, namespace] = /^\/api\/v1\/namespaces\/([^/]+)\/pods$/.exec(url.pathname) ?? [];
       const status = this.listFault ?? (namespace === undefined ? 404 : 200);
       response.writeHead(status, { 'content-type': 'application/json' });
@@ -148,8 +156,14 @@ const podObject = ({
   scheme,
   phase = 'Running',
   ready = true,
+  loginAccount,
 }: ForwardedPod) => ({
-  metadata: { name, namespace: NAMESPACE, labels: { 'app.kubernetes.io/instance': release } },
+  metadata: {
+    name,
+    namespace: NAMESPACE,
+    labels: { 'app.kubernetes.io/instance': release },
+    annotations: { 'distributed-logger/login-account': loginAccount },
+  },
   spec: {
     subdomain: 'loggers',
     containers: [

@@ -70,6 +70,13 @@ const wrong: [string, Readonly<Record<string, string>>, RegExp][] = [
   ['an empty limit', { read: `${A} topics=` }, /topics= takes 1 to 100 names/],
   ['a star inside a name', { read: `${A} topics=a*b` }, /topics= takes/],
   ['a limit given twice', { read: `${A} groups=a groups=b` }, /groups= is given twice/],
+  ['a proxy without a header field', { proxy: `${A} prefix=a:` }, /followed by user-header=/],
+  ['a proxy with a limit', { proxy: `${A} user-header=X-User topics=a` }, /followed by user-header=/],
+  [
+    'a proxy whose user is its token',
+    { proxy: `${A} user-header=Authorization` },
+    /followed by user-header=/,
+  ],
   ['UTF-16', { read: Buffer.from(`\ufeff${A}`, 'utf16le') }, /as UTF-16 does: save it as UTF-8/],
   ['a file without a token', { read: A, operate: '\n' }, /operate contains no token/],
   ['no file at all', {}, /contains no files of tokens/],

@@ -1,0 +1,41 @@
+// Which token `dlog --kube` presents to the loggers.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { KubeLoggers } from '../../../../src/cli/kube/index.ts';
+import { KubeForwardDouble } from '../../../support/kube-forward.ts';
+
+const never = new AbortController().signal;
+const name = 'distributed-logger:logs:demo-admin';
+const ROLE = {
+  [`/apis/rbac.authorization.k8s.io/v1/clusterroles/${encodeURIComponent(name)}`]: { metadata: { name } },
+};
+const TOKEN = {
+  '/api/v1/namespaces/logs/serviceaccounts/demo-admin/token': { status: { token: 'requested' } },
+};
+
+async function tokenWith(t, objects, { hasToken = true, loginAccount = 'demo-admin' } = {}) {
+  const double = await KubeForwardDouble.start(t);
+  Object.assign(double.objects, objects);
+  double.pods.push({ name: 'demo-0', ip: '10.0.0.10', port: 1, loginAccount });
+  const loggers = await KubeLoggers.open({}, never, (kubeConfig) => {
+    double.load(kubeConfig);
+    if (!hasToken) kubeConfig.users = [{ name: 'test' }];
+  });
+  t.after(() => loggers.close());
+  await loggers.logIn(never);
+  return loggers.token?.();
+}
+
+test("the kubeconfig's own token goes only to a release with its ClusterRole", async (t) => {
+  assert.equal(await tokenWith(t, { ...ROLE, ...TOKEN }), 'secret');
+  assert.equal(await tokenWith(t, TOKEN), 'requested');
+  assert.equal(await tokenWith(t, { ...ROLE, ...TOKEN }, { loginAccount: '' }), undefined);
+});
+
+test('a kubeconfig without a token requests one, or says how to get one', async (t) => {
+  assert.equal(await tokenWith(t, { ...ROLE, ...TOKEN }, { hasToken: false }), 'requested');
+  await assert.rejects(tokenWith(t, ROLE, { hasToken: false }), {
+    code: 'kube-refused',
+    hint: /kubectl create token/,
+  });
+});

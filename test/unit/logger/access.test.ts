@@ -1,0 +1,26 @@
+// What the status calls open.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { loggerSettings, readConfig } from '../../../src/config.ts';
+import { openingsOf } from '../../../src/logger/access.ts';
+
+const IN_A_POD = { DLOG_ID: 'logger-0', DLOG_API_HOST: '0.0.0.0', DLOG_KAFKA_PORT: '9092' };
+const open = (environment, topics = ['log', 'pods']) =>
+  openingsOf(readConfig(loggerSettings, { ...IN_A_POD, ...environment }), topics).map(({ what }) => what);
+
+test('each protection closes its own opening', () => {
+  assert.deepEqual(open({}), ['api', 'kafka', 'replication', 'consul', 'output']);
+  assert.deepEqual(open({ DLOG_API_TOKENS_DIR: 'tokens' }), ['metrics', 'replication', 'consul', 'output']);
+  assert.deepEqual(
+    open({
+      DLOG_KUBERNETES_ACCESS: 'true',
+      DLOG_PEER_TLS_CERT_FILE: 'tls.crt',
+      DLOG_CONSUL_TOKEN_FILE: 'token',
+    }),
+    [],
+  );
+});
+
+test("nothing is called open without pods' lines, or on a loopback address", () => {
+  assert.deepEqual([open({}, ['log']), open({ DLOG_API_HOST: '127.0.0.1' })], [[], []]);
+});
