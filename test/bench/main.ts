@@ -12,6 +12,7 @@ import { BESIDE_RELEASES, besidePeers, COMPARISONS, type CompareResult, compare,
 import { busyFailover, failover } from './failover.ts';
 import { fanout } from './fanout.ts';
 import { http } from './http.ts';
+import { identity } from './identity.ts';
 import { idle } from './idle.ts';
 import { KAFKA_WORKLOADS, kafka } from './kafka.ts';
 import { kafkaFailover } from './kafka-failover.ts';
@@ -207,6 +208,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       log,
     }),
   ready,
+  identity: () => identity(whole('runs', [1, 1000], '60')),
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
   namespaces: () => namespaces(podsText('200')),
   export: () => tableExport(podsText('1000')),

@@ -29,6 +29,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   recovery    [--mebibytes N]                                start with a long log
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
   idle        [--seconds N] [--members N]                    memory and processor of idle loggers
+  identity    [--runs N]                                     what a cached identity of Kubernetes adds to a request
   ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
   stalls      [--stalled N] [--seconds N] [--only KIND,…] [--down]   healthy clients beside stalled ones, or a silent bucket

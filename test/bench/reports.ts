@@ -6,6 +6,7 @@ import type { CompareResult } from './compare.ts';
 import type { FailoverResult } from './failover.ts';
 import type { FanoutResult } from './fanout.ts';
 import type { Gaps } from './gaps.ts';
+import { identityReport } from './identity.ts';
 import type { IdleResult } from './idle.ts';
 import type { KafkaResult } from './kafka.ts';
 import type { LengthResult } from './length.ts';
@@ -303,6 +304,7 @@ const REPORTS = {
   overload,
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
+  identity: identityReport,
   stalls: stallsReport,
   search: searchReport,
   bulk: bulkReport,

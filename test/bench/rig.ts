@@ -16,6 +16,8 @@ export interface RigOptions {
   /** Whether the loggers serve Kafka's clients. */
   readonly kafka?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
+  /** For loggers that need a token. */
+  readonly access?: { readonly token: string };
   /** Further arguments for Node in each logger. */
   readonly nodeArguments?: readonly string[];
   /** Runs the sources without a build, for tests that measure nothing. */
@@ -74,6 +76,7 @@ export class Rig implements AsyncDisposable {
     members = 3,
     kafka = false,
     environment = {},
+    access,
     nodeArguments = [],
     sources = false,
   }: RigOptions = {}): Promise<Rig> {
@@ -86,6 +89,7 @@ export class Rig implements AsyncDisposable {
         consulUrls: consul.urls,
         count: members,
         kafka,
+        access,
         environment: {
           DLOG_PRINT_RECORDS: 'true',
           ...imageEnvironment(main ? join(main, '../../..') : ROOT),
