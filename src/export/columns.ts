@@ -87,12 +87,11 @@ type Labelled = Pick<Entry, 'names' | 'values' | 'source' | 'lineFrom' | 'lineTo
 
 /** A line cannot set labels. They are JSON: a dictionary stores that once for a pod, while a map would cost time and space in each row. */
 function labelsOf({ names, values, source, lineFrom, lineTo }: Labelled): string | null {
-  if (source === null) return null;
   const labels = names.flatMap((name, at) =>
     (at < lineFrom || at >= lineTo) && LABEL.test(name) ? [[name.replace(LABEL, ''), values[at]]] : [],
   );
-  for (const [name, value] of source.podLabels) labels.push([`k8s.pod.label.${name}`, value]);
-  return JSON.stringify(Object.fromEntries(labels));
+  for (const [name, value] of source?.podLabels ?? []) labels.push([`k8s.pod.label.${name}`, value]);
+  return labels.length > 0 ? JSON.stringify(Object.fromEntries(labels)) : null;
 }
 
 interface OriginParts {
@@ -118,7 +117,7 @@ const isOfSource = (name: string): boolean => LABEL.test(name) || REPEATED.has(n
 
 /** Without the message, the whole line and the time. The keys of a map must differ, so several values of a name become a JSON array. */
 function fieldsOf({ entry, origin }: Row): { key: string; value: string }[] {
-  const { names, values, message, line, timeField, source, lineFrom, lineTo } = entry;
+  const { names, values, message, line, timeField, lineFrom, lineTo } = entry;
   const byName = new Map<string, string[]>();
   const add = (name: string, value: string): unknown =>
     byName.get(name)?.push(value) ?? byName.set(name, [value]);
@@ -127,8 +126,7 @@ function fieldsOf({ entry, origin }: Row): { key: string; value: string }[] {
   for (let at = 0; at < names.length; at += 1) {
     const [name, value] = [names[at] as string, values[at] as string];
     if (at === messageField || at === timeField || value === line) continue;
-    if ((at >= lineFrom && at < lineTo) || source === null || !isOfSource(name))
-      add(name.toWellFormed(), value);
+    if ((at >= lineFrom && at < lineTo) || !isOfSource(name)) add(name.toWellFormed(), value);
   }
   const fields = [];
   for (const [key, all] of byName)

@@ -10,9 +10,9 @@ import { exportedLog } from './table.ts';
 const nanos = BigInt(NOON_MS) * 1_000_000n - 123_456n;
 
 async function tableOf(lines, areCompact = true) {
-  const log = await exportedLog();
+  const log = await exportedLog({ nowMs: NOON_MS + 777 });
   for (const batch of storedLines(lines, areCompact)) {
-    stampTime(batch, NOON_MS, 0);
+    stampTime(batch, log.clock.ms, 0);
     log.appendBatch(batch);
   }
   await log.saveAndRun();
