@@ -160,6 +160,27 @@ bucket:
   # A new cluster begins with the backup at this URL, which is also the default of bucket.url. It has precedence over bucket.autoRestore. A cluster that has a log ignores it.
   restoreFrom: ""
 
+export:
+  # S3 prefix of a Parquet table that a CronJob fills from the bucket (docs/how-to/scale-out.md). Several releases may share it. Whoever can read it reads all exported topics. Empty: no export.
+  url: ""
+  # When the CronJob runs. Each run adds at least one file for each partition with new records.
+  schedule: 17 * * * *
+  # Pods that divide a run.
+  workers: 2
+  # Topics to export, or prefixes such as pods*. Empty: all.
+  topics: []
+  # Delete the table's days that are older than this, in milliseconds or as in 365d. 0: keep all.
+  retentionMs: 365d
+  # Requests and limits of each pod.
+  resources:
+    requests:
+      cpu: 250m
+      memory: 256Mi
+    limits:
+      memory: 512Mi
+  # Annotations of the pods, such as one that keeps a service mesh's sidecar out.
+  podAnnotations: {}
+
 peers:
   tls:
     # Existing Secret of the type kubernetes.io/tls with ca.crt: turns on mutual TLS between loggers, which trust only this authority. Empty: unencrypted.
@@ -506,4 +527,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 10
+valuesRevision: 11

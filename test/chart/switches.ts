@@ -59,6 +59,13 @@ const ofCollector = (value: unknown, line: string, ...alsoChanges: string[]): Sw
   changes: [COLLECTOR, ...alsoChanges],
 });
 
+const ofExport = (value: unknown, line: string): Switch => ({
+  value,
+  along: { ...WITH_BUCKET, export: { url: 's3://b1/table' } },
+  line,
+  changes: [SETTINGS, LOGGERS, 'CronJob/-export'],
+});
+
 export const SWITCHES: Readonly<Record<string, Switch>> = {
   'global.imageRegistry': {
     value: 'registry.test:5000/mirror',
@@ -299,6 +306,13 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'DLOG_BUCKET_RETENTION_MS: "2592000000"',
     changes: [SETTINGS, LOGGERS],
   },
+  'export.url': ofExport('s3://b2/table', '- --to=s3://b2/table'),
+  'export.schedule': ofExport('@daily', 'schedule: "@daily"'),
+  'export.workers': ofExport(5, '- --worker=$(JOB_COMPLETION_INDEX)/5'),
+  'export.topics': ofExport(['pods*'], '- --topic=pods*'),
+  'export.retentionMs': ofExport('2d', '- --retention=2880m'),
+  'export.resources': ofExport({ requests: { cpu: '7' } }, 'cpu: "7"'),
+  'export.podAnnotations': ofExport({ 'example.com/a': 'b' }, 'example.com/a: b'),
   'networkPolicy.bucketPorts': {
     value: [9000],
     within: 'secure',

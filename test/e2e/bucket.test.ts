@@ -1,9 +1,10 @@
-// A release loses all its volumes twice under load, and comes back from its bucket with unchanged values.
+// A release loses all its volumes twice under load, and comes back from its bucket with unchanged values. Its table goes on.
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
+import { fileAt } from '../../src/export/files.ts';
 import { eventually } from '../support/cluster.ts';
 import { BUCKET_SECRET, S3_HOST } from '../support/kube-bucket.ts';
-import { CHART, defaults, RECOVERY_MS, RELEASE, type Row, Stack } from '../support/kube-stack.ts';
+import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, type Row, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { S3Server } from '../support/s3-server.ts';
 
@@ -19,6 +20,7 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
   const step = storySteps(() => stack.namespace.diagnose());
   const values = () => ({
     bucket: { url, endpoint: s3.endpoint, secretName: 'bucket', backupMs: BACKUP_MS, autoRestore: true },
+    export: { url: `${url}/table`, schedule: '0 0 29 2 *', resources: { requests: { cpu: '10m' } } },
     logger: { ...defaults.logger, extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }] },
     producer: { ...defaults.producer, rate: 200 },
     consul: { ...defaults.consul, replicas: 1 },
@@ -68,10 +70,25 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     }
   };
 
+  /** The names of the files say which offsets they hold. */
+  const assertExported = async (job: string) => {
+    await stack.namespace.kubectl(['create', 'job', job, `--from=cronjob/${NAME}-export`]);
+    await stack.namespace.kubectl(['wait', `job/${job}`, '--for=condition=Complete', '--timeout=120s']);
+    console.log(await stack.namespace.kubectl(['logs', '--selector', `job-name=${job}`]));
+    const files = (await s3.keys(`${url}/table`)).map((key) => fileAt(key.slice(key.indexOf('topic='))));
+    let end = 0;
+    for (const { from, to } of files.sort((one, other) => one.from - other.from)) {
+      assert.equal(from, end);
+      end = to;
+    }
+    assert.ok(end >= seen.length, `the table ends at ${end}`);
+  };
+
   step('after dlog backup everything is lost, and the same values bring it back', async () => {
     const { name, rows } = await writtenSince(0);
     seen = rows;
     await stack.namespace.kubectl(['exec', name, '--', 'dlog', 'backup']);
+    await assertExported('first');
     await stack.namespace.kubectl(['delete', 'statefulsets', '--all', '--cascade=orphan']);
     await stack.namespace.kubectl(['delete', 'pods', '--all', '--grace-period=1']);
     await stack.namespace.helm(['uninstall', RELEASE]);
@@ -85,4 +102,6 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     await reinstall();
     await assertBack();
   });
+
+  step('the CronJob continues its table with the restored log', () => assertExported('second'));
 });

@@ -321,3 +321,16 @@
 - collector:
     clusterName: ""
     multiline: false
+- export:
+    url: ""
+    schedule: 17 * * * *
+    workers: 2
+    topics: []
+    retentionMs: 365d
+    resources:
+      requests:
+        cpu: 250m
+        memory: 256Mi
+      limits:
+        memory: 512Mi
+    podAnnotations: {}
