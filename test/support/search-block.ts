@@ -5,9 +5,12 @@ import { tmpdir } from 'node:os';
 import { encodeBatch, readHeader } from '../../src/batch/index.ts';
 import { atOnce } from '../../src/lib/turns.ts';
 import { OpenBlock, readBlock } from '../../src/search/blocks/block.ts';
-import { BlockWriter, SIZES } from '../../src/search/blocks/block-writer.ts';
+import { BlockWriter } from '../../src/search/blocks/block-writer.ts';
+import { SIZES } from '../../src/search/blocks/layout.ts';
+import { withoutColours } from '../../src/search/fields/colours.ts';
 import { readerOf } from '../../src/search/fields/entry.ts';
 import { USUAL_READING } from '../../src/search/fields/reading.ts';
+import { lineFilterOf } from '../../src/search/query/filter-line.ts';
 import { NO, spread, UNSURE, YES } from '../../src/search/query/match-mask.ts';
 import { Records } from '../../src/search/records/records.ts';
 import { codedOf } from '../../src/search/summaries/coded.ts';
@@ -50,6 +53,14 @@ export async function indexed(inputs, sizes = {}) {
           assert.fail(`${text} is ${isMatch} for ${inputs[row].value}, but has the verdict ${mask[row]}`);
       }
       return mask.filter((verdict) => verdict === UNSURE).length;
+    },
+    /** The same for LogQL's `|=`. */
+    checkLineText(text) {
+      const matches = ({ line }) => withoutColours(line).includes(text);
+      return this.check(
+        { matches, prefilter: true, filterBlock: lineFilterOf(text) },
+        `|= ${JSON.stringify(text)}`,
+      );
     },
     /** Each value of the field that the index knows is right. Returns the number of records for which it knows none. */
     checkField(field) {

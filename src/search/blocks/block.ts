@@ -14,7 +14,7 @@ import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { type Places, placesOf } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 9;
+export const INDEX_VERSION = 10;
 
 /** Stands for a line of this size or more. */
 export const LINE_BYTES_MAX = 0xffff;

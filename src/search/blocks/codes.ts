@@ -61,12 +61,17 @@ export class CodesWriter {
 }
 
 /** All codes are below `size`. */
-export function planesOf(codes: Uint16Array, size: number, sections: SectionWriter): Section[] {
+export function planesOf(
+  codes: Uint16Array,
+  size: number,
+  sections: SectionWriter,
+  kind: 'codes' | 'numbers' = 'codes',
+): Section[] {
   const planes = [new Uint8Array(codes), ...(size > 0x100 ? [highBytesOf(codes)] : [])];
-  return planes.map((plane) => sections.add(plane, 'codes'));
+  return planes.map((plane) => sections.add(plane, kind));
 }
 
-export function readPlanes(planes: readonly Section[], file: SectionReader): Uint16Array {
+export function readPlanes(planes: readonly Section[], file: Pick<SectionReader, 'read'>): Uint16Array {
   const [low, high] = planes.map((plane) => file.read(plane));
   const codes = new Uint16Array(low as Buffer);
   if (high !== undefined)

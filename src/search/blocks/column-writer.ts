@@ -2,88 +2,35 @@
 // and if they still vary too much, the rare ones become unknown. The words that a dictionary loses so are hidden: see `Hidden`.
 
 import { Viewed } from '../viewed.ts';
-import { WordCursor } from '../words.ts';
 import { Dictionary } from './dictionary.ts';
-import { END, type EntriesLayout, FIRST_ENTRY, MASK, type PageLayout, type Role, UNKNOWN } from './layout.ts';
+import { type Hidden, masked, VALUE_BYTES_MAX } from './hidden.ts';
+import {
+  type ColumnLayout,
+  END,
+  type Envelope,
+  FIRST_ENTRY,
+  type PageLayout,
+  type Role,
+  UNKNOWN,
+} from './layout.ts';
+import { writeNumbers } from './numbers.ts';
 import type { SectionWriter } from './sections.ts';
-import { TrigramWriter } from './trigrams.ts';
-import { pagePlace, WordTableWriter } from './word-table.ts';
+import { pagePlace } from './word-table.ts';
 
-const VALUE_BYTES_MAX = 8 * 1024;
 const UNSLICED_CHARS_MAX = 12;
 const NUMBER_BYTES_MAX = 24;
+const MINUTES_AT = '2026-01-31T12'.length;
+const [MINUS, COLON] = [0x2d, 0x3a];
 /** A dictionary of this share of the block's records is cheap enough, even if no value repeats. */
 const EXACT_SHARE = 1 / 256;
 const REPEATS_MIN = 4;
 /** About what zstd leaves of a dictionary. */
 const COMPRESSED_SHARE = 0.25;
+const KEPT_NUMBER_BYTES = 1;
+/** A column with more gives them up. */
+const KEPT_NUMBERS_MAX = 2 ** 20;
 
-const cursor = new WordCursor();
 const ENCODED = new Viewed(Buffer.alloc(3 * VALUE_BYTES_MAX));
-const MASKED = new Viewed(Buffer.alloc(VALUE_BYTES_MAX));
-
-/** What the columns of a block have in common. Of text that is in no dictionary, it keeps the words by part, and the trigrams. */
-export class Hidden {
-  readonly words = new WordTableWriter();
-  readonly maskedTrigrams = new TrigramWriter();
-  readonly unknownTrigrams = new TrigramWriter();
-  /** By row. */
-  readonly parts: Uint8Array;
-  pages = 0;
-  /** Null once it has overflowed. */
-  #vocabulary: Dictionary | null = new Dictionary();
-  /** By word of the vocabulary, the page in which it was seen last. */
-  readonly #lastPlaces: number[] = [];
-
-  constructor(rows: number) {
-    this.parts = new Uint8Array(rows);
-  }
-
-  add(bytes: Uint8Array, from: number, to: number, row: number): void {
-    this.unknownTrigrams.add(bytes, from, to);
-    this.addWords(bytes, from, to, this.parts[row] as number);
-  }
-
-  addWords(bytes: Uint8Array, from: number, to: number, place: number): void {
-    for (let at = from; cursor.find(bytes, at, to); at = cursor.end) this.words.add(cursor.hash, place);
-  }
-
-  addToVocabulary(page: Viewed, place: number): void {
-    for (let at = 0; cursor.find(page.bytes, at, page.bytes.length); at = cursor.end) {
-      const word = this.#vocabulary?.entryOf(page, cursor.start, cursor.end) ?? -1;
-      if (word < 0) this.#vocabulary = null;
-      else if (this.#lastPlaces[word] === place) continue;
-      else this.#lastPlaces[word] = place;
-      this.words.add(cursor.hash, place);
-    }
-  }
-
-  /** Null if it is larger than `maxBytes`. */
-  writeVocabulary(sections: SectionWriter, maxBytes: number): EntriesLayout | null {
-    if (this.#vocabulary === null || this.#vocabulary.sizeBytes > maxBytes) return null;
-    const words = this.#vocabulary.texts.sort().map((word) => word + String.fromCharCode(END));
-    return { entries: words.length, text: sections.add(Buffer.from(words.join(''), 'latin1'), 'text') };
-  }
-
-  /** Writes the value to MASKED, and returns its size there. */
-  mask(bytes: Uint8Array, from: number, to: number, row: number): number {
-    const masked = MASKED.bytes;
-    let size = 0;
-    let copied = from;
-    for (let at = from; cursor.find(bytes, at, to); at = cursor.end) {
-      if (!cursor.hasDigit) continue;
-      const { start, end } = cursor;
-      this.words.add(cursor.hash, this.parts[row] as number);
-      this.maskedTrigrams.add(bytes, start, end);
-      while (copied < start) masked[size++] = bytes[copied++] as number;
-      masked[size++] = MASK;
-      copied = end;
-    }
-    while (copied < to) masked[size++] = bytes[copied++] as number;
-    return size;
-  }
-}
-
 const COPIED_CHARS_MAX = 16;
 
 /** Returns its size in ENCODED. For a short text, a loop is faster than a call of Node. */
@@ -102,7 +49,12 @@ function encode(text: string): number {
 export const fitsDictionary = (text: string): boolean =>
   3 * text.length <= VALUE_BYTES_MAX && text.isWellFormed();
 
-const beginsNumber = (byte: number): boolean => (byte >= 0x30 && byte <= 0x39) || byte === 0x2d;
+/** A quantity or an address counts too, but not a date with its time. */
+function looksLikeNumber(bytes: Uint8Array, from: number, to: number): boolean {
+  const first = bytes[from] as number;
+  const isTime = to - from > MINUTES_AT && bytes[from + 4] === MINUS && bytes[from + MINUTES_AT] === COLON;
+  return to - from <= NUMBER_BYTES_MAX && ((first >= 0x30 && first <= 0x39) || first === MINUS) && !isTime;
+}
 
 export class ColumnWriter {
   readonly name: string;
@@ -116,6 +68,12 @@ export class ColumnWriter {
   #cells = new Uint16Array(16);
   /** The latest value, if it came as a text. */
   #lastText: string | null = null;
+  /** The numbers that masking has kept, in the order of the cells. Null once they are given up. */
+  #kept: Uint16Array<ArrayBuffer> | null = new Uint16Array(0);
+  #keptCount = 0;
+  /** By entry of a masked column, how many numbers it keeps. */
+  #widths: number[] = [];
+  envelope: Envelope | null = null;
   uses = 0;
   isMasked = false;
   lastRow = -1;
@@ -134,12 +92,16 @@ export class ColumnWriter {
     return FIRST_ENTRY + this.#dictionary.count;
   }
 
+  noteEnvelope(envelope: Envelope): void {
+    if (this.envelope !== envelope) this.envelope = this.envelope === null ? envelope : 'some';
+  }
+
   /** The value is UTF-8. */
   add(source: Viewed, from: number, to: number, row: number): void {
     const { count } = this.#dictionary;
     this.addCode(this.#codeOf(source, from, to, row), row);
     if (this.isMasked || this.#dictionary.count === count) return;
-    if (to - from <= NUMBER_BYTES_MAX && beginsNumber(source.bytes[from] as number)) this.#numbers += 1;
+    if (looksLikeNumber(source.bytes, from, to)) this.#numbers += 1;
     if (this.variesTooMuch(this.#blockBytes)) this.mask();
   }
 
@@ -177,11 +139,35 @@ export class ColumnWriter {
     let entry = -1;
     if (to - from <= VALUE_BYTES_MAX)
       entry = this.isMasked
-        ? this.#dictionary.entryOf(MASKED, 0, this.#hidden.mask(source.bytes, from, to, row))
+        ? this.#maskedEntryOf(source, from, to, row)
         : this.#dictionary.entryOf(source, from, to);
     if (entry >= 0) return FIRST_ENTRY + entry;
     this.#hidden.add(source.bytes, from, to, row);
     return UNKNOWN;
+  }
+
+  #maskedEntryOf(source: Viewed, from: number, to: number, row: number): number {
+    this.#hidden.mask(source, from, to, row);
+    const entry = this.#dictionary.entryOf(masked.text, 0, masked.sizeBytes);
+    if (entry === this.#widths.length) this.#widths.push(masked.count);
+    if (entry >= 0) this.#keep(masked.numbers, 0, masked.count);
+    return entry;
+  }
+
+  #keep(numbers: Uint16Array, from: number, count: number): void {
+    const size = this.#keptCount + count;
+    if (size > KEPT_NUMBERS_MAX) this.#kept = null;
+    if (this.#kept === null) return;
+    if (size > this.#kept.length) this.#kept = new Uint16Array(this.#kept.buffer.transfer(4 * size));
+    for (let at = 0; at < count; at += 1) this.#kept[this.#keptCount + at] = numbers[from + at] as number;
+    this.#keptCount = size;
+  }
+
+  /** Gives up the next thing that takes room: exact values, then kept numbers, then all. */
+  shrink(): void {
+    if (!this.isMasked) this.mask();
+    else if (this.#kept !== null) this.#kept = null;
+    else this.trim(0);
   }
 
   variesTooMuch(blockBytes: number): boolean {
@@ -237,18 +223,29 @@ export class ColumnWriter {
       leftBytes -= 1 + (starts[code - FIRST_ENTRY + 1] as number) - (starts[code - FIRST_ENTRY] as number);
       if (leftBytes >= 0) kept[code] = 1;
     }
+    const widths = this.#widths;
+    [this.#widths, this.#keptCount] = [[], 0];
+    let numbersTo = 0;
     this.#recode((source, from, to, row, code) => {
-      if (kept[code] === 1) return FIRST_ENTRY + this.#dictionary.entryOf(source, from, to);
+      const width = widths[code - FIRST_ENTRY] ?? 0;
+      numbersTo += width;
+      if (kept[code] === 1) {
+        const entry = this.#dictionary.entryOf(source, from, to);
+        if (this.isMasked) this.#widths[entry] = width;
+        if (this.#kept !== null) this.#keep(this.#kept, numbersTo - width, width);
+        return FIRST_ENTRY + entry;
+      }
       this.#hidden.add(source.bytes, from, to, row);
       return UNKNOWN;
     });
   }
 
-  /** About what its values take on disk: the dictionary, and the entropy of the codes. */
+  /** About what its values take on disk: the dictionary, the entropy of the codes, and the kept numbers. */
   estimateBytes(): number {
     let bits = 0;
     for (const count of this.#counts()) if (count > 0) bits += count * Math.log2(this.uses / count);
-    return COMPRESSED_SHARE * this.#dictionary.sizeBytes + bits / 8;
+    const keptBytes = this.#kept === null ? 0 : KEPT_NUMBER_BYTES * this.#keptCount;
+    return COMPRESSED_SHARE * this.#dictionary.sizeBytes + bits / 8 + keptBytes;
   }
 
   /** Writes the dictionary, and notes the page of each word. Returns the final code of each row. */
@@ -256,7 +253,7 @@ export class ColumnWriter {
     sections: SectionWriter,
     rows: number,
     pageBytes: number,
-  ): { pages: PageLayout[]; isInVocabulary: boolean; codes: Uint16Array } {
+  ): Pick<ColumnLayout, 'pages' | 'isInVocabulary' | 'numbers'> & { codes: Uint16Array } {
     const { count, texts } = this.#dictionary;
     const entries = texts.map((text, entry) => ({ text, code: FIRST_ENTRY + entry }));
     const isInVocabulary = this.#dictionary.sizeBytes > pageBytes && this.#numbers < count / 2;
@@ -277,7 +274,13 @@ export class ColumnWriter {
       else this.#hidden.addWords(page, 0, page.length, pagePlace(number));
       pages.push({ number, entries: at - first, text: sections.add(page, 'text') });
     }
-    return { pages, isInVocabulary, codes: this.#codesOf(rows, finals) };
+    const codes = this.#codesOf(rows, finals);
+    if (this.#kept === null || this.#keptCount === 0) return { pages, isInVocabulary, codes };
+    const widths = new Uint16Array(this.size);
+    for (const [entry, width] of this.#widths.entries())
+      widths[finals[FIRST_ENTRY + entry] as number] = width;
+    const numbers = writeNumbers(this.#kept.subarray(0, this.#keptCount), codes, widths, sections);
+    return { pages, isInVocabulary, codes, numbers };
   }
 
   #codesOf(rows: number, finals: Uint16Array): Uint16Array {

@@ -1,9 +1,12 @@
 // A column of a block, read as far as a search needs it.
 
 import { binarySearch } from '../../lib/binary-search.ts';
-import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MASK } from './layout.ts';
+import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY } from './layout.ts';
+import { type Numbers, readNumbers } from './numbers.ts';
+import type { Section } from './sections.ts';
 
-const [END_CHARACTER, MASK_CHARACTER] = [String.fromCharCode(END), String.fromCharCode(MASK)];
+const END_CHARACTER = String.fromCharCode(END);
+const ANY_MASK = /[\xfb-\xfe]/;
 
 /** Some entries of a dictionary. */
 export class Page {
@@ -33,7 +36,7 @@ export class Page {
   }
 
   isMasked(entry: number): boolean {
-    return this.#latin1Of(entry).includes(MASK_CHARACTER);
+    return ANY_MASK.test(this.#latin1Of(entry));
   }
 
   /** A mask becomes U+FFFD. */
@@ -46,6 +49,7 @@ export class Page {
 
 interface Pages {
   page(layout: EntriesLayout): Page;
+  read(section: Section): Buffer;
 }
 
 /** Its reads throw DamagedBlock. */
@@ -74,6 +78,12 @@ export class Column {
     return codes;
   }
 
+  /** Null if it has none. Each call reads them again. */
+  get numbers(): Numbers | null {
+    const { numbers } = this.layout;
+    return numbers === undefined ? null : readNumbers(numbers, this.codes, this.#block);
+  }
+
   /** By code: null for a missing value, and undefined for one that only the record has. */
   get values(): (string | null | undefined)[] {
     const values: (string | null | undefined)[] = [null, undefined];
@@ -94,6 +104,6 @@ export class Column {
         for (let row = 0; row < own.length; row += 1) if (codes[row] !== 0) own[row] = 0;
       return own;
     };
-    return new Column({ ...this.layout, codes: { planes: [] } }, this.#block, readCodes);
+    return new Column({ ...this.layout, codes: { planes: [] }, numbers: undefined }, this.#block, readCodes);
   }
 }

@@ -12,8 +12,9 @@ import type { IndexState, IndexUpdate, PartitionState, ReadBatches } from '../pr
 import { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
 import type { Block } from './block.ts';
-import { BlockWriter, SIZES, type Sizes } from './block-writer.ts';
+import { BlockWriter } from './block-writer.ts';
 import type { Indexes } from './indexes.ts';
+import { SIZES, type Sizes } from './layout.ts';
 import type { PartitionIndex } from './partition-index.ts';
 import type { Span } from './spans.ts';
 

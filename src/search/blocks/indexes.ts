@@ -6,7 +6,7 @@ import { LoggerError } from '../../errors.ts';
 import type { PartitionState } from '../protocol/types.ts';
 import type { PartitionReader } from '../records/reader.ts';
 import { INDEX_VERSION } from './block.ts';
-import type { Sizes } from './block-writer.ts';
+import type { Sizes } from './layout.ts';
 import { attempt, PartitionIndex } from './partition-index.ts';
 
 export interface Volume {

@@ -1,22 +1,49 @@
-// How a column is stored: a dictionary of values in pages, and a code for each record.
+// The sizes of a block, and how a column is stored: a dictionary of values in pages, and a code for each record.
 import type { Section } from './sections.ts';
+import { PARTS } from './word-table.ts';
 
 /** The codes that stand for no entry of the dictionary. Of an unknown value, the index has only the words and trigrams. */
 export const MISSING = 0;
 export const UNKNOWN = 1;
 export const FIRST_ENTRY = 2;
 
-// UTF-8 has neither byte.
+// UTF-8 has none of these bytes.
 /** Ends each entry of a page. */
-export const END = 0xfe;
-/** Stands for a word with a digit. Without those words, lines that differ only in numbers and ids share an entry. */
-export const MASK = 0xff;
+export const END = 0xff;
+/**
+ * Each stands for a word with a digit. Without those words, lines that differ only in numbers and ids share an entry. A part of a word
+ * never has a later mask than the whole.
+ */
+export const MASKS = {
+  /** A short number that the column keeps beside its codes. */
+  kept: 0xfb,
+  short: 0xfc,
+  /** At most one of its bytes is no hexadecimal digit. */
+  id: 0xfd,
+  name: 0xfe,
+} as const;
+export const SHORT_DIGITS_MAX = 3;
+
+/** By byte. */
+export const NOT_HEX = Uint8Array.from({ length: 256 }, (_, byte) =>
+  Number(/[^\da-f]/i.test(String.fromCharCode(byte))),
+);
+
+export function maskOfWord(bytes: Uint8Array, from: number, to: number): number {
+  let others = 0;
+  let isShort = to - from <= SHORT_DIGITS_MAX;
+  for (let at = from; at < to && others < 2; at += 1) {
+    others += NOT_HEX[bytes[at] as number] as number;
+    isShort &&= (bytes[at] as number) <= 0x39;
+  }
+  return isShort ? MASKS.short : others < 2 ? MASKS.id : MASKS.name;
+}
 
 /**
  * A field has a column for each time that a record repeats it, and others for where it is the record's message or time.
  *
  * - `time` has no values and no words.
- * - `recognized` is the level, the service, or a field of the source.
+ * - `recognized` is the level, the service, a field of the source, or a note for LogQL: `critical`, and those of forms.ts.
  * - `frame` is what a line has besides its values, such as the names of logfmt.
  * - `rest` marks the records with fields that got no column.
  */
@@ -42,10 +69,19 @@ export type CodesLayout =
   /** The code follows from that of another column, as the namespace does from the pod. The planes have it for each of those. */
   | { readonly planes: readonly Section[]; readonly base: number };
 
+export interface NumbersLayout {
+  readonly values: readonly Section[];
+  readonly widths: readonly Section[];
+}
+
+/** `all` if `isEnvelope` holds for each value of a column, and `none` if each is a field of the line itself. */
+export type Envelope = 'all' | 'some' | 'none';
+
 export interface ColumnLayout {
   readonly name: string;
   readonly role: Role;
-  /** Its entries have a MASK for each word with a digit. */
+  readonly envelope: Envelope;
+  /** Its entries have one of the MASKS for each word with a digit. */
   readonly isMasked: boolean;
   readonly hasUnknown: boolean;
   /** Many of the records have it. */
@@ -54,4 +90,26 @@ export interface ColumnLayout {
   readonly isInVocabulary: boolean;
   readonly pages: readonly PageLayout[];
   readonly codes: CodesLayout;
+  /** Missing if it has kept none, or has given them up. */
+  readonly numbers?: NumbersLayout | undefined;
 }
+
+const KiB = 1024;
+
+export const SIZES = {
+  /** The records of a part, which is what a hidden word leads to. It is the size of a batch of lines. */
+  partBytes: 192 * KiB,
+  blockBytes: PARTS * 192 * KiB,
+  /** Fewer new records wait for more. */
+  tailBytes: 64 * KiB,
+  /** A smaller block may spend as much as one of this size. */
+  budgetBytesMin: 128 * KiB,
+  pageBytes: 64 * KiB,
+  columns: 512,
+  /** The columns of one name. */
+  repeats: 8,
+};
+export type Sizes = typeof SIZES;
+
+/** Rows and codes have 16 bits. */
+export const ROWS_MAX = 65_000;

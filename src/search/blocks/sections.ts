@@ -17,6 +17,8 @@ const PARAMETERS = {
   text: { [constants.ZSTD_c_compressionLevel]: 6 },
   // Short matches among few different bytes are chance, and cost more than the bytes do.
   codes: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_minMatch]: 7 },
+  // An address is four bytes.
+  numbers: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD_c_minMatch]: 4 },
 } as const;
 
 /** The file is missing, cut off or changed. */

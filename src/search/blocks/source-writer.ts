@@ -4,7 +4,8 @@ import { SOURCE_NAMES } from '../../contract/search.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { fieldsOfSource, isSourceName, type Source } from '../fields/source.ts';
 import { type Base, planesOf } from './codes.ts';
-import { ColumnWriter, fitsDictionary, type Hidden } from './column-writer.ts';
+import { ColumnWriter, fitsDictionary } from './column-writer.ts';
+import type { Hidden } from './hidden.ts';
 import { type ColumnLayout, SOURCE_BASE } from './layout.ts';
 import type { Section, SectionWriter } from './sections.ts';
 
@@ -112,6 +113,7 @@ export class SourceWriter {
     const { pages, isInVocabulary, codes } = column.finish(sections, this.#count, pageBytes);
     return {
       role: column.role,
+      envelope: 'all',
       isMasked: false,
       hasUnknown: false,
       isCommon: false,

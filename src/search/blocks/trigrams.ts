@@ -29,8 +29,9 @@ export class TrigramWriter {
   }
 }
 
-/** False if no text of the set contains these ASCII letters and digits. */
-export function mayContain(set: Uint8Array, fragment: string): boolean {
+/** False if no text of the set contains these ASCII letters and digits. With `lacksHex`, hexadecimal texts were not added. */
+export function mayContain(set: Uint8Array, fragment: string, lacksHex = false): boolean {
+  if (lacksHex && /^[\da-f]*$/i.test(fragment)) return true;
   const numberAt = (at: number): number => NUMBERS[fragment.charCodeAt(at)] as number;
   for (let at = 0; at + 2 < fragment.length; at += 1) {
     const trigram = trigramOf(numberAt(at), numberAt(at + 1), numberAt(at + 2));

@@ -9,7 +9,7 @@ const PLACE_BITS = 7;
 export const PARTS = 108;
 const PAGES = 18;
 const ALL_PAGES = PARTS + PAGES;
-const ALL_PARTS = ALL_PAGES + 1;
+export const ALL_PARTS = ALL_PAGES + 1;
 
 const HASHES = 2 ** (32 - PLACE_BITS);
 /** One block in 2 to this power names a place for a word that it lacks. */
@@ -101,8 +101,14 @@ const places = new Uint8Array(1 << PLACE_BITS);
 const stamps = new Int32Array(1 << PLACE_BITS);
 
 /** Each place has a bit that says whether it is the last. */
-function addPlaces(bits: BitWriter, count: number, parts: number, listedMax: number): void {
-  const hasAllParts = parts > listedMax;
+function addPlaces(
+  bits: BitWriter,
+  count: number,
+  parts: number,
+  listedMax: number,
+  isEverywhere: boolean,
+): void {
+  const hasAllParts = parts > listedMax || isEverywhere;
   const hasAllPages = count - parts > PAGES / 3;
   let kept = 0;
   for (let at = 0; at < count; at += 1) {
@@ -127,13 +133,13 @@ function bucketsOf(keys: Uint32Array, range: number, listedMax: number): Uint8Ar
       const place = (keys[at] as number) & ((1 << PLACE_BITS) - 1);
       if (stamps[place] === word) continue;
       stamps[place] = word;
-      places[count++] = place;
+      if (place !== ALL_PARTS) places[count++] = place;
       if (place < PARTS) parts += 1;
     }
     while (word >= (ends.length + 1) * BUCKET_RANGE) last = ends.push(bits.align()) * BUCKET_RANGE;
     for (let zeros = (word - last) >>> STEP_BITS; zeros > 0; zeros -= 1) bits.add(0, 1);
     bits.add((((word - last) & ((1 << STEP_BITS) - 1)) << 1) | 1, STEP_BITS + 1);
-    addPlaces(bits, count, parts, listedMax);
+    addPlaces(bits, count, parts, listedMax, stamps[ALL_PARTS] === word);
     last = word;
   }
   while (ends.length * BUCKET_RANGE < range) ends.push(bits.align());
@@ -144,8 +150,8 @@ export class WordTableWriter {
   /** A hash, with a place in its low bits. */
   #keys = new Uint32Array(1024);
   #count = 0;
-  /** Spares most repeats. */
-  readonly #recent = new Int32Array(4096).fill(-1);
+  /** Spares most repeats. At first no slot has a key that belongs there. */
+  readonly #recent = new Int32Array(4096).fill(-1, 0, 1);
 
   /** Leaves room for the words of the dictionaries. */
   get isFull(): boolean {

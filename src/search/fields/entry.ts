@@ -44,8 +44,10 @@ export interface Entry extends Fields {
   /** The record's value as it was written. Empty in a skimmed entry. */
   text: string;
   source: Source | null;
-  /** The line as its program wrote it, without a shipper's wrapping or prefix. Not for a skimmed entry. */
+  /** The line as its program wrote it, without a shipper's wrapping or prefix. A skimmed entry may have a character for each byte. */
   line: string;
+  /** Set if the fields from `lineFrom` to `lineTo` are exactly the members or the pairs of `line`. */
+  syntax: 'json' | 'logfmt' | null;
   /** What the fields before `lineFrom` belong to. Those from `lineTo` on are the record's key and headers. */
   wrapping: Wrapping | null;
   lineFrom: number;
@@ -93,6 +95,7 @@ const contextOf = (recordMs: number, reading: Reading, headers: Headers | null):
     text: '',
     source: headers?.source ?? null,
     line: '',
+    syntax: null,
     wrapping: null,
     lineFrom: 0,
     lineTo: 0,
@@ -129,6 +132,8 @@ export function skimmedEntryOf(
     return entry;
   }
   context.layers = 1;
+  context.entry.line = context.entry.message;
+  context.entry.syntax = 'json';
   recognizeJson(0, context, skimmed.shipped);
   skimmed.lineBytes = context.hasLine ? Buffer.byteLength(context.entry.line) : to - from;
   return finished(context.entry, headers);
@@ -228,14 +233,19 @@ function addJsonWithTrace(line: string, entry: Entry): boolean {
   return true;
 }
 
+const isWholeLine = (layer: string, firstField: number, { line, lineFrom }: Entry): boolean =>
+  firstField === lineFrom && layer === line;
+
 function addLayer(line: string, context: Context): Layer {
   const { entry } = context;
   const from = entry.names.length;
   context.layers += 1;
   entry.message = line;
+  entry.syntax = null;
   const shipped = mayWrap(context) ? addWrappingFields(line, entry) : addJsonFields(line, entry) && null;
   if (shipped !== false) {
     entry.jsonLines.push(line);
+    if (isWholeLine(line, from, entry)) entry.syntax = 'json';
     return recognizeJson(from, context, shipped);
   }
   if (entry.source !== null && !context.isQuoted && addJsonWithTrace(line, entry))
@@ -246,6 +256,7 @@ function addLayer(line: string, context: Context): Layer {
   context.expectsRuntime = false;
   if (addLogfmtFields(line, entry) && own === null) {
     entry.textLines.push(line);
+    if (isWholeLine(line, from, entry)) entry.syntax = 'logfmt';
     return recognize(rolesOf(entry, from, context), context);
   }
   if (context.isQuoted) return 'text';
@@ -336,6 +347,7 @@ function winsOverOuterTime({ level, timeField }: Roles, { entry, isQuoted, isTim
 function takeLine(line: string | undefined, wrapping: Wrapping, context: Context): void {
   const { entry } = context;
   entry.wrapping ??= wrapping;
+  entry.syntax = null;
   entry.lineFrom = entry.names.length;
   if (line === undefined) return;
   entry.line = line.endsWith('\n') ? line.slice(0, line.endsWith('\r\n') ? -2 : -1) : line;
@@ -423,6 +435,14 @@ function unwrap({ messageField: field, level, isTransport }: Roles, context: Con
     entry.values[field] = line;
     if (name === 'log') entry.names[field] = 'message';
   }
+}
+
+/** Whether a fatal line calls itself critical, which Loki tells apart. */
+export function isCritical({ level, values, line }: Entry): boolean {
+  if (level !== 'fatal') return false;
+  const word =
+    values.find((value) => /^(?:critical|fatal)$/i.test(value)) ?? /\b(?:critical|fatal)\b/i.exec(line)?.[0];
+  return word?.toLowerCase() === 'critical';
 }
 
 /** Whether this field is no content of the line, but its shipper's, or the record's key or a header. */

@@ -3,6 +3,7 @@
 import { withoutColours } from '../fields/colours.ts';
 import type { Stage } from '../protocol/logql.ts';
 import type { BlockFilter } from '../query/filter-block.ts';
+import { lineFilterOf } from '../query/filter-line.ts';
 import { both, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../query/match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
 import { compileAll, type Query } from '../query/query.ts';
@@ -31,6 +32,8 @@ const isFoundInBytes = (text: string): boolean =>
 interface Filter {
   readonly stage: LineStage;
   readonly like: Query;
+  /** One for each text. Null for expressions and patterns. */
+  readonly inIndex: readonly Query['filterBlock'][] | null;
   /** Whether a line has one of the texts. */
   readonly test: (line: string) => boolean;
   /** The texts, if they can be looked for as bytes. */
@@ -48,6 +51,7 @@ export class LineFilters {
     this.#filters = stages.map((stage) => ({
       stage,
       like: compileAll(lineTerm(stage), ''),
+      inIndex: stage.syntax === 'text' ? stage.texts.map(lineFilterOf) : null,
       test: compiler.lineTest(stage),
       needles:
         stage.syntax === 'text' && stage.texts.every(isFoundInBytes)
@@ -59,8 +63,11 @@ export class LineFilters {
 
   /** Throws DamagedBlock. */
   filterBlock(filter: BlockFilter): MatchMask {
-    return joined(true, this.#filters, ({ stage, like }) => {
-      const found = both(like.filterBlock(filter), UNSURE);
+    return joined(true, this.#filters, ({ stage, like, inIndex }) => {
+      const found =
+        inIndex === null
+          ? both(like.filterBlock(filter), UNSURE)
+          : joined(false, inIndex, (one) => one(filter));
       return stage.isNegated ? opposite(found) : found;
     });
   }

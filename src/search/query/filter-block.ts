@@ -3,10 +3,12 @@
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column, Page } from '../blocks/column.ts';
 import { FIRST_ENTRY, type PageLayout, UNKNOWN } from '../blocks/layout.ts';
+import type { Numbers } from '../blocks/numbers.ts';
 import { mayContain } from '../blocks/trigrams.ts';
 import { pageBit } from '../blocks/word-table.ts';
 import { ASCII_LETTERS, fold, hasPhrase, type Word, wordsOf } from '../words.ts';
 import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
+import { type Literal, type Occurrence, verdictOf } from './literal.ts';
 import { both, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from './pace.ts';
 import type { ValueTest } from './values.ts';
@@ -18,8 +20,8 @@ export interface BlockFilter {
   readonly isOver: () => boolean;
 }
 
-/** Without `test`, each value that has the index terms is unsure. */
-export type Probe = Pick<ValueTest, 'cost' | 'holdsIfMasked'> & {
+/** Without `test` and `literal`, each value that has the index terms is unsure. */
+export type Probe = Pick<ValueTest, 'cost' | 'holdsIfMasked' | 'literal'> & {
   readonly indexTerms: IndexTerms;
   readonly test: ValueTest['test'] | null;
 };
@@ -65,7 +67,7 @@ export function filterRare(block: OpenBlock, words: readonly Word[]): MatchMask 
 }
 
 function mayBeMasked(block: OpenBlock, leaf: Leaf): boolean {
-  if (leaf.kind === 'fragment') return mayContain(block.trigrams('maskedTrigrams'), leaf.text);
+  if (leaf.kind === 'fragment') return mayContain(block.trigrams('maskedTrigrams'), leaf.text, true);
   return leaf.hasDigit && block.placesOf(leaf.hash).parts?.length !== 0;
 }
 
@@ -184,8 +186,61 @@ function filterPage(
   }
 }
 
-/** By code. */
-function tableOf(filter: BlockFilter, column: Column, probe: Probe, isOfField: boolean): Uint8Array {
+/** By code. `pending` has the entries on which the kept numbers of each row decide. */
+interface Verdicts {
+  readonly table: Uint8Array;
+  readonly pending: Map<number, readonly Occurrence[]>;
+}
+
+/** The same as `filterPage`, for all pages. */
+function findLiteral(
+  { block, isOver }: BlockFilter,
+  column: Column,
+  literal: Literal,
+  indexTerms: IndexTerms,
+  { table, pending }: Verdicts,
+): void {
+  const { isMasked, numbers, pages } = column.layout;
+  let pattern: RegExp | undefined;
+  let first = FIRST_ENTRY;
+  const take = (entry: number, occurrences: readonly Occurrence[]): void => {
+    const [{ verdict, numbers: wanted }] = occurrences as [Occurrence];
+    if (verdict === YES && wanted.length === 0) table[first + entry] = YES;
+    else if (numbers !== undefined && occurrences.some((one) => one.numbers.length > 0))
+      pending.set(first + entry, occurrences);
+    else table[first + entry] = isMasked ? IF_MASKED : UNSURE;
+  };
+  for (const layout of pages) {
+    const mayHave = (leaf: Leaf): MatchMask =>
+      (isMasked && mayBeMasked(block, leaf)) || pagesWith(block, column, leaf) & pageBit(layout.number)
+        ? YES
+        : NO;
+    if (isOver()) return void table.fill(UNSURE, first);
+    if (byLeaves(indexTerms, mayHave) !== NO) {
+      pattern ??= literal.patternFor((text) => isMasked && mayBeMasked(block, { kind: 'fragment', text }));
+      literal.find(pattern, block.page(layout), take);
+    }
+    first += layout.entries;
+  }
+}
+
+/** Adds the verdicts of the rows with these codes, in the parts that have the masked words. */
+function addPending(
+  mask: Uint8Array,
+  column: Column,
+  pending: Verdicts['pending'],
+  stretches: readonly Stretch[],
+): void {
+  const { codes, numbers } = column;
+  const byCode = Array.from({ length: column.size }, (_, code) => pending.get(code));
+  for (const { from, to, holding } of stretches)
+    for (let row = from; row < to && holding & IF_MASKED; row += 1) {
+      const occurrences = byCode[codes[row] as number];
+      if (occurrences !== undefined) (mask[row] as number) |= verdictOf(occurrences, numbers as Numbers, row);
+    }
+}
+
+function verdictsOf(filter: BlockFilter, column: Column, probe: Probe, isOfField: boolean): Verdicts {
   const { role, hasUnknown, pages } = column.layout;
   const table = new Uint8Array(column.size);
   // A field of the rest may decide what another means, as `log` does.
@@ -195,13 +250,18 @@ function tableOf(filter: BlockFilter, column: Column, probe: Probe, isOfField: b
     byLeaves(probe.indexTerms, (leaf) => (mayBeUnknown(filter.block, leaf) ? YES : NO)) !== NO
   )
     table[UNKNOWN] = IF_UNKNOWN;
+  const verdicts = { table, pending: new Map() };
+  if (probe.literal && (column.layout.isMasked || probe.test === null)) {
+    findLiteral(filter, column, probe.literal, probe.indexTerms, verdicts);
+    return verdicts;
+  }
   let first = FIRST_ENTRY;
   for (const page of pages) {
     const own = table.subarray(first, first + page.entries);
     filterPage(filter, column, page, probe, own);
     first += page.entries;
   }
-  return table;
+  return verdicts;
 }
 
 /** Adds the verdicts of the rows [from, to). */
@@ -260,12 +320,16 @@ export function filterColumns(
   let stretches: Stretch[] | null = null;
   let mask: Uint8Array | null = null;
   for (const column of columns) {
-    const table = tableOf(filter, column, probe, isOfField);
+    const { table, pending } = verdictsOf(filter, column, probe, isOfField);
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
     const tables = new Map<number, Uint8Array | null>();
     let codes: Uint16Array | null = null;
     stretches ??= stretchesOf(block, probe.indexTerms);
+    if (pending.size > 0) {
+      mask ??= forRows(block.head.rows);
+      addPending(mask, column, pending, stretches);
+    }
     for (const { from, to, holding } of stretches) {
       if (!tables.has(holding)) tables.set(holding, resolved(table, holding));
       const own = tables.get(holding) ?? null;

@@ -7,6 +7,7 @@ import { Expression } from '../expression.ts';
 import { levelOf, numberedLevelOf } from '../fields/levels.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Prefilter } from '../records/prefilter.ts';
 import { fold, hasPhrase, isLetterAt, type Word, wordsOf } from '../words.ts';
+import { Literal } from './literal.ts';
 import { NUMBER } from './quantities.ts';
 import { between, networkTest, scaleOf } from './ranges.ts';
 import { invalidQuery, type Term } from './syntax.ts';
@@ -19,6 +20,8 @@ export interface ValueTest {
   readonly words: readonly Word[];
   /** A value passes if it passes with U+FFFD in place of some of its words, as the index may have it. */
   readonly holdsIfMasked?: boolean;
+  /** A value passes exactly if it has this text. */
+  readonly literal?: Literal | null;
   /** For the record of a matching value. Never a boolean. */
   readonly needles: Prefilter;
   /** A term without a field also tests these lines as they were written. */
@@ -59,6 +62,7 @@ export function valueTestOf(term: Term): ValueTest {
         test: term.test,
         testLine: term.test,
         holdsIfMasked: false,
+        literal: null,
         cost: term.cost,
       };
     case 'range':
@@ -86,7 +90,8 @@ function textTest(text: string, isWhole: boolean, field: string | null): ValueTe
   if (isInNetwork !== null)
     return { test: (value) => test(value) || isInNetwork(value), words: [], needles: MAYBE, cost: 0 };
   const holdsIfMasked = !text.includes(MASKED_WORD);
-  return { test, words: wordsOf(phrase), needles: needleOf(phrase, true), cost: 0, holdsIfMasked };
+  const literal = isWhole || isNumber ? null : Literal.phrase(phrase);
+  return { test, words: wordsOf(phrase), needles: needleOf(phrase, true), cost: 0, holdsIfMasked, literal };
 }
 
 /** Only a text with these can reach beyond one value of JSON. */
@@ -112,7 +117,7 @@ function spacedTest(text: string, exact: ValueTest): ValueTest {
     const folded = fold(value);
     return folded.includes(longest) && hasPhrase(folded.replace(/\s+/g, ' '), phrase);
   };
-  return { ...exact, test, needles: needleOf(parts.join('\n'), true) };
+  return { ...exact, test, literal: null, needles: needleOf(parts.join('\n'), true) };
 }
 
 const longestOf = (texts: readonly string[]): string =>

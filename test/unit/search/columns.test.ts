@@ -73,6 +73,7 @@ describe('a block agrees with its records', () => {
               `"${word}"`,
             ])
               if (piece !== '') one.check(queryOf(text), text);
+            for (const text of [piece, word, piece.slice(2)]) one.checkLineText(text);
           }
         },
       ),

@@ -1,0 +1,32 @@
+// How a line relates to its fields. LogQL works on the line, and the index has only the fields, so it notes both answers for each record.
+import { withoutColours } from '../fields/colours.ts';
+import type { Entry } from '../fields/entry.ts';
+
+/** For `| json`: one object without arrays, whose members are the line's own fields, or a line that is no object at all. */
+export function formOf({ line, syntax }: Entry): 'json' | 'text' | null {
+  if (syntax === 'json') return line[0] !== '{' || (line.includes('[') && ARRAY.test(line)) ? null : 'json';
+  return MAY_BE_OBJECT.test(line) && /^\s*\{/.test(withoutColours(line)) ? null : 'text';
+}
+
+const ARRAY = /"[\0- ]*:[\0- ]*\[/;
+const MAY_BE_OBJECT = /^[^!-z]/;
+
+/**
+ * For line filters. Apart from space at its end, the line is its `message`, or it consists of the names and values of its own fields and
+ * the punctuation of `json` or `logfmt`. In those two, only quotes, backslashes and ESCAPED_CONTROLS are escaped.
+ */
+export type Spelling = 'message' | 'json' | 'logfmt';
+
+export const ESCAPED_CONTROLS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+const OTHER_ESCAPE = /\\[^"\\nrt]/;
+
+/** `hasMessage` says that a column has the message. JSON with a frame has names without values. */
+export function spellingOf(
+  { line, syntax, message }: Entry,
+  hasMessage: boolean,
+  hasFrame: boolean,
+): Spelling | null {
+  if (syntax === null)
+    return hasMessage && (message === line || message === withoutColours(line).trimEnd()) ? 'message' : null;
+  return (syntax === 'json' && hasFrame) || (line.includes('\\') && OTHER_ESCAPE.test(line)) ? null : syntax;
+}

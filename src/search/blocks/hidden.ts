@@ -1,0 +1,171 @@
+// What the columns of a block have in common: the words of their dictionaries, and the words and trigrams of text that is in none.
+// Masking is the hottest loop of the indexer, so it copies four bytes at a time until it meets a digit.
+import { Viewed } from '../viewed.ts';
+import { ASCII_LETTERS, FNV_BASIS, hashStep, WordCursor } from '../words.ts';
+import { Dictionary } from './dictionary.ts';
+import { END, type EntriesLayout, MASKS, maskOfWord, NOT_HEX, SHORT_DIGITS_MAX } from './layout.ts';
+import type { SectionWriter } from './sections.ts';
+import { TrigramWriter } from './trigrams.ts';
+import { ALL_PARTS, WordTableWriter } from './word-table.ts';
+
+export const VALUE_BYTES_MAX = 8 * 1024;
+
+/** The result of `Hidden.mask`, until its next call. */
+export const masked = {
+  text: new Viewed(Buffer.alloc(VALUE_BYTES_MAX)),
+  sizeBytes: 0,
+  numbers: new Uint16Array(VALUE_BYTES_MAX / 2),
+  count: 0,
+};
+
+const SPACE = 0x20;
+const MINUS = 0x2d;
+const DOT = 0x2e;
+const ZERO = 0x30;
+const COLON = 0x3a;
+const EQUALS = 0x3d;
+const ASCII = 0x80;
+
+const cursor = new WordCursor();
+
+const isDigit = (byte: number): boolean => (byte - ZERO) >>> 0 < 10;
+
+/** Not 0 if one of the four bytes is a digit. */
+function digitsIn(four: number): number {
+  const distances = four ^ 0x30303030;
+  return ((distances - 0x0a0a0a0a) | 0) & ~distances & 0x80808080;
+}
+
+/** Where an address or a version ends whose first number ends at `from`. 0 if it has fewer than three numbers. */
+function dottedEnd(bytes: Uint8Array, from: number, to: number): number {
+  let at = from;
+  let dots = 0;
+  for (; at + 1 < to && bytes[at] === DOT && isDigit(bytes[at + 1] as number); dots += 1)
+    for (at += 2; at < to && isDigit(bytes[at] as number); ) at += 1;
+  return dots >= 2 ? at : 0;
+}
+
+/** Whether a date, a time or a fraction continues at `at`. */
+function continues(bytes: Uint8Array, at: number, to: number): boolean {
+  if (at + 1 >= to) return false;
+  const sign = bytes[at] as number;
+  return sign >= MINUS && sign <= COLON && isDigit(bytes[at + 1] as number);
+}
+
+export class Hidden {
+  readonly words = new WordTableWriter();
+  /** Without those of hexadecimal words, a few hundred of which have all that there are. */
+  readonly maskedTrigrams = new TrigramWriter();
+  readonly unknownTrigrams = new TrigramWriter();
+  /** By row. */
+  readonly parts: Uint8Array;
+  pages = 0;
+  /** Null once it has overflowed. */
+  #vocabulary: Dictionary | null = new Dictionary();
+  /** By word of the vocabulary, the page in which it was seen last. */
+  readonly #lastPlaces: number[] = [];
+  /** By a short number and its length: 1 if the table has it. */
+  readonly #hasShort = new Uint8Array((SHORT_DIGITS_MAX + 1) * 10 ** SHORT_DIGITS_MAX);
+
+  constructor(rows: number) {
+    this.parts = new Uint8Array(rows);
+  }
+
+  add(bytes: Uint8Array, from: number, to: number, row: number): void {
+    this.unknownTrigrams.add(bytes, from, to);
+    this.addWords(bytes, from, to, this.parts[row] as number);
+  }
+
+  addWords(bytes: Uint8Array, from: number, to: number, place: number): void {
+    for (let at = from; cursor.find(bytes, at, to); at = cursor.end) this.words.add(cursor.hash, place);
+  }
+
+  addToVocabulary(page: Viewed, place: number): void {
+    for (let at = 0; cursor.find(page.bytes, at, page.bytes.length); at = cursor.end) {
+      const word = this.#vocabulary?.entryOf(page, cursor.start, cursor.end) ?? -1;
+      if (word < 0) this.#vocabulary = null;
+      else if (this.#lastPlaces[word] === place) continue;
+      else this.#lastPlaces[word] = place;
+      this.words.add(cursor.hash, place);
+    }
+  }
+
+  /** Null if it is larger than `maxBytes`. */
+  writeVocabulary(sections: SectionWriter, maxBytes: number): EntriesLayout | null {
+    if (this.#vocabulary === null || this.#vocabulary.sizeBytes > maxBytes) return null;
+    const words = this.#vocabulary.texts.sort().map((word) => word + String.fromCharCode(END));
+    return { entries: words.length, text: sections.add(Buffer.from(words.join(''), 'latin1'), 'text') };
+  }
+
+  /** Writes the value to `masked`. It keeps the short numbers that people search for: `status 503`, `code=137`, `10.0.3.17`. */
+  mask({ bytes, view }: Viewed, from: number, to: number, row: number): void {
+    const { bytes: text, view: textView } = masked.text;
+    let size = 0;
+    let dottedTo = 0;
+    masked.count = 0;
+    for (let at = from; ; ) {
+      const gap = at;
+      for (; at + 4 <= to; at += 4, size += 4) {
+        const four = view.getInt32(at, true);
+        if (digitsIn(four) !== 0) break;
+        textView.setInt32(size, four, true);
+      }
+      while (at < to && !isDigit(bytes[at] as number)) text[size++] = bytes[at++] as number;
+      if (at >= to) break;
+      const start = at;
+      const before = start === from ? SPACE : (bytes[start - 1] as number);
+      let number = 0;
+      for (; at < to && at - start < SHORT_DIGITS_MAX && isDigit(bytes[at] as number); at += 1)
+        number = 10 * number + (bytes[at] as number) - ZERO;
+      const after = at < to ? (bytes[at] as number) : SPACE;
+      if ((before | after) >= ASCII || ASCII_LETTERS[before] !== 0 || ASCII_LETTERS[after] !== 0) {
+        const mask = this.#hideWord(bytes, gap, start, to, row);
+        size -= start - cursor.start;
+        text[size++] = mask;
+        at = cursor.end;
+        continue;
+      }
+      this.#hideShort(bytes, start, at, number);
+      if (after === DOT && at > dottedTo) dottedTo = dottedEnd(bytes, at, to);
+      const isWanted =
+        at <= dottedTo || ((before === SPACE || before === EQUALS) && !continues(bytes, at, to));
+      const isKept = isWanted && (at - start === 1 || bytes[start] !== ZERO);
+      if (isKept) masked.numbers[masked.count++] = number;
+      text[size++] = isKept ? MASKS.kept : MASKS.short;
+    }
+    masked.sizeBytes = size;
+  }
+
+  /** Times put each short number into nearly every part, so the table does not list those. */
+  #hideShort(bytes: Uint8Array, from: number, to: number, number: number): void {
+    const key = (SHORT_DIGITS_MAX + 1) * number + to - from;
+    if (this.#hasShort[key] === 1) return;
+    this.#hasShort[key] = 1;
+    this.addWords(bytes, from, to, ALL_PARTS);
+  }
+
+  /** Moves the cursor to the word in [from, to) whose first digit is at `digit`, and returns its mask. */
+  #hideWord(bytes: Uint8Array, from: number, digit: number, to: number, row: number): number {
+    let start = digit;
+    while (start > from && ASCII_LETTERS[bytes[start - 1] as number] !== 0) start -= 1;
+    let hash = FNV_BASIS;
+    let others = 0;
+    let end = start;
+    for (; end < to; end += 1) {
+      const letter = ASCII_LETTERS[bytes[end] as number] as number;
+      if (letter === 0) break;
+      hash = hashStep(hash, letter);
+      others += NOT_HEX[letter] as number;
+    }
+    const isAscii =
+      (start === from || (bytes[start - 1] as number) < ASCII) &&
+      (end === to || (bytes[end] as number) < ASCII);
+    cursor.start = start;
+    cursor.end = end;
+    cursor.hash = hash;
+    if (!isAscii) for (let at = from; cursor.find(bytes, at, to) && !cursor.hasDigit; ) at = cursor.end;
+    this.words.add(cursor.hash, this.parts[row] as number);
+    if (others > 0 || !isAscii) this.maskedTrigrams.add(bytes, cursor.start, cursor.end);
+    return isAscii && others < 2 ? MASKS.id : maskOfWord(bytes, cursor.start, cursor.end);
+  }
+}

@@ -1,0 +1,118 @@
+// Answers LogQL's `|=` for all records of a block. The index has fields and not lines, so the spelling of each line (blocks/forms.ts)
+// says whether its fields decide.
+import { isField, type OpenBlock } from '../blocks/block.ts';
+import type { Column } from '../blocks/column.ts';
+import { ESCAPED_CONTROLS, type Spelling } from '../blocks/forms.ts';
+import { EXTRACTED } from '../fields/source.ts';
+import { needleOf } from '../records/prefilter.ts';
+import { isLetterAt, wordsOf } from '../words.ts';
+import { type BlockFilter, filterColumns, filterLines, filterPresent, type Probe } from './filter-block.ts';
+import { allLeaves, fragmentsOf } from './index-terms.ts';
+import { Literal } from './literal.ts';
+import { both, either, forRows, joined, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
+
+type Filter = (filter: BlockFilter) => MatchMask;
+
+/** Those at its ends may be parts of longer ones. */
+function innerWordsOf(text: string): ReturnType<typeof wordsOf> {
+  let [from, to] = [0, text.length];
+  while (isLetterAt(text, from)) from += 1;
+  while (isLetterAt(text, to - 1)) to -= 1;
+  return wordsOf(text.slice(from, to));
+}
+
+function probeOf(text: string): Probe {
+  const parts = [allLeaves(innerWordsOf(text)), fragmentsOf(needleOf(text, false))];
+  return { indexTerms: { kind: 'all', parts }, literal: Literal.substring(text), test: null, cost: 0 };
+}
+
+/** All letters that JSON has outside of its strings. */
+const SCALARS = 'true false null NaN Infinity E';
+
+/** Whether an occurrence of the text may reach beyond one name or value. */
+function maySpan(text: string, spelling: Spelling, block: OpenBlock): boolean {
+  if (spelling === 'json')
+    return /[ ,:[\]{}]/.test(text) && (text.match(/[a-z]/gi) ?? []).every((one) => SCALARS.includes(one));
+  const last = text.slice(text.lastIndexOf(' ') + 1);
+  return (
+    text.includes('=') || (last !== text && block.columns.some(({ layout }) => layout.name.startsWith(last)))
+  );
+}
+
+/** The name of a column joins those of nested objects with dots, and may have got a suffix. */
+function inName(text: string, { layout: { name, envelope } }: Column): MatchMask {
+  if (!name.includes(text)) return NO;
+  return envelope === 'none' && !text.includes('.') && !name.endsWith(EXTRACTED) ? YES : UNSURE;
+}
+
+function inFieldsOf(text: string): Filter {
+  const probe = probeOf(text);
+  // The line `"a\nb"` has `nb`.
+  const control = ESCAPED_CONTROLS[text.charAt(0)];
+  const afterEscape = control && control + text.slice(1);
+  const escapeProbe = afterEscape ? probeOf(afterEscape) : null;
+  return (filter) => {
+    const { columns, contents } = filter.block;
+    const own = columns.filter(({ layout }) => isField(layout) && layout.envelope !== 'all');
+    const mayBeInTime = [...text].every((one) => one > '~' || contents.timeCharacters.includes(one));
+    return joined(false, own, (column) => {
+      const { name, role, envelope } = column.layout;
+      let present = inName(text, column);
+      if ((afterEscape && name.includes(afterEscape)) || (role === 'time' && mayBeInTime))
+        present = either(present, UNSURE);
+      let mask = present === NO ? NO : both(filterPresent(filter, [column]), present);
+      if (role === 'time') return mask;
+      if (escapeProbe !== null)
+        mask = either(mask, both(filterColumns(filter, [column], escapeProbe, false), UNSURE));
+      return either(
+        mask,
+        both(filterColumns(filter, [column], probe, false), envelope === 'none' ? YES : UNSURE),
+      );
+    });
+  };
+}
+
+function inMessageOf(text: string): Filter {
+  const probe = probeOf(text);
+  const trimmed = text.trimEnd() === text ? null : probeOf(text.trimEnd());
+  return (filter) => {
+    const columns = filter.block.columns.filter(({ layout }) => layout.role === 'message');
+    const mask = filterColumns(filter, columns, probe, false);
+    return trimmed === null
+      ? mask
+      : either(mask, both(filterColumns(filter, columns, trimmed, false), UNSURE));
+  };
+}
+
+function rowsWith(codes: Uint16Array, code: number): Uint8Array {
+  const mask = forRows(codes.length);
+  for (let row = 0; row < codes.length; row += 1) if (codes[row] === code) mask[row] = YES;
+  return mask;
+}
+
+/** Whether `Entry.line`, without colours, contains the text. The result throws DamagedBlock. */
+export function lineFilterOf(text: string): Filter {
+  if (text === '') return () => YES;
+  const [inMessage, inFields] = [inMessageOf(text), inFieldsOf(text)];
+  const fragments = fragmentsOf(needleOf(text, false));
+  const isUnescaped = !/["\\\p{Cc}]|[^\S ]/u.test(text);
+  return (filter) => {
+    const { block } = filter;
+    const filterSpelled = (spelling: Spelling | null | undefined): MatchMask => {
+      if (spelling === 'message') return inMessage(filter);
+      if (!spelling || !isUnescaped) return filterLines(filter, fragments, 'all');
+      const mask = inFields(filter);
+      return maySpan(text, spelling, block) ? either(mask, filterLines(filter, fragments, 'all')) : mask;
+    };
+    const column = block.columns.find(
+      ({ layout }) => layout.role === 'recognized' && layout.name === 'spelling',
+    );
+    if (column === undefined) return filterSpelled(null);
+    const { codes, values } = column;
+    const used = [...values.keys()].filter((code) => codes.includes(code));
+    return joined(false, used, (code) => {
+      const mask = filterSpelled(values[code] as Spelling | null | undefined);
+      return mask === NO || used.length === 1 ? mask : both(rowsWith(codes, code), mask);
+    });
+  };
+}

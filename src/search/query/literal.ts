@@ -1,0 +1,160 @@
+// Finds a fixed text among the entries of a dictionary, masked or not. Each word of the text that a mask could hide matches that mask
+// too. The kept numbers then decide row by row, so `status 503` and `10.0.3.17` need no record.
+import type { Page } from '../blocks/column.ts';
+import { END, MASKS, maskOfWord, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
+import type { Numbers } from '../blocks/numbers.ts';
+import { ASCII_LETTERS, WordCursor } from '../words.ts';
+import { NO, UNSURE, YES } from './match-mask.ts';
+
+/** A word of the text that a mask may stand for. */
+interface Slot {
+  /** In the text. */
+  readonly from: number;
+  readonly to: number;
+  readonly masks: readonly number[];
+  /** It may be a part of a longer word. */
+  readonly isOpen: boolean;
+  /** By kept number: 1 if it fits. */
+  readonly fitting: Uint8Array;
+}
+
+/** One place in an entry where the text may be. */
+export interface Occurrence {
+  /** If the numbers fit. */
+  readonly verdict: typeof YES | typeof UNSURE;
+  /** `at` counts the kept numbers of the entry. */
+  readonly numbers: readonly { readonly at: number; readonly fitting: Uint8Array }[];
+}
+
+/** Bounds the work of the expression at each position. */
+const BYTES_MAX = 256;
+const OCCURRENCES_MAX = 16;
+const ANYWHERE: readonly Occurrence[] = [{ verdict: UNSURE, numbers: [] }];
+const ASCII = 0x80;
+const KEPT = String.fromCharCode(MASKS.kept);
+
+const escaped = (byte: number): string => `\\x${byte.toString(16).padStart(2, '0')}`;
+
+function slotsOf(bytes: Buffer, isPhrase: boolean): Slot[] {
+  const slots: Slot[] = [];
+  for (const cursor = new WordCursor(); cursor.find(bytes, cursor.end, bytes.length); ) {
+    const { start: from, end: to, hasDigit } = cursor;
+    const [opensLeft, opensRight] = [!isPhrase && from === 0, !isPhrase && to === bytes.length];
+    const isOpen = opensLeft || opensRight;
+    if (!hasDigit && !isOpen) continue;
+    const own = maskOfWord(bytes, from, to);
+    const masks = [own, ...[MASKS.id, MASKS.name].filter((mask) => isOpen && mask > own)];
+    const fitting = new Uint8Array(own === MASKS.short ? 10 ** SHORT_DIGITS_MAX : 0);
+    const wanted = `${opensLeft ? '' : ' '}${bytes.toString('latin1', from, to)}${opensRight ? '' : ' '}`;
+    for (let number = 0; number < fitting.length; number += 1)
+      fitting[number] = Number(` ${number} `.includes(wanted));
+    slots.push({ from, to, isOpen, fitting, masks: fitting.includes(1) ? [MASKS.kept, ...masks] : masks });
+  }
+  return slots;
+}
+
+export class Literal {
+  readonly #bytes: Buffer;
+  readonly #isPhrase: boolean;
+  readonly #slots: readonly Slot[];
+
+  /** As `hasPhrase` finds a folded text. Null unless it is ASCII and has a digit: the entries alone decide on other words. */
+  static phrase(text: string): Literal | null {
+    return text.length <= BYTES_MAX && /^[ -~]*$/.test(text) && /\d/.test(text)
+      ? new Literal(text, true)
+      : null;
+  }
+
+  /** As `includes` finds it. Null if it is long, or cannot be told by its bytes. */
+  static substring(text: string): Literal | null {
+    const isPlain = text !== '' && text.isWellFormed() && !text.includes('\ufffd');
+    return isPlain && Buffer.byteLength(text) <= BYTES_MAX ? new Literal(text, false) : null;
+  }
+
+  private constructor(text: string, isPhrase: boolean) {
+    this.#bytes = Buffer.from(text);
+    this.#isPhrase = isPhrase;
+    this.#slots = slotsOf(this.#bytes, isPhrase);
+  }
+
+  /** The flag `i` would also take masks for letters of Latin-1. */
+  #sourceOf(from: number, to?: number): string {
+    return Array.from(this.#bytes.subarray(from, to), (byte) =>
+      this.#isPhrase && byte >= 0x61 && byte <= 0x7a
+        ? `[${escaped(byte)}${escaped(byte - 0x20)}]`
+        : escaped(byte),
+    ).join('');
+  }
+
+  /** It has a group for the mask of each slot. `mayBeMasked` says whether a masked word of the block may contain a fragment. */
+  patternFor(mayBeMasked: (fragment: string) => boolean): RegExp {
+    let [source, end] = ['', 0];
+    for (const { from, to, masks, isOpen } of this.#slots) {
+      const fragments = isOpen ? (this.#bytes.toString('latin1', from, to).match(/[a-z\d]+/gi) ?? []) : [];
+      const own = this.#sourceOf(from, to);
+      source += this.#sourceOf(end, from);
+      source += fragments.every(mayBeMasked) ? `(?:${own}|([${masks.map(escaped).join('')}]))` : `${own}()`;
+      end = to;
+    }
+    return new RegExp(source + this.#sourceOf(end), 'g');
+  }
+
+  /** Whether a phrase may end with its byte `own` beside this one. */
+  #boundary(own: number, neighbour = END): number {
+    if (!this.#isPhrase || ASCII_LETTERS[own] === 0 || neighbour === END) return YES;
+    return ASCII_LETTERS[neighbour] !== 0 ? NO : neighbour < ASCII ? YES : UNSURE;
+  }
+
+  /** Calls `take` for each entry that may have the text. */
+  find(pattern: RegExp, page: Page, take: (entry: number, occurrences: readonly Occurrence[]) => void): void {
+    const { latin1, starts } = page;
+    pattern.lastIndex = 0;
+    for (let found = pattern.exec(latin1); found !== null; ) {
+      const entry = page.entryAt(found.index);
+      const [from, to] = [starts[entry] as number, starts[entry + 1] as number];
+      let occurrences: readonly Occurrence[] = [];
+      for (let tried = 0; found !== null && found.index < to; found = pattern.exec(latin1), tried += 1) {
+        const one = this.#occurrenceOf(found, page.bytes, from);
+        const isSure = one?.verdict === YES && one.numbers.length === 0;
+        if (isSure) occurrences = [one];
+        else if (tried === OCCURRENCES_MAX) occurrences = ANYWHERE;
+        else if (one !== null) occurrences = [...occurrences, one];
+        pattern.lastIndex = isSure || tried === OCCURRENCES_MAX ? to : found.index + 1;
+      }
+      if (occurrences.length > 0) take(entry, occurrences);
+    }
+  }
+
+  #occurrenceOf(found: RegExpExecArray, bytes: Buffer, entryFrom: number): Occurrence | null {
+    let verdict =
+      this.#boundary(this.#bytes[0] as number, bytes[found.index - 1]) &
+      this.#boundary(this.#bytes.at(-1) as number, bytes[found.index + found[0].length]);
+    if (verdict === NO) return null;
+    let at = 0;
+    if (found[0].includes(KEPT))
+      for (let before = entryFrom; before < found.index; before += 1)
+        if (bytes[before] === MASKS.kept) at += 1;
+    const numbers: Occurrence['numbers'][number][] = [];
+    this.#slots.forEach(({ fitting }, slot) => {
+      if (found[slot + 1] === KEPT) numbers.push({ at: at++, fitting });
+      else if (found[slot + 1]) verdict = UNSURE;
+    });
+    return { verdict: verdict as Occurrence['verdict'], numbers };
+  }
+}
+
+/** The verdict of a row whose entry has these occurrences. */
+export function verdictOf(
+  occurrences: readonly Occurrence[],
+  { values, starts }: Numbers,
+  row: number,
+): number {
+  const start = starts[row] as number;
+  let result = NO;
+  for (const { verdict, numbers } of occurrences) {
+    let fits = 1;
+    for (const { at, fitting } of numbers) fits &= fitting[values[start + at] as number] as number;
+    result |= fits * verdict;
+  }
+  return result;
+}
