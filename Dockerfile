@@ -28,7 +28,7 @@ USER 65532:65532
 COPY --from=modules --chown=65532:65532 /app/node_modules ./node_modules
 COPY --chown=65532:65532 package.json ./
 COPY --chown=65532:65532 src ./src
-RUN for program in logger producer cli; do \
+RUN for program in logger producer secrets cli; do \
       mkdir -p "dist/$program" && echo "import '../../src/$program/main.ts';" > "dist/$program/main.js"; \
     done
 ENTRYPOINT ["node", "--watch-path=/app/src", "--watch-preserve-output"]

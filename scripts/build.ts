@@ -22,6 +22,7 @@ const { metafile } = await build({
   entryPoints: [
     'src/logger/main.ts',
     'src/producer/main.ts',
+    'src/secrets/main.ts',
     'src/cli/main.ts',
     'src/stack/main.ts',
     'src/peers/heartbeat-thread.ts',
