@@ -1,11 +1,12 @@
 // Merges batches of compact lines by column. Each source stands once, and its lines stand together. They compress better so, and a search
 // for one pod unpacks one page. docs/reference/on-disk-format.md has the layout.
 import { constants } from 'node:zlib';
+import { crc32c } from '@node-rs/crc32';
 import { free } from '../../lib/buffers.ts';
 import { inTurns, type Share, type Steps } from '../../lib/turns.ts';
 import { FIELD, hasCreateTime, readHeader } from '../batch.ts';
 import { zstdFrame } from '../compress.ts';
-import { bareRecordSize, type LineLabels, LineReader, lineSize, ownAfter } from '../lines.ts';
+import { bareRecordSize, type LineLabels, LineReader, lineSize, OWN, ownAfter } from '../lines.ts';
 import { INLINE_MAX_BYTES, tableOf, withMergedHeader } from '../originals.ts';
 import { Encoding } from '../writer.ts';
 import { encodePage, LINE_END, type PageLine } from './page.ts';
@@ -50,7 +51,7 @@ interface Source {
 /** The lines with equal labels. */
 interface Stream {
   readonly source: Source;
-  readonly fields: Buffer | null;
+  readonly labels: LineLabels | null;
   number: number;
 }
 
@@ -58,6 +59,8 @@ export class ColumnsWriter {
   readonly #plains: Buffer[] = [];
   /** By key and resource, so that their order puts the pods of a workload side by side. */
   readonly #sources = new Map<string, Source>();
+  /** By a CRC of their resource, which is far cheaper than its name. Others may have the same CRC. */
+  readonly #recent = new Map<number, Stream>();
   /** Consecutive records of one stream. */
   readonly #runs: { readonly stream: Stream; count: number }[] = [];
   /** Of the lines, and of each different label. */
@@ -96,21 +99,34 @@ export class ColumnsWriter {
   }
 
   #streamOf(labels: LineLabels | null): Stream {
-    const source = this.#sourceOf(labels);
+    if (labels === null) return this.#streamIn(this.#sourceOf(null), null);
+    const last = this.#runs.at(-1)?.stream.source;
+    // Many lines may share one large resource, and differ in their fields.
+    if (last !== undefined && labels.resource === last.rows.at(-1)?.labels?.resource)
+      return this.#streamIn(last, labels);
+    const crc = crc32c(labels.resource) | 0;
+    const recent = this.#recent.get(crc);
+    const own = ownAfter(recent?.labels ?? null, labels);
+    if (recent !== undefined && own === OWN.none) return recent;
+    const stream = this.#streamIn(
+      recent !== undefined && own === OWN.fields ? recent.source : this.#sourceOf(labels),
+      labels,
+    );
+    this.#recent.set(crc, stream);
+    return stream;
+  }
+
+  #streamIn(source: Source, labels: LineLabels | null): Stream {
     const name = labels?.fields.toString('latin1') ?? '';
     const known = source.streams.get(name);
     if (known !== undefined) return known;
-    const stream = { source, fields: labels?.fields ?? null, number: 0 };
+    const stream = { source, labels, number: 0 };
     source.streams.set(name, stream);
     this.sizeBytes += name.length;
     return stream;
   }
 
   #sourceOf(labels: LineLabels | null): Source {
-    const last = this.#runs.at(-1)?.stream.source;
-    // Many lines may share one large resource, and differ in their fields.
-    if (last !== undefined && labels !== null && labels.resource === last.rows.at(-1)?.labels?.resource)
-      return last;
     const name =
       labels === null
         ? ''
@@ -170,7 +186,7 @@ function labelsOf(sources: readonly Source[]): Buffer {
     section.addBlob(labels?.key ?? null);
     section.addBlob(labels?.resource ?? null);
   }
-  for (const { fields } of streamsOf(sources)) section.addBlob(fields);
+  for (const { labels } of streamsOf(sources)) section.addBlob(labels?.fields ?? null);
   return section.written;
 }
 
