@@ -57,9 +57,11 @@ export function offerTopics(all, chosen, named) {
   if (hasNamespaceTopics(all)) groups.set(ALL_PODS, 'All pods');
   const text = groups.get(named) ?? (several > 2 ? `${several} topics` : named.replace(',', ', '));
   say(byId('log-topic-names'), text);
+  const [first, ...others] = all.map(({ name }) => name);
+  const names = first === undefined ? [] : [first, ...others.sort()];
   fill(menu, [
     ...Array.from(groups, (group) => choiceOf(...group)),
-    ...all.map(({ name }) => choiceOf(name, name)),
+    ...names.map((name) => choiceOf(name, name)),
   ]);
   for (const box of menu.querySelectorAll('input'))
     box.checked = groups.has(box.value) ? named === box.value : chosenNames.includes(box.value);

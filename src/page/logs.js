@@ -94,6 +94,7 @@ export function logsSee(present) {
       .join();
   const [formerIds, isFirst] = [ids(), topics.length === 0];
   topics = present;
+  if (topics.length === 0) state('There are no logs yet that you may read');
   if (isFirst && hasNamespaceTopics(topics)) landOn(ALL_PODS);
   else if (isFirst && topics.some(({ name }) => name === PODS_TOPIC)) landOn(PODS_TOPIC);
   offerTopics(topics, chosenTopics(), named().topic);

@@ -42,7 +42,7 @@ function topicRow({ name, partitions = [], settings = {}, timestampType, usage }
     ...usageCells(usage),
     element('td', { className: 'number wide' }, count(partitions.length)),
     element('td', { className: 'number wide' }, count(kept)),
-    element('td', {}, offsets.join(' · ')),
-    element('td', {}, set.join(' ') || '–'),
+    element('td', { className: 'wide' }, offsets.join(' · ')),
+    element('td', { className: 'wide' }, set.join(' ') || '–'),
   );
 }

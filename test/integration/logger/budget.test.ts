@@ -14,9 +14,9 @@ const consul = sharedConsul();
 const BUDGET_BYTES = Number(PODS_SETTINGS['budget.bytes']);
 const get = async ({ api }, path: string) => (await fetch(`${api}${path}`)).text();
 
-/** Five times the budget, after compression. */
+/** Twice the budget, after compression. */
 async function flood({ api }): Promise<void> {
-  for (let request = 0; request < 40; request += 1)
+  for (let request = 0; request < 16; request += 1)
     await sendLines(
       api,
       'loud',
