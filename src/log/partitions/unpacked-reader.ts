@@ -1,5 +1,5 @@
 // Reads the batches of a partition where they were appended. Its offsets at the start of each segment lead to a segment, and its runs (topic-runs.ts)
-// to the batches. Nothing else is read, so a partition costs its own volume, not that of the log.
+// to the batches. Little else is read, so a partition costs its own volume, not that of the log.
 
 import { baseOffsetOf, batchSizeAt, endOffsetOf, FIELD, writeLong } from '../../batch/batch.ts';
 import { LoggerError } from '../../errors.ts';
@@ -22,6 +22,9 @@ const RUNS_CACHE_MAX = 4;
 const RUNS_PER_READ_MAX = 1024;
 /** Runs that are read at the same time. */
 const READS_AT_ONCE = 32;
+/** Runs that begin this near to each other, as those of namespaces do, are read in one call. A call costs more than these bytes. */
+const NEAR_BYTES = 16 * 1024;
+const NEAR_RUNS_MIN = 8;
 
 export class UnpackedReader {
   readonly #disk: Disk;
@@ -205,11 +208,20 @@ export class UnpackedReader {
     const { epochs } = this.#content;
     const batches: Buffer[] = [];
     for (let at = 0; at < parts.length; at += READS_AT_ONCE) {
-      const group = parts.slice(at, at + READS_AT_ONCE).map(async ({ position, sizeBytes, logOffset }) => {
-        const bytes = await reader.part(position, sizeBytes);
-        return bytes.subarray(0, wholeBytes(bytes, logOffset, below, epochs, `position ${position}`));
-      });
-      batches.push(...(await Promise.all(group)));
+      const group = parts.slice(at, at + READS_AT_ONCE);
+      const from = group[0]?.position ?? 0;
+      const spanBytes = Math.max(...group.map(({ position, sizeBytes }) => position + sizeBytes)) - from;
+      const isNear = group.length >= NEAR_RUNS_MIN && spanBytes <= group.length * NEAR_BYTES;
+      const span = isNear ? await reader.part(from, spanBytes) : null;
+      const read = await Promise.all(
+        group.map(async ({ position, sizeBytes, logOffset }) => {
+          const bytes =
+            span?.subarray(position - from, position - from + sizeBytes) ??
+            (await reader.part(position, sizeBytes));
+          return bytes.subarray(0, wholeBytes(bytes, logOffset, below, epochs, `position ${position}`));
+        }),
+      );
+      batches.push(...(span === null ? read : [Buffer.concat(read)]));
     }
     return batches;
   }
