@@ -21,8 +21,11 @@ const GAIN_MIN = 1 / 6;
 const SAMPLES = 8;
 /** Records that were not worth merging are sampled again once there are this many more, as a share. */
 const GROWTH_MIN = 1 / 8;
-/** Of `mergeMinBytes`, for compact lines. Hundreds of namespaces may wait, and the batches of a quiet one are mostly labels. */
-const LINES_MIN_SHARE = 1 / 4;
+/**
+ * For compact lines, as multiples of `mergeMinBytes`. Their batches are tiny and mostly labels, and a search opens each. So a quiet
+ * namespace is merged from a smaller size, and a busy one does not wait for its age.
+ */
+const LINES_FACTORS = { min: 1 / 4, due: 2 } as const;
 
 export interface MergeOrder {
   /** Records of the open segment are merged at this age. */
@@ -54,7 +57,7 @@ export class Merger {
     if (!this.#isWanted(partition, order) || this.#isDeclined(place, log.tables.commitOf(place.number)))
       return 0;
     const sizeBytes = await log.partition(place).bytesFrom(this.#unmergedFrom(place));
-    return sizeBytes < (this.#usesColumns(partition) ? LINES_MIN_SHARE : 1) * sizes.mergeMinBytes
+    return sizeBytes < (this.#usesColumns(partition) ? LINES_FACTORS.min : 1) * sizes.mergeMinBytes
       ? 0
       : sizeBytes;
   }
@@ -89,12 +92,13 @@ export class Merger {
     return settings.otlpFormat === 'line' && this.#parts.log.tables.committed.format >= FORMAT.pods;
   }
 
-  /** Columns always pay, and most in large batches. So once the oldest line is due, all are. Null before that. */
+  /** Columns always pay, and most in large batches. So once any line is due, all are. Null before that. */
   async #linesDueBelow(place: PartitionPlace, afterMs: number): Promise<TopicOffset | null> {
-    const { log, replicated } = this.#parts;
+    const { log, replicated, sizes } = this.#parts;
     const [offset, commit] = [this.#unmergedFrom(place), log.tables.commitOf(place.number)];
     if (offset >= commit) return null;
-    if (offset < (log.layout.segments.at(-1)?.startOf(place) ?? 0)) return commit;
+    if ((await log.partition(place).bytesFrom(offset)) >= LINES_FACTORS.due * sizes.mergeMinBytes)
+      return commit;
     let oldest = this.#oldest.get(place.number);
     if (oldest?.createdAt !== place.createdAt || oldest.offset !== offset) {
       const { maxTimestampMs } = readHeader(await readStored(this.#parts, place, offset, 1), 0);

@@ -8,11 +8,11 @@ import { cli } from './targets/cli.ts';
 import { config } from './targets/config.ts';
 import { files } from './targets/files/files.ts';
 import { http } from './targets/http/http.ts';
-import { lines, otlp } from './targets/ingest.ts';
+import { lines, otlp, otlpLines } from './targets/ingest.ts';
 import { json } from './targets/json.ts';
 import { kafka } from './targets/kafka.ts';
 import { logql, push } from './targets/loki.ts';
-import { merged } from './targets/merged.ts';
+import { columns, merged } from './targets/merged.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
 import { proxy } from './targets/proxy.ts';
@@ -26,10 +26,12 @@ export const TARGETS: readonly AnyTarget[] = [
   cli,
   files,
   merged,
+  columns,
   http,
   json,
   lines,
   otlp,
+  otlpLines,
   push,
   logql,
   search,

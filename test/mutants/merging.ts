@@ -139,4 +139,26 @@ const EXPIRING: Faults = {
   'a pack keeps its old records until the last is old': [EXPIRY, 'maxAgeMs === 0', 'true', merger],
 };
 
-export const MERGING_MUTANTS = mutantsOf({ ...READING, ...CHOOSING, ...EXPIRING });
+const LINES: Faults = {
+  'a line loses its labels with a removed record': [
+    'src/batch/thinned.ts',
+    'orphan !== null',
+    'false',
+    unit('search/records'),
+  ],
+  'a line gets the labels of another key': [
+    'src/batch/lines.ts',
+    ' || !isAt(bytes, keyFrom, key)',
+    '',
+    unit('batch/columns'),
+  ],
+  'columns take a value with the byte that ends a line': [
+    'src/batch/columns/writer.ts',
+    '!row.value.includes(LINE_END)',
+    'true',
+    unit('batch/columns'),
+  ],
+  'a topic of level 7 gets columns': [MERGER, 'pace.share(), usesColumns', 'pace.share(), true', merger],
+};
+
+export const MERGING_MUTANTS = mutantsOf({ ...READING, ...CHOOSING, ...EXPIRING, ...LINES });

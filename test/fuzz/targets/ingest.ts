@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { JSON_ENCODING, PROTOBUF_ENCODING } from '../../../src/api/ingest/otlp/index.ts';
+import { HEADER_SIZE_BYTES } from '../../../src/batch/index.ts';
+import { LineReader } from '../../../src/batch/lines.ts';
 import { LoggerError } from '../../../src/errors.ts';
-import { field, jsonRequest, linesIn, logsIn, protobufRequest } from '../../support/ingest.ts';
+import { timeTextOf } from '../../../src/search/fields/origin.ts';
+import { field, jsonRequest, linesIn, logsIn, otlpBatches, protobufRequest } from '../../support/ingest.ts';
 import { byteDamage, damageBytes, damageJson, jsonDamage } from '../mutate.ts';
 import { pure, target } from '../target.ts';
 
@@ -95,5 +98,63 @@ export const otlp = target({
     } catch (error) {
       if (!(error instanceof LoggerError) || error.code !== 'invalid-request') throw error;
     }
+  }),
+});
+
+const attribute = (id: number, key: string, value: string): Buffer =>
+  field(id, field(1, key), field(2, field(1, value)));
+
+function collected(nanos: bigint): Buffer {
+  const time = Buffer.alloc(9, 0x09);
+  time.writeBigUInt64LE(nanos, 1);
+  const observed = Buffer.from('590100000000000018', 'hex');
+  const records = ['out', 'out', 'err'].map((stream) =>
+    field(2, time, field(5, field(1, 'a line of é')), attribute(6, 's', stream), observed),
+  );
+  return field(
+    1,
+    field(1, attribute(1, 'service.name', 'a')),
+    field(2, ...records),
+    field(2, field(1, field(1, 'b')), records[0]),
+  );
+}
+
+/** What the records say, in OTLP's JSON form. Null if the request is refused. */
+function contentOf(body: Buffer, takesLines: boolean): object[] | null {
+  const records: object[] = [];
+  try {
+    for (const batch of otlpBatches(PROTOBUF_ENCODING, body, takesLines))
+      for (const reader = new LineReader(batch, HEADER_SIZE_BYTES); reader.next(); ) {
+        const { labels, timeMs, nanos } = reader;
+        const message = batch.toString('utf8', reader.valueFrom, reader.valueTo);
+        const record =
+          labels === null
+            ? JSON.parse(message)
+            : {
+                time: timeTextOf(timeMs, nanos),
+                message,
+                ...JSON.parse(String(labels.fields)),
+                ...JSON.parse(String(labels.resource)),
+              };
+        records.push({ ...record, observedTime: null });
+      }
+    return records;
+  } catch (error) {
+    if (error instanceof LoggerError && error.code === 'invalid-request') return null;
+    throw error;
+  }
+}
+
+export const otlpLines = target({
+  name: 'otlp-lines',
+  about: 'compact lines, which are made without decoding, against the JSON form',
+  shortCases: 500,
+  cases: fc.record({
+    nanos: fc.bigInt(10n ** 18n - 2n, 10n ** 19n + 2n),
+    damages: fc.array(byteDamage, { maxLength: 2 }),
+  }),
+  open: pure(({ nanos, damages }) => {
+    const body = damageBytes(collected(nanos), damages);
+    assert.deepEqual(contentOf(body, true), contentOf(body, false));
   }),
 });

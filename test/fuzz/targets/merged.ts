@@ -9,11 +9,16 @@ import {
   encodeBatch,
   endOffsetOf,
   mergedBatch,
+  readBlob,
   readHeader,
   stampBatch,
   unmerged,
+  VarintReader,
 } from '../../../src/batch/index.ts';
 import { offsetSince } from '../../../src/batch/merged.ts';
+import { Encoding } from '../../../src/batch/writer.ts';
+import { columnsOf, randomLines, storedLines } from '../../support/collected-lines.ts';
+import { Random } from '../../support/random.ts';
 import { type ByteDamage, byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';
 
@@ -87,5 +92,45 @@ export const merged = target({
     if (batches) assertFills(batches, batch);
     const offset = await offsetSince(batch, TIME_MS + 1).catch(refused);
     if (offset !== null) assert.ok(offset >= readHeader(batch, 0).baseOffset && offset < endOffsetOf(batch));
+  }),
+});
+
+/** The sections of a batch with one page. */
+const SECTIONS = ['labels', 'table', 'times', 'nanos', 'text'];
+
+function withDamagedSection(good: Buffer, section: string, damages: readonly ByteDamage[]): Buffer {
+  const reader = new VarintReader(good, FIELD.records + 1, good.length);
+  const batch = new Encoding(good.length);
+  batch.raw(good.subarray(0, reader.position));
+  for (const name of SECTIONS) {
+    const changed = (bytes: Buffer): Buffer => (name === section ? damageBytes(bytes, damages) : bytes);
+    if (name === 'nanos') batch.addBlob(changed(readBlob(reader)));
+    else {
+      reader.next();
+      const content = changed(zstdDecompressSync(readBlob(reader)));
+      batch.addNumber(content.length);
+      batch.addBlob(zstdCompressSync(content));
+    }
+  }
+  batch.bytes.writeInt32BE(batch.end - FIELD.leaderEpoch, FIELD.length);
+  return batch.written;
+}
+
+export const columns = target({
+  name: 'columns',
+  about: 'merged batches with columns',
+  shortCases: 150,
+  cases: fc.record({
+    seed: fc.nat(),
+    section: fc.constantFrom('stored', 'table', ...SECTIONS),
+    damages: fc.array(byteDamage, { minLength: 1, maxLength: 2 }),
+  }),
+  open: pure(async ({ seed, section, damages }) => {
+    const good = await columnsOf(storedLines(randomLines(new Random(seed), 1 + (seed % 35))));
+    const batch =
+      section === 'stored' ? damaged(good, section, damages) : withDamagedSection(good, section, damages);
+    batch.writeUInt32BE(crc32c(batch.subarray(FIELD.attributes)), FIELD.crc);
+    const batches = await unmerged(batch, -Infinity).catch(refused);
+    if (batches) assertFills(batches, batch);
   }),
 });

@@ -7,10 +7,12 @@ import {
   compressedBatch,
   encodeBatch,
   endOffsetOf,
+  hasColumns,
   isCompressed,
   plainBatch,
   recordsOf,
   stampBatch,
+  stampTime,
   unmerged,
 } from '../../../src/batch/index.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
@@ -19,6 +21,8 @@ import { LoggerError } from '../../../src/errors.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
 import { DEFAULT_PLACE, FORMAT } from '../../../src/log/index.ts';
 import { cleanedLog } from '../../support/cleaned-log.ts';
+import { randomLines } from '../../support/collected-lines.ts';
+import { collectedBatches } from '../../support/ingest.ts';
 import { MINUTE_MS, NO_RETENTION, overtake } from '../../support/kept-log.ts';
 import { Random } from '../../support/random.ts';
 import { savedLog } from '../../support/saved-log.ts';
@@ -394,4 +398,88 @@ test('compaction that has paused inside what is now a merged batch in the bucket
     offsets,
     Array.from({ length: 30 }, (_, key) => 2 * key + 1),
   );
+});
+
+function collectedBatch(random: Random, timeMs: number): Buffer {
+  const [batch] = collectedBatches(randomLines(random, 5));
+  stampTime(batch, timeMs);
+  return batch;
+}
+
+async function collectedLog() {
+  const lines = await linesLog();
+  await lines.appends.command({ format: FORMAT.pods });
+  await lines.configure({ 'otlp.format': 'line' });
+  const random = new Random(1);
+  const collect = async (requests: number): Promise<void> => {
+    for (let sent = 0; sent < requests; sent += 1)
+      await lines.add(await compressedBatch(collectedBatch(random, lines.clock.nowMs), 1));
+  };
+  return { ...lines, collect };
+}
+
+const hasColumnsAt = async (log, offset: number): Promise<boolean> =>
+  hasColumns(
+    (await log.partition(DEFAULT_PLACE).read(offset, { maxBytes: 1, below: log.end, keepsColumns: true }))[0],
+  );
+
+test('compact lines are all merged once the first is old, or once they are many', async () => {
+  const { collect, clock, cleaner, partition } = await collectedLog();
+  const mergedBelow = async () => cleaner.merge(NO_LINES).then(() => partition.committed.mergedBelow);
+  await collect(5);
+  assert.equal(await mergedBelow(), undefined);
+  clock.nowMs += 2 * MINUTE_MS;
+  await collect(1);
+  assert.equal(await mergedBelow(), 30);
+  await collect(5);
+  assert.equal(await mergedBelow(), 30);
+  await collect(30);
+  assert.equal(await mergedBelow(), 205);
+});
+
+test('compact lines get columns around other records, free their space, and are read as before after a deletion', async () => {
+  const { log, collect, add, clock, cleanLater, deleteBelow } = await collectedLog();
+  await collect(200);
+  await add(
+    encodeBatch([{ key: Buffer.from('k'), value: null }], { timestampMs: clock.nowMs, producer: null }),
+  );
+  await collect(50);
+  await deleteBelow(7);
+  const [before, sizeBytes] = [await batchesIn(log), log.sizeBytes];
+  await cleanLater();
+  assert.ok(log.sizeBytes < sizeBytes / 3, `${log.sizeBytes} of ${sizeBytes} bytes are left`);
+  assert.deepEqual(await batchesIn(log), before);
+  assert.deepEqual(await Promise.all([7, 1000, 1001].map((offset) => hasColumnsAt(log, offset))), [
+    true,
+    false,
+    true,
+  ]);
+  await deleteBelow(502);
+  const rest = await batchesIn(log);
+  assert.deepEqual(rest, before.subarray(-rest.length));
+});
+
+test('a topic without compact lines gets no columns, which older loggers cannot read', async () => {
+  const { log, send, cleanLater } = await linesLog();
+  await send(100);
+  await cleanLater();
+  assert.deepEqual([log.format, await hasColumnsAt(log, 0)], [FORMAT.merged, false]);
+});
+
+test('compact lines come back from the bucket as they were appended', async () => {
+  const { log, appendBatch, configure, save, command, clean, cleaner, clock } = await savedLog();
+  await command({ format: FORMAT.pods });
+  await configure({ 'otlp.format': 'line' });
+  const [random, firstMs, partition] = [new Random(1), clock.ms, log.partition(DEFAULT_PLACE)];
+  for (; clock.ms < firstMs + 100_000; clock.ms += 1000) appendBatch(collectedBatch(random, clock.ms));
+  await save();
+  const before = await batchesIn(log);
+  await cleaner.merge({ ...LINES, afterMs: 0 });
+  await command({ newSegment: true });
+  await save();
+  clock.ms += 1000;
+  await clean({ maxAgeMs: 1 });
+  assert.deepEqual([partition.committed.packs, await hasColumnsAt(log, 0)], [[], true]);
+  assert.deepEqual(await batchesIn(log), before);
+  assert.equal(await partition.offsetAtTime(firstMs + 57_000), 5 * 57);
 });
