@@ -39,6 +39,8 @@ export const OWN = { none: 1, fields: 2, all: 3 } as const;
 export type Own = (typeof OWN)[keyof typeof OWN];
 
 export const LINE_TIME_MIN_MS = 1e12;
+/** For the resource, and for the fields. A search gives them to each line, so larger ones would make a small batch cost minutes. */
+export const LABEL_MAX_BYTES = 16 * 1024;
 const TIME_DIGITS = 19;
 const MILLION = 1e6;
 const ZERO = 0x30;
@@ -247,6 +249,8 @@ export class LineReader {
     if (!isAt(this.#bytes, reader.position, name)) return undefined;
     reader.skip(name.length);
     const length = reader.next();
-    return length < 0 ? undefined : this.#bytes.subarray(reader.skip(length), reader.position);
+    return length < 0 || length > LABEL_MAX_BYTES
+      ? undefined
+      : this.#bytes.subarray(reader.skip(length), reader.position);
   }
 }

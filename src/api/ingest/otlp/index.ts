@@ -1,5 +1,5 @@
 // Turns an ExportLogsServiceRequest into records, one for each log record: JSON, or a compact line (batch/lines.ts).
-import { LINE_TIME_MIN_MS, type Line } from '../../../batch/index.ts';
+import { LABEL_MAX_BYTES, LINE_TIME_MIN_MS, type Line } from '../../../batch/index.ts';
 import { LoggerError } from '../../../errors.ts';
 import { BoundedCache } from '../../../lib/bounded-cache.ts';
 import type { Steps } from '../../../lib/turns.ts';
@@ -60,6 +60,9 @@ interface Shared {
   /** The header `otlp.resource`. Null until a line needs it. */
   header: Buffer | null;
 }
+
+const takesLines = ({ destination, origin, scope }: Shared): boolean =>
+  destination.takesLines && origin.header.length + scope.length <= LABEL_MAX_BYTES;
 
 type TimedText = Omit<SplitRecord, 'fingerprint'>;
 
@@ -122,7 +125,7 @@ class Logs {
   }
 
   *#addRecord(item: Encoded, shared: Shared | null): Steps<void> {
-    const split = (shared?.destination.takesLines && item.split?.()) || null;
+    const split = (shared !== null && takesLines(shared) && item.split?.()) || null;
     const known = split && fieldHeaders.get(split.fingerprint);
     if (shared !== null && known && isLine(split)) {
       const before = this.#sizeBytes;
@@ -138,10 +141,10 @@ class Logs {
   }
 
   #addDecoded(record: LogRecord, split: SplitRecord | null, shared: Shared): void {
-    const { sink, recordBytes, takesLines } = shared.destination;
-    const text = takesLines ? (split ?? timedTextOf(record)) : null;
-    if (isLine(text)) {
-      const fields = fieldsHeaderOf(record);
+    const { sink, recordBytes } = shared.destination;
+    const text = takesLines(shared) ? (split ?? timedTextOf(record)) : null;
+    const fields = text && fieldsHeaderOf(record);
+    if (isLine(text) && fields !== null && fields.length <= LABEL_MAX_BYTES) {
       if (split !== null)
         fieldHeaders.set(split.fingerprint, fields, BUFFER_BYTES + split.fingerprint.length + fields.length);
       this.#addLine(text, fields, shared);

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { LABEL_MAX_BYTES, recordsOf } from '../../../../src/batch/index.ts';
 import { rowsOf, send, startApi } from '../../../support/api.ts';
 import { podOf } from '../../../support/collected-lines.ts';
-import { type CollectedLine, collectedRequest } from '../../../support/ingest.ts';
+import { type CollectedLine, collectedBatches, collectedRequest } from '../../../support/ingest.ts';
 
 const JSON_BODY = { 'content-type': 'application/json' };
 const NANOS = 1_769_860_800_000_000_123n;
@@ -101,4 +102,16 @@ test("each batch has the resource, and keeps to its own topic's limit", async (t
 test('a compacted topic refuses lines, of which it would keep one for each container', async (t) => {
   const { post } = await startPods(t, { table: { 'otlp.format': 'line', 'cleanup.policy': 'compact' } });
   assert.match((await post([lineOf('shop', 'one')], 'table')).text, /key-required/);
+});
+
+test('a record with very large labels keeps the JSON form', () => {
+  const [line, large] = [lineOf('shop', 'one'), 'x'.repeat(LABEL_MAX_BYTES)];
+  const batches = collectedBatches([
+    { ...line, resource: { large } },
+    { ...line, more: { eventName: large } },
+  ]);
+  assert.deepEqual(
+    Array.from(recordsOf(batches), ({ value }) => JSON.parse(String(value)).message),
+    ['one', 'one'],
+  );
 });
