@@ -3,8 +3,6 @@
 export {
   ApiException,
   AppsV1Api,
-  AuthenticationV1Api,
-  AuthorizationV1Api,
   CoreV1Api,
   KubeConfig,
   Observable,

@@ -24,6 +24,7 @@ type CallOptions = ConfigurationOptions<ObservableMiddleware>;
 const CALL_TIMEOUT_MS = 2000;
 const CONNECT_TIMEOUT_MS = 1000;
 const KEEP_ALIVE_MS = 60_000;
+const TOKEN_REREAD_MS = 10_000;
 const CONNECTIONS_MAX = 8;
 const MESSAGE_CHARS_MAX = 300;
 
@@ -91,6 +92,7 @@ export class ApiClient {
   readonly #options: ClientOptions;
   #loading: Promise<Loaded> | null = null;
   #connections: Dispatcher | null = null;
+  #authorization: { readonly value?: string | undefined; readonly untilMs: number } = { untilMs: 0 };
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -192,13 +194,60 @@ export class ApiClient {
     };
   }
 
-  /** Makes one call with the deadline and on the connections of this client. */
-  async call<T>(
+  /** Posts an object, for calls by the hundred: the package builds a dispatcher and reads files for each. */
+  post<T>(operation: KubernetesOperation, path: string, object: object, signal: AbortSignal): Promise<T> {
+    return this.#attempt(operation, `post ${path}`, signal, async (dispatcher, deadline) => {
+      const { clientNode, kubeConfig, undici } = await this.loaded();
+      const { statusCode, body } = await undici.request(`${kubeConfig.getCurrentCluster()?.server}${path}`, {
+        dispatcher,
+        signal: deadline,
+        method: 'POST',
+        headers: { 'content-type': 'application/json', authorization: await this.authorization() },
+        body: JSON.stringify(object),
+      });
+      if (statusCode >= 300) throw new clientNode.ApiException(statusCode, 'refused', await body.text(), {});
+      return (await body.json()) as T;
+    });
+  }
+
+  /** The header field with the kubeconfig's token, from its file or credential plugin. Undefined for a certificate. */
+  async authorization(): Promise<string | undefined> {
+    if (performance.now() >= this.#authorization.untilMs) {
+      const options: { headers: { Authorization?: string } } = { headers: {} };
+      await (await this.loaded()).kubeConfig.applyToHTTPSOptions(options);
+      this.#authorization = {
+        value: options.headers.Authorization?.trim(),
+        untilMs: performance.now() + TOKEN_REREAD_MS,
+      };
+    }
+    return this.#authorization.value;
+  }
+
+  /** Makes one call of the package with the deadline and on the connections of this client. */
+  call<T>(
     operation: KubernetesOperation,
     what: string,
     signal: AbortSignal,
     send: (options: CallOptions) => Promise<T>,
     contentType?: string,
+  ): Promise<T> {
+    return this.#attempt(operation, what, signal, async (connections, deadline) => {
+      const { clientNode } = await this.loaded();
+      const middleware = middlewareOf(
+        clientNode,
+        connections,
+        AbortSignal.any([signal, deadline]),
+        contentType,
+      );
+      return send({ middleware: [middleware], middlewareMergeStrategy: 'append' });
+    });
+  }
+
+  async #attempt<T>(
+    operation: KubernetesOperation,
+    what: string,
+    signal: AbortSignal,
+    send: (connections: Dispatcher, deadline: AbortSignal) => Promise<T>,
   ): Promise<T> {
     signal.throwIfAborted();
     const { clientNode } = await this.loaded();
@@ -210,13 +259,7 @@ export class ApiClient {
     let connections: Dispatcher | null = null;
     try {
       connections = await this.#connect();
-      const middleware = middlewareOf(
-        clientNode,
-        connections,
-        AbortSignal.any([signal, deadline]),
-        contentType,
-      );
-      const answer = await send({ middleware: [middleware], middlewareMergeStrategy: 'append' });
+      const answer = await send(connections, deadline);
       ended('ok');
       return answer;
     } catch (error) {

@@ -1,11 +1,14 @@
 // TokenReview and SubjectAccessReview. They have a client of their own, so that the patch of the pod label never waits for a connection
 // behind them, and is not broken off when one of them gets no answer.
+import type { V1SubjectAccessReview, V1TokenReview } from '@kubernetes/client-node';
 import { ConfigError } from '../config.ts';
 import type { Reviewer } from '../contract/rbac.ts';
 import { ApiClient, type KubernetesCall } from './client.ts';
 
 /** The API server may ask a webhook, as on EKS and GKE. */
 const CALL_TIMEOUT_MS = 5000;
+const TOKEN_REVIEWS = '/apis/authentication.k8s.io/v1/tokenreviews';
+const ACCESS_REVIEWS = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 
 export interface ConnectedReviewer extends Reviewer {
   /** That of the loggers. */
@@ -29,24 +32,23 @@ export async function connectReviewer(
     onCall,
     load: (kubeConfig) => (KUBECONFIG ? kubeConfig.loadFromDefault() : kubeConfig.loadFromCluster()),
   });
-  const { clientNode, kubeConfig, namespace } = await api.loaded();
-  const authentication = kubeConfig.makeApiClient(clientNode.AuthenticationV1Api);
-  const authorization = kubeConfig.makeApiClient(clientNode.AuthorizationV1Api);
+  const { namespace } = await api.loaded();
   const closed = new AbortController();
   return {
     namespace,
     async reviewToken(token, audience) {
       const body = { spec: { token, ...(audience && { audiences: [audience] }) } };
-      const { status } = await api.call('token_review', 'review a token', closed.signal, (options) =>
-        authentication.createTokenReview({ body }, options),
-      );
+      const { status } = await api.post<V1TokenReview>('token_review', TOKEN_REVIEWS, body, closed.signal);
       const { username, groups = [], uid = '', extra = {} } = status?.user ?? {};
       return status?.authenticated === true && username ? { user: username, groups, uid, extra } : null;
     },
     async reviewAccess(subject, attributes) {
       const body = { spec: { ...subject, ...attributes } };
-      const { status } = await api.call('access_review', 'review access', closed.signal, (options) =>
-        authorization.createSubjectAccessReview({ body }, options),
+      const { status } = await api.post<V1SubjectAccessReview>(
+        'access_review',
+        ACCESS_REVIEWS,
+        body,
+        closed.signal,
       );
       return status?.allowed === true;
     },

@@ -98,10 +98,12 @@ export function guard(app: FastifyInstance, access: Access, { service, onChange,
     const { headers, socket } = request.raw;
     const identity = authenticate(request.raw, roles, access);
     if (identity instanceof LoggerError) return done(identity);
+    let passed: Permissions | LoggerError | undefined;
     const check = (): Permissions | LoggerError => {
       const found = identity.current();
-      if (found instanceof LoggerError || found.everywhere(roles)) return found;
-      return limitRefusal(request, roles, found, service) ?? found;
+      if (found === passed || found instanceof LoggerError || found.everywhere(roles)) return found;
+      passed = limitRefusal(request, roles, found, service) ?? found;
+      return passed;
     };
     callers.set(headers, { identity, permissions: Permissions.NONE, check, isDecidedByHandler: false });
     const admit = (): void => done(revocationOf(request.raw) ?? undefined);

@@ -3,7 +3,6 @@
 // The kubeconfig's own token names the user, but it also opens the API server, and anybody can give a pod a logger's labels. So it goes only
 // to a release that has a ClusterRole, which takes an administrator of the cluster. Otherwise, and for a kubeconfig with a certificate, dlog
 // requests a token of the release's ServiceAccount for administrators. Only loggers accept that one.
-import type { OutgoingHttpHeaders } from 'node:http';
 import { AUDIENCE } from '../../contract/rbac.ts';
 import { type ApiClient, ApiServerError, isRefusal } from '../../kubernetes/index.ts';
 import { CliError } from '../failures.ts';
@@ -40,12 +39,9 @@ export async function logIn(
   }
 }
 
-/** Runs the kubeconfig's credential plugin, if it has one. Empty for a certificate. */
-async function ownToken(api: ApiClient): Promise<string> {
-  const options: { headers: OutgoingHttpHeaders } = { headers: {} };
-  await (await api.loaded()).kubeConfig.applyToHTTPSOptions(options);
-  return /^Bearer (\S+)/.exec(String(options.headers.Authorization))?.[1] ?? '';
-}
+/** Empty for a certificate. */
+const ownToken = async (api: ApiClient): Promise<string> =>
+  (await api.authorization())?.replace(/^Bearer /, '') ?? '';
 
 async function isTrusted(api: ApiClient, account: string, signal: AbortSignal): Promise<boolean> {
   const { clientNode, kubeConfig, namespace } = await api.loaded();
