@@ -182,7 +182,7 @@ function described({
   ...operation
 }: Operation): object {
   const codes = [...errors, ...COMMON_CODES];
-  if (roles.length > 0) codes.push('unauthorized', 'forbidden');
+  if (roles.length > 0) codes.push('unauthorized', 'forbidden', 'access-unavailable');
   if (mayRedirect) codes.push('no-leader', 'not-leader');
   return {
     ...operation,

@@ -388,7 +388,7 @@ groups:
       - alert: DistributedLoggerAppendErrors
         expr: |-
           sum by (namespace, logger_cluster) (
-            rate(distributed_logger_append_requests_total{<loggers>,code=~"too-many-requests|internal|log-damaged|outcome-unknown|no-leader|not-leader|overloaded|shutting-down|not-ready|disk-full|bucket-unavailable|bucket-damaged|query-timeout|search-failed"}[5m])
+            rate(distributed_logger_append_requests_total{<loggers>,code=~"too-many-requests|internal|log-damaged|outcome-unknown|no-leader|not-leader|overloaded|shutting-down|not-ready|disk-full|bucket-unavailable|bucket-damaged|query-timeout|search-failed|access-unavailable"}[5m])
             and
             distributed_logger_append_requests_total{<loggers>}
           )

@@ -316,7 +316,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the appends to {{ $labels.logger_cluster }} fail"
         expr: |-
           sum by (namespace, logger_cluster) (
-            rate(distributed_logger_append_requests_total{job="distributed-logger",logger_cluster="distributed-logger",code=~"too-many-requests|internal|log-damaged|outcome-unknown|no-leader|not-leader|overloaded|shutting-down|not-ready|disk-full|bucket-unavailable|bucket-damaged|query-timeout|search-failed"}[5m])
+            rate(distributed_logger_append_requests_total{job="distributed-logger",logger_cluster="distributed-logger",code=~"too-many-requests|internal|log-damaged|outcome-unknown|no-leader|not-leader|overloaded|shutting-down|not-ready|disk-full|bucket-unavailable|bucket-damaged|query-timeout|search-failed|access-unavailable"}[5m])
             and
             distributed_logger_append_requests_total{job="distributed-logger",logger_cluster="distributed-logger"}
           )
