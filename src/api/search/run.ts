@@ -25,7 +25,9 @@ export class SearchRun implements Disposable {
   /** The places of the ranges that the thread has. A live search of many topics finds most of them empty. */
   readonly #sent: readonly number[];
   /** By range. In a search by time they stay at its end. */
-  #positions: number[];
+  readonly #positions: number[];
+  /** The same by topic, once they were asked for. A list is replaced, never changed. */
+  #ofTopics: Map<number, readonly number[]> | null = null;
   #byTime: Slice['byTime'];
   #readBytes = 0;
   #isDone = false;
@@ -90,10 +92,18 @@ export class SearchRun implements Disposable {
   }
 
   get positions(): Positions {
-    return this.#byTopic(this.#positions);
+    this.#ofTopics ??= this.#byTopic(this.#positions);
+    return this.#ofTopics;
   }
 
-  #byTopic(offsets: readonly number[]): Positions {
+  #move(rangeIndex: number, position: number): void {
+    const { topicTag, partition } = this.#request.ranges[rangeIndex] as Range;
+    this.#positions[rangeIndex] = position;
+    const offsets = this.#ofTopics?.get(topicTag);
+    if (offsets !== undefined) this.#ofTopics?.set(topicTag, offsets.with(partition.index, position));
+  }
+
+  #byTopic(offsets: readonly number[]): Map<number, number[]> {
     const positions = new Map<number, number[]>();
     for (const [rangeIndex, { topicTag, partition }] of this.#request.ranges.entries()) {
       const ofTopic = positions.get(topicTag) ?? [];
@@ -138,12 +148,12 @@ export class SearchRun implements Disposable {
     for (const found of slice.hits) {
       const hit = { ...found, rangeIndex: this.#sent[found.rangeIndex] as number };
       if (slice.positions !== undefined)
-        this.#positions[hit.rangeIndex] = hit.offset + (this.#request.isBackward ? 0 : 1);
+        this.#move(hit.rangeIndex, hit.offset + (this.#request.isBackward ? 0 : 1));
       this.hasHits = true;
       yield hit;
     }
     for (const [at, position] of slice.positions?.entries() ?? [])
-      this.#positions[this.#sent[at] as number] = position;
+      this.#move(this.#sent[at] as number, position);
     this.#byTime = slice.byTime;
     this.#readBytes = slice.readBytes;
     this.#isDone = slice.isDone;

@@ -51,15 +51,28 @@ function sortKeyText(after: SortKey | null): string {
   return `${nanos === NO_NANOS ? '' : `_${NANOS_TAG}${textOf([nanos])}`}.${textOf([timeMs, ...stored])}`;
 }
 
+/** An event stream needs a cursor for each row, in which one of perhaps hundreds of topics has moved. */
+const topicTexts = new WeakMap<readonly number[], { readonly tag: number; readonly text: string }>();
+
+function taggedTextOf(positions: Positions): string {
+  let all = '';
+  for (const [tag, offsets] of positions) {
+    let known = topicTexts.get(offsets);
+    if (known?.tag !== tag) {
+      known = { tag, text: `_${tag.toString(RADIX)}${textOf(offsets)}` };
+      topicTexts.set(offsets, known);
+    }
+    all += known.text;
+  }
+  return all;
+}
+
 export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
   const { isBackward, sinceMs, untilMs, positions, byTime } = cursor;
   const order = isBackward ? 'n' : 'o';
   const rest = [
     textOf([sinceMs, Number.isFinite(untilMs) ? untilMs + 1 : OPEN]),
-    ...Array.from(
-      positions,
-      ([tag, offsets]) => ('topicId' in scope ? '' : `_${tag.toString(RADIX)}`) + textOf(offsets),
-    ),
+    'topicId' in scope ? textOf([...positions.values()].flat()) : taggedTextOf(positions),
     byTime === undefined ? '' : sortKeyText(byTime.after),
   ].join('');
   return `${order}${checkOf(scope, order + rest)}${rest}`;
