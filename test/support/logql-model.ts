@@ -55,7 +55,7 @@ function lineOf({ format, level, msg, ms, id, ownPod: pod }, time) {
 }
 
 /** The record of OTLP with the line as its value, and all else in headers. */
-function compactOf(otlp) {
+export function compactOf(otlp) {
   const { service, resource, attributes } = JSON.parse(otlp.value);
   const headers = {
     time: String(otlp.ns),

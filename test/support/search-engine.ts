@@ -1,9 +1,13 @@
 // The engine of the search thread on model topics, and random histories of their index.
+
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { mock } from 'node:test';
 import { Script } from 'node:vm';
 import fc from 'fast-check';
+import { BOUNDS } from '../../src/api/bounds.ts';
+import { Parameters } from '../../src/api/loki/parameters.ts';
+import { LokiQueries } from '../../src/api/loki/queries.ts';
 import { SearchRun } from '../../src/api/search/run.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { WorkQueue } from '../../src/lib/turns.ts';
@@ -11,6 +15,7 @@ import { stateOf } from '../../src/search/index.ts';
 import { limited } from '../../src/search/query/pace.ts';
 import { Records } from '../../src/search/records/records.ts';
 import { Engine } from '../../src/search/thread/engine.ts';
+import { nanos } from './loki.ts';
 import { batches, query, sizes, timeMs } from './search-model.ts';
 
 /** A seed in the environment asks for a longer search for faults. */
@@ -69,6 +74,20 @@ export function loggerOf(given, options = {}) {
   };
   return logger;
 }
+
+/** Asks as Loki's API does, by default about the minute after noon. */
+export const askerOf =
+  (logger) =>
+  async (answer, parameters, name = '') => {
+    const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
+    const queries = new LokiQueries(
+      { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000 } },
+      logger.scope,
+      NEVER,
+    );
+    const body = await answer({ given: await Parameters.of({ url }), queries, name, isCategorized: true });
+    return typeof body === 'string' ? JSON.parse(body) : body;
+  };
 
 export function damage(files, how, at) {
   const path = files[at % files.length];

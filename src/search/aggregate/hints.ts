@@ -121,8 +121,9 @@ class Diagnosis {
       return true;
     };
     const takeRows = (block: OpenBlock, mask: Uint8Array): void => {
-      for (const { layout } of [...block.columns, ...block.sourceColumns])
-        if (isField(layout) || layout.role === 'recognized') add(layout.name);
+      for (const { layout } of block.columns)
+        if (isField(layout) || ['level', 'service'].includes(layout.name)) add(layout.name);
+      for (const { layout } of block.sourceColumns) add(layout.name);
       mask.fill(NO);
     };
     yield* this.#walk(parseQuery(''), { take, takeRows }, () => false, BUDGETS.names);

@@ -1,7 +1,7 @@
 // Makes a block of records.
 
 import type { Steps } from '../../lib/turns.ts';
-import { isCritical } from '../fields/entry.ts';
+import { CRITICAL_FIELD, isCritical } from '../fields/entry.ts';
 import type { Records } from '../records/records.ts';
 import { type Contents, encodeHead, HEAD_BYTES, type Head, LINE_BYTES_MAX } from './block.ts';
 import { planesOf } from './codes.ts';
@@ -77,7 +77,7 @@ export class BlockWriter {
     if (origin === null) fields.addSkimmed(entry, row);
     else fields.addLine(entry, origin, row);
     if (entry.level === 'fatal' && isCritical(records.entryAt(place)))
-      fields.addRecognized('critical', 'critical');
+      fields.addRecognized(CRITICAL_FIELD, 'critical');
     if (entry.source === null) return;
     for (const [name, value] of this.#sources.add(entry.source, row))
       fields.addToRest(name, Buffer.from(value));

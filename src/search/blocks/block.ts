@@ -1,7 +1,7 @@
 // What the index knows of a range of offsets. It is one file, of which only the head stays in memory. A record's row is its offset
 // counted from the block's first.
 
-import { namesFor } from '../fields/entry.ts';
+import { CRITICAL_FIELD, namesFor } from '../fields/entry.ts';
 import { isReservedForPods, isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { mapped, readPlanes } from './codes.ts';
@@ -161,18 +161,19 @@ export class OpenBlock implements Disposable {
 
   get columns(): readonly Column[] {
     this.#columns ??= this.contents.columns.map(
-      (layout) => new Column(layout, this, () => this.#codesOf(layout)),
+      (layout) => new Column(layout, this, (rows) => this.#codesOf(layout, rows)),
     );
     return this.#columns;
   }
 
-  #codesOf({ codes }: ColumnLayout): Uint16Array {
-    if ('constant' in codes) return new Uint16Array(this.head.rows).fill(codes.constant);
+  #codesOf({ codes }: ColumnLayout, rows?: Uint16Array): Uint16Array {
+    if ('constant' in codes) return new Uint16Array(rows?.length ?? this.head.rows).fill(codes.constant);
+    const picked = (all: Uint16Array): Uint16Array => (rows === undefined ? all : mapped(rows, all));
     const own = readPlanes(codes.planes, this.#file);
-    if (!('base' in codes)) return own;
-    if (codes.base !== SOURCE_BASE) return mapped((this.columns[codes.base] as Column).codes, own);
+    if (!('base' in codes)) return picked(own);
+    if (codes.base !== SOURCE_BASE) return mapped(picked((this.columns[codes.base] as Column).codes), own);
     this.#sourceNumbers ??= readPlanes(this.contents.sources.numbers, this.#file);
-    return mapped(this.#sourceNumbers, own);
+    return mapped(picked(this.#sourceNumbers), own);
   }
 
   /** By row, the size of `Entry.line` in UTF-8, up to LINE_BYTES_MAX. Each call reads them again. */
@@ -183,7 +184,7 @@ export class OpenBlock implements Disposable {
   /** The fields of the sources. They are not among `columns`, since they repeat what those have. */
   get sourceColumns(): readonly Column[] {
     this.#sourceColumns ??= this.contents.sources.columns.map(
-      (layout) => new Column(layout, this, () => this.#codesOf(layout)),
+      (layout) => new Column(layout, this, (rows) => this.#codesOf(layout, rows)),
     );
     return this.#sourceColumns;
   }
@@ -206,7 +207,7 @@ export class OpenBlock implements Disposable {
 
   #columnsInLines(field: string): Column[] {
     const { columns } = this;
-    if (field === 'level' || field === 'service')
+    if (field === 'level' || field === 'service' || field === CRITICAL_FIELD)
       return columns.filter(({ layout }) => layout.role === 'recognized' && layout.name === field);
     if (field === 'message')
       return [...columns.filter(({ layout }) => layout.role === 'message'), ...this.#restWith([field])];

@@ -1,9 +1,10 @@
 // A column of a block, read as far as a search needs it.
 
 import { binarySearch } from '../../lib/binary-search.ts';
-import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY } from './layout.ts';
+import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MISSING } from './layout.ts';
 import { type Numbers, readNumbers } from './numbers.ts';
 import type { Section } from './sections.ts';
+import { mapped } from './codes.ts';
 
 const END_CHARACTER = String.fromCharCode(END);
 const ANY_MASK = /[\xfb-\xfe]/;
@@ -47,6 +48,9 @@ export class Page {
   }
 }
 
+/** Of these rows, or of all. */
+type ReadCodes = (rows?: Uint16Array) => Uint16Array;
+
 interface Pages {
   page(layout: EntriesLayout): Page;
   read(section: Section): Buffer;
@@ -56,10 +60,10 @@ interface Pages {
 export class Column {
   readonly layout: ColumnLayout;
   readonly #block: Pages;
-  readonly #readCodes: () => Uint16Array;
+  readonly #readCodes: ReadCodes;
   #codes: Uint16Array | null = null;
 
-  constructor(layout: ColumnLayout, block: Pages, readCodes: () => Uint16Array) {
+  constructor(layout: ColumnLayout, block: Pages, readCodes: ReadCodes) {
     this.layout = layout;
     this.#block = block;
     this.#readCodes = readCodes;
@@ -84,6 +88,21 @@ export class Column {
     return numbers === undefined ? null : readNumbers(numbers, this.codes, this.#block);
   }
 
+  codesAt(rows: Uint16Array): Uint16Array {
+    return this.#codes === null ? this.#readCodes(rows) : mapped(rows, this.#codes);
+  }
+
+  /** One of `values`. It reads only the page of that code. */
+  valueAt(code: number): string | null | undefined {
+    let entry = code - FIRST_ENTRY;
+    for (const layout of entry < 0 ? [] : this.layout.pages) {
+      const page = entry < layout.entries ? this.#block.page(layout) : null;
+      if (page !== null) return this.layout.isMasked && page.isMasked(entry) ? undefined : page.textOf(entry);
+      entry -= layout.entries;
+    }
+    return code === MISSING ? null : undefined;
+  }
+
   /** By code: null for a missing value, and undefined for one that only the record has. */
   get values(): (string | null | undefined)[] {
     const values: (string | null | undefined)[] = [null, undefined];
@@ -98,11 +117,11 @@ export class Column {
   /** This column, but missing where one of the others has a value. */
   without(others: readonly Column[]): Column {
     if (others.length === 0) return this;
-    const readCodes = (): Uint16Array => {
+    const readCodes: ReadCodes = (rows) => {
       const own = this.codes.slice();
       for (const { codes } of others)
         for (let row = 0; row < own.length; row += 1) if (codes[row] !== 0) own[row] = 0;
-      return own;
+      return rows === undefined ? own : mapped(rows, own);
     };
     return new Column({ ...this.layout, codes: { planes: [] }, numbers: undefined }, this.#block, readCodes);
   }

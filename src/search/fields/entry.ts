@@ -437,6 +437,9 @@ function unwrap({ messageField: field, level, isTransport }: Roles, context: Con
   }
 }
 
+/** Has the value `critical` where `isCritical`. No query of a user has its first character. */
+export const CRITICAL_FIELD = '\0critical';
+
 /** Whether a fatal line calls itself critical, which Loki tells apart. */
 export function isCritical({ level, values, line }: Entry): boolean {
   if (level !== 'fatal') return false;
@@ -475,6 +478,7 @@ export function readerOf(field: string): (entry: Entry) => readonly string[] {
   if (field === 'level') return ({ level }) => (level === null ? [] : [level]);
   if (field === 'service') return ({ service }) => (service === null ? [] : [service]);
   if (field === 'message') return messageOf;
+  if (field === CRITICAL_FIELD) return (entry) => (isCritical(entry) ? ['critical'] : []);
   const wanted = namesFor(field);
   const shortest = Math.min(...wanted.map(({ length }) => length));
   const read = ({ names, values }: Entry): string[] => {

@@ -1,4 +1,5 @@
 // Counts the lines of a block, and their bytes, by labels and buckets of time: from its summary, or else from its columns.
+
 import { LINE_BYTES_MAX, type OpenBlock } from '../blocks/block.ts';
 import type { Period } from '../protocol/types.ts';
 import { both, either, type MatchMask, NO, opposite, UNSURE } from '../query/match-mask.ts';
@@ -7,6 +8,7 @@ import { areKnown, type Coded, codedOf, keepKnown, keysOf, valueAt } from '../su
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import type { Summary } from '../summaries/summary.ts';
 import { type AddCell, type BucketOf, tallyRows } from '../summaries/tally.ts';
+import { memberOf } from './json-columns.ts';
 import type { LabelFields } from './labels.ts';
 import { any } from './terms.ts';
 
@@ -59,7 +61,10 @@ export class BlockCounter {
 
   /** Works as `Sink.takeRows`. If `seriesOf` returns null, the rows of that series are left to the scan. */
   takeRows(block: OpenBlock, mask: Uint8Array, seriesOf: (values: string[]) => AddCell | null): void {
-    const columns = this.#labels.map(({ fields }) => fields.map((field) => codedOf(block, field)));
+    const columns = this.#labels.map(({ fields, member }) => [
+      ...fields.map((field) => codedOf(block, field)),
+      ...(member === undefined ? [] : [memberOf(block, member)]),
+    ]);
     const sizes = this.#measuresBytes ? block.lineBytes : null;
     leave(mask, this.#exceptions.filterBlock({ block, isOver: () => false }));
     for (let row = 0; sizes !== null && row < mask.length; row += 1)

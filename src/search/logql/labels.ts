@@ -1,6 +1,6 @@
 // Where the labels of a row come from, in terms of the engine's fields, so that the index can select and count by them.
 import { labelNameOf } from '../../contract/loki.ts';
-import type { Entry } from '../fields/entry.ts';
+import { CRITICAL_FIELD, type Entry, isCritical } from '../fields/entry.ts';
 import { PUSHED_LABEL, PUSHED_METADATA } from '../fields/labels.ts';
 import { levelOf } from '../fields/levels.ts';
 import { EXTRACTED, labelField } from '../fields/source.ts';
@@ -17,6 +17,8 @@ export const [SERVICE, LEVEL, ERROR, ERROR_DETAILS] = [
 /** The value of a label is that of the first of these fields that is not empty. */
 export interface LabelFields {
   readonly fields: readonly string[];
+  /** After the fields, the label of this name from `| json`. */
+  readonly member?: string;
   readonly fallback: string;
   /** Matches the records for which that may be untrue. Only their rows tell. */
   readonly exception?: Syntax;
@@ -29,21 +31,21 @@ const PUSHED_LEVELS = [LEVEL, 'level', 'severity', 'severity_text', 'lvl'].flatM
   PUSHED_LABEL + name,
   PUSHED_METADATA + name,
 ]);
+const isPushedLevel = (field: string): boolean =>
+  field.startsWith('headers.') && PUSHED_LEVELS.includes(field);
 const NORMALIZED = /^(?:trace|trc|debug|dbg|info|inf|information|warn|wrn|warning|error|err|fatal)$/i;
 const CRITICAL = 'critical';
 
 /** Loki keeps a pushed level that it does not know, such as notice, and has critical beside fatal. */
-export function detectedLevelOf({ level, names, values, line, lineTo }: Entry): string {
+export function detectedLevelOf(entry: Entry): string {
+  const { level, names, values, lineTo } = entry;
   for (const field of names.length > lineTo ? PUSHED_LEVELS : []) {
     const pushed = values[names.indexOf(field, lineTo)];
     if (!pushed) continue;
     if (NORMALIZED.test(pushed)) return level ?? levelOf(pushed) ?? pushed;
     return pushed.toLowerCase() === CRITICAL ? CRITICAL : pushed;
   }
-  if (level !== 'fatal') return level ?? 'unknown';
-  const word =
-    values.find((value) => /^(?:critical|fatal)$/i.test(value)) ?? /\b(?:critical|fatal)\b/i.exec(line)?.[0];
-  return word?.toLowerCase() ?? level;
+  return isCritical(entry) ? CRITICAL : (level ?? 'unknown');
 }
 
 const RECOGNIZED: ReadonlyMap<string, LabelFields> = new Map([
@@ -51,14 +53,11 @@ const RECOGNIZED: ReadonlyMap<string, LabelFields> = new Map([
   [
     LEVEL,
     {
-      fields: ['level'],
+      fields: [CRITICAL_FIELD, 'level'],
       fallback: 'unknown',
       exception: any([
-        passing('level', (level) => level === 'fatal'),
-        inFields(
-          (field) => field.startsWith('headers.') && PUSHED_LEVELS.includes(field),
-          (value) => value !== '' && !NORMALIZED.test(value),
-        ),
+        all([inFields(isPushedLevel, isPresent), passing(CRITICAL_FIELD, isPresent)]),
+        inFields(isPushedLevel, (value) => value !== '' && !NORMALIZED.test(value)),
       ]),
     },
   ],
@@ -75,8 +74,9 @@ const OTLP_METADATA: ReadonlyMap<string, string> = new Map([
 
 /** The structured metadata that this field is, if it belongs to OTLP's wrapping and not to the line. */
 export function otlpLabelOf(field: string): string | undefined {
+  if (!field.includes('attributes.')) return OTLP_METADATA.get(field);
   const [prefix] = /^(?:resource\.)?attributes\./.exec(field) ?? [];
-  return prefix === undefined ? OTLP_METADATA.get(field) : labelNameOf(field.slice(prefix.length));
+  return prefix && labelNameOf(field.slice(prefix.length));
 }
 
 /** For a label of the stream. */

@@ -5,22 +5,15 @@ import type { Entry } from '../fields/entry.ts';
 import { labelField } from '../fields/source.ts';
 import { timeOf } from '../fields/times.ts';
 import type { LabelFilter, LogQuery, Matcher, Stage, Unit } from '../protocol/logql.ts';
-import { both, NO } from '../query/match-mask.ts';
+import { both, NO, spread } from '../query/match-mask.ts';
 import { compileAll, type Query } from '../query/query.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
 import type { WalkQuery } from '../scan/walk.ts';
-import {
-  ERROR,
-  ERROR_DETAILS,
-  fieldsOfLabel,
-  isRecognized,
-  type LabelFields,
-  mayGive,
-  streamFieldsOf,
-} from './labels.ts';
+import { jsonFilterOf } from './json-columns.ts';
+import { fieldsOfLabel, isRecognized, type LabelFields, LEVEL, mayGive, streamFieldsOf } from './labels.ts';
 import { LineFilters, type LineStage, lineTerm } from './line-filters.ts';
 import { Row } from './row.ts';
-import { COMPARISONS, Compiler, literalsOf, type Step } from './stages.ts';
+import { COMPARISONS, Compiler, isAboutErrors, literalsOf, mayFail, type Step } from './stages.ts';
 import {
   all,
   any,
@@ -38,6 +31,8 @@ import { quantityIn } from './units.ts';
 
 export interface Plan {
   readonly query: WalkQuery;
+  /** Rows may have labels from `| json`. */
+  readonly parsesJson: boolean;
   /** For an entry that matches. */
   rowOf(entry: Entry): Row;
 }
@@ -63,7 +58,7 @@ function labelTerm(
   const isLookedUp =
     passesAbsent === (matcher.operator[0] === '!') && literals.length <= LOOKED_UP_VALUES_MAX;
   const differsIn = (field: string): Syntax =>
-    isLookedUp && literals.length > 0 && field !== 'level'
+    isLookedUp && literals.length > 0 && matcher.name !== LEVEL
       ? any(literals.map((text) => passing(field, (value) => value === text, wordsOf(text))))
       : {
           ...passing(field, (value) => value !== '' && test(value) !== passesAbsent),
@@ -88,8 +83,6 @@ function labelTerm(
 const CHANGES = { none: 0, json: 1, extracted: 2, rewritten: 3 } as const;
 type Change = (typeof CHANGES)[keyof typeof CHANGES];
 
-const isAboutErrors = (label: string | Matcher): boolean => label === ERROR || label === ERROR_DETAILS;
-
 function changeBy(stage: Stage): Change {
   switch (stage.kind) {
     case 'line':
@@ -109,9 +102,6 @@ function changeBy(stage: Stage): Change {
       return CHANGES.extracted;
   }
 }
-
-const mayFail = (filter: LabelFilter): boolean =>
-  'operands' in filter ? filter.operands.some(mayFail) : filter.kind !== 'text';
 
 /** A parser replaces no label, so those that every row has stay as they are. */
 const fieldsAfter = (name: string, change: Change): LabelFields | null =>
@@ -179,17 +169,34 @@ const changesNothing = (stage: Stage, change: Change): boolean =>
   (stage.kind === 'drop' && change === CHANGES.none && stage.labels.every(isAboutErrors));
 
 /** What lets a walk accept rows without running the stages on them. Null unless the index and the bytes of a line can answer all stages. */
-function settledOf(terms: readonly Syntax[], stages: readonly Stage[]): Partial<WalkQuery> | null {
-  const lineStages = stages.filter((stage): stage is LineStage => stage.kind === 'line');
-  if (lineStages.length < stages.length) return null;
-  const lines = new LineFilters(lineStages);
-  const filterOthers = compileAll(all(terms), '').filterBlock;
+function settledOf(
+  terms: readonly Syntax[],
+  stages: readonly Stage[],
+  like: Syntax,
+): Partial<WalkQuery> | null {
+  const others = stages.filter(({ kind }) => kind !== 'line');
+  const filterJson = jsonFilterOf(others);
+  if (others.length > 0 && filterJson === null) return null;
+  const lines = new LineFilters(stages.filter((stage): stage is LineStage => stage.kind === 'line'));
+  const [selector, hints] = [compileAll(all(terms), ''), compileAll(like, '')];
+  const filterOthers: Query['filterBlock'] = (filter) => {
+    // The hints come first: the table of words rules out most blocks for an id, which the columns mask.
+    const possible = hints.filterBlock(filter);
+    const selected = possible === NO ? NO : selector.filterBlock(filter);
+    if (selected === NO || filterJson === null) return selected;
+    const mask = spread(both(selected, filterJson(filter)), filter.block.head.rows);
+    for (let row = 0; typeof possible !== 'number' && row < mask.length; row += 1)
+      if (possible[row] === NO) mask[row] = NO;
+    return mask;
+  };
   return {
     filterBlock(filter) {
-      const others = filterOthers(filter);
-      return others === NO ? NO : both(others, lines.filterBlock(filter));
+      const mask = filterOthers(filter);
+      return mask === NO ? NO : both(mask, lines.filterBlock(filter));
     },
-    lines: { filterOthers, verdictAt: (records, place) => lines.verdictAt(records, place) },
+    ...(others.length < stages.length && {
+      lines: { filterOthers, verdictAt: (records, place) => lines.verdictAt(records, place) },
+    }),
   };
 }
 
@@ -208,7 +215,8 @@ export function planOf(
   const compiler = new Compiler(required);
   const terms = matchers.map((matcher) => labelTerm(matcher, streamFieldsOf(matcher.name), compiler));
   const steps = first === null ? [] : [first];
-  const hints: Syntax[] = [];
+  const labelHints: Syntax[] = [];
+  const lineHints: Syntax[] = [];
   const run: Stage[] = [];
   let change: Change = CHANGES.none;
   for (const stage of stages) {
@@ -219,8 +227,9 @@ export function planOf(
     }
     run.push(stage);
     steps.push(compiler.stage(stage));
-    if (stage.kind === 'filter') hints.push(filterTerm(stage.filter, change, compiler));
-    if (stage.kind === 'line' && !stage.isNegated && change < CHANGES.rewritten) hints.push(lineTerm(stage));
+    if (stage.kind === 'filter') labelHints.push(filterTerm(stage.filter, change, compiler));
+    if (stage.kind === 'line' && !stage.isNegated && change < CHANGES.rewritten)
+      lineHints.push(lineTerm(stage));
     change = Math.max(change, changeBy(stage)) as Change;
   }
   let last: Row | null = null;
@@ -236,14 +245,15 @@ export function planOf(
     );
   let query: WalkQuery;
   try {
-    query = queryWith(all(hints));
-    if (first === null && run.length > 0) query = { ...query, ...settledOf(terms, run) };
+    query = queryWith(all([...lineHints, ...labelHints]));
+    if (first === null && run.length > 0) query = { ...query, ...settledOf(terms, run, all(labelHints)) };
   } catch {
     // The expressions of very many filters are too large together. Without them, the query only reads more.
     query = queryWith(EVERYTHING);
   }
   return {
     query,
+    parsesJson: run.some(({ kind }) => kind === 'json'),
     rowOf(entry) {
       if (last?.entry !== entry) matches(entry);
       return last as Row;

@@ -2,7 +2,7 @@
 import { LoggerError } from '../../errors.ts';
 import type { Grouping, Labels, RangeQuery, Steps } from '../protocol/logql.ts';
 import { type Cell, type Gathering, gather, greatest, grouped, least } from './gather.ts';
-import { ERROR, ERROR_DETAILS, fieldsOfLabel } from './labels.ts';
+import { ERROR, ERROR_DETAILS, fieldsOfLabel, isRecognized, type LabelFields } from './labels.ts';
 import { JSON_ERROR } from './parsers.ts';
 import { planOf } from './plan.ts';
 import { requiredOf } from './required.ts';
@@ -149,6 +149,11 @@ export async function* rangeSeries(
   const by = grouping?.isWithout === false ? grouping.names : null;
   const left = { isWithout: true, names: [...(grouping?.names ?? []), unwrapped ?? ''] };
   const { stages, required } = requiredOf(log.stages, by, isOfBytes);
+  const plan = planOf({ ...log, stages }, { required });
+  const fieldsOf = (label: string): LabelFields | null => {
+    const own = fieldsOfLabel(label);
+    return own !== null && plan.parsesJson && !isRecognized(label) ? { ...own, member: label } : own;
+  };
   const gathering: Gathering = {
     period: windows.period,
     bucketOf: windows.bucketOf,
@@ -160,11 +165,11 @@ export async function* rangeSeries(
       return grouped(row.allLabels, left);
     },
     kept: outer === null || outer.merges ? null : outer.grouping,
-    indexed: by?.map((label) => [label, fieldsOfLabel(label)]) ?? null,
+    indexed: by?.map((label) => [label, fieldsOf(label)]) ?? null,
     measure: isOfBytes ? 'bytes' : name === 'quantile_over_time' ? 'values' : unwrapped ? 'value' : null,
   };
   let present: Series | undefined;
-  for await (const gathered of gather(scans, planOf({ ...log, stages }, { required }), gathering)) {
+  for await (const gathered of gather(scans, plan, gathering)) {
     if (gathered === undefined) yield;
     else {
       present = { labels: gathered.labels, points: yield* pointsOf(scans, query, windows, gathered.cells) };

@@ -51,6 +51,11 @@ export function literalsOf({ operator, value }: Matcher): string[] | null {
   return value.split('|').map((one) => one.replaceAll('\\', ''));
 }
 
+export const isAboutErrors = (label: string | Matcher): boolean => label === ERROR || label === ERROR_DETAILS;
+
+export const mayFail = (filter: LabelFilter): boolean =>
+  'operands' in filter ? filter.operands.some(mayFail) : filter.kind !== 'text';
+
 const isCopy = (operand: Operand): boolean =>
   operand.kind === 'member'
     ? operand.of.kind === 'dot'

@@ -16,7 +16,7 @@ import {
   type Slice,
   type SortKey,
 } from '../protocol/types.ts';
-import { Cutoff } from './cutoff.ts';
+import { CUTOFF_ROWS_MAX, Cutoff } from './cutoff.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import { type Sink, Walk, type WalkParts } from './walk.ts';
 
@@ -37,8 +37,6 @@ interface Match {
   readonly hit: Hit;
 }
 
-/** With a higher limit, the matches do not fit into one pass anyway. */
-const CUTOFF_ROWS_MAX = 10_000;
 /** Each block that is filtered ahead holds a bit for each of its rows. */
 const AHEAD_BLOCKS_MAX = 512;
 

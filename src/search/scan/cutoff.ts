@@ -1,6 +1,15 @@
 // Finds, from the index alone, the time beyond which a search by time has enough matches. Records beyond it are then never read.
+
 import type { OpenBlock } from '../blocks/block.ts';
-import { YES } from '../query/match-mask.ts';
+import { NO, YES } from '../query/match-mask.ts';
+import { allowanceOf } from '../query/pace.ts';
+import { Walk, type WalkParts } from './walk.ts';
+import { isOutside } from './wanted.ts';
+
+/** More matches are not counted: their times would take too long to sort. */
+export const CUTOFF_ROWS_MAX = 20_000;
+/** For `newestCutoffMs`, which does not pause. */
+const FILTERING_MS = 200;
 
 /** Times are multiplied by the sign of the order, so the lowest comes first. */
 export class Cutoff {
@@ -47,4 +56,24 @@ export class Cutoff {
     this.#times = Array.from(new Float64Array(this.#times).sort().subarray(0, this.#needed));
     this.#last = this.#times.at(-1) as number;
   }
+}
+
+/** A time since which the partitions have so many matches. Null if their newest blocks do not show one. */
+export function newestCutoffMs(partitions: readonly WalkParts[], needed: number): number | null {
+  if (needed > CUTOFF_ROWS_MAX) return null;
+  const cutoff = new Cutoff(-1, needed, null);
+  const takeRows = (block: OpenBlock, mask: Uint8Array): void => {
+    cutoff.add(block, mask);
+    mask.fill(NO);
+  };
+  const isOver = allowanceOf(FILTERING_MS);
+  const blocks = partitions.flatMap((parts) =>
+    parts.index.blocks.filter((block) => !isOutside(block, parts.request)).map((block) => ({ parts, block })),
+  );
+  for (const { parts, block } of blocks.sort((one, other) => other.block.maxMs - one.block.maxMs)) {
+    if (block.maxMs < (cutoff.timeMs ?? 0) || isOver()) break;
+    const [low, high] = [Math.max(parts.range.low, block.from), Math.min(parts.range.high, block.to)];
+    if (low < high) new Walk({ ...parts, range: { ...parts.range, low, high } }).filter({ takeRows });
+  }
+  return cutoff.timeMs;
 }

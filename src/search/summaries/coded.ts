@@ -1,5 +1,7 @@
 // A field as codes, for the rows of a block or the streams of its summary, and keys that combine several fields.
+
 import type { OpenBlock } from '../blocks/block.ts';
+import type { Column } from '../blocks/column.ts';
 import { MISSING, UNKNOWN } from '../blocks/layout.ts';
 import { forRows, type MatchMask, NO, UNSURE, YES } from '../query/match-mask.ts';
 
@@ -18,18 +20,22 @@ const CODES_MAX = 2 ** 16;
 const KEYS_PER_ROW_MAX = 4;
 
 /** Throws DamagedBlock. */
-export function codedOf(block: OpenBlock, field: string): Coded {
-  const columns = block.columnsOf(field);
+export const codedOf = (block: OpenBlock, field: string): Coded => codedIn(block.columnsOf(field));
+
+/** The values of these columns as one field, for some rows or for all. Throws DamagedBlock. */
+export function codedIn(columns: readonly Column[], rows?: Uint16Array): Coded {
+  const codesOf = (column: Column): Uint16Array => (rows === undefined ? column.codes : column.codesAt(rows));
   const [first] = columns;
   if (first === undefined) return { codes: null, values: [null], isComplete: true };
   const { isMasked, hasUnknown } = first.layout;
   if (columns.length === 1)
-    return { codes: first.codes, values: first.values, isComplete: !isMasked && !hasUnknown };
-  const codes = new Uint16Array(block.head.rows);
+    return { codes: codesOf(first), values: first.values, isComplete: !isMasked && !hasUnknown };
+  let codes: Uint16Array | null = null;
   let values: Coded['values'] = [null, undefined];
   for (const column of columns) {
     const shift = values.length + column.size <= CODES_MAX ? values.length : null;
-    const own = column.codes;
+    const own = codesOf(column);
+    codes ??= new Uint16Array(own.length);
     for (let row = 0; row < own.length; row += 1)
       if (own[row] !== MISSING)
         codes[row] = codes[row] === MISSING && shift !== null ? shift + (own[row] as number) : UNKNOWN;

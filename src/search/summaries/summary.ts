@@ -6,7 +6,7 @@ import { decodeTimes } from '../blocks/times.ts';
 import { labelOfField } from '../fields/source.ts';
 import type { Period } from '../protocol/types.ts';
 import { YES } from '../query/match-mask.ts';
-import { type Coded, codedOf, type Keys } from './coded.ts';
+import { type Coded, codedIn, type Keys } from './coded.ts';
 import { type BucketOf, Tally } from './tally.ts';
 
 /** What has been read of a summary. It depends on no query. */
@@ -131,8 +131,7 @@ export class Summary {
 
   #read(field: string): Coded | null {
     if (this.#block.columnsOf(field).some(({ layout }) => layout.role !== 'recognized')) return null;
-    const { codes: byRow, values } = codedOf(this.#block, field);
-    const codes = byRow && Uint16Array.from(this.#streams.firstRows, (row) => byRow[row] as number);
+    const { codes, values } = codedIn(this.#block.columnsOf(field), new Uint16Array(this.#streams.firstRows));
     return codes?.some((code) => values[code] === undefined) ? null : { codes, values, isComplete: true };
   }
 

@@ -4,7 +4,8 @@
 import { shrinkHeap } from '../../engine.ts';
 import { LoggerError } from '../../errors.ts';
 import { newestFirst } from '../aggregate/aggregator.ts';
-import { FieldList, FrequentValues } from '../aggregate/frequent.ts';
+import { fieldsCollector } from '../aggregate/field-list.ts';
+import { FrequentValues } from '../aggregate/frequent.ts';
 import { hintsCollector } from '../aggregate/hints.ts';
 import { patternsCollector } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
@@ -94,7 +95,7 @@ export class Engine implements EngineCalls {
       case 'logql':
         return logqlCollector(partitions, request, output.logqlRequest, this.#aggregationBytes);
       case 'fields':
-        return newestFirst(partitions, new FieldList(output), this.#aggregationBytes);
+        return fieldsCollector(partitions, output, this.#aggregationBytes);
     }
   }
 

@@ -1,7 +1,7 @@
 // Tallies that outgrow their memory stay within it, and say what they have lost.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { FieldList } from '../../../src/search/aggregate/frequent.ts';
+import { FieldList } from '../../../src/search/aggregate/field-list.ts';
 import { Counts, Statistics } from '../../../src/search/aggregate/statistics.ts';
 import { entryOf } from '../../../src/search/fields/entry.ts';
 

@@ -2,16 +2,13 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import fc from 'fast-check';
-import { BOUNDS } from '../../../src/api/bounds.ts';
 import * as answers from '../../../src/api/loki/answers.ts';
-import { Parameters } from '../../../src/api/loki/parameters.ts';
-import { LokiQueries } from '../../../src/api/loki/queries.ts';
 import { Scans } from '../../../src/search/logql/scans.ts';
 import { Records } from '../../../src/search/records/records.ts';
 import { keyOf, logQuery, metricQuery, PipelineError, record, selector } from '../../support/logql-model.ts';
 import { NOON_MS, nanos } from '../../support/loki.ts';
 import { SEED } from '../../support/random.ts';
-import { loggerOf, NEVER, RUNS } from '../../support/search-engine.ts';
+import { askerOf, loggerOf, RUNS } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
 
 const log = fc.record({
@@ -25,19 +22,6 @@ const log = fc.record({
   first: fc.constantFrom(0, 0, 3),
   sliceMs: fc.constantFrom(0, 50),
 });
-
-const askerOf =
-  (logger) =>
-  async (answer, parameters, name = '') => {
-    const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
-    const queries = new LokiQueries(
-      { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000 } },
-      logger.scope,
-      NEVER,
-    );
-    const body = await answer({ given: await Parameters.of({ url }), queries, name, isCategorized: true });
-    return typeof body === 'string' ? JSON.parse(body) : body;
-  };
 
 /** Calls `check` for each of several questions about each log. */
 async function forAll(questions, check) {

@@ -1,0 +1,254 @@
+// The fields of the matches, each with its most frequent values. A sample of many matches is counted in the columns of the index. The
+// values that those mask, such as ids, then come from a few records, and their field is marked as not exact.
+import type { SearchFields } from '../../contract/search.ts';
+import { isField, type OpenBlock } from '../blocks/block.ts';
+import type { Column } from '../blocks/column.ts';
+import { MISSING } from '../blocks/layout.ts';
+import { type Entry, isEnvelope } from '../fields/entry.ts';
+import { isSourceName } from '../fields/source.ts';
+import type { Aggregation, Collector, OutputOf } from '../protocol/types.ts';
+import { NO, YES } from '../query/match-mask.ts';
+import { newestCutoffMs } from '../scan/cutoff.ts';
+import type { WalkParts } from '../scan/walk.ts';
+import { type Aggregator, compareTexts, copyOf, newestFirst, shortened } from './aggregator.ts';
+import { bytesOf, Counter } from './frequent.ts';
+import { quantityReaderOf } from './measure.ts';
+
+type Type = SearchFields['fields'][number]['type'];
+
+interface Field {
+  readonly name: string;
+  readonly counter: Counter;
+  readonly quantityOf: ReturnType<typeof quantityReaderOf>;
+  /** How many values were of each type. */
+  readonly types: Record<Type, number>;
+  count: number;
+  /** No line has it as its own content. */
+  isEnvelope: boolean;
+}
+
+/** What a field takes of V8's heap, roughly. */
+const FIELD_BYTES = 800;
+/** These names mean what was recognized, as in a query. */
+const RECOGNIZED = ['level', 'message', 'service'];
+/** The newest matches of each block are parsed, for the values that its columns mask. */
+const PARSED_ROWS = 32;
+/** Fewer rows of a block are parsed faster than its columns are read. */
+const COUNTED_ROWS_MIN = 256;
+
+/** The values of one field in some rows. */
+interface Counted {
+  readonly rows: number;
+  /** Undefined stands for those that only the records have. */
+  readonly values: Map<string | undefined, number>;
+}
+
+/** A value counts once for each row, also if several columns have it. Throws DamagedBlock. */
+function countedOf(columns: readonly Column[], rows: Uint16Array): Counted {
+  const values: Counted['values'] = new Map();
+  const all = columns.map((column) => ({ column, codes: column.codesAt(rows) }));
+  const isSeen = new Uint8Array(rows.length);
+  let seen = 0;
+  for (const [place, { column, codes }] of all.entries()) {
+    const earlier = all.slice(0, place);
+    const isRepeat = (at: number): boolean =>
+      earlier.some(
+        (one) => one.column.valueAt(one.codes[at] as number) === column.valueAt(codes[at] as number),
+      );
+    const counts = new Int32Array(column.size);
+    seen += countCodes(codes, counts, isSeen, isRepeat);
+    counts.forEach((count, code) => {
+      if (count === 0) return;
+      const value = column.valueAt(code) ?? undefined;
+      values.set(value, (values.get(value) ?? 0) + count);
+    });
+  }
+  return { rows: seen, values };
+}
+
+/** Returns how many rows it has newly marked as seen. */
+function countCodes(
+  codes: Uint16Array,
+  counts: Int32Array,
+  isSeen: Uint8Array,
+  isRepeat: (at: number) => boolean,
+): number {
+  let seen = 0;
+  for (let at = 0; at < codes.length; at += 1) {
+    if (codes[at] === MISSING || (isSeen[at] === 1 && isRepeat(at))) continue;
+    (counts[codes[at] as number] as number) += 1;
+    seen += 1 - (isSeen[at] as number);
+    isSeen[at] = 1;
+  }
+  return seen;
+}
+
+function columnsByName(block: OpenBlock): Map<string, Column[]> {
+  const named = [
+    ...block.columns.filter(({ layout }) => isField(layout)),
+    ...block.sourceColumns.filter(({ layout }) => isSourceName(layout.name)),
+  ];
+  const byName = Map.groupBy(named, ({ layout }) => layout.name);
+  for (const name of RECOGNIZED) byName.set(name, block.columnsOf(name));
+  return byName;
+}
+
+export class FieldList implements Aggregator {
+  readonly #output: OutputOf<'fields'>;
+  readonly #usesColumns: boolean;
+  #fields = new Map<string, Field>();
+  #nameBytes = 0;
+  #valueBytes = 0;
+  #matches = 0;
+  #isExact = true;
+
+  constructor(output: OutputOf<'fields'>, usesColumns = false) {
+    this.#output = output;
+    this.#usesColumns = usesColumns;
+  }
+
+  get sizeBytes(): number {
+    return this.#nameBytes + this.#valueBytes;
+  }
+
+  get isFull(): boolean {
+    return this.#matches >= this.#output.sample;
+  }
+
+  #count({ counter, types, quantityOf }: Field, value: string, count: number): void {
+    this.#valueBytes -= counter.sizeBytes;
+    counter.add(value, count);
+    this.#valueBytes += counter.sizeBytes;
+    types[quantityOf(value)?.kind ?? 'text'] += count;
+  }
+
+  take(entry: Entry): boolean {
+    const { names, values, source, level, message, service } = entry;
+    this.#matches += 1;
+    /** By field, the value that this record has given, or its several values. */
+    const given = new Map<Field, string | Set<string>>();
+    const add = (name: string, whole: string, isOfEnvelope: boolean): void => {
+      const field = this.#fieldOf(name);
+      const value = shortened(whole);
+      const before = given.get(field);
+      const others = typeof before === 'string' ? new Set([before]) : before;
+      field.isEnvelope &&= isOfEnvelope;
+      if (others?.has(value)) return;
+      if (others === undefined) field.count += 1;
+      given.set(field, others?.add(value) ?? value);
+      this.#count(field, value, 1);
+    };
+    names.forEach((name, at) => {
+      if (!RECOGNIZED.includes(name)) add(name, values[at] as string, isEnvelope(entry, at));
+    });
+    for (const [name, value] of Object.entries(source?.names ?? {})) add(name, value as string, true);
+    if (level !== null) add('level', level, false);
+    if (values.includes(message)) add('message', message, false);
+    if (service !== null && source?.names.service === undefined) add('service', service, false);
+    return !this.isFull;
+  }
+
+  /** The sure rows that belong to the sample even if all unsure ones match, and whose fields all have columns. */
+  #rowsToCount(block: OpenBlock, mask: Uint8Array): Uint16Array {
+    const rest = block.columns.find(({ layout }) => layout.role === 'rest')?.codes;
+    const rows: number[] = [];
+    for (
+      let row = mask.length - 1, left = this.#output.sample - this.#matches;
+      row >= 0 && left > 0;
+      row -= 1
+    ) {
+      if (mask[row] !== NO) left -= 1;
+      if (mask[row] === YES && (rest?.[row] ?? MISSING) === MISSING) rows.push(row);
+    }
+    return new Uint16Array(rows).subarray(PARSED_ROWS);
+  }
+
+  takeRows(block: OpenBlock, mask: Uint8Array): void {
+    const rows = this.#usesColumns ? this.#rowsToCount(block, mask) : null;
+    if (rows === null || rows.length < COUNTED_ROWS_MIN) return;
+    const found = Array.from(columnsByName(block), ([name, columns]) => {
+      const isOwn = (column: Column): boolean =>
+        !block.sourceColumns.includes(column) &&
+        (RECOGNIZED.includes(name) || column.layout.envelope !== 'all');
+      return { name, isOwn: columns.some(isOwn), ...countedOf(columns, rows) };
+    });
+    for (const { name, isOwn, rows: count, values } of found.filter((one) => one.rows > 0)) {
+      const field = this.#fieldOf(name);
+      field.count += count;
+      field.isEnvelope &&= !isOwn;
+      for (const [value, times] of values)
+        if (value === undefined) field.counter.isExact = false;
+        else this.#count(field, shortened(value), times);
+    }
+    this.#matches += rows.length;
+    for (const row of rows) mask[row] = NO;
+  }
+
+  #fieldOf(given: string): Field {
+    const known = this.#fields.get(given) ?? this.#fields.get(given.toWellFormed());
+    if (known !== undefined) return known;
+    const name = copyOf(given);
+    const types = { text: 0, number: 0, duration: 0, size: 0 };
+    const field = {
+      name,
+      counter: new Counter(),
+      quantityOf: quantityReaderOf(name),
+      types,
+      count: 0,
+      isEnvelope: true,
+    };
+    // It may have been forgotten before.
+    field.counter.isExact = this.#isExact;
+    this.#fields.set(name, field);
+    this.#nameBytes += FIELD_BYTES + bytesOf(name);
+    return field;
+  }
+
+  #ranked(): Field[] {
+    return [...this.#fields.values()].sort((a, b) => b.count - a.count || compareTexts(a.name, b.name));
+  }
+
+  /** Fields with few different values, whose counts matter most, stay exact. */
+  shrink(): void {
+    const fields = this.#ranked();
+    if (this.#nameBytes > this.#valueBytes) {
+      fields.splice(fields.length >> 1);
+      this.#fields = new Map(fields.map((field) => [field.name, field]));
+      this.#isExact = false;
+    } else {
+      const mostBytes = fields.reduce((most, { counter }) => Math.max(most, counter.sizeBytes), 0);
+      for (const { counter } of fields) if (counter.sizeBytes > mostBytes / 2) counter.halve();
+    }
+    this.#nameBytes = fields.reduce((sum, { name }) => sum + FIELD_BYTES + bytesOf(name), 0);
+    this.#valueBytes = fields.reduce((sum, { counter }) => sum + counter.sizeBytes, 0);
+  }
+
+  result(): Aggregation {
+    const fields = this.#ranked()
+      .slice(0, this.#output.limit)
+      .map(({ name, count, types, counter, isEnvelope: envelope }) => ({
+        name,
+        count,
+        type: (Object.keys(types) as Type[]).reduce((best, one) => (types[one] > types[best] ? one : best)),
+        distinct: counter.size,
+        exact: counter.isExact,
+        values: counter.top(this.#output.values),
+        ...(envelope && { envelope }),
+      }));
+    return { fields, exact: this.#isExact, matches: this.#matches };
+  }
+}
+
+export function fieldsCollector(
+  partitions: readonly WalkParts[],
+  output: OutputOf<'fields'>,
+  roomBytes: () => number,
+): Collector {
+  const sinceMs = newestCutoffMs(partitions, output.sample + 1);
+  // Otherwise the newest block of one partition would fill the sample.
+  const narrowed =
+    sinceMs === null || partitions.length === 1
+      ? partitions
+      : partitions.map((parts) => ({ ...parts, request: { ...parts.request, sinceMs } }));
+  return newestFirst(narrowed, new FieldList(output, sinceMs !== null), roomBytes);
+}

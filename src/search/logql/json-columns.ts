@@ -1,0 +1,146 @@
+// Answers `| json`, and the filters on its labels, from the columns of the index. A row stays unsure unless the index knows that its
+// line is no JSON at all, or that its fields are exactly the members of one object.
+import { labelNameOf } from '../../contract/loki.ts';
+import { isField, type OpenBlock } from '../blocks/block.ts';
+import type { Column } from '../blocks/column.ts';
+import { MISSING, UNKNOWN } from '../blocks/layout.ts';
+import { EXTRACTED } from '../fields/source.ts';
+import type { LabelFilter, Stage } from '../protocol/logql.ts';
+import type { BlockFilter } from '../query/filter-block.ts';
+import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../query/match-mask.ts';
+import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
+import { compileAll, type Query } from '../query/query.ts';
+import { type Coded, codedIn, codedOf, maskOf } from '../summaries/coded.ts';
+import { ERROR, fieldsOfLabel, isRecognized } from './labels.ts';
+import { COMPARISONS, Compiler, isAboutErrors, mayFail } from './stages.ts';
+import { NOTHING } from './terms.ts';
+import { quantityIn } from './units.ts';
+
+type Filter = Query['filterBlock'];
+type Leaf = Exclude<LabelFilter, { operands: unknown }>;
+
+/** By row: `json`, `text`, or no value. */
+const formOf = (block: OpenBlock): Coded =>
+  codedIn(block.columns.filter(({ layout }) => layout.role === 'recognized' && layout.name === 'form'));
+
+function filterCoded({ codes, values }: Coded, verdictOf: (value: string) => number): MatchMask {
+  if (codes === null) return verdictOf('') as MatchMask;
+  return maskOf(
+    codes,
+    values.map((value) => (value === undefined ? UNSURE : verdictOf(value ?? ''))),
+  );
+}
+
+/** The value that `| json` gives this label, unless the row has the label already. Throws DamagedBlock. */
+export function memberOf(block: OpenBlock, label: string): Coded {
+  const isMember = ({ layout }: Column): boolean =>
+    isField(layout) && layout.envelope === 'none' && labelNameOf(layout.name) === label;
+  // A source renames the members that have the name of one of its fields.
+  const mayBeMember = ({ layout }: Column): boolean =>
+    layout.role === 'rest' ||
+    (isField(layout) &&
+      layout.envelope !== 'all' &&
+      [label, label + EXTRACTED].includes(labelNameOf(layout.name)));
+  const member = codedIn(block.columns.filter(isMember));
+  const codes = member.codes?.slice() ?? new Uint16Array(block.head.rows);
+  for (const { codes: other } of block.columns.filter((column) => mayBeMember(column) && !isMember(column)))
+    for (let row = 0; row < codes.length; row += 1) if (other[row] !== MISSING) codes[row] = UNKNOWN;
+  const form = formOf(block);
+  const [json, text] = [form.values.indexOf('json'), form.values.indexOf('text')];
+  for (let row = 0; row < codes.length; row += 1) {
+    const code = form.codes?.[row];
+    if (code !== json) codes[row] = code === text ? MISSING : UNKNOWN;
+  }
+  // The index does not tell null, which gives no label, from "null".
+  const entries = member.values.slice(UNKNOWN + 1).map((value) => (value === 'null' ? undefined : value));
+  return { codes, values: [null, undefined, ...entries], isComplete: false };
+}
+
+/** A value that is no number passes a comparison with an error, which only its row can carry. */
+function verdictMakerOf(leaf: Leaf): (filter: BlockFilter) => (value: string) => number {
+  if (leaf.kind !== 'text')
+    return () => (value) => {
+      if (value === '') return NO;
+      const number = quantityIn(value, leaf.kind);
+      return number === null ? UNSURE : COMPARISONS[leaf.operator](number, leaf.value) ? YES : NO;
+    };
+  const compiler = new Compiler();
+  const test = compiler.matcher(leaf);
+  return ({ isOver }) =>
+    (value) => {
+      if (compiler.cost > 0 && (value.length * compiler.cost > UNLIMITED_STEPS_MAX || isOver()))
+        return UNSURE;
+      return test(value) ? YES : NO;
+    };
+}
+
+/** UNSURE where `doubt` is not NO. */
+function doubted(mask: MatchMask, doubt: () => MatchMask): MatchMask {
+  const first = both(doubt(), UNSURE);
+  return first === NO ? mask : both(either(mask, first), opposite(both(doubt(), UNSURE)));
+}
+
+function leafFilterOf(leaf: Leaf): Filter | null {
+  const label = fieldsOfLabel(leaf.name);
+  if (label === null || isRecognized(leaf.name)) return null;
+  const exception = compileAll(label.exception ?? NOTHING, '');
+  const verdictsFor = verdictMakerOf(leaf);
+  return (filter) => {
+    const verdictOf = verdictsFor(filter);
+    let mask = filterCoded(memberOf(filter.block, leaf.name), verdictOf);
+    for (const own of label.fields.toReversed().map((field) => codedOf(filter.block, field))) {
+      const absent = filterCoded(own, (value) => (value === '' ? YES : NO));
+      mask = either(
+        both(mask, absent),
+        filterCoded(own, (value) => (value === '' ? NO : verdictOf(value))),
+      );
+    }
+    return doubted(mask, () => exception.filterBlock(filter));
+  };
+}
+
+/** Null for `or` over a comparison, which may leave an error on a row that passes by the other operand. */
+function labelFilterOf(given: LabelFilter): Filter | null {
+  if (!('operands' in given)) return leafFilterOf(given);
+  const operands = given.operands.flatMap((operand) => labelFilterOf(operand) ?? []);
+  if (operands.length < given.operands.length || (given.kind === 'or' && mayFail(given))) return null;
+  return (filter) => joined(given.kind === 'and', operands, (operand) => operand(filter));
+}
+
+/**
+ * For `| json` and the stages after it. YES means that a row passes without an error, and that `memberOf` gives its new labels.
+ * Null if a stage needs the record.
+ */
+export function jsonFilterOf([first, ...stages]: readonly Stage[]): Filter | null {
+  if (first?.kind !== 'json' || first.picks.length > 0) return null;
+  const filters: Filter[] = [];
+  /** The verdict of a line that is no JSON. UNSURE while it has its error. */
+  let ofText = UNSURE;
+  for (const stage of stages) {
+    if (stage.kind === 'drop' && stage.labels.every(isAboutErrors)) {
+      if (ofText === UNSURE && stage.labels.includes(ERROR)) ofText = YES;
+    } else if (stage.kind !== 'filter') return null;
+    else if (skipsErrors(stage.filter)) ofText = ofText === UNSURE ? NO : ofText;
+    else {
+      const filter = labelFilterOf(stage.filter);
+      if (filter === null) return null;
+      filters.push(filter);
+    }
+  }
+  const byForm: Filter = ({ block }) => {
+    // A member may have the name of the error.
+    if (block.columns.some(({ layout }) => labelNameOf(layout.name) === ERROR)) return UNSURE;
+    const rest = codedIn(block.columns.filter(({ layout }) => layout.role === 'rest'));
+    const mask = filterCoded(formOf(block), (form) =>
+      form === 'json' ? YES : form === 'text' ? ofText : UNSURE,
+    );
+    return both(
+      mask,
+      filterCoded(rest, () => YES),
+    );
+  };
+  return (filter) => joined(true, [...filters, byForm], (one) => one(filter));
+}
+
+const skipsErrors = (filter: LabelFilter): boolean =>
+  filter.kind === 'text' && filter.name === ERROR && filter.operator === '=' && filter.value === '';
