@@ -112,7 +112,15 @@ logger:
     # SingleStack, PreferDualStack or RequireDualStack, for clusters with IPv4 and IPv6. Empty: the cluster's default.
     ipFamilyPolicy: ""
 
+secrets:
+  # Let a Job create each Secret of api.tokens, peers.tls, consul and the collector that you do not name, which closes all ports to other pods. api.tls stays as it is. For a running release, see docs/how-to/secure.md.
+  generate: false
+
 api:
+  # Accept Kubernetes' tokens, with the rights that RBAC gives them: `get pods/log` in a namespace opens the topic pods.NAMESPACE. Needs secrets.generate or api.tokens.
+  kubernetesAccess: false
+  # Log a line for each search, refusal and change.
+  audit: false
   tls:
     # Existing Secret of the type kubernetes.io/tls with ca.crt, as cert-manager makes it: turns on HTTPS for the API. docs/how-to/secure-on-kubernetes.md lists the names for the certificate. Empty: HTTP.
     secretName: ""
@@ -283,6 +291,8 @@ collector:
   namespace: ""
   # Topic for the lines. The chart declares it, with a retention.bytes that fits the volumes unless logger.topics sets one.
   topic: pods
+  # Store each namespace in a topic TOPIC.NAMESPACE, in the compact form. These topics share one budget, in which the largest gives way. Without a bucket or logger.retentionMs they keep 30 days. Change both as TOPIC.* in logger.topics.
+  topicPerNamespace: false
   # Other topics for some namespaces, as {kube-system: system}.
   namespaceTopics: {}
   # Namespaces to collect besides those of namespaceTopics. * stands for any characters. Empty: all.
@@ -293,6 +303,15 @@ collector:
   clusterName: ""
   # Join a stack trace of Java, Python, Go, Node or .NET with the line before it. A pod's newest line then waits a second in memory, unless it is JSON.
   multiline: false
+  # Store Kubernetes' Events, and each OOMKilled, among the lines of their namespace and pod. This adds one pod, to which extraConfig does not apply.
+  events: false
+  mask:
+    # Kinds of secrets to replace by *** before a line leaves its node: passwords, tokens.
+    presets: []
+    # Also mask the value of each field whose name ends with one of these, in any case, as in iban=… or "iban": "…".
+    fields: []
+    # Also mask each match of these regular expressions (RE2).
+    expressions: []
   # Unacknowledged lines that wait on a node's disk, for each topic, in bytes or as in 1Gi. When the queue is full, reading pauses.
   queueBytes: 256Mi
   # Directory of the node for the queue and the positions in the log files.
@@ -527,4 +546,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 11
+valuesRevision: 12

@@ -1,6 +1,6 @@
 # A small Prometheus and Grafana for the release of k8s/base and skaffold.yaml, to try the monitoring on kind:
 #   kubectl apply --namespace NAMESPACE --kustomize k8s/monitoring
-# All data is lost at a restart, and Grafana is open to everybody who can reach it. See docs/how-to/monitor.md.
+# All data is lost at a restart, and whoever may forward a port to the pod sees all logs. See docs/how-to/monitor.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:
@@ -8,7 +8,6 @@ labels:
       app.kubernetes.io/part-of: distributed-logger-monitoring
 resources:
   - prometheus.yaml
-  - grafana.yaml
 configMapGenerator:
   - name: distributed-logger-prometheus
     files:
@@ -21,3 +20,5 @@ configMapGenerator:
   - name: distributed-logger-grafana-dashboards
     files:
       - files/dashboard.json
+  - name: distributed-logger-no-tokens
+    literals: [loggers=none, consul=none]

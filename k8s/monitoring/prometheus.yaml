@@ -41,6 +41,21 @@ spec:
       port: 9090
       targetPort: http
 ---
+apiVersion: v1
+kind: Service
+metadata:
+  name: distributed-logger-grafana
+spec:
+  selector:
+    app.kubernetes.io/name: prometheus
+    app.kubernetes.io/instance: distributed-logger-monitoring
+  ports:
+    - name: http
+      port: 3000
+      targetPort: grafana
+---
+# Neither program asks for a login, and both show what only some may read. So they share a pod and listen on 127.0.0.1, where only
+# `kubectl port-forward` reaches them.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -63,9 +78,10 @@ spec:
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65534
-        runAsGroup: 65534
-        fsGroup: 65534
+        # Grafana's user. Prometheus runs as any.
+        runAsUser: 472
+        runAsGroup: 472
+        fsGroup: 472
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -75,13 +91,14 @@ spec:
             - --config.file=/etc/prometheus/prometheus.yaml
             - --storage.tsdb.path=/prometheus
             - --storage.tsdb.retention.time=1d
+            - --web.listen-address=127.0.0.1:9090
           ports:
             - name: http
               containerPort: 9090
           readinessProbe:
-            httpGet:
-              path: /-/ready
-              port: http
+            exec:
+              command: [wget, -q, -O, /dev/null, "http://127.0.0.1:9090/-/ready"]
+            timeoutSeconds: 3
           resources:
             requests:
               cpu: 50m
@@ -98,6 +115,68 @@ spec:
               mountPath: /etc/prometheus
             - name: data
               mountPath: /prometheus
+            - name: credentials
+              mountPath: /credentials
+        - name: grafana
+          image: grafana/grafana:12.1.0
+          env:
+            - name: GF_SERVER_HTTP_ADDR
+              value: 127.0.0.1
+            - name: LOGS_TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: distributed-logger-generated-grafana-token
+                  key: token
+                  optional: true
+            # Everybody may view, nobody can log in.
+            - name: GF_AUTH_ANONYMOUS_ENABLED
+              value: "true"
+            - name: GF_AUTH_DISABLE_LOGIN_FORM
+              value: "true"
+            - name: GF_AUTH_BASIC_ENABLED
+              value: "false"
+            - name: GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH
+              value: /etc/grafana/dashboards/dashboard.json
+            # No requests to the internet.
+            - name: GF_ANALYTICS_REPORTING_ENABLED
+              value: "false"
+            - name: GF_ANALYTICS_CHECK_FOR_UPDATES
+              value: "false"
+            - name: GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES
+              value: "false"
+            - name: GF_PLUGINS_PREINSTALL_DISABLED
+              value: "true"
+          ports:
+            - name: grafana
+              containerPort: 3000
+          readinessProbe:
+            exec:
+              command: [wget, -q, -O, /dev/null, "http://127.0.0.1:3000/api/health"]
+            timeoutSeconds: 3
+          resources:
+            requests:
+              cpu: 50m
+              memory: 128Mi
+            limits:
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: provisioning
+              mountPath: /etc/grafana/provisioning/datasources/datasource.yaml
+              subPath: datasource.yaml
+            - name: provisioning
+              mountPath: /etc/grafana/provisioning/dashboards/dashboards.yaml
+              subPath: dashboards.yaml
+            - name: dashboards
+              mountPath: /etc/grafana/dashboards
+            - name: grafana-data
+              mountPath: /var/lib/grafana
+            - name: tmp
+              mountPath: /tmp
       volumes:
         - name: config
           configMap:
@@ -105,3 +184,33 @@ spec:
         - name: data
           emptyDir:
             sizeLimit: 2Gi
+        # Prometheus needs these files even if the release has no Secrets. A later source replaces the file of an earlier one.
+        - name: credentials
+          projected:
+            sources:
+              - configMap:
+                  name: distributed-logger-no-tokens
+              - configMap:
+                  name: kube-root-ca.crt
+              - secret:
+                  name: distributed-logger-metrics
+                  optional: true
+                  items: [{key: token, path: loggers}]
+              - secret:
+                  name: distributed-logger-generated-consul-metrics-token
+                  optional: true
+                  items: [{key: token, path: consul}]
+              - secret:
+                  name: distributed-logger-generated-consul-tls
+                  optional: true
+                  items: [{key: ca.crt, path: ca.crt}]
+        - name: provisioning
+          configMap:
+            name: distributed-logger-grafana
+        - name: dashboards
+          configMap:
+            name: distributed-logger-grafana-dashboards
+        - name: grafana-data
+          emptyDir: {}
+        - name: tmp
+          emptyDir: {}

@@ -212,10 +212,9 @@ describe('k8s/monitoring', () => {
     assert.deepEqual(await conformityProblems(text), []);
     const objects = manifests(text);
     for (const { metadata } of objects) assert.equal(metadata.namespace, undefined, metadata.name);
-    const made = pods(objects);
-    assert.equal(made.length, 2);
-    for (const [owner, { spec: pod, ...template }] of made) {
-      const container = onlyContainer({ ...template, spec: pod });
+    const [[owner, { spec: pod }], ...others] = pods(objects);
+    assert.deepEqual([pod.containers.length, others], [2, []]);
+    for (const container of pod.containers) {
       assert.match(container.image, /:v?\d+\.\d+\.\d+$/, owner);
       assert.equal(pod.securityContext?.runAsNonRoot, true, owner);
       assert.deepEqual(pod.securityContext?.seccompProfile, { type: 'RuntimeDefault' }, owner);
@@ -233,7 +232,7 @@ describe('k8s/monitoring', () => {
     for (const [owner, { spec: pod }] of pods(objects)) {
       const volumes = pod.volumes as { name: string; configMap?: { name: string } }[];
       for (const { configMap } of volumes) if (configMap) get(objects, 'ConfigMap', configMap.name);
-      const mounts = onlyContainer({ metadata: {}, spec: pod }).volumeMounts as {
+      const mounts = pod.containers.flatMap(({ volumeMounts }) => volumeMounts) as {
         name: string;
         subPath?: string;
       }[];
@@ -245,13 +244,19 @@ describe('k8s/monitoring', () => {
         assert.ok(subPath in data, `${owner}: ${subPath}`);
       }
     }
+  });
+
+  it('listens only inside its pod, since it asks for no login', async () => {
+    const [[, { spec: pod }]] = pods(manifests(await kustomize('k8s/monitoring')));
+    const [prometheus, grafana] = pod.containers;
+    assert.equal(grafana.env.find((one) => one.name === 'GF_SERVER_HTTP_ADDR').value, '127.0.0.1');
     const [source] = (
       parse(await readFile('k8s/monitoring/files/datasource.yaml', 'utf8')) as {
         datasources: { url: string }[];
       }
     ).datasources;
-    const { hostname, port } = new URL(source?.url ?? '');
-    assert.equal(String(spec<Service>(objects, 'Service', hostname).ports[0]?.port), port);
+    assert.equal(source?.url, 'http://127.0.0.1:9090');
+    assert.ok(prometheus.args.includes('--web.listen-address=127.0.0.1:9090'));
   });
 
   it('gives only the chart’s pods the labels that rules and dashboard use', async () => {

@@ -30,6 +30,19 @@ describe('the notes of the chart', () => {
     assert.doesNotMatch(await notes('--set', 'logger.retentionMs=1d'), /Nothing is deleted/);
   });
 
+  it('say what is open, and to whom', async () => {
+    const open = await notes(...set('collector.enabled=true,kafka.enabled=true'));
+    for (const door of ["The API and Kafka's port", 'The port of replication', 'Consul'])
+      assert.ok(open.includes(`- ${door}: every pod can`), door);
+    assert.match(open, /prints the collected lines of pods:/);
+    const pods = ['--values', `${chartDirectory}/values-pods.yaml`];
+    assert.doesNotMatch(await notes(...pods), /every pod|prints the collected/);
+    assert.match(
+      await notes(...pods, ...set('collector.namespaceTopics.shop=sales')),
+      /prints the collected lines of sales:/,
+    );
+  });
+
   it('say that with a bucket a retention only leaves room on the volumes', async () => {
     for (const value of ['bucket.url', 'bucket.restoreFrom']) {
       const text = await notes(...set(`${value}=s3://logs/a`));

@@ -28,7 +28,11 @@ test('a logger accepts the declared topics as the chart writes them', async () =
 });
 
 /** For settings that are empty by default. */
-const EXAMPLES = { 'search.pattern': '^(?<level>[A-Z]+) ', 'search.timezone': 'Europe/Berlin' };
+const EXAMPLES = {
+  'budget.topic': 'pods',
+  'search.pattern': '^(?<level>[A-Z]+) ',
+  'search.timezone': 'Europe/Berlin',
+};
 
 test('the chart takes every setting that has an effect', async () => {
   const effective = [...SETTINGS].filter(([, { hasEffect }]) => hasEffect);
@@ -40,6 +44,7 @@ test('the chart takes every setting that has an effect', async () => {
 });
 
 const REFUSED: Record<string, [unknown[], RegExp]> = {
+  'a pattern without a budget': [[{ name: 'a.*' }], /needs the setting budget\.bytes/],
   'a name twice': [['a', { name: 'a' }], /"a" twice/],
   'too many partitions': [['a', { name: 'b', partitions: PARTITIONS_MAX }], /at most 510 partitions/],
   'partitions of the default topic': [[{ name: 'distributed-logger', partitions: 2 }], /default topic/],

@@ -145,7 +145,8 @@ describe('k8s/monitoring', () => {
   it('has a valid configuration and rules for Prometheus', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-config-'));
     try {
-      const config = parse(await readFile('k8s/monitoring/files/prometheus.yaml', 'utf8')) as Config;
+      const text = await readFile('k8s/monitoring/files/prometheus.yaml', 'utf8');
+      const config = parse(text.replaceAll(/\/credentials\/\S+/g, '/dev/null')) as Config;
       for (const job of config.scrape_configs) {
         // Debian's Prometheus is built without Kubernetes service discovery. The tests in test/chart check
         // how pods are relabelled.

@@ -54,8 +54,9 @@ export async function setUp(t, consulUrls: readonly string[], values = {}) {
   );
   config.extensions.file_storage.directory = directory;
   config.service.telemetry.metrics.readers[0].pull.exporter.prometheus = { host: '127.0.0.1', port };
-  config.processors = {};
-  for (const pipeline of Object.values(config.service.pipelines)) pipeline.processors = [];
+  delete config.processors.k8s_attributes;
+  for (const pipeline of Object.values(config.service.pipelines))
+    pipeline.processors = pipeline.processors.filter((name) => name in config.processors);
   await writeFile(join(directory, 'config.yaml'), JSON.stringify(config));
 
   const fileOf = (pod: string, container = 'app') => join(directory, `${pod}_0a-1b`, container, '0.log');

@@ -334,3 +334,15 @@
       limits:
         memory: 512Mi
     podAnnotations: {}
+- secrets:
+    generate: false
+  api:
+    kubernetesAccess: false
+    audit: false
+  collector:
+    topicPerNamespace: false
+    events: false
+    mask:
+      presets: []
+      fields: []
+      expressions: []

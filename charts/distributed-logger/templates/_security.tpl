@@ -76,11 +76,14 @@ alone, as *.name-headless, is no name to Node. */}}
 {{- if and $values.api.tokens.secretName $values.producer.enabled (not $values.api.tokens.clientSecret.name) -}}
 {{- fail "api.tokens.clientSecret.name must be set: the producer needs a token" -}}
 {{- end -}}
-{{- if and $values.api.tokens.secretName $values.api.tokens.forMetrics $values.monitoring.enabled (not $values.monitoring.tokenSecret.name) -}}
+{{- if and $values.api.tokens.secretName $values.api.tokens.forMetrics $values.monitoring.enabled (not (include "distributed-logger.metricsSecret" . | fromJson).name) -}}
 {{- fail "monitoring.tokenSecret.name must be set: with api.tokens.forMetrics Prometheus needs a token" -}}
 {{- end -}}
 {{- if and $values.api.tokens.forMetrics (not $values.api.tokens.secretName) -}}
 {{- fail "api.tokens.forMetrics needs api.tokens.secretName" -}}
+{{- end -}}
+{{- if and $values.api.kubernetesAccess (not $values.api.tokens.secretName) -}}
+{{- fail "api.kubernetesAccess needs secrets.generate or api.tokens.secretName: the release's own pods use tokens that need no API server" -}}
 {{- end -}}
 {{- if and $values.kafka.outside.type (not $values.kafka.enabled) -}}
 {{- fail "kafka.outside needs kafka.enabled" -}}

@@ -3,7 +3,7 @@ datasources:
   - name: Prometheus
     type: prometheus
     uid: prometheus
-    url: http://distributed-logger-prometheus:9090
+    url: http://127.0.0.1:9090
     isDefault: true
     jsonData:
       # The scrape interval of Prometheus. Grafana derives the range of rates from it.
@@ -13,8 +13,11 @@ datasources:
     type: loki
     uid: distributed-logger
     url: http://distributed-logger:8080
+    basicAuth: true
+    basicAuthUser: grafana
     jsonData:
       manageAlerts: false
       httpHeaderName1: X-Scope-OrgID
     secureJsonData:
-      httpHeaderValue1: pods
+      httpHeaderValue1: pods*
+      basicAuthPassword: $LOGS_TOKEN

@@ -43,7 +43,7 @@ const tokenOf = async (
 ): Promise<string> => (await logs.kubectl(['create', 'token', account, ...flags])).trim();
 
 /** Local ports for the leader's. The API server's proxy to pods would drop the Authorization header. */
-async function forwardToLeader(logs: Namespace) {
+export async function forwardToLeader(logs: Namespace) {
   const ended = new AbortController();
   const { signal } = ended;
   const loggers = await KubeLoggers.open({ namespace: logs.name }, signal);
@@ -165,7 +165,7 @@ async function cutOff({ stack: { namespace: logs } }: Installed): Promise<void> 
   await using leader = await forwardToLeader(logs);
   const { items } = await logs.get<{ items: { data?: Record<string, string> }[] }>('secrets');
   const [collector = ''] = atob(
-    items.flatMap(({ data }) => data?.['produce.collector'] ?? [])[0] ?? '',
+    items.flatMap(({ data }) => data?.['produce.chart-collector'] ?? [])[0] ?? '',
   ).split(/\s/);
   const topic = `${leader.url}/api/v1/topics/pods.${logs.name}`;
   const commit = async (): Promise<number> => JSON.parse((await send(topic, bearer(collector))).text).commit;

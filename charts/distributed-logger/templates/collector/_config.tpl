@@ -6,6 +6,7 @@
 {{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
 {{- include "distributed-logger.addFirstLinesReceiver" (list $ . $config) -}}
 {{- end -}}
+{{- include "distributed-logger.addMask" (list . $config) -}}
 {{- toYaml $config -}}
 {{- end -}}
 
@@ -55,12 +56,16 @@ processors:
         - k8s.cronjob.name
         - k8s.job.name
       labels: [{from: pod, key_regex: (.*), tag_name: k8s.pod.label.$$1}]
+      annotations: [{from: pod, key: distributed-logger/collect, tag_name: dlog.collect}]
+  filter/opt-out:
+    log_conditions: ['resource.attributes["dlog.collect"] == "false"']
 exporters:
   {{- range $topics }}
+  {{- $isPerNamespace := include "distributed-logger.isPerNamespace" (list $ .) }}
   otlp_http/{{ . }}:
     endpoint: {{ include "distributed-logger.apiScheme" $ }}://{{ include "distributed-logger.leaderServiceName" $ }}.{{ $.Release.Namespace }}.svc:{{ $.Values.leaderService.port }}
     headers:
-      Dlog-Topic: {{ quote . }}
+      Dlog-Topic: "{{ . }}{{ if $isPerNamespace }}.{namespace}{{ end }}"
       # The collector may start before its topic exists or its token is known.
       Dlog-Retry-Refusals: "true"
     {{- if $secrets.token }}
@@ -84,7 +89,8 @@ exporters:
       # One sender keeps the order.
       num_consumers: 1
       # Each stored record repeats its pod's labels, so a larger batch of short lines could exceed the loggers' limit.
-      batch: {sizer: bytes, min_size: 250000, max_size: 500000, flush_timeout: 200ms}
+      # A request becomes a batch in each namespace's topic, so it waits longer there.
+      batch: {sizer: bytes, min_size: 250000, max_size: 500000, flush_timeout: {{ if $isPerNamespace }}1s{{ else }}200ms{{ end }}}
   {{- end }}
 service:
   extensions: [file_storage{{ if $secrets.token }}, bearertokenauth{{ end }}]
@@ -92,7 +98,7 @@ service:
     {{- range $topics }}
     logs/{{ . }}:
       receivers: [file_log/{{ . }}]
-      processors: [k8s_attributes]
+      processors: [k8s_attributes, filter/opt-out]
       exporters: [otlp_http/{{ . }}]
     {{- end }}
   telemetry:

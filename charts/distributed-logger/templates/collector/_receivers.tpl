@@ -1,15 +1,21 @@
-{{/* The files of one topic. The kubelet names them /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTARTS.log. Takes (list $ "topic"). */}}
-{{- define "distributed-logger.collectorFiles" -}}
+{{/* The patterns of the namespaces that one topic includes and excludes, as JSON. Takes (list $ "topic"). */}}
+{{- define "distributed-logger.collectorNamespaces" -}}
 {{- $collector := (first .).Values.collector -}}
-{{- $isCustom := include "distributed-logger.hasCustomOperators" . -}}
 {{- $isMain := eq (last .) $collector.topic -}}
 {{- $included := $isMain | ternary ($collector.includeNamespaces | default (list "*")) list -}}
 {{- $excluded := $collector.excludeNamespaces | default list -}}
 {{- range $namespace, $topic := $collector.namespaceTopics -}}
 {{- if eq $topic (last $) }}{{ $included = append $included $namespace }}{{ else if $isMain }}{{ $excluded = append $excluded $namespace }}{{ end -}}
 {{- end -}}
+{{- dict "included" $included "excluded" $excluded | toJson -}}
+{{- end -}}
+
+{{/* The files of one topic. The kubelet names them /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTARTS.log. Takes (list $ "topic"). */}}
+{{- define "distributed-logger.collectorFiles" -}}
+{{- $isCustom := include "distributed-logger.hasCustomOperators" . -}}
+{{- $namespaces := include "distributed-logger.collectorNamespaces" . | fromJson -}}
 include:
-  {{- range $included }}
+  {{- range $namespaces.included }}
   - /var/log/pods/{{ . }}_*/*/*.log
   # A file that was rotated while the collector was away or paused. It is recognized by its content.
   - /var/log/pods/{{ . }}_*/*/*.log.????????-??????
@@ -17,7 +23,7 @@ include:
   - /var/log/pods/{{ . }}_*/*/*.log.????????-??????.gz
   {{- end }}
   {{- end }}
-{{- with $excluded }}
+{{- with $namespaces.excluded }}
 exclude:
   {{- range . }}
   - /var/log/pods/{{ . }}_*/*/*

@@ -29,6 +29,25 @@ refused once topics with a retention keep half of that. A bucket has its own ret
 {{- end -}}
 {{- end -}}
 
+{{/*
+The settings of the namespaces' topics, as JSON. Their budget replaces the limit of the main topic. Only an empty topic is deleted, so
+without an age those of deleted namespaces would stay.
+*/}}
+{{- define "distributed-logger.namespaceTopicSettings" -}}
+{{- $room := get (include "distributed-logger.collectorTopicSettings" . | fromJson) "retention.bytes" -}}
+{{- $settings := dict "budget.bytes" ($room | default "-1") "retention.bytes" nil "otlp.format" "line" "retention.ms" nil -}}
+{{- if and $room (not (include "distributed-logger.number" (list . "logger.retentionMs") | int64)) -}}
+{{- $_ := set $settings "retention.ms" "30d" -}}
+{{- end -}}
+{{- toJson $settings -}}
+{{- end -}}
+
+{{/* "true" if the lines of this topic go to one topic for each namespace. Takes (list $ "topic"). */}}
+{{- define "distributed-logger.isPerNamespace" -}}
+{{- $collector := (first .).Values.collector -}}
+{{- if and $collector.topicPerNamespace (eq (last .) $collector.topic) }}true{{ end -}}
+{{- end -}}
+
 {{/* The Secrets that the collector mounts, as JSON: name and key for each volume. A pod can only mount those of its namespace. */}}
 {{- define "distributed-logger.collectorSecrets" -}}
 {{- $collector := .Values.collector -}}

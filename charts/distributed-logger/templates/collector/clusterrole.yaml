@@ -12,7 +12,7 @@ metadata:
     {{- include "distributed-logger.labels" (list . "collector") | nindent 4 }}
 rules:
   - apiGroups: [""]
-    resources: [pods]
+    resources: [pods{{ if .Values.collector.events }}, events{{ end }}]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -32,37 +32,13 @@ spec:
       {{- include "distributed-logger.podSettings" (list . "collector" $collector $collector.podSecurityContext) | nindent 6 }}
       containers:
         - name: collector
-          image: {{ include "distributed-logger.imageOf" (list . $collector.image "0.165.0") }}
-          imagePullPolicy: {{ $collector.image.pullPolicy }}
           args:
             - --config=/config/config.yaml
             # Save a position in a file only after its lines are in the queue.
             - --feature-gates=stanza.synchronousLogEmitter
             # Do not add the name of a Go package to every record.
             - --feature-gates=-pkg.stanza.addDefaultScopeName
-          env:
-            - name: NODE_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: spec.nodeName
-            {{- with (($collector.resources).limits).memory }}
-            # Go does not see the container's limit.
-            - name: GOMEMLIMIT
-              value: {{ mulf (include "distributed-logger.bytes" .) 0.8 | int64 | quote }}
-            {{- end }}
-          ports:
-            - name: metrics
-              containerPort: 8888
-          readinessProbe:
-            httpGet:
-              path: /metrics
-              port: metrics
-            periodSeconds: 5
-            timeoutSeconds: 3
-          resources:
-            {{- toYaml $collector.resources | nindent 12 }}
-          securityContext:
-            {{- toYaml ($collector.containerSecurityContext | default dict) | nindent 12 }}
+          {{- include "distributed-logger.collectorContainer" . | nindent 10 }}
           volumeMounts:
             - name: config
               mountPath: /config

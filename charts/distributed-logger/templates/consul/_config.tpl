@@ -54,8 +54,8 @@ gossip for half a minute; autopilot would remove it after twelve seconds, and th
 { "autopilot": { "min_quorum": {{ .Values.consul.replicas }} } }
 {{- end -}}
 
-{{/* "true" if Prometheus reads the metrics of the chart's own Consul. With ACLs it needs a token for that. */}}
+{{/* "true" if Prometheus may read the metrics of the chart's own Consul. With ACLs it needs a token for that. */}}
 {{- define "distributed-logger.consulMonitored" -}}
 {{- $mayRead := or (not .Values.consul.acl.managementSecret.name) .Values.monitoring.consulTokenSecret.name -}}
-{{- if and .Values.consul.enabled .Values.monitoring.enabled $mayRead -}}true{{- end -}}
+{{- if and .Values.consul.enabled (or .Values.monitoring.enabled .Values.secrets.generate) $mayRead -}}true{{- end -}}
 {{- end -}}

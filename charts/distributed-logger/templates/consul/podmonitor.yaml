@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if include "distributed-logger.consulMonitored" . }}
+{{- if and .Values.monitoring.enabled (include "distributed-logger.consulMonitored" .) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:

@@ -50,6 +50,12 @@ DLOG_API_TOKENS_DIR: /secrets/api-tokens
 {{- if .Values.api.tokens.forMetrics }}
 DLOG_METRICS_NEED_TOKEN: "true"
 {{- end }}
+{{- if .Values.api.kubernetesAccess }}
+DLOG_KUBERNETES_ACCESS: "true"
+{{- end }}
+{{- if .Values.api.audit }}
+DLOG_AUDIT: "true"
+{{- end }}
 {{- if .Values.kafka.enabled }}
 DLOG_KAFKA_PORT: "9092"
 {{- with .Values.kafka.topic }}

@@ -46,8 +46,17 @@ $(DLOG_POD_NAME).{{ include "distributed-logger.fullname" . }}-headless.$(DLOG_P
 {{- /* All keys, because a missing ca.crt must not prevent the pod from starting. */}}
 {{ include "distributed-logger.secretVolume" (list "api-tls" . list) }}
 {{- end }}
-{{- with .Values.api.tokens.secretName }}
-{{ include "distributed-logger.secretVolume" (list "api-tokens" . list) }}
+{{- if .Values.secrets.generate }}
+- name: api-tokens
+  projected:
+    defaultMode: 288 # r--r-----
+    sources:
+      {{- range list .Values.api.tokens.secretName (include "distributed-logger.generatedName" (list . "api-tokens")) | uniq }}
+      - secret:
+          name: {{ . }}
+      {{- end }}
+{{- else if .Values.api.tokens.secretName }}
+{{ include "distributed-logger.secretVolume" (list "api-tokens" .Values.api.tokens.secretName list) }}
 {{- end }}
 {{- with .Values.peers.tls.secretName }}
 {{ include "distributed-logger.secretVolume" (list "peer-tls" . list) }}

@@ -5,6 +5,10 @@
 {{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
 {{- $_ := set $collected . (include "distributed-logger.collectorTopicSettings" $ | fromJson) -}}
 {{- end -}}
+{{- if .Values.collector.topicPerNamespace -}}
+{{- $_ := unset $collected .Values.collector.topic -}}
+{{- $_ := set $collected (print .Values.collector.topic ".*") (include "distributed-logger.namespaceTopicSettings" . | fromJson) -}}
+{{- end -}}
 {{- end -}}
 {{- $topics := list -}}
 {{- range .Values.logger.topics -}}
@@ -21,16 +25,23 @@
 {{- toJson $topics -}}
 {{- end -}}
 
+{{- define "distributed-logger.defaultTopic" -}}
+{{- (and .Values.kafka.enabled .Values.kafka.topic) | default (include "distributed-logger.cluster" .) -}}
+{{- end -}}
+
 {{/* Fails for topics that the loggers would reject, where the schema cannot tell. The numbers are those of src/log. */}}
 {{- define "distributed-logger.checkTopics" -}}
 {{- $names := dict -}}
 {{- $partitions := 0 -}}
-{{- $default := (and .Values.kafka.enabled .Values.kafka.topic) | default (include "distributed-logger.cluster" .) -}}
+{{- $default := include "distributed-logger.defaultTopic" . -}}
 {{- range include "distributed-logger.topics" . | fromJsonArray -}}
 {{- $topic := ternary . (dict "name" .) (kindIs "map" .) -}}
 {{- $count := int ($topic.partitions | default 1) -}}
 {{- if has $topic.name (list "." "..") -}}
 {{- fail (printf "logger.topics must not contain %q, which is no name for a topic" $topic.name) -}}
+{{- end -}}
+{{- if and (hasSuffix "*" $topic.name) (or $topic.partitions (not (hasKey ($topic.settings | default dict) "budget.bytes"))) -}}
+{{- fail (printf "logger.topics: the pattern %q needs the setting budget.bytes, and has no partitions" $topic.name) -}}
 {{- end -}}
 {{- if hasKey $names $topic.name -}}
 {{- fail (printf "logger.topics must not contain %q twice" $topic.name) -}}

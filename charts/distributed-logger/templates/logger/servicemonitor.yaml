@@ -29,7 +29,7 @@ spec:
         # A name in the certificate, because the targets are addresses.
         serverName: {{ include "distributed-logger.apiHost" (list $ (include "distributed-logger.fullname" $)) }}
       {{- end }}
-      {{- with .Values.monitoring.tokenSecret }}
+      {{- with include "distributed-logger.metricsSecret" . | fromJson }}
       {{- if .name }}
       authorization:
         credentials:

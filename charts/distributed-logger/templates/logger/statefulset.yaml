@@ -42,6 +42,9 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: logger
         checksum/config: {{ include "distributed-logger.loggerConfig" . | sha256sum }}
+        {{- if .Values.api.kubernetesAccess }}
+        distributed-logger/login-account: {{ include "distributed-logger.fullname" . }}-admin
+        {{- end }}
         {{- with .Values.logger.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -33,7 +33,7 @@ data:
         {{- $secret := dict }}
         {{- with $topic }}
         {{- $_ := set $plain "httpHeaderName1" "X-Scope-OrgID" }}
-        {{- $_ := set $secret "httpHeaderValue1" . }}
+        {{- $_ := set $secret "httpHeaderValue1" (include "distributed-logger.isPerNamespace" (list $ .) | empty | ternary . (print . "*")) }}
         {{- end }}
         {{- if $.Values.api.tokens.secretName }}{{ $_ := set $secret "basicAuthPassword" "$LOGS_TOKEN" }}{{ end }}
         {{- if $.Values.api.tls.secretName }}

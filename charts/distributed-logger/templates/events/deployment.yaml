@@ -1,0 +1,68 @@
+{{- include "distributed-logger.addDefaults" . -}}
+{{- if and .Values.collector.enabled .Values.collector.events }}
+{{- $collector := .Values.collector }}
+{{- $fullname := include "distributed-logger.fullname" . }}
+{{- $secrets := include "distributed-logger.collectorSecrets" . | fromJson }}
+{{- $config := include "distributed-logger.eventsConfig" . }}
+{{- $metadata := set (include "distributed-logger.collectorMetadata" . | fromYaml) "name" (print $fullname "-events") }}
+{{- /* The collectors' labels, so that their NetworkPolicy, monitor and alerts cover this pod. Controllers tell their pods by the owner. */}}
+{{- $labels := set (include "distributed-logger.selectorLabels" (list . "collector") | fromYaml) "distributed-logger/collects" "events" }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+data:
+  config.yaml: |
+    {{- $config | nindent 4 }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+spec:
+  # A second pod would store each Event again.
+  replicas: 1
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      {{- toYaml $labels | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- toYaml $labels | nindent 8 }}
+        {{- with $collector.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      annotations:
+        checksum/config: {{ sha256sum $config }}
+        {{- with $collector.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ $fullname }}-collector
+      {{- /* Placed like a logger: with the collectors' tolerations it would stay on a lost node. */}}
+      {{- include "distributed-logger.podSettings" (list . "collector" (pick .Values.logger "nodeSelector" "tolerations" "priorityClassName") .Values.podSecurityContext) | nindent 6 }}
+      containers:
+        - name: collector
+          args: [--config=/config/config.yaml]
+          {{- include "distributed-logger.collectorContainer" . | nindent 10 }}
+          volumeMounts:
+            - name: config
+              mountPath: /config
+              readOnly: true
+            - name: state
+              mountPath: /state
+            {{- range $volume, $_ := $secrets }}
+            {{- include "distributed-logger.secretMount" $volume | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: config
+          configMap:
+            name: {{ $metadata.name }}
+        - name: state
+          emptyDir: {}
+        {{- range $volume, $secret := $secrets }}
+        {{- include "distributed-logger.secretVolume" (list $volume $secret.name (list $secret.key)) | nindent 8 }}
+        {{- end }}
+{{- end }}

@@ -1,0 +1,20 @@
+# Stores the logs of all pods, for those who may run `kubectl logs`:
+#   helm install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-pods.yaml --wait
+# It needs no Secret from you, and renders the same objects each time, as Argo CD and Flux need it.
+
+secrets:
+  generate: true
+
+api:
+  kubernetesAccess: true
+  audit: true
+
+collector:
+  enabled: true
+  # Give each cluster its own name if several export to one table.
+  clusterName: kubernetes
+  topicPerNamespace: true
+  multiline: true
+  events: true
+  mask:
+    presets: [passwords, tokens]

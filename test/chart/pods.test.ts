@@ -1,0 +1,89 @@
+// values-pods.yaml, as far as its manifests show it. test/e2e/pods.test.ts installs it.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { parseDeclaredTopics } from '../../src/service/index.ts';
+import { get } from '../support/manifests.ts';
+import { chartDirectory, conformityProblems, render, runHelm } from '../support/tools.ts';
+import { merged } from '../support/values.ts';
+
+const NAME = 'distributed-logger';
+const FILE = `${chartDirectory}/values-pods.yaml`;
+const pods = parse(await readFile(FILE, 'utf8'));
+
+const rendered = (values = {}) => render({ values: merged(pods, values) });
+const planOf = (objects) =>
+  JSON.parse(get(objects, 'Job', `${NAME}-secrets`).spec.template.spec.containers[0].args[0]);
+
+test('an installation and an upgrade render the same valid objects without a cluster', async () => {
+  const template = ['template', NAME, chartDirectory, '--values', FILE];
+  const text = await runHelm(template);
+  assert.equal(await runHelm([...template, '--is-upgrade']), text);
+  assert.deepEqual(await conformityProblems(text), []);
+});
+
+test('each Secret is generated in the namespace of the objects that use it', async () => {
+  const objects = await rendered({ collector: { namespace: 'agents' }, monitoring: { enabled: true } });
+  const { secrets, directory } = planOf(objects);
+  const generated = new Set([...secrets, directory].map(({ namespace, name }) => `${namespace}/${name}`));
+  const used = objects
+    .filter(({ kind }) => kind !== 'Job')
+    .flatMap((object) =>
+      (JSON.stringify(object).match(/[\w-]+-generated-[\w-]+/g) ?? []).map(
+        (name) => `${object.metadata.namespace ?? 'default'}/${name}`,
+      ),
+    );
+  assert.deepEqual(new Set(used), generated);
+});
+
+test('a Secret that the values name is used, and not generated', async () => {
+  const objects = await rendered({
+    peers: { tls: { secretName: 'mine' } },
+    api: { tokens: { secretName: 'more' } },
+  });
+  assert.doesNotMatch(JSON.stringify(objects), /generated-peer-tls/);
+  const { volumes } = get(objects, 'StatefulSet', NAME).spec.template.spec;
+  const { sources } = volumes.find(({ name }) => name === 'api-tokens').projected;
+  assert.deepEqual(
+    sources.map(({ secret }) => secret.name),
+    ['more', `${NAME}-generated-api-tokens`],
+  );
+});
+
+test('neither the collector nor the producer may read the pods’ lines', async () => {
+  const grantsOf = async (holder) =>
+    planOf(await rendered()).secrets.find(({ name }) => name.endsWith(`-${holder}-token`)).grants;
+  assert.deepEqual(await grantsOf('collector'), { 'produce.chart-collector': 'topics=pods,pods.*' });
+  assert.equal((await grantsOf('client'))['read.chart-client'], `topics=${NAME}`);
+});
+
+test('the namespaces share half of a volume, and a bucket keeps its own retention', async () => {
+  const limitsWith = async (values) => {
+    const [{ name, settings }] = parseDeclaredTopics(
+      get(await rendered(values), 'ConfigMap', `${NAME}-topics`).data['topics.json'],
+    );
+    return [name, settings['budget.bytes'], settings['retention.ms']];
+  };
+  const half = String(4 * 2 ** 30);
+  assert.deepEqual(await limitsWith({}), ['pods.*', half, String(30 * 86_400_000)]);
+  assert.deepEqual(await limitsWith({ bucket: { url: 's3://logs/a' } }), ['pods.*', '-1', null]);
+  const topics = [{ name: 'pods.*', settings: { 'retention.ms': 5 } }];
+  assert.deepEqual(await limitsWith({ logger: { topics } }), ['pods.*', half, '5']);
+});
+
+test('Events are masked, and so is a pipeline that extraConfig replaces', async () => {
+  const extraConfig = { service: { pipelines: { 'logs/pods': { processors: ['k8s_attributes'] } } } };
+  const objects = await rendered({ collector: { extraConfig } });
+  for (const part of ['collector', 'events']) {
+    const { service } = parse(get(objects, 'ConfigMap', `${NAME}-${part}`).data['config.yaml']);
+    assert.equal(service.pipelines['logs/pods'].processors.at(-1), 'transform/mask');
+  }
+});
+
+test('values that cannot work are refused', async () => {
+  const masking = (expression) => rendered({ collector: { mask: { expressions: [expression] } } });
+  await assert.rejects(masking('(?<=a)b'), /error parsing regexp/);
+  await assert.rejects(masking('a*'), /matches the empty text/);
+  await assert.rejects(rendered({ secrets: { generate: false } }), /needs secrets\.generate or/);
+});
