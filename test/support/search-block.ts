@@ -16,24 +16,34 @@ import { Records } from '../../src/search/records/records.ts';
 import { codedOf } from '../../src/search/summaries/coded.ts';
 import { START_MS } from './search-model.ts';
 
-/** `inputs` are those of `encodeBatch`. */
-export async function indexed(inputs, sizes = {}) {
-  const batch = encodeBatch(inputs, { timestampMs: START_MS, producer: null });
+/**
+ * `inputs` are those of `encodeBatch`, or a batch. With `joinedRows`, the records get small blocks of that size, which one block then takes
+ * in as far as it can.
+ */
+export async function indexed(inputs, { joinedRows = Number.POSITIVE_INFINITY, ...sizes } = {}) {
+  const batch = Buffer.isBuffer(inputs)
+    ? inputs
+    : encodeBatch(inputs, { timestampMs: START_MS, producer: null });
   const records = await Records.of(batch, readHeader(batch, 0), USUAL_READING);
-  const writer = new BlockWriter(0, { ...SIZES, ...sizes });
-  for (const place of inputs.keys()) writer.add(records, place);
-  const known = {
-    to: inputs.length,
-    firstLogMs: 1,
-    lastLogMs: 1,
-    storedBytes: 1,
-    batchBytesMax: 1,
-    isFull: 0,
-  };
   const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
-  writeFileSync(`${directory}/block`, atOnce(writer.finish(known)).bytes);
-  const block = new OpenBlock(readBlock(`${directory}/block`));
-  const entries = inputs.map((_, place) => records.entryAt(place));
+  const writerAt = (from) => new BlockWriter(from, { ...SIZES, ...sizes });
+  const written = (writer, from, to, isFinal) => {
+    for (let place = from; place < to; place += 1) writer.add(records, place);
+    const known = { to, firstLogMs: 1, lastLogMs: 1, storedBytes: 1, batchBytesMax: 1, isFinal };
+    writeFileSync(`${directory}/block`, atOnce(writer.finish(known)).bytes);
+    return new OpenBlock(readBlock(`${directory}/block`));
+  };
+  const joined = () => {
+    const writer = writerAt(0);
+    let from = 0;
+    for (; from + joinedRows < records.count; from += joinedRows) {
+      using small = written(writerAt(from), from, from + joinedRows, 0);
+      if (!atOnce(writer.addBlock(small))) return null;
+    }
+    return written(writer, from, records.count, 1);
+  };
+  const block = joined() ?? written(writerAt(0), 0, records.count, 1);
+  const entries = Array.from({ length: records.count }, (_, place) => records.entryAt(place));
   assert.deepEqual(
     block.timedParts.flatMap((part) => [...part.timesMs()]),
     entries.map(({ timeMs }) => timeMs),
@@ -43,14 +53,14 @@ export async function indexed(inputs, sizes = {}) {
     entries,
     /** Neither the index nor the needles contradict the query. Returns the number of records that the index is unsure of. */
     check({ matches, prefilter, filterBlock }, text = '', isOver = () => false) {
-      const mask = spread(filterBlock({ block, isOver }), inputs.length);
+      const mask = spread(filterBlock({ block, isOver }), records.count);
       for (const [row, entry] of entries.entries()) {
         const isMatch = matches(entry);
         if (
           ![isMatch ? YES : NO, UNSURE].includes(mask[row]) ||
           (isMatch && !records.mayMatch(row, prefilter))
         )
-          assert.fail(`${text} is ${isMatch} for ${inputs[row].value}, but has the verdict ${mask[row]}`);
+          assert.fail(`${text} is ${isMatch} for ${entry.text}, but has the verdict ${mask[row]}`);
       }
       return mask.filter((verdict) => verdict === UNSURE).length;
     },
@@ -71,7 +81,7 @@ export async function indexed(inputs, sizes = {}) {
           assert.deepEqual(
             value === null ? [] : [value],
             readerOf(field)(entry),
-            `${field} of ${inputs[row].value}`,
+            `${field} of ${entry.text}`,
           );
         return value !== undefined;
       });

@@ -1,13 +1,14 @@
-// Makes a block of records.
+// Makes a block of smaller blocks and of records.
 
+import { randomInt } from 'node:crypto';
 import type { Steps } from '../../lib/turns.ts';
 import { CRITICAL_FIELD, isCritical } from '../fields/entry.ts';
 import type { Records } from '../records/records.ts';
-import { type Contents, encodeHead, HEAD_BYTES, type Head, LINE_BYTES_MAX } from './block.ts';
+import { type Contents, encodeHead, HEAD_BYTES, type Head, LINE_BYTES_MAX, type OpenBlock } from './block.ts';
 import { planesOf } from './codes.ts';
 import { FieldsWriter } from './fields-writer.ts';
 import { Hidden } from './hidden.ts';
-import { ROWS_MAX, type Sizes } from './layout.ts';
+import { FINAL_FILL, ROWS_MAX, type Sizes } from './layout.ts';
 import { SectionWriter } from './sections.ts';
 import { SourceWriter } from './source-writer.ts';
 import { writeSummary } from './summary-layout.ts';
@@ -17,6 +18,15 @@ import { PARTS } from './word-table.ts';
 const CELLS_MAX = 2 ** 21;
 /** Of the size of the records. That of the vocabulary is before compression. */
 const SHARES = { vocabulary: 1 / 100, words: 1 / 48, wordsMax: 1 / 8 } as const;
+/** A final block has a bucket of words for so many bytes of a full one. */
+const BYTES_PER_BUCKET = 80 * 1024;
+const IDS = 2 ** 48;
+
+/** What only the reader of the log knows of a block. */
+export type Known = Record<
+  'to' | 'firstLogMs' | 'lastLogMs' | 'storedBytes' | 'batchBytesMax' | 'isFinal',
+  number
+>;
 
 export class BlockWriter {
   readonly #sizes: Sizes;
@@ -33,7 +43,7 @@ export class BlockWriter {
   #partBytes = 0;
   #minMs = Number.MAX_SAFE_INTEGER;
   #maxMs = 0;
-  plainBytes = 0;
+  #plainBytes = 0;
 
   constructor(from: number, sizes: Sizes) {
     this.#from = from;
@@ -42,14 +52,56 @@ export class BlockWriter {
     this.#sources = new SourceWriter(this.#hidden, ROWS_MAX, sizes.columns);
   }
 
-  hasRoomFor(offset: number): boolean {
-    return (
-      offset - this.#from < ROWS_MAX &&
-      this.plainBytes < this.#sizes.blockBytes &&
-      this.#fields.cells < CELLS_MAX &&
-      !this.#sources.isFull &&
-      !this.#hidden.words.isFull
+  #fillUpTo(offset: number): number {
+    return Math.max(
+      (offset - this.#from) / ROWS_MAX,
+      this.#plainBytes / this.#sizes.blockBytes,
+      this.#fields.cells / CELLS_MAX,
+      this.#sources.fill,
+      this.#hidden.words.fill,
     );
+  }
+
+  hasRoomFor(offset: number): boolean {
+    return this.#fillUpTo(offset) < 1;
+  }
+
+  /** Counts bytes of records that begin at `row`, and returns their part. A part that ends with a batch is read without the next one. */
+  #partFor(row: number, sizeBytes: number, beginsBatch: boolean): number {
+    if (
+      this.#partBytes >= (beginsBatch ? 0.75 : 1.25) * this.#sizes.partBytes &&
+      this.#parts.length < PARTS
+    ) {
+      this.#parts.push(row);
+      this.#partBytes = 0;
+    }
+    this.#partBytes += sizeBytes;
+    return this.#parts.length - 1;
+  }
+
+  /** Takes in the next block from its columns. After false, or DamagedBlock, this writer is of no use. */
+  *addBlock(block: OpenBlock): Steps<boolean> {
+    const { from, rows, records, plainBytes, minMs, maxMs } = block.head;
+    const { keys } = block.contents;
+    if (keys === null || rows === 0) return false;
+    const hidden = this.#hidden;
+    const firstRow = from - this.#from;
+    while (this.#timesMs.length < firstRow) this.#timesMs.push(minMs);
+    const parts = block.timedParts.map((own) => {
+      const part = this.#partFor(firstRow + own.from, (plainBytes * (own.to - own.from)) / rows, true);
+      hidden.parts.fill(part, firstRow + own.from, firstRow + own.to);
+      for (const timeMs of own.timesMs()) this.#timesMs.push(timeMs);
+      return part;
+    });
+    hidden.words.addKeys(keys, block, parts);
+    for (const set of ['maskedTrigrams', 'unknownTrigrams'] as const) hidden[set].addSet(block.trigrams(set));
+    this.#lineBytes.set(block.lineBytes, firstRow);
+    this.#row = firstRow + rows - 1;
+    this.#records += records;
+    this.#plainBytes += plainBytes;
+    this.#minMs = Math.min(this.#minMs, minMs);
+    this.#maxMs = Math.max(this.#maxMs, maxMs);
+    return this.#sources.addBlock(block, firstRow) && (yield* this.#fields.addBlock(block, firstRow));
   }
 
   /** The records must come in the order of their offsets. */
@@ -58,18 +110,12 @@ export class BlockWriter {
     const origin = records.originAt(place);
     const entry = origin === null ? records.entryAt(place, fields.skimmed) : records.lineEntryAt(place);
     const row = records.offsetAt(place) - this.#from;
-    // A part that ends with a batch is read without the next one.
-    const isPartFull = this.#partBytes >= (place === 0 ? 0.75 : 1.25) * this.#sizes.partBytes;
-    if (isPartFull && this.#parts.length < PARTS) {
-      this.#parts.push(row);
-      this.#partBytes = 0;
-    }
+    const sizeBytes = records.plainBytesAt(place);
     while (this.#timesMs.length <= row) this.#timesMs.push(entry.timeMs);
-    this.#hidden.parts[row] = this.#parts.length - 1;
+    this.#hidden.parts[row] = this.#partFor(row, sizeBytes, place === 0);
     this.#row = row;
     this.#records += 1;
-    this.#partBytes += records.plainBytesAt(place);
-    this.plainBytes += records.plainBytesAt(place);
+    this.#plainBytes += sizeBytes;
     this.#minMs = Math.min(this.#minMs, entry.timeMs);
     this.#maxMs = Math.max(this.#maxMs, entry.timeMs);
     const lineBytes = origin === null ? fields.skimmed.lineBytes : Buffer.byteLength(entry.line);
@@ -84,13 +130,16 @@ export class BlockWriter {
   }
 
   /** Returns the head, and the bytes of the file. */
-  *finish(
-    known: Pick<Head, 'to' | 'firstLogMs' | 'lastLogMs' | 'storedBytes' | 'batchBytesMax' | 'isFull'>,
-  ): Steps<{ head: Head; bytes: Buffer }> {
-    const { plainBytes } = this;
+  *finish(known: Known): Steps<{ head: Head; bytes: Buffer }> {
+    const plainBytes = this.#plainBytes;
     const hidden = this.#hidden;
     const rows = this.#row + 1;
-    const budgetBytes = Math.max(plainBytes, this.#sizes.budgetBytesMin);
+    const { budgetBytesMin, blockBytes } = this.#sizes;
+    const fill = this.#fillUpTo(known.to);
+    const isFinal = known.isFinal === 1 || fill >= FINAL_FILL;
+    // What a small block gives up is lost to the block that takes it in.
+    const budgetBytes = Math.max(plainBytes, budgetBytesMin, isFinal ? 0 : blockBytes);
+    this.#fields.maskProse(Math.max(plainBytes, budgetBytesMin));
     const sections = new SectionWriter(HEAD_BYTES);
     yield* this.#fields.fit(budgetBytes);
     const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
@@ -108,16 +157,26 @@ export class BlockWriter {
       timeCharacters: this.#fields.timeCharacters,
       maskedTrigrams: sections.add(hidden.maskedTrigrams.set, 'text'),
       unknownTrigrams: sections.add(hidden.unknownTrigrams.set, 'text'),
+      keys: isFinal ? null : hidden.words.writeKeys(sections),
     };
     yield;
-    const table = hidden.words.finish(sections, SHARES.words * budgetBytes, SHARES.wordsMax * budgetBytes);
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(
       Buffer.from(JSON.stringify(contents)),
       'text',
     );
+    const buckets = isFinal ? Math.ceil(blockBytes / BYTES_PER_BUCKET) : null;
+    const table = hidden.words.finish(
+      sections,
+      SHARES.words * budgetBytes,
+      SHARES.wordsMax * budgetBytes,
+      buckets,
+    );
     const head = {
       ...known,
       ...table,
+      fill,
+      isFinal: Number(isFinal),
+      id: randomInt(1, IDS),
       from: this.#from,
       rows,
       records: this.#records,

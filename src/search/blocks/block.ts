@@ -8,13 +8,14 @@ import { mapped, readPlanes } from './codes.ts';
 import { Column, Page } from './column.ts';
 import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
+import { readSharedBucket, type SharedWords } from './shared-words.ts';
 import type { SourcesLayout } from './source-writer.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
-import { type Places, placesOf } from './word-table.ts';
+import { endOfBuckets, type KeysLayout, type Places, placesOf, readBucket } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 10;
+export const INDEX_VERSION = 11;
 
 /** Stands for a line of this size or more. */
 export const LINE_BYTES_MAX = 0xffff;
@@ -36,10 +37,15 @@ const HEAD = [
   'plainBytes',
   'storedBytes',
   'batchBytesMax',
-  // 1 if it could take no more.
-  'isFull',
+  // The largest share that it has of any limit of a block. Blocks fit into one if their sum is at most 1.
+  'fill',
+  // 1 if no later block will take it in.
+  'isFinal',
+  // Random. A shared table of words names its blocks by it.
+  'id',
   'wordsAt',
   'wordsRange',
+  'buckets',
   'contentsAt',
   'contentsStoredBytes',
   'contentsPlainBytes',
@@ -49,10 +55,12 @@ export type Head = Readonly<Record<(typeof HEAD)[number], number>>;
 
 export interface Block extends Head {
   readonly path: string;
-  readonly sizeBytes: number;
+  /** These two change once, when its table of words moves. A search that holds the block then finds the table there. */
+  sizeBytes: number;
+  shared: SharedWords | null;
 }
 
-/** The last section, as JSON. */
+/** The last section before the table of words, as JSON. */
 export interface Contents {
   readonly columns: readonly ColumnLayout[];
   readonly sources: SourcesLayout;
@@ -67,6 +75,8 @@ export interface Contents {
   readonly vocabulary: EntriesLayout | null;
   readonly maskedTrigrams: Section;
   readonly unknownTrigrams: Section;
+  /** Null in a final block. */
+  readonly keys: KeysLayout | null;
 }
 
 const NUMBER_BYTES = 8;
@@ -78,18 +88,22 @@ export function encodeHead(head: Head): Buffer {
   return sealed(bytes, 0);
 }
 
-export const blockOf = (path: string, head: Head): Block => ({
+export const blockOf = (path: string, head: Head, shared: SharedWords | null = null): Block => ({
   ...head,
   path,
-  sizeBytes: head.contentsAt + CRC_BYTES + head.contentsStoredBytes,
+  shared,
+  sizeBytes:
+    shared === null && head.buckets > 0
+      ? endOfBuckets(head)
+      : head.contentsAt + CRC_BYTES + head.contentsStoredBytes,
 });
 
 /** Throws DamagedBlock, also if the file is cut off. Other damage shows when its section is read. */
-export function readBlock(path: string): Block {
+export function readBlock(path: string, sharedById?: ReadonlyMap<number, SharedWords>): Block {
   using file = new SectionReader(path);
   const bytes = file.read([0, HEAD_BYTES - CRC_BYTES, HEAD_BYTES - CRC_BYTES]);
   const head = Object.fromEntries(HEAD.map((name, at) => [name, bytes.readDoubleLE(NUMBER_BYTES * at)]));
-  const block = blockOf(path, head as Head);
+  const block = blockOf(path, head as Head, sharedById?.get(head.id as number));
   file.unchecked(block.sizeBytes - 1, 1);
   return block;
 }
@@ -129,8 +143,13 @@ export class OpenBlock implements Disposable {
     return this.#file.read(section);
   }
 
+  readBucket(bucket: number): Buffer {
+    const { shared, id, wordsAt } = this.head;
+    return shared === null ? readBucket(this.#file, wordsAt, bucket) : readSharedBucket(shared, id, bucket);
+  }
+
   placesOf(hash: number): Places {
-    const places = this.#places.get(hash) ?? placesOf(hash, this.head, this.#file);
+    const places = this.#places.get(hash) ?? placesOf(hash, this.head, (bucket) => this.readBucket(bucket));
     this.#places.set(hash, places);
     return places;
   }

@@ -2,6 +2,8 @@
 // and if they still vary too much, the rare ones become unknown. The words that a dictionary loses so are hidden: see `Hidden`.
 
 import { Viewed } from '../viewed.ts';
+import type { OpenBlock } from './block.ts';
+import type { Column } from './column.ts';
 import { Dictionary } from './dictionary.ts';
 import { type Hidden, masked, VALUE_BYTES_MAX } from './hidden.ts';
 import {
@@ -9,6 +11,8 @@ import {
   END,
   type Envelope,
   FIRST_ENTRY,
+  MASKS,
+  MISSING,
   type PageLayout,
   type Role,
   UNKNOWN,
@@ -54,6 +58,15 @@ function looksLikeNumber(bytes: Uint8Array, from: number, to: number): boolean {
   const first = bytes[from] as number;
   const isTime = to - from > MINUTES_AT && bytes[from + 4] === MINUS && bytes[from + MINUTES_AT] === COLON;
   return to - from <= NUMBER_BYTES_MAX && ((first >= 0x30 && first <= 0x39) || first === MINUS) && !isTime;
+}
+
+/** The pages of a column as one. `starts` is by code. */
+function entriesOf(block: OpenBlock, { layout, size }: Column): { source: Viewed; starts: Int32Array } {
+  const bytes = Buffer.concat(layout.pages.map(({ text }) => block.read(text)));
+  const starts = new Int32Array(size + 1);
+  for (let code = FIRST_ENTRY; code < size; code += 1)
+    starts[code + 1] = bytes.indexOf(END, starts[code]) + 1;
+  return { source: new Viewed(bytes), starts };
 }
 
 export class ColumnWriter {
@@ -133,6 +146,40 @@ export class ColumnWriter {
     this.uses += 1;
     this.lastRow = row;
     this.#lastText = null;
+  }
+
+  /** Adds a column of another block, whose rows begin at `firstRow`. The caller adds its hidden words. Throws DamagedBlock. */
+  addColumn(block: OpenBlock, column: Column, firstRow: number): void {
+    const { codes, layout, numbers } = column;
+    const { source, starts } = entriesOf(block, column);
+    this.noteEnvelope(layout.envelope);
+    if (layout.isMasked) this.mask();
+    if (numbers === null && source.bytes.includes(MASKS.kept)) this.#kept = null;
+    const recoded = new Uint16Array(column.size).fill(UNKNOWN, UNKNOWN, FIRST_ENTRY);
+    for (let row = 0; row < codes.length; row += 1) {
+      const code = codes[row] as number;
+      if (code === MISSING) continue;
+      const width = numbers === null ? 0 : (numbers.widths[code] as number);
+      // An exact value that is masked here gives its words and numbers for each row.
+      const isKnown =
+        code === UNKNOWN || ((recoded[code] as number) > UNKNOWN && layout.isMasked === this.isMasked);
+      if (isKnown) this.addCode(recoded[code] as number, firstRow + row);
+      else {
+        const [from, to] = [starts[code] as number, (starts[code + 1] as number) - 1];
+        if (layout.isMasked) this.#addMasked(source, from, to, firstRow + row, width);
+        else this.add(source, from, to, firstRow + row);
+        recoded[code] = this.#cells[2 * this.uses - 1] as number;
+      }
+      if (numbers !== null && recoded[code] !== UNKNOWN)
+        this.#keep(numbers.values, numbers.starts[row] as number, width);
+    }
+  }
+
+  #addMasked(source: Viewed, from: number, to: number, row: number, width: number): void {
+    const entry = this.#dictionary.entryOf(source, from, to);
+    if (entry < 0) this.#hidden.add(source.bytes, from, to, row);
+    else this.#widths[entry] = width;
+    this.addCode(entry < 0 ? UNKNOWN : FIRST_ENTRY + entry, row);
   }
 
   #codeOf(source: Viewed, from: number, to: number, row: number): number {

@@ -3,9 +3,10 @@ import type { Steps } from '../../lib/turns.ts';
 import { type Entry, isEnvelope } from '../fields/entry.ts';
 import type { Fields } from '../fields/json.ts';
 import type { Origin } from '../fields/origin.ts';
+import { mayBeTime } from '../fields/roles.ts';
 import { type Name, Skimmed } from '../fields/skim.ts';
 import { isOfShipper, type Wrapping } from '../fields/wrappings.ts';
-import { hashOfName } from './block.ts';
+import { hashOfName, type OpenBlock } from './block.ts';
 import { type Base, CodesWriter } from './codes.ts';
 import { ColumnWriter } from './column-writer.ts';
 import { formOf, spellingOf } from './forms.ts';
@@ -105,6 +106,23 @@ export class FieldsWriter {
     this.#addEntry(entry, messageField, isMessageLost);
   }
 
+  /** False if a column finds no room. Throws DamagedBlock. */
+  *addBlock(block: OpenBlock, firstRow: number): Steps<boolean> {
+    this.#row = firstRow;
+    this.#noteTime(block.contents.timeCharacters);
+    for (const column of block.columns) {
+      const own = this.#columnOf(column.layout.name, column.layout.role);
+      if (own === null) return false;
+      this.cells -= own.uses;
+      own.addColumn(block, column, firstRow);
+      this.cells += own.uses;
+      // The next column of this name then gets another one.
+      own.lastRow = firstRow;
+      yield;
+    }
+    return true;
+  }
+
   #addEntry(entry: Entry, messageField: number, isMessageLost: boolean): void {
     const { names, values, timeField, level, service, message } = entry;
     this.cells += names.length;
@@ -165,11 +183,15 @@ export class FieldsWriter {
     return column;
   }
 
-  #addTime(name: string, text: string): ColumnWriter | null {
+  #noteTime(text: string): void {
     for (let at = 0; at < text.length; at += 1) {
       const code = text.charCodeAt(at) & 0x7f;
       this.#timeCharacters[code] = code;
     }
+  }
+
+  #addTime(name: string, text: string): ColumnWriter | null {
+    this.#noteTime(text);
     const column = this.#columnOf(name, 'time');
     if (column === null) this.addToRest(name, Buffer.alloc(0));
     else column.addCode(UNKNOWN, this.#row);
@@ -209,6 +231,14 @@ export class FieldsWriter {
     if (last === null) named.set(column.name, column);
     else last.next = column;
     return column;
+  }
+
+  /** Masks the columns that a larger block would mask too. Of others, a few rows do not show whether their values repeat. */
+  maskProse(budgetBytes: number): void {
+    for (const column of this.#columns) {
+      const isProse = column.role === 'message' || column.role === 'frame' || mayBeTime(column.name);
+      if (isProse && column.variesTooMuch(budgetBytes)) column.mask();
+    }
   }
 
   /** Gives up values until the columns are small enough, those of the largest column first. */

@@ -20,13 +20,14 @@ export type Spelling = 'message' | 'json' | 'logfmt';
 export const ESCAPED_CONTROLS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 const OTHER_ESCAPE = /\\[^"\\nrt]/;
 
-/** `hasMessage` says that a column has the message. JSON with a frame has names without values. */
+/** `hasMessage` says that a column has the message. JSON with a frame has names without values, and logfmt may have a prefix. */
 export function spellingOf(
-  { line, syntax, message }: Entry,
+  { line, syntax, message, textLines }: Entry,
   hasMessage: boolean,
   hasFrame: boolean,
 ): Spelling | null {
   if (syntax === null)
     return hasMessage && (message === line || message === withoutColours(line).trimEnd()) ? 'message' : null;
-  return (syntax === 'json' && hasFrame) || (line.includes('\\') && OTHER_ESCAPE.test(line)) ? null : syntax;
+  const hasMore = syntax === 'json' ? hasFrame : textLines.length > 1;
+  return hasMore || (line.includes('\\') && OTHER_ESCAPE.test(line)) ? null : syntax;
 }

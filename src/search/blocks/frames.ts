@@ -12,6 +12,10 @@ const MISSES_MAX = 64;
  */
 const UNUSUAL_JSON = /^[^{]|[{[][\0- ]*[}\]]|\\u005c/i;
 
+/** Rules that out faster than the expression does. */
+const isFlat = (line: string): boolean =>
+  line.startsWith('{"') && !line.includes('{', 1) && !line.includes('[') && !line.includes('\\');
+
 const splitsWord = (line: string, at: number): boolean => isLetterAt(line, at - 1) && isLetterAt(line, at);
 
 /** It goes backward, since the fields of a wrapping come before those of its line. */
@@ -34,6 +38,7 @@ function frameOf(line: string, values: readonly string[], keptField: number): st
 export function framesOf({ textLines, jsonLines, values, timeField }: Entry): string[] {
   // The time has no words in the index, but a phrase may have those of a line of text.
   const frames = textLines.map((line) => frameOf(line, values, timeField));
-  for (const line of jsonLines) if (UNUSUAL_JSON.test(line)) frames.push(frameOf(line, values, -1));
+  for (const line of jsonLines)
+    if (!isFlat(line) && UNUSUAL_JSON.test(line)) frames.push(frameOf(line, values, -1));
   return frames;
 }

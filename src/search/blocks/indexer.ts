@@ -1,37 +1,53 @@
-// Writes the blocks that are missing, one at a time and between the steps of searches.
-//
-// Large blocks take less room and are searched faster, but new records should not wait for one. So those get small blocks, and a run
-// of small blocks is later indexed again as one.
+// Writes the blocks that plan.ts asks for, one at a time and between the steps of searches.
 import { batchesOf } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import { inTurns } from '../../lib/turns.ts';
+import { inTurns, type Steps } from '../../lib/turns.ts';
 import { readingOf } from '../fields/reading.ts';
 import type { IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
-import type { Block } from './block.ts';
-import { BlockWriter } from './block-writer.ts';
+import { type Block, OpenBlock } from './block.ts';
+import { BlockWriter, type Known } from './block-writer.ts';
 import type { Indexes } from './indexes.ts';
 import { SIZES, type Sizes } from './layout.ts';
 import type { PartitionIndex } from './partition-index.ts';
-import type { Span } from './spans.ts';
+import { fetchedOf, type Indexed, lagOf, newestOf, olderOf, type Plan } from './plan.ts';
+import { DamagedBlock } from './sections.ts';
 
 const READ_BYTES = 128 * 1024;
-/** Then the next partition has its turn. */
-const BLOCKS_IN_A_ROW = 2;
-/** A run is joined when it has so many times the records of its largest block. So a record is indexed four times at most. */
-const GROWTH = 6;
-/** A block with this share of a full one stays. */
-const FINAL_SHARE = 1 / 4;
+/** A few new records get their block after so many updates, which come once a second. */
+const WAITED_UPDATES = 5;
+/** For each update. Even the smallest block takes milliseconds, and hundreds of partitions may have a few new records. */
+const SHORT_BLOCKS_MAX = 4;
+/** Retention and deletions are known at the next update, and a bucket reports its own trouble. */
+const PASSING = ['offset-gone', 'unknown-topic', 'not-ready', 'bucket-unavailable', 'bucket-damaged'];
+
+interface Served extends Indexed {
+  readonly reader: PartitionReader;
+}
+
+/** The work on one update. */
+interface Pass {
+  /** The wanted partitions. */
+  readonly served: Served[];
+  /** These wait for the next update. */
+  readonly failed: Set<PartitionState>;
+  problem: string | null;
+}
+
+function noteFailure(pass: Pass, partition: PartitionState, error: unknown): void {
+  pass.failed.add(partition);
+  if (!(error instanceof LoggerError && PASSING.includes(error.code))) pass.problem = messageOf(error);
+}
 
 export class Indexer {
   readonly #indexes: Indexes;
   readonly #read: ReadBatches;
   readonly #sizes: Sizes;
-  /** The commit at which the last records of a partition may be enough for a block. They are not read again before that. */
-  readonly #dueAt = new WeakMap<PartitionIndex, number>();
+  /** For how many updates a few new records have waited. */
+  readonly #waited = new WeakMap<PartitionIndex, number>();
   #latest: IndexUpdate | null = null;
   #working: Promise<void> | null = null;
   #state = { lag: 0, isIndexing: false, problem: null as string | null };
@@ -60,143 +76,173 @@ export class Indexer {
   }
 
   async #work(): Promise<void> {
-    for (let done: IndexUpdate | null = null; this.#latest !== done || this.#state.isIndexing; ) {
-      done = this.#latest as IndexUpdate;
-      const kept = new Set(this.#indexes.prune(done.partitions));
-      const state = { lag: 0, isIndexing: false, problem: null as string | null };
-      for (const partition of done.partitions) {
-        const isWanted = done.wanted.includes(partition.topicId);
-        if (isWanted || kept.has(partition))
-          await this.#serve(partition, isWanted, state).catch((error: unknown) => {
-            // Retention and deletions are known at the next call, and a bucket reports its own trouble.
-            const isPassing =
-              error instanceof LoggerError &&
-              ['offset-gone', 'unknown-topic', 'not-ready', 'bucket-unavailable', 'bucket-damaged'].includes(
-                error.code,
-              );
-            if (!isPassing) state.problem = messageOf(error);
-          });
-      }
-      this.#state = state;
+    for (let update: IndexUpdate | null = null; update !== this.#latest; ) {
+      update = this.#latest as IndexUpdate;
+      const pass = await this.#begin(update);
+      const lag = (): number => pass.served.reduce((sum, one) => sum + lagOf(one), 0);
+      this.#state = { ...this.#state, lag: lag() };
+      await this.#writeShort(pass);
+      do {
+        const written = [await this.#writeNewest(pass), await this.#writeOlder(pass)];
+        // Last, so that no other record waits for a bucket.
+        const isIndexing = written.includes(true) || (await this.#writeFetched(pass));
+        this.#state = { lag: lag(), isIndexing, problem: pass.problem };
+      } while (this.#state.isIndexing && update === this.#latest);
     }
   }
 
-  async #serve(
-    partition: PartitionState,
-    isWanted: boolean,
-    state: { lag: number; isIndexing: boolean; problem: string | null },
-  ): Promise<void> {
-    const reader = new PartitionReader(this.#read, partition);
-    const index = await this.#indexes.of(partition, reader);
-    let written = 0;
-    for (; written < BLOCKS_IN_A_ROW; written += 1) {
-      const hasRoom = this.#indexes.makeRoom();
-      if (!isWanted) return;
-      if (!hasRoom) state.problem = 'the volume is nearly full';
-      if (!hasRoom) break;
-      // New records first, so that they never wait for a bucket.
-      const local = { from: partition.localFirst, to: Number.POSITIVE_INFINITY };
-      if (await this.#addBlock(partition, index, reader, local)) continue;
-      const run = runToJoin(index.blocks, Math.max(partition.localFirst, index.floor), this.#sizes);
-      if (run !== null) {
-        await this.#write(partition, index, reader, run, 0);
-        continue;
+  async #begin({ partitions, wanted }: IndexUpdate): Promise<Pass> {
+    const [kept, wantedIds] = [new Set(this.#indexes.prune(partitions)), new Set(wanted)];
+    const pass: Pass = { served: [], failed: new Set(), problem: null };
+    for (const partition of partitions.filter((one) => wantedIds.has(one.topicId) || kept.has(one)))
+      try {
+        const reader = new PartitionReader(this.#read, partition);
+        const index = await this.#indexes.of(partition, reader);
+        if (wantedIds.has(partition.topicId)) pass.served.push({ partition, index, reader });
+      } catch (error) {
+        noteFailure(pass, partition, error);
       }
+    this.#makeRoom(pass);
+    return pass;
+  }
+
+  /** Without room, nothing more is written in this pass. */
+  #makeRoom(pass: Pass): void {
+    try {
+      if (!this.#indexes.makeRoom()) throw new Error('the volume is nearly full');
+    } catch (error) {
+      for (const { partition } of pass.served) noteFailure(pass, partition, error);
+    }
+  }
+
+  /** Each search parses the records without a block, so those go first that have cost the most. */
+  async #writeShort(pass: Pass): Promise<void> {
+    const due = pass.served.flatMap((served) => {
+      const plan = newestOf(served, this.#sizes);
+      const waited = plan?.isShort ? (this.#waited.get(served.index) ?? 0) + 1 : 0;
+      this.#waited.set(served.index, waited);
+      return plan === null || waited < WAITED_UPDATES ? [] : { served, cost: waited * (plan.to - plan.from) };
+    });
+    for (const { served } of due.sort((a, b) => b.cost - a.cost).slice(0, SHORT_BLOCKS_MAX)) {
+      this.#waited.delete(served.index);
+      await this.#write(pass, served, newestOf(served, this.#sizes));
+    }
+  }
+
+  // Each of these returns whether there may be more to do.
+
+  async #writeNewest(pass: Pass): Promise<boolean> {
+    let hasWritten = false;
+    for (const served of pass.served) {
+      const plan = newestOf(served, this.#sizes);
+      if (plan?.isShort === false && (await this.#write(pass, served, plan))) hasWritten = true;
+    }
+    return hasWritten;
+  }
+
+  /** One block, in the newest gap of all partitions. */
+  async #writeOlder(pass: Pass): Promise<boolean> {
+    const gaps = pass.served.flatMap((served) => {
+      const plan = pass.failed.has(served.partition) ? null : olderOf(served);
+      return plan === null ? [] : { served, plan };
+    });
+    const [newest] = gaps.sort((a, b) => b.plan.logMs - a.plan.logMs);
+    if (newest !== undefined) await this.#write(pass, newest.served, newest.plan);
+    return newest !== undefined;
+  }
+
+  async #writeFetched(pass: Pass): Promise<boolean> {
+    for (const served of pass.served) {
       // It is put back only after a success, so a bucket that is away is not asked again before the next search.
-      const fetched = index.fetched.take();
-      if (fetched === null) break;
-      if (await this.#addBlock(partition, index, reader, fetched))
-        index.fetched.add(fetched.from, fetched.to);
+      const span = pass.failed.has(served.partition) ? null : served.index.fetched.take();
+      if (span === null) continue;
+      if (await this.#write(pass, served, fetchedOf(served, span)))
+        served.index.fetched.add(span.from, span.to);
+      return true;
     }
-    state.isIndexing ||= written === BLOCKS_IN_A_ROW;
-    const low = Math.max(partition.localFirst, index.floor);
-    const indexed = index.blocks.reduce(
-      (sum, { from, to }) => sum + Math.max(0, to - Math.max(from, low)),
-      0,
-    );
-    state.lag += Math.max(0, partition.commit - low - indexed);
+    return false;
   }
 
-  /** Writes a block at the start of the first gap in `span`. False if there is none, or too little for a block. */
-  async #addBlock(
-    partition: PartitionState,
-    index: PartitionIndex,
-    reader: PartitionReader,
-    span: Span,
-  ): Promise<boolean> {
-    const { first, commit } = partition;
-    let from = Math.max(span.from, first, index.floor);
-    for (const block of index.blocks) if (block.from <= from) from = Math.max(from, block.to);
-    const gapEnd = Math.min(index.gapAt(from).to, span.to);
-    const to = Math.min(gapEnd, commit);
-    if (from >= to || (to < gapEnd && commit < (this.#dueAt.get(index) ?? 0))) return false;
-    return await this.#write(partition, index, reader, { from, to }, to < gapEnd ? this.#sizes.tailBytes : 0);
-  }
-
-  /** Writes a block of as much of `span` as fits. False if that is all of it, and less than `minBytes`. */
-  async #write(
-    { reading }: PartitionState,
-    index: PartitionIndex,
-    reader: PartitionReader,
-    { from, to: end }: Span,
-    minBytes: number,
-  ): Promise<boolean> {
-    const writer = new BlockWriter(from, this.#sizes);
-    const known = {
-      to: from,
-      firstLogMs: Number.MAX_SAFE_INTEGER,
-      lastLogMs: 0,
-      storedBytes: 0,
-      batchBytesMax: 0,
-      isFull: 0,
-    };
-    while (known.to < end && !known.isFull) {
-      const read = await reader.read(known.to, READ_BYTES);
-      for (const { header, bytes } of batchesOf(read)) {
-        if (known.to >= end || known.isFull) break;
-        using records = await Records.of(bytes, header, readingOf(reading));
-        const batchEnd = Math.min(end, header.baseOffset + header.lastOffsetDelta + 1);
-        const to = await addRecords(records, known.to, batchEnd, writer);
-        known.isFull = Number(to < batchEnd);
-        if (to === known.to) break;
-        const offsets = Math.max(0, to - Math.max(known.to, header.baseOffset));
-        known.storedBytes += (bytes.length * offsets) / (header.lastOffsetDelta + 1);
-        known.firstLogMs = Math.min(known.firstLogMs, records.logMsFrom(known.to));
-        known.lastLogMs = records.logMsFrom(to - 1);
-        known.to = to;
-        known.batchBytesMax = Math.max(known.batchBytesMax, bytes.length);
-      }
-      release(read);
-    }
-    if (!known.isFull && writer.plainBytes < minBytes) {
-      this.#dueAt.set(index, from + (end - from) * Math.min(8, Math.max(1.1, minBytes / writer.plainBytes)));
+  async #write(pass: Pass, served: Served, plan: Plan | null): Promise<boolean> {
+    if (plan === null || pass.failed.has(served.partition)) return false;
+    try {
+      const { writer, known } = await inTurns(begun(plan, this.#sizes));
+      await addBatches(served, plan.to, writer, known);
+      const { head, bytes } = await inTurns(writer.finish(known));
+      served.index.add(head, bytes);
+      if (head.isFinal) await inTurns(served.index.shareWords(this.#sizes.sharedBlocks));
+    } catch (error) {
+      noteFailure(pass, served.partition, error);
       return false;
     }
-    this.#dueAt.delete(index);
-    const { head, bytes } = await inTurns(writer.finish(known));
-    index.add(head, bytes);
+    this.#makeRoom(pass);
     return true;
   }
 }
 
-/** The longest run of small blocks at the end that has grown enough. It lies above `low`. */
-function runToJoin(blocks: readonly Block[], low: number, { blockBytes }: Sizes): Span | null {
-  const to = blocks.at(-1)?.to ?? 0;
-  let run: Span | null = null;
-  for (let at = blocks.length - 1, sumBytes = 0, largestBytes = 1; at >= 0; at -= 1) {
-    const { from, to: end, isFull, plainBytes } = blocks[at] as Block;
-    if (
-      isFull ||
-      plainBytes >= FINAL_SHARE * blockBytes ||
-      from < low ||
-      end !== (blocks[at + 1]?.from ?? to)
-    )
-      break;
-    sumBytes += plainBytes;
-    largestBytes = Math.max(largestBytes, plainBytes);
-    if (sumBytes >= GROWTH * largestBytes) run = { from, to };
+/** A writer with the blocks that the plan joins. If one is damaged, or they have too many columns, it begins with their records instead. */
+function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: Known }> {
+  const from = plan.joined[0]?.from ?? plan.from;
+  const writer = new BlockWriter(from, sizes);
+  const known = {
+    to: from,
+    firstLogMs: Number.MAX_SAFE_INTEGER,
+    lastLogMs: 0,
+    storedBytes: 0,
+    batchBytesMax: 0,
+    isFinal: Number(plan.isFinal),
+  };
+  for (const block of plan.joined) {
+    if (!(yield* takesIn(writer, block))) return yield* begun({ ...plan, from, joined: [] }, sizes);
+    extend(known, block);
   }
-  return run;
+  return { writer, known };
+}
+
+function* takesIn(writer: BlockWriter, head: Block): Steps<boolean> {
+  using block = new OpenBlock(head);
+  try {
+    return yield* writer.addBlock(block);
+  } catch (error) {
+    if (error instanceof DamagedBlock) return false;
+    throw error;
+  }
+}
+
+function extend(known: Known, next: Omit<Known, 'isFinal'>): void {
+  known.to = next.to;
+  known.firstLogMs = Math.min(known.firstLogMs, next.firstLogMs);
+  known.lastLogMs = next.lastLogMs;
+  known.storedBytes += next.storedBytes;
+  known.batchBytesMax = Math.max(known.batchBytesMax, next.batchBytesMax);
+}
+
+/** Adds the records from `known.to` up to `end`, or until the block is full. */
+async function addBatches(
+  { partition, reader }: Served,
+  end: number,
+  writer: BlockWriter,
+  known: Known,
+): Promise<void> {
+  while (known.to < end) {
+    const read = await reader.read(known.to, READ_BYTES);
+    using _ = { [Symbol.dispose]: () => release(read) };
+    for (const { header, bytes } of batchesOf(read)) {
+      using records = await Records.of(bytes, header, readingOf(partition.reading));
+      const batchEnd = Math.min(end, header.baseOffset + header.lastOffsetDelta + 1);
+      const to = await addRecords(records, known.to, batchEnd, writer);
+      const offsets = Math.max(0, to - Math.max(known.to, header.baseOffset));
+      if (to > known.to)
+        extend(known, {
+          to,
+          firstLogMs: records.logMsFrom(known.to),
+          lastLogMs: records.logMsFrom(to - 1),
+          storedBytes: (bytes.length * offsets) / (header.lastOffsetDelta + 1),
+          batchBytesMax: bytes.length,
+        });
+      if (to < batchEnd || to === end) return;
+    }
+  }
 }
 
 /** Between two looks at the clock. */

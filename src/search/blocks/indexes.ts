@@ -22,8 +22,8 @@ export interface IndexOptions {
 }
 
 const MiB = 1024 * 1024;
-/** Of the volume. Reached only if most records are in a bucket. */
-const SHARE_MAX = 0.1;
+/** Of the volume. The index of pods' lines is about a third as large as their log. */
+const SHARE_MAX = 0.25;
 /** With less free space, blocks are deleted, and below twice as much none are written. On a small volume, a twentieth of it. */
 const FREE_MIN_BYTES = 256 * MiB;
 
@@ -46,7 +46,7 @@ export class Indexes {
 
   get sizeBytes(): number {
     let sum = 0;
-    for (const index of this.#opened.values()) for (const block of index.blocks) sum += block.sizeBytes;
+    for (const index of this.#opened.values()) sum += index.sizeBytes;
     return sum;
   }
 
@@ -110,9 +110,10 @@ export class Indexes {
       const [index] = [...this.#opened.values()].sort((a, b) => oldestMs(a) - oldestMs(b));
       const block = index?.blocks[0];
       if (index === undefined || block === undefined) break;
+      const beforeBytes = index.sizeBytes;
       index.remove(block);
       index.floor = block.to;
-      excessBytes -= block.sizeBytes;
+      excessBytes -= beforeBytes - index.sizeBytes;
     }
     return freeBytes >= 2 * freeMinBytes;
   }

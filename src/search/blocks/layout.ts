@@ -1,5 +1,6 @@
 // The sizes of a block, and how a column is stored: a dictionary of values in pages, and a code for each record.
 import type { Section } from './sections.ts';
+import { SHARED_BLOCKS_MAX } from './shared-words.ts';
 import { PARTS } from './word-table.ts';
 
 /** The codes that stand for no entry of the dictionary. Of an unknown value, the index has only the words and trigrams. */
@@ -100,8 +101,12 @@ export const SIZES = {
   /** The records of a part, which is what a hidden word leads to. It is the size of a batch of lines. */
   partBytes: 192 * KiB,
   blockBytes: PARTS * 192 * KiB,
-  /** Fewer new records wait for more. */
+  /** Fewer new records wait a few seconds for more. */
   tailBytes: 64 * KiB,
+  /** An index begins with so many of the newest records. */
+  firstRows: 1024,
+  /** So many blocks share a file for their tables of words. */
+  sharedBlocks: SHARED_BLOCKS_MAX,
   /** A smaller block may spend as much as one of this size. */
   budgetBytesMin: 128 * KiB,
   pageBytes: 64 * KiB,
@@ -113,3 +118,5 @@ export type Sizes = typeof SIZES;
 
 /** Rows and codes have 16 bits. */
 export const ROWS_MAX = 65_000;
+/** A block that is this full is final. */
+export const FINAL_FILL = 0.9;

@@ -1,9 +1,11 @@
 // Stores the sources of a block's records. Each record has the number of its source, and each field of the sources is a column that maps
 // those numbers to its values. So a source costs its fields once, however many lines it has, and its values are never masked.
+import { hash } from 'node:crypto';
 import { SOURCE_NAMES } from '../../contract/search.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { fieldsOfSource, isSourceName, type Source } from '../fields/source.ts';
-import { type Base, planesOf } from './codes.ts';
+import type { OpenBlock } from './block.ts';
+import { type Base, mapped, planesOf, readPlanes } from './codes.ts';
 import { ColumnWriter, fitsDictionary } from './column-writer.ts';
 import type { Hidden } from './hidden.ts';
 import { type ColumnLayout, SOURCE_BASE } from './layout.ts';
@@ -42,12 +44,15 @@ export class SourceWriter {
   readonly #hidden: Hidden;
   readonly #columnsMax: number;
   readonly #fields = new Map<string, Field>();
-  /** Weak, so that the cache of sources alone bounds their memory. A source that is made again gets another number. */
+  /** Weak, so that the cache of sources alone bounds their memory. */
   readonly #known = new WeakMap<Source, Known>();
+  /** By a hash of its fields, the number of each source without a rest. */
+  readonly #byFields = new Map<string, number>();
   readonly #numbers: Uint16Array;
   #count = 1;
   #chars = 0;
-  isFull = false;
+  /** See `Head.fill`. */
+  fill = 0;
 
   constructor(hidden: Hidden, rowsMax: number, columnsMax: number) {
     this.#hidden = hidden;
@@ -57,23 +62,50 @@ export class SourceWriter {
 
   /** Returns the fields that got no column. */
   add(source: Source, row: number): Known['rest'] {
-    const known = this.#known.get(source) ?? this.#admit(source);
+    let known = this.#known.get(source);
+    if (known === undefined) {
+      known = this.#admit(fieldsOfSource(source));
+      this.#known.set(source, known);
+    }
     this.#numbers[row] = known.number;
     return known.rest;
   }
 
-  #admit(source: Source): Known {
+  /** False if a field finds no column. Throws DamagedBlock. */
+  addBlock(block: OpenBlock, firstRow: number): boolean {
+    const sources: [string, string][][] = [];
+    for (const { layout, values } of block.sourceColumns) {
+      const { planes } = layout.codes as { planes: readonly Section[] };
+      readPlanes(planes, block).forEach((code, number) => {
+        const value = values[code];
+        sources[number] ??= [];
+        if (typeof value === 'string') sources[number].push([layout.name, value]);
+      });
+    }
+    if (sources.length === 0) return true;
+    const known = sources.map((fields, number) =>
+      number === 0 ? { number, rest: [] } : this.#admit(fields),
+    );
+    const numbers = Uint16Array.from(known, ({ number }) => number);
+    this.#numbers.set(mapped(readPlanes(block.contents.sources.numbers, block), numbers), firstRow);
+    return known.every(({ rest }) => rest.length === 0);
+  }
+
+  #admit(fields: Known['rest']): Known {
+    const key = hash('sha256', JSON.stringify(fields.toSorted(([one], [other]) => (one < other ? -1 : 1))));
+    const same = this.#byFields.get(key);
+    if (same !== undefined) return { number: same, rest: [] };
     const number = this.#count++;
-    const rest = fieldsOfSource(source).filter(([name, value]) => {
+    const rest = fields.filter(([name, value]) => {
       const field = fitsDictionary(value) ? this.#fieldOf(name) : null;
       if (field === null) return true;
       field.values.set(number, value);
       field.chars += value.length;
       this.#chars += VALUE_OVERHEAD_CHARS + value.length;
-      this.isFull ||= field.chars >= FIELD_CHARS_MAX || this.#chars >= CHARS_MAX;
+      this.fill = Math.max(this.fill, field.chars / FIELD_CHARS_MAX, this.#chars / CHARS_MAX);
       return false;
     });
-    this.#known.set(source, { number, rest });
+    if (rest.length === 0) this.#byFields.set(key, number);
     return { number, rest };
   }
 

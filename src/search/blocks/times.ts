@@ -23,7 +23,7 @@ const NUMBER_BYTES = 8;
 const BOUNDS_BYTES = 3 * NUMBER_BYTES;
 
 /** The steps between the times as varints. The first byte of each has the sign in its lowest bit. */
-export function encodeTimes(timesMs: readonly number[]): Uint8Array {
+export function encodeTimes(timesMs: ArrayLike<number>): Uint8Array {
   const bytes = new Uint8Array(STEP_BYTES_MAX * timesMs.length);
   let at = 0;
   for (let row = 0, lastMs = 0; row < timesMs.length; row += 1) {

@@ -12,6 +12,11 @@ export class TrigramWriter {
   /** Empty while there is no run. */
   set = new Uint8Array(0);
 
+  addSet(other: Uint8Array): void {
+    if (this.set.length === 0) this.set = new Uint8Array(other.length);
+    for (let at = 0; at < other.length; at += 1) (this.set[at] as number) |= other[at] as number;
+  }
+
   /** It also sets the bits of runs with other bytes, which is faster than to leave them out. */
   add(bytes: Uint8Array, from: number, to: number): void {
     if (to - from < 3) return;

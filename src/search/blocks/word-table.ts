@@ -2,9 +2,11 @@
 //
 // The hashes of the words are scaled to a range and sorted. The table has the steps between them in Rice's code, each followed by the
 // word's places. It is cut into buckets of equal shares of the range, so a look-up reads two positions and then one bucket.
-import { CRC_BYTES, DamagedBlock, type SectionReader, type SectionWriter } from './sections.ts';
+import { CRC_BYTES, DamagedBlock, type Section, type SectionReader, type SectionWriter } from './sections.ts';
+import { decodeTimes, encodeTimes } from './times.ts';
 
 const PLACE_BITS = 7;
+const PLACE_MASK = (1 << PLACE_BITS) - 1;
 /** The first places are parts. Then come pages, by their number modulo PAGES. */
 export const PARTS = 108;
 const PAGES = 18;
@@ -14,7 +16,7 @@ export const ALL_PARTS = ALL_PAGES + 1;
 const HASHES = 2 ** (32 - PLACE_BITS);
 /** One block in 2 to this power names a place for a word that it lacks. */
 const STEP_BITS = 7;
-const BUCKET_RANGE = 256 << STEP_BITS;
+const BUCKET_WORDS = 256;
 const BUCKET_BYTES_MAX = 2 ** 20;
 const POSITION_BYTES = 4;
 /** A block with more gets no table. */
@@ -27,6 +29,13 @@ export interface WordTable {
   readonly wordsAt: number;
   /** 0 if there is no table. */
   readonly wordsRange: number;
+  readonly buckets: number;
+}
+
+/** The hidden words with their whole hashes and all their parts, for a block that takes this one in. */
+export interface KeysLayout {
+  readonly count: number;
+  readonly steps: Section;
 }
 
 export interface Places {
@@ -121,7 +130,7 @@ function addPlaces(
     bits.add((places[at] as number) | (at === kept - 1 ? 1 << PLACE_BITS : 0), PLACE_BITS + 1);
 }
 
-function bucketsOf(keys: Uint32Array, range: number, listedMax: number): Uint8Array[] {
+function bucketsOf(keys: Uint32Array, range: number, bucketRange: number, listedMax: number): Uint8Array[] {
   const bits = new BitWriter();
   const ends: number[] = [];
   stamps.fill(-1);
@@ -130,19 +139,19 @@ function bucketsOf(keys: Uint32Array, range: number, listedMax: number): Uint8Ar
     let count = 0;
     let parts = 0;
     for (; at < keys.length && scaled(keys[at] as number, range) === word; at += 1) {
-      const place = (keys[at] as number) & ((1 << PLACE_BITS) - 1);
+      const place = (keys[at] as number) & PLACE_MASK;
       if (stamps[place] === word) continue;
       stamps[place] = word;
       if (place !== ALL_PARTS) places[count++] = place;
       if (place < PARTS) parts += 1;
     }
-    while (word >= (ends.length + 1) * BUCKET_RANGE) last = ends.push(bits.align()) * BUCKET_RANGE;
+    while (word >= (ends.length + 1) * bucketRange) last = ends.push(bits.align()) * bucketRange;
     for (let zeros = (word - last) >>> STEP_BITS; zeros > 0; zeros -= 1) bits.add(0, 1);
     bits.add((((word - last) & ((1 << STEP_BITS) - 1)) << 1) | 1, STEP_BITS + 1);
     addPlaces(bits, count, parts, listedMax, stamps[ALL_PARTS] === word);
     last = word;
   }
-  while (ends.length * BUCKET_RANGE < range) ends.push(bits.align());
+  while (ends.length * bucketRange < range) ends.push(bits.align());
   return ends.map((end, bucket) => bits.bytes.subarray(ends[bucket - 1] ?? 0, end));
 }
 
@@ -152,14 +161,28 @@ export class WordTableWriter {
   #count = 0;
   /** Spares most repeats. At first no slot has a key that belongs there. */
   readonly #recent = new Int32Array(4096).fill(-1, 0, 1);
+  #sortedCount = 0;
 
   /** Leaves room for the words of the dictionaries. */
-  get isFull(): boolean {
-    return this.#count > KEYS_MAX / 2;
+  get fill(): number {
+    return this.#count / (KEYS_MAX / 2);
   }
 
   add(hash: number, place: number): void {
-    const key = (mix(hash) << PLACE_BITS) | place;
+    this.#addKey((mix(hash) << PLACE_BITS) | place);
+  }
+
+  /** Adds the hidden words of another block. `parts` has what each of its parts has become. */
+  addKeys({ count, steps }: KeysLayout, file: Pick<SectionReader, 'read'>, parts: readonly number[]): void {
+    const keys = decodeTimes(file.read(steps), count);
+    for (let at = 0; at < count; at += 1) {
+      const key = (keys[at] as number) | 0;
+      const place = key & PLACE_MASK;
+      this.#addKey(place === ALL_PARTS ? key : (key ^ place) | (parts[place] as number));
+    }
+  }
+
+  #addKey(key: number): void {
     const slot = key >>> 20;
     if (this.#recent[slot] === key || this.#count === KEYS_MAX) return;
     this.#recent[slot] = key;
@@ -168,44 +191,85 @@ export class WordTableWriter {
     this.#keys[this.#count++] = key;
   }
 
+  get #sorted(): Uint32Array {
+    const keys = this.#keys.subarray(0, this.#count);
+    if (this.#sortedCount < this.#count) sorted(keys);
+    this.#sortedCount = this.#count;
+    return keys;
+  }
+
+  /** Null if some were dropped. */
+  writeKeys(sections: SectionWriter): KeysLayout | null {
+    if (this.#count === KEYS_MAX) return null;
+    const keys = this.#sorted;
+    const hidden = new Uint32Array(keys.length);
+    let count = 0;
+    for (let at = 0, last = -1; at < keys.length; last = keys[at++] as number) {
+      const place = (keys[at] as number) & PLACE_MASK;
+      if (keys[at] !== last && (place < PARTS || place === ALL_PARTS)) hidden[count++] = keys[at] as number;
+    }
+    return { count, steps: sections.add(encodeTimes(hidden.subarray(0, count)), 'codes') };
+  }
+
   /** It lists fewer parts to stay below `wantedBytes`. Above `maxBytes`, as for random text, there is no table. */
-  finish(sections: SectionWriter, wantedBytes: number, maxBytes: number): WordTable {
-    const keys = sorted(this.#keys.subarray(0, this.#count));
+  finish(
+    sections: SectionWriter,
+    wantedBytes: number,
+    maxBytes: number,
+    fixedBuckets: number | null,
+  ): WordTable {
+    const keys = this.#sorted;
     let words = 1;
     for (let at = 1; at < keys.length; at += 1)
       if (((keys[at] as number) ^ (keys[at - 1] as number)) >>> PLACE_BITS !== 0) words += 1;
-    const wordsRange = Math.min(HASHES, words * 2 ** STEP_BITS);
+    const count = fixedBuckets ?? Math.ceil(words / BUCKET_WORDS);
+    const bucketRange = Math.ceil(Math.min(HASHES, words * 2 ** STEP_BITS) / count);
+    const wordsRange = count * bucketRange;
     let buckets: Uint8Array[] = [];
     let sizeBytes = Number.POSITIVE_INFINITY;
     for (const listedMax of LISTED_MAX) {
-      const shorter = bucketsOf(keys, wordsRange, listedMax);
+      const shorter = bucketsOf(keys, wordsRange, bucketRange, listedMax);
       const shorterBytes = shorter.reduce((sum, { length }) => sum + length, 0);
       // Unique ids fill a table that shorter lists do not help.
       if (shorterBytes > 0.9 * sizeBytes) break;
       [buckets, sizeBytes] = [shorter, shorterBytes];
       if (sizeBytes <= wantedBytes) break;
     }
-    if (this.#count === KEYS_MAX || sizeBytes > maxBytes) return { wordsAt: 0, wordsRange: 0 };
-    const positions = Buffer.alloc(POSITION_BYTES * (buckets.length + 1));
-    for (const [at, bucket] of buckets.entries())
-      positions.writeUInt32LE(sections.add(bucket, 'plain')[0], POSITION_BYTES * at);
-    positions.writeUInt32LE(sections.at, POSITION_BYTES * buckets.length);
-    return { wordsAt: sections.add(positions, 'plain')[0] + CRC_BYTES, wordsRange };
+    if (this.#count === KEYS_MAX || sizeBytes > maxBytes) return { wordsAt: 0, wordsRange: 0, buckets: 0 };
+    return { wordsAt: writeBuckets(buckets, sections), wordsRange, buckets: count };
   }
 }
 
+/** Returns where their positions are. */
+export function writeBuckets(buckets: readonly Uint8Array[], sections: SectionWriter): number {
+  const positions = Buffer.alloc(POSITION_BYTES * (buckets.length + 1));
+  for (const [at, bucket] of buckets.entries())
+    positions.writeUInt32LE(sections.add(bucket, 'plain')[0], POSITION_BYTES * at);
+  positions.writeUInt32LE(sections.at, POSITION_BYTES * buckets.length);
+  return sections.add(positions, 'plain')[0] + CRC_BYTES;
+}
+
+export const endOfBuckets = ({ wordsAt, buckets }: Pick<WordTable, 'wordsAt' | 'buckets'>): number =>
+  wordsAt + POSITION_BYTES * (buckets + 1);
+
 /** Throws DamagedBlock. */
-export function placesOf(hash: number, { wordsAt, wordsRange }: WordTable, file: SectionReader): Places {
-  if (wordsRange === 0) return EVERYWHERE;
-  const word = scaled(mix(hash) << PLACE_BITS, wordsRange);
-  const positions = file.unchecked(
-    wordsAt + POSITION_BYTES * Math.floor(word / BUCKET_RANGE),
-    2 * POSITION_BYTES,
-  );
+export function readBucket(file: SectionReader, wordsAt: number, bucket: number): Buffer {
+  const positions = file.unchecked(wordsAt + POSITION_BYTES * bucket, 2 * POSITION_BYTES);
   const at = positions.readUInt32LE(0);
   const sizeBytes = positions.readUInt32LE(POSITION_BYTES) - at - CRC_BYTES;
   if (sizeBytes < 0 || sizeBytes > BUCKET_BYTES_MAX) throw new DamagedBlock('a bucket has a wrong position');
-  return placesIn(file.read([at, sizeBytes, sizeBytes]), word % BUCKET_RANGE);
+  return file.read([at, sizeBytes, sizeBytes]);
+}
+
+export function placesOf(
+  hash: number,
+  { wordsRange, buckets }: WordTable,
+  read: (bucket: number) => Buffer,
+): Places {
+  if (wordsRange === 0) return EVERYWHERE;
+  const word = scaled(mix(hash) << PLACE_BITS, wordsRange);
+  const bucketRange = wordsRange / buckets;
+  return placesIn(read(Math.floor(word / bucketRange)), word % bucketRange);
 }
 
 /** The eight bits from this one on. */
@@ -237,7 +301,7 @@ function placesAt(bucket: Uint8Array, first: number): Places {
   let pages = 0;
   for (let bit = first, isLast = false; !isLast; bit += PLACE_BITS + 1) {
     const byte = byteAt(bucket, bit);
-    const place = byte & ((1 << PLACE_BITS) - 1);
+    const place = byte & PLACE_MASK;
     isLast = byte !== place;
     if (place === ALL_PARTS) parts = null;
     else if (place < PARTS) parts?.push(place);

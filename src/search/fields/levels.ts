@@ -65,7 +65,7 @@ export const LOUD_LEVELS = 'TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|ERROR|SEVERE|CR
 const QUIET_LEVELS = '[Dd]ebug|[Ii]nfo|[Ww]arn|[Ww]arning|[Ee]rror|[Ff]atal';
 const HEAD_CHARS = 100;
 
-/** Each has one group. The first match in the text wins. */
+/** Each has one group. The first match in the text wins. A look back comes last, or it would run at each character. */
 const PLACES = [
   // The search ends here.
   '("|\\b(?:level|lvl|severity)=)',
@@ -75,9 +75,9 @@ const PLACES = [
   // These two only where the line or the text after its time begins.
   String.raw`^[\s\]),|:-]*([A-Za-z]{3,11})(?=:|\t|  | ?\|)`,
   String.raw`^[\s\]),|:-]*([A-Z]{3,9})(?=[ \]])`,
-  String.raw`(?<=^[\s\]),|:-]+)(${QUIET_LEVELS}) `,
+  String.raw`(${QUIET_LEVELS}) (?<=^[\s\]),|:-]+(?:${QUIET_LEVELS}) )`,
   String.raw`[|-] ?(${QUIET_LEVELS}) *(?:\|| - )`,
-  String.raw`(?<=\d[AP]M |:\d\d[\d.Z]{0,10} )(TRC|DBG|INF|WRN|ERR|FTL)\b`,
+  String.raw`(TRC|DBG|INF|WRN|ERR|FTL)\b(?<=(?:\d[AP]M|:\d\d[\d.Z]{0,10}) ...)`,
 ];
 const IN_TEXT = new RegExp(PLACES.join('|'), 'g');
 

@@ -15,9 +15,13 @@ export const beginsWithPair = (line: string): boolean => skip(KEY, line, 0) > 0;
 /** Adds the pairs. Returns true if the line consists of pairs alone. */
 export function addLogfmtFields(line: string, fields: Fields): boolean {
   if (!line.includes('=')) return false;
-  let isAllPairs = true;
-  for (let at = skip(BLANKS, line, 0); at < line.length; at = skip(BLANKS, line, at)) {
-    if (fields.names.length >= FIELDS_MAX) return false;
+  // Words before the first sign and after the last one are no pairs.
+  const first = skip(BLANKS, line, 0);
+  const from = Math.max(first, line.lastIndexOf(' ', line.indexOf('=')) + 1);
+  const lastSign = line.lastIndexOf('=');
+  let isAllPairs = skip(BLANKS, line, from) === first;
+  for (let at = skip(BLANKS, line, from); at < line.length; at = skip(BLANKS, line, at)) {
+    if (fields.names.length >= FIELDS_MAX || at > lastSign) return false;
     const start = skip(KEY, line, at);
     if (start === at) {
       isAllPairs = false;

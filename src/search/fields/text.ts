@@ -58,11 +58,13 @@ function headOfText(line: string, around: Surroundings): Head {
 export function headOf(
   line: string,
   match: { readonly groups: Groups; readonly end: number } | null,
-  around: Surroundings,
+  around: Surroundings & { readonly isTimeFixed: boolean },
 ): Head {
   if (match === null) return headOfText(line, around);
   const { groups, end } = match;
-  const timeMs = timeOfGroups(groups, around) ?? headOfText(line, around).timeMs;
+  const timeMs = around.isTimeFixed
+    ? null
+    : (timeOfGroups(groups, around) ?? headOfText(line, around).timeMs);
   if (groups.level || groups.priority) return { level: levelOfGroups(groups), isGuessed: false, timeMs };
   // In an access log, all that follows the request is the client's data.
   const found = levelInText(line) ?? (groups.status ? null : levelInText(line.slice(end)));

@@ -1,7 +1,7 @@
 // How programs write a time, and what is assumed where they leave out the year, the date or the zone.
 import { dateMs, epochMs } from '../../lib/moments.ts';
 import { AHEAD_MS_MAX } from '../protocol/types.ts';
-import { ZONE, zonedMs } from './zones.ts';
+import { ANY_ZONE, ZONE, zonedMs } from './zones.ts';
 
 /** What is known besides the text. */
 export interface Surroundings {
@@ -153,8 +153,11 @@ function digitsAt(text: string, from: number, count: number): number {
 }
 
 /** In UTC, or followed by nothing that could be a zone. */
-const USUAL =
-  /2\d{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])[T ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:[.,]\d{3,9})?(?:Z(?!\w)|(?=$|\]| [[a-z]| +(?:DEBUG|INFO|WARN|ERROR)))/y;
+const USUAL = new RegExp(
+  String.raw`2\d{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])[T ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:[.,]\d{3,9})?` +
+    String.raw`(?:Z(?!\w)|(?![.,:]?\d| ?(?:[AP]M|${ANY_ZONE})))`,
+  'y',
+);
 const SECONDS_END = '2026-01-31T12:00:00'.length;
 
 /** The month of the last such time. `Date.UTC` takes longer than all the rest. */

@@ -30,8 +30,9 @@ const SPELLINGS = [
   String.raw`(?:Africa|America|Asia|Atlantic|Australia|Europe|Indian|Pacific)/[\w/-]{3,30}`,
 ];
 
+export const ANY_ZONE = SPELLINGS.join('|');
 /** An optional zone after a time, as the group `zone`. */
-export const ZONE = String.raw`(?: ?(?<zone>${SPELLINGS.join('|')})(?!\w))?`;
+export const ZONE = String.raw`(?: ?(?<zone>${ANY_ZONE})(?!\w))?`;
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;

@@ -54,12 +54,13 @@ export const hasWords = (block: OpenBlock, words: readonly Word[]): boolean =>
 
 /** For records with all these words, if one is in no dictionary and in few parts, as an id is. Otherwise null. */
 export function filterRare(block: OpenBlock, words: readonly Word[]): MatchMask | null {
-  const parts = hiddenIn(
-    block,
-    words.filter(({ hash }) => block.placesOf(hash).pages === 0),
-  );
+  const hidden = words.filter(({ hash }) => block.placesOf(hash).pages === 0);
+  const parts = hiddenIn(block, hidden);
   if (parts === null || parts.length > FEW_PARTS) return null;
   if (parts.length === 0) return NO;
+  // Only an unknown value hides a word without a digit. Otherwise the table has taken it for another word.
+  const hasUnknown = block.contents.columns.some((layout) => layout.hasUnknown && layout.role !== 'time');
+  if (!hasUnknown && hidden.some(({ hasDigit }) => !hasDigit)) return NO;
   const mask = forRows(block.head.rows);
   const starts = block.contents.parts;
   for (const part of parts) mask.fill(UNSURE, starts[part], starts[part + 1]);

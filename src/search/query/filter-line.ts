@@ -5,8 +5,15 @@ import type { Column } from '../blocks/column.ts';
 import { ESCAPED_CONTROLS, type Spelling } from '../blocks/forms.ts';
 import { EXTRACTED } from '../fields/source.ts';
 import { needleOf } from '../records/prefilter.ts';
-import { isLetterAt, wordsOf } from '../words.ts';
-import { type BlockFilter, filterColumns, filterLines, filterPresent, type Probe } from './filter-block.ts';
+import { fold, isLetterAt, wordsOf } from '../words.ts';
+import {
+  type BlockFilter,
+  filterColumns,
+  filterLines,
+  filterPresent,
+  hasWords,
+  type Probe,
+} from './filter-block.ts';
 import { allLeaves, fragmentsOf } from './index-terms.ts';
 import { Literal } from './literal.ts';
 import { both, either, forRows, joined, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
@@ -26,6 +33,14 @@ function probeOf(text: string): Probe {
   return { indexTerms: { kind: 'all', parts }, literal: Literal.substring(text), test: null, cost: 0 };
 }
 
+const isUnescaped = (text: string): boolean => !/["\\\p{Cc}]|[^\S ]/u.test(text);
+
+const mayBeInTime = (text: string, { contents }: OpenBlock): boolean =>
+  [...fold(text)].every((one) => one > '~' || fold(contents.timeCharacters).includes(one));
+
+const spellingsOf = ({ columns }: OpenBlock): Column | undefined =>
+  columns.find(({ layout }) => layout.role === 'recognized' && layout.name === 'spelling');
+
 /** All letters that JSON has outside of its strings. */
 const SCALARS = 'true false null NaN Infinity E';
 
@@ -35,7 +50,8 @@ function maySpan(text: string, spelling: Spelling, block: OpenBlock): boolean {
     return /[ ,:[\]{}]/.test(text) && (text.match(/[a-z]/gi) ?? []).every((one) => SCALARS.includes(one));
   const last = text.slice(text.lastIndexOf(' ') + 1);
   return (
-    text.includes('=') || (last !== text && block.columns.some(({ layout }) => layout.name.startsWith(last)))
+    text.includes('=') ||
+    (last !== text && block.columns.some(({ layout }) => fold(layout.name).startsWith(fold(last))))
   );
 }
 
@@ -52,13 +68,12 @@ function inFieldsOf(text: string): Filter {
   const afterEscape = control && control + text.slice(1);
   const escapeProbe = afterEscape ? probeOf(afterEscape) : null;
   return (filter) => {
-    const { columns, contents } = filter.block;
+    const { columns } = filter.block;
     const own = columns.filter(({ layout }) => isField(layout) && layout.envelope !== 'all');
-    const mayBeInTime = [...text].every((one) => one > '~' || contents.timeCharacters.includes(one));
     return joined(false, own, (column) => {
       const { name, role, envelope } = column.layout;
       let present = inName(text, column);
-      if ((afterEscape && name.includes(afterEscape)) || (role === 'time' && mayBeInTime))
+      if ((afterEscape && name.includes(afterEscape)) || (role === 'time' && mayBeInTime(text, filter.block)))
         present = either(present, UNSURE);
       let mask = present === NO ? NO : both(filterPresent(filter, [column]), present);
       if (role === 'time') return mask;
@@ -95,18 +110,15 @@ export function lineFilterOf(text: string): Filter {
   if (text === '') return () => YES;
   const [inMessage, inFields] = [inMessageOf(text), inFieldsOf(text)];
   const fragments = fragmentsOf(needleOf(text, false));
-  const isUnescaped = !/["\\\p{Cc}]|[^\S ]/u.test(text);
   return (filter) => {
     const { block } = filter;
     const filterSpelled = (spelling: Spelling | null | undefined): MatchMask => {
       if (spelling === 'message') return inMessage(filter);
-      if (!spelling || !isUnescaped) return filterLines(filter, fragments, 'all');
+      if (!spelling || !isUnescaped(text)) return filterLines(filter, fragments, 'all');
       const mask = inFields(filter);
       return maySpan(text, spelling, block) ? either(mask, filterLines(filter, fragments, 'all')) : mask;
     };
-    const column = block.columns.find(
-      ({ layout }) => layout.role === 'recognized' && layout.name === 'spelling',
-    );
+    const column = spellingsOf(block);
     if (column === undefined) return filterSpelled(null);
     const { codes, values } = column;
     const used = [...values.keys()].filter((code) => codes.includes(code));
@@ -115,4 +127,14 @@ export function lineFilterOf(text: string): Filter {
       return mask === NO || used.length === 1 ? mask : both(rowsWith(codes, code), mask);
     });
   };
+}
+
+/** YES for the lines of logfmt that can have this phrase with a space only where one of their values has it. */
+export function filterWithinValues({ block }: BlockFilter, phrase: string): MatchMask {
+  const column = spellingsOf(block);
+  const code = column?.values.indexOf('logfmt') ?? -1;
+  if (column === undefined || code < 0 || !isUnescaped(phrase) || maySpan(phrase, 'logfmt', block)) return NO;
+  const mayFollowEscape =
+    fold(phrase.charAt(0)) in ESCAPED_CONTROLS && hasWords(block, wordsOf(phrase.slice(1)));
+  return mayFollowEscape || mayBeInTime(phrase, block) ? NO : rowsWith(column.codes, code);
 }

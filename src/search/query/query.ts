@@ -18,6 +18,7 @@ import {
   hasWords,
   type Probe,
 } from './filter-block.ts';
+import { filterWithinValues } from './filter-line.ts';
 import { foreignHintOf } from './foreign.ts';
 import { allLeaves, fragmentsOf, NO_TERMS } from './index-terms.ts';
 import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from './match-mask.ts';
@@ -154,9 +155,10 @@ function inAnyField(term: Term, value: ValueTest): Part {
     if (term.kind === 'test') return filterLines(filter, probe.indexTerms, 'all');
     const columns = filter.block.columns.filter(({ layout }) => SEARCHED_ROLES.includes(layout.role));
     const mask = filterColumns(filter, columns, probe, false);
-    return lines === undefined || mask === YES
-      ? mask
-      : either(mask, filterLines(filter, probe.indexTerms, lines));
+    if (lines === undefined || mask === YES) return mask;
+    const inLines = filterLines(filter, probe.indexTerms, lines);
+    const isPhrase = inLines !== NO && term.kind === 'text' && term.origin !== 'pasted';
+    return either(mask, isPhrase ? both(inLines, opposite(filterWithinValues(filter, term.text))) : inLines);
   };
   return {
     matches: ({ level, values, timeField, textLines, jsonLines }) =>

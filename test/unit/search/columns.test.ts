@@ -7,14 +7,26 @@ import { Statistics } from '../../../src/search/aggregate/statistics.ts';
 import { decodeTimes, encodeTimes } from '../../../src/search/blocks/times.ts';
 import { forRows, NO, YES } from '../../../src/search/query/match-mask.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
-import { FORMAT_LINES } from '../../support/format-lines.ts';
+import { podOf, storedLines } from '../../support/collected-lines.ts';
+import { FORMAT_LINES, NOON_MS } from '../../support/format-lines.ts';
 import { jsonText } from '../../support/json-fields.ts';
 import { indexed } from '../../support/search-block.ts';
 import { RUNS } from '../../support/search-engine.ts';
-import { FIELDS, inputOf, line, query, record, START_MS, sizes } from '../../support/search-model.ts';
+import {
+  sizes as blockSizes,
+  FIELDS,
+  inputOf,
+  line,
+  query,
+  record,
+  START_MS,
+} from '../../support/search-model.ts';
 
 const SEEDED = { numRuns: RUNS, seed: Number(process.env.SEARCH_SEED ?? 46) };
 
+const sizes = fc
+  .tuple(blockSizes, fc.constantFrom(3, 10, 100))
+  .map(([given, joinedRows]) => ({ ...given, joinedRows }));
 const inputsOf = (lines) => lines.map((text) => ({ value: Buffer.from(text) }));
 const hex = (seed, digits = 16) => createHash('sha256').update(String(seed)).digest('hex').slice(0, digits);
 
@@ -80,6 +92,65 @@ describe('a block agrees with its records', () => {
       SEEDED,
     ));
 
+  it('on numbers, addresses and ids, in compact lines and in others', () => {
+    const token = fc.constantFrom(
+      ...[
+        'state',
+        'State',
+        'no',
+        'é',
+        '数',
+        '6',
+        '06',
+        '60',
+        '137',
+        '5001',
+        '10.0.3.17',
+        '10.0.3.1',
+        '12:06:60',
+      ],
+      ...['6a', 'dead6', 'state6', 'no6', '6é', 'critical'],
+    );
+    const text = fc
+      .array(fc.tuple(token, fc.constantFrom(...'    =.:,"\n\\«', '')), { minLength: 1, maxLength: 5 })
+      .map((pairs) => pairs.flat().join(''));
+    const anyLine = fc.oneof(
+      text,
+      text,
+      line,
+      fc.tuple(text, token).map(([msg, state]) => JSON.stringify({ level: 30, msg, no: { state }, pod: 6 })),
+      fc.tuple(text, token).map(([msg, state]) => `msg=${JSON.stringify(msg)} no=${state} state=6`),
+    );
+    const pieces = fc.array(fc.tuple(fc.nat(100), fc.nat(100), fc.integer({ min: 1, max: 12 })), {
+      minLength: 25,
+      maxLength: 25,
+    });
+    const lines = fc.array(anyLine, { minLength: 10, maxLength: 30, size: 'max' });
+    const tight = { blockBytes: 6000, budgetBytesMin: 30_000, columns: 512 };
+    return fc.assert(
+      fc.asyncProperty(lines, sizes, fc.nat(5), pieces, async (all, given, variant, wanted) => {
+        // A line without a time stays JSON.
+        const collected = all.map((one, n) => ({
+          resource: podOf('shop', `cart-${n % 3}`),
+          nanos: n % 7 === 6 ? 0n : BigInt(NOON_MS - n) * 1_000_000n,
+          line: one,
+        }));
+        const inputs = variant % 2 === 0 ? inputsOf(all) : storedLines(collected)[0];
+        using one = await indexed(inputs, { ...given, ...(variant > 1 && tight) });
+        for (const [which, at, length] of wanted) {
+          const whole = all[which % all.length];
+          const piece = whole.slice(at % whole.length).slice(0, length);
+          const phrase = `"${piece.replace(/["\\]/g, '\\$&')}"`;
+          for (const asked of [phrase, `msg:${phrase}`, `pod:cart-1 message:${phrase}`])
+            one.check(queryOf(asked), asked);
+          for (const asked of [piece, 'cart', 'extracted']) one.checkLineText(asked);
+        }
+        for (const field of [...FIELDS, 'pod', 'pod_extracted', 'k8s.pod.name']) one.checkField(field);
+      }),
+      SEEDED,
+    );
+  });
+
   it('on values that no dictionary takes', async () => {
     const lines = [
       `{"a":"${'long '.repeat(3000)}end"}`,
@@ -137,7 +208,12 @@ describe('among thousands of different messages', () => {
   for (const [form, lineOf] of Object.entries(FORMS))
     it(`the index answers alone, and leads to the part with an id: ${form}`, async () => {
       const lines = Array.from({ length: LINES }, (_, n) => lineOf(n));
-      using one = await indexed(inputsOf(lines), { partBytes: 16_000, pageBytes: 8000, budgetBytesMin: 2e6 });
+      using one = await indexed(inputsOf(lines), {
+        partBytes: 16_000,
+        pageBytes: 8000,
+        budgetBytesMin: 2e6,
+        joinedRows: 900,
+      });
       for (const text of [
         'completed',
         'NOT completed',
@@ -147,15 +223,28 @@ describe('among thousands of different messages', () => {
         '*omplet*',
         `*${wordOf(7).slice(1)}*`,
         'ms:*',
+        '"of 12"',
         wordOf(7),
       ])
         assert.equal(one.check(queryOf(text), text), 0, text);
+      for (const text of ['omplet', 'Completed', 'of 12 comp', 'größ', 'race', 'stdout'])
+        assert.equal(one.checkLineText(text), 0, text);
       for (const text of [hex(777), `trace:${hex(777)}`, `NOT ${hex(777)}`, `/${wordOf(7)}x? of \\d+/`]) {
         const unsure = one.check(queryOf(text), text);
         assert.ok(unsure > 0 && unsure < LINES / 20, `${unsure} for ${text}`);
       }
       for (const field of ['ms', 'pod', 'level', 'absent']) assert.equal(one.checkField(field), 0, field);
     });
+});
+
+it('the index alone finds an address among lines with the same numbers', async () => {
+  const lines = Array.from(
+    { length: 1000 },
+    (_, n) => `12:10:${n % 60} job ${hex(n)} from 10.${n % 7}.${n % 11}.${n % 13}:443`,
+  );
+  using one = await indexed(inputsOf(lines), { joinedRows: 300 });
+  assert.ok(one.block.columnsOf('message')[0].layout.isMasked);
+  assert.deepEqual([one.check(queryOf('10.3.10.1')), one.checkLineText('10.3.10.1')], [0, 0]);
 });
 
 it('groups from the columns are those of the records, also if a block has too many to take at once', async () => {

@@ -7,6 +7,8 @@ import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { PartitionIndex } from '../../../src/search/blocks/partition-index.ts';
+import { SectionReader } from '../../../src/search/blocks/sections.ts';
 import { readerOf } from '../../../src/search/fields/entry.ts';
 import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { Records } from '../../../src/search/records/records.ts';
@@ -288,23 +290,69 @@ describe('the index', () => {
       for (const { hits } of await Promise.all([waiting, ...others])) assert.equal(hits.length, 1000);
     });
 
-  it('has new records at once, and joins their small blocks', async () => {
+  it('has new records at once, and joins their small blocks without parsing them again', async (t) => {
+    const { mock } = t.mock.method(Records.prototype, 'entryAt');
     const topic = new ModelTopic(1);
     using logger = loggerOf(topic, { sizes: { tailBytes: 1 } });
     const files = [];
-    for (let count = 1; count <= 36; count += 1) {
+    for (let count = 1; count <= 20; count += 1) {
       topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: 'service=cart' }] }]);
       await logger.index();
       assert.partialDeepStrictEqual(await logger.search(COUNTS), { matches: count, readBytes: 0 });
       files.push(logger.files().length);
     }
-    assert.deepEqual(
-      [files.slice(0, 7), files.slice(-2)],
-      [
-        [1, 2, 3, 4, 5, 1, 2],
-        [10, 1],
-      ],
+    assert.deepEqual([files.slice(0, 5), mock.callCount()], [[1, 2, 3, 1, 2], 20]);
+    assert.ok(Math.max(...files) <= 6, String(files));
+  });
+
+  it('has a few new records after some updates, in one block', async () => {
+    const topic = new ModelTopic(1);
+    using logger = loggerOf(topic, { sizes: {} });
+    const lags = [];
+    for (let update = 0; update < 11; update += 1) {
+      topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: 'service=cart' }] }]);
+      await logger.index();
+      lags.push(logger.engine.indexer.state.lag);
+    }
+    assert.deepEqual([lags, logger.files().length], [[0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 0], 1]);
+  });
+
+  it('is rebuilt from the newest records of all topics to the oldest', async (t) => {
+    const topics = [new ModelTopic(1, 'early'), new ModelTopic(1, 'late')];
+    topics[1].logMs += 50_000;
+    using logger = loggerOf(
+      topics.map((topic) => hundredBatches(topic)),
+      { sizes: { blockBytes: 8000, firstRows: 10 } },
     );
+    const { mock } = t.mock.method(PartitionIndex.prototype, 'add');
+    await logger.index();
+    const [one, other, ...older] = mock.calls.map((call) => call.arguments[0]);
+    assert.deepEqual([one.from, other.from, logger.engine.indexer.state.lag], [990, 990, 0]);
+    for (const [at, { lastLogMs }] of older.slice(1).entries())
+      assert.ok(lastLogMs <= older[at].lastLogMs + 1000);
+  });
+
+  it('finds an id without opening each block, and mends a lost table of words', async (t) => {
+    using logger = loggerOf(hundredBatches());
+    await logger.index();
+    const { mock } = t.mock.method(SectionReader.prototype, 'read');
+    for (const round of [0, 1]) {
+      await logger.restart().index();
+      mock.resetCalls();
+      assert.equal((await logger.search({ query: 'id500', output: rows(9) })).hits.length, 1);
+      const opened = new Set(mock.calls.map((call) => call.this)).size;
+      assert.ok(opened < logger.files().length / 2, `${opened} files in round ${round}`);
+      const sizes = logger.files().map((path) => readFileSync(path).length);
+      assert.equal(
+        logger.engine.indexer.state.sizeBytes,
+        sizes.reduce((sum, one) => sum + one),
+      );
+      damage(
+        logger.files().filter((path) => path.endsWith('.words')),
+        'delete',
+        0,
+      );
+    }
   });
 
   it('spans a batch with more records than a block has rows', async () => {
@@ -421,9 +469,9 @@ describe('the index', () => {
     assert.equal((await logger.search(COUNTS)).matches, 1000);
   });
 
-  it('takes a tenth of the volume at most, for the newest records', async () => {
+  it('takes a quarter of the volume at most, for the newest records', async () => {
     using logger = loggerOf(hundredBatches());
-    logger.volume.sizeBytes = 100_000;
+    logger.volume.sizeBytes = 40_000;
     await logger.index();
     assert.ok(logger.engine.indexer.state.sizeBytes <= 10_000);
     assert.equal(
