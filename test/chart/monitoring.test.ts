@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { metricNames } from '../../scripts/reference.ts';
 import { dashboardFile, renderDashboard, renderMonitoring } from '../../scripts/render.ts';
 import { LOGGER_ERRORS } from '../../src/errors.ts';
-import { find, get, onlyContainer, pods, type Service, spec } from '../support/manifests.ts';
+import { find, get, onlyContainer, pods, spec } from '../support/manifests.ts';
 import {
   conformityProblems,
   kustomize,

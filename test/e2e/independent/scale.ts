@@ -2,15 +2,16 @@
 // set. Helm 4 uses server-side apply, which refuses an upgrade to a different number. The suite uses
 // whichever Helm is on PATH.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { eventually, run } from '../support/cluster.ts';
-import { assertExactlyOnce } from '../support/kube-numbers.ts';
-import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
+import { after, before, test } from 'node:test';
+import { eventually, run } from '../../support/cluster.ts';
+import { assertExactlyOnce } from '../../support/kube-numbers.ts';
+import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, Stack } from '../../support/kube-stack.ts';
+import { assertSecuring } from './securing.ts';
 
 const CONFLICT = /conflict with "kubectl" with subresource "scale".*\.spec\.replicas/;
 const UNDONE = /conflict with "kubectl" using apps\/v1: \.spec\.template/;
 
-describe('the number of loggers, by Helm and by kubectl scale', () => {
+export function scaleSuite(): void {
   let stack: Stack;
   let appliesOnServer = false;
   before(async () => {
@@ -105,4 +106,6 @@ describe('the number of loggers, by Helm and by kubectl scale', () => {
     await membersAre(3);
     assert.ok(assertExactlyOnce(await stack.logs()) > 20);
   });
-});
+
+  test('security is turned on for the running cluster, and the log continues', () => assertSecuring(stack));
+}

@@ -2,38 +2,22 @@
 // must keep sending, each number must be in the log once and in order, the loggers must be replaced one at a time and keep
 // their identity. Consul restarts meanwhile, because its command changes.
 import assert from 'node:assert/strict';
-import { basename } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CONSUL_VERSION } from '../../scripts/tools/index.ts';
-import { eventually, run } from '../support/cluster.ts';
-import { assertExactlyOnce, longestGapMs, numbersOf } from '../support/kube-numbers.ts';
-import { CHART, defaults, IMAGE, LOGGERS, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
-import { RELEASES, type Release, release } from '../support/releases.ts';
+import { CONSUL_VERSION } from '../../../scripts/tools/index.ts';
+import { eventually } from '../../support/cluster.ts';
+import { loadReleaseImage } from '../../support/kube-images.ts';
+import { assertExactlyOnce, longestGapMs, numbersOf } from '../../support/kube-numbers.ts';
+import { CHART, defaults, IMAGE, LOGGERS, RECOVERY_MS, RELEASE, Stack } from '../../support/kube-stack.ts';
+import { type ReleaseName, release } from '../../support/releases.ts';
 
 const PROGRESS = 40;
 const WATCH_EVERY_MS = 500;
 const MAJORITY = 2;
-const BUILD_TIMEOUT_MS = 900_000;
 const WAIT = ['--wait', '--timeout', '5m'];
 
 interface Pod {
   readonly spec: { readonly containers: readonly { readonly image: string }[] };
-}
-
-/** Builds the release's Dockerfile and loads the image into the cluster: by `$LAB image`, or else by Docker and kind. */
-async function loadImage({ directory }: Release): Promise<{ repository: string; tag: string }> {
-  const image = { repository: 'distributed-logger', tag: basename(directory) };
-  const name = `${image.repository}:${image.tag}`;
-  const options = { timeoutMs: BUILD_TIMEOUT_MS };
-  const { LAB } = process.env;
-  if (LAB) await run(LAB, ['image', name, directory], options);
-  else {
-    await run('docker', ['build', '--tag', name, directory], options);
-    const cluster = (await run('kubectl', ['config', 'current-context'])).trim().replace(/^kind-/, '');
-    await run('kind', ['load', 'docker-image', name, '--name', cluster], options);
-  }
-  return image;
 }
 
 /** Runs helm and waits for the rollout. Resolves with the lowest number of loggers that were ready at any time. */
@@ -90,32 +74,31 @@ async function change(stack: Stack, args: readonly string[], image: string): Pro
   }
 }
 
-for (const name of RELEASES)
-  describe(`an installation of ${name} under load`, () => {
-    let stack: Stack;
-    let releasedImage: string;
-    before(async () => {
-      const released = await release(name);
-      const image = await loadImage(released);
-      releasedImage = `${image.repository}:${image.tag}`;
-      const consul = { ...defaults.consul, replicas: 1, image: { tag: CONSUL_VERSION } };
-      stack = await Stack.install({ image, consul }, { chart: released.chart });
-    });
-    after(async () => {
-      await stack?.[Symbol.asyncDispose]();
-    });
-
-    test('is upgraded with --reuse-values', async () => {
-      const { repository, tag } = defaults.image;
-      const image = ['--set-string', `image.repository=${repository},image.tag=${tag}`];
-      await change(stack, ['upgrade', RELEASE, CHART, '--reuse-values', ...image, ...WAIT], IMAGE);
-      const own = JSON.parse(await stack.namespace.helm(['get', 'values', RELEASE, '--output', 'json']));
-      assert.deepEqual(
-        Object.keys(own).sort(),
-        Object.keys(defaults).sort(),
-        'no default has become a value of the user',
-      );
-    });
-
-    test('is rolled back', () => change(stack, ['rollback', RELEASE, '1', ...WAIT], releasedImage));
+export function upgradeSuite(name: ReleaseName): void {
+  let stack: Stack;
+  let releasedImage: string;
+  before(async () => {
+    const released = await release(name);
+    const image = await loadReleaseImage(released);
+    releasedImage = `${image.repository}:${image.tag}`;
+    const consul = { ...defaults.consul, replicas: 1, image: { tag: CONSUL_VERSION } };
+    stack = await Stack.install({ image, consul }, { chart: released.chart });
   });
+  after(async () => {
+    await stack?.[Symbol.asyncDispose]();
+  });
+
+  test('is upgraded with --reuse-values', async () => {
+    const { repository, tag } = defaults.image;
+    const image = ['--set-string', `image.repository=${repository},image.tag=${tag}`];
+    await change(stack, ['upgrade', RELEASE, CHART, '--reuse-values', ...image, ...WAIT], IMAGE);
+    const own = JSON.parse(await stack.namespace.helm(['get', 'values', RELEASE, '--output', 'json']));
+    assert.deepEqual(
+      Object.keys(own).sort(),
+      Object.keys(defaults).sort(),
+      'no default has become a value of the user',
+    );
+  });
+
+  test('is rolled back', () => change(stack, ['rollback', RELEASE, '1', ...WAIT], releasedImage));
+}

@@ -3,27 +3,26 @@
 // during operation. The tests run in order and share one cluster.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { after, before, describe, test } from 'node:test';
-import { eventually } from '../support/cluster.ts';
-import { ClientPod } from '../support/kube-client-pod.ts';
-import { KubeSecrets, tlsSecret, USES } from '../support/kube-secrets.ts';
+import { after, before } from 'node:test';
+import { eventually } from '../../support/cluster.ts';
+import { ClientPod } from '../../support/kube-client-pod.ts';
+import { KubeSecrets, tlsSecret, USES } from '../../support/kube-secrets.ts';
 import {
   API_PORT,
   CONSUL_PORT,
   RESTRICTED,
   SecureStack,
   secureValues,
-} from '../support/kube-secure-stack.ts';
-import { CHART, IMAGE, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
-import { storySteps } from '../support/kube-story.ts';
+} from '../../support/kube-secure-stack.ts';
+import { IMAGE, NAME, RECOVERY_MS, RELEASE, Stack } from '../../support/kube-stack.ts';
+import { storySteps } from '../../support/kube-story.ts';
 
 const PEER_PORT = 9090;
 const BEAT_PORT = 9091;
 const FIRST = `${NAME}-0`;
-const LOGGERS = 3;
 const KEY = `distributed-logger/${NAME}/leader`;
 
-describe('the secured stack on a cluster', () => {
+export function secureSuite(): void {
   let stack: Stack;
   let secrets: KubeSecrets;
   let secure: SecureStack;
@@ -227,52 +226,4 @@ describe('the secured stack on a cluster', () => {
       );
     },
   );
-});
-
-describe('security turned on for a running cluster', () => {
-  let stack: Stack;
-  before(async () => {
-    stack = await Stack.install();
-  });
-  after(async () => {
-    await stack?.[Symbol.asyncDispose]();
-  });
-
-  test('by the steps of the how-to: the log continues', async () => {
-    try {
-      const old = await stack.agreedLeader();
-      const rows = await eventually('the log has records', RECOVERY_MS, async () => {
-        const log = await stack.log(old.name);
-        return log.length > 0 ? log : undefined;
-      });
-      // The register has the members' short names until a leader with the new settings updates them.
-      const short = Array.from({ length: LOGGERS }, (_, index) => `${NAME}-${index}.${NAME}-headless`);
-      const secrets = await KubeSecrets.make(stack.namespace, NAME, short);
-      // Wait until the pods are deleted too. If a pod's name is still taken when the new StatefulSet first
-      // creates it, Kubernetes may not try again soon.
-      const all = ['delete', '--cascade=foreground', stack.loggerSet, stack.consulSet];
-      await stack.namespace.kubectl(all);
-      const upgrade = ['upgrade', RELEASE, CHART, '--reset-then-reuse-values', '--values', '-'];
-      const input = JSON.stringify(await secureValues());
-      await stack.namespace.helm([...upgrade, '--wait', '--timeout', '4m'], { input });
-      const secure = await SecureStack.of(stack, secrets);
-      const leader = await secure.agreedLeader(old.epoch + 1);
-      const kept = await secure.client.log(secure.loggerUrl(leader.name), secrets.client);
-      assert.deepEqual(kept.slice(0, rows.length), rows);
-      await secure.producerGoesOn();
-      await secure.everyNumberOnce();
-      // A leader updates the addresses of the others in the register; its own is updated by the next leader.
-      await secure.loseLeader();
-      await eventually('the register has every member by its long name', RECOVERY_MS, async () => {
-        const register = await secure.consul(secrets.consulToken, `kv/distributed-logger/${NAME}/leader?raw`);
-        const { members } = JSON.parse(register.body) as { members: { peer: string }[] };
-        assert.equal(members.length, LOGGERS);
-        for (const { peer } of members) assert.match(peer, /\.svc:9090$/);
-        return true;
-      });
-    } catch (error) {
-      await stack.namespace.diagnose();
-      throw error;
-    }
-  });
-});
+}
