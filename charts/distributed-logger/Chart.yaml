@@ -24,6 +24,8 @@ annotations:
   # Of this version. docs/how-to/upgrade.md lists what to do before an upgrade.
   artifacthub.io/changes: |
     - kind: added
+      description: values-pods.yaml, with access by RBAC, generated Secrets, a topic for each namespace, masking and Events
+    - kind: added
       description: The collector sends a line's workload and cluster, and can join stack traces
     - kind: added
       description: An alert for a collector that is behind

@@ -13,6 +13,10 @@ spec:
     metadata:
       labels:
         {{- include "distributed-logger.selectorLabels" (list . "secrets") | nindent 8 }}
+        # A mesh's sidecar would keep the Job from ending.
+        sidecar.istio.io/inject: "false"
+      annotations:
+        linkerd.io/inject: disabled
     spec:
       restartPolicy: Never
       serviceAccountName: {{ include "distributed-logger.fullname" . }}-secrets
