@@ -116,7 +116,7 @@ function partsOf(origin: Origin): OriginParts {
 const isOfSource = (name: string): boolean => LABEL.test(name) || REPEATED.has(name);
 
 /** Without the message, the whole line and the time. The keys of a map must differ, so several values of a name become a JSON array. */
-function fieldsOf({ entry, origin }: Row): { key: string; value: string }[] {
+function fieldsOf({ entry, origin }: Row): { key: string; value: Buffer }[] {
   const { names, values, message, line, timeField, lineFrom, lineTo } = entry;
   const byName = new Map<string, string[]>();
   const add = (name: string, value: string): unknown =>
@@ -130,9 +130,12 @@ function fieldsOf({ entry, origin }: Row): { key: string; value: string }[] {
   }
   const fields = [];
   for (const [key, all] of byName)
-    fields.push({ key, value: all.length > 1 ? JSON.stringify(all) : (all[0] as string) });
+    fields.push({ key, value: Buffer.from(all.length > 1 ? JSON.stringify(all) : (all[0] as string)) });
   return fields;
 }
+
+/** Knowing the size, zstd prepares smaller tables for the many small pages. */
+const compressed = (page: Uint8Array): Buffer => zstdCompressSync(page, { pledgedSrcSize: page.length });
 
 export class ParquetFile {
   readonly release: string;
@@ -142,7 +145,7 @@ export class ParquetFile {
     writer: this.#bytes,
     schema: SCHEMA,
     codec: 'ZSTD',
-    compressors: { ZSTD: (page) => zstdCompressSync(page) },
+    compressors: { ZSTD: compressed },
     statisticsTruncateLength: STATISTICS_BYTES,
   });
   readonly #columns = COLUMNS.map(([name, , options, cellOf]) => ({

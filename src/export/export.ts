@@ -22,6 +22,7 @@ export interface ExportOptions {
   readonly retentionMs: number;
   readonly worker: Worker;
   readonly now: () => number;
+  readonly note: (text: string) => void;
   /** With the records since the last call, and the completed fraction of a log. It may throw to end the run. */
   readonly onProgress: (records: number, part: number) => void;
 }
@@ -46,6 +47,8 @@ export async function* exportTable(options: ExportOptions): AsyncGenerator<Expor
 
 const matches = (pattern: string, topic: string): boolean =>
   pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
+
+const nameOf = ({ topic, partition }: SavedPartition): string => `topic ${topic}, partition ${partition}`;
 
 interface Gap extends Span {
   readonly partition: SavedPartition;
@@ -176,6 +179,11 @@ class Run {
       start,
     );
     const from = await this.#log.offsetAt(partition, Date.parse(this.#firstDate));
+    // No error: a first export usually finds that old records have expired.
+    if (files.length === 0 && start > 0 && from === start && start < end)
+      this.#options.note(
+        `${nameOf(partition)} begins at offset ${start}: earlier records have left the bucket`,
+      );
     return [...gapsIn(files, { from: first, to: start }), ...gapsIn(files, { from, to: end })]
       .filter((span) => owns(this.#options.worker, id, span.from))
       .map((span) => ({ ...span, partition, isLost: span.from < start }));
@@ -183,8 +191,9 @@ class Run {
 
   async #noteLoss({ partition, from, to }: Gap): Promise<void> {
     await this.#mark(partition, { from, to });
-    const where = `topic ${partition.topic}, partition ${partition.partition}`;
-    this.#problems.add(`offsets ${from} to ${to - 1} of ${where} left the bucket before they were exported`);
+    this.#problems.add(
+      `offsets ${from} to ${to - 1} of ${nameOf(partition)} left the bucket before they were exported`,
+    );
   }
 
   async #fill({ partition, from, to }: Gap): Promise<void> {

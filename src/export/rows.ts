@@ -3,20 +3,23 @@ import { batchesOf, unmerged } from '../batch/index.ts';
 import type { SavedPartition } from '../bucket/index.ts';
 import { UNITS_MS } from '../lib/duration.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
-import { Records } from '../search/entries.ts';
+import { type Origin, Records } from '../search/entries.ts';
 import type { ParquetFile } from './columns.ts';
 import { dateOf } from './files.ts';
 import type { SavedLog } from './saved-log.ts';
 
 /** Of the uncompressed records in a file. It bounds the memory. */
-const FILE_BYTES = 32 * 1024 * 1024;
+const FILE_BYTES = 24 * 1024 * 1024;
 /** What an open batch takes beside its records, roughly. */
 const BATCH_BYTES = 2048;
+/** The same for an origin. Lines with a trace's id each have their own. */
+const ORIGIN_BYTES = 4096;
 
 export class Rows implements Disposable {
   count = 0;
   #day = 0;
   #sizeBytes = 0;
+  readonly #origins = new Set<Origin | null>();
   readonly #open: Records[] = [];
   readonly #byPod = new Map<string, { readonly batches: Records[]; readonly places: number[] }>();
 
@@ -49,10 +52,12 @@ export class Rows implements Disposable {
     for (let place = records.placeOf(from), end = records.placeOf(to); place < end; place += 1) {
       const day = Math.floor(records.logMsAt(place) / UNITS_MS.d);
       if (this.count === 0) this.#day = day;
-      else if (day > this.#day || this.#sizeBytes >= FILE_BYTES) return records.offsetAt(place);
+      else if (day > this.#day || this.#sizeBytes + ORIGIN_BYTES * this.#origins.size >= FILE_BYTES)
+        return records.offsetAt(place);
+      const origin = records.originAt(place);
+      this.#origins.add(origin);
       // Without an origin the pod costs a second parsing, which batches of other records are spared.
-      const pod: string =
-        (records.originAt(place) ?? (hasPods ? records.entryAt(place) : null))?.source?.names.pod ?? '';
+      const pod: string = (origin ?? (hasPods ? records.entryAt(place) : null))?.source?.names.pod ?? '';
       hasPods = pod !== '';
       let rows = this.#byPod.get(pod);
       if (rows === undefined) {

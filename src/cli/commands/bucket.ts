@@ -1,6 +1,7 @@
 // dlog backup, and the commands that read a bucket and need no logger: dlog bucket list, dlog bucket export and dlog restore --from.
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
 import { LoggerError } from '../../errors.ts';
@@ -227,6 +228,9 @@ function exportTable({ invocation, terminal }: CommandContext<ExportOptions>, so
     if (isInBucket && to.split('/').some(code.isFolder))
       throw new CliError('usage', `${to} is in a log's folder`, { hint: 'put the table beside it' });
     const tables = await import('../../export/index.ts');
+    // By default V8 lets garbage grow to three times the live heap, and the young generation to 128 MiB.
+    setFlagsFromString('--heap-growing-percent=50');
+    setFlagsFromString('--semi-space-growth-factor=1');
     let done = 0;
     const progress = terminal.progress && new Progress(terminal.progress, { part: () => done });
     const problems: string[] = [];
@@ -240,6 +244,10 @@ function exportTable({ invocation, terminal }: CommandContext<ExportOptions>, so
         retentionMs: retention,
         worker,
         now: Date.now,
+        note(text) {
+          terminal.progress?.write(ERASE_LINE);
+          terminal.note(text);
+        },
         onProgress(records, part) {
           terminal.signal.throwIfAborted();
           progress?.advance({ records, bytes: 0 });

@@ -232,6 +232,14 @@ describe('a table is never silently short', () => {
     assert.deepEqual(await log.messages(), ['a', 'd']);
   });
 
+  test('if records expired before the first run, which is no error', async () => {
+    const [log, notes] = [await exportedLog(), []];
+    for (const value of 'ab') log.append(value);
+    await log.command({ startAt: { ...DEFAULT_PLACE, offset: 1 } });
+    assert.deepEqual((await log.saveAndRun({ note: (text) => notes.push(text) })).problems, []);
+    assert.match(notes[0], /begins at offset 1/);
+  });
+
   test('if the release or the topic is not in the bucket, or the newest backup is damaged', async () => {
     const log = await exportedLog();
     await log.save();

@@ -34,6 +34,7 @@ export async function exportedLog(options = {}, memory = new MemoryBucket()) {
     retentionMs: Infinity,
     worker: { index: 0, count: 1 },
     now: () => log.clock.ms,
+    note() {},
     onProgress() {},
   };
   const run = async (more = {}) => (await Array.fromAsync(exportTable({ ...usual, ...more }))).at(-1);
