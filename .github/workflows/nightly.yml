@@ -21,6 +21,7 @@ jobs:
         include:
           - command: npm run test:kafka
             packages: kcat
+          - command: npm run test:engines
           - command: npm run test:shippers
             packages: syslog-ng-core syslog-ng-mod-http
     name: ${{ matrix.command }}
