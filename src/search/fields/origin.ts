@@ -1,4 +1,5 @@
 // What the labels of a compact line (batch/lines.ts) say. They are the members of OTLP's JSON form, and are read as that is, but only once.
+import { crc32c } from '@node-rs/crc32';
 import type { LineLabels } from '../../batch/index.ts';
 import type { Level } from '../../contract/search.ts';
 import { BoundedCache } from '../../lib/bounded-cache.ts';
@@ -17,10 +18,13 @@ export interface Origin extends Fields {
 
 const CACHE_BYTES_MAX = 8 * 1024 * 1024;
 /** What each takes of V8's heap, roughly. The first includes a source. */
-const BYTES = { origin: 2000, field: 50, character: 3 } as const;
+const BYTES = { origin: 2000, field: 50, character: 4 } as const;
 const WITHOUT_TIME = { nearMs: 0, zone: null, isTimeFixed: true };
 
-const cache = new BoundedCache<Origin | null>(CACHE_BYTES_MAX);
+/** By a CRC of the labels. Each small batch repeats them, and to hash them as a text takes as long as to parse a line. */
+const cache = new BoundedCache<{ fields: Uint8Array; resource: Uint8Array; origin: Origin | null }>(
+  CACHE_BYTES_MAX,
+);
 
 /** The members of a JSON object, each after a comma. */
 const membersOf = (object: Buffer): string =>
@@ -28,19 +32,22 @@ const membersOf = (object: Buffer): string =>
 
 /** Null if the labels name no source. */
 export function originOf(labels: LineLabels): Origin | null {
+  const key = String(crc32c(labels.resource, crc32c(labels.fields)) >>> 2);
+  const known = cache.get(key);
+  if (known && labels.resource.equals(known.resource) && labels.fields.equals(known.fields))
+    return known.origin;
   const members = membersOf(labels.fields) + membersOf(labels.resource);
-  const known = cache.get(members);
-  if (known !== undefined) return known;
   const fields: Fields = { names: [], values: [] };
   const shipped = addWrappingFields(`{${members.slice(1)}}`, fields);
   const envelope = shipped === false ? null : envelopeOf(fields, 0, shipped);
   const source = envelope?.isOtlp ? envelope.source : null;
   const origin = source && { ...fields, source, level: rolesOf(fields, 0, WITHOUT_TIME).level };
-  return cache.set(
-    members,
-    origin,
+  cache.set(
+    key,
+    { fields: new Uint8Array(labels.fields), resource: new Uint8Array(labels.resource), origin },
     BYTES.origin + BYTES.field * fields.names.length + BYTES.character * members.length,
   );
+  return origin;
 }
 
 /** For a line without an origin. Without attributes of a resource, only `observedTime` shows that this is OTLP. */

@@ -67,6 +67,8 @@ const MERGED: Shipper = { marks: [], line: 'log', times: ['time', 'date', '@time
 const OTLP_STREAM = 'attributes.log.iostream';
 const FILEBEAT_CLUSTER = 'orchestrator.cluster.name';
 const STREAMS = ['stdout', 'stderr'];
+/** The chart's collector sends Kubernetes' events with a stream of their own. */
+const OTLP_STREAMS = [...STREAMS, 'event'];
 const BESIDE_RESOURCE = ['stream', 'service'];
 const BESIDE_KUBERNETES = ['stream', 'cluster', 'container'];
 
@@ -238,7 +240,7 @@ export function envelopeOf(
   let timeField = -1;
   for (const name of shipper.times) if (timeField < 0) timeField = placeOf(name);
   const given = read(shipper === OTLP ? OTLP_STREAM : 'stream');
-  const stream = STREAMS.find((one) => one === given) ?? '';
+  const stream = (shipper === OTLP ? OTLP_STREAMS : STREAMS).find((one) => one === given) ?? '';
   if (shipper === OTLP) {
     const source = sourceWith(shipped, BESIDE_RESOURCE, [stream, read('service')], sourceOfOtlp);
     return { isOtlp: true, source, lineField, timeField };
