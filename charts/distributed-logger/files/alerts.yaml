@@ -321,9 +321,9 @@ groups:
 
       - alert: DistributedLoggerTopicFlooded
         expr: |-
-          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{<loggers>}[2m])) > 500
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{<loggers>}[90s])) > 500
           unless
-          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{<loggers>}[2m]))
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{<loggers>}[90s]))
           < 10 * max by (namespace, logger_cluster, topic) (
             quantile_over_time(0.5, distributed_logger_topic_records_per_second{<loggers>}[1d] offset 1h)
           )

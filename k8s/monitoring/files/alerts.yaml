@@ -259,9 +259,9 @@ groups:
           runbook_url: docs/how-to/runbooks/flood.md
           summary: The topic {{ $labels.topic }} is flooded
         expr: |-
-          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[2m])) > 500
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[90s])) > 500
           unless
-          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[2m]))
+          max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[90s]))
           < 10 * max by (namespace, logger_cluster, topic) (
             quantile_over_time(0.5, distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[1d] offset 1h)
           )
