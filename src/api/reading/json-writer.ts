@@ -30,6 +30,9 @@ function skipPlain(view: DataView, from: number, to: number): number {
   return at;
 }
 
+/** For a longer text, a call of Node is faster than a loop. */
+const LOOPED_CHARS_MAX = 64;
+
 /** Appends parts of JSON to a buffer that grows as needed. */
 export class JsonWriter {
   #bytes: Buffer;
@@ -63,7 +66,8 @@ export class JsonWriter {
     this.#reserve(text.length);
     const bytes = this.#bytes;
     const end = this.#end;
-    for (let at = 0; at < text.length; at += 1) bytes[end + at] = text.charCodeAt(at);
+    if (text.length > LOOPED_CHARS_MAX) bytes.write(text, end, 'latin1');
+    else for (let at = 0; at < text.length; at += 1) bytes[end + at] = text.charCodeAt(at);
     this.#end += text.length;
   }
 

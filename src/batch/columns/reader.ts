@@ -1,7 +1,8 @@
 // Reads a merged batch with columns (writer.ts). Only its table is unpacked at once: labels, times and text wait until they are asked for.
 // A place counts the records in the order of their offsets, and a slot in the order of the pages. Everything throws RangeError for damage.
-import { constants, zstdDecompressSync } from 'node:zlib';
+
 import { messageOf } from '../../errors.ts';
+import { unzstd } from '../../lib/zstd.ts';
 import { FIELD } from '../batch.ts';
 import {
   bareRecordSize,
@@ -120,9 +121,7 @@ export class Columns {
 
   #unpack({ from, to, plainBytes }: Section): Buffer {
     try {
-      // A chunk that holds the whole result saves a copy.
-      const options = { chunkSize: constants.Z_MIN_CHUNK + plainBytes, maxOutputLength: plainBytes };
-      return zstdDecompressSync(this.#merged.subarray(from, to), options);
+      return unzstd(this.#merged.subarray(from, to), plainBytes, plainBytes);
     } catch (cause) {
       throw new RangeError(`a section cannot be decompressed: ${messageOf(cause)}`, { cause });
     }

@@ -4,6 +4,7 @@
 import { CRITICAL_FIELD, namesFor } from '../fields/entry.ts';
 import { isReservedForPods, isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
+import { BlockCache } from './block-cache.ts';
 import { mapped, readPlanes } from './codes.ts';
 import { Column, Page } from './column.ts';
 import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE } from './layout.ts';
@@ -115,6 +116,9 @@ export function hashOfName(name: string): number {
   return hash;
 }
 
+/** To parse them takes as long as the rest of a simple search. They take about twice the size of their JSON. */
+const keptContents = new BlockCache<Contents>(10 * 1024 * 1024);
+
 /** A block during one step of a search. It reads each section once, when that is first needed. All reads throw DamagedBlock. */
 export class OpenBlock implements Disposable {
   readonly head: Block;
@@ -156,9 +160,10 @@ export class OpenBlock implements Disposable {
 
   get contents(): Contents {
     const { contentsAt, contentsStoredBytes, contentsPlainBytes } = this.head;
-    this.#contents ??= JSON.parse(
-      this.#file.read([contentsAt, contentsStoredBytes, contentsPlainBytes]).toString(),
-    ) as Contents;
+    const read = (): Contents =>
+      JSON.parse(this.#file.read([contentsAt, contentsStoredBytes, contentsPlainBytes]).toString());
+    this.#contents ??=
+      keptContents.get(this.head) ?? keptContents.set(this.head, read(), 2 * contentsPlainBytes);
     return this.#contents;
   }
 

@@ -1,9 +1,11 @@
 // A block's file consists of sections that are read by position. Each has a CRC, and is compressed if that pays.
 //
 // File calls are synchronous: this thread may wait, and libuv's pool is left to the syncs of the log.
+
 import { closeSync, openSync, readSync } from 'node:fs';
-import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { constants, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
+import { unzstd } from '../../lib/zstd.ts';
 
 /** It is compressed if the two sizes differ. Neither counts the CRC. */
 export type Section = readonly [at: number, storedBytes: number, plainBytes: number];
@@ -11,7 +13,6 @@ export type Section = readonly [at: number, storedBytes: number, plainBytes: num
 export const CRC_BYTES = 4;
 /** To start zstd takes as long as to read many times this much. */
 const COMPRESSED_BYTES_MIN = 768;
-const CHUNK_BYTES_MIN = 64;
 
 const PARAMETERS = {
   text: { [constants.ZSTD_c_compressionLevel]: 6 },
@@ -86,6 +87,6 @@ export class SectionReader implements Disposable {
     const stored = whole.subarray(CRC_BYTES);
     if (crcOf(stored, at) !== whole.readUInt32LE(0)) throw new DamagedBlock(`${this.#path} has a wrong CRC`);
     if (storedBytes === plainBytes) return stored;
-    return zstdDecompressSync(stored, { chunkSize: plainBytes + CHUNK_BYTES_MIN });
+    return unzstd(stored, plainBytes, plainBytes);
   }
 }

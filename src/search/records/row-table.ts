@@ -1,5 +1,5 @@
 // A batch in Kafka's format. It is one page, and each record is a cell.
-import { zstdDecompressSync } from 'node:zlib';
+
 import { FIELD, hasCreateTime } from '../../batch/batch.ts';
 import { CODEC, CODEC_MASK, decompress } from '../../batch/compression.ts';
 import { Expansions } from '../../batch/expansion.ts';
@@ -13,25 +13,25 @@ import {
   writeVarint,
 } from '../../batch/index.ts';
 import { type LineLabels, LineReader, standaloneLine } from '../../batch/lines.ts';
+import { unzstd } from '../../lib/zstd.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { Headers } from '../fields/labels.ts';
 import { Page, SEARCHED_BYTES_MAX } from './page.ts';
 import type { Table } from './table.ts';
 
 const SEARCHED_HEADERS_MAX = 1000;
-const CHUNK_BYTES_MIN = 64;
-const CHUNK_BYTES_MAX = 8 * 1024 * 1024;
 
-/** The size of the content, if a zstd frame without a dictionary gives it in four bytes (RFC 8878, 3.1.1.1). */
+/** The size of the content, if a zstd frame without a dictionary gives it in two or four bytes (RFC 8878, 3.1.1.1). */
 function declaredBytes(frame: Buffer): number | null {
   const descriptor = frame[4] ?? 0;
   const at = descriptor & 0x20 ? 5 : 6;
+  if ((descriptor & 0xc3) === 0x40 && frame.length >= at + 2) return 256 + frame.readUInt16LE(at);
   return (descriptor & 0xc3) === 0x80 && frame.length >= at + 4 ? frame.readUInt32LE(at) : null;
 }
 
 const decompressing = new Expansions('expandStored');
 
-/** Zstd is decompressed in this thread, at its low priority. A chunk that holds the whole result saves a copy. */
+/** Zstd is decompressed in this thread, at its low priority. */
 export function plainOf(stored: Buffer): Buffer | Promise<Buffer> {
   const codec = stored.readUInt16BE(FIELD.attributes) & CODEC_MASK;
   const body = stored.subarray(HEADER_SIZE_BYTES);
@@ -40,8 +40,7 @@ export function plainOf(stored: Buffer): Buffer | Promise<Buffer> {
     return decompressing.run(BATCH_MAX_SIZE_BYTES, (maxBytes, chunkBytes) =>
       decompress(codec, body, maxBytes, 'log', chunkBytes),
     );
-  const chunkSize = Math.min(CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + (declaredBytes(body) ?? 8 * body.length));
-  return zstdDecompressSync(body, { chunkSize, maxOutputLength: BATCH_MAX_SIZE_BYTES });
+  return unzstd(body, declaredBytes(body), BATCH_MAX_SIZE_BYTES);
 }
 
 /** Where each record begins, and where the last one ends. Their lengths were checked when they were appended. */

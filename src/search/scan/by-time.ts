@@ -83,10 +83,11 @@ export class TimeSearch implements Collector {
   }
 
   async next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>> {
-    let hits = this.#release(isLate);
+    const hits = this.#release(isLate);
+    // Matches are sent before the next read, which may take long or fail.
     while (hits.length === 0 && !this.#isDone && !isLate) {
       await this.#step(isOver);
-      hits = this.#release(false);
+      hits.push(...this.#release(false));
       if (isOver()) break;
     }
     const left = this.#pieces.reduce((sum, { from, to }) => sum + to - from, this.#kept.length);

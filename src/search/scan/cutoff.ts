@@ -39,12 +39,13 @@ export class Cutoff {
       ? block.timedParts
       : block.timedParts.toReversed()) {
       const [first, last] = sign > 0 ? [minMs, maxMs] : [-maxMs, -minMs];
-      if (first > this.#last || !mask.subarray(from, to).includes(YES)) continue;
+      const own = mask.subarray(from, to);
+      if (first > this.#last || !own.includes(YES)) continue;
       reach = Math.max(reach, last);
       const timesMs = decode();
-      for (let row = from; row < to; row += 1) {
-        const time = sign * (timesMs[row - from] as number);
-        if (mask[row] === YES && time > this.#after && time < this.#last) this.#times.push(time);
+      for (let at = own.indexOf(YES); at >= 0; at = own.indexOf(YES, at + 1)) {
+        const time = sign * (timesMs[at] as number);
+        if (time > this.#after && time < this.#last) this.#times.push(time);
       }
       if (this.#times.length >= 2 * this.#needed) this.#trim();
     }

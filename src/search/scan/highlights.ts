@@ -118,6 +118,7 @@ function joined(spans: Span[]): Span[] {
 /** `query` must be valid. */
 export function highlightsOf(query: string): (entry: Entry) => Highlighter {
   const markers = wantedTermsOf(queryOf(query).syntax).map(markerOf);
+  if (markers.length === 0) return () => () => undefined;
   return (entry) => {
     let steps = STEPS_MAX;
     const spend: Spend = (more) => {
@@ -126,8 +127,9 @@ export function highlightsOf(query: string): (entry: Entry) => Highlighter {
       return isAffordable;
     };
     return (text, name) => {
-      const spans = joined(markers.flatMap((mark) => mark(entry, text, name, spend)));
-      return spans.length > 0 ? spans : undefined;
+      const spans: Span[] = [];
+      for (const mark of markers) spans.push(...mark(entry, text, name, spend));
+      return spans.length > 0 ? joined(spans) : undefined;
     };
   };
 }

@@ -370,10 +370,18 @@ export class Walk {
     const endMs = performance.now() + STEP_MS;
     const from = records.placeOf(wanted?.firstIn(low, high, false) ?? low);
     const to = records.placeOf((wanted?.firstIn(low, high, true) ?? high - 1) + 1);
+    const isDense = to > from && records.offsetAt(to - 1) - records.offsetAt(from) === to - 1 - from;
     for (let done = 0, tested = 0; done < to - from; done += 1) {
       const place = this.#isBackward ? to - 1 - done : from + done;
       const offset = records.offsetAt(place);
-      if (wanted?.has(offset) === false) continue;
+      if (wanted?.has(offset) === false) {
+        if (!isDense) continue;
+        const next = this.#isBackward
+          ? wanted.firstIn(low, offset, true)
+          : wanted.firstIn(offset, high, false);
+        if (next !== null) done += Math.abs(next - offset) - 1;
+        continue;
+      }
       if (this.#verdicts !== null && wanted !== null) {
         this.#verdicts[offset - wanted.block.from] = query.lines?.verdictAt(records, place) ?? UNSURE;
         this.#pass(offset, offset + 1);

@@ -1,6 +1,8 @@
 // Reads the summary of a block (blocks/summary-layout.ts). A search treats its streams as it treats rows: it gives each a verdict, and
 // counts them by their fields. The streams of recently used blocks stay in memory, so most searches open no file for them.
+
 import { type Block, isField, type OpenBlock } from '../blocks/block.ts';
+import { BlockCache } from '../blocks/block-cache.ts';
 import { type SlotsLayout, slotStartMs, UNKNOWN_BYTES } from '../blocks/summary-layout.ts';
 import { decodeTimes } from '../blocks/times.ts';
 import { labelOfField } from '../fields/source.ts';
@@ -20,43 +22,14 @@ interface Streams {
   readonly labels: readonly string[];
   readonly fields: Map<string, Coded | null>;
   sizeBytes: number;
-  usedMs: number;
 }
 
-const KEPT_BYTES_MAX = 12 * 1024 * 1024;
-/** Streams that were used so recently do not give way. Otherwise a search of more blocks than fit would evict each before its next use. */
-const RECENT_MS = 60_000;
+const kept = new BlockCache<Streams>(10 * 1024 * 1024);
 /** What each takes of the memory, roughly. */
 const BYTES = { list: 400, text: 32, character: 2 } as const;
 
 const bytesOf = (texts: Coded['values']): number =>
   texts.reduce<number>((sum, text) => sum + BYTES.text + BYTES.character * (text?.length ?? 0), BYTES.list);
-
-/** The least recently used first. */
-const kept = new Map<Block, Streams>();
-let keptBytes = 0;
-
-function forget(head: Block): void {
-  keptBytes -= kept.get(head)?.sizeBytes ?? 0;
-  kept.delete(head);
-}
-
-function keep(head: Block, streams: Streams, moreBytes: number): void {
-  forget(head);
-  streams.sizeBytes += moreBytes;
-  streams.usedMs = performance.now();
-  while (keptBytes + streams.sizeBytes > KEPT_BYTES_MAX) {
-    const [oldest] = kept;
-    if (oldest === undefined || oldest[1].usedMs > streams.usedMs - RECENT_MS) return;
-    forget(oldest[0]);
-  }
-  kept.set(head, streams);
-  keptBytes += streams.sizeBytes;
-}
-
-export function forgetSummaries(): void {
-  for (const head of kept.keys()) forget(head);
-}
 
 function readStreams(block: OpenBlock): Streams | null {
   const { summary } = block.contents;
@@ -66,7 +39,7 @@ function readStreams(block: OpenBlock): Streams | null {
   const layouts = block.columns.map(({ layout }) => layout);
   const names = [...new Set(layouts.filter(isField).map(({ name }) => name))];
   const labels = block.sourceColumns.flatMap(({ layout }) => labelOfField(layout.name) ?? []);
-  return {
+  const streams = {
     firstRows: totals.subarray(0, count),
     lines: totals.subarray(count, 2 * count),
     bytes: totals.subarray(2 * count),
@@ -75,8 +48,8 @@ function readStreams(block: OpenBlock): Streams | null {
     labels,
     fields: new Map(),
     sizeBytes: totals.byteLength + bytesOf(names) + bytesOf(labels),
-    usedMs: 0,
   };
+  return kept.set(block.head, streams, streams.sizeBytes);
 }
 
 /** During one step of a search. All reads throw DamagedBlock. */
@@ -87,9 +60,7 @@ export class Summary {
   /** Null if the block has none. */
   static of(block: OpenBlock): Summary | null {
     const streams = kept.get(block.head) ?? readStreams(block);
-    if (streams === null) return null;
-    keep(block.head, streams, 0);
-    return new Summary(block, streams);
+    return streams && new Summary(block, streams);
   }
 
   private constructor(block: OpenBlock, streams: Streams) {
@@ -121,11 +92,8 @@ export class Summary {
     if (known !== undefined) return known;
     const coded = this.#read(field);
     this.#streams.fields.set(field, coded);
-    keep(
-      this.head,
-      this.#streams,
-      bytesOf([field, ...(coded?.values ?? [])]) + (coded?.codes?.byteLength ?? 0),
-    );
+    this.#streams.sizeBytes += bytesOf([field, ...(coded?.values ?? [])]) + (coded?.codes?.byteLength ?? 0);
+    kept.set(this.head, this.#streams, this.#streams.sizeBytes);
     return coded;
   }
 

@@ -9,6 +9,7 @@ import { FrequentValues } from '../aggregate/frequent.ts';
 import { hintsCollector } from '../aggregate/hints.ts';
 import { patternsCollector } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
+import { clearBlockCaches } from '../blocks/block-cache.ts';
 import { Indexer } from '../blocks/indexer.ts';
 import { Indexes, type IndexOptions } from '../blocks/indexes.ts';
 import { logqlCollector } from '../logql/collector.ts';
@@ -29,7 +30,6 @@ import { ContextSearch } from '../scan/context.ts';
 import { hitMakerOf } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
 import type { WalkParts } from '../scan/walk.ts';
-import { forgetSummaries } from '../summaries/summary.ts';
 
 const SLICE_MS = 50;
 /** The heap that one aggregation may fill, and that all of them share. */
@@ -129,7 +129,7 @@ export class Engine implements EngineCalls {
 
   async shrink(): Promise<void> {
     if (this.#searches.size > 0 || this.indexer.isWorking) return;
-    forgetSummaries();
+    clearBlockCaches();
     shrinkHeap();
   }
 
