@@ -20,7 +20,7 @@ import { Records } from '../records/records.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Summary } from '../summaries/summary.ts';
 import { endOf, HELD_BYTES_MAX, type Read, readSpan, releaseAll } from './reads.ts';
-import { dropOutside, isOutside, isWithin, Wanted } from './wanted.ts';
+import { dropOutside, isOutside, isWithin, placesIn, Wanted } from './wanted.ts';
 
 export interface Sink {
   /** Takes a match. Returns false if the step should end after it. */
@@ -92,8 +92,8 @@ export class Walk {
   /** Of the block that the walk is in. */
   #wanted: Wanted | null = null;
   #lineTest: LineTest | null = null;
-  /** In the walk of a LineTest: the mask that gets the verdicts, in place of a sink. */
-  #verdicts: Uint8Array | null = null;
+  /** The test that this walk belongs to. Its mask gets the verdicts, and the sink nothing. */
+  #serves: LineTest | null = null;
   /** How many reads a step in a block starts at once. It doubles while the sink takes all. */
   #stride = 1;
   /** How far to go back for one read, where there is no index. */
@@ -139,12 +139,10 @@ export class Walk {
     if (this.#lineTest !== null) return null;
     if (!this.#leaves(block)) return block;
     // In one go, so that a short period costs little in a long log.
-    for (
-      let next = index.blockAt(this.#offset);
-      !this.isDone && next !== null && isOutside(next, request);
-    ) {
+    while (!this.isDone) {
+      const next = index.blockAt(this.#offset);
+      if (next === null || !isOutside(next, request)) break;
       this.#leaves(next);
-      next = index.blockAt(this.#offset);
     }
     return null;
   }
@@ -265,9 +263,9 @@ export class Walk {
     const { from: low, to: high } = this.#clipped(block.head);
     const walk = new Walk({ ...this.#parts, range: { ...range, low, high } });
     walk.#wanted = new Wanted(block.head, tested, request);
-    walk.#verdicts = mask;
+    walk.#serves = { block: block.head, mask, walk };
     walk.#stride = STRIDE_MAX;
-    return { block: block.head, mask, walk };
+    return walk.#serves;
   }
 
   async #testLines({ block: head, mask, walk }: LineTest, sink: Sink): Promise<void> {
@@ -346,7 +344,13 @@ export class Walk {
       this.frontierMs = !this.#isBackward && isMerged(bytes) ? header.baseTimestampMs : header.maxTimestampMs;
       if (wanted?.firstIn(low, high, false) !== null) {
         using records = await Records.of(bytes, header, readingOf(this.#parts.range.partition.reading));
-        if (!this.#scanRecords(records, low, high, wanted, sink)) return false;
+        const places = placesIn(records, { from: low, to: high }, wanted);
+        if (this.#isBackward) places.reverse();
+        const isWhole =
+          this.#serves === null
+            ? this.#scanRecords(records, places, wanted, sink)
+            : this.#testRecords(records, places, this.#serves);
+        if (!isWhole) return false;
       }
       this.#pass(low, high);
       if (performance.now() > endMs) return false;
@@ -354,6 +358,17 @@ export class Walk {
     // Compaction leaves offsets without batches.
     this.#pass(read.from, read.to);
     return true;
+  }
+
+  /** False if it ended early. */
+  #testRecords(records: Records, places: readonly number[], { block, mask }: LineTest): boolean {
+    const endMs = performance.now() + STEP_MS;
+    return places.every((place, done) => {
+      const offset = records.offsetAt(place);
+      mask[offset - block.from] = this.#parts.query.lines?.verdictAt(records, place) ?? UNSURE;
+      this.#pass(offset, offset + 1);
+      return done % TESTS_IN_A_ROW !== 0 || performance.now() <= endMs;
+    });
   }
 
   /** A compact line shows its time without being parsed. */
@@ -364,31 +379,12 @@ export class Walk {
   }
 
   /** False if it ended early. */
-  #scanRecords(records: Records, low: number, high: number, wanted: Wanted | null, sink: Sink): boolean {
+  #scanRecords(records: Records, places: readonly number[], wanted: Wanted | null, sink: Sink): boolean {
     const { query, request, range } = this.#parts;
     const prefilter = wanted?.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;
-    const from = records.placeOf(wanted?.firstIn(low, high, false) ?? low);
-    const to = records.placeOf((wanted?.firstIn(low, high, true) ?? high - 1) + 1);
-    const isDense = to > from && records.offsetAt(to - 1) - records.offsetAt(from) === to - 1 - from;
-    for (let done = 0, tested = 0; done < to - from; done += 1) {
-      const place = this.#isBackward ? to - 1 - done : from + done;
+    for (const place of places) {
       const offset = records.offsetAt(place);
-      if (wanted?.has(offset) === false) {
-        if (!isDense) continue;
-        const next = this.#isBackward
-          ? wanted.firstIn(low, offset, true)
-          : wanted.firstIn(offset, high, false);
-        if (next !== null) done += Math.abs(next - offset) - 1;
-        continue;
-      }
-      if (this.#verdicts !== null && wanted !== null) {
-        this.#verdicts[offset - wanted.block.from] = query.lines?.verdictAt(records, place) ?? UNSURE;
-        this.#pass(offset, offset + 1);
-        tested += 1;
-        if (tested % TESTS_IN_A_ROW === 0 && performance.now() > endMs) return false;
-        continue;
-      }
       if (!records.mayMatch(place, prefilter) || this.#isRuledOut(records, place)) continue;
       const entry = records.entryAt(place);
       const isMatch =

@@ -1,8 +1,10 @@
 // The records of one block that a walk has to read, and which of them are near enough to be read together.
+
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
 import type { Period } from '../protocol/types.ts';
 import { UNSURE } from '../query/match-mask.ts';
+import type { Records } from '../records/records.ts';
 
 export const isWithin = (
   { minMs, maxMs }: Pick<Block, 'minMs' | 'maxMs'>,
@@ -107,4 +109,20 @@ export class Wanted {
     }
     return runs;
   }
+}
+
+/** The places of the wanted records in a span of their batch, ascending. Without an index, all are wanted. */
+export function placesIn(records: Records, { from, to }: Span, wanted: Wanted | null): number[] {
+  const places: number[] = [];
+  for (let place = records.placeOf(from), end = records.placeOf(to); place < end; ) {
+    const offset = records.offsetAt(place);
+    if (wanted === null || wanted.has(offset)) places.push(place++);
+    else {
+      const next = wanted.firstIn(offset, to, false) ?? to;
+      // Right unless compaction has left gaps.
+      place += next - offset;
+      if (place >= end || records.offsetAt(place) !== next) place = records.placeOf(next);
+    }
+  }
+  return places;
 }

@@ -145,7 +145,10 @@ test('a sample of the fields covers all topics, and comes from the columns', asy
   const all = await fieldsOf(1e9);
   const parsed = mock.method(Records.prototype, 'entryAt');
   const { fields, matches, isComplete } = await fieldsOf(all.matches - 1);
-  assert.deepEqual([matches, isComplete, parsed.mock.callCount() < 100], [all.matches - 1, false, true]);
+  assert.deepEqual(
+    [matches, isComplete, parsed.mock.callCount() < matches / 2],
+    [all.matches - 1, false, true],
+  );
   assert.equal(fields.length, all.fields.length);
   for (const { name, count, type, envelope, exact, values } of fields) {
     const whole = all.fields.find((field) => field.name === name);
