@@ -49,7 +49,7 @@ export function searchGauges({ read }: Instruments, searches: Pick<Searches, 'in
   read('search_index_bytes', 'Size of the search index on this volume', () => searches.index.sizeBytes);
   read(
     'search_unindexed_records',
-    'Records of indexed topics that searches must scan, including the last 64 KiB of each partition',
+    'Records of indexed topics that searches must scan, including the last seconds of each partition',
     () => searches.index.lag,
   );
 }

@@ -110,7 +110,9 @@ export class BlockWriter {
     const origin = records.originAt(place);
     const entry = origin === null ? records.entryAt(place, fields.skimmed) : records.lineEntryAt(place);
     const row = records.offsetAt(place) - this.#from;
-    const sizeBytes = records.plainBytesAt(place);
+    const lineBytes = origin === null ? fields.skimmed.lineBytes : Buffer.byteLength(entry.line);
+    // Without its labels, which take room only until its batch is merged.
+    const sizeBytes = origin === null ? records.plainBytesAt(place) : lineBytes + 1;
     while (this.#timesMs.length <= row) this.#timesMs.push(entry.timeMs);
     this.#hidden.parts[row] = this.#partFor(row, sizeBytes, place === 0);
     this.#row = row;
@@ -118,14 +120,14 @@ export class BlockWriter {
     this.#plainBytes += sizeBytes;
     this.#minMs = Math.min(this.#minMs, entry.timeMs);
     this.#maxMs = Math.max(this.#maxMs, entry.timeMs);
-    const lineBytes = origin === null ? fields.skimmed.lineBytes : Buffer.byteLength(entry.line);
     this.#lineBytes[row] = Math.min(lineBytes, LINE_BYTES_MAX);
-    if (origin === null) fields.addSkimmed(entry, row);
-    else fields.addLine(entry, origin, row);
+    const known = origin && this.#sources.addOrigin(origin, row);
+    if (origin && known) fields.addLine(entry, origin, known.others, row);
+    else fields.addSkimmed(entry, row);
     if (entry.level === 'fatal' && isCritical(records.entryAt(place)))
       fields.addRecognized(CRITICAL_FIELD, 'critical');
     if (entry.source === null) return;
-    for (const [name, value] of this.#sources.add(entry.source, row))
+    for (const [name, value] of known?.rest ?? this.#sources.add(entry.source, row))
       fields.addToRest(name, Buffer.from(value));
   }
 
@@ -137,10 +139,10 @@ export class BlockWriter {
     const { budgetBytesMin, blockBytes } = this.#sizes;
     const fill = this.#fillUpTo(known.to);
     const isFinal = known.isFinal === 1 || fill >= FINAL_FILL;
-    // What a small block gives up is lost to the block that takes it in.
-    const budgetBytes = Math.max(plainBytes, budgetBytesMin, isFinal ? 0 : blockBytes);
+    // That of a full block: what a small one gives up is lost to the block that takes it in.
+    const budgetBytes = Math.max(plainBytes, budgetBytesMin, plainBytes / fill);
     this.#fields.maskProse(Math.max(plainBytes, budgetBytesMin));
-    const sections = new SectionWriter(HEAD_BYTES);
+    const sections = new SectionWriter(HEAD_BYTES, !isFinal);
     yield* this.#fields.fit(budgetBytes);
     const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
     const contents: Contents = {

@@ -16,7 +16,7 @@ import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { endOfBuckets, type KeysLayout, type Places, placesOf, readBucket } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 11;
+export const INDEX_VERSION = 12;
 
 /** Stands for a line of this size or more. */
 export const LINE_BYTES_MAX = 0xffff;
@@ -184,7 +184,7 @@ export class OpenBlock implements Disposable {
   }
 
   get columns(): readonly Column[] {
-    this.#columns ??= this.contents.columns.map(
+    this.#columns ??= [...this.contents.columns, ...this.contents.sources.resource].map(
       (layout) => new Column(layout, this, (rows) => this.#codesOf(layout, rows)),
     );
     return this.#columns;

@@ -69,14 +69,14 @@ export class FieldsWriter {
     return String.fromCharCode(...this.#timeCharacters.filter((code) => code !== 0));
   }
 
-  /** The entry lacks its time and the fields of `origin`. */
-  addLine(entry: Entry, origin: Origin, row: number): void {
+  /** The entry lacks its time and the fields of `origin`, of which `others` need a column here. */
+  addLine(entry: Entry, origin: Origin, others: Fields, row: number): void {
     this.#row = row;
     this.#addTime('time', this.#hasCompactTime ? '' : COMPACT_TIME_CHARACTERS)?.noteEnvelope(
       COMPACT_TIME_ENVELOPE,
     );
     this.#hasCompactTime = true;
-    this.#addShared(origin, entry.wrapping);
+    this.#addShared(others, entry.wrapping);
     const messageField = entry.values.indexOf(entry.message);
     this.#addEntry(entry, messageField, messageField < 0 && origin.values.includes(entry.message));
   }
@@ -110,7 +110,7 @@ export class FieldsWriter {
   *addBlock(block: OpenBlock, firstRow: number): Steps<boolean> {
     this.#row = firstRow;
     this.#noteTime(block.contents.timeCharacters);
-    for (const column of block.columns) {
+    for (const column of block.columns.slice(0, block.contents.columns.length)) {
       const own = this.#columnOf(column.layout.name, column.layout.role);
       if (own === null) return false;
       this.cells -= own.uses;

@@ -40,7 +40,11 @@ export class SectionWriter {
   /** Where the next section begins. */
   at: number;
 
-  constructor(at: number) {
+  readonly #isShortLived: boolean;
+
+  /** A file that is soon replaced is compressed faster. */
+  constructor(at: number, isShortLived = false) {
+    this.#isShortLived = isShortLived;
     this.at = at;
   }
 
@@ -48,7 +52,10 @@ export class SectionWriter {
     const packed =
       kind === 'plain' || plain.length < COMPRESSED_BYTES_MIN
         ? plain
-        : zstdCompressSync(plain, { params: PARAMETERS[kind], pledgedSrcSize: plain.length });
+        : zstdCompressSync(plain, {
+            params: PARAMETERS[this.#isShortLived ? 'codes' : kind],
+            pledgedSrcSize: plain.length,
+          });
     const stored = packed.length < 0.95 * plain.length ? packed : plain;
     const section: Section = [this.at, stored.length, plain.length];
     this.chunks.push(sealed(stored, this.at));

@@ -1,8 +1,11 @@
 // Stores the sources of a block's records. Each record has the number of its source, and each field of the sources is a column that maps
 // those numbers to its values. So a source costs its fields once, however many lines it has, and its values are never masked.
+// The attributes of a compact line's resource are stored in the same way.
 import { hash } from 'node:crypto';
 import { SOURCE_NAMES } from '../../contract/search.ts';
 import type { Steps } from '../../lib/turns.ts';
+import type { Fields } from '../fields/json.ts';
+import type { Origin } from '../fields/origin.ts';
 import { fieldsOfSource, isSourceName, type Source } from '../fields/source.ts';
 import type { OpenBlock } from './block.ts';
 import { type Base, mapped, planesOf, readPlanes } from './codes.ts';
@@ -15,6 +18,8 @@ export interface SourcesLayout {
   /** By row, the number of its source. 0 is none. */
   readonly numbers: readonly Section[];
   readonly columns: readonly ColumnLayout[];
+  /** Fields of the records that follow from their source. */
+  readonly resource: readonly ColumnLayout[];
 }
 
 /** A block ends at these. With the first, the values of a field fit into a dictionary in any characters. */
@@ -28,9 +33,9 @@ interface Field {
   chars: number;
 }
 
-function areEqual({ values: one, chars }: Field, other: Field): boolean {
-  if (chars !== other.chars || one.size !== other.values.size) return false;
-  for (const [number, value] of one) if (other.values.get(number) !== value) return false;
+function areEqual<Key>(one: ReadonlyMap<Key, string>, other: ReadonlyMap<Key, string>): boolean {
+  if (one.size !== other.size) return false;
+  for (const [key, value] of one) if (other.get(key) !== value) return false;
   return true;
 }
 
@@ -40,12 +45,36 @@ interface Known {
   readonly rest: readonly (readonly [name: string, value: string])[];
 }
 
+interface KnownOrigin extends Known {
+  /** The fields that are left to the records' columns. */
+  readonly others: Fields;
+}
+
+const isOfResource = (name: string): boolean => name.startsWith('resource.');
+
+function split({ names, values }: Origin): { resource: Map<string, string>; others: Fields } {
+  const resource = new Map<string, string>();
+  const others: Fields = { names: [], values: [] };
+  for (const [at, name] of names.entries()) {
+    const value = values[at] as string;
+    if (isOfResource(name) && !resource.has(name) && fitsDictionary(value)) resource.set(name, value);
+    else {
+      others.names.push(name);
+      others.values.push(value);
+    }
+  }
+  return { resource, others };
+}
+
 export class SourceWriter {
   readonly #hidden: Hidden;
   readonly #columnsMax: number;
   readonly #fields = new Map<string, Field>();
   /** Weak, so that the cache of sources alone bounds their memory. */
   readonly #known = new WeakMap<Source, Known>();
+  readonly #origins = new WeakMap<Origin, KnownOrigin>();
+  /** Lines with a trace id each have another origin, but the same resource. */
+  readonly #resources = new WeakMap<Source, Known & { resource: ReadonlyMap<string, string> }>();
   /** By a hash of its fields, the number of each source without a rest. */
   readonly #byFields = new Map<string, number>();
   readonly #numbers: Uint16Array;
@@ -71,10 +100,31 @@ export class SourceWriter {
     return known.rest;
   }
 
+  addOrigin(origin: Origin, row: number): KnownOrigin {
+    const known = this.#origins.get(origin) ?? this.#admitOrigin(origin);
+    this.#numbers[row] = known.number;
+    return known;
+  }
+
+  #admitOrigin(origin: Origin): KnownOrigin {
+    const { resource, others } = split(origin);
+    let last = this.#resources.get(origin.source);
+    if (last === undefined || !areEqual(last.resource, resource)) {
+      last = { ...this.#admit([...fieldsOfSource(origin.source), ...resource]), resource };
+      this.#resources.set(origin.source, last);
+    }
+    const known = { number: last.number, rest: last.rest, others };
+    this.#origins.set(origin, known);
+    return known;
+  }
+
   /** False if a field finds no column. Throws DamagedBlock. */
   addBlock(block: OpenBlock, firstRow: number): boolean {
     const sources: [string, string][][] = [];
-    for (const { layout, values } of block.sourceColumns) {
+    for (const { layout, values } of [
+      ...block.sourceColumns,
+      ...block.columns.slice(block.contents.columns.length),
+    ]) {
       const { planes } = layout.codes as { planes: readonly Section[] };
       readPlanes(planes, block).forEach((code, number) => {
         const value = values[code];
@@ -127,16 +177,20 @@ export class SourceWriter {
   *finish(sections: SectionWriter, rows: number, pageBytes: number): Steps<SourcesLayout> {
     const written = new Map<Field, Omit<ColumnLayout, 'name'>>();
     const columns: ColumnLayout[] = [];
+    const resource: ColumnLayout[] = [];
     for (const [name, field] of this.#fields) {
       // Most labels of a stream repeat another field.
-      const same = [...written.keys()].find((one) => areEqual(one, field));
+      const same = [...written.keys()].find(
+        (one) => one.chars === field.chars && areEqual(one.values, field.values),
+      );
       const layout = (same && written.get(same)) ?? this.#write(field, sections, pageBytes);
       if (same === undefined) written.set(field, layout);
-      columns.push({ ...layout, name, isCommon: isSourceName(name) });
+      if (isOfResource(name)) resource.push({ ...layout, name, role: 'field' });
+      else columns.push({ ...layout, name, isCommon: isSourceName(name) });
       yield;
     }
     const base = this.baseOf(rows);
-    return { numbers: base === null ? [] : planesOf(base.codes, base.size, sections), columns };
+    return { numbers: base === null ? [] : planesOf(base.codes, base.size, sections), columns, resource };
   }
 
   #write({ values }: Field, sections: SectionWriter, pageBytes: number): Omit<ColumnLayout, 'name'> {

@@ -141,7 +141,7 @@ describe('a block agrees with its records', () => {
           const whole = all[which % all.length];
           const piece = whole.slice(at % whole.length).slice(0, length);
           const phrase = `"${piece.replace(/["\\]/g, '\\$&')}"`;
-          for (const asked of [phrase, `msg:${phrase}`, `pod:cart-1 message:${phrase}`])
+          for (const asked of [phrase, `msg:${phrase} OR node-of-cart-2`, `pod:cart-1 message:${phrase}`])
             one.check(queryOf(asked), asked);
           for (const asked of [piece, 'cart', 'extracted']) one.checkLineText(asked);
         }
@@ -281,7 +281,7 @@ it('the index of random values takes a small share of their size', async () => {
   const lines = Array.from({ length: 4000 }, (_, n) =>
     JSON.stringify(Object.fromEntries([...'abcdefghij'].map((name) => [name, digitsOf(n, name)]))),
   );
-  using one = await indexed(inputsOf(lines));
+  using one = await indexed(inputsOf(lines), { blockBytes: 300_000 });
   const { sizeBytes, plainBytes } = one.block.head;
   assert.ok(sizeBytes < plainBytes / 12, `${sizeBytes} of ${plainBytes} bytes`);
   for (const name of 'abcdefghij') one.check(queryOf(`${name}:>100 OR ${name}:7`));
