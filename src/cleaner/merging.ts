@@ -9,6 +9,7 @@ import {
   isMerged,
   mergedBatch,
   plainBatch,
+  readHeader,
 } from '../batch/index.ts';
 import { inTurns, type Share } from '../lib/turns.ts';
 
@@ -57,7 +58,9 @@ export class Merging {
   async #addToColumns(plain: Buffer): Promise<Buffer[]> {
     const writer = this.#columns ?? new ColumnsWriter();
     const fits =
-      plain.length <= COLUMNS_FACTOR * this.#mergedBytes && (await inTurns(writer.add(plain), this.#share));
+      plain.length <= COLUMNS_FACTOR * this.#mergedBytes &&
+      readHeader(plain, 0).count <= COLUMNS_RECORDS_MAX &&
+      (await inTurns(writer.add(plain), this.#share));
     const columns = fits ? writer : null;
     const complete = columns === this.#columns ? [] : await this.finish();
     this.#columns = columns;

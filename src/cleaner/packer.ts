@@ -139,7 +139,7 @@ export class Packer {
     const takes = (sizeBytes: number): boolean =>
       draft.to === from ||
       (draft.to < order.until &&
-        draft.sizeBytes + (nextBytes || sizeBytes) <= limit &&
+        draft.sizeBytes + Math.max(nextBytes, sizeBytes) <= limit &&
         draft.inputBytes < INPUT_PACKS_MAX * limit);
     // What lies before a pack that does not continue the draft is in the bucket.
     let below = Number.POSITIVE_INFINITY;

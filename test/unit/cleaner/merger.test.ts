@@ -483,3 +483,21 @@ test('compact lines come back from the bucket as they were appended', async () =
   assert.deepEqual(await batchesIn(log), before);
   assert.equal(await partition.offsetAtTime(firstMs + 57_000), 5 * 57);
 });
+
+test('a large batch after compact lines gets its own pack, since the largest fills one', async () => {
+  const { collect, send, cleaner, partition } = await collectedLog();
+  await collect(5);
+  await send(1, 1, () => Buffer.from(new Random(1).bytes(2 * SIZES.packBytes)));
+  await cleaner.merge(NO_LINES);
+  assert.deepEqual(
+    partition.committed.packs.map(({ to }) => to),
+    [25, 26],
+  );
+});
+
+test('a batch of very many records is merged by row, which needs no object for each', async () => {
+  const merging = new Merging(DEFAULT_SIZES.mergedBytes, loopShare, true);
+  const records = Array(40_000).fill({ value: Buffer.alloc(0) });
+  const merged = await merging.add(encodeBatch(records, { timestampMs: 1, producer: null }));
+  assert.deepEqual(merged.map(hasColumns), [false]);
+});
