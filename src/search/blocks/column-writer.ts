@@ -170,8 +170,9 @@ export class ColumnWriter {
         else this.add(source, from, to, firstRow + row);
         recoded[code] = this.#cells[2 * this.uses - 1] as number;
       }
-      if (numbers !== null && recoded[code] !== UNKNOWN)
-        this.#keep(numbers.values, numbers.starts[row] as number, width);
+      if (numbers === null) continue;
+      if (recoded[code] !== UNKNOWN) this.#keep(numbers.values, numbers.starts[code] as number, width);
+      (numbers.starts[code] as number) += width;
     }
   }
 

@@ -16,7 +16,7 @@ import { type ColumnLayout, type Envelope, type Role, type Sizes, UNKNOWN } from
 import type { SectionWriter } from './sections.ts';
 
 /** Of the size of the records. That of a dictionary is before compression. */
-const SHARES = { dictionary: 1 / 10, columns: 1 / 16 } as const;
+const SHARES = { dictionary: 1 / 5, columns: 1 / 16 } as const;
 /** A column is common if at least one record in so many has it. */
 const COMMON_RARITY_MAX = 4;
 const SMALL_BYTES_PER_ROW = 1 / 64;
@@ -148,9 +148,11 @@ export class FieldsWriter {
       this.addRecognized('spelling', spellingOf(entry, hasMessage, frames.length > 0));
   }
 
-  /** For the latest record. */
+  /** Once for each name of the latest record. */
   addRecognized(name: string, value: string | null): void {
-    if (value !== null) this.#addText(name, 'recognized', value);
+    if (value === null) return;
+    const column = this.#named.recognized.get(name) ?? this.#columnOf(name, 'recognized');
+    column?.addText(value, this.#row);
   }
 
   #addShared(fields: Fields, wrapping: Wrapping | null): void {

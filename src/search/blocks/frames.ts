@@ -10,7 +10,7 @@ const MISSES_MAX = 64;
  * Other JSON needs no frame: it has only names, values and escapes, which query/filter-block.ts allows for. This has a prefix, a name without a
  * value, or an escape that gives the backslash of another.
  */
-const UNUSUAL_JSON = /^[^{]|[{[][\0- ]*[}\]]|\\u005c/i;
+const UNUSUAL_JSON = /^[^{]|"[\0- ]*:[\0- []*(?:\]|\{[\0- ]*\})|\\u005c/i;
 
 /** Rules that out faster than the expression does. */
 const isFlat = (line: string): boolean =>

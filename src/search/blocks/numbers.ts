@@ -7,22 +7,29 @@ export interface Numbers {
   readonly values: Uint16Array;
   /** By code, how many numbers each of its rows has. */
   readonly widths: Uint16Array;
-  /** By row, the place of its first number in `values`. */
+  /** By code, the place of its first number in `values`. */
   readonly starts: Int32Array;
+  /** Sorted by their codes. */
+  readonly rows: Uint16Array;
+  /** By code, the place of its first row in `rows`. */
+  readonly firsts: Int32Array;
 }
 
-function startsOf(codes: Uint16Array, widths: Uint16Array): Int32Array {
-  const next = new Int32Array(widths.length + 1);
-  for (let row = 0; row < codes.length; row += 1) (next[(codes[row] as number) + 1] as number) += 1;
-  for (let code = 0; code < widths.length; code += 1)
-    next[code + 1] = (next[code] as number) + (next[code + 1] as number) * (widths[code] as number);
-  const starts = new Int32Array(codes.length);
-  for (let row = 0; row < codes.length; row += 1) {
-    const code = codes[row] as number;
-    starts[row] = next[code] as number;
-    (next[code] as number) += widths[code] as number;
+function placesOf(codes: Uint16Array, widths: Uint16Array): Pick<Numbers, 'starts' | 'firsts'> {
+  const [starts, firsts] = [new Int32Array(widths.length + 1), new Int32Array(widths.length + 1)];
+  for (let row = 0; row < codes.length; row += 1) (firsts[(codes[row] as number) + 1] as number) += 1;
+  for (let code = 0; code < widths.length; code += 1) {
+    starts[code + 1] = (starts[code] as number) + (firsts[code + 1] as number) * (widths[code] as number);
+    (firsts[code + 1] as number) += firsts[code] as number;
   }
-  return starts;
+  return { starts, firsts };
+}
+
+function sortedRows(codes: Uint16Array, firsts: Int32Array): Uint16Array {
+  const rows = new Uint16Array(codes.length);
+  const next = firsts.slice();
+  for (let row = 0; row < codes.length; row += 1) rows[(next[codes[row] as number] as number)++] = row;
+  return rows;
 }
 
 const SIZE = 2 ** 16;
@@ -33,11 +40,12 @@ export function writeNumbers(
   widths: Uint16Array,
   sections: SectionWriter,
 ): NumbersLayout {
-  const starts = startsOf(codes, widths);
+  const { starts } = placesOf(codes, widths);
   const values = new Uint16Array(byRow.length);
   for (let row = 0, from = 0; row < codes.length; row += 1) {
-    const to = from + (widths[codes[row] as number] as number);
-    for (let at = starts[row] as number; from < to; from += 1) values[at++] = byRow[from] as number;
+    const code = codes[row] as number;
+    for (let left = widths[code] as number; left > 0; left -= 1)
+      values[(starts[code] as number)++] = byRow[from++] as number;
   }
   return { values: planesOf(values, SIZE, sections, 'numbers'), widths: planesOf(widths, SIZE, sections) };
 }
@@ -48,5 +56,6 @@ export function readNumbers(
   file: Pick<SectionReader, 'read'>,
 ): Numbers {
   const widths = readPlanes(layout.widths, file);
-  return { values: readPlanes(layout.values, file), widths, starts: startsOf(codes, widths) };
+  const { starts, firsts } = placesOf(codes, widths);
+  return { values: readPlanes(layout.values, file), widths, starts, firsts, rows: sortedRows(codes, firsts) };
 }

@@ -34,13 +34,21 @@ export class TrigramWriter {
   }
 }
 
-/** False if no text of the set contains these ASCII letters and digits. With `lacksHex`, hexadecimal texts were not added. */
-export function mayContain(set: Uint8Array, fragment: string, lacksHex = false): boolean {
-  if (lacksHex && /^[\da-f]*$/i.test(fragment)) return true;
+/** False if no text of the set contains these ASCII letters and digits. */
+export function mayContain(set: Uint8Array, fragment: string): boolean {
   const numberAt = (at: number): number => NUMBERS[fragment.charCodeAt(at)] as number;
   for (let at = 0; at + 2 < fragment.length; at += 1) {
     const trigram = trigramOf(numberAt(at), numberAt(at + 1), numberAt(at + 2));
     if (((set[trigram >>> 3] ?? 0) & (1 << (trigram & 7))) === 0) return false;
   }
   return true;
+}
+
+const ALPHABET = [...' 0123456789abcdefghijklmnopqrstuvwxyz'];
+
+/** The same for the set of the masked words. It lacks the hexadecimal ones, and a word with two letters also has a digit. */
+export function mayMaskedContain(set: Uint8Array, fragment: string): boolean {
+  if (/^[\da-f]*$/i.test(fragment)) return true;
+  if (!/^[a-z]{2}$/i.test(fragment)) return mayContain(set, fragment);
+  return ALPHABET.some((one) => mayContain(set, one + fragment) || mayContain(set, fragment + one));
 }

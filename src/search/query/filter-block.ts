@@ -4,11 +4,11 @@ import type { OpenBlock } from '../blocks/block.ts';
 import type { Column, Page } from '../blocks/column.ts';
 import { FIRST_ENTRY, type PageLayout, UNKNOWN } from '../blocks/layout.ts';
 import type { Numbers } from '../blocks/numbers.ts';
-import { mayContain } from '../blocks/trigrams.ts';
+import { mayContain, mayMaskedContain } from '../blocks/trigrams.ts';
 import { pageBit } from '../blocks/word-table.ts';
 import { ASCII_LETTERS, fold, hasPhrase, type Word, wordsOf } from '../words.ts';
 import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
-import { type Literal, type Occurrence, verdictOf } from './literal.ts';
+import { addFitting, type Literal, type Occurrence } from './literal.ts';
 import { both, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from './pace.ts';
 import type { ValueTest } from './values.ts';
@@ -68,7 +68,7 @@ export function filterRare(block: OpenBlock, words: readonly Word[]): MatchMask 
 }
 
 function mayBeMasked(block: OpenBlock, leaf: Leaf): boolean {
-  if (leaf.kind === 'fragment') return mayContain(block.trigrams('maskedTrigrams'), leaf.text, true);
+  if (leaf.kind === 'fragment') return mayMaskedContain(block.trigrams('maskedTrigrams'), leaf.text);
   return leaf.hasDigit && block.placesOf(leaf.hash).parts?.length !== 0;
 }
 
@@ -232,13 +232,11 @@ function addPending(
   pending: Verdicts['pending'],
   stretches: readonly Stretch[],
 ): void {
-  const { codes, numbers } = column;
-  const byCode = Array.from({ length: column.size }, (_, code) => pending.get(code));
-  for (const { from, to, holding } of stretches)
-    for (let row = from; row < to && holding & IF_MASKED; row += 1) {
-      const occurrences = byCode[codes[row] as number];
-      if (occurrences !== undefined) (mask[row] as number) |= verdictOf(occurrences, numbers as Numbers, row);
-    }
+  const numbers = column.numbers as Numbers;
+  const holding = stretches.filter((stretch) => stretch.holding & IF_MASKED);
+  const mayBeUnsure = (row: number): boolean => holding.some(({ from, to }) => row >= from && row < to);
+  for (const [code, occurrences] of pending)
+    for (const occurrence of occurrences) addFitting(mask, numbers, code, occurrence, mayBeUnsure);
 }
 
 function verdictsOf(filter: BlockFilter, column: Column, probe: Probe, isOfField: boolean): Verdicts {
@@ -322,6 +320,7 @@ export function filterColumns(
   let mask: Uint8Array | null = null;
   for (const column of columns) {
     const { table, pending } = verdictsOf(filter, column, probe, isOfField);
+    if (pending.size === 0 && table.every((verdict) => verdict === NO)) continue;
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
     const tables = new Map<number, Uint8Array | null>();

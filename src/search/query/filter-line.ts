@@ -3,6 +3,7 @@
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { ESCAPED_CONTROLS, type Spelling } from '../blocks/forms.ts';
+import { UNKNOWN } from '../blocks/layout.ts';
 import { EXTRACTED } from '../fields/source.ts';
 import { needleOf } from '../records/prefilter.ts';
 import { fold, isLetterAt, wordsOf } from '../words.ts';
@@ -101,7 +102,7 @@ function inMessageOf(text: string): Filter {
 
 function rowsWith(codes: Uint16Array, code: number): Uint8Array {
   const mask = forRows(codes.length);
-  for (let row = 0; row < codes.length; row += 1) if (codes[row] === code) mask[row] = YES;
+  for (let row = 0; row < codes.length; row += 1) mask[row] = YES * Number(codes[row] === code);
   return mask;
 }
 
@@ -120,8 +121,10 @@ export function lineFilterOf(text: string): Filter {
     };
     const column = spellingsOf(block);
     if (column === undefined) return filterSpelled(null);
-    const { codes, values } = column;
-    const used = [...values.keys()].filter((code) => codes.includes(code));
+    const { codes, values, layout } = column;
+    const used = [...values.keys()].filter((code) =>
+      code === UNKNOWN ? layout.hasUnknown : codes.includes(code),
+    );
     return joined(false, used, (code) => {
       const mask = filterSpelled(values[code] as Spelling | null | undefined);
       return mask === NO || used.length === 1 ? mask : both(rowsWith(codes, code), mask);

@@ -12,8 +12,8 @@ interface Slot {
   readonly from: number;
   readonly to: number;
   readonly masks: readonly number[];
-  /** It may be a part of a longer word. */
-  readonly isOpen: boolean;
+  /** Its runs of ASCII, if it may be a part of a longer word. */
+  readonly fragments: readonly string[];
   /** By kept number: 1 if it fits. */
   readonly fitting: Uint8Array;
 }
@@ -48,7 +48,8 @@ function slotsOf(bytes: Buffer, isPhrase: boolean): Slot[] {
     const wanted = `${opensLeft ? '' : ' '}${bytes.toString('latin1', from, to)}${opensRight ? '' : ' '}`;
     for (let number = 0; number < fitting.length; number += 1)
       fitting[number] = Number(` ${number} `.includes(wanted));
-    slots.push({ from, to, isOpen, fitting, masks: fitting.includes(1) ? [MASKS.kept, ...masks] : masks });
+    const fragments = isOpen ? (bytes.toString('latin1', from, to).match(/[a-z\d]+/gi) ?? []) : [];
+    slots.push({ from, to, fragments, fitting, masks: fitting.includes(1) ? [MASKS.kept, ...masks] : masks });
   }
   return slots;
 }
@@ -57,6 +58,7 @@ export class Literal {
   readonly #bytes: Buffer;
   readonly #isPhrase: boolean;
   readonly #slots: readonly Slot[];
+  readonly #patterns = new Map<string, RegExp>();
 
   /** As `hasPhrase` finds a folded text. Null unless it is ASCII and has a digit: the entries alone decide on other words. */
   static phrase(text: string): Literal | null {
@@ -88,12 +90,19 @@ export class Literal {
 
   /** It has a group for the mask of each slot. `mayBeMasked` says whether a masked word of the block may contain a fragment. */
   patternFor(mayBeMasked: (fragment: string) => boolean): RegExp {
+    const hasMasks = this.#slots.map(({ fragments }) => fragments.every(mayBeMasked));
+    const key = hasMasks.join();
+    const pattern = this.#patterns.get(key) ?? this.#patternOf(hasMasks);
+    this.#patterns.set(key, pattern);
+    return pattern;
+  }
+
+  #patternOf(hasMasks: readonly boolean[]): RegExp {
     let [source, end] = ['', 0];
-    for (const { from, to, masks, isOpen } of this.#slots) {
-      const fragments = isOpen ? (this.#bytes.toString('latin1', from, to).match(/[a-z\d]+/gi) ?? []) : [];
+    for (const [slot, { from, to, masks }] of this.#slots.entries()) {
       const own = this.#sourceOf(from, to);
       source += this.#sourceOf(end, from);
-      source += fragments.every(mayBeMasked) ? `(?:${own}|([${masks.map(escaped).join('')}]))` : `${own}()`;
+      source += hasMasks[slot] ? `(?:${own}|([${masks.map(escaped).join('')}]))` : `${own}()`;
       end = to;
     }
     return new RegExp(source + this.#sourceOf(end), 'g');
@@ -143,18 +152,24 @@ export class Literal {
   }
 }
 
-/** The verdict of a row whose entry has these occurrences. */
-export function verdictOf(
-  occurrences: readonly Occurrence[],
-  { values, starts }: Numbers,
-  row: number,
-): number {
-  const start = starts[row] as number;
-  let result = NO;
-  for (const { verdict, numbers } of occurrences) {
-    let fits = 1;
-    for (const { at, fitting } of numbers) fits &= fitting[values[start + at] as number] as number;
-    result |= fits * verdict;
+/** Adds the verdicts of the rows with this code, whose entry has the occurrence. */
+export function addFitting(
+  mask: Uint8Array,
+  { values, widths, starts, rows, firsts }: Numbers,
+  code: number,
+  { verdict, numbers }: Occurrence,
+  mayBeUnsure: (row: number) => boolean,
+): void {
+  const width = widths[code] as number;
+  let start = starts[code] as number;
+  for (let place = firsts[code] as number; place < (firsts[code + 1] as number); place += 1, start += width) {
+    // Backward, since addresses differ at their ends.
+    let left = numbers.length;
+    for (; left > 0; left -= 1) {
+      const { at, fitting } = numbers[left - 1] as Occurrence['numbers'][number];
+      if (fitting[values[start + at] as number] === 0) break;
+    }
+    const row = rows[place] as number;
+    if (left === 0 && (verdict === YES || mayBeUnsure(row))) (mask[row] as number) |= verdict;
   }
-  return result;
 }
