@@ -1,5 +1,6 @@
 # Stores the logs of all pods, for those who may run `kubectl logs`:
-#   helm install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-pods.yaml --wait
+#   helm install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-pods.yaml \
+#     --namespace logs --create-namespace --wait
 # It needs no Secret from you, and renders the same objects each time, as Argo CD and Flux need it.
 
 secrets:

@@ -58,18 +58,21 @@ test('neither the collector nor the producer may read the pods’ lines', async 
   assert.equal((await grantsOf('client'))['read.chart-client'], `topics=${NAME}`);
 });
 
-test('the namespaces share half of a volume, and a bucket keeps its own retention', async () => {
+test('the namespaces share half of a volume; the default age spares a bucket and the earlier history', async () => {
   const limitsWith = async (values) => {
-    const [{ name, settings }] = parseDeclaredTopics(
+    const topics = parseDeclaredTopics(
       get(await rendered(values), 'ConfigMap', `${NAME}-topics`).data['topics.json'],
     );
-    return [name, settings['budget.bytes'], settings['retention.ms']];
+    const [pattern, main] = ['pods.*', 'pods'].map(
+      (name) => topics.find((one) => one.name === name).settings,
+    );
+    return [pattern['budget.bytes'], pattern['retention.ms'], { ...pattern, ...main }['retention.ms']];
   };
   const half = String(4 * 2 ** 30);
-  assert.deepEqual(await limitsWith({}), ['pods.*', half, String(30 * 86_400_000)]);
-  assert.deepEqual(await limitsWith({ bucket: { url: 's3://logs/a' } }), ['pods.*', '-1', null]);
-  const topics = [{ name: 'pods.*', settings: { 'retention.ms': 5 } }];
-  assert.deepEqual(await limitsWith({ logger: { topics } }), ['pods.*', half, '5']);
+  assert.deepEqual(await limitsWith({}), [half, String(30 * 86_400_000), null]);
+  assert.deepEqual(await limitsWith({ bucket: { url: 's3://logs/a' } }), ['-1', null, null]);
+  const topics = ['plain', { name: 'pods.*', settings: { 'retention.ms': 5 } }];
+  assert.deepEqual(await limitsWith({ logger: { topics } }), [half, '5', '5']);
 });
 
 test('Events are masked, and so is a pipeline that extraConfig replaces', async () => {

@@ -28,7 +28,10 @@ What is open, and to whom:
 {{- with $printed }}
 - The leader prints the collected lines of {{ join ", " . }}: whoever may run kubectl logs in {{ $namespace }} sees other namespaces' lines.
 {{- end }}
-- Whoever may read Secrets, or create or enter pods, in the namespace {{ $namespace }} can read all records.
+{{- if $values.api.audit }}
+- The audit lines: whoever may run kubectl logs in {{ $namespace }} sees everybody's queries and the names of topics.
+{{- end }}
+- Whoever may read Secrets, or create or enter pods, in the namespace {{ $namespace }} can read all records{{ if $values.api.kubernetesAccess }} and all pods' logs{{ end }}. Use it for nothing else.
 {{- if and $values.api.kubernetesAccess $values.collector.enabled (eq $values.collector.topic "pods") }}
 - Whoever may run kubectl logs in {{ $values.collector.topicPerNamespace | ternary "a namespace can read its history" "all namespaces can read the collected lines" }}.
 {{- else if not $values.api.tokens.secretName }}

@@ -6,8 +6,14 @@
 {{- $_ := set $collected . (include "distributed-logger.collectorTopicSettings" $ | fromJson) -}}
 {{- end -}}
 {{- if .Values.collector.topicPerNamespace -}}
-{{- $_ := unset $collected .Values.collector.topic -}}
-{{- $_ := set $collected (print .Values.collector.topic ".*") (include "distributed-logger.namespaceTopicSettings" . | fromJson) -}}
+{{- $pattern := print .Values.collector.topic ".*" -}}
+{{- $_ := set $collected $pattern (include "distributed-logger.namespaceTopicSettings" . | fromJson) -}}
+{{- /* The main topic has a release's earlier history, which only an age from the user may delete. */ -}}
+{{- $main := dict "retention.ms" nil -}}
+{{- range .Values.logger.topics -}}
+{{- if and (kindIs "map" .) (eq .name $pattern) (hasKey (.settings | default dict) "retention.ms") }}{{ $main = dict }}{{ end -}}
+{{- end -}}
+{{- $_ := set $collected .Values.collector.topic $main -}}
 {{- end -}}
 {{- end -}}
 {{- $topics := list -}}
