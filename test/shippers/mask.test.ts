@@ -44,6 +44,7 @@ const LINES = [
 const CASES = [
   ...LINES.map((line) => [line.replaceAll(/[«»]/g, ''), line.replaceAll(/«.*?»/g, '***')]),
   ['{"password":1234,"card":4111111111111111,"n":1}', '{"password":"***","card":"***","n":1}'],
+  ['{"cvc code":"123","n":2}', raw`{"message":"{\"***\",\"n\":2}"}`],
   ['{"ssn":"123","n":1}', raw`{"message":"{***,\"n\":1}"}`],
 ];
 

@@ -61,13 +61,19 @@ log_statements:
       - {{ include "distributed-logger.replace" (list (printf `(%s(?:\\"|') *: *)\d+` $name) `${1}***`) }}
       - {{ include "distributed-logger.replace" (list (printf `(%s(?:\x1b\[0?m)?[ \t]*(?:=>|[:=])[ \t]*)(?:\[?(?i:basic|bearer|token) +)?(?:[^\s"'\\>]|\\[^"\n])(?:[^\s"\\]|\\[^"\n]|\\?"\w)*` $name) `${1}***`) }}
       {{- end }}
-      {{- range $mask.expressions }}
-      - {{ include "distributed-logger.replace" (list . "***" $isJson) }}
+      {{- with $mask.expressions }}
+      # A match that begins in a member's name goes on into its value.
+      - {{ include "distributed-logger.replace" (list `\n("\s*:)` `${1}` $isJson) }}
+      {{- range . }}
+      - {{ include "distributed-logger.replace" (list . "***") }}
+      {{- end }}
       {{- end }}
       - {{ include "distributed-logger.replace" (list `\n"` `"` $isJson) }}
-      # For text, and for an expression that spans several strings.
+      # An expression may name the closing quote.
       {{- range $mask.expressions }}
-      - {{ include "distributed-logger.replace" (list . "***") }}
+      {{- if contains `"` . }}
+      - {{ include "distributed-logger.replace" (list . "***" $isJson) }}
+      {{- end }}
       {{- end }}
       - set(log.cache["after"], Len(ParseJSON(log.body))) where {{ $isJson }}
       # A masked number becomes a string.
