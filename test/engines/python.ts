@@ -78,6 +78,7 @@ export async function startSpark(owner: Owner, s3: S3Server): Promise<Python> {
     'spark.scheduler.maxRegisteredResourcesWaitingTime': '300s',
     'spark.cores.max': '2',
     'spark.ui.enabled': 'false',
+    'spark.ui.showConsoleProgress': 'false',
     'spark.log.level': 'ERROR',
     'spark.sql.shuffle.partitions': '2',
     'spark.driver.extraClassPath': classPath,
