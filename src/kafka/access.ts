@@ -1,5 +1,12 @@
 // What a request means for access: which topics Kubernetes must have decided about before its handler runs, and its audit line.
-import { type AccessRole, type AuditEntry, type AuditKind, inOrder, ROLES } from '../security/index.ts';
+import {
+  type AccessRole,
+  type AuditEntry,
+  type AuditKind,
+  inOrder,
+  type Permissions,
+  ROLES,
+} from '../security/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import { type Session, undecided } from './sasl.ts';
 import type { ApiName } from './wire/schema.ts';
@@ -10,8 +17,8 @@ const MEANINGS: Partial<Record<ApiName, readonly [roles: readonly AccessRole[], 
   InitProducerId: [['produce']],
   Produce: [['produce'], 'use'],
   Fetch: [['read'], 'use'],
-  DeleteGroups: [['read'], 'change'],
-  OffsetDelete: [['read'], 'change'],
+  DeleteGroups: [['read', 'operate'], 'change'],
+  OffsetDelete: [['read', 'operate'], 'change'],
   CreateTopics: [['operate'], 'change'],
   CreatePartitions: [['operate'], 'change'],
   DeleteTopics: [['operate'], 'deletion'],
@@ -56,7 +63,7 @@ export function prepareAccess(
   return inOrder(session, reviewing?.catch(() => Promise.reject(undecided())) ?? null);
 }
 
-type EntryOf = (error: string) => Omit<AuditEntry, 'identity' | 'address'> | null;
+type EntryOf = (error: string, permissions: Permissions) => Omit<AuditEntry, 'identity' | 'address'> | null;
 
 /** Call it before the handler, after which the id of a deleted topic has no name, and the result with the response's first error. */
 export function auditEntryOf(
@@ -69,10 +76,11 @@ export function auditEntryOf(
   if (!isAuditOn && usual !== 'deletion') return null;
   const topics = topicsIn(request, service);
   const isChange = usual === 'change' || usual === 'deletion';
-  return (error) => {
-    const isRefused = error.endsWith('_AUTHORIZATION_FAILED');
+  return (error, permissions) => {
+    const lacksRole = usual !== undefined && !permissions.somewhere(MEANINGS[action]?.[0] ?? []);
     // A change may be refused for one topic and made for another, so its line must not be left out as a refusal's may.
-    const kind = isRefused && !(isChange && topics.length > 1) ? 'refusal' : usual;
+    const isRefused = error.endsWith('_AUTHORIZATION_FAILED') && !(isChange && topics.length > 1);
+    const kind = lacksRole || isRefused ? 'refusal' : usual;
     const detail = isChange ? JSON.stringify(request) : undefined;
     return kind === undefined
       ? null

@@ -171,7 +171,7 @@ export class Responder {
       throw new Refusal('unauthenticated', 'its token was removed or limited during a Fetch');
     const error = errorNameOf(errorCodeIn(response ?? {}));
     onRequest({ api: name, error });
-    const entry = audited?.(error);
+    const entry = audited?.(error, permissions);
     if (entry) audit?.record({ ...entry, identity, address: this.#clientHost });
     if (REFUSALS.has(error)) {
       const { groupId: group } = request as { readonly groupId?: string };

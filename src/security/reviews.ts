@@ -14,8 +14,8 @@ export const CACHED_MAX = 512;
 /** Unknown tokens that wait for their review, in total and from one address. */
 const WAITING_MAX = 256;
 export const WAITING_PER_ADDRESS_MAX = 16;
-/** Differs between the tokens of one subject, and decides nothing. */
-const CREDENTIAL_ID = 'authentication.kubernetes.io/credential-id';
+/** These differ between the tokens and pods of one ServiceAccount, and RBAC ignores them. */
+const EXTRA_OF_TOKEN = /^authentication\.kubernetes\.io\/(credential-id|(pod|node)-(name|uid))$/;
 
 export interface ReviewsParts extends Omit<RightsParts, 'review'> {
   readonly reviewer: Reviewer;
@@ -55,9 +55,10 @@ export class Reviews {
   }
 
   /** All tokens of a subject share them. */
-  rightsOf({ extra: { [CREDENTIAL_ID]: _, ...extra } = {}, ...rest }: Subject): Rights {
+  rightsOf({ extra = {}, ...rest }: Subject): Rights {
     const { reviewer, namespace } = this.#parts;
-    const subject = { ...rest, extra };
+    const shared = Object.entries(extra).filter(([name]) => !EXTRA_OF_TOKEN.test(name));
+    const subject = { ...rest, extra: Object.fromEntries(shared) };
     const key = JSON.stringify(subject);
     const review = (role: AccessRole, topic: string): Promise<boolean> =>
       this.#call(this.#ofKnown, () => reviewer.reviewAccess(subject, attributesOf(role, topic, namespace)));

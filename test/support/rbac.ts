@@ -37,7 +37,10 @@ export class RbacDouble implements Reviewer {
     await this.gate(token);
     if (this.isDown) throw new Error('no answer');
     const [user = '', id = ''] = token.split('.');
-    const extra = { 'authentication.kubernetes.io/credential-id': [id] };
+    const extra = {
+      'authentication.kubernetes.io/credential-id': [id],
+      'authentication.kubernetes.io/pod-name': [id],
+    };
     return this.rules.has(user) ? { user, groups: [], extra } : null;
   }
 

@@ -48,6 +48,10 @@ const callers = new WeakMap<IncomingHttpHeaders, Caller>();
 export const identityOf = (headers: IncomingHttpHeaders): Identity | null =>
   callers.get(headers)?.identity ?? null;
 
+/** Whether `guard` has let the request through to its handler. */
+export const isAdmitted = ({ raw }: FastifyRequest): boolean =>
+  (callers.get(raw.headers)?.permissions ?? Permissions.NONE) !== Permissions.NONE;
+
 /** What the token of a request allows; everything where none is needed. */
 export function permissionsOf({ raw }: FastifyRequest): Permissions {
   const caller = callers.get(raw.headers);

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Audit, AuditKind } from '../../security/index.ts';
 import type { LoggerService } from '../../service/index.ts';
 import type { Operation } from '../openapi.ts';
-import { identityOf, targetOf } from './access.ts';
+import { identityOf, isAdmitted, targetOf } from './access.ts';
 import { READS } from './head.ts';
 
 /** A request that lasts longer, such as a live tail, gets a line with the outcome `open` besides that at its end. */
@@ -49,7 +49,10 @@ export function auditRequests(app: FastifyInstance, audit: Audit, service: Logge
     const address = request.raw.socket.remoteAddress ?? '';
     const noted: Notes = {};
     const record = (outcome: string): void => {
-      const kind = REFUSALS.includes(outcome) ? 'refusal' : usual;
+      // A client may leave while its token is reviewed. That must not look like a change that may have been made.
+      const isUndecided = identityOf(request.raw.headers) !== null && !isAdmitted(request);
+      if (isUndecided && outcome === 'open') return void timer?.refresh();
+      const kind = isUndecided || REFUSALS.includes(outcome) ? 'refusal' : usual;
       if (kind === null || outcome === 'redirected') return;
       const topics = noted.topics?.map(({ name }) => name) ?? targetOf(request, service).topics;
       const [identity, detail] = [identityOf(request.raw.headers), detailOf(request, noted)];

@@ -5,7 +5,7 @@ import { REFUSALS_PER_SECOND } from '../../../../src/security/audit.ts';
 import { Audit, Tokens } from '../../../../src/security/index.ts';
 import { RENEW_MS, VALID_MS } from '../../../../src/security/lease.ts';
 import { assertHttpAccess, assertKafkaAccess, fetchFrom, kafkaAs } from '../../../support/access-matrix.ts';
-import { assertProblem, open, send, startApi, until } from '../../../support/api.ts';
+import { assertProblem, open, RawClient, send, startApi, until } from '../../../support/api.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { collectedRequest } from '../../../support/ingest.ts';
 import { servedLog } from '../../../support/kafka-log.ts';
@@ -173,6 +173,27 @@ test('searches, refusals and changes have audit lines, without tokens', async ()
     ['q=hello', 'query={pod="a"}', body],
   );
   assert.doesNotMatch(JSON.stringify(lines), /secret|unheard-of|token:nodes/);
+});
+
+test('a deletion that was never admitted is logged as a refusal', async (t) => {
+  const [asked, gate] = [Promise.withResolvers(), Promise.withResolvers()];
+  const gated = t.mock.method(rbac, 'gate', () => {
+    asked.resolve();
+    return gate.promise;
+  });
+  const client = new RawClient(Number(new URL(url).port));
+  client.write('DELETE /api/v1/topics/pods.bank HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer hasty\r\n\r\n');
+  await asked.promise;
+  client.socket.resetAndDestroy();
+  const { kind, outcome } = await eventually('it is logged', () =>
+    lines.find(({ action }) => action === 'deleteTopic'),
+  );
+  gate.resolve();
+  gated.mock.restore();
+  assert.deepEqual([kind, outcome], ['refusal', 'left']);
+  const kafka = await kafkaAs(broker, 'stranger');
+  await kafka.ask('DeleteTopics', 5, { topics: [], topicNames: ['pods.bank', 'pods.shop'], timeoutMs: 1000 });
+  assert.equal(lines.at(-1).kind, 'refusal');
 });
 
 test('without the audit, and without tokens, only deletions are logged', async (t) => {
