@@ -79,7 +79,8 @@ IsMatch(resource.attributes["k8s.namespace.name"], "^({{ join "|" . | replace "*
     - set(log.cache["count"], {{ $object }}["count"]) where {{ $object }}["count"] > 1
     - set(log.body, String(log.cache))
 - conditions:
-    - log.attributes["k8s.resource.name"] == "pods"
+    # Each step of a deletion would repeat the line.
+    - log.attributes["k8s.resource.name"] == "pods" and {{ $object }}["metadata"]["deletionTimestamp"] == nil
   statements:
     # The language has no loops.
     {{- range $list := list "initContainerStatuses" "containerStatuses" }}
