@@ -1,7 +1,7 @@
 // Keeps what was decoded of the blocks that searches have used last. It holds nothing that depends on a query.
 
 /** An entry that was used so recently does not give way. Otherwise a search of more blocks than fit would evict each before its next use. */
-const RECENT_MS = 10_000;
+const RECENT_MS = 60_000;
 
 interface Entry<Value> {
   readonly value: Value;
@@ -12,8 +12,8 @@ interface Entry<Value> {
 const caches: BlockCache<unknown>[] = [];
 
 /** For when memory is short. */
-export function clearBlockCaches(): void {
-  for (const cache of caches) cache.clear();
+export function trimBlockCaches(): void {
+  for (const cache of caches) cache.trim();
 }
 
 /** By the head of a block, which is a new object whenever its file changes. */
@@ -56,8 +56,8 @@ export class BlockCache<Value> {
     this.#entries.delete(head);
   }
 
-  clear(): void {
-    this.#entries.clear();
-    this.#sizeBytes = 0;
+  trim(): void {
+    for (const [head, { usedMs }] of this.#entries)
+      if (usedMs < performance.now() - RECENT_MS) this.#delete(head);
   }
 }

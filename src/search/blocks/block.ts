@@ -193,8 +193,8 @@ export class OpenBlock implements Disposable {
   #codesOf({ codes }: ColumnLayout, rows?: Uint16Array): Uint16Array {
     if ('constant' in codes) return new Uint16Array(rows?.length ?? this.head.rows).fill(codes.constant);
     const picked = (all: Uint16Array): Uint16Array => (rows === undefined ? all : mapped(rows, all));
+    if (!('base' in codes)) return readPlanes(codes.planes, this.#file, rows);
     const own = readPlanes(codes.planes, this.#file);
-    if (!('base' in codes)) return picked(own);
     if (codes.base !== SOURCE_BASE) return mapped(picked((this.columns[codes.base] as Column).codes), own);
     this.#sourceNumbers ??= readPlanes(this.contents.sources.numbers, this.#file);
     return mapped(picked(this.#sourceNumbers), own);

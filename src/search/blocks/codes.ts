@@ -71,9 +71,22 @@ export function planesOf(
   return planes.map((plane) => sections.add(plane, kind));
 }
 
-export function readPlanes(planes: readonly Section[], file: Pick<SectionReader, 'read'>): Uint16Array {
-  const [low, high] = planes.map((plane) => file.read(plane));
-  const codes = new Uint16Array(low as Buffer);
+function picked(plane: Uint8Array, rows: Uint16Array): Uint8Array {
+  const bytes = new Uint8Array(rows.length);
+  for (let at = 0; at < rows.length; at += 1) bytes[at] = plane[rows[at] as number] as number;
+  return bytes;
+}
+
+/** Of these rows, or of all. */
+export function readPlanes(
+  planes: readonly Section[],
+  file: Pick<SectionReader, 'read'>,
+  rows?: Uint16Array,
+): Uint16Array {
+  const [low, high] = planes.map((plane) =>
+    rows === undefined ? file.read(plane) : picked(file.read(plane), rows),
+  );
+  const codes = new Uint16Array(low as Uint8Array);
   if (high !== undefined)
     for (let row = 0; row < codes.length; row += 1) (codes[row] as number) |= (high[row] as number) << 8;
   return codes;

@@ -1,10 +1,10 @@
 // A column of a block, read as far as a search needs it.
 
 import { binarySearch } from '../../lib/binary-search.ts';
+import { mapped } from './codes.ts';
 import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MISSING } from './layout.ts';
 import { type Numbers, readNumbers } from './numbers.ts';
 import type { Section } from './sections.ts';
-import { mapped } from './codes.ts';
 
 const END_CHARACTER = String.fromCharCode(END);
 const ANY_MASK = /[\xfb-\xfe]/;
@@ -14,17 +14,24 @@ export class Page {
   readonly bytes: Buffer;
   /** A character for each byte. */
   readonly latin1: string;
-  /** Of each entry, and of the end. */
-  readonly starts: Int32Array;
+  readonly #entries: number;
+  #starts: Int32Array | null = null;
 
   constructor(bytes: Buffer, entries: number) {
     this.bytes = bytes;
     this.latin1 = bytes.toString('latin1');
-    this.starts = new Int32Array(entries + 1);
-    for (let entry = 1, at = 0; entry <= entries; entry += 1) {
+    this.#entries = entries;
+  }
+
+  /** Of each entry, and of the end. Most pages have no match, and never need them. */
+  get starts(): Int32Array {
+    if (this.#starts !== null) return this.#starts;
+    this.#starts = new Int32Array(this.#entries + 1);
+    for (let entry = 1, at = 0; entry <= this.#entries; entry += 1) {
       at = this.latin1.indexOf(END_CHARACTER, at) + 1;
-      this.starts[entry] = at;
+      this.#starts[entry] = at;
     }
+    return this.#starts;
   }
 
   /** The entry that has this byte. */

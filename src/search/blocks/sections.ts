@@ -64,10 +64,15 @@ export class SectionWriter {
   }
 }
 
+/** Small sections are mostly read one after another. */
+const READ_BYTES_MIN = 2048;
+const NO_BYTES = Buffer.alloc(0);
+
 /** Opens its file at the first read. All reads throw DamagedBlock. */
 export class SectionReader implements Disposable {
   readonly #path: string;
   #descriptor: number | null = null;
+  #latest = { at: 0, bytes: NO_BYTES };
 
   constructor(path: string) {
     this.#path = path;
@@ -79,10 +84,14 @@ export class SectionReader implements Disposable {
   }
 
   unchecked(at: number, sizeBytes: number): Buffer {
+    const from = at - this.#latest.at;
+    if (from >= 0 && from + sizeBytes <= this.#latest.bytes.length)
+      return this.#latest.bytes.subarray(from, from + sizeBytes);
     try {
       this.#descriptor ??= openSync(this.#path, 'r');
-      const bytes = Buffer.allocUnsafe(sizeBytes);
-      if (readSync(this.#descriptor, bytes, 0, sizeBytes, at) === sizeBytes) return bytes;
+      const bytes = Buffer.allocUnsafe(Math.max(sizeBytes, READ_BYTES_MIN));
+      this.#latest = { at, bytes: bytes.subarray(0, readSync(this.#descriptor, bytes, 0, bytes.length, at)) };
+      if (this.#latest.bytes.length >= sizeBytes) return bytes.subarray(0, sizeBytes);
     } catch (cause) {
       throw new DamagedBlock(`${this.#path} cannot be read`, { cause });
     }

@@ -31,6 +31,11 @@ function filterCoded({ codes, values }: Coded, verdictOf: (value: string) => num
   );
 }
 
+function keepJson(codes: Uint16Array, forms: Uint16Array, json: number, text: number): void {
+  for (let row = 0; row < codes.length; row += 1)
+    if (forms[row] !== json) codes[row] = forms[row] === text ? MISSING : UNKNOWN;
+}
+
 /** The value that `| json` gives this label, unless the row has the label already. Throws DamagedBlock. */
 export function memberOf(block: OpenBlock, label: string): Coded {
   const isMember = ({ layout }: Column): boolean =>
@@ -41,16 +46,15 @@ export function memberOf(block: OpenBlock, label: string): Coded {
     (isField(layout) &&
       layout.envelope !== 'all' &&
       [label, label + EXTRACTED].includes(labelNameOf(layout.name)));
-  const member = codedIn(block.columns.filter(isMember));
+  const candidates = block.columns.filter(mayBeMember);
+  const member = codedIn(candidates.filter(isMember));
   const codes = member.codes?.slice() ?? new Uint16Array(block.head.rows);
-  for (const { codes: other } of block.columns.filter((column) => mayBeMember(column) && !isMember(column)))
+  for (const { codes: other } of candidates.filter((column) => !isMember(column)))
     for (let row = 0; row < codes.length; row += 1) if (other[row] !== MISSING) codes[row] = UNKNOWN;
   const form = formOf(block);
   const [json, text] = [form.values.indexOf('json'), form.values.indexOf('text')];
-  for (let row = 0; row < codes.length; row += 1) {
-    const code = form.codes?.[row];
-    if (code !== json) codes[row] = code === text ? MISSING : UNKNOWN;
-  }
+  if (form.codes === null) codes.fill(UNKNOWN);
+  else keepJson(codes, form.codes, json, text);
   // The index does not tell null, which gives no label, from "null".
   const entries = member.values.slice(UNKNOWN + 1).map((value) => (value === 'null' ? undefined : value));
   return { codes, values: [null, undefined, ...entries], isComplete: false };

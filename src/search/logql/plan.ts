@@ -5,7 +5,7 @@ import type { Entry } from '../fields/entry.ts';
 import { labelField } from '../fields/source.ts';
 import { timeOf } from '../fields/times.ts';
 import type { LabelFilter, LogQuery, Matcher, Stage, Unit } from '../protocol/logql.ts';
-import { both, NO, spread } from '../query/match-mask.ts';
+import { both, NO, spread, UNSURE } from '../query/match-mask.ts';
 import { compileAll, type Query } from '../query/query.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
 import type { WalkQuery } from '../scan/walk.ts';
@@ -180,19 +180,19 @@ function settledOf(
   const lines = new LineFilters(stages.filter((stage): stage is LineStage => stage.kind === 'line'));
   const [selector, hints] = [compileAll(all(terms), ''), compileAll(like, '')];
   const filterOthers: Query['filterBlock'] = (filter) => {
-    // The hints come first: the table of words rules out most blocks for an id, which the columns mask.
-    const possible = hints.filterBlock(filter);
-    const selected = possible === NO ? NO : selector.filterBlock(filter);
+    const selected = selector.filterBlock(filter);
     if (selected === NO || filterJson === null) return selected;
     const mask = spread(both(selected, filterJson(filter)), filter.block.head.rows);
-    for (let row = 0; typeof possible !== 'number' && row < mask.length; row += 1)
-      if (possible[row] === NO) mask[row] = NO;
+    if (!mask.includes(UNSURE)) return mask;
+    // The table of words knows where a masked value, such as an id, can be.
+    const possible = spread(hints.filterBlock(filter), mask.length);
+    for (let row = 0; row < mask.length; row += 1) if (possible[row] === NO) mask[row] = NO;
     return mask;
   };
   return {
     filterBlock(filter) {
       const mask = filterOthers(filter);
-      return mask === NO ? NO : both(mask, lines.filterBlock(filter));
+      return mask === NO ? NO : both(mask, lines.filterBlock({ ...filter, selected: mask }));
     },
     ...(others.length < stages.length && {
       lines: { filterOthers, verdictAt: (records, place) => lines.verdictAt(records, place) },

@@ -18,6 +18,8 @@ export interface BlockFilter {
   readonly block: OpenBlock;
   /** After this deadline, skip the index and scan the records: a scan can pause and has time limits. */
   readonly isOver: () => boolean;
+  /** Rows with NO here are ruled out already, and may get any verdict. */
+  readonly selected?: MatchMask;
 }
 
 /** Without `test` and `literal`, each value that has the index terms is unsure. */
@@ -323,6 +325,7 @@ export function filterColumns(
     if (pending.size === 0 && table.every((verdict) => verdict === NO)) continue;
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
+    if (pending.size === 0 && table.every((verdict) => verdict === NO)) continue;
     const tables = new Map<number, Uint8Array | null>();
     let codes: Uint16Array | null = null;
     stretches ??= stretchesOf(block, probe.indexTerms);

@@ -3,7 +3,6 @@
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { ESCAPED_CONTROLS, type Spelling } from '../blocks/forms.ts';
-import { UNKNOWN } from '../blocks/layout.ts';
 import { EXTRACTED } from '../fields/source.ts';
 import { needleOf } from '../records/prefilter.ts';
 import { fold, isLetterAt, wordsOf } from '../words.ts';
@@ -17,7 +16,7 @@ import {
 } from './filter-block.ts';
 import { allLeaves, fragmentsOf } from './index-terms.ts';
 import { Literal } from './literal.ts';
-import { both, either, forRows, joined, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
+import { both, either, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
 
 type Filter = (filter: BlockFilter) => MatchMask;
 
@@ -62,11 +61,26 @@ function inName(text: string, { layout: { name, envelope } }: Column): MatchMask
   return envelope === 'none' && !text.includes('.') && !name.endsWith(EXTRACTED) ? YES : UNSURE;
 }
 
+/** A shortcut for the hundreds of small columns that a block may have. `texts` have a character for each byte. */
+function lacks(
+  block: OpenBlock,
+  { layout: { isMasked, hasUnknown, pages } }: Column,
+  texts: readonly string[],
+): boolean {
+  const [page] = pages;
+  if (isMasked || hasUnknown || page === undefined || pages.length > 1) return false;
+  const { latin1 } = block.page(page);
+  return !texts.some((text) => latin1.includes(text));
+}
+
 function inFieldsOf(text: string): Filter {
   const probe = probeOf(text);
   // The line `"a\nb"` has `nb`.
   const control = ESCAPED_CONTROLS[text.charAt(0)];
   const afterEscape = control && control + text.slice(1);
+  const texts = [text, ...(afterEscape ? [afterEscape] : [])].map((one) =>
+    Buffer.from(one).toString('latin1'),
+  );
   const escapeProbe = afterEscape ? probeOf(afterEscape) : null;
   return (filter) => {
     const { columns } = filter.block;
@@ -77,7 +91,7 @@ function inFieldsOf(text: string): Filter {
       if ((afterEscape && name.includes(afterEscape)) || (role === 'time' && mayBeInTime(text, filter.block)))
         present = either(present, UNSURE);
       let mask = present === NO ? NO : both(filterPresent(filter, [column]), present);
-      if (role === 'time') return mask;
+      if (role === 'time' || (probe.literal && lacks(filter.block, column, texts))) return mask;
       if (escapeProbe !== null)
         mask = either(mask, both(filterColumns(filter, [column], escapeProbe, false), UNSURE));
       return either(
@@ -100,9 +114,18 @@ function inMessageOf(text: string): Filter {
   };
 }
 
-function rowsWith(codes: Uint16Array, code: number): Uint8Array {
+/** A bit for each code that a selected row has. */
+function usedCodesOf(codes: Uint16Array, selected: Uint8Array): number {
+  let bits = 0;
+  for (let row = 0; row < codes.length; row += 1)
+    bits |= ((selected[row] as number) & UNSURE) << (codes[row] as number);
+  return bits;
+}
+
+function rowsWith(codes: Uint16Array, codeBits: number): Uint8Array {
   const mask = forRows(codes.length);
-  for (let row = 0; row < codes.length; row += 1) mask[row] = YES * Number(codes[row] === code);
+  for (let row = 0; row < codes.length; row += 1)
+    mask[row] = YES * ((codeBits >>> (codes[row] as number)) & 1);
   return mask;
 }
 
@@ -111,23 +134,24 @@ export function lineFilterOf(text: string): Filter {
   if (text === '') return () => YES;
   const [inMessage, inFields] = [inMessageOf(text), inFieldsOf(text)];
   const fragments = fragmentsOf(needleOf(text, false));
+  const inLines: Filter = (filter) => filterLines(filter, fragments, 'all');
   return (filter) => {
     const { block } = filter;
-    const filterSpelled = (spelling: Spelling | null | undefined): MatchMask => {
-      if (spelling === 'message') return inMessage(filter);
-      if (!spelling || !isUnescaped(text)) return filterLines(filter, fragments, 'all');
-      const mask = inFields(filter);
-      return maySpan(text, spelling, block) ? either(mask, filterLines(filter, fragments, 'all')) : mask;
+    const filtersOf = (spelling: Spelling | null | undefined): Filter[] => {
+      if (spelling === 'message') return [inMessage];
+      if (!spelling || !isUnescaped(text)) return [inLines];
+      return maySpan(text, spelling, block) ? [inFields, inLines] : [inFields];
     };
     const column = spellingsOf(block);
-    if (column === undefined) return filterSpelled(null);
-    const { codes, values, layout } = column;
-    const used = [...values.keys()].filter((code) =>
-      code === UNKNOWN ? layout.hasUnknown : codes.includes(code),
-    );
-    return joined(false, used, (code) => {
-      const mask = filterSpelled(values[code] as Spelling | null | undefined);
-      return mask === NO || used.length === 1 ? mask : both(rowsWith(codes, code), mask);
+    if (column === undefined) return inLines(filter);
+    const { codes, values } = column;
+    const used = usedCodesOf(codes, spread(filter.selected ?? YES, codes.length));
+    return joined(false, [inMessage, inFields, inLines], (one) => {
+      const bitOf = (code: number): number =>
+        Number(filtersOf(values[code] as Spelling | null).includes(one)) << code;
+      const own = used & values.reduce((bits, _, code) => bits | bitOf(code), 0);
+      const mask = own === 0 ? NO : one(filter);
+      return mask === NO || own === used ? mask : both(rowsWith(codes, own), mask);
     });
   };
 }
@@ -139,5 +163,5 @@ export function filterWithinValues({ block }: BlockFilter, phrase: string): Matc
   if (column === undefined || code < 0 || !isUnescaped(phrase) || maySpan(phrase, 'logfmt', block)) return NO;
   const mayFollowEscape =
     fold(phrase.charAt(0)) in ESCAPED_CONTROLS && hasWords(block, wordsOf(phrase.slice(1)));
-  return mayFollowEscape || mayBeInTime(phrase, block) ? NO : rowsWith(column.codes, code);
+  return mayFollowEscape || mayBeInTime(phrase, block) ? NO : rowsWith(column.codes, 1 << code);
 }

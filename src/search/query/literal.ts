@@ -116,11 +116,11 @@ export class Literal {
 
   /** Calls `take` for each entry that may have the text. */
   find(pattern: RegExp, page: Page, take: (entry: number, occurrences: readonly Occurrence[]) => void): void {
-    const { latin1, starts } = page;
+    const { latin1 } = page;
     pattern.lastIndex = 0;
     for (let found = pattern.exec(latin1); found !== null; ) {
       const entry = page.entryAt(found.index);
-      const [from, to] = [starts[entry] as number, starts[entry + 1] as number];
+      const [from, to] = [page.starts[entry] as number, page.starts[entry + 1] as number];
       let occurrences: readonly Occurrence[] = [];
       for (let tried = 0; found !== null && found.index < to; found = pattern.exec(latin1), tried += 1) {
         const one = this.#occurrenceOf(found, page.bytes, from);

@@ -42,9 +42,14 @@ function processorMs(): number {
 /** Returns whether the thread has worked so long since the first call. The clock would also count the time in which others run. */
 export function allowanceOf(ms: number): () => boolean {
   let endMs: number | null = null;
+  let earliestMs = 0;
   return () => {
+    // The clock is far cheaper to read, and never runs slower.
+    if (performance.now() < earliestMs) return false;
     endMs ??= processorMs() + ms;
-    return processorMs() > endMs;
+    const leftMs = endMs - processorMs();
+    earliestMs = performance.now() + leftMs;
+    return leftMs < 0;
   };
 }
 

@@ -9,7 +9,7 @@ import { FrequentValues } from '../aggregate/frequent.ts';
 import { hintsCollector } from '../aggregate/hints.ts';
 import { patternsCollector } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
-import { clearBlockCaches } from '../blocks/block-cache.ts';
+import { trimBlockCaches } from '../blocks/block-cache.ts';
 import { Indexer } from '../blocks/indexer.ts';
 import { Indexes, type IndexOptions } from '../blocks/indexes.ts';
 import { logqlCollector } from '../logql/collector.ts';
@@ -129,7 +129,7 @@ export class Engine implements EngineCalls {
 
   async shrink(): Promise<void> {
     if (this.#searches.size > 0 || this.indexer.isWorking) return;
-    clearBlockCaches();
+    trimBlockCaches();
     shrinkHeap();
   }
 
