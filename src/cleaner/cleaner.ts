@@ -23,6 +23,11 @@ const KEPT_SHARE = 0.5;
 const KEPT_SHARE_MAX = 0.75;
 /** Of the limit: tombstones are the way back below it, but those of unknown keys only add to what is kept. */
 const TOMBSTONES_SHARE = 0.25;
+/**
+ * Of what budgets keep: reclaiming hurries when the volume is this close to being tight. It may have to copy all quiet topics before it
+ * reaches the space that a flood has given up, and the flood goes on meanwhile.
+ */
+const FLOOD_ROOM_SHARE = 1 / 8;
 
 export interface CleanerFigures {
   /** Of the topics with their own retention or compaction. 0 unless this logger leads. */
@@ -137,15 +142,18 @@ export class Cleaner {
   /** Frees space for as long as that pays. */
   reclaim(retention: Retention): Promise<void> {
     const { log } = this.#parts;
+    const isShort = (): boolean =>
+      log.isTight || log.spareBytes < FLOOD_ROOM_SHARE * this.#kept.budgetedBytes;
     const isPressed = (): boolean =>
-      log.isTight || (retention.maxBytes > 0 && log.sizeBytes > retention.maxBytes);
+      isShort() || (retention.maxBytes > 0 && log.sizeBytes > retention.maxBytes);
     const mayWait = !isPressed() && log.tables.committed.bucket === null;
     return this.#work(async () => {
       // It would copy records that are about to be merged.
       if (this.#isMerging && mayWait) return;
       const pace = this.#pacer.round({ isPressed, unsavedMaxBytes: Infinity });
       // Expiry comes first each time, or records that are due would be copied.
-      const step = async () => await this.#reclaimer.step(await this.#expiry.run(retention), retention, pace);
+      const step = async () =>
+        await this.#reclaimer.step(await this.#expiry.run(retention), retention, pace, isShort());
       while (this.#isOnDuty && (await step()));
     });
   }

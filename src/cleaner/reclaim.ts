@@ -127,7 +127,7 @@ export class Reclaimer {
   }
 
   /** Frees one segment with wanted records, or all up to the first of those. Resolves with false if there is nothing to do now. */
-  async step(due: Due, { maxBytes }: LogRetention, pace: Pace): Promise<boolean> {
+  async step(due: Due, { maxBytes }: LogRetention, pace: Pace, isShort: boolean): Promise<boolean> {
     const { log, replicated, appends } = this.#parts;
     // As of the look at the segments: what was not committed then may be truncated during the step, and replaced.
     const { commit } = replicated;
@@ -141,7 +141,7 @@ export class Reclaimer {
       ...(wanted.get(segment.base) ?? NOTHING_WANTED),
     }));
     this.unwantedBytes = weighed.reduce((sum, one) => sum + Math.max(0, one.sizeBytes - one.wantedBytes), 0);
-    if (!this.#pays(weighed, due, maxBytes)) return false;
+    if (!this.#pays(weighed, due, maxBytes, isShort)) return false;
     // Copies that cannot be completed would free nothing, and take the last space from groups and tombstones.
     if ((weighed[0]?.wantedBytes ?? 0) > Math.max(0, log.roomForPacksBytes)) return false;
     const firstKept = weighed.find(({ wantedBytes }, at) => at > 0 && wantedBytes > 0) ?? weighed.at(-1);
@@ -159,7 +159,7 @@ export class Reclaimer {
     return this.#parts.log.tables.committed.format >= FORMAT.merged;
   }
 
-  #pays(segments: readonly (SegmentSpan & Wanted)[], due: Due, maxBytes: number): boolean {
+  #pays(segments: readonly (SegmentSpan & Wanted)[], due: Due, maxBytes: number, isTight: boolean): boolean {
     const { log, replicated, sizes } = this.#parts;
     const { reclaimMinBytes } = sizes;
     const restedMs = replicated.time.now() - (segments[0]?.maxTimestampMs ?? 0);
@@ -167,7 +167,7 @@ export class Reclaimer {
     if (log.isNearlyFull) this.#fullAt = log.end;
     const old = segments.filter(({ base }) => base < this.#fullAt);
     const fill = maxBytes && segments.slice(1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / maxBytes;
-    const pressure = { ...due, isTight: log.isTight, isMerged: this.#isMerged, leisureBytes, fill };
+    const pressure = { ...due, isTight, isMerged: this.#isMerged, leisureBytes, fill };
     return (
       paysToReclaim(segments, { ...pressure, reclaimMinBytes }) ||
       paysWhenFull(old, { roomBytes: log.roomForPacksBytes, reclaimMinBytes })

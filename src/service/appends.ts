@@ -59,6 +59,11 @@ export class Appends {
     return this.#propose(batch, settings);
   }
 
+  /** False while appends to the partition with this number are refused because it keeps too much. */
+  hasRoomIn(number: number): boolean {
+    return this.#parts.lackOfRoom(number, false) === null;
+  }
+
   /** Returns the format level that the commands need. Throws topics-unsupported if the log cannot rise to it. */
   requireLevelOf(...commands: readonly Command[]): number {
     const level = levelOfCommands(commands);

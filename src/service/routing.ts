@@ -31,17 +31,17 @@ export class Routing {
 
   /** Implements `Topics.route`. */
   async route(parent: ServedTopic, key: string): Promise<ServedTopic> {
-    const { log, replicated } = this.#parts;
+    const { log, replicated, appends } = this.#parts;
     const name = `${parent.name}.${key}`;
     if (key === '' || !TOPIC_NAME.test(name)) return parent;
     // The end of the log decides: a new leader may not have committed a creation, a deletion or the budget yet.
     const { atEnd } = log.tables;
     const newest = atEnd.named(name);
     const topic = newest && this.#topics.find({ id: newest.id });
-    if (topic !== undefined) {
+    if (newest !== undefined && topic !== undefined) {
       this.#unusedSince.delete(topic);
-      // A compacted topic refuses records without keys.
-      return topic.settings.compacts ? parent : topic;
+      // A compacted topic refuses records without keys, and one that has left the budget may keep too much.
+      return topic.settings.compacts || !appends.hasRoomIn(newest.number) ? parent : topic;
     }
     if (replicated.role.kind !== 'leader') throw new LoggerError('not-leader');
     const { budgetBytes, otlpFormat } = atEnd.withId(parent.topicId)?.settings ?? parent.settings;

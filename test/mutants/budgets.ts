@@ -42,6 +42,12 @@ export const BUDGET_MUTANTS = mutantsOf({
     'true',
     budgets,
   ],
+  'a budget leaves no room for a flood': [
+    'src/cleaner/cleaner.ts',
+    'FLOOD_ROOM_SHARE = 1 / 8',
+    'FLOOD_ROOM_SHARE = 0',
+    budgets,
+  ],
   'a budget ignores the bucket': ['src/cleaner/saved-expiry.ts', 'own && givesWay', 'false', budgets],
   'a cut does not say by which budget it went': [
     'src/cleaner/expiry.ts',

@@ -130,6 +130,17 @@ for (const [where, pods, sizes] of [
     assert.ok(log.sizeBytes < 160 * RECORD_BYTES);
   });
 
+test('space behind quiet topics is freed before the volume is tight', async () => {
+  const topics = { pods: budget(160), 'pods.a': SHARING, 'pods.b': SHARING };
+  const { log, write, clean } = await logWith(topics, { volumeSize: 320 });
+  for (const number of [PODS, A]) await write(number, 50);
+  for (let round = 0; round < 30; round += 1) {
+    await write(B, 5);
+    assert.equal(log.isTight, false);
+    await clean();
+  }
+});
+
 test('a topic that keeps too much is refused, and those in a budget are not', async () => {
   const { cleaner, write, clean } = await logWith(
     { pods: budget(30), audit: { 'retention.ms': '-1' } },

@@ -1,11 +1,12 @@
 // Topics that a declared pattern creates on demand, configures and deletes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LoggerError } from '../../../src/errors.ts';
 import { realClock } from '../../../src/lib/clock.ts';
 import { FORMAT, PARTITIONS_MAX } from '../../../src/log/index.ts';
 import { keepTopics, parseDeclaredTopics } from '../../../src/service/index.ts';
 import { SPARE_PARTITIONS, UNUSED_MS } from '../../../src/service/routing.ts';
-import { appendTo } from '../../support/service.ts';
+import { appendTo, serviceOn } from '../../support/service.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 
 const PATTERN = {
@@ -116,4 +117,16 @@ test('with a bucket, an empty topic stays until a backup shows it empty', async 
   await save();
   await keep();
   assert.deepEqual(names(), ['pods']);
+});
+
+test('the parent takes the records that a topic would refuse', async () => {
+  const { logger, route, keep } = await declaring('pods.full', {
+    name: 'pods.keyed',
+    settings: { 'cleanup.policy': 'compact' },
+  });
+  await keep();
+  assert.equal((await route('keyed')).name, 'pods');
+  const { log, replicated } = logger;
+  const { topics } = serviceOn({ log, replicated, lackOfRoom: () => new LoggerError('disk-full') });
+  assert.equal((await topics.route(topics.named('pods'), 'full')).name, 'pods');
 });
