@@ -21,6 +21,9 @@ const TEXTS = [
   "{'client_secret': '«hunter2 x»', 'passwd': «1234», 'user': 'ann'}",
   '{"apiKey"=>"«hunter2»"}',
   'body {"password":"«hunter2»","user":"ann"}',
+  'Proxy-Authorization: «ApiKey hunter2»',
+  'run --db-password «hunter2» --fast',
+  "{'password': b'«hunter2»'}",
   'X-Api-Key: «hunter2»',
   'Authorization: «Basic hunter2==»',
   'map[Authorization:«[Basic hunter2]» Host:[a]]',
@@ -38,6 +41,8 @@ const LINES = [
   raw`{"user":{"Password": "«a\"hunter2\\»"},"token":null,"secret":{"name":"db"}}`,
   '{"headers":{"Authorization":["«Basic hunter2»"]}}',
   '\x1b[36mpassword\x1b[0m=«hunter2» next',
+  '\x1b[3mpassword\x1b[0m\x1b[2m=\x1b[0m«hunter2» next',
+  '\x1b[35mpassword\x1b[39m: "«hunter2»"',
   // biome-ignore lint/suspicious/noTemplateCurlyInString: the Collector must not expand it.
   'at «${env:HOME}»',
 ];

@@ -7,13 +7,17 @@ The processor of collector.mask, or nothing. In a JSON line, a line break is fir
 {{- $fields := $mask.fields | default list -}}
 {{- $hasPasswords := has "passwords" ($mask.presets | default list) -}}
 {{- $hasTokens := has "tokens" ($mask.presets | default list) -}}
-{{- if $hasPasswords }}{{ $fields = concat $fields (list "password" "passwd" "passphrase" "secret") }}{{ end -}}
-{{- if $hasTokens }}{{ $fields = concat $fields (list "token" "authorization" "api_key" "access_key" "secret_key") }}{{ end -}}
+{{- if $hasPasswords }}{{ $fields = concat $fields (list "password" "passwd" "passphrase" "db_pass" "secret") }}{{ end -}}
+{{- if $hasTokens }}{{ $fields = concat $fields (list "token" "authorization" "api_key" "access_key" "secret_key" "secret_key_base" "private_key") }}{{ end -}}
 {{- $names := list -}}
 {{- range $fields }}{{ $names = append $names (regexReplaceAll `[-_.]` (lower .) `[-_.]?`) }}{{ end -}}
 {{- $name := printf `(?i:%s)` (join "|" $names) -}}
-{{- /* A quote or the end of a colour may follow the name. */ -}}
-{{- $assigned := print $name `(?:\\*["']|\x1b\[0?m)?[ \t]*(?:=>|[:=])[ \t]*` -}}
+{{- /* Spaces and colours. */ -}}
+{{- $gap := `(?:[ \t]|\x1b\[[\d;]*m)*` -}}
+{{- $sign := print $gap `(?:=>|[:=])` $gap -}}
+{{- /* Up to a value's opening quote, also in a list and of Python's bytes. */ -}}
+{{- $assigned := print $name `(?:\\*["'])?` $sign `[\[b]?` -}}
+{{- $word := `(?:[^\s"'\\>\x1b]|\\[^"\n])(?:[^\s"\\\x1b]|\\[^"\n]|\\?"\w)*` -}}
 {{- $inString := `(?:[^"\\]|\\.)*` -}}
 {{- $userInfo := `(://[^\s:/@"\\]*:)[^\s/"\\]+@` -}}
 {{- $jwt := `eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*` -}}
@@ -52,14 +56,16 @@ log_statements:
       {{- end }}
       {{- if $hasTokens }}
       - {{ include "distributed-logger.replace" (list (print `((?i:bearer) +)[\w.~+/-]{16,}=*|` $jwt) `${1}***`) }}
+      # A scheme and its credentials.
+      - {{ include "distributed-logger.replace" (list (printf `((?i:authorization)%s)\[?[\w-]+ +%s` $sign $word) `${1}***`) }}
       {{- end }}
       {{- if $names }}
       # Values in text: in escaped, double or single quotes, a number after a quoted name, and a word.
-      - {{ include "distributed-logger.replace" (list (printf `(%s\[?\\")(?:[^"\\\n]|\\\\(?:\\.)?|\\[^"\n])+` $assigned) `${1}***`) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s\[?")(?:[^"\\\n]|\\.)+` $assigned) `${1}***`) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s\[?')(?:[^'\\\n]|\\+.)+` $assigned) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s\\")(?:[^"\\\n]|\\\\(?:\\.)?|\\[^"\n])+` $assigned) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s")(?:[^"\\\n]|\\.)+` $assigned) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s')(?:[^'\\\n]|\\+.)+` $assigned) `${1}***`) }}
       - {{ include "distributed-logger.replace" (list (printf `(%s(?:\\"|') *: *)\d+` $name) `${1}***`) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s(?:\x1b\[0?m)?[ \t]*(?:=>|[:=])[ \t]*)(?:\[?(?i:basic|bearer|token) +)?(?:[^\s"'\\>]|\\[^"\n])(?:[^\s"\\]|\\[^"\n]|\\?"\w)*` $name) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s%s|--[\w-]*%s +)%s` $name $sign $name $word) `${1}***`) }}
       {{- end }}
       {{- with $mask.expressions }}
       # A match that begins in a member's name goes on into its value.

@@ -78,5 +78,6 @@ labels:
 annotations:
   helm.sh/hook: pre-install,pre-upgrade,pre-rollback
   helm.sh/hook-weight: {{ last . | quote }}
-  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- /* A failed Job stays, for its log. */}}
+  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded{{ if lt (last .) 0 }},hook-failed{{ end }}
 {{- end -}}
