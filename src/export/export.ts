@@ -146,15 +146,13 @@ class Run {
   /** Returns the log's files that stay, by partition. */
   async #clean(folder: string): Promise<Map<string, TableFile[]>> {
     const [log, { place, worker }] = [this.#log, this.#options];
-    const files: TableFile[] = [];
+    const own: TableFile[] = [];
     for await (const name of place.list(folder, true)) {
       const file = fileAt(folder + name);
-      if (file?.release === log.backup.cluster) files.push(file);
+      if (file?.release === log.backup.cluster && log.isOwn(file)) own.push(file);
     }
-    // Retention also covers the logs of earlier installations, which nobody exports any more.
     const firstDate = this.#firstDate;
-    const unwanted = new Set(files.filter(({ date }) => date < firstDate));
-    const own = files.filter((file) => log.isOwn(file));
+    const unwanted = new Set(own.filter(({ date }) => date < firstDate));
     for (const file of own)
       if (log.isUndone(file) || (await log.isDeleted(file).catch((error) => this.#noteDamage(error))))
         unwanted.add(file);
@@ -166,6 +164,7 @@ class Run {
     for (const file of [...kept().values()].flatMap(duplicatesIn)) unwanted.add(file);
     for (const file of unwanted) {
       if (!owns(worker, file.id, file.from)) continue;
+      if (log.isUndone(file)) this.#options.note(`removing ${keyOf(file)}: a restore went back behind it`);
       await place.remove(keyOf(file));
       this.#counts.removed += 1;
     }
@@ -180,7 +179,7 @@ class Run {
     );
     const from = await this.#log.offsetAt(partition, Date.parse(this.#firstDate));
     // No error: a first export usually finds that old records have expired.
-    if (files.length === 0 && start > 0 && from === start && start < end)
+    if (start > 0 && files.every((file) => file.from > start) && from === start && start < end)
       this.#options.note(
         `${nameOf(partition)} begins at offset ${start}: earlier records have left the bucket`,
       );
@@ -190,10 +189,11 @@ class Run {
   }
 
   async #noteLoss({ partition, from, to }: Gap): Promise<void> {
+    const problem = `offsets ${from} to ${to - 1} of ${nameOf(partition)} left the bucket before they were exported`;
+    this.#problems.add(problem);
+    // Before the marker, after which no run reports it again.
+    this.#options.note(problem);
     await this.#mark(partition, { from, to });
-    this.#problems.add(
-      `offsets ${from} to ${to - 1} of ${nameOf(partition)} left the bucket before they were exported`,
-    );
   }
 
   async #fill({ partition, from, to }: Gap): Promise<void> {

@@ -152,7 +152,7 @@ describe('files go', () => {
     log.append('new');
     await log.saveAndRun();
     const [old] = log.keys();
-    const foreign = [old.replace('/c.', '/other.'), `${old}.copy`];
+    const foreign = [old.replace('/c.', '/other.'), old.replace('.log-2026', '.log-2025'), `${old}.copy`];
     for (const key of foreign) log.memory.objects.set(key, Buffer.alloc(0));
     assert.equal((await log.run({ retentionMs: 3 * DAY_MS })).removed, 0);
     assert.partialDeepStrictEqual(await log.run({ retentionMs: 2 * DAY_MS }), { removed: 1, files: 0 });
