@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';
@@ -14,10 +15,22 @@ const consul = sharedConsul();
 const BUDGET_BYTES = Number(PODS_SETTINGS['budget.bytes']);
 const get = async ({ api }, path: string) => (await fetch(`${api}${path}`)).text();
 
+/** A busy machine can cause further failovers, after which the collector also sends again. A refusal fails the test. */
+async function deliver(api: string, namespace: string, lines: readonly string[]): Promise<void> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await sendLines(api, namespace, lines);
+    } catch (error) {
+      if (attempt === 100 || !/outcome-unknown|not?-leader|not-ready/.test(error.message)) throw error;
+      await sleep(200);
+    }
+  }
+}
+
 /** Twice the budget, after compression. */
 async function flood({ api }): Promise<void> {
   for (let request = 0; request < 16; request += 1)
-    await sendLines(
+    await deliver(
       api,
       'loud',
       Array.from({ length: 64 }, () => randomBytes(4096).toString('base64')),
@@ -35,7 +48,7 @@ test("a flood through a failover leaves another namespace's oldest line, and its
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment });
   const first = await loggers.inSync();
   await eventually('the budget', async () => (await get(first, '/api/v1/topics')).includes('budget.bytes'));
-  await sendLines(first.api, 'quiet', ['the oldest line']);
+  await deliver(first.api, 'quiet', ['the oldest line']);
   await flood(first);
   await first.kill();
   const second = await loggers.inSync(loggers.all.map(({ id }) => id));
@@ -62,5 +75,7 @@ test("a flood through a failover leaves another namespace's oldest line, and its
     });
     assert.match(await get(logger, '/api/v1/search?topic=pods.quiet'), /the oldest line/);
   }
-  assert.match(await get(first, '/metrics'), /topic_stored_bytes\{topic="pods.loud"\} \d{7}/);
+  await eventually('the flood has kept megabytes', async () =>
+    /topic_stored_bytes\{topic="pods.loud"\} \d{7}/.test(await get(await loggers.inSync(), '/metrics')),
+  );
 });
