@@ -16,7 +16,7 @@ export function trimBlockCaches(): void {
   for (const cache of caches) cache.trim();
 }
 
-/** By the head of a block, which is a new object whenever its file changes. */
+/** By the head of a block, which is a new object whenever its records change. */
 export class BlockCache<Value> {
   readonly #maxBytes: number;
   /** The least recently used first. */

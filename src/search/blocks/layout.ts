@@ -95,6 +95,14 @@ export interface ColumnLayout {
   readonly numbers?: NumbersLayout | undefined;
 }
 
+export interface SourcesLayout {
+  /** By row, the number of its source. 0 is none. */
+  readonly numbers: readonly Section[];
+  readonly columns: readonly ColumnLayout[];
+  /** Fields of the records that follow from their source. */
+  readonly resource: readonly ColumnLayout[];
+}
+
 const KiB = 1024;
 
 export const SIZES = {

@@ -31,6 +31,8 @@ export class PartitionIndex {
   #blocks: Block[] = [];
   /** With the number of their blocks that are left. */
   readonly #shared = new Map<SharedWords, number>();
+  /** Null after a change. The size of all partitions is asked for after each block of any. */
+  #sizeBytes: number | null = null;
   /** Offsets below it are not indexed again: their blocks made room for newer ones. */
   floor = 0;
   /** What searches have read from a bucket without an index. Nothing else is fetched to be indexed. */
@@ -45,10 +47,11 @@ export class PartitionIndex {
   }
 
   get sizeBytes(): number {
-    let sum = 0;
-    for (const block of this.#blocks) sum += block.sizeBytes;
-    for (const shared of this.#shared.keys()) sum += endOfBuckets(shared);
-    return sum;
+    this.#sizeBytes ??= [
+      ...this.#blocks.map(({ sizeBytes }) => sizeBytes),
+      ...Array.from(this.#shared.keys(), endOfBuckets),
+    ].reduce((sum, one) => sum + one, 0);
+    return this.#sizeBytes;
   }
 
   #pathOf({ from, to }: Span): string {
@@ -82,6 +85,7 @@ export class PartitionIndex {
 
   /** A shared table goes with its last block. */
   #countBlocks(shared: SharedWords | null, more: number): void {
+    this.#sizeBytes = null;
     if (shared === null) return;
     const count = (this.#shared.get(shared) ?? 0) + more;
     this.#shared.set(shared, count);
@@ -114,6 +118,7 @@ export class PartitionIndex {
     for (const block of this.#blocks) if (block.from < head.to && block.to > head.from) this.remove(block);
     const path = this.#pathOf(head);
     this.#write(path, bytes);
+    this.#sizeBytes = null;
     this.#blocks = this.#blocks.toSpliced(this.#placeOf(head.from), 0, blockOf(path, head));
   }
 
@@ -168,6 +173,7 @@ export class PartitionIndex {
   removeAll(): void {
     for (const { path } of [...this.#blocks, ...this.#shared.keys()]) removeFile(path);
     this.#shared.clear();
+    this.#sizeBytes = null;
     this.#blocks = [];
   }
 }

@@ -11,16 +11,8 @@ import type { OpenBlock } from './block.ts';
 import { type Base, mapped, planesOf, readPlanes } from './codes.ts';
 import { ColumnWriter, fitsDictionary } from './column-writer.ts';
 import type { Hidden } from './hidden.ts';
-import { type ColumnLayout, SOURCE_BASE } from './layout.ts';
+import { type ColumnLayout, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import type { Section, SectionWriter } from './sections.ts';
-
-export interface SourcesLayout {
-  /** By row, the number of its source. 0 is none. */
-  readonly numbers: readonly Section[];
-  readonly columns: readonly ColumnLayout[];
-  /** Fields of the records that follow from their source. */
-  readonly resource: readonly ColumnLayout[];
-}
 
 /** A block ends at these. With the first, the values of a field fit into a dictionary in any characters. */
 const FIELD_CHARS_MAX = 512 * 1024;
