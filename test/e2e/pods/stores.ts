@@ -22,16 +22,19 @@ function withFrames(file: Buffer): Buffer[] {
   return parts;
 }
 
-async function filesIn(folder: string): Promise<Buffer[]> {
+async function filesIn(folder: string, prefix = ''): Promise<Buffer[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   return Promise.all(
-    entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => readFile(join(parentPath, name))),
+    entries
+      .filter((entry) => entry.isFile() && entry.name.startsWith(prefix))
+      .map(({ parentPath, name }) => readFile(join(parentPath, name))),
   );
 }
 
 /** By the name of the place. Rejects if a file is deleted meanwhile. */
 export async function storedBytes(stack: Stack, s3: S3Server, url: string): Promise<[string, Buffer][]> {
-  const places: Record<string, Buffer[]> = { queues: await filesIn(HOST_PATH), bucket: [] };
+  // Beside the queues, the receivers keep the first 1,000 bytes of each log file as they are, to recognize the file.
+  const places: Record<string, Buffer[]> = { queues: await filesIn(HOST_PATH, 'exporter_'), bucket: [] };
   for (const { name } of await stack.loggers()) {
     const { volumeName } = (await stack.namespace.get('pvc', `data-${name}`)).spec;
     places[name] = await filesIn((await stack.namespace.get('pv', volumeName)).spec.hostPath.path);
