@@ -17,7 +17,7 @@ export interface Reader {
 interface Operation {
   readonly operationId: string;
   readonly security: readonly { token?: string[] }[];
-  readonly parameters?: readonly { name: string; in: string; required?: true }[];
+  readonly parameters?: readonly { name: string; in: 'path' | 'query' | 'header'; required?: true }[];
 }
 type Route = Operation & { readonly method: string; readonly path: string };
 
@@ -28,6 +28,9 @@ const VALUES: Readonly<Record<string, string>> = {
   id: '1',
   timestamp: '0',
 };
+
+/** The requests that could reach other namespaces, by where a route takes its topic. */
+const WIDE_TOPICS = { nowhere: [null], path: ['pods'], query: [null, '*'], header: ['*'] };
 
 async function readingRoutes(url: string): Promise<Route[]> {
   const paths: Record<string, Record<string, Operation>> = JSON.parse(
@@ -41,7 +44,7 @@ async function readingRoutes(url: string): Promise<Route[]> {
 }
 
 /** Where the route takes a topic, if anywhere. */
-const placeOf = ({ parameters = [] }: Route): string | undefined =>
+const placeOf = ({ parameters = [] }: Route) =>
   parameters.find(({ name }) => name === 'topic' || name === 'X-Scope-OrgID')?.in;
 
 function ask(url: string, route: Route, token: string, topic: string | null, offset = 0): Promise<Answer> {
@@ -75,6 +78,7 @@ function ask(url: string, route: Route, token: string, topic: string | null, off
 /** `url` is the leader's. Resolves with the number of routes. */
 export async function assertHttpAccess(url: string, { token, may }: Reader): Promise<number> {
   const namespaces = Object.keys(may);
+  const hidden = namespaces.filter((one) => !may[one]);
   const routes = await readingRoutes(url);
   const listed = await send(`${url}/api/v1/topics`, { headers: { authorization: `Bearer ${token}` } });
   const { topics = [] } = JSON.parse(listed.text) as { topics?: { name: string; commit: number }[] };
@@ -90,10 +94,10 @@ export async function assertHttpAccess(url: string, { token, may }: Reader): Pro
       if (status === 403)
         assert.ok(text.includes(`[pods/log], verbs: [get]} in the namespace ${namespace}`), text);
     }
-    for (const topic of place === undefined ? [null] : [null, '*', 'pods*', 'pods']) {
+    for (const topic of hidden.length === 0 ? [] : WIDE_TOPICS[place ?? 'nowhere']) {
       const { status, text } = await ask(url, route, token, topic);
       assert.ok(status < 500, `${operationId}: ${text}`);
-      for (const namespace of namespaces.filter((one) => !may[one]))
+      for (const namespace of hidden)
         assert.ok(!text.includes(namespace), `${operationId} of ${topic} reveals ${namespace}: ${text}`);
     }
   }

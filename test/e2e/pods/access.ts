@@ -42,19 +42,22 @@ const tokenOf = async (
   flags = ['--audience=distributed-logger'],
 ): Promise<string> => (await logs.kubectl(['create', 'token', account, ...flags])).trim();
 
-/** Local ports for the leader's. The API server's proxy to pods would drop the Authorization header. */
-export async function forwardToLeader(logs: Namespace) {
+/** The leader's ports: directly on the lab, else through port-forwards. The API server's proxy to pods would drop the Authorization header. */
+async function reachLeader(logs: Namespace) {
+  type Pod = { metadata: { name: string }; status: { podIP: string } };
+  const { metadata, status } = await eventually('a pod leads', async () => {
+    const pods = await logs.pods<Pod>('distributed-logger/role=leader');
+    return pods.length === 1 && pods[0];
+  });
+  const host = LAB === '' ? HOST : status.podIP;
   const ended = new AbortController();
   const { signal } = ended;
   const loggers = await KubeLoggers.open({ namespace: logs.name }, signal);
-  const leader = await eventually('a pod leads', async () => {
-    const pods = await logs.pods<{ metadata: { name: string } }>('distributed-logger/role=leader');
-    return pods.length === 1 && pods[0]?.metadata.name;
-  });
   const listen = async (port: number): Promise<number> => {
+    if (host !== HOST) return port;
     const server = createServer({ noDelay: true }, (client) => {
       loggers
-        .dial(leader, port, signal)
+        .dial(metadata.name, port, signal)
         .then((pod) => Promise.all([pipeline(client, pod, { signal }), pipeline(pod, client)]))
         .catch(() => client.destroy());
     });
@@ -62,8 +65,8 @@ export async function forwardToLeader(logs: Namespace) {
     return (server.address() as AddressInfo).port;
   };
   return {
-    url: `http://${HOST}:${await listen(API_PORT)}`,
-    broker: { host: HOST, port: await listen(KAFKA_PORT) },
+    url: `http://${host}:${await listen(API_PORT)}`,
+    broker: { host, port: await listen(KAFKA_PORT) },
     [Symbol.asyncDispose](): Promise<void> {
       ended.abort();
       return loggers.close();
@@ -80,7 +83,7 @@ async function asCanI({ stack: { namespace: logs }, shop, noisy }: Installed): P
     '--clusterrole=view',
     `--serviceaccount=${logs.name}:team`,
   ]);
-  await using leader = await forwardToLeader(logs);
+  await using leader = await reachLeader(logs);
   const answers: boolean[] = [];
   for (const account of ['stranger', 'team', `${NAME}-admin`]) {
     const may: Record<string, boolean> = {};
@@ -151,7 +154,7 @@ async function withKubeconfigs({ stack: { namespace: logs }, shop, noisy }: Inst
 }
 
 async function revoked({ stack: { namespace: logs }, shop }: Installed): Promise<void> {
-  await using leader = await forwardToLeader(logs);
+  await using leader = await reachLeader(logs);
   const headers = { ...bearer(await tokenOf(logs, 'team')).headers, accept: 'text/event-stream' };
   const tail = await open(`${leader.url}/api/v1/search?topic=pods*`, { headers });
   assert.equal(tail.statusCode, 200);
@@ -162,7 +165,7 @@ async function revoked({ stack: { namespace: logs }, shop }: Installed): Promise
 }
 
 async function cutOff({ stack: { namespace: logs } }: Installed): Promise<void> {
-  await using leader = await forwardToLeader(logs);
+  await using leader = await reachLeader(logs);
   const { items } = await logs.get<{ items: { data?: Record<string, string> }[] }>('secrets');
   const [collector = ''] = atob(
     items.flatMap(({ data }) => data?.['produce.chart-collector'] ?? [])[0] ?? '',
