@@ -21,7 +21,7 @@ annotations:
       url: https://developer.hashicorp.com/consul
     - name: Prometheus Operator
       url: https://prometheus-operator.dev
-  # Of this version. docs/how-to/upgrade.md lists what to do before an upgrade.
+  # Of this version. CHANGELOG.md lists what to do before an upgrade.
   artifacthub.io/changes: |
     - kind: added
       description: values-pods.yaml, with access by RBAC, generated Secrets, a topic for each namespace, masking and Events

@@ -1,6 +1,6 @@
 # Turns on everything that this chart offers for security:
 #   helm install demo charts/distributed-logger --values charts/distributed-logger/values-secure.yaml
-# Create the Secrets first: docs/how-to/secure-on-kubernetes.md has the commands and explains each setting. All pods but the
+# Create the Secrets first: docs/how-to/secure.md has the commands and explains each setting. All pods but the
 # collector's meet the restricted Pod Security Standard with or without this file.
 
 api:

@@ -122,7 +122,7 @@ api:
   # Log a line for each search, refusal and change.
   audit: false
   tls:
-    # Existing Secret of the type kubernetes.io/tls with ca.crt, as cert-manager makes it: turns on HTTPS for the API. docs/how-to/secure-on-kubernetes.md lists the names for the certificate. Empty: HTTP.
+    # Existing Secret of the type kubernetes.io/tls with ca.crt, as cert-manager makes it: turns on HTTPS for the API. docs/how-to/secure.md lists the names for the certificate. Empty: HTTP.
     secretName: ""
   tokens:
     # Existing Secret with the API's bearer tokens. Its keys are roles (produce, read, operate), optionally with a suffix such as read.grafana; each has one token a line. Empty: the API needs no token.
@@ -136,7 +136,7 @@ api:
       key: token
 
 kafka:
-  # Serve Kafka's clients (docs/how-to/use-kafka-clients.md) at port 9092 of the Service of all loggers. api.tls and api.tokens apply to them too.
+  # Serve Kafka's clients (docs/how-to/topics.md) at port 9092 of the Service of all loggers. api.tls and api.tokens apply to them too.
   enabled: false
   # Name of the default topic. Empty: the name of the cluster of loggers.
   topic: ""
@@ -149,7 +149,7 @@ kafka:
     annotations: {}
 
 bucket:
-  # S3 bucket for backups and for the records that leave the volumes (docs/how-to/use-a-bucket.md), as s3://bucket/prefix. logger.retentionBytes and logger.retentionMs then only bound the volumes. Empty: none. off: leave the bucket, and give up the records that only it has.
+  # S3 bucket for backups and for the records that leave the volumes (docs/how-to/retention.md), as s3://bucket/prefix. logger.retentionBytes and logger.retentionMs then only bound the volumes. Empty: none. off: leave the bucket, and give up the records that only it has.
   url: ""
   # URL of the S3 server. Empty: AWS.
   endpoint: ""
@@ -215,7 +215,7 @@ ingress:
   enabled: false
   # IngressClass of the controller. Empty: the cluster's default.
   ingressClassName: ""
-  # Annotations of the Ingress. The controller must pass bodies of 4 MiB, wait more than 60 s for an answer, and use HTTPS to the loggers with api.tls: see docs/how-to/load-balancer.md.
+  # Annotations of the Ingress. The controller must pass bodies of 4 MiB, wait more than 60 s for an answer, and use HTTPS to the loggers with api.tls: see docs/how-to/install.md.
   annotations: {}
   # How the paths are compared with those of requests.
   pathType: Prefix
@@ -406,7 +406,7 @@ consul:
       name: ""
       # Key of that key in the Secret.
       key: key
-  # Number of Consul servers: 1, 3 or 5. docs/how-to/upgrade.md explains how to change it.
+  # Number of Consul servers: 1, 3 or 5. docs/how-to/install.md explains how to change it.
   replicas: 3
   image:
     # Consul's image. It must have a shell and curl, like the official one.

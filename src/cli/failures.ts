@@ -152,7 +152,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'members-managed':
     'on Kubernetes, change the number of replicas: kubectl scale statefulset NAME --replicas N',
   'leader-present': `there is a leader, so no data is lost; ${STATUS}`,
-  'rebuild-impossible': 'docs/how-to/change-members.md explains what a rebuild needs',
+  'rebuild-impossible': 'docs/how-to/recover.md explains what a rebuild needs',
   'offset-gone': 'these records were deleted: dlog tail --from earliest starts at the first stored record',
   'body-too-large': 'send less at once, or increase DLOG_BODY_LIMIT_BYTES of the loggers',
   'record-too-large': 'send smaller records, or increase DLOG_RECORD_LIMIT_BYTES of the loggers',
@@ -172,8 +172,8 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'bucket-unavailable': 'dlog health says what is wrong with the bucket',
   'backup-unfinished':
     'dlog health says what is wrong with the bucket; a large backup needs a longer --timeout',
-  'no-bucket': 'set DLOG_BUCKET_URL: docs/how-to/use-a-bucket.md',
-  'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/use-a-bucket.md',
+  'no-bucket': 'set DLOG_BUCKET_URL: docs/how-to/retention.md',
+  'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/retention.md',
   'bucket-damaged': 'see docs/how-to/runbooks/bucket-damaged.md',
   'access-unavailable':
     "the loggers get no answer from Kubernetes' API server: retry, and look for review-failed in their output",

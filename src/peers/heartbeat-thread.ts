@@ -1,4 +1,4 @@
-// Entry point of the heartbeat thread, which heartbeats.ts controls. It has its own listener and connections. See docs/internals/wire.md.
+// Entry point of the heartbeat thread, which heartbeats.ts controls. It has its own listener and connections. See docs/internals/protocol.md.
 import { type MessagePort, workerData } from 'node:worker_threads';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import type { Heartbeat } from '../replica/index.ts';

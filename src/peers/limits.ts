@@ -1,5 +1,5 @@
 // Limits and timings of the connections between loggers. Limits that other parts depend on are in src/limits.ts.
-// docs/internals/wire.md explains the choices.
+// docs/internals/protocol.md explains the choices.
 
 const KiB = 1024;
 const MiB = 1024 * KiB;

@@ -1,5 +1,5 @@
 // Implements the driver's `Transport` with links over TCP or TLS. Links for messages run on the main thread, heartbeats on a separate one
-// (heartbeats.ts). docs/internals/wire.md describes the protocol.
+// (heartbeats.ts). docs/internals/protocol.md describes the protocol.
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type KafkaAddresses, parseHostPort } from '../lib/addresses.ts';

@@ -263,7 +263,7 @@ function isInDoubt({ machines, checker, consul }: Cluster): boolean {
   return isGone && machines.some(({ driver }) => driver?.state.uncertain === true);
 }
 
-/** Follows docs/how-to/change-members.md for a lost majority. */
+/** Follows docs/how-to/recover.md for a lost majority. */
 function rebuildWithoutTheLost(cluster: Cluster, alive: () => boolean): Promise<boolean> {
   cluster.trace('the operator removes the register');
   cluster.checker.counting = false;

@@ -9,7 +9,7 @@ export type Use = (typeof USES)[number];
 
 export const tlsSecret = (use: Use): string => `distributed-logger-${use}-tls`;
 
-/** The names that the chart's programs connect to, as listed in docs/how-to/secure-on-kubernetes.md. */
+/** The names that the chart's programs connect to, as listed in docs/how-to/secure.md. */
 export function certificateNames(use: Use, fullname: string, namespace: string): string[] {
   const peers = `*.${fullname}-headless.${namespace}.svc`;
   if (use === 'peer') return [peers];

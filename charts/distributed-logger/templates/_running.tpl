@@ -24,7 +24,7 @@ nothing runs, and its part may change.
 {{- if .Values.consul.enabled -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-consul" $fullname) -}}
 {{- if lt (int $.Values.consul.replicas) (int .spec.replicas) -}}
-{{- fail (printf "consul.replicas cannot go down from %v to %v: Consul would still count the removed servers in its majority. See docs/how-to/upgrade.md" .spec.replicas $.Values.consul.replicas) -}}
+{{- fail (printf "consul.replicas cannot go down from %v to %v: Consul would still count the removed servers in its majority. See docs/how-to/install.md" .spec.replicas $.Values.consul.replicas) -}}
 {{- end -}}
 {{- include "distributed-logger.checkVolume" (list . "consul" $.Values.consul) -}}
 {{- include "distributed-logger.checkAtOnce" (list . "consul.tls" "/secrets/tls" $.Values.consul.tls.secretName) -}}
@@ -40,17 +40,17 @@ nothing runs, and its part may change.
 {{- $persistence := (index . 2).persistence -}}
 {{- $size := $claim.resources.requests.storage -}}
 {{- if ne (include "distributed-logger.bytes" $size) (include "distributed-logger.bytes" $persistence.size) -}}
-{{- fail (printf "%s.persistence.size is %s and cannot change in place. See docs/how-to/resize.md" $role $size) -}}
+{{- fail (printf "%s.persistence.size is %s and cannot change in place. See docs/how-to/install.md" $role $size) -}}
 {{- end -}}
 {{- if ne ($claim.storageClassName | default "") ($persistence.storageClass | default "") -}}
-{{- fail (printf "%s.persistence.storageClass is %q and cannot change in place. See docs/how-to/resize.md" $role ($claim.storageClassName | default "")) -}}
+{{- fail (printf "%s.persistence.storageClass is %q and cannot change in place. See docs/how-to/install.md" $role ($claim.storageClassName | default "")) -}}
 {{- end -}}
 {{- end -}}
 
 {{/* For settings with which pods cannot talk to pods without them. Takes (list <StatefulSet> "values" "its mark in the pod" <whether it is wanted>). */}}
 {{- define "distributed-logger.checkAtOnce" -}}
 {{- if ne (contains (index . 2) (toJson (index . 0).spec.template)) (not (empty (index . 3))) -}}
-{{- fail (printf "%s must change in all pods at once: delete the StatefulSets first, see docs/how-to/secure-on-kubernetes.md. The volumes remain" (index . 1)) -}}
+{{- fail (printf "%s must change in all pods at once: delete the StatefulSets first, see docs/how-to/secure.md. The volumes remain" (index . 1)) -}}
 {{- end -}}
 {{- end -}}
 

@@ -1,5 +1,5 @@
 // Slows down readers that are far behind while this logger takes appends. They would use all the processor time that they can
-// get, and an append, which needs several turns of the event loop, would wait in each (docs/internals/performance.md).
+// get, and an append, which needs several turns of the event loop, would wait in each (docs/internals/architecture.md).
 // Followers take no appends, so they serve readers at full speed.
 import { linked } from '../../lib/linked.ts';
 import type { AppendGate, PartitionLog } from '../../service/index.ts';

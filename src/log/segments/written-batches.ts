@@ -1,5 +1,5 @@
 // Recent batches that are already in a file, oldest first. Keeping thousands of new objects per second for several
-// seconds makes V8 collect the whole heap every few seconds, which delays appends (docs/internals/performance.md).
+// seconds makes V8 collect the whole heap every few seconds, which delays appends (docs/internals/architecture.md).
 // Therefore small batches are copied into one ring buffer and copied out when they are read, so no caller ever holds
 // memory of the ring. Large batches are few and keep their own buffers.
 

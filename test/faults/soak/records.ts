@@ -24,7 +24,7 @@ const PAGE_RECORDS = 5000;
 
 const textOf = (number: number): string => `${number} ${hash('sha512', String(number))}`;
 
-/** With the settings of docs/how-to/use-kafka-clients.md for a quick failover. */
+/** With the settings of docs/reference/kafka.md for a quick failover. */
 const kafkaOf = ({ kafka }: Scene): Kafka =>
   new Kafka({
     brokers: [kafka],
