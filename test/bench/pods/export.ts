@@ -8,8 +8,8 @@ import { BUCKET, S3Server } from '../../support/s3-server.ts';
 import type { Report } from '../reports.ts';
 import { built, imageEnvironment } from '../rig.ts';
 import { shown } from '../table.ts';
-import { requestsOf } from './requests.ts';
-import { BY_NAMESPACE, ingest, startLoggers } from './store.ts';
+import { requestsOf, send } from './requests.ts';
+import { BY_NAMESPACE, startLoggers } from './store.ts';
 import { type TextOptions, textName, Workload } from './workload.ts';
 
 /** A worker's usage can be read only while it lives. */
@@ -37,8 +37,9 @@ export async function tableExport(options: TextOptions) {
 
 async function fill(requests: readonly Buffer[], environment: Record<string, string>): Promise<void> {
   await using rig = await startLoggers(1, environment);
-  await ingest(rig, BY_NAMESPACE, requests);
-  await using client = new LogClient({ target: (await rig.leader()).api });
+  const { api } = await rig.leader();
+  await send(`${api}/v1/logs`, BY_NAMESPACE, requests);
+  await using client = new LogClient({ target: api });
   await client.backup();
 }
 
