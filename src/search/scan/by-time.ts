@@ -40,6 +40,11 @@ interface Match {
 /** Each block that is filtered ahead holds a bit for each of its rows. */
 const AHEAD_BLOCKS_MAX = 512;
 
+/** Many topics each give a few matches, which are sent together up to this size. */
+const SLICE_BYTES = 256 * 1024;
+
+const sizeOfAll = (hits: readonly Hit[]): number => hits.reduce((sum, hit) => sum + sizeOf(hit), 0);
+
 export class TimeSearch implements Collector {
   readonly #partitions: readonly WalkParts[];
   readonly #request: SearchRequest;
@@ -84,15 +89,24 @@ export class TimeSearch implements Collector {
 
   async next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>> {
     const hits = this.#release(isLate);
-    // Matches are sent before the next read, which may take long or fail.
-    while (hits.length === 0 && !this.#isDone && !isLate) {
+    for (let sizeBytes = sizeOfAll(hits); !this.#isDone && !isLate; ) {
+      if (hits.length > 0 && (sizeBytes >= SLICE_BYTES || !this.#isNextQuick)) break;
       await this.#step(isOver);
-      hits.push(...this.#release(false));
+      const released = this.#release(false);
+      hits.push(...released);
+      sizeBytes += sizeOfAll(released);
       if (isOver()) break;
     }
     const left = this.#pieces.reduce((sum, { from, to }) => sum + to - from, this.#kept.length);
     const byTime = { after: this.#after, left: left + (this.#dropped === null ? 0 : 1) };
     return { hits, byTime, isDone: this.#isDone };
+  }
+
+  /** Otherwise the matches so far are sent first, since a scan may take long and a bucket may fail. */
+  get #isNextQuick(): boolean {
+    const next = this.#pieces.at(-1);
+    const isLocal = next?.kind === 'block' && next.from >= next.parts.range.partition.localFirst;
+    return isLocal && next.walk !== undefined && !this.#isBeyond(next, this.#dropped?.[0]);
   }
 
   get #isDone(): boolean {

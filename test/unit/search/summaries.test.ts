@@ -1,9 +1,12 @@
 // Pods' lines in several topics and both forms: what the index answers without records, against the lines as they were made.
+
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { BOUNDS } from '../../../src/api/bounds.ts';
 import * as answers from '../../../src/api/loki/answers.ts';
 import { OpenBlock } from '../../../src/search/blocks/block.ts';
 import { SectionReader } from '../../../src/search/blocks/sections.ts';
+import { decodeCursor } from '../../../src/search/index.ts';
 import { Records } from '../../../src/search/records/records.ts';
 import { compactOf } from '../../support/logql-model.ts';
 import { NOON_MS, nanos } from '../../support/loki.ts';
@@ -180,4 +183,47 @@ test('lines that retention has removed from a block no longer count', async () =
   await checkVolume('{}', () => true);
   await checkHistogram(0, 16_000);
   await checkPods(0);
+});
+
+test('a page by time is filled from older lines if the newest are deleted meanwhile', async ({ mock }) => {
+  const [shop, mixed] = topics;
+  const { read } = mixed;
+  mock.method(mixed, 'read', (...place) => {
+    mixed.partition(0).offsets.first = LINES;
+    return read(...place);
+  });
+  const { hits } = await logger.search({
+    query: '',
+    output: { kind: 'rows-by-time', limit: 150, after: null },
+  });
+  const times = shop.partition(0).records.map(({ timeMs }) => timeMs);
+  assert.deepEqual(
+    hits.map(({ members }) => JSON.parse(`{${members}}`).time),
+    times.sort((a, b) => b - a).slice(0, 150),
+  );
+});
+
+test('a search of 511 topics has a cursor that fits a request, and follows only those that grow', async ({
+  mock,
+}) => {
+  const many = Array.from({ length: 511 }, (_, at) => new ModelTopic(1, `pods.${at}`));
+  const append = (topic) => topic.partition(0).append({ records: [{ value: 'up' }], codec: 'none' }, NOON_MS);
+  for (const topic of many) {
+    Object.assign(topic.partition(0).offsets, { first: 1e10, commit: 1e10 });
+    append(topic);
+  }
+  using own = loggerOf(many);
+  const request = { query: 'up', output: { kind: 'rows', limit: 1000 } };
+  const { hits, follow } = await own.search(request);
+  assert.equal(hits.length, many.length);
+  assert.ok(follow.length < 0.7 * BOUNDS.maxHeaderBytes);
+  append(many[300]);
+  const opened = mock.method(own, 'open');
+  const next = await own.search({ ...request, ...decodeCursor(own.scope, follow) });
+  assert.deepEqual(
+    next.hits.map(({ members }) => JSON.parse(`{${members}}`).topic),
+    ['pods.300'],
+  );
+  assert.equal(opened.mock.calls[0].arguments[0].ranges.length, 1);
+  assert.deepEqual((await own.search({ ...request, ...decodeCursor(own.scope, next.follow) })).hits, []);
 });
