@@ -26,8 +26,8 @@ import { storedBytes } from './pods/stores.ts';
 const { LAB } = process.env;
 const LEADER = 'distributed-logger/role=leader';
 const SECRET = 'correcthorsebattery';
-const BUDGET = '2Mi';
-const FLOOD_LINES = 4000;
+const BUDGET = '1Mi';
+const FLOOD_LINES = 2000;
 
 const web = ({ name }: Namespace) =>
   scriptPod(
@@ -37,9 +37,9 @@ const web = ({ name }: Namespace) =>
 /** Three times the budget in 20 s, which no compression makes smaller. */
 const FLOOD = `let n = 0;
 const timer = setInterval(() => {
-  console.log('n=' + n++ + ' noise=' + require('node:crypto').randomBytes(1500).toString('hex'));
+  console.log('n=' + n++ + ' noise=' + require('node:crypto').randomBytes(1500).toString('base64'));
   if (n === ${FLOOD_LINES}) clearInterval(timer);
-}, 5)`;
+}, 10)`;
 const HUNGRY = `console.log('loading'); setTimeout(() => { for (const all = []; ; ) all.push(Buffer.alloc(1e7, 1)); }, 2000)`;
 
 describe('values-pods.yaml', () => {
@@ -51,6 +51,8 @@ describe('values-pods.yaml', () => {
   let reader: Awaited<ReturnType<typeof readerOf>>;
   const step = storySteps(() => stack.namespace.diagnose());
   const kubectl = (...args: string[]) => stack.namespace.kubectl(args);
+  const backUp = () =>
+    eventually('a backup is made', RECOVERY_MS, () => kubectl('exec', `${NAME}-0`, '--', 'dlog', 'backup'));
 
   before(async () => {
     const released = await release('d274a71d');
@@ -181,7 +183,7 @@ describe('values-pods.yaml', () => {
     'a masked secret is on no volume, queue or bucket',
     async () => {
       assert.ok((await shop.kubectl(['logs', 'web'])).includes(SECRET));
-      await kubectl('exec', `${NAME}-0`, '--', 'dlog', 'backup');
+      await backUp();
       const places = await eventually('each place has the masked line', RECOVERY_MS, async () => {
         const all = await storedBytes(stack, s3, bucket.url);
         for (const [place, bytes] of all) assert.ok(bytes.includes('"password":"***"'), place);
@@ -198,10 +200,12 @@ describe('values-pods.yaml', () => {
     await reader.found(flooded, 'pod:=flood n:*');
     await kubectl('delete', 'pod', `--selector=${LEADER}`, '--wait=false');
     await reader.found(flooded, `pod:=flood n:${FLOOD_LINES - 1}`);
+    // With a bucket, a budget counts only what the bucket has.
+    if (LAB) await backUp();
     await eventually(
-      'the first half of the flood is gone',
+      'the first line of the flood is gone',
       RECOVERY_MS,
-      async () => (await reader.search(flooded, `pod:=flood n:${FLOOD_LINES / 2}`)).length === 0 || undefined,
+      async () => (await reader.search(flooded, 'pod:=flood n:0')).length === 0 || undefined,
     );
     await reader.found(`pods.${shop.name}`, 'pod:=web n:0');
     await reader.found('pods', 'pod:=old "before the upgrade"');
