@@ -1,4 +1,4 @@
-// The installations that touch nothing outside their namespace. They mostly wait for Kubernetes, so several run at a time.
+// The installations that touch nothing outside their namespace. Two run at a time: one works while the other waits for Kubernetes.
 import { describe } from 'node:test';
 import { S3_HOST } from '../support/kube-bucket.ts';
 import { RELEASES } from '../support/releases.ts';
@@ -9,10 +9,10 @@ import { scaleSuite } from './independent/scale.ts';
 import { secureSuite } from './independent/secure.ts';
 import { upgradeSuite } from './independent/upgrade.ts';
 
-/** A suite would inherit the concurrency. */
-const IN_ORDER = { concurrency: 1 };
+/** A suite would inherit both. */
+const IN_ORDER = { concurrency: 1, timeout: 20 * 60_000 };
 
-describe('independent installations', { concurrency: 3 }, () => {
+describe('independent installations', { concurrency: 2, timeout: Infinity }, () => {
   describe('the number of loggers, by Helm and by kubectl scale', IN_ORDER, scaleSuite);
   describe('the secured stack on a cluster', IN_ORDER, secureSuite);
   for (const name of RELEASES)

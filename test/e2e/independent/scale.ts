@@ -18,7 +18,7 @@ export function scaleSuite(): void {
     const version = await run('helm', ['version', '--template', '{{.Version}}']);
     console.log(`helm ${version}`);
     appliesOnServer = !version.startsWith('v3.');
-    stack = await Stack.install();
+    stack = await Stack.install({ producer: { ...defaults.producer, rate: 2 } });
   });
   after(async () => {
     await stack?.[Symbol.asyncDispose]();
