@@ -61,7 +61,7 @@ async function addMegabyte({ apis: [api], cluster }: Loggers): Promise<void> {
   const polls = [...workload.polls(workload.textBytes / 1e6 + 1)];
   for (const { pod, lines: written } of polls.flatMap(({ pods }) => pods))
     lines.push(...written.map((line) => ({ ...line, pod, cluster })));
-  await send(`${api}/v1/logs`, 'pods.{namespace}', requestsOf(polls));
+  await send(`${api}/v1/logs`, 'pods.{namespace}', await requestsOf(polls));
   await call(api, 'POST', 'backups');
 }
 

@@ -24,9 +24,9 @@ async function coresDuring(rig: Rig, work: () => Promise<unknown>): Promise<numb
 export async function capacity(options: TextOptions, pacedSeconds: number) {
   const megabytes = options.megabytes + (BYTES_PER_MS * pacedSeconds) / 1000;
   const workload = new Workload({ ...options, megabytes });
-  const requests = requestsOf(workload.polls(options.megabytes));
+  const requests = await requestsOf(workload.polls(options.megabytes));
   const { lines, textBytes } = workload;
-  const later = requestsOf(workload.polls(megabytes));
+  const later = await requestsOf(workload.polls(megabytes));
   await using rig = await startLoggers(3);
   const ingested = await ingest(rig, BY_NAMESPACE, requests);
   const { api } = await rig.leader();

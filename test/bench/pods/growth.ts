@@ -33,9 +33,9 @@ export async function growth(options: TextOptions) {
   const workload = new Workload({ ...options, megabytes: TIMES * megabytes });
   await using rig = await startLoggers(1);
   const { api, pid } = await rig.leader();
-  const nextRequests = (times: number): Buffer[] => requestsOf(workload.polls(times * megabytes));
+  const nextRequests = (times: number): Promise<Buffer[]> => requestsOf(workload.polls(times * megabytes));
   const stage = async (times: number) => {
-    await ingest(rig, BY_NAMESPACE, nextRequests(times));
+    await ingest(rig, BY_NAMESPACE, await nextRequests(times));
     const terms = { ...termsOf(workload, options), sinceMs: workload.nowMs - periodMs };
     return {
       works: await allTimed(loggerAsks(api, ALL_TOPICS, terms), pid as number),
@@ -44,7 +44,7 @@ export async function growth(options: TextOptions) {
   };
   const short = await stage(1);
   for (let times = 2; times < TIMES; times += 1)
-    await send(`${api}/v1/logs`, BY_NAMESPACE, nextRequests(times));
+    await send(`${api}/v1/logs`, BY_NAMESPACE, await nextRequests(times));
   const long = await stage(TIMES);
   const older = workload.lines * (1 - (periodMs * BYTES_PER_MS) / workload.textBytes);
   return {

@@ -13,7 +13,7 @@ const NAMESPACES = 100;
 
 export async function namespaces(options: TextOptions) {
   const workload = new Workload(options, NAMESPACES);
-  const requests = requestsOf(workload.polls(options.megabytes));
+  const requests = await requestsOf(workload.polls(options.megabytes));
   const terms = termsOf(workload, options);
   const side = async (topic: string) => {
     await using rig = await startLoggers(1);

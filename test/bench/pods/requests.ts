@@ -1,5 +1,5 @@
 // Polls as the chart's collector sends them: OTLP in protobuf, with gzip. They are made in advance, so the sender needs little processor time.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import protobuf from 'protobufjs/minimal.js';
 import { Pool } from 'undici';
@@ -54,7 +54,15 @@ export function requestOf({ atMs, pods }: Poll, withSeverity = false): Buffer {
   return Buffer.from(gzipSync(writer.finish(), { level: 1 }));
 }
 
-export const requestsOf = (polls: Iterable<Poll>): Buffer[] => Array.from(polls, (poll) => requestOf(poll));
+export async function requestsOf(polls: Iterable<Poll>): Promise<Buffer[]> {
+  const requests: Buffer[] = [];
+  for (const poll of polls) {
+    requests.push(requestOf(poll));
+    // Node keeps each call's stream and chunk until the next tick, which would add up to gigabytes.
+    await setImmediate();
+  }
+  return requests;
+}
 
 /** As fast as they are answered, or at a fixed rate. */
 export async function send(

@@ -1,6 +1,7 @@
 // Pods' logs from the collector, and the questions of the page and of Grafana, beside VictoriaLogs.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import type { Report } from '../reports.ts';
 import { appendsBeside } from '../search/loggers.ts';
@@ -43,6 +44,7 @@ export async function search(options: TextOptions, seconds: number) {
   for (const poll of workload.polls(options.megabytes)) {
     ours.push(requestOf(poll));
     theirs.push(requestOf(poll, true));
+    await setImmediate(); // as in requestsOf
   }
   const terms = termsOf(workload, options);
   const own = await oneLogger(ours, terms, seconds);
