@@ -1,6 +1,6 @@
 // Tests which changes the chart refuses for a running release, and which values it keeps from it. Helm reads
 // these from the cluster (`lookup`). Here, a fake API server returns the objects as the chart created them;
-// test/e2e/independent/scale.ts uses a real cluster.
+// test/e2e/scale.test.ts uses a real cluster.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

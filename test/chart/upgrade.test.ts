@@ -1,5 +1,5 @@
 // Compares the chart with its earlier versions: for the same values, fields that Kubernetes refuses to change
-// must be equal. test/e2e/independent/upgrade.ts runs the upgrade under load.
+// must be equal. test/e2e/upgrade.test.ts runs the upgrade under load.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { earlierCharts } from '../support/earlier-charts.ts';

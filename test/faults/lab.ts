@@ -81,6 +81,13 @@ export class Lab {
     return run('nsenter', [`--net=/run/netns/lab-node-${numberOf(node)}`, '--', program, ...args]);
   }
 
+  /** Drops the packets from these nodes' pods to the API server, or lets them pass again. Kubelets and the host keep it. */
+  async podsToApiServer(what: 'cut' | 'join', nodes: readonly string[]): Promise<void> {
+    const rule = 'FORWARD -t mangle -p tcp --dport 6443 -j DROP'.split(' ');
+    for (const node of nodes)
+      await this.onNode(node, 'iptables', '-w', what === 'cut' ? '-I' : '-D', ...rule);
+  }
+
   apiServerPid(): number {
     return this.#pidOf('kube-apiserver');
   }

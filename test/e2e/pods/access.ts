@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { KubeLoggers } from '../../../src/cli/kube/index.ts';
+import { Lab } from '../../faults/lab.ts';
 import { assertHttpAccess, assertKafkaAccess } from '../../support/access-matrix.ts';
 import { assertProblem, open, send } from '../../support/api.ts';
 import { runCli, startCli } from '../../support/cli.ts';
@@ -173,7 +174,11 @@ async function cutOff({ stack: { namespace: logs } }: Installed): Promise<void> 
   const topic = `${leader.url}/api/v1/topics/pods.${logs.name}`;
   const commit = async (): Promise<number> => JSON.parse((await send(topic, bearer(collector))).text).commit;
   const admin = bearer(await tokenOf(logs, `${NAME}-admin`));
-  await run(LAB, ['api', 'cut']);
+  const lab = Lab.fromEnvironment() as Lab;
+  const nodes = (await logs.kubectl(['get', 'nodes', '--output=jsonpath={.items[*].metadata.name}']))
+    .trim()
+    .split(' ');
+  await lab.podsToApiServer('cut', nodes);
   try {
     assertProblem(await send(topic, admin), 'access-unavailable');
     const before = await commit();
@@ -181,7 +186,7 @@ async function cutOff({ stack: { namespace: logs } }: Installed): Promise<void> 
     assertProblem(await send(topic), 'unauthorized');
     await eventually('the collector appends', async () => (await commit()) > before);
   } finally {
-    await run(LAB, ['api', 'join']);
+    await lab.podsToApiServer('join', nodes);
   }
   await eventually('the reader is admitted', async () => (await send(topic, admin)).status === 200);
 }

@@ -1,18 +1,18 @@
 // A release loses all its volumes twice under load, and comes back from its bucket with unchanged values. Its table goes on.
 import assert from 'node:assert/strict';
-import { after, before } from 'node:test';
-import { fileAt } from '../../../src/export/files.ts';
-import { eventually } from '../../support/cluster.ts';
-import { BUCKET_SECRET, S3_HOST } from '../../support/kube-bucket.ts';
-import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, type Row, Stack } from '../../support/kube-stack.ts';
-import { storySteps } from '../../support/kube-story.ts';
-import { S3Server } from '../../support/s3-server.ts';
+import { after, before, describe } from 'node:test';
+import { fileAt } from '../../src/export/files.ts';
+import { eventually } from '../support/cluster.ts';
+import { BUCKET_SECRET, S3_HOST } from '../support/kube-bucket.ts';
+import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, type Row, Stack } from '../support/kube-stack.ts';
+import { storySteps } from '../support/kube-story.ts';
+import { S3Server } from '../support/s3-server.ts';
 
 /** Too long for the test, so that only an order or a stop makes a backup. */
 const BACKUP_MS = 3_600_000;
 const RECORDS = 500;
 
-export function bucketSuite(): void {
+describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not set' }, () => {
   let s3: S3Server;
   let stack: Stack;
   let url: string;
@@ -104,4 +104,4 @@ export function bucketSuite(): void {
   });
 
   step('the CronJob continues its table with the restored log', () => assertExported('second'));
-}
+});

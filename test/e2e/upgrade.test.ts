@@ -2,14 +2,14 @@
 // must keep sending, each number must be in the log once and in order, the loggers must be replaced one at a time and keep
 // their identity. Consul restarts meanwhile, because its command changes.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CONSUL_VERSION } from '../../../scripts/tools/index.ts';
-import { eventually } from '../../support/cluster.ts';
-import { loadReleaseImage } from '../../support/kube-images.ts';
-import { assertExactlyOnce, longestGapMs, numbersOf } from '../../support/kube-numbers.ts';
-import { CHART, defaults, IMAGE, LOGGERS, RECOVERY_MS, RELEASE, Stack } from '../../support/kube-stack.ts';
-import { type ReleaseName, release } from '../../support/releases.ts';
+import { CONSUL_VERSION } from '../../scripts/tools/index.ts';
+import { eventually } from '../support/cluster.ts';
+import { loadReleaseImage } from '../support/kube-images.ts';
+import { assertExactlyOnce, longestGapMs, numbersOf } from '../support/kube-numbers.ts';
+import { CHART, defaults, IMAGE, LOGGERS, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
+import { RELEASES, release } from '../support/releases.ts';
 
 const PROGRESS = 40;
 const WATCH_EVERY_MS = 500;
@@ -74,31 +74,32 @@ async function change(stack: Stack, args: readonly string[], image: string): Pro
   }
 }
 
-export function upgradeSuite(name: ReleaseName): void {
-  let stack: Stack;
-  let releasedImage: string;
-  before(async () => {
-    const released = await release(name);
-    const image = await loadReleaseImage(released);
-    releasedImage = `${image.repository}:${image.tag}`;
-    const consul = { ...defaults.consul, replicas: 1, image: { tag: CONSUL_VERSION } };
-    stack = await Stack.install({ image, consul }, { chart: released.chart });
-  });
-  after(async () => {
-    await stack?.[Symbol.asyncDispose]();
-  });
+for (const name of RELEASES)
+  describe(`an installation of ${name} under load`, () => {
+    let stack: Stack;
+    let releasedImage: string;
+    before(async () => {
+      const released = await release(name);
+      const image = await loadReleaseImage(released);
+      releasedImage = `${image.repository}:${image.tag}`;
+      const consul = { ...defaults.consul, replicas: 1, image: { tag: CONSUL_VERSION } };
+      stack = await Stack.install({ image, consul }, { chart: released.chart });
+    });
+    after(async () => {
+      await stack?.[Symbol.asyncDispose]();
+    });
 
-  test('is upgraded with --reuse-values', async () => {
-    const { repository, tag } = defaults.image;
-    const image = ['--set-string', `image.repository=${repository},image.tag=${tag}`];
-    await change(stack, ['upgrade', RELEASE, CHART, '--reuse-values', ...image, ...WAIT], IMAGE);
-    const own = JSON.parse(await stack.namespace.helm(['get', 'values', RELEASE, '--output', 'json']));
-    assert.deepEqual(
-      Object.keys(own).sort(),
-      Object.keys(defaults).sort(),
-      'no default has become a value of the user',
-    );
-  });
+    test('is upgraded with --reuse-values', async () => {
+      const { repository, tag } = defaults.image;
+      const image = ['--set-string', `image.repository=${repository},image.tag=${tag}`];
+      await change(stack, ['upgrade', RELEASE, CHART, '--reuse-values', ...image, ...WAIT], IMAGE);
+      const own = JSON.parse(await stack.namespace.helm(['get', 'values', RELEASE, '--output', 'json']));
+      assert.deepEqual(
+        Object.keys(own).sort(),
+        Object.keys(defaults).sort(),
+        'no default has become a value of the user',
+      );
+    });
 
-  test('is rolled back', () => change(stack, ['rollback', RELEASE, '1', ...WAIT], releasedImage));
-}
+    test('is rolled back', () => change(stack, ['rollback', RELEASE, '1', ...WAIT], releasedImage));
+  });

@@ -2,16 +2,16 @@
 // set. Helm 4 uses server-side apply, which refuses an upgrade to a different number. The suite uses
 // whichever Helm is on PATH.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { eventually, run } from '../../support/cluster.ts';
-import { assertExactlyOnce } from '../../support/kube-numbers.ts';
-import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, Stack } from '../../support/kube-stack.ts';
-import { assertSecuring } from './securing.ts';
+import { after, before, describe, test } from 'node:test';
+import { eventually, run } from '../support/cluster.ts';
+import { assertExactlyOnce } from '../support/kube-numbers.ts';
+import { assertSecuring } from '../support/kube-securing.ts';
+import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
 
 const CONFLICT = /conflict with "kubectl" with subresource "scale".*\.spec\.replicas/;
 const UNDONE = /conflict with "kubectl" using apps\/v1: \.spec\.template/;
 
-export function scaleSuite(): void {
+describe('the number of loggers, by Helm and by kubectl scale', () => {
   let stack: Stack;
   let appliesOnServer = false;
   before(async () => {
@@ -108,4 +108,4 @@ export function scaleSuite(): void {
   });
 
   test('security is turned on for the running cluster, and the log continues', () => assertSecuring(stack));
-}
+});

@@ -1,20 +1,20 @@
 // A Kafka client in its own pod writes and reads the log while the leader is deleted.
 import assert from 'node:assert/strict';
-import { after, before } from 'node:test';
+import { after, before, describe } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { runCli } from '../../support/cli.ts';
-import { eventually, run } from '../../support/cluster.ts';
-import { assertExactlyOnce, longestGapMs } from '../../support/kube-numbers.ts';
-import { IMAGE, NAME, RECOVERY_MS, type Row, Stack } from '../../support/kube-stack.ts';
-import { storySteps } from '../../support/kube-story.ts';
+import { runCli } from '../support/cli.ts';
+import { eventually, run } from '../support/cluster.ts';
+import { assertExactlyOnce, longestGapMs } from '../support/kube-numbers.ts';
+import { IMAGE, NAME, RECOVERY_MS, type Row, Stack } from '../support/kube-stack.ts';
+import { storySteps } from '../support/kube-story.ts';
 
 const TOPIC = 'numbers';
 const COUNT = 300;
 const PAUSE_MS = 50;
 const NODE_PORTS = '3109{ordinal}';
 const CLIENT = 'kafka-client';
-const CLIENT_SOURCE = fileURLToPath(new URL('../../support/kafka-pod/child.ts', import.meta.url));
+const CLIENT_SOURCE = fileURLToPath(new URL('../support/kafka-pod/child.ts', import.meta.url));
 async function bundledClient(): Promise<object> {
   const { outputFiles } = await build({
     entryPoints: [CLIENT_SOURCE],
@@ -59,7 +59,7 @@ const clientPod = (bootstrap: string): object => ({
   },
 });
 
-export function kafkaSuite(): void {
+describe('Kafka’s clients on a cluster', () => {
   let stack: Stack;
   let node: string;
   const step = storySteps(() => stack.namespace.diagnose());
@@ -124,4 +124,4 @@ export function kafkaSuite(): void {
       `${COUNT} numbers, each once and in order; longest time between two: ${longestGapMs(log)} ms`,
     );
   });
-}
+});

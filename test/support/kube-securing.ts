@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { eventually } from '../../support/cluster.ts';
-import { KubeSecrets } from '../../support/kube-secrets.ts';
-import { SecureStack, secureValues } from '../../support/kube-secure-stack.ts';
-import { CHART, NAME, RECOVERY_MS, RELEASE, type Stack } from '../../support/kube-stack.ts';
+import { eventually } from './cluster.ts';
+import { KubeSecrets } from './kube-secrets.ts';
+import { SecureStack, secureValues } from './kube-secure-stack.ts';
+import { CHART, NAME, RECOVERY_MS, RELEASE, type Stack } from './kube-stack.ts';
 
 const LOGGERS = 3;
 

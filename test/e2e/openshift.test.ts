@@ -2,14 +2,14 @@
 // knows. The loggers' pods also get an init container, a shared volume and a sidecar.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { after, before } from 'node:test';
+import { after, before, describe } from 'node:test';
 import { parse } from 'yaml';
-import { eventually } from '../../support/cluster.ts';
-import { assertExactlyOnce, numbersOf } from '../../support/kube-numbers.ts';
-import { RESTRICTED } from '../../support/kube-secure-stack.ts';
-import { CHART, defaults, IMAGE, RECOVERY_MS, Stack } from '../../support/kube-stack.ts';
-import { storySteps } from '../../support/kube-story.ts';
-import { merged, type Values } from '../../support/values.ts';
+import { eventually } from '../support/cluster.ts';
+import { assertExactlyOnce, numbersOf } from '../support/kube-numbers.ts';
+import { RESTRICTED } from '../support/kube-secure-stack.ts';
+import { CHART, defaults, IMAGE, RECOVERY_MS, Stack } from '../support/kube-stack.ts';
+import { storySteps } from '../support/kube-story.ts';
+import { merged, type Values } from '../support/values.ts';
 
 /** An id from a namespace's range. OpenShift's admission fills it in where the chart leaves the field out. */
 const ID = 1_000_650_000;
@@ -45,7 +45,7 @@ async function values(): Promise<Values> {
   });
 }
 
-export function openshiftSuite(): void {
+describe('the chart as OpenShift runs it', () => {
   let stack: Stack;
   const step = storySteps(() => stack.namespace.diagnose());
 
@@ -82,4 +82,4 @@ export function openshiftSuite(): void {
     assert.match(await stack.namespace.kubectl(['logs', stack.consulSet]), /\[DEBUG\]/);
     await stack.namespace.kubectl(['get', 'configmap', 'extra-dlog']);
   });
-}
+});

@@ -3,26 +3,26 @@
 // during operation. The tests run in order and share one cluster.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { after, before } from 'node:test';
-import { eventually } from '../../support/cluster.ts';
-import { ClientPod } from '../../support/kube-client-pod.ts';
-import { KubeSecrets, tlsSecret, USES } from '../../support/kube-secrets.ts';
+import { after, before, describe } from 'node:test';
+import { eventually } from '../support/cluster.ts';
+import { ClientPod } from '../support/kube-client-pod.ts';
+import { KubeSecrets, tlsSecret, USES } from '../support/kube-secrets.ts';
 import {
   API_PORT,
   CONSUL_PORT,
   RESTRICTED,
   SecureStack,
   secureValues,
-} from '../../support/kube-secure-stack.ts';
-import { IMAGE, NAME, RECOVERY_MS, RELEASE, Stack } from '../../support/kube-stack.ts';
-import { storySteps } from '../../support/kube-story.ts';
+} from '../support/kube-secure-stack.ts';
+import { IMAGE, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
+import { storySteps } from '../support/kube-story.ts';
 
 const PEER_PORT = 9090;
 const BEAT_PORT = 9091;
 const FIRST = `${NAME}-0`;
 const KEY = `distributed-logger/${NAME}/leader`;
 
-export function secureSuite(): void {
+describe('the secured stack on a cluster', () => {
   let stack: Stack;
   let secrets: KubeSecrets;
   let secure: SecureStack;
@@ -226,4 +226,4 @@ export function secureSuite(): void {
       );
     },
   );
-}
+});
