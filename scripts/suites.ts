@@ -39,6 +39,13 @@ const SLOW_UNITS = [
   'test/unit/{bench,faults}/**/*.test.ts',
   'test/unit/scripts/tools/*.test.ts',
   'test/unit/bucket/s3-store.test.ts',
+  'test/unit/{api/loki,cli}/pod-logs.test.ts',
+  'test/unit/api/{search-source,search-incident,request/access,loki/queries,loki/tail}.test.ts',
+  'test/unit/cleaner/{size-expiry,merger}.test.ts',
+  'test/unit/cli/{commands,kube/kube-loggers}.test.ts',
+  'test/unit/search/{columns,costly}.test.ts',
+  'test/unit/peers/heartbeats.test.ts',
+  'test/unit/verify/verify.test.ts',
 ];
 
 export const filesOf = ({ files, without = [] }: Pick<Suite, 'files' | 'without'>): string[] => {
@@ -95,5 +102,15 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   monitoring: { files: 'test/monitoring/*.test.ts', concurrency: 1, bundled: true },
   engines: { files: 'test/engines/*.test.ts', concurrency: 1, bundled: true },
   skaffold: { files: 'test/skaffold/*.test.ts', concurrency: 1, timeoutMs: 20 * MINUTE_MS },
-  e2e: { files: 'test/e2e/**/*.test.ts', concurrency: 1, timeoutMs: 20 * MINUTE_MS },
+  e2e: {
+    files: 'test/e2e/**/*.test.ts',
+    concurrency: 1,
+    timeoutMs: 20 * MINUTE_MS,
+    // Upgrades only the last release on the cluster. test/compat still opens the older ones' data, and test/chart reuses their values.
+    short: {
+      files: 'test/e2e/**/*.test.ts',
+      environment: {},
+      without: 'an installation of (f669eaa|f2165e4|052873f1) ',
+    },
+  },
 };
