@@ -44,7 +44,7 @@ const tokenOf = async (
 ): Promise<string> => (await logs.kubectl(['create', 'token', account, ...flags])).trim();
 
 /** The leader's ports: directly on the lab, else through port-forwards. The API server's proxy to pods would drop the Authorization header. */
-async function reachLeader(logs: Namespace) {
+export async function reachLeader(logs: Namespace) {
   type Pod = { metadata: { name: string }; status: { podIP: string } };
   const { metadata, status } = await eventually('a pod leads', async () => {
     const pods = await logs.pods<Pod>('distributed-logger/role=leader');

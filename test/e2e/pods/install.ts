@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { send } from '../../support/api.ts';
 import { eventually, type Namespace } from '../../support/cluster.ts';
 import { IMAGE, NAME, RECOVERY_MS, type Stack } from '../../support/kube-stack.ts';
-import { forwardToLeader } from './access.ts';
+import { reachLeader } from './access.ts';
 
 /** Of the collectors' queues. */
 export const HOST_PATH = '/var/tmp/distributed-logger-e2e-pods';
@@ -42,7 +42,7 @@ export async function readerOf({ namespace: logs }: Stack) {
     await logs.kubectl(['create', 'token', `${NAME}-admin`, '--audience=distributed-logger'])
   ).trim();
   const ask = async (path: string, headers = {}) => {
-    await using leader = await forwardToLeader(logs);
+    await using leader = await reachLeader(logs);
     return await send(leader.url + path, { headers: { authorization: `Bearer ${admin}`, ...headers } });
   };
   const search = async (topic: string, q: string) => {
