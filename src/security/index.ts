@@ -11,6 +11,6 @@ export {
 export { type Authorities, identify } from './identify.ts';
 export { type AccessRole, type Identity, Permissions, REALM, ROLES } from './permissions.ts';
 export { inOrder } from './preparing.ts';
+export { ALL_TOPICS, METRICS } from './rbac.ts';
 export { Reviews } from './reviews.ts';
-export { ALL_TOPICS, METRICS } from './rules.ts';
 export { readToken, readTokens, Tokens, tokenWith } from './tokens.ts';

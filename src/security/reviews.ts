@@ -6,8 +6,8 @@ import { queueOf } from '../lib/queues.ts';
 import type { WorkQueue } from '../lib/turns.ts';
 import { Lease, leaseExpired } from './lease.ts';
 import { type AccessRole, type Identity, invalidToken, type Permissions } from './permissions.ts';
+import { attributesOf, ruleOf } from './rbac.ts';
 import { Rights, type RightsParts } from './rights.ts';
-import { attributesOf, ruleOf } from './rules.ts';
 
 /** The size of each cache. An open stream keeps its identity after an eviction. */
 export const CACHED_MAX = 512;

@@ -8,7 +8,7 @@ import type { LoggerError } from '../errors.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import { Lease, leaseExpired } from './lease.ts';
 import { type AccessRole, type Grant, Permissions, ROLES } from './permissions.ts';
-import { ALL_TOPICS, METRICS } from './rules.ts';
+import { ALL_TOPICS, METRICS } from './rbac.ts';
 
 /** Denials that are repeated for each role. */
 export const DENIALS_PER_SECOND = 5;
