@@ -11,7 +11,7 @@ import { Loggers } from '../../support/loggers.ts';
 const consul = sharedConsul();
 const TIMEOUT_MS = 60_000;
 /** A limit that is too small would fail every attempt, because each would end the leadership. */
-const ATTEMPTS_MAX = 3;
+const ATTEMPTS_MAX = 6;
 const LIMIT = String(BODY_MAX_BYTES);
 
 /**

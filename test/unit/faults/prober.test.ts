@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { PAGE, withSections } from '../../bench/page.ts';
 import { failingMs } from '../../faults/clients/prober.ts';
-import { clientsPart, PAGE } from '../../faults/page.ts';
 
 const probes = (results: string) =>
   [...results].map((result, at) => ({ startMs: 20 * at, isOk: result === '+' }));
@@ -20,8 +20,8 @@ test('rejects a span that ends before the failures do, or has no calls', () => {
   assert.throws(() => failingMs([], { sinceMs: 0, untilMs: 60 }), /did not succeed/);
 });
 
-test('a new page keeps the clients’ tables, and nothing else', () => {
-  const kept = clientsPart(readFileSync(PAGE, 'utf8'));
+test('a new table of faults keeps the clients’ tables', () => {
+  const kept = withSections(readFileSync(PAGE, 'utf8'), [{ name: 'faults', table: 'new' }]);
   assert.match(kept, /^\| Java \|/m);
-  assert.doesNotMatch(kept, /Each alone/);
+  assert.doesNotMatch(kept, /appends acknowledged/);
 });
