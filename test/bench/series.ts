@@ -38,7 +38,7 @@ const CHARTS: Readonly<Record<string, Bars>> = {
 
 export const SERIES: Readonly<Record<string, Series>> = {
   figures: {
-    capacity: ['capacity --megabytes 200'],
+    capacity: ['capacity --megabytes 100 --seconds 30'],
     machine: ['machine'],
     appends: [
       ...each('throughput --seconds 5 --size', [1024, 100]),
@@ -55,6 +55,10 @@ export const SERIES: Readonly<Record<string, Series>> = {
     arrival: ['arrival --megabytes 50'],
     cleaning: five('compaction --mebibytes 64 --keys 50000', 'merging --mebibytes 24'),
     bucket: five('bucket --mebibytes 200'),
+    bulk: ['bulk --seconds 4'],
+    namespaces: ['namespaces --megabytes 50'],
+    identity: ['identity'],
+    export: ['export --megabytes 100'],
     groups: ['compare --only groups'],
     overload: five('overload --seconds 8'),
     stalls: ['stalls', 'stalls --down'],
