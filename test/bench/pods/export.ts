@@ -26,7 +26,10 @@ export async function tableExport(options: TextOptions) {
   const s3 = await S3Server.start();
   try {
     const url = s3.newUrl();
-    await fill(requestsOf(workload.polls(options.megabytes)), { ...s3.environment, DLOG_BUCKET_URL: url });
+    await fill(await requestsOf(workload.polls(options.megabytes)), {
+      ...s3.environment,
+      DLOG_BUCKET_URL: url,
+    });
     const runs = [await run(s3, url, 1), await run(s3, url, 2)];
     if (runs.some(({ records }) => records !== workload.lines)) throw new Error('the table lacks lines');
     return { text: textName(options), textBytes: workload.textBytes, runs };
