@@ -127,9 +127,13 @@ describe('values-pods.yaml', () => {
         'get',
         'secrets',
         `--selector=distributed-logger/generated-for=${NAME}`,
-        '--output=jsonpath={..resourceVersion}',
+        '--output=jsonpath={.items[*].metadata.resourceVersion}',
       ),
-      await kubectl('get', 'statefulsets,daemonsets,deployments', '--output=jsonpath={..generation}'),
+      await kubectl(
+        'get',
+        'statefulsets,daemonsets,deployments',
+        '--output=jsonpath={.items[*].metadata.generation}',
+      ),
     ];
     const before = await state();
     assert.ok(before.every(Boolean));
