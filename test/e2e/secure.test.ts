@@ -19,6 +19,7 @@ import { storySteps } from '../support/kube-story.ts';
 
 const PEER_PORT = 9090;
 const BEAT_PORT = 9091;
+const LOGGERS = 3;
 const FIRST = `${NAME}-0`;
 const KEY = `distributed-logger/${NAME}/leader`;
 
