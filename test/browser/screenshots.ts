@@ -42,7 +42,7 @@ async function take(
     browser,
     url,
     { viewport: { width, height: 780 }, colorScheme },
-    '#role, #token[open]',
+    '#role:visible, #token[open]',
   );
   if (await page.locator('#token').isVisible()) {
     await page.locator('#token-value').fill(process.env.DLOG_TOKEN ?? '');
