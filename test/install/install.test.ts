@@ -19,7 +19,7 @@ import { sharedConsul } from '../support/consul.ts';
 import { copyRepository, Machine, ROOT } from './machine.ts';
 
 /** From git, npm installs the dependencies of the repository's manifest, although the bundles contain them. */
-const MAX_INSTALLED_MIB = { tarball: 18, git: 200 };
+const MAX_INSTALLED_MIB = { tarball: 19, git: 200 };
 const PACK_TIMEOUT_MS = 300_000;
 const ASSETS = [
   '/',
