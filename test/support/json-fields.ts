@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { withoutColours } from '../../src/search/fields/colours.ts';
-import { entryOf, skimmedEntryOf } from '../../src/search/fields/entry.ts';
 import { addJsonFields } from '../../src/search/fields/json.ts';
+import { entryOf, skimmedEntryOf } from '../../src/search/fields/parse.ts';
 import { Skimmed } from '../../src/search/fields/skim.ts';
 
 const NAMES = [

@@ -5,8 +5,9 @@ import { type BatchHeader, HEADER_SIZE_BYTES, hasColumns } from '../../batch/ind
 import { type LineLabels, labelBytesOf, OWN } from '../../batch/lines.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import { free } from '../../lib/buffers.ts';
-import { compactEntryOf, type Entry, entryOf, skimmedEntryOf } from '../fields/entry.ts';
+import type { Entry } from '../fields/entry.ts';
 import { jsonFormOf, type Origin, originOf, timeTextOf } from '../fields/origin.ts';
+import { compactEntryOf, entryOf, skimmedEntryOf } from '../fields/parse.ts';
 import type { Reading } from '../fields/reading.ts';
 import type { Skimmed } from '../fields/skim.ts';
 import { AHEAD_MS_MAX } from '../protocol/types.ts';

@@ -6,7 +6,7 @@ import { readJsonPush } from '../../../src/api/loki/push-json.ts';
 import { readProtobufPush } from '../../../src/api/loki/push-protobuf.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { atOnce } from '../../../src/lib/turns.ts';
-import { entryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { parseLogql } from '../../../src/search/index.ts';
 import { planOf } from '../../../src/search/logql/plan.ts';
 import { nanosOf } from '../../../src/search/logql/row.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { SOURCE_NAMES } from '../../../src/contract/search.ts';
-import { entryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { rowsOf, send, startApi } from '../../support/api.ts';
 import { POD_LOGS, sendPodLogs } from '../../support/pod-logs.ts';
 import { indexed } from '../../support/search-block.ts';

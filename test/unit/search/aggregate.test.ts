@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { FieldList } from '../../../src/search/aggregate/field-list.ts';
 import { Counts, Statistics } from '../../../src/search/aggregate/statistics.ts';
-import { entryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 
 const LINES = 5000;
 const STATS = { by: [], field: 'n', percents: [50, 99], sort: 'max', limit: 1, timing: null };

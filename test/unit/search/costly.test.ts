@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { Expression } from '../../../src/search/expression.ts';
-import { entryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { paced } from '../../../src/search/query/pace.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
 import { startApi } from '../../support/api.ts';

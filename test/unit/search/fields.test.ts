@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { entryOf, skimmedEntryOf } from '../../../src/search/fields/entry.ts';
 import { addJsonFields } from '../../../src/search/fields/json.ts';
+import { entryOf, skimmedEntryOf } from '../../../src/search/fields/parse.ts';
 import { Skimmed } from '../../../src/search/fields/skim.ts';
 
 const NOON_MS = Date.UTC(2026, 0, 31, 12);

@@ -1,7 +1,7 @@
 // The level, time and fields that lines of common formats get.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { entryOf, skimmedEntryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf, skimmedEntryOf } from '../../../src/search/fields/parse.ts';
 import { readingOf } from '../../../src/search/fields/reading.ts';
 import { Skimmed } from '../../../src/search/fields/skim.ts';
 import { FORMAT_LINES, NOON, NOON_MS } from '../../support/format-lines.ts';

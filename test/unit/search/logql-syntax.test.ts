@@ -1,7 +1,7 @@
 // The spellings, refusals and limits of LogQL that the random queries of logql.test.ts do not have.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { entryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { parseLogql } from '../../../src/search/index.ts';
 import { samplesOf } from '../../../src/search/logql/metrics.ts';
 import { planOf } from '../../../src/search/logql/plan.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { entryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { parseLogql } from '../../../src/search/index.ts';
 import { planOf } from '../../../src/search/logql/plan.ts';
 import { template, templateLabels } from '../../support/logql-templates.ts';

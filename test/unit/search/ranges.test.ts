@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { BlockList } from 'node:net';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { entryOf } from '../../../src/search/fields/entry.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { queryOf } from '../../../src/search/query/query.ts';
 import { quantityOf } from '../../../src/search/query/values.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';

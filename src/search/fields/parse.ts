@@ -1,0 +1,112 @@
+// Makes the entry of a record, for each form in which one is stored.
+import { withoutColours } from './colours.ts';
+import type { Entry } from './entry.ts';
+import { type Headers, isPushedName } from './labels.ts';
+import { addLayer, addMessage, contextOf, recognize, recognizeJson, takeLine } from './layers.ts';
+import type { Origin } from './origin.ts';
+import { type Reading, USUAL_READING } from './reading.ts';
+import { NO_RANK } from './roles.ts';
+import { type Skimmed, skimJson } from './skim.ts';
+import { EXTRACTED, isSourceField, reserves, valueIn } from './source.ts';
+
+/** For the index. It is the entry of `entryOf`, but without the fields that go to `skimmed`, and without the line itself in `jsonLines`. */
+export function skimmedEntryOf(
+  bytes: Buffer,
+  from: number,
+  to: number,
+  recordMs: number,
+  skimmed: Skimmed,
+  reading = USUAL_READING,
+  headers: Headers | null = null,
+): Entry {
+  const context = contextOf(recordMs, reading, headers);
+  if (!skimJson(bytes, from, to, context.entry, skimmed)) {
+    const entry = entryOf(bytes.toString('utf8', from, to), recordMs, reading, headers);
+    skimmed.lineBytes = Buffer.byteLength(entry.line);
+    return entry;
+  }
+  context.layers = 1;
+  context.entry.line = context.entry.message;
+  context.entry.syntax = 'json';
+  recognizeJson(0, context, skimmed.shipped);
+  skimmed.lineBytes = context.hasLine ? Buffer.byteLength(context.entry.line) : to - from;
+  return finished(context.entry, headers);
+}
+
+/** `recordMs` is the time of the record, for lines without one. */
+export function entryOf(
+  line: string,
+  recordMs: number,
+  reading = USUAL_READING,
+  headers: Headers | null = null,
+): Entry {
+  const context = contextOf(recordMs, reading, headers);
+  context.entry.text = line;
+  context.entry.line = line;
+  const plain = withoutColours(line);
+  if (addLayer(plain, context) === 'text') addMessage(plain, context.entry);
+  return finished(context.entry, headers);
+}
+
+/**
+ * The entry of a compact line, as `entryOf` gives it for OTLP's JSON form. `time` is the value of that field. Without it, the entry lacks
+ * the origin's fields too.
+ */
+export function compactEntryOf(
+  text: string,
+  origin: Origin,
+  timeMs: number,
+  time: string | null,
+  reading: Reading,
+): Entry {
+  const context = contextOf(timeMs, reading, null);
+  const { entry } = context;
+  if (time !== null) {
+    entry.names.push('time', ...origin.names);
+    entry.values.push(time, ...origin.values);
+    entry.timeField = 0;
+  }
+  const messageField = entry.names.length;
+  entry.text = text;
+  entry.source = origin.source;
+  addMessage(withoutColours(text), entry);
+  takeLine(entry.message, 'otlp', context);
+  context.layers = 1;
+  context.isTimeFixed = true;
+  const { level } = origin;
+  recognize(
+    {
+      level,
+      timeMs,
+      timeField: -1,
+      serviceField: -1,
+      serviceRank: NO_RANK,
+      messageField,
+      isTransport: false,
+    },
+    context,
+  );
+  return finished(entry, null);
+}
+
+const NANOS_PER_MS_DIGITS = 6;
+
+/** Gives the source its names, and adds key and headers. The sender of a pushed entry decides its time and level. */
+function finished(entry: Entry, headers: Headers | null): Entry {
+  const { names, values, source } = entry;
+  entry.lineTo = names.length;
+  if (source !== null && reserves(source, 'service')) entry.service = source.names.service ?? null;
+  for (let field = 0; source !== null && field < names.length; field += 1) {
+    const name = names[field] as string;
+    if (!(isSourceField(name) ? reserves(source, name) : isPushedName(name))) continue;
+    if (field >= entry.lineFrom || values[field] !== valueIn(source, name)) names[field] = name + EXTRACTED;
+  }
+  if (headers === null) return entry;
+  names.push(...headers.names);
+  values.push(...headers.values);
+  if (headers.nanos === null) return entry;
+  entry.nanos = headers.nanos;
+  entry.timeMs = Number(headers.nanos.slice(0, -NANOS_PER_MS_DIGITS));
+  entry.level = headers.level ?? entry.level;
+  return entry;
+}
