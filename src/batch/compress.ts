@@ -3,6 +3,7 @@ import { promisify } from 'node:util';
 import { constants, type ZstdOptions, zstdCompress, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../lib/buffers.ts';
+import { zstdIfSmall } from '../lib/zstd.ts';
 import { FIELD, HEADER_SIZE_BYTES } from './batch.ts';
 import { CODEC, EMPTY_FRAME } from './compression.ts';
 
@@ -22,13 +23,15 @@ export async function zstdFrame(
   bytes: Buffer,
   level: number,
   inlineBytes = 0,
-  params: ZstdOptions['params'] = {},
+  params: Readonly<Record<number, number>> = {},
 ): Promise<Buffer> {
   const run = bytes.length <= inlineBytes ? zstdCompressSync : compress;
   const options = {
     pledgedSrcSize: bytes.length,
     params: { ...params, [constants.ZSTD_c_compressionLevel]: level },
   };
+  const small = bytes.length <= inlineBytes ? zstdIfSmall(bytes, options.params) : null;
+  if (small !== null) return Buffer.from(small);
   const chunkSize = Math.max(constants.Z_MIN_CHUNK, Math.min(bytes.length, CHUNK_MAX_BYTES));
   const frame = await run(bytes, { ...options, chunkSize });
   // See EMPTY_FRAME. The records may end with the same bytes, so they cannot be cut off.

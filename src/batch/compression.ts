@@ -15,6 +15,7 @@ import {
   zstdDecompressSync,
 } from 'node:zlib';
 import { inTurns, type Steps } from '../lib/turns.ts';
+import { declaredBytes, unzstdExactly } from '../lib/zstd.ts';
 import type { Block } from './blocks.ts';
 import { checkLz4Frame, lz4Blocks } from './lz4.ts';
 import { snappyBlocks } from './snappy.ts';
@@ -64,7 +65,10 @@ export function decompress(
     case CODEC.lz4:
       return inTurns(decodeLz4Frame(bytes, maxBytes, origin));
     case CODEC.zstd:
-      return inflate(ZSTD, bytes, maxBytes, origin, chunkBytes);
+      return (
+        (origin === 'log' && unzstdIfSmall(bytes, maxBytes)) ||
+        inflate(ZSTD, bytes, maxBytes, origin, chunkBytes)
+      );
     default:
       throw new RangeError(`codec ${codec} is unknown`);
   }
@@ -108,6 +112,13 @@ const ZSTD: Inflater = {
   isWhole: (bytes, { engine }) =>
     engine.bytesWritten === bytes.length || EMPTY_FRAME.equals(bytes.subarray(engine.bytesWritten)),
 };
+
+function unzstdIfSmall(frame: Buffer, maxBytes: number): Buffer | null {
+  const sizeBytes = frame.length > INLINE_MAX_BYTES ? null : declaredBytes(frame);
+  return sizeBytes && sizeBytes <= Math.min(maxBytes, INLINE_MAX_PLAIN_BYTES)
+    ? unzstdExactly(frame, sizeBytes)
+    : null;
+}
 
 function inflate(
   inflater: Inflater,

@@ -1,11 +1,12 @@
-// Decompresses zstd with one context for the thread. `zstdDecompressSync` builds a stream and a context for each call, which takes longer
-// than to decompress 32 KiB, and a search has thousands of smaller frames. Node has no public way to reuse a context synchronously, so this
-// calls the stream's handle, and leaves to `zstdDecompressSync` whatever does not give the expected size.
-import { constants, createZstdDecompress, type ZstdDecompress, zstdDecompressSync } from 'node:zlib';
+// Runs zstd with contexts that the thread keeps. Node's synchronous calls build a stream and a context each time, which takes longer than
+// the work on a collector's batch or a section of the index. Node has no public way to reuse a context synchronously, so this calls the
+// stream's handle, and leaves to those calls whatever does not give the expected result.
+import type { Transform } from 'node:stream';
+import { constants, createZstdCompress, createZstdDecompress, zstdDecompressSync } from 'node:zlib';
 
-interface Context extends ZstdDecompress {
+interface Context extends Transform {
   readonly _handle?: {
-    writeSync?(flush: number, ...buffers: [Buffer, number, number, Buffer, number, number]): void;
+    writeSync?(flush: number, ...buffers: [Uint8Array, number, number, Buffer, number, number]): void;
   } | null;
   /** After a write, the bytes that are left of the output and of the input. */
   readonly _writeState?: Uint32Array;
@@ -17,7 +18,16 @@ const CHUNK_BYTES_MAX = 8 * 1024 * 1024;
 
 let context: Context | null = null;
 
-function withContext(frame: Buffer, plainBytes: number): Buffer | null {
+/** The size of the content, if a zstd frame without a dictionary gives it in two or four bytes (RFC 8878, 3.1.1.1). */
+export function declaredBytes(frame: Buffer): number | null {
+  const descriptor = frame[4] ?? 0;
+  const at = descriptor & 0x20 ? 5 : 6;
+  if ((descriptor & 0xc3) === 0x40 && frame.length >= at + 2) return 256 + frame.readUInt16LE(at);
+  return (descriptor & 0xc3) === 0x80 && frame.length >= at + 4 ? frame.readUInt32LE(at) : null;
+}
+
+/** Null unless all of `frame` gives exactly so many bytes. */
+export function unzstdExactly(frame: Buffer, plainBytes: number): Buffer | null {
   context ??= createZstdDecompress().on('error', () => {});
   // The extra byte shows a frame that is longer.
   const plain = Buffer.allocUnsafe(plainBytes + 1);
@@ -35,7 +45,31 @@ export function unzstd(frame: Buffer, plainBytes: number | null, maxBytes: numbe
   // A chunk that holds the whole result saves a copy.
   const chunkSize = constants.Z_MIN_CHUNK + Math.min(CHUNK_BYTES_MAX, plainBytes ?? 8 * frame.length);
   return (
-    (isSmall && withContext(frame, plainBytes)) ||
+    (isSmall && unzstdExactly(frame, plainBytes)) ||
     zstdDecompressSync(frame, { chunkSize, maxOutputLength: maxBytes })
   );
+}
+
+/** A compressor keeps tables of several times its largest input. */
+const COMPRESSED_BYTES_MAX = 128 * 1024;
+/** More than a frame adds to such an input. */
+const OVERHEAD_BYTES = 1024;
+
+/** By their parameters, of which the code has a few. */
+const compressors = new Map<string, Context>();
+let output: Buffer | null = null;
+
+/** One frame that declares its size, valid until the next call. Null if `plain` is large. */
+export function zstdIfSmall(plain: Uint8Array, params: Readonly<Record<number, number>>): Buffer | null {
+  if (plain.length === 0 || plain.length > COMPRESSED_BYTES_MAX) return null;
+  const key = JSON.stringify(params);
+  const compressor: Context = compressors.get(key) ?? createZstdCompress({ params }).on('error', () => {});
+  compressors.set(key, compressor);
+  output ??= Buffer.allocUnsafeSlow(COMPRESSED_BYTES_MAX + OVERHEAD_BYTES);
+  compressor._handle?.writeSync?.(constants.ZSTD_e_end, plain, 0, plain.length, output, 0, output.length);
+  const left = compressor._writeState;
+  if (!compressor.destroyed && left?.[0] && left[1] === 0) return output.subarray(0, -left[0]);
+  compressor.destroy();
+  compressors.delete(key);
+  return null;
 }

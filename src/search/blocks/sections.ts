@@ -5,7 +5,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
-import { unzstd } from '../../lib/zstd.ts';
+import { unzstd, zstdIfSmall } from '../../lib/zstd.ts';
 
 /** It is compressed if the two sizes differ. Neither counts the CRC. */
 export type Section = readonly [at: number, storedBytes: number, plainBytes: number];
@@ -21,6 +21,9 @@ const PARAMETERS = {
   // An address is four bytes.
   numbers: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD_c_minMatch]: 4 },
 } as const;
+
+const compressed = (plain: Uint8Array, params: Readonly<Record<number, number>>): Buffer =>
+  zstdIfSmall(plain, params) ?? zstdCompressSync(plain, { params, pledgedSrcSize: plain.length });
 
 /** The file is missing, cut off or changed. */
 export class DamagedBlock extends Error {}
@@ -52,10 +55,7 @@ export class SectionWriter {
     const packed =
       kind === 'plain' || plain.length < COMPRESSED_BYTES_MIN
         ? plain
-        : zstdCompressSync(plain, {
-            params: PARAMETERS[this.#isShortLived ? 'codes' : kind],
-            pledgedSrcSize: plain.length,
-          });
+        : compressed(plain, PARAMETERS[this.#isShortLived ? 'codes' : kind]);
     const stored = packed.length < 0.95 * plain.length ? packed : plain;
     const section: Section = [this.at, stored.length, plain.length];
     this.chunks.push(sealed(stored, this.at));

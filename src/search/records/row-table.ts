@@ -13,21 +13,13 @@ import {
   writeVarint,
 } from '../../batch/index.ts';
 import { type LineLabels, LineReader, standaloneLine } from '../../batch/lines.ts';
-import { unzstd } from '../../lib/zstd.ts';
+import { declaredBytes, unzstd } from '../../lib/zstd.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { Headers } from '../fields/labels.ts';
 import { Page, SEARCHED_BYTES_MAX } from './page.ts';
 import type { Table } from './table.ts';
 
 const SEARCHED_HEADERS_MAX = 1000;
-
-/** The size of the content, if a zstd frame without a dictionary gives it in two or four bytes (RFC 8878, 3.1.1.1). */
-function declaredBytes(frame: Buffer): number | null {
-  const descriptor = frame[4] ?? 0;
-  const at = descriptor & 0x20 ? 5 : 6;
-  if ((descriptor & 0xc3) === 0x40 && frame.length >= at + 2) return 256 + frame.readUInt16LE(at);
-  return (descriptor & 0xc3) === 0x80 && frame.length >= at + 4 ? frame.readUInt32LE(at) : null;
-}
 
 const decompressing = new Expansions('expandStored');
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { test } from 'node:test';
-import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
-import { unzstd } from '../../../src/lib/zstd.ts';
+import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { declaredBytes, unzstd, zstdIfSmall } from '../../../src/lib/zstd.ts';
 
 const plain = Buffer.from(Array.from({ length: 10_000 }, (_, at) => `line ${at % 77}`).join('\n'));
 const frame = zstdCompressSync(plain);
@@ -37,4 +37,16 @@ test("a damaged frame or a wrong size gives Node's own result, and does not affe
     );
     assert.ok(unzstd(frame, plain.length, maxOutputLength).equals(plain));
   }
+});
+
+test('a reused compressor gives the frames of a new one, also for bytes that do not shrink', () => {
+  const noise = Buffer.concat(Array.from({ length: 4096 }, (_, at) => hash('sha256', `${at}`, 'buffer')));
+  for (const bytes of [plain, noise, plain.subarray(7, 900), noise.subarray(0, 300), plain])
+    for (const level of [1, 6]) {
+      const params = { [constants.ZSTD_c_compressionLevel]: level };
+      const made = zstdIfSmall(bytes, params);
+      assert.ok(made.equals(zstdCompressSync(bytes, { params, pledgedSrcSize: bytes.length })));
+      assert.equal(declaredBytes(made), bytes.length);
+    }
+  assert.equal(zstdIfSmall(Buffer.concat([noise, plain]), {}), null);
 });
