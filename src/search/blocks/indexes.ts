@@ -22,8 +22,8 @@ export interface IndexOptions {
 }
 
 const MiB = 1024 * 1024;
-/** Of the volume. The index of pods' lines is about a third as large as their log. */
-const SHARE_MAX = 0.25;
+/** Of the volume. The chart gives pods' lines half of it, and their index is about half as large as they are. */
+const SHARE_MAX = 0.3;
 /** With less free space, blocks are deleted, and below twice as much none are written. On a small volume, a twentieth of it. */
 const FREE_MIN_BYTES = 256 * MiB;
 

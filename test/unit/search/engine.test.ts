@@ -469,11 +469,21 @@ describe('the index', () => {
     assert.equal((await logger.search(COUNTS)).matches, 1000);
   });
 
-  it('takes a quarter of the volume at most, for the newest records', async () => {
+  it('stays whole if it has 0.55 of the size of a log that fills half the volume', async () => {
+    using logger = loggerOf(hundredBatches());
+    await logger.index();
+    const files = logger.files();
+    logger.volume.sizeBytes = (2 * logger.engine.indexer.state.sizeBytes) / 0.55;
+    logger.volume.freeBytes = 0.15 * logger.volume.sizeBytes;
+    await logger.index();
+    assert.deepEqual([logger.files(), logger.engine.indexer.state.problem], [files, null]);
+  });
+
+  it('takes 30 % of the volume at most, for the newest records', async () => {
     using logger = loggerOf(hundredBatches());
     logger.volume.sizeBytes = 40_000;
     await logger.index();
-    assert.ok(logger.engine.indexer.state.sizeBytes <= 10_000);
+    assert.ok(logger.engine.indexer.state.sizeBytes <= 12_000);
     assert.equal(
       (
         await logger.search({
