@@ -11,13 +11,13 @@ import { type Row, shown } from '../table.ts';
 import { peakMiB } from '../usage.ts';
 import { differing, loggerAsks, peerAsks } from './questions.ts';
 import { requestOf, send } from './requests.ts';
-import { ALL_TOPICS, ingest, ONE_TOPIC, startLoggers } from './store.ts';
+import { ALL_TOPICS, BY_NAMESPACE, ingest, startLoggers } from './store.ts';
 import { type Terms, termsOf } from './terms.ts';
 import { type TextOptions, textName, Workload } from './workload.ts';
 
 async function oneLogger(requests: readonly Buffer[], terms: Terms, seconds: number) {
   await using rig = await startLoggers(1);
-  const ingested = await ingest(rig, ONE_TOPIC, requests);
+  const ingested = await ingest(rig, BY_NAMESPACE, requests);
   const { api, pid } = await rig.leader();
   const asks = loggerAsks(api, ALL_TOPICS, terms);
   const works = await allTimed(asks, pid as number);
