@@ -152,7 +152,7 @@ function readDigits(bytes: Buffer, from: number, to: number): number {
 }
 
 function isAt(bytes: Buffer, at: number, wanted: Buffer): boolean {
-  for (let index = 0; index < wanted.length; index += 1)
+  for (let index = 0, { length } = wanted; index < length; index += 1)
     if (bytes[at + index] !== wanted[index]) return false;
   return true;
 }

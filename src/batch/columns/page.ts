@@ -129,7 +129,7 @@ export interface PageText {
 /** Restores the lines within `bytes`. */
 export function decodeText(bytes: Buffer, { clocks, timesMs }: PageTimes): PageText {
   const starts = new Int32Array(timesMs.length + 1);
-  for (let cell = 0, from = 0; cell < timesMs.length; cell += 1) {
+  for (let cell = 0, from = 0, { length } = timesMs; cell < length; cell += 1) {
     const clockAt = clocks[cell] as number;
     if (clockAt !== NO_CLOCK) invertClock(bytes, from + clockAt, timesMs[cell] as number);
     from = bytes.indexOf(LINE_END, from) + 1;

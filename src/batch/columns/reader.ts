@@ -58,11 +58,11 @@ function readList(reader: VarintReader, min: number): Int32Array {
 /** For groups of these sizes, the group of each member. */
 function membersOf(sizes: ArrayLike<number>): Int32Array {
   let count = 0;
-  for (let group = 0; group < sizes.length; group += 1) count += sizes[group] as number;
+  for (let group = 0, { length } = sizes; group < length; group += 1) count += sizes[group] as number;
   if (count > RECORDS_MAX) throw new RangeError(`a table counts to ${count}`);
   const groups = new Int32Array(count);
-  for (let group = 0, at = 0; group < sizes.length; group += 1)
-    for (const end = at + (sizes[group] as number); at < end; at += 1) groups[at] = group;
+  for (let group = 0, at = 0, { length } = sizes; group < length; at += sizes[group++] as number)
+    groups.fill(group, at, at + (sizes[group] as number));
   return groups;
 }
 
@@ -134,7 +134,7 @@ export class Columns {
   /** The slots go to one source after another. */
   #placeRuns(streams: Int32Array, counts: Int32Array): void {
     const nextSlots = new Float64Array(this.#sources + 1);
-    for (let run = 0; run < streams.length; run += 1) {
+    for (let run = 0, { length } = streams; run < length; run += 1) {
       const source = this.#sourceOfStream[streams[run] as number];
       if (source === undefined) throw malformed(this.#merged);
       (nextSlots[source + 1] as number) += counts[run] as number;
@@ -142,7 +142,7 @@ export class Columns {
     for (let source = 1; source < nextSlots.length; source += 1)
       (nextSlots[source] as number) += nextSlots[source - 1] as number;
     if (nextSlots.at(-1) !== this.#slots.length) throw malformed(this.#merged);
-    for (let run = 0, place = 0; run < streams.length; run += 1) {
+    for (let run = 0, place = 0, { length } = streams; run < length; run += 1) {
       const stream = streams[run] as number;
       const source = this.#sourceOfStream[stream] as number;
       let slot = (nextSlots[source] as number) | 0;

@@ -74,7 +74,7 @@ function countCodes(
   isRepeat: (at: number) => boolean,
 ): number {
   let seen = 0;
-  for (let at = 0; at < codes.length; at += 1) {
+  for (let at = 0, { length } = codes; at < length; at += 1) {
     if (codes[at] === MISSING || (isSeen[at] === 1 && isRepeat(at))) continue;
     (counts[codes[at] as number] as number) += 1;
     seen += 1 - (isSeen[at] as number);

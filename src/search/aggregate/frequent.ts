@@ -3,9 +3,10 @@ import type { SearchValues } from '../../contract/search.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import type { Aggregation, OutputOf, Period } from '../protocol/types.ts';
-import { codedOf, keepKnown, keysOf, valueAt } from '../summaries/coded.ts';
+import { keysOf, valueAt } from '../summaries/coded.ts';
+import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
-import { type AddCell, tallyRows } from '../summaries/tally.ts';
+import type { AddCell } from '../summaries/tally.ts';
 import { type Aggregator, compareTexts, copyOf, shortened } from './aggregator.ts';
 
 /** With more different values of a field, the rarer half is forgotten. */
@@ -81,9 +82,9 @@ export class FrequentValues implements Aggregator {
   }
 
   takeRows(block: OpenBlock, mask: Uint8Array): void {
-    const field = codedOf(block, this.#output.field);
-    keepKnown(mask, field);
-    tallyRows(block, mask, keysOf(mask, [field])).settle(mask, (row) => this.#adderOf(valueAt(field, row)));
+    const selection = new Selection(block, mask);
+    const field = selection.field(this.#output.field);
+    selection.count(keysOf(selection.mask, [field]), (place) => this.#adderOf(valueAt(field, place)));
   }
 
   shrink(): void {

@@ -5,9 +5,10 @@ import { type Entry, readerOf } from '../fields/entry.ts';
 import type { OutputOf, Period, Timing } from '../protocol/types.ts';
 import { NO, YES } from '../query/match-mask.ts';
 import type { Quantity } from '../query/quantities.ts';
-import { areKnown, type Coded, codedOf, keepKnown, keysOf, valueAt } from '../summaries/coded.ts';
+import { areKnown, type Coded, keysOf, valueAt } from '../summaries/coded.ts';
+import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
-import { type AddCell, tallyRows } from '../summaries/tally.ts';
+import type { AddCell } from '../summaries/tally.ts';
 import { compareTexts, copyOf, shortened } from './aggregator.ts';
 import { Measure, PRECISIONS, quantityReaderOf } from './measure.ts';
 
@@ -237,22 +238,23 @@ export class Groups {
 
   takeRows(block: OpenBlock, mask: Uint8Array): void {
     const { by, field } = this.#plan;
-    const fields = by.map((name) => codedOf(block, name));
-    const measured = field === null ? null : codedOf(block, field);
-    for (const one of measured === null ? fields : [...fields, measured]) keepKnown(mask, one);
     this.#coverEnds(block, mask);
-    const ofGroups = keysOf(mask, fields);
-    const all = measured === null ? ofGroups : keysOf(mask, [measured], ofGroups);
+    const selection = new Selection(block, mask);
+    const fields = by.map((name) => selection.field(name));
+    const measured = field === null ? null : selection.field(field);
+    const ofGroups = keysOf(selection.mask, fields);
+    const all = measured === null ? ofGroups : keysOf(selection.mask, [measured], ofGroups);
     const groups = new Map<number, Group>();
     const quantities = measured?.values.map((value) => (value ? this.#quantityOf(value) : null));
     const maxBytes = this.#groupBytes + BLOCK_GROWTH_BYTES_MAX;
-    tallyRows(block, mask, all, this.#bucketOf).settle(mask, (row) => {
+    const adderOf = (place: number): AddCell | null => {
       if (this.#groupBytes > maxBytes) return null;
-      const key = ofGroups.keys[row] as number;
-      const group = groups.get(key) ?? this.#groupAt(fields, row);
+      const key = ofGroups.keys[place] as number;
+      const group = groups.get(key) ?? this.#groupAt(fields, place);
       groups.set(key, group);
-      return this.#adderOf(group, quantities?.[measured?.codes?.[row] ?? 0] ?? null);
-    });
+      return this.#adderOf(group, quantities?.[measured?.codes?.[place] ?? 0] ?? null);
+    };
+    selection.count(all, adderOf, this.#bucketOf);
   }
 
   /** The largest first, by the plan's `sort`. Those without a measured value come last. */

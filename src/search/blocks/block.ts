@@ -5,17 +5,18 @@ import { CRITICAL_FIELD, namesFor } from '../fields/entry.ts';
 import { isReservedForPods, isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
-import { mapped, readPlanes } from './codes.ts';
+import { readPlanes } from './codes.ts';
 import { Column, Page } from './column.ts';
 import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import { readSharedBucket, type SharedWords } from './shared-words.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
+import { mapped } from './vectors.ts';
 import { endOfBuckets, type KeysLayout, type Places, placesOf, readBucket } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 12;
+export const INDEX_VERSION = 13;
 
 /** Stands for a line of this size or more. */
 export const LINE_BYTES_MAX = 0xffff;

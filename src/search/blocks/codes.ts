@@ -2,6 +2,7 @@
 
 import type { CodesLayout } from './layout.ts';
 import type { Section, SectionReader, SectionWriter } from './sections.ts';
+import { interleaved } from './vectors.ts';
 
 const BASES_MAX = 16;
 /** A base has so many rows for each of its codes. Otherwise the map is about as large as the codes that it replaces. */
@@ -18,7 +19,7 @@ export interface Base {
 function mapOf(base: Base, codes: Uint16Array): Uint16Array | null {
   const map = new Uint16Array(base.size).fill(NO_CODE);
   const keys = base.codes;
-  for (let row = 0; row < codes.length; row += 1) {
+  for (let row = 0, { length } = codes; row < length; row += 1) {
     const key = keys[row] as number;
     if (map[key] === NO_CODE) map[key] = codes[row] as number;
     else if (map[key] !== codes[row]) return null;
@@ -27,13 +28,13 @@ function mapOf(base: Base, codes: Uint16Array): Uint16Array | null {
 }
 
 function isConstant(codes: Uint16Array): boolean {
-  for (let row = 1; row < codes.length; row += 1) if (codes[row] !== codes[0]) return false;
+  for (let row = 1, { length } = codes; row < length; row += 1) if (codes[row] !== codes[0]) return false;
   return true;
 }
 
 function highBytesOf(codes: Uint16Array): Uint8Array {
   const bytes = new Uint8Array(codes.length);
-  for (let row = 0; row < codes.length; row += 1) bytes[row] = (codes[row] as number) >>> 8;
+  for (let row = 0, { length } = codes; row < length; row += 1) bytes[row] = (codes[row] as number) >>> 8;
   return bytes;
 }
 
@@ -73,7 +74,7 @@ export function planesOf(
 
 function picked(plane: Uint8Array, rows: Uint16Array): Uint8Array {
   const bytes = new Uint8Array(rows.length);
-  for (let at = 0; at < rows.length; at += 1) bytes[at] = plane[rows[at] as number] as number;
+  for (let at = 0, { length } = rows; at < length; at += 1) bytes[at] = plane[rows[at] as number] as number;
   return bytes;
 }
 
@@ -86,14 +87,5 @@ export function readPlanes(
   const [low, high] = planes.map((plane) =>
     rows === undefined ? file.read(plane) : picked(file.read(plane), rows),
   );
-  const codes = new Uint16Array(low as Uint8Array);
-  if (high !== undefined)
-    for (let row = 0; row < codes.length; row += 1) (codes[row] as number) |= (high[row] as number) << 8;
-  return codes;
-}
-
-export function mapped(codes: Uint16Array, map: Uint16Array): Uint16Array {
-  const result = new Uint16Array(codes.length);
-  for (let row = 0; row < codes.length; row += 1) result[row] = map[codes[row] as number] as number;
-  return result;
+  return high === undefined ? new Uint16Array(low as Uint8Array) : interleaved(low as Uint8Array, high);
 }

@@ -150,13 +150,14 @@ export class ColumnWriter {
 
   /** Adds a column of another block, whose rows begin at `firstRow`. The caller adds its hidden words. Throws DamagedBlock. */
   addColumn(block: OpenBlock, column: Column, firstRow: number): void {
-    const { codes, layout, numbers } = column;
+    const { codes, layout } = column;
+    const numbers = column.numbersOf(codes);
     const { source, starts } = entriesOf(block, column);
     this.noteEnvelope(layout.envelope);
     if (layout.isMasked) this.mask();
     if (numbers === null && source.bytes.includes(MASKS.kept)) this.#kept = null;
     const recoded = new Uint16Array(column.size).fill(UNKNOWN, UNKNOWN, FIRST_ENTRY);
-    for (let row = 0; row < codes.length; row += 1) {
+    for (let row = 0, { length } = codes; row < length; row += 1) {
       const code = codes[row] as number;
       if (code === MISSING) continue;
       const width = numbers === null ? 0 : (numbers.widths[code] as number);

@@ -1,10 +1,10 @@
 // A column of a block, read as far as a search needs it.
 
 import { binarySearch } from '../../lib/binary-search.ts';
-import { mapped } from './codes.ts';
 import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MISSING } from './layout.ts';
 import { type Numbers, readNumbers } from './numbers.ts';
 import type { Section } from './sections.ts';
+import { mapped } from './vectors.ts';
 
 const END_CHARACTER = String.fromCharCode(END);
 const ANY_MASK = /[\xfb-\xfe]/;
@@ -90,9 +90,9 @@ export class Column {
   }
 
   /** Null if it has none. Each call reads them again. */
-  get numbers(): Numbers | null {
+  numbersOf(codes: Uint16Array): Numbers | null {
     const { numbers } = this.layout;
-    return numbers === undefined ? null : readNumbers(numbers, this.codes, this.#block);
+    return numbers === undefined ? null : readNumbers(numbers, codes, this.#block);
   }
 
   codesAt(rows: Uint16Array): Uint16Array {
@@ -127,7 +127,7 @@ export class Column {
     const readCodes: ReadCodes = (rows) => {
       const own = this.codes.slice();
       for (const { codes } of others)
-        for (let row = 0; row < own.length; row += 1) if (codes[row] !== 0) own[row] = 0;
+        for (let row = 0, { length } = own; row < length; row += 1) if (codes[row] !== 0) own[row] = 0;
       return rows === undefined ? own : mapped(rows, own);
     };
     return new Column({ ...this.layout, codes: { planes: [] }, numbers: undefined }, this.#block, readCodes);

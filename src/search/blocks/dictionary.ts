@@ -13,6 +13,7 @@ export class Dictionary {
   readonly #hashes: number[] = [];
   /** An open table of entries plus one. */
   #slots = new Uint16Array(8);
+  #lastSlot = this.#slots.length - 1;
 
   get count(): number {
     return this.#hashes.length;
@@ -26,8 +27,8 @@ export class Dictionary {
   entryOf(source: Viewed, from: number, to: number): number {
     const hash = hashOf(source.view, from, to);
     const slots = this.#slots;
-    let slot = hash & (slots.length - 1);
-    for (; slots[slot] !== 0; slot = (slot + 1) & (slots.length - 1)) {
+    let slot = hash & this.#lastSlot;
+    for (; slots[slot] !== 0; slot = (slot + 1) & this.#lastSlot) {
       const entry = (slots[slot] as number) - 1;
       const start = this.starts[entry] as number;
       const mayBeSame = this.#hashes[entry] === hash && this.starts[entry + 1] === start + to - from;
@@ -65,5 +66,6 @@ export class Dictionary {
       slots[slot] = entry + 1;
     }
     this.#slots = slots;
+    this.#lastSlot = slots.length - 1;
   }
 }

@@ -9,27 +9,19 @@ export interface Numbers {
   readonly widths: Uint16Array;
   /** By code, the place of its first number in `values`. */
   readonly starts: Int32Array;
-  /** Sorted by their codes. */
-  readonly rows: Uint16Array;
-  /** By code, the place of its first row in `rows`. */
+  /** By code, how many rows have a lower one. */
   readonly firsts: Int32Array;
 }
 
 function placesOf(codes: Uint16Array, widths: Uint16Array): Pick<Numbers, 'starts' | 'firsts'> {
   const [starts, firsts] = [new Int32Array(widths.length + 1), new Int32Array(widths.length + 1)];
-  for (let row = 0; row < codes.length; row += 1) (firsts[(codes[row] as number) + 1] as number) += 1;
-  for (let code = 0; code < widths.length; code += 1) {
+  for (let row = 0, { length } = codes; row < length; row += 1)
+    (firsts[(codes[row] as number) + 1] as number) += 1;
+  for (let code = 0, { length } = widths; code < length; code += 1) {
     starts[code + 1] = (starts[code] as number) + (firsts[code + 1] as number) * (widths[code] as number);
     (firsts[code + 1] as number) += firsts[code] as number;
   }
   return { starts, firsts };
-}
-
-function sortedRows(codes: Uint16Array, firsts: Int32Array): Uint16Array {
-  const rows = new Uint16Array(codes.length);
-  const next = firsts.slice();
-  for (let row = 0; row < codes.length; row += 1) rows[(next[codes[row] as number] as number)++] = row;
-  return rows;
 }
 
 const SIZE = 2 ** 16;
@@ -42,7 +34,7 @@ export function writeNumbers(
 ): NumbersLayout {
   const { starts } = placesOf(codes, widths);
   const values = new Uint16Array(byRow.length);
-  for (let row = 0, from = 0; row < codes.length; row += 1) {
+  for (let row = 0, from = 0, { length } = codes; row < length; row += 1) {
     const code = codes[row] as number;
     for (let left = widths[code] as number; left > 0; left -= 1)
       values[(starts[code] as number)++] = byRow[from++] as number;
@@ -57,5 +49,5 @@ export function readNumbers(
 ): Numbers {
   const widths = readPlanes(layout.widths, file);
   const { starts, firsts } = placesOf(codes, widths);
-  return { values: readPlanes(layout.values, file), widths, starts, firsts, rows: sortedRows(codes, firsts) };
+  return { values: readPlanes(layout.values, file), widths, starts, firsts };
 }

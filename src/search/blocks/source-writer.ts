@@ -8,11 +8,12 @@ import type { Fields } from '../fields/json.ts';
 import type { Origin } from '../fields/origin.ts';
 import { fieldsOfSource, isSourceName, type Source } from '../fields/source.ts';
 import type { OpenBlock } from './block.ts';
-import { type Base, mapped, planesOf, readPlanes } from './codes.ts';
+import { type Base, planesOf, readPlanes } from './codes.ts';
 import { ColumnWriter, fitsDictionary } from './column-writer.ts';
 import type { Hidden } from './hidden.ts';
-import { type ColumnLayout, SOURCE_BASE, type SourcesLayout } from './layout.ts';
+import { type ColumnLayout, FIRST_ENTRY, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import type { Section, SectionWriter } from './sections.ts';
+import { mapped } from './vectors.ts';
 
 /** A block ends at these. With the first, the values of a field fit into a dictionary in any characters. */
 const FIELD_CHARS_MAX = 512 * 1024;
@@ -170,12 +171,13 @@ export class SourceWriter {
     const written = new Map<Field, Omit<ColumnLayout, 'name'>>();
     const columns: ColumnLayout[] = [];
     const resource: ColumnLayout[] = [];
+    const haveAllSources = !this.#numbers.subarray(0, rows).includes(0);
     for (const [name, field] of this.#fields) {
       // Most labels of a stream repeat another field.
       const same = [...written.keys()].find(
         (one) => one.chars === field.chars && areEqual(one.values, field.values),
       );
-      const layout = (same && written.get(same)) ?? this.#write(field, sections, pageBytes);
+      const layout = (same && written.get(same)) ?? this.#write(field, haveAllSources, sections, pageBytes);
       if (same === undefined) written.set(field, layout);
       if (isOfResource(name)) resource.push({ ...layout, name, role: 'field' });
       else columns.push({ ...layout, name, isCommon: isSourceName(name) });
@@ -185,10 +187,17 @@ export class SourceWriter {
     return { numbers: base === null ? [] : planesOf(base.codes, base.size, sections), columns, resource };
   }
 
-  #write({ values }: Field, sections: SectionWriter, pageBytes: number): Omit<ColumnLayout, 'name'> {
+  #write(
+    { values }: Field,
+    haveAllSources: boolean,
+    sections: SectionWriter,
+    pageBytes: number,
+  ): Omit<ColumnLayout, 'name'> {
     const column = new ColumnWriter('', 'recognized', this.#hidden, Number.POSITIVE_INFINITY);
     for (const [number, value] of values) column.addText(value, number);
     const { pages, isInVocabulary, codes } = column.finish(sections, this.#count, pageBytes);
+    // As the namespace is in its own topic. A search then reads no codes; a block that takes this one in still needs the planes.
+    const isConstant = haveAllSources && codes.subarray(1).every((code) => code === FIRST_ENTRY);
     return {
       role: column.role,
       envelope: 'all',
@@ -197,7 +206,11 @@ export class SourceWriter {
       isCommon: false,
       isInVocabulary,
       pages,
-      codes: { base: SOURCE_BASE, planes: planesOf(codes, column.size, sections) },
+      codes: {
+        base: SOURCE_BASE,
+        planes: planesOf(codes, column.size, sections),
+        ...(isConstant && { constant: FIRST_ENTRY }),
+      },
     };
   }
 }

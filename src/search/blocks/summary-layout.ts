@@ -78,7 +78,7 @@ function totalsOf(streams: Uint16Array, count: number, lineBytes: Uint16Array): 
 function bySlot(streams: Uint16Array, timesMs: ArrayLike<number>, widthMs: number): Map<number, number[]> {
   const slots = new Map<number, number[]>();
   let own: number[] = [];
-  for (let row = 0, last = Number.NaN; row < streams.length; row += 1) {
+  for (let row = 0, last = Number.NaN, { length } = streams; row < length; row += 1) {
     const slot = slotOf(timesMs[row] as number, widthMs);
     if (slot !== last) own = slots.get(slot) ?? [];
     if (own.push(streams[row] as number) === 1) slots.set(slot, own);

@@ -26,7 +26,7 @@ const BOUNDS_BYTES = 3 * NUMBER_BYTES;
 export function encodeTimes(timesMs: ArrayLike<number>): Uint8Array {
   const bytes = new Uint8Array(STEP_BYTES_MAX * timesMs.length);
   let at = 0;
-  for (let row = 0, lastMs = 0; row < timesMs.length; row += 1) {
+  for (let row = 0, lastMs = 0, { length } = timesMs; row < length; row += 1) {
     const stepMs = (timesMs[row] as number) - lastMs;
     lastMs = timesMs[row] as number;
     let left = Math.floor(Math.abs(stepMs) / 0x40);
@@ -49,7 +49,7 @@ export function decodeTimes(bytes: Uint8Array, rows: number): Float64Array {
       byte = bytes[at++] as number;
       stepMs += (byte & 0x7f) * factor;
     }
-    lastMs += first & 1 ? -stepMs : stepMs;
+    lastMs += stepMs * (1 - 2 * (first & 1));
     timesMs[row] = lastMs;
   }
   return timesMs;

@@ -14,7 +14,8 @@ export class TrigramWriter {
 
   addSet(other: Uint8Array): void {
     if (this.set.length === 0) this.set = new Uint8Array(other.length);
-    for (let at = 0; at < other.length; at += 1) (this.set[at] as number) |= other[at] as number;
+    for (let at = 0, { length } = other; at < length; at += 1)
+      (this.set[at] as number) |= other[at] as number;
   }
 
   /** It also sets the bits of runs with other bytes, which is faster than to leave them out. */

@@ -74,10 +74,10 @@ const DIGIT_BITS = 13;
 function sortDigit(from: Uint32Array, to: Uint32Array, shift: number): void {
   const mask = (1 << DIGIT_BITS) - 1;
   const starts = new Int32Array(mask + 2);
-  for (let at = 0; at < from.length; at += 1)
+  for (let at = 0, { length } = from; at < length; at += 1)
     (starts[(((from[at] as number) >>> shift) & mask) + 1] as number)++;
   for (let digit = 0; digit <= mask; digit += 1) (starts[digit + 1] as number) += starts[digit] as number;
-  for (let at = 0; at < from.length; at += 1) {
+  for (let at = 0, { length } = from; at < length; at += 1) {
     const key = from[at] as number;
     to[(starts[(key >>> shift) & mask] as number)++] = key;
   }
@@ -134,11 +134,11 @@ function bucketsOf(keys: Uint32Array, range: number, bucketRange: number, listed
   const bits = new BitWriter();
   const ends: number[] = [];
   stamps.fill(-1);
-  for (let at = 0, last = 0; at < keys.length; ) {
+  for (let at = 0, last = 0, { length } = keys; at < length; ) {
     const word = scaled(keys[at] as number, range);
     let count = 0;
     let parts = 0;
-    for (; at < keys.length && scaled(keys[at] as number, range) === word; at += 1) {
+    for (; at < length && scaled(keys[at] as number, range) === word; at += 1) {
       const place = (keys[at] as number) & PLACE_MASK;
       if (stamps[place] === word) continue;
       stamps[place] = word;
@@ -204,7 +204,7 @@ export class WordTableWriter {
     const keys = this.#sorted;
     const hidden = new Uint32Array(keys.length);
     let count = 0;
-    for (let at = 0, last = -1; at < keys.length; last = keys[at++] as number) {
+    for (let at = 0, last = -1, { length } = keys; at < length; last = keys[at++] as number) {
       const place = (keys[at] as number) & PLACE_MASK;
       if (keys[at] !== last && (place < PARTS || place === ALL_PARTS)) hidden[count++] = keys[at] as number;
     }
@@ -220,7 +220,7 @@ export class WordTableWriter {
   ): WordTable {
     const keys = this.#sorted;
     let words = 1;
-    for (let at = 1; at < keys.length; at += 1)
+    for (let at = 1, { length } = keys; at < length; at += 1)
       if (((keys[at] as number) ^ (keys[at - 1] as number)) >>> PLACE_BITS !== 0) words += 1;
     const count = fixedBuckets ?? Math.ceil(words / BUCKET_WORDS);
     const bucketRange = Math.ceil(Math.min(HASHES, words * 2 ** STEP_BITS) / count);

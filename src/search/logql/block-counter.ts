@@ -4,10 +4,11 @@ import { LINE_BYTES_MAX, type OpenBlock } from '../blocks/block.ts';
 import type { Period } from '../protocol/types.ts';
 import { both, either, type MatchMask, NO, opposite, UNSURE } from '../query/match-mask.ts';
 import { compileAll } from '../query/query.ts';
-import { areKnown, type Coded, codedOf, keepKnown, keysOf, valueAt } from '../summaries/coded.ts';
+import { areKnown, type Coded, keysOf, valueAt } from '../summaries/coded.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
+import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
-import { type AddCell, type BucketOf, tallyRows } from '../summaries/tally.ts';
+import type { AddCell, BucketOf } from '../summaries/tally.ts';
 import { memberOf } from './json-columns.ts';
 import type { LabelFields } from './labels.ts';
 import { any } from './terms.ts';
@@ -61,16 +62,16 @@ export class BlockCounter {
 
   /** Works as `Sink.takeRows`. If `seriesOf` returns null, the rows of that series are left to the scan. */
   takeRows(block: OpenBlock, mask: Uint8Array, seriesOf: (values: string[]) => AddCell | null): void {
-    const columns = this.#labels.map(({ fields, member }) => [
-      ...fields.map((field) => codedOf(block, field)),
-      ...(member === undefined ? [] : [memberOf(block, member)]),
-    ]);
     const sizes = this.#measuresBytes ? block.lineBytes : null;
     leave(mask, this.#exceptions.filterBlock({ block, isOver: () => false }));
-    for (let row = 0; sizes !== null && row < mask.length; row += 1)
-      if (sizes[row] === LINE_BYTES_MAX) (mask[row] as number) &= UNSURE;
-    for (const column of columns.flat()) keepKnown(mask, column);
-    const tally = tallyRows(block, mask, keysOf(mask, columns.flat()), this.#bucketOf, sizes);
-    tally.settle(mask, (row) => seriesOf(this.#valuesAt(columns, row)));
+    if (sizes?.includes(LINE_BYTES_MAX))
+      for (const [row, size] of sizes.entries()) if (size === LINE_BYTES_MAX) (mask[row] as number) &= UNSURE;
+    const selection = new Selection(block, mask);
+    const columns = this.#labels.map(({ fields, member }) => [
+      ...fields.map((field) => selection.field(field)),
+      ...(member === undefined ? [] : [selection.known(memberOf(block, member, selection.rows))]),
+    ]);
+    const keys = keysOf(selection.mask, columns.flat());
+    selection.count(keys, (place) => seriesOf(this.#valuesAt(columns, place)), this.#bucketOf, sizes);
   }
 }

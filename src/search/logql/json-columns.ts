@@ -20,8 +20,11 @@ type Filter = Query['filterBlock'];
 type Leaf = Exclude<LabelFilter, { operands: unknown }>;
 
 /** By row: `json`, `text`, or no value. */
-const formOf = (block: OpenBlock): Coded =>
-  codedIn(block.columns.filter(({ layout }) => layout.role === 'recognized' && layout.name === 'form'));
+const formOf = (block: OpenBlock, rows?: Uint16Array): Coded =>
+  codedIn(
+    block.columns.filter(({ layout }) => layout.role === 'recognized' && layout.name === 'form'),
+    rows,
+  );
 
 function filterCoded({ codes, values }: Coded, verdictOf: (value: string) => number): MatchMask {
   if (codes === null) return verdictOf('') as MatchMask;
@@ -32,12 +35,12 @@ function filterCoded({ codes, values }: Coded, verdictOf: (value: string) => num
 }
 
 function keepJson(codes: Uint16Array, forms: Uint16Array, json: number, text: number): void {
-  for (let row = 0; row < codes.length; row += 1)
+  for (let row = 0, { length } = codes; row < length; row += 1)
     if (forms[row] !== json) codes[row] = forms[row] === text ? MISSING : UNKNOWN;
 }
 
-/** The value that `| json` gives this label, unless the row has the label already. Throws DamagedBlock. */
-export function memberOf(block: OpenBlock, label: string): Coded {
+/** The value that `| json` gives this label, unless the row has the label already. For some rows, or for all. Throws DamagedBlock. */
+export function memberOf(block: OpenBlock, label: string, rows?: Uint16Array): Coded {
   const isMember = ({ layout }: Column): boolean =>
     isField(layout) && layout.envelope === 'none' && labelNameOf(layout.name) === label;
   // A source renames the members that have the name of one of its fields.
@@ -47,11 +50,14 @@ export function memberOf(block: OpenBlock, label: string): Coded {
       layout.envelope !== 'all' &&
       [label, label + EXTRACTED].includes(labelNameOf(layout.name)));
   const candidates = block.columns.filter(mayBeMember);
-  const member = codedIn(candidates.filter(isMember));
-  const codes = member.codes?.slice() ?? new Uint16Array(block.head.rows);
-  for (const { codes: other } of candidates.filter((column) => !isMember(column)))
-    for (let row = 0; row < codes.length; row += 1) if (other[row] !== MISSING) codes[row] = UNKNOWN;
-  const form = formOf(block);
+  const member = codedIn(candidates.filter(isMember), rows);
+  const codes = member.codes?.slice() ?? new Uint16Array(rows?.length ?? block.head.rows);
+  for (const column of candidates.filter((one) => !isMember(one))) {
+    const other = rows === undefined ? column.codes : column.codesAt(rows);
+    for (let row = 0, { length } = codes; row < length; row += 1)
+      if (other[row] !== MISSING) codes[row] = UNKNOWN;
+  }
+  const form = formOf(block, rows);
   const [json, text] = [form.values.indexOf('json'), form.values.indexOf('text')];
   if (form.codes === null) codes.fill(UNKNOWN);
   else keepJson(codes, form.codes, json, text);

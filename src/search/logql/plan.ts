@@ -1,6 +1,7 @@
 // Compiles a log query to a query of the engine. Selectors, and filters on labels that no stage has changed, become terms on fields, for
 // which the index can answer alone. The other stages run on each record, and tell the index what such a record must contain.
 
+import { has } from '../blocks/vectors.ts';
 import type { Entry } from '../fields/entry.ts';
 import { labelField } from '../fields/source.ts';
 import { timeOf } from '../fields/times.ts';
@@ -183,10 +184,10 @@ function settledOf(
     const selected = selector.filterBlock(filter);
     if (selected === NO || filterJson === null) return selected;
     const mask = spread(both(selected, filterJson(filter)), filter.block.head.rows);
-    if (!mask.includes(UNSURE)) return mask;
+    if (!has(mask, UNSURE)) return mask;
     // The table of words knows where a masked value, such as an id, can be.
     const possible = spread(hints.filterBlock(filter), mask.length);
-    for (let row = 0; row < mask.length; row += 1) if (possible[row] === NO) mask[row] = NO;
+    for (let row = 0, { length } = mask; row < length; row += 1) if (possible[row] === NO) mask[row] = NO;
     return mask;
   };
   return {

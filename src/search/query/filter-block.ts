@@ -2,9 +2,10 @@
 // that code. Where a value is masked or unknown, the hidden words and trigrams may still rule it out.
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column, Page } from '../blocks/column.ts';
-import { FIRST_ENTRY, type PageLayout, UNKNOWN } from '../blocks/layout.ts';
+import { type ColumnLayout, FIRST_ENTRY, type PageLayout, UNKNOWN } from '../blocks/layout.ts';
 import type { Numbers } from '../blocks/numbers.ts';
 import { mayContain, mayMaskedContain } from '../blocks/trigrams.ts';
+import { addMapped, isZero, rowsWith } from '../blocks/vectors.ts';
 import { pageBit } from '../blocks/word-table.ts';
 import { ASCII_LETTERS, fold, hasPhrase, type Word, wordsOf } from '../words.ts';
 import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
@@ -106,7 +107,7 @@ function entriesWith(leaf: Leaf, page: Page, entries: number): MatchMask {
   const marks = forRows(entries);
   const pattern = patternOf(leaf);
   if (pattern === null) return markFolded(leaf, page, marks);
-  const { bytes, latin1, starts } = page;
+  const { bytes, latin1 } = page;
   let isFound = false;
   for (pattern.lastIndex = 0; pattern.test(latin1); ) {
     const end = pattern.lastIndex;
@@ -117,7 +118,7 @@ function entriesWith(leaf: Leaf, page: Page, entries: number): MatchMask {
     const entry = page.entryAt(end);
     marks[entry] = YES;
     isFound = true;
-    pattern.lastIndex = starts[entry + 1] as number;
+    pattern.lastIndex = page.starts[entry + 1] as number;
   }
   return isFound ? marks : NO;
 }
@@ -234,11 +235,23 @@ function addPending(
   pending: Verdicts['pending'],
   stretches: readonly Stretch[],
 ): void {
-  const numbers = column.numbers as Numbers;
-  const holding = stretches.filter((stretch) => stretch.holding & IF_MASKED);
-  const mayBeUnsure = (row: number): boolean => holding.some(({ from, to }) => row >= from && row < to);
+  const { codes } = column;
+  const numbers = column.numbersOf(codes) as Numbers;
+  const sorted = new Uint8Array(mask.length);
+  const isFound = new Uint8Array(column.size);
   for (const [code, occurrences] of pending)
-    for (const occurrence of occurrences) addFitting(mask, numbers, code, occurrence, mayBeUnsure);
+    for (const occurrence of occurrences)
+      if (addFitting(sorted, numbers, code, occurrence)) isFound[code] = 1;
+  if (isZero(isFound)) return;
+  const candidates = new Uint8Array(mask.length);
+  addMapped(candidates, codes, isFound);
+  let stretch = 0;
+  for (const row of rowsWith(candidates, 1, mask.length) as Uint16Array) {
+    while (row >= (stretches[stretch] as Stretch).to) stretch += 1;
+    const verdict = sorted[(numbers.firsts[codes[row] as number] as number)++] as number;
+    if (verdict === YES || (stretches[stretch] as Stretch).holding & IF_MASKED)
+      (mask[row] as number) |= verdict;
+  }
 }
 
 function verdictsOf(filter: BlockFilter, column: Column, probe: Probe, isOfField: boolean): Verdicts {
@@ -265,16 +278,11 @@ function verdictsOf(filter: BlockFilter, column: Column, probe: Probe, isOfField
   return verdicts;
 }
 
-/** Adds the verdicts of the rows [from, to). */
-function addRows(mask: Uint8Array, codes: Uint16Array, table: Uint8Array, from: number, to: number): void {
-  for (let row = from; row < to; row += 1) (mask[row] as number) |= table[codes[row] as number] as number;
-}
-
 /** The table for rows in which these of IF_MASKED and IF_UNKNOWN hold. Null if it has only NO. */
 function resolved(table: Uint8Array, holding: number): Uint8Array | null {
   const result = new Uint8Array(table.length);
   let any = NO;
-  for (let code = 0; code < table.length; code += 1) {
+  for (let code = 0, { length } = table; code < length; code += 1) {
     const verdict = table[code] as number;
     result[code] = verdict & holding ? UNSURE : verdict & YES;
     any |= result[code] as number;
@@ -310,6 +318,14 @@ function stretchesOf(block: OpenBlock, indexTerms: IndexTerms): Stretch[] {
   return stretches;
 }
 
+/** The pages that may have all words which every match has. */
+const pagesWithWords = (block: OpenBlock, indexTerms: IndexTerms): number =>
+  wordsIn(indexTerms).reduce((pages, { hash }) => pages & block.placesOf(hash).pages, -1);
+
+/** A shortcut for the hundreds of small columns that a block may have. */
+const isRuledOut = ({ isMasked, hasUnknown, pages }: ColumnLayout, pageBits: number): boolean =>
+  !isMasked && !hasUnknown && !pages.some(({ number }) => pageBit(number) & pageBits);
+
 /** Whether one of these columns has a matching value. `isOfField` is false for a term that is searched in all fields. */
 export function filterColumns(
   filter: BlockFilter,
@@ -317,15 +333,17 @@ export function filterColumns(
   probe: Probe,
   isOfField: boolean,
 ): MatchMask {
+  if (columns.length === 0) return NO;
   const { block, isOver } = filter;
   let stretches: Stretch[] | null = null;
   let mask: Uint8Array | null = null;
+  const pages = pagesWithWords(block, probe.indexTerms);
   for (const column of columns) {
+    if (isRuledOut(column.layout, pages)) continue;
     const { table, pending } = verdictsOf(filter, column, probe, isOfField);
-    if (pending.size === 0 && table.every((verdict) => verdict === NO)) continue;
+    if (pending.size === 0 && isZero(table)) continue;
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
-    if (pending.size === 0 && table.every((verdict) => verdict === NO)) continue;
     const tables = new Map<number, Uint8Array | null>();
     let codes: Uint16Array | null = null;
     stretches ??= stretchesOf(block, probe.indexTerms);
@@ -340,7 +358,7 @@ export function filterColumns(
       if (codes === null && isOver()) return UNSURE;
       mask ??= forRows(block.head.rows);
       codes ??= column.codes;
-      addRows(mask, codes, own, from, to);
+      addMapped(mask.subarray(from, to), codes.subarray(from, to), own);
     }
   }
   return mask ?? NO;
@@ -352,7 +370,7 @@ export function filterPresent({ block }: BlockFilter, columns: readonly Column[]
   const mask = forRows(block.head.rows);
   for (const { size, layout, codes } of columns) {
     const table = new Uint8Array(size).fill(layout.role === 'rest' ? UNSURE : YES, UNKNOWN);
-    addRows(mask, codes, table, 0, codes.length);
+    addMapped(mask, codes, table);
   }
   return mask;
 }

@@ -3,6 +3,7 @@
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { ESCAPED_CONTROLS, type Spelling } from '../blocks/forms.ts';
+import { addMapped, isZero } from '../blocks/vectors.ts';
 import { EXTRACTED } from '../fields/source.ts';
 import { needleOf } from '../records/prefilter.ts';
 import { fold, isLetterAt, wordsOf } from '../words.ts';
@@ -16,7 +17,7 @@ import {
 } from './filter-block.ts';
 import { allLeaves, fragmentsOf } from './index-terms.ts';
 import { Literal } from './literal.ts';
-import { both, either, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
+import { both, either, forRows, joined, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
 
 type Filter = (filter: BlockFilter) => MatchMask;
 
@@ -114,18 +115,17 @@ function inMessageOf(text: string): Filter {
   };
 }
 
-/** A bit for each code that a selected row has. */
-function usedCodesOf(codes: Uint16Array, selected: Uint8Array): number {
-  let bits = 0;
-  for (let row = 0; row < codes.length; row += 1)
-    bits |= ((selected[row] as number) & UNSURE) << (codes[row] as number);
-  return bits;
-}
-
-function rowsWith(codes: Uint16Array, codeBits: number): Uint8Array {
+/** YES for the rows with one of these spellings. */
+function rowsSpelled(column: Column, isWanted: (spelling: Spelling | null) => boolean): MatchMask {
+  const { codes: layout } = column.layout;
+  const table = Uint8Array.from(column.values, (value) =>
+    isWanted((value ?? null) as Spelling | null) ? YES : NO,
+  );
+  if ('constant' in layout) return table[layout.constant] as MatchMask;
+  if (isZero(table)) return NO;
+  const { codes } = column;
   const mask = forRows(codes.length);
-  for (let row = 0; row < codes.length; row += 1)
-    mask[row] = YES * ((codeBits >>> (codes[row] as number)) & 1);
+  addMapped(mask, codes, table);
   return mask;
 }
 
@@ -137,21 +137,18 @@ export function lineFilterOf(text: string): Filter {
   const inLines: Filter = (filter) => filterLines(filter, fragments, 'all');
   return (filter) => {
     const { block } = filter;
-    const filtersOf = (spelling: Spelling | null | undefined): Filter[] => {
+    const filtersOf = (spelling: Spelling | null): Filter[] => {
       if (spelling === 'message') return [inMessage];
       if (!spelling || !isUnescaped(text)) return [inLines];
       return maySpan(text, spelling, block) ? [inFields, inLines] : [inFields];
     };
     const column = spellingsOf(block);
     if (column === undefined) return inLines(filter);
-    const { codes, values } = column;
-    const used = usedCodesOf(codes, spread(filter.selected ?? YES, codes.length));
     return joined(false, [inMessage, inFields, inLines], (one) => {
-      const bitOf = (code: number): number =>
-        Number(filtersOf(values[code] as Spelling | null).includes(one)) << code;
-      const own = used & values.reduce((bits, _, code) => bits | bitOf(code), 0);
-      const mask = own === 0 ? NO : one(filter);
-      return mask === NO || own === used ? mask : both(rowsWith(codes, own), mask);
+      const spelled = rowsSpelled(column, (spelling) => filtersOf(spelling).includes(one));
+      if (typeof spelled === 'number') return spelled === NO ? NO : one(filter);
+      const own = both(spelled, filter.selected ?? YES);
+      return own === NO || isZero(spelled) ? NO : both(own, one(filter));
     });
   };
 }
@@ -159,9 +156,11 @@ export function lineFilterOf(text: string): Filter {
 /** YES for the lines of logfmt that can have this phrase with a space only where one of their values has it. */
 export function filterWithinValues({ block }: BlockFilter, phrase: string): MatchMask {
   const column = spellingsOf(block);
-  const code = column?.values.indexOf('logfmt') ?? -1;
-  if (column === undefined || code < 0 || !isUnescaped(phrase) || maySpan(phrase, 'logfmt', block)) return NO;
+  if (!column?.values.includes('logfmt') || !isUnescaped(phrase) || maySpan(phrase, 'logfmt', block))
+    return NO;
   const mayFollowEscape =
     fold(phrase.charAt(0)) in ESCAPED_CONTROLS && hasWords(block, wordsOf(phrase.slice(1)));
-  return mayFollowEscape || mayBeInTime(phrase, block) ? NO : rowsWith(column.codes, 1 << code);
+  return mayFollowEscape || mayBeInTime(phrase, block)
+    ? NO
+    : rowsSpelled(column, (spelling) => spelling === 'logfmt');
 }

@@ -152,24 +152,30 @@ export class Literal {
   }
 }
 
-/** Adds the verdicts of the rows with this code, whose entry has the occurrence. */
+/** Adds the verdict to the rows with this code whose numbers fit the occurrence. `sorted` has the rows in the order of their codes. False if none fits. */
 export function addFitting(
-  mask: Uint8Array,
-  { values, widths, starts, rows, firsts }: Numbers,
+  sorted: Uint8Array,
+  { values, widths, starts, firsts }: Numbers,
   code: number,
   { verdict, numbers }: Occurrence,
-  mayBeUnsure: (row: number) => boolean,
-): void {
+): boolean {
   const width = widths[code] as number;
-  let start = starts[code] as number;
-  for (let place = firsts[code] as number; place < (firsts[code + 1] as number); place += 1, start += width) {
+  const end = firsts[code + 1] as number;
+  let isFound = false;
+  for (
+    let place = firsts[code] as number, start = starts[code] as number;
+    place < end;
+    place += 1, start += width
+  ) {
     // Backward, since addresses differ at their ends.
     let left = numbers.length;
     for (; left > 0; left -= 1) {
       const { at, fitting } = numbers[left - 1] as Occurrence['numbers'][number];
       if (fitting[values[start + at] as number] === 0) break;
     }
-    const row = rows[place] as number;
-    if (left === 0 && (verdict === YES || mayBeUnsure(row))) (mask[row] as number) |= verdict;
+    if (left > 0) continue;
+    (sorted[place] as number) |= verdict;
+    isFound = true;
   }
+  return isFound;
 }

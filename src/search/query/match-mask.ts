@@ -23,7 +23,7 @@ export function both(one: MatchMask, other: MatchMask): MatchMask {
     return typeof other === 'number' ? ((one & other) as MatchMask) : both(other, one);
   if (other === NO || other === YES) return other === NO ? NO : one;
   const [words, others] = [wordsOf(one), wordsOf(spread(other, one.length))];
-  for (let at = 0; at < words.length; at += 1) (words[at] as number) &= others[at] as number;
+  for (let at = 0, { length } = words; at < length; at += 1) (words[at] as number) &= others[at] as number;
   return one;
 }
 
@@ -32,14 +32,14 @@ export function either(one: MatchMask, other: MatchMask): MatchMask {
     return typeof other === 'number' ? ((one | other) as MatchMask) : either(other, one);
   if (other === NO || other === YES) return other === YES ? YES : one;
   const [words, others] = [wordsOf(one), wordsOf(spread(other, one.length))];
-  for (let at = 0; at < words.length; at += 1) (words[at] as number) |= others[at] as number;
+  for (let at = 0, { length } = words; at < length; at += 1) (words[at] as number) |= others[at] as number;
   return one;
 }
 
 export function opposite(mask: MatchMask): MatchMask {
   if (typeof mask === 'number') return mask === UNSURE ? UNSURE : mask === NO ? YES : NO;
   const words = wordsOf(mask);
-  for (let at = 0; at < words.length; at += 1) {
+  for (let at = 0, { length } = words; at < length; at += 1) {
     const flipped = ~(words[at] as number);
     words[at] = ((flipped >>> 1) & ONES) | ((flipped & ONES) << 1);
   }
@@ -49,7 +49,8 @@ export function opposite(mask: MatchMask): MatchMask {
 /** Sets each YES to NO. */
 export function dropSure(mask: Uint8Array): void {
   const words = wordsOf(mask);
-  for (let at = 0; at < words.length; at += 1) (words[at] as number) &= ONES & ~((words[at] as number) >>> 1);
+  for (let at = 0, { length } = words; at < length; at += 1)
+    (words[at] as number) &= ONES & ~((words[at] as number) >>> 1);
 }
 
 /** AND or OR of the verdicts of some items. It asks no further once the result is decided. */

@@ -1,6 +1,7 @@
 // Finds, from the index alone, the time beyond which a search by time has enough matches. Records beyond it are then never read.
 
 import type { OpenBlock } from '../blocks/block.ts';
+import { has } from '../blocks/vectors.ts';
 import { NO, YES } from '../query/match-mask.ts';
 import { allowanceOf } from '../query/pace.ts';
 import { Walk, type WalkParts } from './walk.ts';
@@ -40,7 +41,7 @@ export class Cutoff {
       : block.timedParts.toReversed()) {
       const [first, last] = sign > 0 ? [minMs, maxMs] : [-maxMs, -minMs];
       const own = mask.subarray(from, to);
-      if (first > this.#last || !own.includes(YES)) continue;
+      if (first > this.#last || !has(own, YES)) continue;
       reach = Math.max(reach, last);
       const timesMs = decode();
       for (let at = own.indexOf(YES); at >= 0; at = own.indexOf(YES, at + 1)) {

@@ -8,6 +8,7 @@ import { type Block, OpenBlock } from '../blocks/block.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import { DamagedBlock } from '../blocks/sections.ts';
 import type { Span } from '../blocks/spans.ts';
+import { has } from '../blocks/vectors.ts';
 import type { Entry } from '../fields/entry.ts';
 import { readingOf } from '../fields/reading.ts';
 import { AHEAD_MS_MAX, type Period, type Range, type SearchRequest } from '../protocol/types.ts';
@@ -222,8 +223,8 @@ export class Walk {
     const filtered = filter(summary);
     if (filtered === NO) return true;
     const mask = spread(filtered, summary.size);
-    if (mask.includes(UNSURE)) return false;
-    if (!mask.includes(YES)) return true;
+    if (has(mask, UNSURE)) return false;
+    if (!has(mask, YES)) return true;
     // A summary still counts the records that retention or compaction has removed.
     const isWhole =
       records === rows && Math.max(this.#low, range.partition.gapsBelow) <= from && from + rows <= this.#high;
@@ -245,11 +246,11 @@ export class Walk {
     // Only the log knows which of these records still exist.
     const doubtful = records < rows ? rows : range.partition.gapsBelow - from;
     if (doubtful > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, doubtful));
-    else if (sink.countsRows && mask.includes(UNSURE)) this.#lineTest = this.#lineTestOf(block, mask);
+    else if (sink.countsRows && has(mask, UNSURE)) this.#lineTest = this.#lineTestOf(block, mask);
     if (this.#lineTest !== null) return null;
-    if (mask.includes(YES)) sink.takeRows?.(block, mask);
+    if (has(mask, YES)) sink.takeRows?.(block, mask);
     if (this.#hasNarrowed(period)) dropOutside(block, request, drop);
-    return mask.includes(YES) || mask.includes(UNSURE) ? new Wanted(block.head, mask, request) : null;
+    return has(mask, YES) || has(mask, UNSURE) ? new Wanted(block.head, mask, request) : null;
   }
 
   /** For the unsure rows that only their lines keep from being sure. Null if there are none. */
@@ -257,9 +258,9 @@ export class Walk {
     const { query, request, range } = this.#parts;
     if (query.lines === undefined) return null;
     const tested = spread(query.lines.filterOthers({ block, isOver: allowanceOf(FILTER_MS) }), mask.length);
-    for (let row = 0; row < mask.length; row += 1)
+    for (let row = 0, { length } = mask; row < length; row += 1)
       if (tested[row] !== YES || mask[row] !== UNSURE) tested[row] = NO;
-    if (!tested.includes(YES)) return null;
+    if (!has(tested, YES)) return null;
     const { from: low, to: high } = this.#clipped(block.head);
     const walk = new Walk({ ...this.#parts, range: { ...range, low, high } });
     walk.#wanted = new Wanted(block.head, tested, request);
@@ -273,7 +274,7 @@ export class Walk {
     if (!walk.isDone) return;
     using block = new OpenBlock(head);
     try {
-      if (mask.includes(YES)) sink.takeRows?.(block, mask);
+      if (has(mask, YES)) sink.takeRows?.(block, mask);
     } catch (error) {
       // The block may have been replaced meanwhile. Its matches are then read again.
       if (!(error instanceof DamagedBlock)) throw error;

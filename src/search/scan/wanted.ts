@@ -2,6 +2,7 @@
 
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
+import { has } from '../blocks/vectors.ts';
 import type { Period } from '../protocol/types.ts';
 import { UNSURE } from '../query/match-mask.ts';
 import type { Records } from '../records/records.ts';
@@ -27,7 +28,7 @@ export function dropOutside(
     if (isWithin(part, period)) continue;
     const timesMs = isOutside(part, period) ? [] : part.timesMs();
     let from = part.from;
-    for (let at = 0; at < timesMs.length; at += 1) {
+    for (let at = 0, { length } = timesMs; at < length; at += 1) {
       if ((timesMs[at] as number) < sinceMs || (timesMs[at] as number) >= untilMs) continue;
       if (from < part.from + at) drop(from, part.from + at);
       from = part.from + at + 1;
@@ -48,12 +49,12 @@ export class Wanted {
   constructor(block: Block, mask: Uint8Array, { sinceMs, untilMs }: Period) {
     this.block = block;
     this.period = { sinceMs, untilMs };
-    this.hasUnsure = mask.includes(UNSURE);
+    this.hasUnsure = has(mask, UNSURE);
     const bits = new Int32Array(Math.ceil(block.rows / 32));
     const words = new Int32Array(mask.buffer);
-    for (let at = 0; at < words.length; at += 1) {
+    for (let at = 0, { length } = words; at < length; at += 1) {
       if (words[at] === 0) continue;
-      for (let row = 4 * at; row < 4 * at + 4 && row < mask.length; row += 1)
+      for (let row = 4 * at; row < 4 * at + 4 && row < block.rows; row += 1)
         (bits[row >>> 5] as number) |= ((mask[row] as number) & 1) << (row & 31);
     }
     this.#bits = bits;

@@ -3,6 +3,7 @@
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { MISSING, UNKNOWN } from '../blocks/layout.ts';
+import { addMapped } from '../blocks/vectors.ts';
 import { forRows, type MatchMask, NO, UNSURE, YES } from '../query/match-mask.ts';
 
 /** A field in a block. */
@@ -36,7 +37,7 @@ export function codedIn(columns: readonly Column[], rows?: Uint16Array): Coded {
     const shift = values.length + column.size <= CODES_MAX ? values.length : null;
     const own = codesOf(column);
     codes ??= new Uint16Array(own.length);
-    for (let row = 0; row < own.length; row += 1)
+    for (let row = 0, { length } = own; row < length; row += 1)
       if (own[row] !== MISSING)
         codes[row] = codes[row] === MISSING && shift !== null ? shift + (own[row] as number) : UNKNOWN;
     if (shift !== null) values = values.concat(column.values);
@@ -53,7 +54,7 @@ export const areKnown = (fields: readonly (Coded | null)[]): fields is Coded[] =
 export function maskOf(codes: Uint16Array, verdicts: readonly number[]): MatchMask {
   if (verdicts.every((verdict) => verdict === NO)) return NO;
   const mask = forRows(codes.length);
-  for (let row = 0; row < codes.length; row += 1) mask[row] = verdicts[codes[row] as number] as number;
+  addMapped(mask, codes, new Uint8Array(verdicts));
   return mask;
 }
 
@@ -67,7 +68,7 @@ export interface Keys {
 export function keepKnown(mask: Uint8Array, { codes, values, isComplete }: Coded): void {
   if (isComplete || codes === null) return;
   const masks = Uint8Array.from(values, (value) => (value === undefined ? UNSURE : YES));
-  for (let row = 0; row < codes.length; row += 1)
+  for (let row = 0, { length } = codes; row < length; row += 1)
     (mask[row] as number) &= masks[codes[row] as number] as number;
 }
 
@@ -89,7 +90,7 @@ export function keysOf(mask: Uint8Array, fields: readonly Coded[], start: Keys |
 
 function multiplied({ keys: highs, size: highSize }: Keys, { keys: lows, size }: Keys): Keys {
   const keys = new Int32Array(lows.length);
-  for (let row = 0; row < keys.length; row += 1)
+  for (let row = 0, { length } = keys; row < length; row += 1)
     keys[row] = (highs[row] as number) * size + (lows[row] as number);
   return { keys, size: highSize * size };
 }
@@ -97,7 +98,7 @@ function multiplied({ keys: highs, size: highSize }: Keys, { keys: lows, size }:
 function numbered(mask: Uint8Array, { keys: highs }: Keys, { keys: lows, size }: Keys): Keys {
   const keys = new Int32Array(lows.length);
   const numbers = new Map<number, number>();
-  for (let row = 0; row < keys.length; row += 1) {
+  for (let row = 0, { length } = keys; row < length; row += 1) {
     if (mask[row] !== YES) continue;
     const pair = (highs[row] as number) * size + (lows[row] as number);
     const known = numbers.get(pair);

@@ -118,7 +118,7 @@ export class Summary {
       return slots !== null && !withBytes && this.#addSlots(tally, slots, mask, period, bucketOf)
         ? tally
         : null;
-    for (let stream = 0; stream < mask.length; stream += 1) {
+    for (let stream = 0, { length } = mask; stream < length; stream += 1) {
       if (mask[stream] !== YES) continue;
       if (withBytes && bytes[stream] === UNKNOWN_BYTES) return null;
       tally.add(stream, 0, minMs, lines[stream] as number, bytes[stream] as number);

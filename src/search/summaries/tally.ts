@@ -1,7 +1,6 @@
 // Counts lines and bytes by key and bucket of time, in typed arrays. An aggregation then works once for each cell, not for each row.
-import type { OpenBlock } from '../blocks/block.ts';
 import type { TimedPart } from '../blocks/times.ts';
-import { dropSure, UNSURE, YES } from '../query/match-mask.ts';
+import { YES } from '../query/match-mask.ts';
 import type { Keys } from './coded.ts';
 
 /** Never falls as the time rises. */
@@ -67,49 +66,6 @@ export class Tally {
     }
     return refused;
   }
-
-  /** The same for the rows of a block: those that were taken become NO, and the refused ones are left to the scan. */
-  settle(mask: Uint8Array, adderOf: (row: number) => AddCell | null): void {
-    const refused = this.handOver(adderOf);
-    for (let row = 0; refused.size > 0 && row < mask.length; row += 1)
-      if (mask[row] === YES && refused.has(this.#keys[row] as number)) mask[row] = UNSURE;
-    dropSure(mask);
-  }
-}
-
-function addPart(
-  tally: Tally,
-  { from, to, minMs, maxMs, timesMs: decode }: TimedPart,
-  mask: Uint8Array,
-  bucketOf: BucketOf,
-  sizes: Uint16Array | null,
-): void {
-  const [first, last] = [bucketOf(minMs), bucketOf(maxMs)];
-  const timesMs = first === last ? null : decode();
-  for (let row = from, lastMs = minMs, bucket = first; row < to; row += 1) {
-    if (mask[row] !== YES) continue;
-    if (timesMs !== null && timesMs[row - from] !== lastMs) {
-      lastMs = timesMs[row - from] as number;
-      bucket = bucketOf(lastMs);
-    }
-    tally.add(row, bucket, lastMs, 1, sizes === null ? 0 : (sizes[row] as number));
-  }
-}
-
-/** Of the rows with YES. Times are read only where a part reaches across the edge of a bucket. Throws DamagedBlock. */
-export function tallyRows(
-  block: OpenBlock,
-  mask: Uint8Array,
-  keys: Keys,
-  bucketOf: BucketOf = () => 0,
-  sizes: Uint16Array | null = null,
-): Tally {
-  const { minMs, maxMs } = block.head;
-  const whole = { from: 0, to: mask.length, minMs, maxMs, timesMs: () => new Float64Array() };
-  const tally = new Tally(keys);
-  for (const part of bucketOf(minMs) === bucketOf(maxMs) ? [whole] : block.timedParts)
-    if (mask.subarray(part.from, part.to).includes(YES)) addPart(tally, part, mask, bucketOf, sizes);
-  return tally;
 }
 
 /**
