@@ -31,8 +31,8 @@ interface Field {
 const FIELD_BYTES = 800;
 /** These names mean what was recognized, as in a query. */
 const RECOGNIZED = ['level', 'message', 'service'];
-/** The newest matches of each block are parsed, for the values that its columns mask. */
-const PARSED_ROWS = 32;
+/** The newest matches of each block are parsed, for the values that its columns mask. Each may need a page, so partitions share the number. */
+const PARSED_ROWS = { all: 32, min: 4 } as const;
 /** Fewer rows of a block are parsed faster than its columns are read. */
 const COUNTED_ROWS_MIN = 256;
 
@@ -95,16 +95,17 @@ function columnsByName(block: OpenBlock): Map<string, Column[]> {
 
 export class FieldList implements Aggregator {
   readonly #output: OutputOf<'fields'>;
-  readonly #usesColumns: boolean;
+  /** Of each block. Null to parse all. */
+  readonly #parsedRows: number | null;
   #fields = new Map<string, Field>();
   #nameBytes = 0;
   #valueBytes = 0;
   #matches = 0;
   #isExact = true;
 
-  constructor(output: OutputOf<'fields'>, usesColumns = false) {
+  constructor(output: OutputOf<'fields'>, parsedRows: number | null = null) {
     this.#output = output;
-    this.#usesColumns = usesColumns;
+    this.#parsedRows = parsedRows;
   }
 
   get sizeBytes(): number {
@@ -160,11 +161,11 @@ export class FieldList implements Aggregator {
       if (mask[row] !== NO) left -= 1;
       if (mask[row] === YES && (rest?.[row] ?? MISSING) === MISSING) rows.push(row);
     }
-    return new Uint16Array(rows).subarray(PARSED_ROWS);
+    return new Uint16Array(rows);
   }
 
   takeRows(block: OpenBlock, mask: Uint8Array): void {
-    const rows = this.#usesColumns ? this.#rowsToCount(block, mask) : null;
+    const rows = this.#parsedRows === null ? null : this.#rowsToCount(block, mask).subarray(this.#parsedRows);
     if (rows === null || rows.length < COUNTED_ROWS_MIN) return;
     const found = Array.from(columnsByName(block), ([name, columns]) => {
       const isOwn = (column: Column): boolean =>
@@ -250,5 +251,6 @@ export function fieldsCollector(
     sinceMs === null || partitions.length === 1
       ? partitions
       : partitions.map((parts) => ({ ...parts, request: { ...parts.request, sinceMs } }));
-  return newestFirst(narrowed, new FieldList(output, sinceMs !== null), roomBytes);
+  const parsedRows = Math.max(PARSED_ROWS.min, Math.ceil(PARSED_ROWS.all / partitions.length));
+  return newestFirst(narrowed, new FieldList(output, sinceMs === null ? null : parsedRows), roomBytes);
 }
