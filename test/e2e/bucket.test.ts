@@ -27,7 +27,7 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
   });
 
   before(async () => {
-    s3 = await S3Server.start(S3_HOST);
+    s3 = await S3Server.startCold(S3_HOST);
     url = s3.newUrl();
     stack = await Stack.install(values(), { prepare: (namespace) => namespace.apply(BUCKET_SECRET) });
   });

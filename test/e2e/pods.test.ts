@@ -58,7 +58,7 @@ describe('values-pods.yaml', () => {
     const released = await release('d274a71d');
     const [image] = await Promise.all([loadReleaseImage(released), LAB && loadCollectorImage(LAB)]);
     if (LAB) {
-      s3 = await S3Server.start(S3_HOST);
+      s3 = await S3Server.startCold(S3_HOST);
       bucket = { url: s3.newUrl(), endpoint: s3.endpoint, secretName: 'bucket' };
     }
     [shop, noisy] = [await Namespace.create('shop'), await Namespace.create('noisy')];

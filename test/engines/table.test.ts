@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { duckdbForPython, sparkConnectors, sparkSource } from '../../scripts/tools/engines.ts';
+import { LogClient } from '../../src/client/index.ts';
 import { requestsOf, send } from '../bench/pods/requests.ts';
 import { Workload } from '../bench/pods/workload.ts';
 import { runCli } from '../support/cli.ts';
@@ -62,7 +63,8 @@ async function addMegabyte({ apis: [api], cluster }: Loggers): Promise<void> {
   for (const { pod, lines: written } of polls.flatMap(({ pods }) => pods))
     lines.push(...written.map((line) => ({ ...line, pod, cluster })));
   await send(`${api}/v1/logs`, 'pods.{namespace}', await requestsOf(polls));
-  await call(api, 'POST', 'backups');
+  await using client = new LogClient({ target: api });
+  await client.backup();
 }
 
 before(async () => {

@@ -83,7 +83,7 @@ describe('monitoring', () => {
     });
     certificates = await mkdtemp(join(tmpdir(), 'distributed-logger-certificates-'));
     owner.after(() => rm(certificates, { recursive: true, force: true }));
-    const s3 = await S3Server.start();
+    const s3 = await S3Server.startCold();
     owner.after(() => s3.close());
     const storage = { DLOG_BUCKET_URL: s3.newUrl(), DLOG_RETENTION_BYTES: '1000000000', ...s3.environment };
     loggers = await Loggers.start(owner, {

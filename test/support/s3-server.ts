@@ -50,8 +50,18 @@ export class S3Server extends Child {
     });
   }
 
-  /** `host` is the address of its S3 port. */
-  static async start(host = '127.0.0.1'): Promise<S3Server> {
+  /**
+   * Resolves once writes are prompt. SeaweedFS 4.18 takes one write, and then holds all others until it is 15 s old: its first volume makes
+   * it act as after a restart (`IsWarmingUp` in weed/topology). That is longer than a request for a backup waits.
+   */
+  static async start(host?: string): Promise<S3Server> {
+    const server = await S3Server.startCold(host);
+    await server.#storesObject();
+    return server;
+  }
+
+  /** For callers that need no prompt write in the next 20 s. `host` is the address of its S3 port. */
+  static async startCold(host = '127.0.0.1'): Promise<S3Server> {
     const weed = await findSeaweedfs();
     const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-s3-'));
     const services = ['s3', 'master', 'volume', 'filer'];
@@ -80,13 +90,17 @@ export class S3Server extends Child {
       stdio: 'ignore',
       env: { TMPDIR: directory, AWS_EC2_METADATA_DISABLED: 'true' },
     });
+    await server.#storesObject();
+    return server;
+  }
+
+  async #storesObject(): Promise<void> {
     const isReady = async (): Promise<boolean> => {
-      await server.client.send(new CreateBucketCommand({ Bucket: BUCKET })).catch(() => {});
-      await server.write('ready', Buffer.from('ready'));
+      await this.client.send(new CreateBucketCommand({ Bucket: BUCKET })).catch(() => {});
+      await this.write('ready', Buffer.from('ready'));
       return true;
     };
     await eventually('the S3 server stores objects', () => isReady().catch(() => false), START_TIMEOUT_MS);
-    return server;
   }
 
   /** A prefix that no other test uses. */
