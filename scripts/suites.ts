@@ -106,6 +106,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     files: 'test/e2e/**/*.test.ts',
     concurrency: 1,
     timeoutMs: 20 * MINUTE_MS,
+    bundled: true,
     // Upgrades only the last release on the cluster. test/compat still opens the older ones' data, and test/chart reuses their values.
     short: {
       files: 'test/e2e/**/*.test.ts',

@@ -1,46 +1,50 @@
 // A client inside the cluster: a pod that meets the restricted Pod Security Standard, with the CAs that it
-// needs and the label that the NetworkPolicies admit. Each call runs the Node of the image under test.
+// needs and the label that the NetworkPolicies admit. It runs the Node of the image under test.
 import assert from 'node:assert/strict';
 import type { Status } from '../../src/contract/index.ts';
 import { eventually, type Namespace } from './cluster.ts';
 import { RECOVERY_MS, type Row } from './kube-stack.ts';
 
 const CALL_MS = 15_000;
+const PORT = 8000;
 const PAGE_RECORDS = 1000;
 
-/** Prints the result of an API call or of a bare TLS connection, as one line of JSON. */
+/**
+ * Makes the API call or the bare TLS connection that a request describes, and answers with the result. Each gets a new connection.
+ * A `kubectl exec` for each would take ten times as long.
+ */
 const SCRIPT = `
 const { readFileSync } = require('node:fs');
-const wish = JSON.parse(process.argv[1]);
-let said = false;
-const say = (what) => {
-  if (!said) process.stdout.write(JSON.stringify(what), () => process.exit(0));
-  said = true;
-};
-const failed = (error) => say({ status: 0, body: String(error.code ?? error.message) });
-setTimeout(() => say({ status: 0, body: 'timeout' }), ${CALL_MS});
-const ca = wish.ca ? readFileSync('/secrets/' + wish.ca + '/ca.crt') : undefined;
-if (wish.tls) {
+const failure = (error) => ({ status: 0, body: String(error.code ?? error.message) });
+function connect(wish, ca, say) {
   const [host, port] = wish.tls.split(':');
   const socket = require('node:tls').connect({ host, port, ca, servername: host });
-  let serial = '';
   socket.on('secureConnect', () => {
-    serial = socket.getPeerCertificate().serialNumber;
+    const serial = socket.getPeerCertificate().serialNumber;
     // A server that wants a certificate says so after its own part is done.
     setTimeout(() => say({ status: 200, body: serial }), 500);
   });
-  socket.on('error', failed);
-  socket.on('close', () => say({ status: 0, body: 'closed' }));
-} else {
-  const { request } = require(wish.url.startsWith('https:') ? 'node:https' : 'node:http');
-  const call = request(wish.url, { method: wish.method ?? 'GET', headers: wish.headers ?? {}, ca }, (answer) => {
+  return socket.on('close', () => say({ status: 0, body: 'closed' }));
+}
+function call({ url, method, headers, body }, ca, say) {
+  const { request } = require(url.startsWith('https:') ? 'node:https' : 'node:http');
+  return request(url, { method, headers, ca, agent: false }, (answer) => {
     let body = '';
     answer.setEncoding('utf8').on('data', (chunk) => { body += chunk; });
+    answer.on('error', (error) => say(failure(error)));
     answer.on('end', () => say({ status: answer.statusCode, body }));
-  });
-  call.on('error', failed);
-  call.end(wish.body);
+  }).end(body);
 }
+require('node:http').createServer({ keepAliveTimeout: 0 }, async ({ url }, response) => {
+  if (url === '/') return response.end();
+  const wish = JSON.parse(Buffer.from(url.slice(1), 'base64url'));
+  const ca = wish.ca ? readFileSync('/secrets/' + wish.ca + '/ca.crt') : undefined;
+  const { promise, resolve: say } = Promise.withResolvers();
+  setTimeout(say, ${CALL_MS}, { status: 0, body: 'timeout' });
+  const connection = (wish.tls ? connect : call)(wish, ca, say).on('error', (error) => say(failure(error)));
+  response.setHeader('content-type', 'application/json').end(JSON.stringify(await promise));
+  connection.destroy();
+}).listen(${PORT});
 `;
 
 export interface Wish {
@@ -99,7 +103,7 @@ export class ClientPod {
             name: 'client',
             image,
             imagePullPolicy: 'IfNotPresent',
-            args: ['-e', 'setInterval(() => {}, 1e6)'],
+            args: ['-e', SCRIPT],
             securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
             volumeMounts: directories.map(([directory]) => ({
               name: directory,
@@ -113,13 +117,13 @@ export class ClientPod {
         })),
       },
     });
-    await namespace.kubectl(['wait', '--for=condition=Ready', `pod/${name}`, `--timeout=${RECOVERY_MS}ms`]);
+    await eventually(`${name} listens`, RECOVERY_MS, () => namespace.httpGet(name, PORT, '/'));
     return new ClientPod(namespace, name);
   }
 
   async call(wish: Wish): Promise<Answer> {
-    const node = ['/nodejs/bin/node', '-e', SCRIPT, JSON.stringify(wish)];
-    return JSON.parse(await this.#namespace.kubectl(['exec', this.#name, '--', ...node])) as Answer;
+    const path = `/${Buffer.from(JSON.stringify(wish)).toString('base64url')}`;
+    return JSON.parse(await this.#namespace.httpGet(this.#name, PORT, path)) as Answer;
   }
 
   /** Calls the API and repeats the call until it succeeds, as a client would during a takeover. */

@@ -126,8 +126,9 @@ export class Stack implements AsyncDisposable {
    */
   async statusByService(from: string): Promise<Status> {
     const url = `http://${NAME}-leader:${API_PORT}/api/v1/status`;
-    const ask = `fetch('${url}', { signal: AbortSignal.timeout(${IN_POD_TIMEOUT_MS}) })
-      .then((answer) => answer.text()).then(console.log)`;
+    // Loading `fetch` would take longer than all the rest.
+    const ask = `http.get('${url}', { agent: false, signal: AbortSignal.timeout(${IN_POD_TIMEOUT_MS}) },
+      (answer) => answer.pipe(process.stdout))`;
     const exec = ['exec', from, '--', '/nodejs/bin/node', '-e', ask];
     return JSON.parse(await this.namespace.kubectl(exec, { timeoutMs: EXEC_TIMEOUT_MS })) as Status;
   }
