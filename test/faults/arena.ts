@@ -227,7 +227,7 @@ export class Arena implements AsyncDisposable {
   async whole(): Promise<LoggerPod> {
     for (let moves = 0; ; moves += 1) {
       const leader = await this.recovered();
-      const misplaced = await this.#misplaced();
+      const misplaced = await this.#misplaced(leader);
       if (misplaced === null) return leader;
       assert.ok(moves < MAX_MOVES, `${misplaced} shares a node, and finds no other`);
       await this.namespace.kubectl(['delete', 'pod', misplaced]);
@@ -275,8 +275,7 @@ export class Arena implements AsyncDisposable {
   }
 
   /** A pod that shares a node while another node is free, but never the leader. Null if there is none. */
-  async #misplaced(): Promise<string | null> {
-    const leader = await this.leader();
+  async #misplaced(leader: LoggerPod): Promise<string | null> {
     for (const pods of [await this.loggers(), await this.consuls()]) {
       const nodes = new Set(pods.map(({ node }) => node));
       if (nodes.size === Math.min(pods.length, this.nodes.length)) continue;

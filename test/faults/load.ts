@@ -7,12 +7,14 @@ import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { eventually, type Namespace } from '../support/cluster.ts';
+import { eventually, isReady, type Namespace } from '../support/cluster.ts';
 import { API_PORT, IMAGE, NAME } from '../support/kube-stack.ts';
 
 const START_MS = 60_000;
 const END_MS = 180_000;
 const FETCH_MS = 300_000;
+const POLL_MS = 100;
+const IN_POD_MS = 10_000;
 const NODE = '/nodejs/bin/node';
 const HISTORY = '/history/history.jsonl';
 const ENDED = '/history/ended';
@@ -63,13 +65,10 @@ export class Load {
     const load = new Load(namespace, plan);
     await namespace.apply(...plan.nodes.map((node, index) => load.#pod(node, index)));
     await eventually('the load runs', START_MS, async () => {
-      for (const name of load.#pods) {
-        const said = await load.#node(
-          name,
-          `console.log(require('node:fs').readFileSync('${HISTORY}', 'utf8').includes('"outcome":"ok","offset"'))`,
-        );
-        if (said.trim() !== 'true') return undefined;
-      }
+      const running = (await namespace.pods('app=load')).filter(isReady).map(({ metadata }) => metadata.name);
+      if (!load.#pods.every((pod) => running.includes(pod))) return undefined;
+      const acknowledged = `fs.existsSync('${HISTORY}') && fs.readFileSync('${HISTORY}', 'utf8').includes('"outcome":"ok","offset"')`;
+      await Promise.all(load.#pods.map((pod) => load.#until(pod, acknowledged)));
       return true;
     });
     return load;
@@ -96,10 +95,9 @@ export class Load {
           await this.#node(pod, script);
           return true;
         });
-        await eventually(`${pod} has ended its recording`, END_MS, async () => {
-          const ended = `console.log(require('node:fs').existsSync('${ENDED}'))`;
-          return (await this.#node(pod, ended)).trim() === 'true' ? true : undefined;
-        });
+        await eventually(`${pod} has ended its recording`, END_MS, () =>
+          this.#until(pod, `fs.existsSync('${ENDED}')`),
+        );
         const path = join(directory, `${this.#plan.name}-${node}.jsonl`);
         await this.#fetch(pod, path);
         return { node, path };
@@ -116,6 +114,12 @@ export class Load {
 
   #node(pod: string, script: string): Promise<string> {
     return this.#namespace.kubectl(['exec', pod, '--', NODE, '-e', script]);
+  }
+
+  /** Polls within the pod, since each `kubectl exec` takes processor time from the load. Rejects after `IN_POD_MS`. */
+  #until(pod: string, condition: string): Promise<string> {
+    const poll = `setInterval(() => ${condition} && process.exit(), ${POLL_MS})`;
+    return this.#node(pod, `${poll}; setTimeout(() => process.exit(1), ${IN_POD_MS})`);
   }
 
   async #fetch(pod: string, path: string): Promise<void> {

@@ -94,10 +94,16 @@ export async function consulLeadsBeside(arena: Arena, node: string): Promise<str
   return elsewhere.node;
 }
 
-async function consulLeadsOn(arena: Arena, node: string): Promise<void> {
+/** Resolves with a node that has both leaders. It moves that of the loggers if it can, since Consul's takes several elections. */
+async function nodeOfBothLeaders(arena: Arena): Promise<string> {
+  const server = await arena.consulLeader();
+  const beside = (await arena.loggers()).find(({ node }) => node === server.node);
+  if (beside) await arena.lead(beside.name);
+  const node = await leaderNode(arena);
   const { name } = (await arena.consuls()).find((pod) => pod.node === node) ?? {};
   assert.ok(name, `no Consul server on ${node}`);
   await arena.consulLeads(name);
+  return node;
 }
 
 export const NODES: readonly Fault[] = [
@@ -115,11 +121,7 @@ export const NODES: readonly Fault[] = [
     name: "node cut off, the leader's and Consul's own leader's",
     needs: 'lab',
     goal: OFF_GOAL,
-    prepare: async (arena) => {
-      const node = await leaderNode(arena);
-      await consulLeadsOn(arena, node);
-      return cut(arena, node);
-    },
+    prepare: async (arena) => cut(arena, await nodeOfBothLeaders(arena)),
   },
   {
     name: "node powered off, the leader's and a Consul server's",
@@ -137,11 +139,7 @@ export const NODES: readonly Fault[] = [
     needs: 'lab',
     alone: true,
     goal: OFF_GOAL,
-    prepare: async (arena) => {
-      const node = await leaderNode(arena);
-      await consulLeadsOn(arena, node);
-      return powerOff(arena, node, true);
-    },
+    prepare: async (arena) => powerOff(arena, await nodeOfBothLeaders(arena), true),
   },
   {
     name: "node powered off, Consul's own leader's and a follower's",
