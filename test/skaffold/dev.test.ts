@@ -5,32 +5,16 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe } from 'node:test';
-import { parse } from 'yaml';
 import { ROLE_LABEL } from '../../src/kubernetes/index.ts';
 import { eventually, isReady, Namespace, run } from '../support/cluster.ts';
+import { DEV_IMAGE, devSetting, loadDevImage } from '../support/kube-images.ts';
 import { API_PORT, LOGGERS, RECOVERY_MS } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 
-const IMAGE = 'distributed-logger:skaffold-dev';
 const PROFILE = ['--profile', 'dev'];
 const CHANGED = 'src/logger/main.ts';
 const SLOW = { timeoutMs: 900_000 };
 const { LAB } = process.env;
-
-const { patches } = parse(await readFile('skaffold.yaml', 'utf8')).profiles.find(
-  ({ name }) => name === 'dev',
-);
-const patched = (end: string) => patches.find(({ path }) => path.endsWith(end)).value;
-
-async function loadImage(): Promise<void> {
-  const target = ['--target', patched('/docker/target')];
-  if (LAB) await run(LAB, ['image', IMAGE, '.', 'Dockerfile', ...target], SLOW);
-  else {
-    await run('docker', ['build', ...target, '--tag', IMAGE, '.'], SLOW);
-    const cluster = (await run('kubectl', ['config', 'current-context'])).trim().replace(/^kind-/, '');
-    await run('kind', ['load', 'docker-image', IMAGE, '--name', cluster], SLOW);
-  }
-}
 
 describe('skaffold with the profile dev', () => {
   let namespace: Namespace;
@@ -59,7 +43,7 @@ describe('skaffold with the profile dev', () => {
 
   before(async () => {
     directory = await mkdtemp(join(tmpdir(), 'distributed-logger-skaffold-'));
-    await loadImage();
+    await loadDevImage();
     namespace = await Namespace.create('skaffold');
   });
   after(async () => {
@@ -69,13 +53,13 @@ describe('skaffold with the profile dev', () => {
 
   step('deploys the chart, whose loggers run the sources and elect a leader', async () => {
     assert.match(
-      await skaffold('deploy', '--images', `distributed-logger=${IMAGE}`),
+      await skaffold('deploy', '--images', `distributed-logger=${DEV_IMAGE}`),
       /Deployments stabilized/,
     );
     const pods = await namespace.pods(LOGGERS);
     assert.deepEqual(
       pods.map((pod) => [pod.spec.containers[0].image, isReady(pod)]),
-      Array(3).fill([IMAGE, true]),
+      Array(3).fill([DEV_IMAGE, true]),
     );
     await leading(0);
   });
@@ -85,7 +69,7 @@ describe('skaffold with the profile dev', () => {
     const restartsOf = (pods) =>
       pods.map(({ metadata, status }) => [metadata.uid, status.containerStatuses[0].restartCount]);
     const pods = await namespace.pods(LOGGERS);
-    const [{ dest }] = patched('/sync').manual;
+    const [{ dest }] = (await devSetting('/sync')).manual;
     const file = join(directory, dest, CHANGED);
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, `${await readFile(CHANGED, 'utf8')}\nconsole.log('the change runs');\n`);

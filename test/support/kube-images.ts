@@ -1,3 +1,5 @@
+// The images that tests on a cluster need besides the product's. Each test loads its own. As a program, this file loads those of the
+// last release, the Collector and Skaffold side by side. With IMAGES_LOADED set, the tests then rely on that.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -5,9 +7,13 @@ import { parse } from 'yaml';
 import { buildCollector } from '../../scripts/tools/index.ts';
 import { run } from './cluster.ts';
 import { CHART } from './kube-stack.ts';
-import type { Release } from './releases.ts';
+import { RELEASES, type Release, release } from './releases.ts';
 
 const BUILD_TIMEOUT_MS = 900_000;
+const LAST_RELEASE = RELEASES.at(-1);
+const { LAB, IMAGES_LOADED } = process.env;
+
+export const DEV_IMAGE = 'distributed-logger:skaffold-dev';
 
 /** The image that the chart asks for by default. */
 export async function imageOf(part: 'collector' | 'consul'): Promise<string> {
@@ -17,6 +23,7 @@ export async function imageOf(part: 'collector' | 'consul'): Promise<string> {
 
 /** The lab has no registry, so it gets a Collector that is built here, under the name that the chart asks for. */
 export async function loadCollectorImage(lab: string): Promise<void> {
+  if (IMAGES_LOADED) return;
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-image-'));
   try {
     const file = join(directory, 'Dockerfile');
@@ -27,17 +34,39 @@ export async function loadCollectorImage(lab: string): Promise<void> {
   }
 }
 
-/** Builds the release's Dockerfile and loads the image into the cluster: by `$LAB image`, or else by Docker and kind. */
-export async function loadReleaseImage({ directory }: Release): Promise<{ repository: string; tag: string }> {
+export async function loadReleaseImage({
+  name,
+  directory,
+}: Release): Promise<{ repository: string; tag: string }> {
   const image = { repository: 'distributed-logger', tag: basename(directory) };
-  const name = `${image.repository}:${image.tag}`;
+  if (!IMAGES_LOADED || name !== LAST_RELEASE) await load(`${image.repository}:${image.tag}`, directory);
+  return image;
+}
+
+/** The value that Skaffold's profile dev gives to the path with this ending. */
+export async function devSetting(end: string) {
+  const { profiles } = parse(await readFile('skaffold.yaml', 'utf8'));
+  return profiles.find(({ name }) => name === 'dev').patches.find(({ path }) => path.endsWith(end)).value;
+}
+
+export async function loadDevImage(): Promise<void> {
+  if (!IMAGES_LOADED) await load(DEV_IMAGE, '.', '--target', await devSetting('/docker/target'));
+}
+
+/** Builds a Dockerfile and loads the image into the cluster: by `$LAB image`, or else by Docker and kind. */
+async function load(name: string, directory: string, ...flags: string[]): Promise<void> {
   const options = { timeoutMs: BUILD_TIMEOUT_MS };
-  const { LAB } = process.env;
-  if (LAB) await run(LAB, ['image', name, directory], options);
+  if (LAB) await run(LAB, ['image', name, directory, join(directory, 'Dockerfile'), ...flags], options);
   else {
-    await run('docker', ['build', '--tag', name, directory], options);
+    await run('docker', ['build', ...flags, '--tag', name, directory], options);
     const cluster = (await run('kubectl', ['config', 'current-context'])).trim().replace(/^kind-/, '');
     await run('kind', ['load', 'docker-image', name, '--name', cluster], options);
   }
-  return image;
 }
+
+if (import.meta.main)
+  await Promise.all([
+    loadDevImage(),
+    release(LAST_RELEASE).then(loadReleaseImage),
+    LAB && loadCollectorImage(LAB),
+  ]);
