@@ -1,5 +1,5 @@
 // Installs the chart as OpenShift runs it: under the restricted standard, with a user and group that no image
-// knows. The loggers' pods also get an init container, a shared volume and a sidecar.
+// knows. The loggers' pods also get an init container, a shared volume and a sidecar. Kafka's clients share the installation.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
@@ -10,6 +10,7 @@ import { RESTRICTED } from '../support/kube-secure-stack.ts';
 import { CHART, defaults, IMAGE, RECOVERY_MS, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { merged, type Values } from '../support/values.ts';
+import { kafkaSteps, kafkaValues } from './openshift/kafka.ts';
 
 /** An id from a namespace's range. OpenShift's admission fills it in where the chart leaves the field out. */
 const ID = 1_000_650_000;
@@ -24,6 +25,7 @@ async function values(): Promise<Values> {
   const openshift = await readFile(`${CHART}/ci/openshift-values.yaml`, 'utf8');
   const admitted = openshift.replace(/^( +runAsGroup:) null$/gm, '$1 0').replaceAll('null', String(ID));
   return merged(merged(parse(admitted) as Values, defaults), {
+    ...(await kafkaValues()),
     logger: {
       podLabels: { team: 'blue' },
       volumes: [{ name: 'shared', emptyDir: {} }],
@@ -60,7 +62,10 @@ describe('the chart as OpenShift runs it', () => {
     await stack?.[Symbol.asyncDispose]();
   });
 
+  kafkaSteps(step, () => stack);
+
   step('loggers under an arbitrary user store each number once', async () => {
+    await stack.upgrade(['--set', 'producer.enabled=true']);
     const { name } = await stack.agreedLeader();
     await eventually('numbers are in the log', RECOVERY_MS, async () =>
       numbersOf(await stack.log(name)).length > 0 ? true : undefined,

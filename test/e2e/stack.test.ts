@@ -11,8 +11,10 @@ import { nodeFaults } from '../support/kube-lab.ts';
 import { assertExactlyOnce, longestGapMs, numbersOf } from '../support/kube-numbers.ts';
 import { type LoggerPod, NAME, RECOVERY_MS, RELEASE, type Row, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
+import { dayTwoSteps } from './stack/day-two.ts';
 
 const PROGRESS = 20;
+const WARN_LEVEL = 40;
 
 describe('the stack on a cluster', () => {
   let stack: Stack;
@@ -69,6 +71,22 @@ describe('the stack on a cluster', () => {
 
   after(async () => {
     await stack?.[Symbol.asyncDispose]();
+  });
+
+  step('a first start logs no warning', async () => {
+    await eventually('the producer appends', RECOVERY_MS, async () =>
+      (await stack.log((await stack.agreedLeader()).name)).at(0),
+    );
+    const selector = '--selector=app.kubernetes.io/component in (logger,producer)';
+    const lines = (await stack.namespace.kubectl(['logs', selector, '--tail=-1']))
+      .split('\n')
+      .filter((line) => line.startsWith('{'));
+    assert.ok(lines.some((line) => line.includes('"event":"leading"')));
+    const isWarning = (line: string): boolean => {
+      const { level } = JSON.parse(line);
+      return typeof level === 'number' ? level >= WARN_LEVEL : !['trace', 'debug', 'info'].includes(level);
+    };
+    assert.deepEqual(lines.filter(isWarning), []);
   });
 
   step('one pod carries the leader label, and the leader Service answers from it', async () => {
@@ -201,36 +219,20 @@ describe('the stack on a cluster', () => {
     },
   );
 
-  step('kubectl delete pod of the leader moves leadership, label and Service', async () => {
-    const old = await stack.agreedLeader();
-    await stack.namespace.kubectl(['delete', 'pod', old.name, '--wait=false']);
-    const leader = await recovered(`${old.name}, leader of epoch ${old.epoch}, was deleted`, old.epoch + 1);
-    assert.notEqual(leader.uid, old.uid);
-  });
-
-  step('SIGKILL in the container: the label that outlives it is not kept', async () => {
-    const old = await stack.agreedLeader();
-    await stack.kill(old.name, 'logger');
-    await eventually('the container runs again', RECOVERY_MS, async () => {
-      const pod = (await stack.loggers()).find(({ name }) => name === old.name);
-      return pod !== undefined && pod.uid === old.uid && pod.restarts === old.restarts + 1 && pod.ready
-        ? true
-        : undefined;
-    });
-    const leader = await recovered(`${old.name}, leader of epoch ${old.epoch}, was killed`, old.epoch + 1);
-    const role = leader.name === old.name ? 'leader' : 'follower';
-    await eventually(`${old.name} is labelled again, as ${role}`, RECOVERY_MS, async () => {
-      const again = (await stack.loggers()).find(({ name }) => name === old.name);
-      return again !== undefined && again.epoch > old.epoch && again.role === role ? true : undefined;
-    });
-  });
-
+  // Faults of Consul alternate with those of loggers, since a server that is back takes long to get its vote.
   step('a killed Consul server, the one that leads the others, leaves one leader', async () => {
     await stack.consulWhole();
     const { epoch } = await stack.agreedLeader();
     const server = await stack.consulLeader();
     await stack.kill(server, 'consul');
     await recovered(`${server} was killed`, epoch);
+  });
+
+  step('kubectl delete pod of the leader moves leadership, label and Service', async () => {
+    const old = await stack.agreedLeader();
+    await stack.namespace.kubectl(['delete', 'pod', old.name, '--wait=false']);
+    const leader = await recovered(`${old.name}, leader of epoch ${old.epoch}, was deleted`, old.epoch + 1);
+    assert.notEqual(leader.uid, old.uid);
   });
 
   step('a Consul server that stays away leaves one leader', async () => {
@@ -251,6 +253,23 @@ describe('the stack on a cluster', () => {
     await stack.namespace.kubectl(['rollout', 'status', stack.consulSet, '--timeout=3m']);
   });
 
+  step('SIGKILL in the container: the label that outlives it is not kept', async () => {
+    const old = await stack.agreedLeader();
+    await stack.kill(old.name, 'logger');
+    await eventually('the container runs again', RECOVERY_MS, async () => {
+      const pod = (await stack.loggers()).find(({ name }) => name === old.name);
+      return pod !== undefined && pod.uid === old.uid && pod.restarts === old.restarts + 1 && pod.ready
+        ? true
+        : undefined;
+    });
+    const leader = await recovered(`${old.name}, leader of epoch ${old.epoch}, was killed`, old.epoch + 1);
+    const role = leader.name === old.name ? 'leader' : 'follower';
+    await eventually(`${old.name} is labelled again, as ${role}`, RECOVERY_MS, async () => {
+      const again = (await stack.loggers()).find(({ name }) => name === old.name);
+      return again !== undefined && again.epoch > old.epoch && again.role === role ? true : undefined;
+    });
+  });
+
   step(
     'a node that is cut off: others take the label off its pod, and when it is back it follows',
     async () => {
@@ -269,4 +288,6 @@ describe('the stack on a cluster', () => {
     },
     { skip: faults === null && 'LAB is not set' },
   );
+
+  dayTwoSteps(step, () => stack);
 });

@@ -2,7 +2,11 @@
 // failure the remaining tests are skipped, since they would only fail for the same reason.
 import { test } from 'node:test';
 
-type Step = (name: string, body: () => Promise<void>, options?: { skip?: string | false }) => Promise<void>;
+export type Step = (
+  name: string,
+  body: () => Promise<void>,
+  options?: { skip?: string | false },
+) => Promise<void>;
 
 /** `diagnose` runs right after a failure, while its cause can still be seen. */
 export function storySteps(diagnose: () => Promise<void>): Step {

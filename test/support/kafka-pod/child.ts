@@ -10,7 +10,7 @@ const options = { clientId: 'test', bootstrapBrokers: [bootstrap], retries: 300,
 
 const producer = new Producer({ ...options, serializers: stringSerializers, idempotent: true });
 for (let number = 1; number <= Number(count); number += 1) {
-  await producer.send({ messages: [{ topic, value: `Message: ${number}` }] });
+  await producer.send({ messages: [{ topic, value: `Kafka: ${number}` }] });
   console.log(`acknowledged ${number}`);
   await sleep(Number(pauseMs));
 }

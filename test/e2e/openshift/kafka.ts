@@ -1,20 +1,19 @@
 // A Kafka client in its own pod writes and reads the log while the leader is deleted.
 import assert from 'node:assert/strict';
-import { after, before, describe } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { runCli } from '../support/cli.ts';
-import { eventually, run } from '../support/cluster.ts';
-import { assertExactlyOnce, longestGapMs } from '../support/kube-numbers.ts';
-import { IMAGE, NAME, RECOVERY_MS, type Row, Stack } from '../support/kube-stack.ts';
-import { storySteps } from '../support/kube-story.ts';
+import { runCli } from '../../support/cli.ts';
+import { eventually, run } from '../../support/cluster.ts';
+import { longestGapMs } from '../../support/kube-numbers.ts';
+import { IMAGE, NAME, RECOVERY_MS, type Row, type Stack } from '../../support/kube-stack.ts';
+import type { Step } from '../../support/kube-story.ts';
 
 const TOPIC = 'numbers';
 const COUNT = 300;
 const PAUSE_MS = 50;
 const NODE_PORTS = '3109{ordinal}';
 const CLIENT = 'kafka-client';
-const CLIENT_SOURCE = fileURLToPath(new URL('../support/kafka-pod/child.ts', import.meta.url));
+const CLIENT_SOURCE = fileURLToPath(new URL('../../support/kafka-pod/child.ts', import.meta.url));
 async function bundledClient(): Promise<object> {
   const { outputFiles } = await build({
     entryPoints: [CLIENT_SOURCE],
@@ -59,42 +58,39 @@ const clientPod = (bootstrap: string): object => ({
   },
 });
 
-describe('Kafka’s clients on a cluster', () => {
-  let stack: Stack;
-  let node: string;
-  const step = storySteps(() => stack.namespace.diagnose());
+async function nodeAddress(): Promise<string> {
+  const jsonPath = `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`;
+  return (await run('kubectl', ['get', 'nodes', '--output', jsonPath])).split(' ')[0];
+}
+
+/** The client must be the only writer of the default topic. */
+export async function kafkaValues() {
+  const outside = { type: 'NodePort', address: `${await nodeAddress()}:${NODE_PORTS}` };
+  return { kafka: { enabled: true, topic: TOPIC, outside }, producer: { enabled: false } };
+}
+
+export function kafkaSteps(step: Step, installed: () => Stack): void {
   const clientLines = async (): Promise<string[]> =>
-    (await stack.namespace.kubectl(['logs', CLIENT])).trim().split('\n');
+    (await installed().namespace.kubectl(['logs', CLIENT])).trim().split('\n');
 
-  before(async () => {
-    const jsonPath = `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`;
-    [node = ''] = (await run('kubectl', ['get', 'nodes', '--output', jsonPath])).split(' ');
-    const outside = { type: 'NodePort', address: `${node}:${NODE_PORTS}` };
-    stack = await Stack.install({
-      kafka: { enabled: true, topic: TOPIC, outside },
-      producer: { enabled: false },
-    });
-  });
-  after(async () => {
-    await stack?.[Symbol.asyncDispose]();
-  });
-
-  const bootstrap = (): string => `${NAME}.${stack.namespace.name}.svc:9092`;
+  const bootstrap = (): string => `${NAME}.${installed().namespace.name}.svc:9092`;
 
   step('dlog kafka check finds every logger, inside and outside of the cluster', async () => {
+    const stack = installed();
     await stack.agreedLeader();
     const inside = ['exec', `${NAME}-0`, '--', 'dlog', 'kafka', 'check', bootstrap()];
     console.log(await stack.namespace.kubectl(inside));
     const { code, output, errors } = await runCli([
       'kafka',
       'check',
-      `${node}:${NODE_PORTS.replace('{ordinal}', '0')}`,
+      `${await nodeAddress()}:${NODE_PORTS.replace('{ordinal}', '0')}`,
     ]);
     assert.equal(code, 0, output + errors);
     console.log(output);
   });
 
   step('a client in another pod loses nothing when the leader is deleted', async () => {
+    const stack = installed();
     const old = await stack.agreedLeader();
     // Do not use `apply`: it copies the object into an annotation, which is too small for the bundled client.
     const objects = {
@@ -112,7 +108,10 @@ describe('Kafka’s clients on a cluster', () => {
     await stack.namespace.kubectl([...done, `--timeout=${RECOVERY_MS}ms`]);
 
     const log = await stack.log(leader.name);
-    assert.equal(assertExactlyOnce(new Map([[leader.name, log]])), COUNT);
+    assert.deepEqual(
+      log.map(({ offset, value }) => [offset, value]),
+      Array.from({ length: COUNT }, (_, at) => [at, `Kafka: ${at + 1}`]),
+    );
     const read = JSON.parse((await clientLines()).at(-1) ?? '') as Pick<Row, 'offset' | 'value'>[];
     assert.deepEqual(
       read,
@@ -124,4 +123,4 @@ describe('Kafka’s clients on a cluster', () => {
       `${COUNT} numbers, each once and in order; longest time between two: ${longestGapMs(log)} ms`,
     );
   });
-});
+}

@@ -1,10 +1,8 @@
-// One installation from its first start to its removal: warnings, declared topics, an upgrade with a logger down, and a restore. The
-// commands are those of the manual.
+// Day two of an installation: declared topics, an upgrade with a logger down, a restore, and its removal. The commands are those of the manual.
 import assert from 'node:assert/strict';
-import { after, before, describe } from 'node:test';
-import { freePorts } from '../../src/stack/ports.ts';
-import { eventually } from '../support/cluster.ts';
-import { blocksOf, runBlock } from '../support/kube-page.ts';
+import { freePorts } from '../../../src/stack/ports.ts';
+import { eventually } from '../../support/cluster.ts';
+import { blocksOf, runBlock } from '../../support/kube-page.ts';
 import {
   API_PORT,
   CONSUL,
@@ -14,11 +12,10 @@ import {
   RECOVERY_MS,
   RELEASE,
   type Row,
-  Stack,
-} from '../support/kube-stack.ts';
-import { storySteps } from '../support/kube-story.ts';
+  type Stack,
+} from '../../support/kube-stack.ts';
+import type { Step } from '../../support/kube-story.ts';
 
-const WARN_LEVEL = 40;
 const BACKUP = 'backup';
 const RESTORES = 2;
 /** A kubelet updates a mounted ConfigMap about once a minute. */
@@ -51,13 +48,11 @@ const copier = (from: string, to: string): object => ({
   },
 });
 
-describe('day two', () => {
-  let stack: Stack;
-  const step = storySteps(() => stack.namespace.diagnose());
-  const kubectl = (...args: string[]): Promise<string> => stack.namespace.kubectl(args);
-  const logOfLeader = async (): Promise<Row[]> => stack.log((await stack.agreedLeader()).name);
+export function dayTwoSteps(step: Step, installed: () => Stack): void {
+  const kubectl = (...args: string[]): Promise<string> => installed().namespace.kubectl(args);
+  const logOfLeader = async (): Promise<Row[]> => installed().log((await installed().agreedLeader()).name);
   const copy = async (from: string, to: string): Promise<void> => {
-    await stack.namespace.apply(copier(from, to));
+    await installed().namespace.apply(copier(from, to));
     await kubectl(
       'wait',
       'pod/copy',
@@ -67,28 +62,8 @@ describe('day two', () => {
     await kubectl('delete', 'pod/copy');
   };
 
-  before(async () => {
-    stack = await Stack.install();
-  });
-  after(async () => {
-    await stack?.[Symbol.asyncDispose]();
-  });
-
-  step('a first start logs no warning', async () => {
-    await eventually('the producer appends', RECOVERY_MS, async () => (await logOfLeader()).at(0));
-    const selector = '--selector=app.kubernetes.io/component in (logger,producer)';
-    const lines = (await kubectl('logs', selector, '--tail=-1'))
-      .split('\n')
-      .filter((line) => line.startsWith('{'));
-    assert.ok(lines.some((line) => line.includes('"event":"leading"')));
-    const isWarning = (line: string): boolean => {
-      const { level } = JSON.parse(line);
-      return typeof level === 'number' ? level >= WARN_LEVEL : !['trace', 'debug', 'info'].includes(level);
-    };
-    assert.deepEqual(lines.filter(isWarning), []);
-  });
-
   step('a declared topic is created without a restart', async () => {
+    const stack = installed();
     const processes = (): Promise<string> =>
       kubectl(
         ...['get', 'pods', '--selector=app.kubernetes.io/component=logger', '--output'],
@@ -109,6 +84,7 @@ describe('day two', () => {
   });
 
   step('an upgrade with a logger down is refused, and the manual’s way on keeps a majority', async () => {
+    const stack = installed();
     const broken = `${NAME}-0`;
     // For the next step: a logger looks for these when it starts.
     await kubectl('exec', broken, '--', '/nodejs/bin/node', '-e', `fs.mkdirSync('/data/quarantine-x')`);
@@ -149,6 +125,7 @@ describe('day two', () => {
   });
 
   step('a log that was set aside shows as a Warning Event', async () => {
+    const stack = installed();
     const selector = `--field-selector=type=Warning,reason=LogSetAside,involvedObject.name=${NAME}-0`;
     await eventually('there is an Event', RECOVERY_MS, async () =>
       (await stack.namespace.get<{ items: Named[] }>('events', selector)).items.at(0),
@@ -156,6 +133,7 @@ describe('day two', () => {
   });
 
   step('the manual’s restore works twice', async () => {
+    const stack = installed();
     const [stop = '', claim = '', identity = '', start = ''] = await blocksOf(
       'docs/how-to/back-up-and-restore.md',
       '### Restore the whole log',
@@ -206,6 +184,7 @@ describe('day two', () => {
   });
 
   step('the command of the chart’s notes then deletes every claim of the release', async () => {
+    const stack = installed();
     const notes = await stack.namespace.helm(['get', 'notes', RELEASE]);
     const [command] = /kubectl .* delete persistentvolumeclaim .*/.exec(notes) ?? assert.fail(notes);
     await stack.namespace.helm(['uninstall', RELEASE]);
@@ -216,4 +195,4 @@ describe('day two', () => {
       [BACKUP],
     );
   });
-});
+}
