@@ -1,6 +1,6 @@
 // `node scripts/test.ts SUITE [FLAG…] [FILE…]`: runs a suite with Node's test runner. Flags, written as --name=value, go to
 // that runner. Files replace those of the suite: `npm test -- test/integration/stack/stack.test.ts`. `--short` runs a
-// part of a long suite.
+// part of a long suite. `--no-build` keeps the bundles of the last run, which a suite that runs beside this one may be using.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { filesOf, SUITES } from './suites.ts';
 import { writeProcesses } from './test-processes.ts';
 
 const EXIT_USAGE = 64;
+const OWN_FLAGS = ['--short', '--no-build'];
 const CACHE = resolve('node_modules/.cache');
 
 const [name = '', ...rest] = process.argv.slice(2);
@@ -22,7 +23,8 @@ const short = rest.includes('--short') ? suite.short : undefined;
 const env: NodeJS.ProcessEnv = { ...process.env, ...short?.environment, NODE_COMPILE_CACHE: `${CACHE}/node` };
 if (suite.bundled) {
   env.PROGRAMS = `${CACHE}/programs`;
-  execFileSync(process.execPath, ['scripts/build.ts', env.PROGRAMS], { stdio: 'inherit' });
+  if (!rest.includes('--no-build'))
+    execFileSync(process.execPath, ['scripts/build.ts', env.PROGRAMS], { stdio: 'inherit' });
 }
 
 const named = rest.filter((word) => !word.startsWith('-'));
@@ -36,7 +38,7 @@ const files = named.length > 0 ? chosen : filesOf(short ? { files: short.files }
 // Not in node_modules, where the runner finds no tests.
 mkdirSync('.cache', { recursive: true });
 const entries = mkdtempSync('.cache/tests-');
-const flags = rest.filter((word) => word.startsWith('-') && word !== '--short');
+const flags = rest.filter((word) => word.startsWith('-') && !OWN_FLAGS.includes(word));
 const hasReporter = flags.some((flag) => flag.startsWith('--test-reporter='));
 // That flag would end a shared process after its first file.
 const mayShare = files.length > 1 && !flags.includes('--test-force-exit');

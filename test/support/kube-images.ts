@@ -1,5 +1,5 @@
-// The images that tests on a cluster need besides the product's. Each test loads its own. As a program, this file loads those of the
-// last release, the Collector and Skaffold side by side. With IMAGES_LOADED set, the tests then rely on that.
+// The images that tests on a cluster need besides the product's. As a program, this file loads those of Skaffold, the last release, the
+// Collector and Consul side by side. Tests load the first three themselves, unless IMAGES_LOADED is set.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -69,4 +69,5 @@ if (import.meta.main)
     loadDevImage(),
     release(LAST_RELEASE).then(loadReleaseImage),
     LAB && loadCollectorImage(LAB),
+    LAB && run(LAB, ['consul-image', await imageOf('consul')]),
   ]);
