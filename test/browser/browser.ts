@@ -8,7 +8,13 @@ import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { eventually } from '../support/eventually.ts';
 
-const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
+/** The headless shell comes first. The whole browser draws its own window for each test, which takes two seconds of processor time. */
+const PLACES = [
+  '/usr/bin/chromium-headless-shell',
+  '/usr/bin/chromium',
+  '/usr/bin/chromium-browser',
+  '/usr/bin/google-chrome',
+];
 /** Chromium then contacts only the pages that a test opens. */
 const NO_TRAFFIC = [
   '--disable-gpu',
@@ -29,7 +35,7 @@ export interface Owner {
 export async function startBrowser(owner: Owner): Promise<Browser> {
   const executablePath = process.env.CHROMIUM ?? PLACES.find((path) => existsSync(path));
   if (executablePath === undefined)
-    throw new Error('no Chromium: install Debian’s package chromium, or name one by CHROMIUM');
+    throw new Error('no Chromium: install Debian’s package chromium-headless-shell, or name one by CHROMIUM');
   const browser = await chromium.launch({ executablePath, args: NO_TRAFFIC });
   owner.after(() => browser.close());
   return browser;
@@ -91,10 +97,10 @@ interface Violation {
 export async function assertAccessible(page: Page): Promise<void> {
   // The content security policy forbids inline scripts and those of other origins, but the debugger can still
   // evaluate one.
-
-  await page.evaluate(axe.source);
+  if (await page.evaluate('typeof axe === "undefined"')) await page.evaluate(axe.source);
+  // Without `resultTypes`, axe also describes every element that passes.
   const violations = (await page.evaluate(
-    'axe.run({ runOnly: ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa", "best-practice"] }).then((r) => r.violations)',
+    'axe.run({ runOnly: ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa", "best-practice"], resultTypes: ["violations"] }).then((r) => r.violations)',
   )) as Violation[];
   const serious = violations.filter(({ impact }) => ['serious', 'critical'].includes(impact));
   assert.deepEqual(

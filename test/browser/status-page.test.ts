@@ -170,7 +170,7 @@ describe('the status page', () => {
     const stranger = createServer((_request, response) => {
       response.setHeader('content-type', 'text/html').end('<title>elsewhere</title><form></form>');
     }).listen(0, '127.0.0.1');
-    t.after(() => new Promise<void>((closed) => void stranger.close(() => closed())));
+    t.after(() => stranger.close().closeAllConnections());
     await once(stranger, 'listening');
     const page = await browser.newPage();
     t.after(() => page.close());
