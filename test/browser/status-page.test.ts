@@ -18,6 +18,7 @@ import { SteadyProducer } from '../support/steady-producer.ts';
 import { assertAccessible, openPage, overflowing, startBrowser } from './browser.ts';
 
 const CALM = 30;
+const ROWS = 100;
 const READER = 'reader'.padEnd(32, 'x');
 const WRITER = 'writer'.padEnd(32, 'x');
 const OPERATOR = 'operator'.padEnd(32, 'x');
@@ -67,7 +68,7 @@ describe('the status page', () => {
     const offsets = await page
       .locator('#log .row')
       .evaluateAll((rows) => rows.map((row) => Number(row.getAttribute('data-offset'))));
-    assert.ok(offsets.length <= 100, 'the page keeps a bounded number of rows');
+    assert.ok(offsets.length <= ROWS, 'the page keeps a bounded number of rows');
     for (const [at, offset] of offsets.entries())
       assert.equal(offset, offsets[0]! - at, 'without holes or repeats over the failover');
     await page.getByRole('link', { name: `${leader.id} leads` }).click();
@@ -336,7 +337,9 @@ describe('the status page', () => {
     it(`has no serious accessibility problem: ${colorScheme}, wide and narrow`, async (t) => {
       const loggers = await Loggers.start(t, { consulUrls: consul().urls });
       const producer = SteadyProducer.start(t, loggers.apis);
-      await producer.more(CALM);
+      await producer.more(ROWS);
+      // At full pace the page would draw all its rows anew while axe reads them.
+      producer.paceMs = 1000;
       const leader = await loggers.inSync();
       for (const width of [360, 1600]) {
         const viewport = { width, height: 900 };
