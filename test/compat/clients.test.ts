@@ -23,7 +23,8 @@ async function streamedTo({ api }: LoggerProcess): Promise<number> {
 test("f669eaa's producer uses the stream, and loses and repeats nothing when leaders die or stop", async (t) => {
   const { Producer } = await (await release('f669eaa')).client();
   const loggers = await Loggers.start(t, { consulUrls: consul().urls });
-  const producer = new Producer({ target: loggers.apis });
+  // After a handshake that exceeds this limit, by default 250 ms, it stays with POST for 10,000 appends.
+  const producer = new Producer({ target: loggers.apis, connectTimeoutMs: 30_000 });
   t.after(() => producer.close({ signal: AbortSignal.abort() }));
   const sent: string[] = [];
   let isOver = false;

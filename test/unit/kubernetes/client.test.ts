@@ -63,12 +63,16 @@ test('a patch fails as stale if the pod was changed or deleted since it was read
   await assert.rejects(client.patch({ pod: patched, role: 'follower', epoch: 3 }, never), isStale);
 });
 
-test('a call without an answer ends at its deadline and closes all connections', async () => {
+test('a call without an answer ends at its deadline and closes all connections', async (t) => {
   await using double = await kubeApi();
   double.addPod('a');
   const client = clientOf(double, 200);
+  // Only the call that hangs gets its deadline: on a busy machine, the others take longer too.
+  const { timeout } = AbortSignal;
+  const deadlines = t.mock.method(AbortSignal, 'timeout', () => new AbortController().signal);
   await Promise.all([client.pods(never), client.pods(never), client.pods(never)]);
   assert.equal(double.openConnections, 3);
+  deadlines.mock.mockImplementationOnce(timeout);
   double.faults.push(() => 'hang');
   await assert.rejects(client.pods(never), {
     name: 'ApiServerError',

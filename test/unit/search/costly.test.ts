@@ -28,7 +28,8 @@ it('an automaton that only grows is given up, and its expression still matches',
 
 it('a match that needs more than the short limit succeeds in the slow lane', async (t) => {
   const { matches } = queryOf('/[a-f].{30}\\send/');
-  const entry = entryOf(`${noise(40_000)}${'a'.repeat(31)} end`, 0);
+  // Long enough to get a limit, but quick to match: only the first attempt is slow, on any machine.
+  const entry = entryOf(`${'x'.repeat(40_000)}${'a'.repeat(31)} end`, 0);
   const { test } = Expression.prototype;
   const { mock } = t.mock.method(Expression.prototype, 'test');
   mock.mockImplementationOnce(function (...given) {

@@ -67,10 +67,13 @@ test('chunks are small while too many bytes are unsent', async (t) => {
   assert.equal(await sizeKiB(), 768);
 });
 
+/** A reader that stays queued is rejected at the queue's deadline, long after its test. */
+const abandon = (reading) => void reading.catch(() => {});
+
 test('only a few readers read from the log at a time', async (t) => {
   const [topic, chunks] = [await topicOf(t, 1), new Chunks(BOUNDS)];
   const read = t.mock.method(topic, 'read', () => new Promise(() => {}));
-  for (let reader = 0; reader < 100; reader += 1) void chunks.lines(topic, at(0), 1);
+  for (let reader = 0; reader < 100; reader += 1) abandon(chunks.lines(topic, at(0), 1));
   for (let turn = 0; turn < 100; turn += 1) await nextTurn();
   assert.equal(read.mock.callCount(), 4);
 });
@@ -93,10 +96,10 @@ test('readers that wait for a bucket hold up no reader of the volume', async (t)
   Object.defineProperty(topic, 'localFirst', { value: 1 });
   const read = t.mock.method(topic, 'read', () => new Promise(() => {}));
   for (let reader = 0; reader < 10; reader += 1) {
-    void chunks.lines(topic, at(0), 1);
-    void chunks.endOfPage(topic, 0, 1);
+    abandon(chunks.lines(topic, at(0), 1));
+    abandon(chunks.endOfPage(topic, 0, 1));
   }
-  void chunks.lines(topic, at(1), 2);
+  abandon(chunks.lines(topic, at(1), 2));
   for (let turn = 0; turn < 100; turn += 1) await nextTurn();
   assert.deepEqual(
     read.mock.calls.map((call) => call.arguments[0]),
