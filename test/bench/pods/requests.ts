@@ -50,8 +50,8 @@ export function requestOf({ atMs, pods }: Poll, withSeverity = false): Buffer {
     }
     writer.ldelim().ldelim();
   }
-  // The copy frees the rest of zlib's chunk.
-  return Buffer.from(gzipSync(writer.finish(), { level: 1 }));
+  // A copy with its own memory: a view would keep zlib's whole chunk, or 64 KiB of Node's pool.
+  return Buffer.from(new Uint8Array(gzipSync(writer.finish(), { level: 1 })).buffer);
 }
 
 export async function requestsOf(polls: Iterable<Poll>): Promise<Buffer[]> {
