@@ -131,7 +131,8 @@ export async function runSeries(series: Series, { measure, print, write }: Serie
     const runs = [...reports.values()];
     const rows = runs.flatMap((some, at) => mediansOf(some).map((row) => ({ command: labels[at], ...row })));
     const methods = new Set(runs.flatMap((some) => some.map(({ method }) => methodOf(method, some.length))));
-    const caption = [`Command: \`npm run bench -- ${shared}\`.`, ...methods].join(' ');
+    const portable = shared.replace(/ --logs \S+/, ' --logs FOLDER');
+    const caption = [`Command: \`npm run bench -- ${portable}\`.`, ...methods].join(' ');
     const seconds = Math.round((performance.now() - startMs) / 1000);
     print(`\n${name} (${seconds} s)\n\n${aligned(rows)}\n\n${caption}`.replaceAll('`', ''));
     if (failed.includes(name)) continue;
