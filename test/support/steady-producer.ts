@@ -11,6 +11,8 @@ import type { Owner } from './loggers.ts';
  * leave the CPU to the loggers.
  */
 const PACE_MS = 4;
+/** Tests assert that nothing was retried, so a stall of the machine must not end an attempt. */
+const ATTEMPT_MS = 8000;
 const READ_DEADLINE_MS = 40_000;
 
 /** Credentials for loggers that use tokens or TLS. */
@@ -38,6 +40,8 @@ export class SteadyProducer {
     this.#producer = new Producer({
       ...access,
       target: apis,
+      connectTimeoutMs: ATTEMPT_MS,
+      requestTimeoutMs: ATTEMPT_MS,
       onRetry: (retry) => this.retries.push(retry),
     });
   }

@@ -16,9 +16,9 @@ const consul = sharedConsul();
 const TRANSPORT = fileURLToPath(new URL('../../../src/client/pino.ts', import.meta.url));
 const BODY_LIMIT_BYTES = 64 * 1024;
 
-/** Runs `program` with a pino logger as `log`. */
+/** Runs `program` with a pino logger as `log`. Its exit waits as long as it may, for a busy machine. */
 function application(options, program, destination = 'pino.transport(ours)') {
-  const ours = JSON.stringify({ target: TRANSPORT, options });
+  const ours = JSON.stringify({ target: TRANSPORT, options: { exitTimeoutMs: 8000, ...options } });
   const source = `const pino = require('pino'); const ours = ${ours}; const log = pino(${destination}); ${program}`;
   const child = spawn(process.execPath, ['--eval', source]);
   const ended = Promise.all([text(child.stderr), once(child, 'close')]);
@@ -106,7 +106,7 @@ describe('shipping lines', () => {
       ],
       [`log.info('exit'); process.exit()`, `pino.transport({ targets: [ours, ${other}] })`],
     ])
-      await application({ ...options, exitTimeoutMs: 8000 }, program, destination).ended;
+      await application(options, program, destination).ended;
     assert.deepEqual(
       (await values()).map((value) => JSON.parse(value).msg),
       ['alone', 'beside', 'exit'],

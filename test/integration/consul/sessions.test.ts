@@ -44,6 +44,7 @@ describe('sessions on one Consul server', { concurrency: true }, () => {
   it('free the lock when they are no longer renewed, and keep it while they are', async (t) => {
     const election = electionOf(t, { urls: [url()], cluster: 'expiry', id: 'a' });
     const renewed = await election.sessions.open();
+    const startedMs = performance.now();
     const { ID: forgotten } = (await consul(url(), 'PUT', '/session/create', {
       Node: 'expiry-a',
       TTL: '10s',
@@ -51,7 +52,6 @@ describe('sessions on one Consul server', { concurrency: true }, () => {
       Behavior: 'release',
       Checks: [],
     })) as { ID: string };
-    const startedMs = performance.now();
     const nothing = await election.register.read();
     const held = done(await election.register.take(nothing, claimOf('a', nothing), forgotten));
     const freed = await eventually('the lock is free', async () => {

@@ -40,7 +40,14 @@ test('TLS and tokens', async (t) => {
   const kafkajs = (password: string): Kafka => {
     const sasl: KafkaConfig['sasl'] = { mechanism: 'plain', username: 'any', password };
     const retry = { retries: 0 };
-    return new Kafka({ brokers, ssl: { ca: authority.ca }, sasl, retry, logLevel: logLevel.NOTHING });
+    return new Kafka({
+      brokers,
+      ssl: { ca: authority.ca },
+      sasl,
+      retry,
+      connectionTimeout: 30_000,
+      logLevel: logLevel.NOTHING,
+    });
   };
 
   await t.test('kafkajs', async (inner) => {

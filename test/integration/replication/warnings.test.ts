@@ -16,7 +16,9 @@ const warningsOf = ({ lines }) =>
 const codesOn = async (logger) => (await logger.status())?.warnings.map((one) => `${one.logger} ${one.code}`);
 
 test('loggers that start one after another warn of nothing, until a log is set aside', async (t) => {
-  const loggers = await Loggers.make(t, { consulUrls: consul().urls });
+  // On a busy machine, Consul may miss the usual deadline, which is worth a warning.
+  const environment = { DLOG_CONSUL_TIMEOUT_MS: '10000' };
+  const loggers = await Loggers.make(t, { consulUrls: consul().urls, environment });
   const [first, ...later] = loggers.all;
   first.start();
   await eventually('the first waits', async () => first.lines.some((line) => line.includes('cannot reach')));

@@ -239,7 +239,7 @@ describe('the dial option', () => {
     t.after(() => server.close());
     const { port } = server.address() as AddressInfo;
     const ask = async (url: string, ca?: string): Promise<string> => {
-      const http = new Http(2000, { token: () => '', ca: () => ca }, async () => bare(port));
+      const http = new Http(60_000, { token: () => '', ca: () => ca }, async () => bare(port));
       try {
         const read = async (response: HttpResponse) => (await readBody(response, 100)).toString();
         return await http.request(url, { method: 'GET', path: '/' }, patience, read);

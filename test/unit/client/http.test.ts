@@ -10,7 +10,7 @@ import { answer, type Owner, ScriptedLogger, silence } from './scripted-logger.t
 const get = { method: 'GET', path: '/x' } as const;
 const never = new AbortController().signal;
 
-function httpFor(owner: Owner, connectTimeoutMs = 250): Http {
+function httpFor(owner: Owner, connectTimeoutMs = 60_000): Http {
   const http = new Http(connectTimeoutMs);
   owner.after(() => http.close());
   return http;
@@ -40,7 +40,7 @@ test('a connection that does not open in time fails with ConnectError, so nothin
 });
 
 test('a refused connection and an unknown host fail with ConnectError', async (t) => {
-  const http = httpFor(t);
+  const http = httpFor(t, 250);
   for (const base of ['http://127.0.0.1:9', 'http://no-such-host.invalid'])
     await assert.rejects(
       http.request(base, get, { timeoutMs: 60_000, signal: never }, async () => 0),

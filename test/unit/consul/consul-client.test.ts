@@ -80,11 +80,7 @@ describe('reading a key', () => {
       server.script = () => ({ status: 200, json, index: 9 });
       // The error is thrown in an event handler of the connection. Without special care, the call would never
       // end, and the process would.
-      await assert.rejects(
-        client.key('a/key', impatient),
-        failsWith('malformed', true),
-        JSON.stringify(json),
-      );
+      await assert.rejects(client.key('a/key', read), failsWith('malformed', true), JSON.stringify(json));
     }
   });
 
@@ -146,7 +142,8 @@ describe('several servers', { concurrency: true }, () => {
   it('the next one is used after silence, a broken connection or a missing leader, and kept while it works', async (t) => {
     for (const fault of ['hang', 'drop', { status: 500, text: 'No cluster leader' }] as const) {
       const { client, servers, calls } = await setUp(t, () => fault, works);
-      for (let round = 0; round < 3; round++) await client.key('a/key', impatient);
+      for (let round = 0; round < 3; round++)
+        await client.key('a/key', fault === 'hang' && round === 0 ? impatient : read);
       assert.deepEqual(
         servers.map(({ requests }) => requests.length),
         [1, 3],

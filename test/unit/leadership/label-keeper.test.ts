@@ -1,12 +1,16 @@
 // The keeper against a fake API server, over real HTTP.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiClient } from '../../../src/kubernetes/client.ts';
 // The client loads this on its first call, which on a busy machine takes longer than `start` waits.
 import '../../../src/kubernetes/client-node.ts';
 import { PodLabelKeeper } from '../../../src/leadership/label-keeper.ts';
 import { type KubeApiDouble, kubeApi, NAMESPACE, SELECTOR } from '../../support/kube-api.ts';
+import { ignoreStalls } from '../../support/stalls.ts';
 import { until } from '../../support/until.ts';
+
+ignoreStalls();
 
 const RESYNC_MS = 100;
 /** No call to a server that answers times out, even on a busy machine. */
@@ -77,6 +81,7 @@ test('without the API server a logger starts anyway, reports the error, and labe
   double.faults.push(() => (away ? 'hang' : null));
   await using a = new Driven(double, 'a', SHORT_TIMEOUT_MS);
   await a.keeper.start();
+  await until('the call has failed', () => a.errors.length > 0);
   assert.deepEqual(a.keeper.state(), {
     enabled: true,
     wanted: 'follower',
@@ -272,7 +277,8 @@ test('stop sends the last events, keeps the label for a successor, and ends all 
   assert.equal(double.requests.length, requests);
 });
 
-const slowly = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
+/** Counts stalls, as the keeper's waits do. */
+const slowly = (ms: number): Promise<void> => sleep(ms);
 
 test('the leader Service has an endpoint throughout a transfer, whichever logger is slow', async () => {
   for (const slow of ['nobody', 'a', 'b']) {

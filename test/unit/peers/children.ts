@@ -1,6 +1,6 @@
 // Starts transports in separate processes, and blocks main threads.
 import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
+import { on, once } from 'node:events';
 import type { Owner } from './nodes.ts';
 
 export interface ToChild {
@@ -38,11 +38,14 @@ export async function startChild(
     ...address,
     process: child,
     block: async (blockMs, blocking, steps = false) => {
+      // Both messages may arrive together.
+      const messages = on(child, 'message');
       child.send({ blockMs, steps } satisfies ToChild);
-      const [began] = (await once(child, 'message')) as [string];
+      const [began] = (await messages.next()).value as [string];
       if (began !== 'blocking') throw new Error(`the child says ${began}`);
       blocking();
-      await once(child, 'message');
+      await messages.next();
+      await messages.return?.();
     },
   };
 }

@@ -147,9 +147,7 @@ export class Http implements Rig<readonly Connection[]> {
 }
 
 async function readOver(url: string, offset: number, count: number): Promise<(Buffer | null)[]> {
-  const response = await fetch(`${url}/api/v1/log?offset=${offset}&limit=${count}`, {
-    headers: { connection: 'close' },
-  });
+  const response = await get(`${url}/api/v1/log?offset=${offset}&limit=${count}`);
   const rows = (await response.text()).split('\n').filter((line) => line !== '');
   return rows.map((line, index) => {
     const row = JSON.parse(line);

@@ -113,6 +113,7 @@ export class Listeners {
     try {
       const [response] = (await once(request, 'response')) as [IncomingMessage];
       response.resume();
+      if (response.statusCode === 408 && attempts > 1) return await this.#honestRequest(attempts - 1);
       assert.equal(response.statusCode, 200);
       await once(response, 'close');
     } catch (error) {

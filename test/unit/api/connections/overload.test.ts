@@ -131,8 +131,8 @@ test('refusals are delayed equally, in order', async () => {
   add('a');
   add('b');
   await sleep(DELAY_MS / 2);
-  add('c');
   const laterMs = performance.now() - sinceMs;
+  add('c');
   await until('all are answered', () => answered.length === 3);
   assert.deepEqual(
     answered.map(({ name }) => name),

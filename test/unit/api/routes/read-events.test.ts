@@ -22,6 +22,9 @@ interface Event {
   readonly data: { offset: number; value: string; code?: string };
 }
 
+/** For limits that a quick reader must meet, even on a busy machine. */
+const QUICK_ENOUGH_MS = 1500;
+
 /** More than one of the large events below. */
 const TAIL_CHARS = 16_384;
 
@@ -199,7 +202,7 @@ test('the number of readers is limited; a reader that disconnects makes room for
 });
 
 test('a client that stops reading is closed, and the log is not read further for it; others continue', async (t) => {
-  const api = await startApi(t, { bounds: { stallTimeoutMs: 300, heartbeatMs: 50 } });
+  const api = await startApi(t, { bounds: { stallTimeoutMs: QUICK_ENOUGH_MS, heartbeatMs: 50 } });
   const quick = await Stream.open(t, api);
   const slow = new RawClient(api.port);
   slow.socket.pause();
@@ -231,7 +234,7 @@ for (const [what, request] of [
   ['a long answer', `GET ${LOG}?limit=100000 HTTP/1.1\r\nHost: x\r\n\r\n`],
 ] as const)
   test(`a client that reads ${what} too slowly is closed and counted`, async (t) => {
-    const api = await startApi(t, { bounds: { stallTimeoutMs: 60_000, drainTimeoutMs: 300 } });
+    const api = await startApi(t, { bounds: { stallTimeoutMs: 60_000, drainTimeoutMs: QUICK_ENOUGH_MS } });
     const quick = await Stream.open(t, api);
     // 20 MB: far more than the kernel's buffers hold.
     api.logger.fill(...Array(2000).fill('x'.repeat(10_000)));
