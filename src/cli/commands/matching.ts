@@ -125,7 +125,9 @@ async function namespaceTopicOf(
 export async function noteNoMatch(context: SearchContext, hints: readonly SearchHint[] = []): Promise<void> {
   const { invocation, terminal, matches } = context;
   if (invocation.json) return;
-  const topics = matches.topics && `the topics ${matches.topics.join(', ')}`;
+  const names = matches.topics?.join(', ');
+  // A pattern leaves out the topics that the caller may not read, which must not look like an empty log.
+  const topics = names && `the topics ${names}${names.includes('*') ? ' that you may read' : ''}`;
   const namespace = invocation.podNamespace === null ? '' : `the namespace ${invocation.podNamespace} of `;
   terminal.note(
     `dlog: nothing matches in ${namespace}${topics ?? invocation.client.topic ?? 'the default topic'}`,

@@ -98,6 +98,11 @@ describe('dlog on a real log', () => {
     assert.match((await dlog(['search', 'init() failed:'])).notes.at(-1), /nothing matches/);
   });
 
+  it('an empty search of all topics says that it covers only the readable ones', async () => {
+    const { notes } = await dlog(['search', '--all-topics', 'absent']);
+    assert.match(notes.join(), /nothing matches in the topics \* that you may read/);
+  });
+
   it('--follow prints the last matches in their order, and then new ones', async () => {
     const ran = start(['search', '--follow', '-n', '2', '--format', '%o', 'level:error']);
     await until('the last matches', () => ran.output !== '');
