@@ -64,7 +64,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   rest: {
     files: ['test/{chart,compat,fuzz,integration,simulation}/**/*.test.ts', ...SLOW_UNITS],
-    concurrency: 4,
+    // Each file may run a whole cluster. With more of them on two cores, leaders stall and are replaced.
+    concurrency: 3,
     timeoutMs: 10 * MINUTE_MS,
     bundled: true,
     setup: 'test/support/prepare.ts',
