@@ -43,7 +43,8 @@ const SLOW_UNITS = [
   'test/unit/api/{search-source,search-incident,request/access,loki/queries,loki/tail}.test.ts',
   'test/unit/cleaner/{size-expiry,merger}.test.ts',
   'test/unit/cli/{commands,kube/kube-loggers}.test.ts',
-  'test/unit/search/{columns,costly}.test.ts',
+  'test/unit/search/{columns,costly,engine,logql}.test.ts',
+  'test/unit/log/{log-model,recovery/tail}.test.ts',
   'test/unit/peers/heartbeats.test.ts',
   'test/unit/verify/verify.test.ts',
 ];
