@@ -130,14 +130,8 @@ describe('the secured stack on a cluster', () => {
   step(
     'a stranger is refused by the peers’ ports without a certificate, and by Consul without a token',
     async () => {
-      for (const port of [PEER_PORT, BEAT_PORT]) {
-        const { status, body } = await client.call({
-          tls: `${secure.loggerHost(FIRST)}:${port}`,
-          ca: 'peer',
-        });
-        assert.equal(status, 0, `${port} let it in`);
-        assert.match(body, /CERTIFICATE_REQUIRED|ECONNRESET|closed/);
-      }
+      for (const port of [PEER_PORT, BEAT_PORT])
+        await client.assertNeedsCertificate(`${secure.loggerHost(FIRST)}:${port}`, 'peer');
       assert.equal((await secure.consul('', `kv/${KEY}`)).status, 403);
       assert.equal((await secure.consul(randomUUID(), `kv/${KEY}`)).status, 403);
       assert.equal((await secure.consul(secrets.consulToken, `kv/${KEY}`)).status, 200);

@@ -45,11 +45,16 @@ async function stateAt(stack: Stack, number: number) {
   await eventually(`number ${number} is in the log`, RECOVERY_MS, async () =>
     (numbersOf(await stack.log(name)).at(-1) ?? 0) >= number ? true : undefined,
   );
+  // A first start may settle for two members, and add the third later.
+  const members = await eventually('all three are members', RECOVERY_MS, async () => {
+    const { members } = await stack.status(name);
+    return members.length === 3 ? members : undefined;
+  });
   const logs = await stack.logs();
   return {
     count: assertExactlyOnce(logs),
     rows: logs.get(name) ?? [],
-    members: (await stack.status(name)).members.map(({ uid }) => uid).sort(),
+    members: members.map(({ uid }) => uid).sort(),
     images: (await stack.namespace.pods<Pod>(LOGGERS)).map(({ spec }) => spec.containers[0]?.image),
   };
 }

@@ -126,6 +126,14 @@ export class ClientPod {
     return JSON.parse(await this.#namespace.httpGet(this.#name, PORT, path)) as Answer;
   }
 
+  /** A busy server may refuse only after an attempt has counted as admitted. A server that admits strangers does so every time. */
+  async assertNeedsCertificate(tls: string, ca: string): Promise<void> {
+    await eventually(`${tls} refuses a client without a certificate`, CALL_MS, async () => {
+      assert.match((await this.call({ tls, ca })).body, /CERTIFICATE_REQUIRED|ECONNRESET|closed/);
+      return true;
+    });
+  }
+
   /** Calls the API and repeats the call until it succeeds, as a client would during a takeover. */
   api(url: string, token: string, wish: Wish = {}): Promise<string> {
     return eventually(`${wish.method ?? 'GET'} ${url} ends well`, RECOVERY_MS, async () => {

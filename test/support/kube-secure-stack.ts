@@ -6,7 +6,16 @@ import { eventually } from './cluster.ts';
 import { type Answer, ClientPod } from './kube-client-pod.ts';
 import { assertExactlyOnce, longestGapMs, numbersOf } from './kube-numbers.ts';
 import { type KubeSecrets, tlsSecret, USES } from './kube-secrets.ts';
-import { CHART, defaults, IMAGE, NAME, RECOVERY_MS, type Row, type Stack } from './kube-stack.ts';
+import {
+  CHART,
+  defaults,
+  IMAGE,
+  NAME,
+  RECOVERY_MS,
+  type Row,
+  SERVICE_PROBES,
+  type Stack,
+} from './kube-stack.ts';
 import { merged, type Values } from './values.ts';
 
 const PROGRESS = 20;
@@ -65,7 +74,7 @@ export class SecureStack {
     return this.client.call({ url, method, headers, ca: 'consul' });
   }
 
-  /** The only pod with the leader label, once it reports that it leads in epoch `minEpoch` or later. */
+  /** The only pod with the leader label, once it leads in epoch `minEpoch` or later and the Service routes only to it. */
   agreedLeader(minEpoch = 1): Promise<{ name: string; epoch: number }> {
     return eventually(`a leader from epoch ${minEpoch} on`, RECOVERY_MS, async () => {
       const pods = await this.stack.loggers();
@@ -73,8 +82,10 @@ export class SecureStack {
       assert.equal(labelled.length, 1, JSON.stringify(pods));
       const [{ name, epoch }] = labelled as [(typeof labelled)[0]];
       assert.ok(epoch >= minEpoch, `epoch ${epoch} is not new`);
-      const status = await this.client.status(this.leaderUrl, this.secrets.client);
-      assert.deepEqual([status.id, status.role, status.epoch], [name, 'leader', epoch]);
+      for (let probe = 0; probe < SERVICE_PROBES; probe++) {
+        const status = await this.client.status(this.leaderUrl, this.secrets.client);
+        assert.deepEqual([status.id, status.role, status.epoch], [name, 'leader', epoch]);
+      }
       return { name, epoch };
     });
   }

@@ -14,6 +14,11 @@ export const LOGGERS = 'app.kubernetes.io/component=logger';
 export const CONSUL = 'app.kubernetes.io/component=consul';
 export const API_PORT = 8080;
 export const KAFKA_PORT = 9092;
+/**
+ * A new leader gets its label before the old one loses it, and kube-proxy applies changes about once a second. Meanwhile the Service
+ * picks either at random, so this many connections in a row must reach the leader.
+ */
+export const SERVICE_PROBES = 16;
 const CONSUL_PORT = 8500;
 const PAGE_RECORDS = 1000;
 export const CHART = 'charts/distributed-logger';
@@ -120,22 +125,20 @@ export class Stack implements AsyncDisposable {
     return JSON.parse(await this.namespace.httpGet(pod, API_PORT, '/api/v1/status')) as Status;
   }
 
-  /**
-   * The status returned by the leader Service, requested from inside the cluster so that DNS and the node's
-   * routes are tested too.
-   */
-  async statusByService(from: string): Promise<Status> {
+  /** The statuses that the leader Service returns inside the cluster, so that DNS and the node's routes are tested too. */
+  async #probeService(from: string): Promise<Status[]> {
     const url = `http://${NAME}-leader:${API_PORT}/api/v1/status`;
     // Loading `fetch` would take longer than all the rest.
-    const ask = `http.get('${url}', { agent: false, signal: AbortSignal.timeout(${IN_POD_TIMEOUT_MS}) },
-      (answer) => answer.pipe(process.stdout))`;
+    const ask = `Array.fromAsync({ length: ${SERVICE_PROBES} }, () => new Promise((resolve) =>
+      http.get('${url}', { agent: false, signal: AbortSignal.timeout(${IN_POD_TIMEOUT_MS}) }, resolve))
+        .then(require('node:stream/consumers').json)).then((all) => console.log(JSON.stringify(all)))`;
     const exec = ['exec', from, '--', '/nodejs/bin/node', '-e', ask];
-    return JSON.parse(await this.namespace.kubectl(exec, { timeoutMs: EXEC_TIMEOUT_MS })) as Status;
+    return JSON.parse(await this.namespace.kubectl(exec, { timeoutMs: EXEC_TIMEOUT_MS })) as Status[];
   }
 
   /**
    * Waits until exactly one pod has the leader label, that pod reports that it leads in the labelled epoch,
-   * and the leader Service routes to it. Epochs below `minEpoch` do not count.
+   * and the leader Service routes only to it. Epochs below `minEpoch` do not count.
    */
   agreedLeader(minEpoch = 1): Promise<LoggerPod> {
     return eventually(`all agree on one leader from epoch ${minEpoch} on`, RECOVERY_MS, async () => {
@@ -147,20 +150,20 @@ export class Stack implements AsyncDisposable {
       const own = await this.status(leader.name);
       assert.deepEqual([own.role, own.epoch], ['leader', leader.epoch]);
       const served = await this.#servedTo(pods.filter(({ name }) => name !== leader.name));
-      assert.deepEqual([served.id, served.role], [leader.name, 'leader']);
+      for (const { id, role } of served) assert.deepEqual([id, role], [leader.name, 'leader']);
       return leader;
     });
   }
 
   /**
-   * The leader Service's response to the first reachable pod of `askers`; some of them may be on a
+   * The leader Service's responses to the first reachable pod of `askers`; some of them may be on a
    * disconnected node.
    */
-  async #servedTo(askers: readonly LoggerPod[]): Promise<Status> {
+  async #servedTo(askers: readonly LoggerPod[]): Promise<Status[]> {
     const failures: unknown[] = [];
     for (const { name } of askers) {
       try {
-        return await this.statusByService(name);
+        return await this.#probeService(name);
       } catch (error) {
         failures.push(error);
       }

@@ -79,14 +79,14 @@ export function kafkaSteps(step: Step, installed: () => Stack): void {
     const stack = installed();
     await stack.agreedLeader();
     const inside = ['exec', `${NAME}-0`, '--', 'dlog', 'kafka', 'check', bootstrap()];
-    console.log(await stack.namespace.kubectl(inside));
-    const { code, output, errors } = await runCli([
-      'kafka',
-      'check',
-      `${await nodeAddress()}:${NODE_PORTS.replace('{ordinal}', '0')}`,
-    ]);
-    assert.equal(code, 0, output + errors);
-    console.log(output);
+    const outside = ['kafka', 'check', `${await nodeAddress()}:${NODE_PORTS.replace('{ordinal}', '0')}`];
+    // DNS and each node's routes learn of a ready pod a moment after Helm does.
+    const reports = await eventually('both checks pass', RECOVERY_MS, async () => {
+      const { code, output, errors } = await runCli(outside);
+      assert.equal(code, 0, output + errors);
+      return output + (await stack.namespace.kubectl(inside));
+    });
+    console.log(reports);
   });
 
   step('a client in another pod loses nothing when the leader is deleted', async () => {

@@ -35,11 +35,7 @@ export async function assertClosedDoors(logs: Namespace, other: Namespace): Prom
     other.kubectl(['exec', 'unrelated', '--', 'dlog', 'kafka', 'check', `${logger}:${KAFKA_PORT}`]),
     /token/,
   );
-  for (const port of [9090, 9091])
-    assert.match(
-      (await pod.call({ tls: `${logger}:${port}`, ca: 'peer' })).body,
-      /CERTIFICATE_REQUIRED|ECONNRESET|closed/,
-    );
+  for (const port of [9090, 9091]) await pod.assertNeedsCertificate(`${logger}:${port}`, 'peer');
 
   const register = `/v1/kv/distributed-logger/${NAME}/leader`;
   for (const method of ['GET', 'PUT'])
