@@ -128,8 +128,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'query-too-costly': 'simplify the expressions, or add a word or --since that excludes the large record',
   'search-failed': 'retry, or use another logger with --url; if it happens again, simplify the query',
   unauthorized: 'set a valid token with --token-file or $DLOG_TOKEN; yours may have been replaced',
-  forbidden:
-    'the token lacks a role or an RBAC rule: commands that only show something need read; produce needs produce; bench and load need both; transfer and changes of members need operate',
+  forbidden: 'ask an administrator for this role or RBAC rule: docs/how-to/secure.md shows how to grant it',
   'cross-site': 'a proxy adds header fields of a browser: connect to the logger directly',
   'unknown-host': 'use localhost or the address of the logger, or add the name to its DLOG_API_HOST_NAMES',
   'not-found': `check that the URL is the base URL of a logger, without a path; then ${VERSIONS}`,
