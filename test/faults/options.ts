@@ -51,7 +51,9 @@ export function optionsOf(args: readonly string[]): Options {
   });
   const { only, short } = values;
   const all = [...FAULTS, ...PAIRS].filter(({ name }) => !short || SHORT.includes(name));
-  const faults = only ? all.filter(({ name }) => only.some((text) => name.includes(text))) : all;
+  const faults = only
+    ? [...new Set(only.flatMap((text) => all.filter(({ name }) => name.includes(text))))]
+    : all;
   if (faults.length === 0) throw new TypeError(`no fault's name has ${only?.join(' or ')} in it`);
   const [runs, strikes] = (['runs', 'strikes'] as const).map((name) => {
     const number = Number(values[name]);

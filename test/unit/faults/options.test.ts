@@ -12,10 +12,17 @@ test('each fault has a unique name, and by default all are selected', () => {
 });
 
 test('faults are selected by parts of their names, and the short form selects existing ones', () => {
-  const chosen = optionsOf(['--only', 'SIGKILL, the leader', '--only', 'drain']).faults;
+  const chosen = optionsOf([
+    '--only',
+    'drain',
+    '--only',
+    'SIGKILL, the leader',
+    '--only',
+    'node drain',
+  ]).faults;
   assert.deepEqual(
     chosen.map(({ name }) => name),
-    ['container SIGKILL, the leader', "node drain, the leader's"],
+    ["node drain, the leader's", 'container SIGKILL, the leader'],
   );
   assert.equal(optionsOf(['--short']).faults.length, 16);
 });
