@@ -75,6 +75,17 @@ test('the namespaces share half of a volume; the default age spares a bucket and
   assert.deepEqual(await limitsWith({ logger: { topics } }), [half, '5', '5']);
 });
 
+test('a small volume with a budget gets small segments', async () => {
+  const segmentWith = async (size, values = {}) =>
+    get(await rendered({ logger: { persistence: { size } }, ...values }), 'ConfigMap', NAME).data
+      .DLOG_SEGMENT_SIZE_BYTES;
+  assert.equal(await segmentWith('512Mi'), String(8 * 2 ** 20));
+  assert.equal(await segmentWith('32Mi'), String(2 ** 20));
+  assert.equal(await segmentWith('8Gi'), undefined);
+  assert.equal(await segmentWith('512Mi', { bucket: { url: 's3://logs/a' } }), undefined);
+  assert.equal(await segmentWith('512Mi', { collector: { topicPerNamespace: false } }), undefined);
+});
+
 test('Events are masked, and so is a pipeline that extraConfig replaces', async () => {
   const extraConfig = { service: { pipelines: { 'logs/pods': { processors: ['k8s_attributes'] } } } };
   const objects = await rendered({ collector: { extraConfig } });

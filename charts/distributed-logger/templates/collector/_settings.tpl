@@ -42,6 +42,17 @@ without an age those of deleted namespaces would stay.
 {{- toJson $settings -}}
 {{- end -}}
 
+{{/*
+The size of a segment on a small volume with that budget; else empty. Two segments stay free and a third is being copied, so with the
+default of 128 MiB such a volume would be full before the budget is.
+*/}}
+{{- define "distributed-logger.budgetSegmentBytes" -}}
+{{- if and .Values.collector.enabled .Values.collector.topicPerNamespace (include "distributed-logger.collectorTopicSettings" . | fromJson) -}}
+{{- $bytes := divf (include "distributed-logger.bytes" .Values.logger.persistence.size) 64 | int64 -}}
+{{- if lt $bytes 134217728 }}{{ max $bytes 1048576 }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* "true" if the lines of this topic go to one topic for each namespace. Takes (list $ "topic"). */}}
 {{- define "distributed-logger.isPerNamespace" -}}
 {{- $collector := (first .).Values.collector -}}

@@ -17,6 +17,9 @@ DLOG_AUTO_CREATE_TOPICS: {{ .Values.logger.autoCreateTopics | quote }}
 DLOG_DEFAULT_PARTITIONS: {{ .Values.logger.defaultPartitions | quote }}
 DLOG_RETENTION_BYTES: {{ include "distributed-logger.number" (list . "logger.retentionBytes") | quote }}
 DLOG_RETENTION_MS: {{ include "distributed-logger.number" (list . "logger.retentionMs") | quote }}
+{{- with include "distributed-logger.budgetSegmentBytes" . }}
+DLOG_SEGMENT_SIZE_BYTES: {{ . | quote }}
+{{- end }}
 {{- with .Values.bucket }}
 {{- $url := include "distributed-logger.bucketUrl" $ }}
 {{- if and .autoRestore (not (or $url .restoreFrom)) }}{{ fail "bucket.autoRestore needs bucket.url" }}{{ end }}
