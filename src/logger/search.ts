@@ -2,6 +2,8 @@
 // of topics that get lines tells the others, which then index them too.
 import type { Logger as PinoLogger } from 'pino';
 import type { Instruments } from '../lib/metrics.ts';
+import { RESERVE_BYTES } from '../limits.ts';
+import type { SharedLog } from '../log/index.ts';
 import type { WireTransport } from '../peers/index.ts';
 import { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
@@ -11,6 +13,7 @@ const TELL_MS = 5000;
 
 export interface SearchParts {
   readonly dataDir: string;
+  readonly log: Pick<SharedLog, 'headroomBytes'>;
   readonly service: LoggerService;
   readonly transport: Pick<WireTransport, 'calls' | 'connectedIds'>;
   readonly instruments: Instruments;
@@ -18,7 +21,7 @@ export interface SearchParts {
 }
 
 export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): Searches {
-  const { dataDir, service, transport, instruments, out } = parts;
+  const { dataDir, log, service, transport, instruments, out } = parts;
   const tell = (): void => {
     const ids = searches.linesTopics;
     for (const peer of ids.length > 0 ? transport.connectedIds() : [])
@@ -32,7 +35,13 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
       timer = setInterval(tell, TELL_MS);
     });
   };
-  const searches = new Searches({ service, directory: `${dataDir}/search`, log: out, onLinesTopic });
+  const searches = new Searches({
+    service,
+    directory: `${dataDir}/search`,
+    log: out,
+    reservedBytes: () => RESERVE_BYTES + log.headroomBytes,
+    onLinesTopic,
+  });
   transport.calls.serve('lines-topics', async (request) => {
     for (const id of request?.ids ?? []) searches.indexTopic(id);
     return {};

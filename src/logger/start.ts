@@ -329,7 +329,10 @@ async function serve(
   const { election, transport, replicated } = cluster;
   const access = await accessOf(context, service, stack);
   const audit = auditOf(context);
-  const searches = startSearches({ dataDir: config.dataDir, service, transport, instruments, out }, stack);
+  const searches = startSearches(
+    { dataDir: config.dataDir, log: opened.log, service, transport, instruments, out },
+    stack,
+  );
   storage.getsLines = (id) => searches.linesTopics.includes(id ?? service.topics.default.topicId);
   const api = apiOf(context, { service, searches, backups, audit }, access);
   createGauges(instruments, {

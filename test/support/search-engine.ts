@@ -29,7 +29,7 @@ export function loggerOf(given, options = {}) {
   const topics = [given].flat();
   const read = (id, ...place) => topics.find(({ topicId }) => topicId === id).read(id, ...place);
   const directory = mkdtempSync(`${tmpdir()}/dlog-search-`);
-  const volume = { sizeBytes: 100 * GiB, freeBytes: 50 * GiB };
+  const volume = { sizeBytes: 100 * GiB, freeBytes: 50 * GiB, reservedBytes: 0 };
   const start = () =>
     new Engine(read, {
       directory,
@@ -48,6 +48,7 @@ export function loggerOf(given, options = {}) {
       logger.engine.indexer.updateIndex({
         partitions: partitions.map(stateOf),
         wanted: topics.map(({ topicId }) => topicId),
+        reservedBytes: volume.reservedBytes,
       }),
     async open(request) {
       const [{ engine }, id] = [logger, ++lastId];

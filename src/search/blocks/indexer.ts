@@ -109,7 +109,7 @@ export class Indexer {
   /** Without room, nothing more is written in this pass. */
   #makeRoom(pass: Pass): void {
     try {
-      if (!this.#indexes.makeRoom()) throw new Error('the volume is nearly full');
+      if (!this.#indexes.makeRoom(this.#latest?.reservedBytes)) throw new Error('the volume is nearly full');
     } catch (error) {
       for (const { partition } of pass.served) noteFailure(pass, partition, error);
     }

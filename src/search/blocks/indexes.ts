@@ -24,8 +24,10 @@ export interface IndexOptions {
 const MiB = 1024 * 1024;
 /** Of the volume. The chart gives pods' lines half of it, and their index is about half as large as they are. */
 const SHARE_MAX = 0.3;
-/** With less free space, blocks are deleted, and below twice as much none are written. On a small volume, a twentieth of it. */
-const FREE_MIN_BYTES = 256 * MiB;
+/** With less room for records, blocks are deleted, and below twice as much none are written. */
+const ROOM_MIN_BYTES = 256 * MiB;
+/** The same on a small volume. */
+const ROOM_MIN_SHARE = 1 / 32;
 
 /** With other settings, lines have other levels and times. So the name changes, and the former index is deleted. */
 function nameOf({ topicId, index, reading }: PartitionState): string {
@@ -99,12 +101,13 @@ export class Indexes {
   }
 
   /** Deletes the oldest blocks if the index is too large or the log needs the space. Returns whether more may be written. */
-  makeRoom(): boolean {
+  makeRoom(reservedBytes = 0): boolean {
     const { sizeBytes, freeBytes } = (
       this.#options.volume ?? (() => volumeOf(dirname(this.#options.directory)))
     )();
-    const freeMinBytes = Math.min(FREE_MIN_BYTES, sizeBytes / 20);
-    let excessBytes = Math.max(freeMinBytes - freeBytes, this.sizeBytes - SHARE_MAX * sizeBytes);
+    const roomBytes = freeBytes - reservedBytes;
+    const roomMinBytes = Math.min(ROOM_MIN_BYTES, ROOM_MIN_SHARE * sizeBytes);
+    let excessBytes = Math.max(roomMinBytes - roomBytes, this.sizeBytes - SHARE_MAX * sizeBytes);
     while (excessBytes > 0) {
       const oldestMs = (index: PartitionIndex): number => index.blocks[0]?.lastLogMs ?? Number.MAX_VALUE;
       const [index] = [...this.#opened.values()].sort((a, b) => oldestMs(a) - oldestMs(b));
@@ -115,7 +118,7 @@ export class Indexes {
       index.floor = block.to;
       excessBytes -= beforeBytes - index.sizeBytes;
     }
-    return freeBytes >= 2 * freeMinBytes;
+    return roomBytes >= 2 * roomMinBytes;
   }
 }
 

@@ -25,6 +25,8 @@ export interface SearchesOptions {
   /** For the index. Its parent must exist. */
   readonly directory: string;
   readonly log: Logger;
+  /** See `IndexUpdate`. */
+  readonly reservedBytes?: () => number;
   /** Called when `linesTopics` has grown. */
   readonly onLinesTopic?: () => void;
   /** For tests only. */
@@ -191,7 +193,7 @@ export class Searches {
   };
 
   #tick(): void {
-    const { service } = this.#options;
+    const { service, reservedBytes } = this.#options;
     for (const [id, untilMs] of this.#wanted)
       if (untilMs < performance.now() || service.topics.find({ id }) === undefined) this.#wanted.delete(id);
     if (this.#thread === null && (performance.now() < this.#restartAtMs || !this.#isCurrent())) return;
@@ -204,7 +206,7 @@ export class Searches {
     const partitions = service.topics.all.flatMap((topic) => topic.partitions.map(stateOf));
     // A logger that catches up has no time for more.
     const wanted = service.cluster.isFarBehind ? [] : [...this.#wanted.keys()];
-    thread.calls.call('updateIndex', { partitions, wanted }).then(
+    thread.calls.call('updateIndex', { partitions, wanted, reservedBytes: reservedBytes?.() }).then(
       (index) => {
         thread.hasStarted = true;
         thread.unansweredTicks = 0;

@@ -187,6 +187,8 @@ export interface IndexUpdate {
   readonly partitions: readonly PartitionState[];
   /** The ids of the topics whose new records are indexed. */
   readonly wanted: readonly string[];
+  /** The log refuses records when less of the volume is free. */
+  readonly reservedBytes?: number | undefined;
 }
 
 export interface IndexState {

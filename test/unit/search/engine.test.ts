@@ -469,6 +469,17 @@ describe('the index', () => {
     assert.equal((await logger.search(COUNTS)).matches, 1000);
   });
 
+  it('gives way before the log reaches its headroom and refuses records', async () => {
+    using logger = loggerOf(hundredBatches());
+    await logger.index();
+    logger.volume.freeBytes = 300 * 2 ** 20;
+    await logger.index();
+    assert.notDeepEqual(logger.files(), []);
+    logger.volume.reservedBytes = 272 * 2 ** 20;
+    await logger.index();
+    assert.deepEqual(logger.files(), []);
+  });
+
   it('stays whole if it has 0.55 of the size of a log that fills half the volume', async () => {
     using logger = loggerOf(hundredBatches());
     await logger.index();
