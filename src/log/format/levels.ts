@@ -21,6 +21,8 @@ export const FORMAT = {
   merged: 7,
   /** Collected lines in their compact form, and topics that share a budget. */
   pods: 8,
+  /** More than 510 partitions, and what the log records about namespaces that come and go. */
+  namespaces: 9,
 } as const;
 
 /** The highest level that this program reads. */
