@@ -2,8 +2,8 @@ apiVersion: v2
 name: distributed-logger
 description: A small replicated log with a leader elected through Consul
 type: application
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
 kubeVersion: ">=1.27.0-0"
 keywords: [log, leader-election, replication, consul]
 annotations:
@@ -13,7 +13,7 @@ annotations:
   # As values.yaml has them; a test compares them.
   artifacthub.io/images: |
     - name: distributed-logger
-      image: distributed-logger:0.5.0
+      image: distributed-logger:0.6.0
     - name: consul
       image: hashicorp/consul:1.22.7
   artifacthub.io/links: |
@@ -23,11 +23,5 @@ annotations:
       url: https://prometheus-operator.dev
   # Of this version. CHANGELOG.md lists what to do before an upgrade.
   artifacthub.io/changes: |
-    - kind: added
-      description: values-pods.yaml, with access by RBAC, generated Secrets, a topic for each namespace, masking and Events
-    - kind: added
-      description: The collector sends a line's workload and cluster, and can join stack traces
-    - kind: added
-      description: An alert for a collector that is behind
-    - kind: fixed
-      description: The collector stores a short pod's lines during another's burst, reads compressed files, and keeps split characters
+    - kind: changed
+      description: The default image is distributed-logger 0.6.0

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
   annotations:
-    checksum/pod: 9b3a38095920f6cd04296259b0b72569d1e57a4fad73a64adbccf1e1d38f69e9
+    checksum/pod: 1905b48a3928c05ba34b5592474ffb0645734e9c6b4308b463c75ba6f6d66f79
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.5.0
+          image: distributed-logger:0.6.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:
