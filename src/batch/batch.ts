@@ -37,6 +37,13 @@ export const MAGIC = 2;
 export const LOG_APPEND_TIME = 0x08;
 /** The attributes that Kafka does not use hold the number of the topic (topics.ts). */
 const TOPIC_SHIFT = 7;
+/**
+ * Those are nine bits. Seven higher ones are in the first byte of `maxTimestamp`, which no time needs. Only the log's segments have them:
+ * `clearWideTopic` removes them from every batch that is read by partition.
+ */
+const NARROW_TOPIC_BITS = 9;
+const WIDE_TOPIC_AT = FIELD.maxTimestamp;
+export const TOPIC_NUMBERS = 2 ** 16;
 /** Sequences have 31 bits and wrap to 0 after 2^31 - 1, as in Kafka. */
 export const SEQUENCE_MODULUS = 2 ** 31;
 export const SEQUENCE_MAX = SEQUENCE_MODULUS - 1;
@@ -88,7 +95,20 @@ export const readSignedLong = (buffer: Buffer, at: number): number =>
 
 /** The number of the batch's topic. */
 export const topicOf = (batch: Buffer, at = 0): number =>
-  batch.readUInt16BE(at + FIELD.attributes) >> TOPIC_SHIFT;
+  (batch.readUInt16BE(at + FIELD.attributes) >> TOPIC_SHIFT) |
+  ((batch[at + WIDE_TOPIC_AT] as number) << NARROW_TOPIC_BITS);
+
+/** The leader's time of the batch at `at`. */
+export const logTimeAt = (buffer: Buffer, at: number): number =>
+  (buffer.readUInt32BE(at + FIELD.maxTimestamp) & 0xffffff) * HIGH +
+  buffer.readUInt32BE(at + FIELD.maxTimestamp + 4);
+
+/** Writes the two fields that hold the number of the topic. `flags` are the other attributes. */
+function writeTopicAndTime(batch: Buffer, topic: number, flags: number, timestampMs: number): void {
+  batch.writeUInt16BE(((topic << TOPIC_SHIFT) & 0xffff) | flags, FIELD.attributes);
+  writeLong(batch, timestampMs, FIELD.maxTimestamp);
+  batch[WIDE_TOPIC_AT] = topic >> NARROW_TOPIC_BITS;
+}
 
 /** Parses the header at `at`, which needs 61 bytes. Does not validate it: see `batchProblem`. */
 export function readHeader(buffer: Buffer, at: number): BatchHeader {
@@ -99,7 +119,7 @@ export function readHeader(buffer: Buffer, at: number): BatchHeader {
     crc: buffer.readUInt32BE(at + FIELD.crc),
     lastOffsetDelta: buffer.readInt32BE(at + FIELD.lastOffsetDelta),
     baseTimestampMs: readSignedLong(buffer, at + FIELD.baseTimestamp),
-    maxTimestampMs: readLong(buffer, at + FIELD.maxTimestamp),
+    maxTimestampMs: logTimeAt(buffer, at),
     producer: readProducer(buffer, at),
     count: buffer.readInt32BE(at + FIELD.count),
     topic: topicOf(buffer, at),
@@ -136,11 +156,10 @@ export function writeHeader(
   batch.writeInt32BE(0, FIELD.leaderEpoch);
   batch[FIELD.magic] = MAGIC;
   const timeType = createTimeMs === undefined ? LOG_APPEND_TIME : 0;
-  batch.writeUInt16BE((topic << TOPIC_SHIFT) | timeType, FIELD.attributes);
+  writeTopicAndTime(batch, topic, timeType, timestampMs);
   batch.writeInt32BE(count - 1, FIELD.lastOffsetDelta);
   if (createTimeMs === undefined) writeLong(batch, timestampMs, FIELD.baseTimestamp);
   else batch.writeBigInt64BE(BigInt(createTimeMs), FIELD.baseTimestamp);
-  writeLong(batch, timestampMs, FIELD.maxTimestamp);
   batch.writeBigInt64BE(producer?.id ?? -1n, FIELD.producerId);
   batch.writeInt16BE(producer?.epoch ?? -1, FIELD.producerEpoch);
   batch.writeInt32BE(producer?.sequence ?? -1, FIELD.baseSequence);
@@ -165,7 +184,7 @@ export function headerProblem(buffer: Buffer, at: number, mayBePacked = false): 
   if (size <= HEADER_SIZE_BYTES || size > BATCH_MAX_SIZE_BYTES)
     return `the size of ${size} bytes is impossible`;
   if (readLong(buffer, at + FIELD.baseOffset) > Number.MAX_SAFE_INTEGER) return 'the offset is impossible';
-  if (readLong(buffer, at + FIELD.maxTimestamp) > Number.MAX_SAFE_INTEGER)
+  if (logTimeAt(buffer, at) > Number.MAX_SAFE_INTEGER || topicOf(buffer, at) >= TOPIC_NUMBERS)
     return 'the timestamp is impossible';
   if (buffer.readInt32BE(at + FIELD.leaderEpoch) < 0) return 'the epoch is negative';
   const attributes = buffer.readUInt16BE(at + FIELD.attributes);
@@ -255,11 +274,25 @@ export function contentCrc(batch: Buffer): number {
 export function stampTime(batch: Buffer, timestampMs: number, topic = 0, keepsCreateTime = false): void {
   const content = contentCrc(batch);
   const timeType = keepsCreateTime && hasCreateTime(batch) ? 0 : LOG_APPEND_TIME;
-  batch.writeUInt16BE((topic << TOPIC_SHIFT) | timeType | codecAt(batch, 0), FIELD.attributes);
+  writeTopicAndTime(batch, topic, timeType | codecAt(batch, 0), timestampMs);
   if (timeType === LOG_APPEND_TIME && readLong(batch, FIELD.baseTimestamp) === 0)
     writeLong(batch, timestampMs, FIELD.baseTimestamp);
-  writeLong(batch, timestampMs, FIELD.maxTimestamp);
   batch.writeUInt32BE(joinCrcs(fieldsCrc(batch), content, batch.length - FIELD.records), FIELD.crc);
+}
+
+/**
+ * Removes the topic's number from the batch at `at` if it has more than nine bits, so that its time is valid for any reader. The CRC is
+ * adjusted, not computed, so damage stays visible.
+ */
+export function clearWideTopic(batches: Buffer, at: number): void {
+  if (batches[at + WIDE_TOPIC_AT] === 0) return;
+  const header = batches.subarray(at, at + HEADER_SIZE_BYTES);
+  const before = fieldsCrc(header);
+  const flags = header.readUInt16BE(FIELD.attributes) & ((1 << TOPIC_SHIFT) - 1);
+  header.writeUInt16BE(flags, FIELD.attributes);
+  header[WIDE_TOPIC_AT] = 0;
+  const change = shiftCrc(before ^ fieldsCrc(header), batchSizeAt(header, 0) - FIELD.records);
+  header.writeUInt32BE((crcOf(header) ^ change) >>> 0, FIELD.crc);
 }
 
 /** The lowest bit of the topic's number. */

@@ -1,5 +1,5 @@
 // Blocks: about a megabyte of one partition's batches, with partition offsets. A block is read and checked as a whole.
-import { batchSizeAt, FIELD, readLong, writeLong } from '../batch/batch.ts';
+import { batchSizeAt, clearWideTopic, FIELD, logTimeAt, readLong, writeLong } from '../batch/batch.ts';
 import { isMerged } from '../batch/merged.ts';
 
 export const BLOCK_BYTES = 1024 * 1024;
@@ -23,7 +23,6 @@ export interface Piece {
 
 export const spanAt = (batches: Buffer, at: number): number =>
   batches.readInt32BE(at + FIELD.lastOffsetDelta) + 1;
-export const timeAt = (batches: Buffer, at: number): number => readLong(batches, at + FIELD.maxTimestamp);
 export const baseAt = (batches: Buffer, at: number): number => readLong(batches, at + FIELD.baseOffset);
 
 /** The batches that have offsets between `from` and `to`: at least one if there is one, then up to `maxBytes`. */
@@ -48,7 +47,7 @@ export class Blocks {
   /** Adds a batch of the log, whose first record has this partition offset. */
   addBatch(buffer: Buffer, at: number, offset: number): void {
     const end = at + batchSizeAt(buffer, at);
-    const block = this.#extend(offset, offset + spanAt(buffer, at), end - at, timeAt(buffer, at));
+    const block = this.#extend(offset, offset + spanAt(buffer, at), end - at, logTimeAt(buffer, at));
     const last = block.pieces.at(-1);
     if (last?.buffer === buffer && last.end === at) last.end = end;
     else block.pieces.push({ buffer, at, end, offset });
@@ -58,7 +57,7 @@ export class Blocks {
   addRange(batches: Buffer, from: number, to: number): void {
     const buffer = batchesBetween(batches, from, to);
     let timeMs = 0;
-    for (let at = 0; at < buffer.length; at += batchSizeAt(buffer, at)) timeMs = timeAt(buffer, at);
+    for (let at = 0; at < buffer.length; at += batchSizeAt(buffer, at)) timeMs = logTimeAt(buffer, at);
     this.#extend(from, to, buffer.length, timeMs).pieces.push({
       buffer,
       at: 0,
@@ -86,7 +85,7 @@ export function firstTimeOf({ pieces }: Block): number | undefined {
   const first = pieces.find(({ at, end }) => at < end);
   if (first === undefined) return undefined;
   const { buffer, at } = first;
-  return isMerged(buffer, at) ? readLong(buffer, at + FIELD.baseTimestamp) : timeAt(buffer, at);
+  return isMerged(buffer, at) ? readLong(buffer, at + FIELD.baseTimestamp) : logTimeAt(buffer, at);
 }
 
 /** Copies a block into `target`. The CRC of a batch does not cover its offset. */
@@ -96,6 +95,7 @@ export function writeBlock({ pieces }: Block, target: Buffer): void {
     const end = at + piece.buffer.copy(target, at, piece.at, piece.end);
     for (let { offset } = piece; offset !== null && at < end; at += batchSizeAt(target, at)) {
       writeLong(target, offset, at + FIELD.baseOffset);
+      clearWideTopic(target, at);
       offset += spanAt(target, at);
     }
     at = end;

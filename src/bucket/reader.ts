@@ -1,12 +1,12 @@
 // Reads the partitions of a backup, through a cache. It fetches ahead for a reader that goes forward.
-import { batchSizeAt } from '../batch/batch.ts';
+import { batchSizeAt, logTimeAt } from '../batch/batch.ts';
 import { isMerged, unmerged } from '../batch/merged.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
 import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
 import { queueOf } from '../lib/queues.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
 import { type Backup, readBackup, type SavedPartition } from './backup.ts';
-import { baseAt, batchesBetween, timeAt } from './blocks.ts';
+import { baseAt, batchesBetween } from './blocks.ts';
 import {
   blockAt,
   blocksFrom,
@@ -243,7 +243,7 @@ async function firstSince(
 ): Promise<Omit<Found, 'name'>> {
   let afterMs = beforeMs;
   for (let at = 0; at < batches.length; at += batchSizeAt(batches, at)) {
-    const untilMs = timeAt(batches, at);
+    const untilMs = logTimeAt(batches, at);
     if (untilMs >= timeMs && isMerged(batches, at))
       return await firstSince(
         await unmerged(batches.subarray(at, at + batchSizeAt(batches, at))),

@@ -42,6 +42,7 @@ export const WARNING_CODES = [
   'disk-full',
   'kept-limit',
   'topics-not-applied',
+  'too-many-topics',
   'log-damaged',
   'log-set-aside',
   'bucket-unusable',

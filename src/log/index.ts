@@ -23,7 +23,9 @@ export {
   encodeCommands,
   INTERNAL_TOPIC,
   levelOfCommands,
+  NARROW_PARTITIONS_MAX,
   PARTITIONS_MAX,
+  TOPIC_PARTITIONS_MAX,
 } from './format/commands.ts';
 export { assertKnownAttributes, FORMAT, FORMAT_MAX } from './format/levels.ts';
 export { decodePack, encodePack } from './format/pack-batch.ts';

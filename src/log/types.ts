@@ -93,6 +93,8 @@ export interface TopicSet {
   /** The topic of the partition with this number. */
   numbered(number: number): Topic | undefined;
   partitionOf(number: number): Partition | undefined;
+  /** Without the default topic's. */
+  readonly partitionCount: number;
   /** All partitions, the default topic's first. */
   places(): Iterable<PartitionPlace>;
   /** Also of the default topic. */
@@ -125,7 +127,7 @@ export interface LogTables {
   readonly guardsDeletion: boolean;
   /** The partition that has this number at the end of the log. */
   placeOf(number: number): PartitionPlace;
-  /** A number for a new topic; null if the log has batches of every number. */
+  /** A number below 511 for a new topic; null if the log has batches of each. */
   freeNumber(first: LogOffset): number | null;
   /** So many numbers that no partition has or can get back by a truncation; null if there are fewer. Needs `FORMAT.partitions`. */
   freeNumbers(count: number): number[] | null;

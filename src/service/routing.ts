@@ -3,6 +3,7 @@
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
+import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX } from '../log/index.ts';
 import type { TopicParts } from './partition-access.ts';
 import type { ServedTopic, Topics } from './types.ts';
 
@@ -14,6 +15,7 @@ const WARNING_PERIOD_MS = 60_000;
 
 export interface RoutingParts extends Pick<TopicParts, 'log' | 'replicated' | 'appends'> {
   readonly clock: Pick<Clock, 'now'>;
+  readonly formatObstacle: (level: number) => string | null;
   readonly warn: (fields: object, text: string) => void;
 }
 
@@ -75,14 +77,26 @@ export class Routing {
     return partitions?.every((one) => tables.atEnd.packs.of(one).start === tables.endOf(one.number)) ?? false;
   }
 
+  /** Implements `Topics.shortage`. */
+  get shortage(): string | null {
+    const { log, formatObstacle } = this.#parts;
+    const used = log.tables.atEnd.partitionCount;
+    if (used + SPARE_PARTITIONS < NARROW_PARTITIONS_MAX) return null;
+    const obstacle = formatObstacle(FORMAT.namespaces);
+    if (obstacle !== null) return `there are ${used} partitions; to have more, ${obstacle}`;
+    if (used + SPARE_PARTITIONS < PARTITIONS_MAX) return null;
+    return `there are ${used} of ${PARTITIONS_MAX} possible partitions: delete topics, or shorten their retention.ms`;
+  }
+
   #hasRoomFor(topic: string, parent: ServedTopic): boolean {
-    const { log, clock, warn } = this.#parts;
-    if (log.tables.freeNumbers(SPARE_PARTITIONS + 1) !== null) return true;
+    const { clock, warn } = this.#parts;
+    const { shortage } = this;
+    if (shortage === null) return true;
     if (clock.now() - this.#warnedMs < WARNING_PERIOD_MS) return false;
     this.#warnedMs = clock.now();
     warn(
       { event: 'missing-topic', topic },
-      `Too few partitions are left for topic ${topic}, so its records go to ${parent.name}: delete topics, or shorten their retention.ms`,
+      `Too few partitions are left for topic ${topic}, so its records go to ${parent.name}: ${shortage}`,
     );
     return false;
   }

@@ -69,6 +69,10 @@ export class ServedTopics extends CommittedTopics implements Topics {
     return this.#routing.route(parent, key);
   }
 
+  get shortage(): string | null {
+    return this.#routing.shortage;
+  }
+
   deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]> {
     return this.#routing.deleteUnused(topics);
   }

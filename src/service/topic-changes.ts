@@ -13,6 +13,7 @@ import {
   type SettingBounds,
   type SettingChanges,
   settingsOf,
+  TOPIC_PARTITIONS_MAX,
   withChanges,
 } from '../log/index.ts';
 import type { TopicParts } from './partition-access.ts';
@@ -60,8 +61,11 @@ export const reservedNameProblem = (name: string): string | null =>
     : null;
 
 function requirePartitions(count: number): void {
-  if (Number.isInteger(count) && count >= 1 && count <= PARTITIONS_MAX) return;
-  throw new LoggerError('invalid-partitions', `a topic has 1 to ${PARTITIONS_MAX} partitions, not ${count}`);
+  if (Number.isInteger(count) && count >= 1 && count <= TOPIC_PARTITIONS_MAX) return;
+  throw new LoggerError(
+    'invalid-partitions',
+    `a topic has 1 to ${TOPIC_PARTITIONS_MAX} partitions, not ${count}`,
+  );
 }
 
 async function isLarge({ partitions }: ServedTopic): Promise<boolean> {
@@ -174,7 +178,7 @@ export class TopicChanges {
   /** Resolves once the deletions are committed that leave room for `count` more partitions. Rejects if there are none. */
   async #awaitNumbers(count: number): Promise<void> {
     const { log, waiters } = this.#parts;
-    const used = log.tables.atEnd.list().reduce((sum, { partitions }) => sum + partitions.length, 0);
+    const used = log.tables.atEnd.partitionCount;
     if (used + count <= PARTITIONS_MAX) return await waiters.logCommitted(log.end - 1);
     throw new LoggerError(
       'too-many-topics',

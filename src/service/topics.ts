@@ -69,7 +69,9 @@ export class CommittedTopics {
     const known = this.#accesses.get(topic.id);
     if (known !== undefined) return known;
     const { tables } = this.#parts.log;
-    for (const id of this.#accesses.keys()) if (!tables.committed.withId(id)) this.#accesses.delete(id);
+    // Only when many are of deleted topics, or each new access would cost a pass over all.
+    if (this.#accesses.size > 1.125 * tables.committed.partitionCount)
+      for (const id of this.#accesses.keys()) if (!tables.committed.withId(id)) this.#accesses.delete(id);
     let last = topic;
     const access = new TopicAccess(this.#parts, () => {
       last = tables.committed.withId(topic.id) ?? last;

@@ -307,6 +307,8 @@ export interface Topics {
    * Rejects as `append`.
    */
   route(parent: ServedTopic, key: string): Promise<ServedTopic>;
+  /** Why `route` can create no further topic; null if it can. Every logger knows it. */
+  readonly shortage: string | null;
   /** Deletes those of the topics that every call of the last minute has found empty, and resolves with them. Rejects as `append`. */
   deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]>;
   /** Resolves once the deletion is committed. Rejects with unknown-topic, default-topic, and as `append`. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SETTINGS } from '../../src/log/format/topic-settings.ts';
-import { PARTITIONS_MAX } from '../../src/log/index.ts';
+import { PARTITIONS_MAX, TOPIC_PARTITIONS_MAX } from '../../src/log/index.ts';
 import { checkSettings, parseDeclaredTopics } from '../../src/service/index.ts';
 import { render } from '../support/tools.ts';
 
@@ -14,12 +14,12 @@ test('a logger accepts the declared topics as the chart writes them', async () =
     'retention.bytes': null,
     'max.message.bytes': MESSAGE_BYTES,
   };
-  const objects = await rendered(['plain', { name: 'audit', partitions: PARTITIONS_MAX - 1, settings }]);
+  const objects = await rendered(['plain', { name: 'audit', partitions: TOPIC_PARTITIONS_MAX, settings }]);
   const file = objects.find(({ metadata }) => metadata.name.endsWith('-topics')) as unknown as {
     data: { 'topics.json': string };
   };
   const [plain, audit] = parseDeclaredTopics(file.data['topics.json']);
-  assert.deepEqual([plain?.name, audit?.partitions], ['plain', PARTITIONS_MAX - 1]);
+  assert.deepEqual([plain?.name, audit?.partitions], ['plain', TOPIC_PARTITIONS_MAX]);
   assert.deepEqual(checkSettings(audit?.settings ?? {}, { majority: 2 }), {
     'max.message.bytes': String(MESSAGE_BYTES),
     'retention.bytes': null,
@@ -46,7 +46,10 @@ test('the chart takes every setting that has an effect', async () => {
 const REFUSED: Record<string, [unknown[], RegExp]> = {
   'a pattern without a budget': [[{ name: 'a.*' }], /needs the setting budget\.bytes/],
   'a name twice': [['a', { name: 'a' }], /"a" twice/],
-  'too many partitions': [['a', { name: 'b', partitions: PARTITIONS_MAX }], /at most 510 partitions/],
+  'too many partitions': [
+    ['a', ...Array.from({ length: PARTITIONS_MAX / 500 }, (_, at) => ({ name: `b${at}`, partitions: 500 }))],
+    /at most 16000 partitions/,
+  ],
   'partitions of the default topic': [[{ name: 'distributed-logger', partitions: 2 }], /default topic/],
   'an unknown setting': [[{ name: 'a', settings: { 'retention.days': 1 } }], /retention\.days/],
   'a duration with an unknown unit': [

@@ -202,6 +202,7 @@ const fullSoon = about('DiskFullSoon');
 const full = about('DiskFull');
 const nearLimit = about('KeptNearLimit');
 const overLimit = about('KeptOverLimit');
+const tooMany = about('TooManyTopics');
 const flooded = about('TopicFlooded');
 const damaged = about('LogDamaged');
 const bucketUnusable = about('BucketUnusable');
@@ -364,6 +365,9 @@ export const CASES: readonly AlertCase[] = [
     [name('kept_bytes', LEADER)]: since(0, 3.1 * GIGABYTE, GIGABYTE),
   }),
   overLimit(0, 'at the limit', { [name('kept_bytes', LEADER)]: always(3 * GIGABYTE) }),
+
+  tooMany(1, 'for 6 minutes', { [name('topics_exhausted', LEADER)]: since(6, 1, 0) }),
+  tooMany(0, 'for 3 minutes', { [name('topics_exhausted', LEADER)]: since(3, 1, 0) }),
 
   flooded(1, 'a hundred times the usual for 15 minutes', { [shopRate()]: since(15, 2000, 20) }),
   flooded(1, 'a new topic, through a failover', {

@@ -270,8 +270,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   },
   'a number is used again before its deletion is committed': {
     file: 'src/log/tables/topics.ts',
-    find: 'numbersFreeBelow(this.#commit)',
-    replace: 'numbersFreeBelow(this.#end)',
+    find: 'numbersFreeBelow(this.#commit,',
+    replace: 'numbersFreeBelow(this.#end,',
     killedBy: { schedule: 'numberOfUndoneDeletion' },
   },
   'a partition keeps the runs of a deleted one with its number': {

@@ -319,6 +319,17 @@ groups:
           description: They keep more than half of the log's retention by size. Nothing that they keep is deleted.
           runbook_url: <runbooks>/kept-limit.md
 
+      - alert: DistributedLoggerTooManyTopics
+        expr: |-
+          max by (namespace, logger_cluster) (distributed_logger_topics_exhausted{<loggers>}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: New namespaces get no topic
+          description: Their lines are stored in the parent topic, which their teams cannot read.
+          runbook_url: <runbooks>/too-many-topics.md
+
       - alert: DistributedLoggerTopicFlooded
         expr: |-
           max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{<loggers>}[90s])) > 500

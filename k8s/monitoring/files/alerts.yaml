@@ -253,6 +253,15 @@ groups:
         expr: distributed_logger_kept_bytes{job="distributed-logger",logger_cluster="distributed-logger"} > distributed_logger_kept_limit_bytes{job="distributed-logger",logger_cluster="distributed-logger"}
         labels:
           severity: critical
+      - alert: DistributedLoggerTooManyTopics
+        annotations:
+          description: Their lines are stored in the parent topic, which their teams cannot read.
+          runbook_url: docs/how-to/runbooks/too-many-topics.md
+          summary: New namespaces get no topic
+        expr: max by (namespace, logger_cluster) (distributed_logger_topics_exhausted{job="distributed-logger",logger_cluster="distributed-logger"}) == 1
+        for: 5m
+        labels:
+          severity: critical
       - alert: DistributedLoggerTopicFlooded
         annotations:
           description: It gets {{ $value | humanize }} records a second, far more than usual. Once the budget is full, its own history gets shorter.

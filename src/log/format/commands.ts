@@ -14,8 +14,11 @@ export const DEFAULT_TOPIC = 0;
 /** Its batches hold commands. It is never served. */
 export const INTERNAL_TOPIC = 511;
 
-/** The numbers between these two. Each partition has one. */
-export const PARTITIONS_MAX = INTERNAL_TOPIC - DEFAULT_TOPIC - 1;
+/** Each partition has a number. Below `FORMAT.namespaces` there are only the numbers between these two. */
+export const NARROW_PARTITIONS_MAX = INTERNAL_TOPIC - DEFAULT_TOPIC - 1;
+/** Of all topics together. The format has `TOPIC_NUMBERS`, but each partition costs memory. */
+export const PARTITIONS_MAX = 16_000;
+export const TOPIC_PARTITIONS_MAX = 510;
 
 /** Names and values of a topic's settings. Null takes one back. */
 export type SettingPairs = readonly (readonly [string, string | null])[];
@@ -139,13 +142,18 @@ function levelOfSettings({ create, configure }: Command): number {
   return pairs.filter(Array.isArray).reduce((level, pair) => Math.max(level, levelOfSetting(pair)), 0);
 }
 
+function levelOfNumbers({ create, addPartitions }: Command): number {
+  const numbers: unknown = (create ?? addPartitions)?.numbers;
+  return Array.isArray(numbers) && numbers.some((number) => number > INTERNAL_TOPIC) ? FORMAT.namespaces : 0;
+}
+
 /** The level that a log needs for these commands. Throws UnknownFormatError. */
 export function levelOfCommands(commands: readonly Command[]): number {
   let level: number = FORMAT.topics;
   for (const command of commands) {
     if (whole(command.format)) level = Math.max(level, command.format);
     assertKnownLevel(level, 'the log');
-    level = Math.max(level, levelIn(command, LEVELS), levelOfSettings(command));
+    level = Math.max(level, levelIn(command, LEVELS), levelOfSettings(command), levelOfNumbers(command));
   }
   return level;
 }
@@ -154,6 +162,7 @@ export function levelOfCommands(commands: readonly Command[]): number {
 export function levelOfBatch(batch: Buffer): number {
   const topic = topicOf(batch);
   if (topic === INTERNAL_TOPIC) return levelOfCommands(parseCommands(batch));
+  if (topic > INTERNAL_TOPIC) return FORMAT.namespaces;
   if (hasCreateTime(batch)) return FORMAT.partitions;
   return topic === DEFAULT_TOPIC && !isCompressed(batch) ? FORMAT.plain : FORMAT.topics;
 }

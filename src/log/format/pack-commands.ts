@@ -1,5 +1,6 @@
 // The commands that move records into packs and allow deletion (pack-table.ts). Only the leader's cleaner and DeleteRecords append them.
 
+import { TOPIC_NUMBERS } from '../../batch/batch.ts';
 import { type FieldsOf, finite, flag, listOf, object, optional, whole } from '../../lib/shapes.ts';
 
 /** A later partition may have the same number, so a command names the creation too. */
@@ -46,8 +47,6 @@ export interface PackCommand {
 export const BEGIN_PACKS: PackCommand = { deleteBelow: { offset: 0, ends: [] } };
 
 const ADDRESSED = { number: whole, createdAt: Number.isSafeInteger };
-/** Nine bits. */
-const NUMBERS = 512;
 
 export const PACK_SHAPES: FieldsOf<PackCommand> = {
   startAt: optional(object({ ...ADDRESSED, asOf: optional(whole), offset: whole })),
@@ -71,7 +70,7 @@ export const PACK_SHAPES: FieldsOf<PackCommand> = {
       tombstones: optional(object({ below: whole, sinceMs: finite })),
     }),
   ),
-  deleteBelow: optional(object({ offset: whole, ends: listOf(whole, NUMBERS) })),
+  deleteBelow: optional(object({ offset: whole, ends: listOf(whole, TOPIC_NUMBERS) })),
   newSegment: optional((value) => value === true),
 };
 

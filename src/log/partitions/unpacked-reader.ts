@@ -1,7 +1,14 @@
 // Reads the batches of a partition where they were appended. Its offsets at the start of each segment lead to a segment, and its runs (topic-runs.ts)
 // to the batches. Little else is read, so a partition costs its own volume, not that of the log.
 
-import { baseOffsetOf, batchSizeAt, endOffsetOf, FIELD, writeLong } from '../../batch/batch.ts';
+import {
+  baseOffsetOf,
+  batchSizeAt,
+  clearWideTopic,
+  endOffsetOf,
+  FIELD,
+  writeLong,
+} from '../../batch/batch.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import type { Disk } from '../disk/disk.ts';
@@ -265,6 +272,7 @@ function renumbered(bytes: Buffer, run: Run): Buffer[] {
   let offset = run.offset + baseOffsetOf(bytes) - run.logOffset;
   for (let at = 0; at < bytes.length; at += batchSizeAt(bytes, at)) {
     writeLong(bytes, offset, at + FIELD.baseOffset);
+    clearWideTopic(bytes, at);
     offset += bytes.readInt32BE(at + FIELD.count);
   }
   return [bytes];

@@ -30,7 +30,7 @@ import {
 } from '../segments/epochs.ts';
 import { ChunkReader, SCAN_CHUNK_BYTES, type Scanned, scan } from '../segments/scan.ts';
 import { Segment, Segments } from '../segments/segments.ts';
-import { addToRuns, decodeStarts, HEAD_BYTES, startRuns } from '../segments/topic-runs.ts';
+import { addToRuns, readStarts, startRuns } from '../segments/topic-runs.ts';
 import { Tables } from '../tables/tables.ts';
 import { Topics } from '../tables/topics.ts';
 import type { EpochEntry } from '../types.ts';
@@ -287,8 +287,7 @@ async function loadTopicStarts(log: StoredLog): Promise<void> {
   for (let at = segments.length - 2; at >= 0 && segments[at + 1]?.topicStarts; at -= 1) {
     const segment = segments[at] as Segment;
     const name = segmentFile(segment.base, 'topics');
-    const head = await readWhole(disk, `${directory}/${name}`, HEAD_BYTES);
-    const starts = head && decodeStarts(head);
+    const starts = await readStarts(disk, `${directory}/${name}`);
     if (starts === null) {
       const { topics } = await savedTables(log, segment);
       segment.topicStarts = topics.atEnd.ends(segment.base);

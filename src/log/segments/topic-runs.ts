@@ -7,7 +7,8 @@
 import { readLong, writeLong } from '../../batch/batch.ts';
 import type { BatchHeader } from '../../batch/index.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
-import { withCrc, withoutCrc } from '../disk/files.ts';
+import type { Disk } from '../disk/disk.ts';
+import { readWhole, withCrc, withoutCrc } from '../disk/files.ts';
 import { DEFAULT_TOPIC, INTERNAL_TOPIC } from '../format/commands.ts';
 import type { TopicTable } from '../tables/topic-table.ts';
 
@@ -114,8 +115,11 @@ export class TopicRuns {
   }
 
   encode({ base, sizeBytes, topicStarts }: Place): Buffer {
-    const head = Buffer.alloc(INTERNAL_TOPIC * 8);
-    for (const [topic, start] of (topicStarts ?? [base]).entries()) writeLong(head, start, topic * 8);
+    const starts = topicStarts ?? [base];
+    const pages = Math.ceil(Math.max(0, starts.length - INTERNAL_TOPIC) / PAGE_NUMBERS);
+    const head = Buffer.alloc((INTERNAL_TOPIC + pages * PAGE_NUMBERS) * 8);
+    for (const [topic, start] of starts.entries()) writeLong(head, start, topic * 8);
+    head[0] = pages;
     const size = Buffer.allocUnsafe(8);
     writeLong(size, sizeBytes, 0);
     const parts = [withCrc(head), size];
@@ -135,10 +139,11 @@ export class TopicRuns {
   /** Null if the bytes are damaged, or of a segment with another size. */
   static decode({ base, sizeBytes }: Place, guarded: Buffer): TopicRuns | null {
     const bytes = withoutCrc(guarded);
-    if (bytes === null || bytes.length < HEAD_BYTES + 8 || readLong(bytes, HEAD_BYTES) !== sizeBytes)
+    const headBytes = headBytesOf(guarded);
+    if (bytes === null || bytes.length < headBytes + 8 || readLong(bytes, headBytes) !== sizeBytes)
       return null;
     const runs = new TopicRuns();
-    for (let at = HEAD_BYTES + 8; at < bytes.length; ) {
+    for (let at = headBytes + 8; at < bytes.length; ) {
       const topic = bytes.readUInt32BE(at);
       const end = at + TOPIC_BYTES + bytes.readUInt32BE(at + 4) * RUN_BYTES;
       let offset = readLong(bytes, at + 8);
@@ -155,12 +160,19 @@ export class TopicRuns {
 }
 
 /** The topic offsets at the start of a segment come first, with a CRC of their own: a start reads only them. */
-export const HEAD_BYTES = INTERNAL_TOPIC * 8 + 4;
+const HEAD_MIN_BYTES = INTERNAL_TOPIC * 8 + 4;
+/** The file's first byte, which no offset needs, counts further pages of this many offsets. */
+const PAGE_NUMBERS = 512;
+const headBytesOf = (file: Buffer): number => HEAD_MIN_BYTES + (file[0] ?? 0) * PAGE_NUMBERS * 8;
 
-/** Decodes the first `HEAD_BYTES` of a file. Null if they are damaged. */
-export function decodeStarts(head: Buffer): Float64Array | null {
-  const bytes = withoutCrc(head.subarray(0, HEAD_BYTES));
-  return bytes && Float64Array.from({ length: INTERNAL_TOPIC }, (_, topic) => readLong(bytes, topic * 8));
+/** Reads only the head of a file. Null if it is missing or damaged. */
+export async function readStarts(disk: Disk, path: string): Promise<Float64Array | null> {
+  let head = await readWhole(disk, path, HEAD_MIN_BYTES);
+  if (head?.[0]) head = await readWhole(disk, path, headBytesOf(head));
+  const bytes = head && head.length === headBytesOf(head) ? withoutCrc(head) : null;
+  if (bytes === null) return null;
+  bytes[0] = 0;
+  return new Float64Array(bytes.length / 8).map((_, topic) => readLong(bytes, topic * 8));
 }
 
 const TOPIC_BYTES = 16;

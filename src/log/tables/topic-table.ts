@@ -1,4 +1,4 @@
-// The topics that share the log. A batch names its partition by a number in its attributes, and the rest of the log knows
+// The topics that share the log. A batch names its partition by a number in its header, and the rest of the log knows
 // only these numbers. Topics are created, changed and deleted by commands, which are batches of the internal topic, so all
 // of this is a function of the batches in their order: the same on every replica, and restored by a truncation.
 //
@@ -7,6 +7,7 @@
 //
 // The state of consumer groups (src/groups/table.ts) also comes from commands, so it is kept and saved with the topics.
 
+import { TOPIC_NUMBERS } from '../../batch/batch.ts';
 import { GroupTable } from '../../groups/index.ts';
 import {
   badField,
@@ -25,8 +26,10 @@ import {
   type Command,
   DEFAULT_TOPIC,
   INTERNAL_TOPIC,
+  NARROW_PARTITIONS_MAX,
   PARTITIONS_MAX,
   parseCommands,
+  TOPIC_PARTITIONS_MAX,
 } from '../format/commands.ts';
 import { FORMAT } from '../format/levels.ts';
 import { PACK_SHAPES } from '../format/pack-commands.ts';
@@ -58,7 +61,7 @@ export interface Change {
   readonly commands: readonly Command[];
 }
 
-const NUMBERS = listOf(whole, PARTITIONS_MAX);
+const NUMBERS = listOf(whole, TOPIC_PARTITIONS_MAX);
 const isPair: Check = (pair) =>
   Array.isArray(pair) && text(pair[0]) && (pair[1] === null || typeof pair[1] === 'string');
 const PAIRS = listOf(isPair, 1000);
@@ -94,8 +97,8 @@ export class TopicTable implements TablesAt {
   readonly #byName = new Map<string, Topic>();
   readonly #byId = new Map<string, Topic>();
   #list: readonly Topic[] | null = null;
-  /** The next topic offset of each partition, by number. */
-  readonly #ends = new Float64Array(INTERNAL_TOPIC);
+  /** The next topic offset of each partition, by number. `#put` enlarges it. */
+  #ends = new Float64Array(INTERNAL_TOPIC);
   /** Deleted partitions whose batches may still be in the log: number and log offset of the deletion. */
   readonly #deleted = new Map<number, number>();
   /** Records that do not belong to the default topic, deleted ones included. */
@@ -143,9 +146,9 @@ export class TopicTable implements TablesAt {
 
   copy(): TopicTable {
     const copy = new TopicTable();
+    copy.#ends = this.#ends.slice();
     for (const topic of this.#byId.values()) copy.#put(topic);
     for (const [number, offset] of this.#deleted) copy.#deleted.set(number, offset);
-    copy.#ends.set(this.#ends);
     copy.#others = this.#others;
     copy.#announced = this.#announced;
     copy.#renamed = this.#renamed;
@@ -156,7 +159,13 @@ export class TopicTable implements TablesAt {
   }
 
   #put(topic: Topic): void {
-    for (const partition of topic.partitions) this.#partitions.set(partition.number, partition);
+    for (const partition of topic.partitions) {
+      this.#partitions.set(partition.number, partition);
+      if (partition.number < this.#ends.length) continue;
+      const ends = new Float64Array(2 * partition.number);
+      ends.set(this.#ends);
+      this.#ends = ends;
+    }
     this.#byName.set(topic.name, topic);
     this.#byId.set(topic.id, topic);
     this.#list = null;
@@ -202,6 +211,10 @@ export class TopicTable implements TablesAt {
     return this.#partitions.values();
   }
 
+  get partitionCount(): number {
+    return this.#partitions.size;
+  }
+
   places(): Iterable<PartitionPlace> {
     return [DEFAULT_PLACE, ...this.#partitions.values()];
   }
@@ -219,17 +232,21 @@ export class TopicTable implements TablesAt {
   /** `endOf` of every partition, by number. Null for a plain table. */
   ends(logOffset: number): Float64Array | null {
     if (this.isPlain) return null;
-    const ends = this.#ends.slice(0, Math.max(DEFAULT_TOPIC, ...this.#partitions.keys()) + 1);
+    const ends = this.#ends.slice(0, Math.max(DEFAULT_TOPIC, this.#ends.findLastIndex(Boolean)) + 1);
     ends[DEFAULT_TOPIC] = this.endOf(DEFAULT_TOPIC, logOffset);
     return ends;
   }
 
-  /** The numbers that no partition has had at `offset` or since, lowest first. */
-  numbersFreeBelow(offset: LogOffset): number[] {
+  /** The lowest numbers that no partition has had at `offset` or since. Null if there are fewer than `count`. */
+  numbersFreeBelow(offset: LogOffset, count: number): number[] | null {
+    // The format level must not rise only because a deletion is recent.
+    const isNarrow =
+      this.#announced < FORMAT.namespaces && this.partitionCount + count <= NARROW_PARTITIONS_MAX;
+    const highest = isNarrow ? NARROW_PARTITIONS_MAX : PARTITIONS_MAX + 1;
     const free: number[] = [];
-    for (let number = DEFAULT_TOPIC + 1; number < INTERNAL_TOPIC; number += 1)
-      if (!this.#partitions.has(number) && (this.#deleted.get(number) ?? -1) < offset) free.push(number);
-    return free;
+    for (let number = DEFAULT_TOPIC + 1; number <= highest && free.length < count; number += 1)
+      if (!this.isOpen(number) && (this.#deleted.get(number) ?? -1) < offset) free.push(number);
+    return free.length < count ? null : free;
   }
 
   apply({ topic, base, end, timestampMs, commands }: Change): void {
@@ -262,7 +279,7 @@ export class TopicTable implements TablesAt {
     const gone = id === undefined ? undefined : this.withId(id);
     if (!gone) return;
     this.#remove(gone);
-    this.#endBudget(gone, offset);
+    if (gone.settings.budgetBytes !== null) this.#endBudget(gone, offset);
     for (const { number } of gone.partitions) this.#close(number, offset);
     this.#groups.deleteTopic(gone.name);
   }
@@ -306,7 +323,8 @@ export class TopicTable implements TablesAt {
   }
 
   #areFree(numbers: readonly number[]): boolean {
-    const free = new Set(numbers.filter((number) => number < INTERNAL_TOPIC && !this.isOpen(number)));
+    const below = this.#announced < FORMAT.namespaces ? INTERNAL_TOPIC : TOPIC_NUMBERS;
+    const free = new Set(numbers.filter((number) => number < below && !this.isOpen(number)));
     return free.size > 0 && free.size === numbers.length;
   }
 

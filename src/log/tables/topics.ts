@@ -74,13 +74,13 @@ export class Topics implements LogTables {
   }
 
   freeNumber(first: number): number | null {
-    return this.#atEnd.numbersFreeBelow(first)[0] ?? null;
+    const [number = INTERNAL_TOPIC] = this.#atEnd.numbersFreeBelow(first, 1) ?? [];
+    return number < INTERNAL_TOPIC ? number : null;
   }
 
   freeNumbers(count: number): number[] | null {
     // A number's new partition replaces the runs of the former one (topic-runs.ts), so no truncation may bring that one back.
-    const free = this.#atEnd.numbersFreeBelow(this.#commit);
-    return free.length < count ? null : free.slice(0, count);
+    return this.#atEnd.numbersFreeBelow(this.#commit, count);
   }
 
   commitOf(number: number): TopicOffset {

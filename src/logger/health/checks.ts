@@ -3,6 +3,7 @@ import type { Status, WarningCode } from '../../contract/index.ts';
 import { grouped } from '../../lib/text.ts';
 import { RESERVE_BYTES } from '../../limits.ts';
 import type { State } from '../../replica/index.ts';
+import type { Topics } from '../../service/index.ts';
 
 export interface Check {
   readonly code: WarningCode;
@@ -127,6 +128,23 @@ export const topicsCheck = (obstacles: () => readonly string[]): Check => ({
   namesCause: true,
   find: () =>
     obstacles().length === 0 ? null : `Declared topics cannot be applied: ${obstacles().join('; ')}`,
+});
+
+/** Why new namespaces get no topic; null if they do, or if no topic has a budget that they could share. */
+export function namespaceShortageOf(topics: Pick<Topics, 'shortage' | 'all'>): string | null {
+  const { shortage } = topics;
+  return shortage !== null && topics.all.some(({ settings }) => settings.budgetBytes !== null)
+    ? shortage
+    : null;
+}
+
+export const shortageCheck = (topics: Pick<Topics, 'shortage' | 'all'>): Check => ({
+  code: 'too-many-topics',
+  runbook: 'too-many-topics.md',
+  find() {
+    const shortage = namespaceShortageOf(topics);
+    return shortage && `New namespaces get no topic, so their teams cannot read their lines: ${shortage}`;
+  },
 });
 
 export const keptCheck = (cleaner: {

@@ -6,12 +6,12 @@ import type { LoggerContext } from '../cluster.ts';
 import { quarantinesIn } from '../data-directory.ts';
 import type { ReplicationDriver } from '../driver/index.ts';
 import { fileSystemOf } from '../metrics/gauges.ts';
-import { clusterChecks, mayBeNew, volumeChecks } from './checks.ts';
+import { clusterChecks, mayBeNew, shortageCheck, volumeChecks } from './checks.ts';
 
 /** Returns the work of each second. */
 export function checkHealth(
   { config, opened, grace, health }: LoggerContext,
-  service: Pick<Service, 'cluster'>,
+  service: Pick<Service, 'cluster' | 'topics'>,
   replicated: Pick<ReplicationDriver, 'state'>,
 ): () => Promise<void> {
   const { id, dataDir, retentionBytes } = config;
@@ -22,6 +22,7 @@ export function checkHealth(
       status: () => service.cluster.status(),
       isAssembling: () => grace.isRunning && mayBeNew(replicated.state),
     }),
+    shortageCheck(service.topics),
     ...volumeChecks({
       id,
       log: opened.log,

@@ -1,8 +1,9 @@
 // The metrics of retention by topic, budgets, compaction and merging, read at a scrape.
 import type { CleanerFigures } from '../../cleaner/index.ts';
 import type { TopicUsage } from '../../contract/index.ts';
-import type { Instruments } from '../../lib/metrics.ts';
+import { bit, type Instruments } from '../../lib/metrics.ts';
 import type { LoggerService } from '../../service/index.ts';
+import { namespaceShortageOf } from '../health/checks.ts';
 
 export function cleaningMetrics(
   { read, readCount }: Instruments,
@@ -47,7 +48,10 @@ export function cleaningMetrics(
 }
 
 /** Only the leader has them, since there may be hundreds of topics. */
-export function budgetMetrics({ readEach }: Instruments, { topics, cluster }: LoggerService): void {
+export function budgetMetrics({ read, readEach }: Instruments, { topics, cluster }: LoggerService): void {
+  read('topics_exhausted', '1 while new namespaces get no topic, because too few partitions are left', () =>
+    bit(namespaceShortageOf(topics) !== null),
+  );
   const gauge = (name: string, help: string, read: (usage: TopicUsage) => number | null): void => {
     readEach(name, `On the leader, for each topic in a budget: ${help}`, ['topic'], async () => {
       const shown = topics.all.filter(

@@ -151,8 +151,10 @@ function logGauges({ read, readEach }: Instruments, { log, replicated, disk, now
           partitions.reduce((sum, { number }) => sum + log.tables.commitOf(number), 0),
         ]),
   );
-  read('partitions', `Partitions of all topics besides the default one; ${PARTITIONS_MAX} are possible`, () =>
-    log.tables.committed.list().reduce((sum, { partitions }) => sum + partitions.length, 0),
+  read(
+    'partitions',
+    `Partitions of all topics besides the default one; ${PARTITIONS_MAX} are possible`,
+    () => log.tables.committed.partitionCount,
   );
   read('log_size_bytes', 'Size of all segments', () => log.sizeBytes);
   read('log_segments', 'Number of segments', () => log.segmentCount);

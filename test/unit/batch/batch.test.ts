@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, it, test } from 'node:test';
 import { crc32c } from '@node-rs/crc32';
 import fc from 'fast-check';
-import { joinCrcs } from '../../../src/batch/batch.ts';
+import { clearWideTopic, joinCrcs, TOPIC_NUMBERS } from '../../../src/batch/batch.ts';
 import {
   batchesOf,
   batchesProblem,
@@ -134,7 +134,8 @@ describe('record batches', () => {
     assert.match(changed(8, 0x7f) ?? '', /size of \d+ bytes is impossible/);
     assert.match(changed(16, 1) ?? '', /magic is 1/);
     assert.match(changed(0, 0x7f) ?? '', /offset is impossible/);
-    assert.match(changed(35, 0x7f) ?? '', /timestamp is impossible/);
+    assert.match(changed(35, 0x80) ?? '', /timestamp is impossible/);
+    assert.match(changed(36, 0x20) ?? '', /timestamp is impossible/);
     assert.match(changed(12, 0x80) ?? '', /epoch is negative/);
     assert.match(changed(22, 0x18) ?? '', /attributes are 24/);
     assert.match(changed(26, 3) ?? '', /3 records, last offset delta 3/);
@@ -215,4 +216,29 @@ describe('CRCs', () => {
       );
     });
   });
+});
+
+test('any number of a topic fits beside any time, and readers get a valid batch without the high ones', () => {
+  const stamps = [fc.nat(TOPIC_NUMBERS - 1), fc.maxSafeNat(), fc.boolean()] as const;
+  fc.assert(
+    fc.property(...stamps, (topic, timestampMs, isDamaged) => {
+      const stamped = (number: number): Buffer => {
+        const batch = encodeBatch([{ value: Buffer.from('a line') }], {
+          timestampMs: 1,
+          producer: null,
+          topic: 900,
+        });
+        stampTime(batch, timestampMs, number);
+        return batch;
+      };
+      const batch = stamped(topic);
+      assert.equal(batchesProblem(batch), null);
+      assert.partialDeepStrictEqual(readHeader(batch, 0), { topic, maxTimestampMs: timestampMs });
+      if (isDamaged) batch[HEADER_SIZE_BYTES + 8] ^= 1;
+      clearWideTopic(batch, 0);
+      if (isDamaged) assert.match(batchesProblem(batch), /the CRC is/);
+      else assert.deepEqual(batch, stamped(topic > 511 ? 0 : topic));
+    }),
+    { examples: [511, 512, 1023, TOPIC_NUMBERS - 1].map((topic) => [topic, Number.MAX_SAFE_INTEGER, false]) },
+  );
 });

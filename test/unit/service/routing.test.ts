@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LoggerError } from '../../../src/errors.ts';
 import { realClock } from '../../../src/lib/clock.ts';
-import { FORMAT, PARTITIONS_MAX } from '../../../src/log/index.ts';
+import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX } from '../../../src/log/index.ts';
+import { shortageCheck } from '../../../src/logger/health/checks.ts';
 import { keepTopics, parseDeclaredTopics } from '../../../src/service/index.ts';
 import { SPARE_PARTITIONS, UNUSED_MS } from '../../../src/service/routing.ts';
 import { appendTo, serviceOn } from '../../support/service.ts';
@@ -64,13 +65,29 @@ test('the parent takes all records while a member is too old for budgets', async
   assert.deepEqual([(await route('shop')).name, logger.log.format], ['pods.shop', FORMAT.pods]);
 });
 
-test('600 namespaces leave partitions for other topics, and give theirs back once they are empty', async () => {
-  const { topics, names, route, keep } = await declaring();
+test('namespaces get topics up to the limit, and then a warning says why they do not', async () => {
+  const { logger, topics, route, keep } = await declaring();
   await keep();
+  const routed = await Promise.all(Array.from({ length: 600 }, (_, at) => route(`a${at}`)));
+  assert.deepEqual([new Set(routed).size, logger.log.format], [600, FORMAT.namespaces]);
+  for (let left = PARTITIONS_MAX - SPARE_PARTITIONS - 602; left > 0; left -= 500)
+    await topics.create(`filler-${left}`, { partitions: Math.min(500, left) });
+  assert.equal(shortageCheck(topics).find(), null);
+  assert.deepEqual([(await route('last')).name, (await route('late')).name], ['pods.last', 'pods']);
+  assert.match(shortageCheck(topics).find(), /cannot read their lines: there are 15900 of 16000 possible/);
+  await topics.delete('pods.a0');
+  assert.deepEqual([topics.shortage, (await route('late')).name], [null, 'pods.late']);
+});
+
+test('beside an older member, 600 namespaces leave partitions for other topics, and give theirs back once they are empty', async () => {
+  const { logger, topics, names, route, keep } = await declaring();
+  await keep();
+  Object.assign(logger, { formatObstacle: 'b is too old', agreedFormat: FORMAT.pods });
   for (const wave of ['a', 'b']) {
     const routed = await Promise.all(Array.from({ length: 600 }, (_, at) => route(`${wave}${at}`)));
     await Promise.all(routed.map(write));
-    assert.equal(new Set(routed).size, PARTITIONS_MAX - SPARE_PARTITIONS);
+    assert.equal(new Set(routed).size, NARROW_PARTITIONS_MAX - SPARE_PARTITIONS);
+    assert.match(shortageCheck(topics).find(), /b is too old/);
     await topics.create('orders', { partitions: SPARE_PARTITIONS, validateOnly: true });
     await Promise.all(routed.map((topic) => topic.partition(0).deleteBelow(1)));
     await keep();

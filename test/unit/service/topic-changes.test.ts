@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordsOf } from '../../../src/batch/index.ts';
-import { FORMAT, PARTITIONS_MAX } from '../../../src/log/index.ts';
+import {
+  FORMAT,
+  NARROW_PARTITIONS_MAX,
+  PARTITIONS_MAX,
+  TOPIC_PARTITIONS_MAX,
+} from '../../../src/log/index.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { TOPIC } from '../../support/kafka-server.ts';
@@ -59,16 +64,37 @@ test('impossible numbers of partitions are refused', async () => {
   const { service } = await open();
   await service.topics.create('orders', { partitions: 2 });
   const refused = { code: 'invalid-partitions' };
-  for (const partitions of [0, -1, 1.5, PARTITIONS_MAX + 1])
+  for (const partitions of [0, -1, 1.5, TOPIC_PARTITIONS_MAX + 1])
     await assert.rejects(service.topics.create('other', { partitions }), refused);
   await assert.rejects(service.topics.addPartitions('orders', 1), refused);
   await assert.rejects(service.topics.addPartitions(TOPIC.name, 2), refused);
   await assert.rejects(service.topics.addPartitions('missing', 2), { code: 'unknown-topic' });
 });
 
+/** Creates topics until `free` partitions are left. */
+async function fill({ service, log }, free: number): Promise<void> {
+  for (let left = PARTITIONS_MAX - free - log.tables.atEnd.partitionCount; left > 0; left -= 500)
+    await service.topics.create(`filler-${left}`, { partitions: Math.min(500, left) });
+}
+
+test('only the 511th partition at a time raises the level, unless a member is too old for it', async () => {
+  const logger = await open();
+  const { service, log } = logger;
+  await service.topics.create('all', { partitions: NARROW_PARTITIONS_MAX });
+  await Promise.all([service.topics.delete('all'), service.topics.create('next', { partitions: 510 })]);
+  assert.equal(log.format, FORMAT.partitions);
+  Object.assign(logger, { formatObstacle: 'b is too old', agreedFormat: FORMAT.pods });
+  await assert.rejects(service.topics.create('wide'), { code: 'topics-unsupported' });
+  assert.equal(log.format, FORMAT.partitions);
+  logger.formatObstacle = null;
+  await service.topics.create('wide');
+  assert.deepEqual([log.format, log.tables.committed.named('wide')?.number], [FORMAT.namespaces, 512]);
+});
+
 test('only existing partitions count towards the limit', async () => {
-  const { service } = await open();
-  await service.topics.create('all', { partitions: PARTITIONS_MAX });
+  const { service, log } = await open();
+  await fill({ service, log }, 2);
+  await service.topics.create('all', { partitions: 2 });
   const former = service.topics.named('all').partition(0);
   await appendTo(former, text('old'), STAMP);
   await assert.rejects(service.topics.create('next'), { code: 'too-many-topics' });
@@ -81,7 +107,7 @@ test('only existing partitions count towards the limit', async () => {
 
 test('the format level rises only when no unused number is left', async () => {
   const { service, log } = await open();
-  for (let count = 0; count < PARTITIONS_MAX; count += 1) {
+  for (let count = 0; count < NARROW_PARTITIONS_MAX; count += 1) {
     await service.topics.create('again');
     await service.topics.delete('again');
   }
@@ -159,6 +185,7 @@ test('a snapshot has the partitions and all settings', async () => {
 test('a validation changes nothing, and refuses what the change would', async () => {
   const { service, log } = await open();
   await service.topics.create('orders');
+  await fill({ service, log }, 4);
   const [end, validateOnly] = [log.end, true];
   const planned = await service.topics.create('new', { partitions: 4, origin: 'kafka', validateOnly });
   assert.deepEqual(
@@ -167,7 +194,7 @@ test('a validation changes nothing, and refuses what the change would', async ()
   );
   assert.equal(await service.topics.addPartitions('orders', 2, { validateOnly }), true);
   await service.topics.configure('orders', { 'retention.ms': '1' }, { validateOnly });
-  await assert.rejects(service.topics.create('new', { partitions: PARTITIONS_MAX, validateOnly }), {
+  await assert.rejects(service.topics.create('new', { partitions: 5, validateOnly }), {
     code: 'too-many-topics',
   });
   await assert.rejects(service.topics.configure('orders', { x: '1' }, { validateOnly }), {

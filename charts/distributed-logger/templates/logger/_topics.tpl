@@ -59,7 +59,7 @@
 {{- fail (printf "logger.topics: %q is the default topic, which has one partition" $topic.name) -}}
 {{- end -}}
 {{- end -}}
-{{- if gt $partitions 510 -}}
-{{- fail (printf "logger.topics must have at most 510 partitions in all, not %d" $partitions) -}}
+{{- if gt $partitions 16000 -}}
+{{- fail (printf "logger.topics must have at most 16000 partitions in all, not %d" $partitions) -}}
 {{- end -}}
 {{- end -}}
