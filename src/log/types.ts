@@ -113,6 +113,11 @@ export interface TablesAt extends TopicSet {
   readonly packs: Packs;
   /** Null unless the log is saved to a bucket. */
   readonly bucket: PlacedBucketState | null;
+  /**
+   * The log time of a partition's last record; 0 if it has never had one. Infinity if it is unknown: for the default topic, below
+   * `FORMAT.pods`, and until the next record after a snapshot of version 0.5.0.
+   */
+  lastLogMsOf(number: number): number;
   /** Whether a batch may have this partition number. */
   isOpen(number: number): boolean;
 }

@@ -123,6 +123,10 @@ export class PartitionAccess implements PartitionLog {
     return this.#stored.committed.gapsBelow;
   }
 
+  get lastLogMs(): number {
+    return this.#parts.log.tables.committed.lastLogMsOf(this.#place.number);
+  }
+
   get localFirst(): TopicOffset {
     return Math.max(this.offsets.first, localFirstOf(this.#stored.committed));
   }

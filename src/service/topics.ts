@@ -21,6 +21,7 @@ export class CommittedTopics {
   readonly default: TopicAccess;
   /** By id. */
   readonly #accesses = new Map<string, TopicAccess>();
+  #listed: { readonly list: readonly Topic[]; readonly all: readonly TopicAccess[] } | null = null;
 
   constructor(parts: TopicsParts) {
     this.#parts = parts;
@@ -40,9 +41,12 @@ export class CommittedTopics {
     this.default = new TopicAccess(parts, () => state);
   }
 
-  /** The default topic comes first. */
+  /** The default topic comes first. It is the same array until a topic is created, changed or deleted. */
   get all(): readonly TopicAccess[] {
-    return [this.default, ...this.#parts.log.tables.committed.list().map((topic) => this.#accessTo(topic))];
+    const list = this.#parts.log.tables.committed.list();
+    if (this.#listed?.list !== list)
+      this.#listed = { list, all: [this.default, ...list.map((topic) => this.#accessTo(topic))] };
+    return this.#listed.all;
   }
 
   find(key: TopicKey): TopicAccess | undefined {

@@ -201,6 +201,8 @@ export interface PartitionLog {
   isBeyondEnd(offset: TopicOffset): boolean;
   /** From here on, every offset has its record. 0 unless compaction has removed some. It only rises. */
   readonly gapsBelow: TopicOffset;
+  /** No committed record has a later log time. It costs no read; Infinity if it is unknown. */
+  readonly lastLogMs: number;
   /** Records below it are read from the bucket. Without one it is the first offset. */
   readonly localFirst: TopicOffset;
   sourceOf(offset: TopicOffset): RecordSource;

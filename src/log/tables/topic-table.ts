@@ -99,6 +99,8 @@ export class TopicTable implements TablesAt {
   #list: readonly Topic[] | null = null;
   /** The next topic offset of each partition, by number. `#put` enlarges it. */
   #ends = new Float64Array(INTERNAL_TOPIC);
+  /** The log time of each partition's last batch, by number. */
+  #lastMs = new Map<number, number>();
   /** Deleted partitions whose batches may still be in the log: number and log offset of the deletion. */
   readonly #deleted = new Map<number, number>();
   /** Records that do not belong to the default topic, deleted ones included. */
@@ -149,6 +151,7 @@ export class TopicTable implements TablesAt {
     copy.#ends = this.#ends.slice();
     for (const topic of this.#byId.values()) copy.#put(topic);
     for (const [number, offset] of this.#deleted) copy.#deleted.set(number, offset);
+    copy.#lastMs = new Map(this.#lastMs);
     copy.#others = this.#others;
     copy.#announced = this.#announced;
     copy.#renamed = this.#renamed;
@@ -229,6 +232,10 @@ export class TopicTable implements TablesAt {
     return number === DEFAULT_TOPIC ? logOffset - this.#others : (this.#ends[number] ?? 0);
   }
 
+  lastLogMsOf(number: number): number {
+    return this.#lastMs.get(number) ?? (number !== DEFAULT_TOPIC && !this.#ends[number] ? 0 : Infinity);
+  }
+
   /** `endOf` of every partition, by number. Null for a plain table. */
   ends(logOffset: number): Float64Array | null {
     if (this.isPlain) return null;
@@ -258,7 +265,10 @@ export class TopicTable implements TablesAt {
       if (command.renameDefault) this.#renameDefault(command.renameDefault, timestampMs);
       this.#groups.apply(underNewName(command, this.#renamed), timestampMs);
     }
-    if (this.#partitions.has(topic)) this.#ends[topic] = (this.#ends[topic] as number) + end - base;
+    if (!this.#partitions.has(topic)) return;
+    this.#ends[topic] = (this.#ends[topic] as number) + end - base;
+    // The snapshots of lower levels keep their bytes. Version 0.5.0 ignores the field.
+    if (this.#announced >= FORMAT.pods) this.#lastMs.set(topic, timestampMs);
   }
 
   /** Does nothing if another command took the new name first. If a topic has the old name, the offsets are its own. */
@@ -337,6 +347,7 @@ export class TopicTable implements TablesAt {
   /** The partition with this number is gone. */
   #close(number: number, offset: LogOffset): void {
     this.#ends[number] = 0;
+    this.#lastMs.delete(number);
     this.#packs.forget(number);
     this.#deleted.set(number, offset);
   }
@@ -350,7 +361,12 @@ export class TopicTable implements TablesAt {
 
   /** For snapshots. */
   toJSON(): object {
-    const topics = this.list().map((topic) => savedTopic(topic, (number) => this.#ends[number] as number));
+    const topics = this.list().map((topic) =>
+      savedTopic(topic, (number) => ({
+        end: this.#ends[number] as number,
+        lastMs: this.#lastMs.get(number),
+      })),
+    );
     const defaultTopic =
       this.#defaultSettings === NO_SETTINGS ? undefined : savedSettings(this.#defaultSettings);
     const renamed = this.#renamed ?? undefined;
@@ -390,7 +406,10 @@ export class TopicTable implements TablesAt {
     for (const saved of topics as SavedTopic[]) {
       const partitions = [saved, ...(saved.more ?? [])];
       table.#put(topicOf(saved.name, saved.id, partitions, restoredSettings(saved)));
-      for (const { number, end } of partitions) table.#ends[number] = end;
+      for (const { number, end, lastMs } of partitions) {
+        table.#ends[number] = end;
+        if (lastMs !== undefined) table.#lastMs.set(number, lastMs);
+      }
     }
     for (const [number, offset] of deleted) table.#deleted.set(number, offset);
     table.#packs = PackTable.fromJSON(packs);

@@ -53,7 +53,11 @@ export const restoredSettings = ({
 }: SavedSettings): TopicSettings =>
   settingsOf(settings, createTime ? 'CreateTime' : 'LogAppendTime', hasHadCreateTime);
 
-type SavedPartition = PartitionPlace & { readonly end: number };
+interface SavedEnd {
+  readonly end: number;
+  readonly lastMs?: number | undefined;
+}
+type SavedPartition = PartitionPlace & SavedEnd;
 
 /** Its own place and end are those of partition 0. */
 export interface SavedTopic extends SavedPartition, SavedSettings {
@@ -63,11 +67,9 @@ export interface SavedTopic extends SavedPartition, SavedSettings {
   readonly more?: readonly SavedPartition[] | undefined;
 }
 
-export function savedTopic(topic: Topic, endOf: (number: number) => number): SavedTopic {
+export function savedTopic(topic: Topic, endOf: (number: number) => SavedEnd): SavedTopic {
   const { name, number, id, createdAt, partitions, settings } = topic;
-  const more = partitions
-    .slice(1)
-    .map(({ number, createdAt }) => ({ number, createdAt, end: endOf(number) }));
-  const saved = { name, number, id, createdAt, end: endOf(number), ...savedSettings(settings) };
+  const more = partitions.slice(1).map(({ number, createdAt }) => ({ number, createdAt, ...endOf(number) }));
+  const saved = { name, number, id, createdAt, ...endOf(number), ...savedSettings(settings) };
   return more.length === 0 ? saved : { ...saved, more };
 }

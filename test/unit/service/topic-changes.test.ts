@@ -8,6 +8,7 @@ import {
   TOPIC_PARTITIONS_MAX,
 } from '../../../src/log/index.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
+import { TopicTable } from '../../../src/log/tables/topic-table.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { TOPIC } from '../../support/kafka-server.ts';
 import { appendTo } from '../../support/service.ts';
@@ -89,6 +90,25 @@ test('only the 511th partition at a time raises the level, unless a member is to
   logger.formatObstacle = null;
   await service.topics.create('wide');
   assert.deepEqual([log.format, log.tables.committed.named('wide')?.number], [FORMAT.namespaces, 512]);
+});
+
+test('a partition knows the time of its last record, also from a snapshot, but not that of its predecessor', async () => {
+  const logger = await open();
+  const { service, log } = logger;
+  const create = async () =>
+    (await service.topics.create('pods', { settings: { 'otlp.format': 'line' } })).topic.partition(0);
+  const partition = await create();
+  const { all } = service.topics;
+  assert.deepEqual([partition.lastLogMs, service.topics.default.partition(0).lastLogMs], [0, Infinity]);
+  logger.nowMs = 5000;
+  await appendTo(partition, text('one'), null);
+  const { topics } = decodeSnapshot(await log.snapshotAt(log.end));
+  assert.deepEqual([partition.lastLogMs, topics.lastLogMsOf(1)], [5000, 5000]);
+  const ofOlderVersion = JSON.stringify(topics).replace('"lastMs":5000,', '');
+  assert.equal(TopicTable.fromJSON(ofOlderVersion).lastLogMsOf(1), Infinity);
+  assert.equal(service.topics.all, all);
+  await service.topics.delete('pods');
+  assert.equal((await create()).lastLogMs, 0);
 });
 
 test('only existing partitions count towards the limit', async () => {
