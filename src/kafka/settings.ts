@@ -42,10 +42,12 @@ const BROKER_NAMES: Readonly<Record<string, string>> = {
 const NOT_IN_KAFKA: readonly string[] = [
   'budget.bytes',
   'budget.topic',
+  'managed.by',
   'message.downconversion.enable',
   'message.format.version',
   'message.timestamp.difference.max.ms',
   'otlp.format',
+  'pattern.retention.ms',
   'search.pattern',
   'search.timezone',
 ];

@@ -39,5 +39,8 @@ export async function agreedTopics(
   const all = await declaredTopics(sources);
   const configured = all.filter(({ settings = {} }) => Object.keys(settings).length > 0);
   const waiting = declare(configured) ? [] : configured.map(({ name }) => name);
-  return { agreed: all.filter(({ name }) => !waiting.includes(name)), waiting };
+  // A pattern generates the topics that are declared below it, so they must not be created before it applies.
+  const waits = ({ name }: DeclaredTopic): boolean =>
+    waiting.some((one) => one === name || (one.endsWith('*') && name.startsWith(one.slice(0, -1))));
+  return { agreed: all.filter((topic) => !waits(topic)), waiting };
 }

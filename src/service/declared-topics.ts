@@ -1,25 +1,18 @@
 // Makes the topics what the operator has declared, as the leader. It only adds: a topic or a setting that is no longer declared stays,
 // since to take either away could delete records.
 //
-// A pattern such as `pods.*` declares the topic `pods` with a budget, and the settings of the topics that share it (routing.ts). Those are
-// deleted when they are empty, unless they are declared by name.
+// A pattern (patterns.ts) also has the topics that it generated deleted once they are unused, unless they are declared by name.
 import { LoggerError, messageOf } from '../errors.ts';
 import { isObject } from '../lib/shapes.ts';
 import { withoutUnit } from '../lib/units.ts';
-import { checkSettings, type SettingChanges } from '../log/index.ts';
+import { checkSettings } from '../log/index.ts';
+import { type DeclaredTopic, expanded, isPattern, type PlannedTopic } from './patterns.ts';
 import type { LoggerService, ServedTopic } from './types.ts';
-
-export interface DeclaredTopic {
-  readonly name: string;
-  readonly partitions?: number | undefined;
-  readonly settings?: SettingChanges;
-}
 
 /** One wrong setting in a pattern is an obstacle for hundreds of topics. */
 const OBSTACLES_MAX = 20;
-
-const isPattern = (name: string): boolean => name.endsWith('.*');
-const parentOf = (pattern: string): string => pattern.slice(0, -'.*'.length);
+/** Each change waits for its commit, and a pattern may have thousands of topics. */
+const CHANGED_AT_ONCE = 50;
 
 /** Reads a JSON array of names and of objects with `name`, `partitions` and `settings`. Checks only its form. Throws Error. */
 export function parseDeclaredTopics(json: string): DeclaredTopic[] {
@@ -56,26 +49,6 @@ function declarationOf(entry: unknown, place: string): DeclaredTopic {
   return { name, partitions, settings: Object.fromEntries(texts) };
 }
 
-/** Replaces each pattern by the topics that it covers. A longer pattern overrides a shorter one, and a name overrides both. */
-function expanded(declared: readonly DeclaredTopic[], existing: readonly string[]): DeclaredTopic[] {
-  const named = declared.filter(({ name }) => !isPattern(name));
-  const patterns = declared.filter(({ name }) => isPattern(name));
-  const names = [...existing, ...named.map(({ name }) => name)];
-  const topics = new Map<string, DeclaredTopic>();
-  for (const pattern of patterns.sort((one, other) => one.name.length - other.name.length)) {
-    const parent = parentOf(pattern.name);
-    const { 'budget.bytes': _, ...shared } = pattern.settings ?? {};
-    topics.set(parent, { name: parent, settings: { ...pattern.settings } });
-    for (const name of names.filter((one) => one.startsWith(`${parent}.`)))
-      topics.set(name, { name, settings: { ...shared, 'budget.topic': parent } });
-  }
-  for (const topic of named) {
-    const former = topics.get(topic.name);
-    topics.set(topic.name, { ...former, ...topic, settings: { ...former?.settings, ...topic.settings } });
-  }
-  return [...topics.values()];
-}
-
 /** `text` is for the logger's output. */
 type OnChange = (name: string, text: string) => void;
 
@@ -91,32 +64,46 @@ export async function keepTopics(
   const add = (error: unknown): void => void obstacles.add(messageOf(error));
   const declared = (await read().catch(add)) ?? [];
   const names = new Set(declared.map(({ name }) => name));
-  const existing = topics.all.map(({ name }) => name);
-  for (const topic of expanded(declared, existing)) {
-    if (!cluster.leadership().leading) return [];
-    await apply(topic, service, onChange).catch(async (error: unknown) => {
+  const keep = (topic: PlannedTopic): Promise<void> =>
+    apply(topic, service, onChange).catch(async (error: unknown) => {
       add(`${topic.name}: ${messageOf(error)}`);
       // While a member is too old for budgets, the parent takes all records, so it must exist.
       const isTooEarly = error instanceof LoggerError && error.code === 'topics-unsupported';
-      if (isTooEarly && names.has(`${topic.name}.*`))
+      if (isTooEarly && topic.pattern === 'parent')
         await apply({ name: topic.name }, service, onChange).catch(add);
     });
+  const due = expanded(declared, topics).filter(
+    (topic) => !isApplied(topic, topics.find({ name: topic.name })),
+  );
+  const members = due.filter(({ pattern }) => pattern === 'member');
+  const steps = due.filter(({ pattern }) => pattern !== 'member').map((topic) => [topic]);
+  while (members.length > 0) steps.push(members.splice(0, CHANGED_AT_ONCE));
+  for (const step of steps) {
+    if (!cluster.leadership().leading) return [];
+    await Promise.all(step.map(keep));
   }
-  const isGenerated = ({ name, settings: { budgetTopic, budgetBytes } }: ServedTopic): boolean =>
-    budgetTopic !== null && budgetBytes === null && names.has(`${budgetTopic}.*`) && !names.has(name);
-  const deleted = await topics.deleteUnused(topics.all.filter(isGenerated)).catch(add);
+  const isDeletable = ({ name, settings: { isGenerated, budgetTopic } }: ServedTopic): boolean =>
+    isGenerated && names.has(`${budgetTopic}.*`) && !names.has(name) && !names.has(`${name}.*`);
+  const deleted = await topics.deleteUnused(topics.all.filter(isDeletable)).catch(add);
   for (const { name } of deleted ?? []) onChange(name, `Deleted the topic ${name}, which was empty`);
   return [...obstacles].slice(0, OBSTACLES_MAX);
 }
 
+/** A quick look, which may miss that a value is only spelled differently. */
+function isApplied({ partitions, settings = {} }: DeclaredTopic, topic: ServedTopic | undefined): boolean {
+  if (topic === undefined) return false;
+  for (const key in settings) if ((topic.settings.given[key] ?? null) !== settings[key]) return false;
+  return partitions === undefined || partitions === topic.partitions.length;
+}
+
 async function apply(
-  { name, partitions, settings = {} }: DeclaredTopic,
+  { name, partitions, settings = {}, pattern }: PlannedTopic,
   service: LoggerService,
   onChange: OnChange,
 ): Promise<void> {
   const topic = service.topics.find({ name });
   if (topic === undefined) {
-    await service.topics.create(name, { partitions: partitions ?? 1, settings });
+    await service.topics.create(name, { partitions: partitions ?? 1, settings, pattern });
     return onChange(name, `Created the declared topic ${name}, which was missing`);
   }
   const { given } = topic.settings;
@@ -124,7 +111,7 @@ async function apply(
     ([key, value]) => (given[key] ?? null) !== value,
   );
   if (changes.length > 0) {
-    await service.topics.configure(name, Object.fromEntries(changes));
+    await service.topics.configure(name, Object.fromEntries(changes), { pattern });
     onChange(
       name,
       `Gave the topic ${name} its declared ${changes.map(([key, value]) => `${key}=${value}`).join(', ')}`,

@@ -13,8 +13,9 @@ export type {
 export { checkSettings, hasOwnRetention, SETTINGS } from '../log/index.ts';
 export type { Admission } from './admission.ts';
 export { Appends, type AppendsParts } from './appends.ts';
-export { type DeclaredTopic, keepTopics, parseDeclaredTopics } from './declared-topics.ts';
+export { keepTopics, parseDeclaredTopics } from './declared-topics.ts';
 export { Operator } from './operator.ts';
+export type { DeclaredTopic } from './patterns.ts';
 export type * from './replicated-log.ts';
 export { Service } from './service.ts';
 export { reservedNameProblem } from './topic-changes.ts';

@@ -4,6 +4,7 @@ import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX } from '../log/index.ts';
+import { OF_PATTERN, takesRoutedLines } from './ownership.ts';
 import type { TopicParts } from './partition-access.ts';
 import type { ServedTopic, Topics } from './types.ts';
 
@@ -33,23 +34,44 @@ export class Routing {
 
   /** Implements `Topics.route`. */
   async route(parent: ServedTopic, key: string): Promise<ServedTopic> {
-    const { log, replicated, appends } = this.#parts;
+    const { log, replicated } = this.#parts;
     const name = `${parent.name}.${key}`;
     if (key === '' || !TOPIC_NAME.test(name)) return parent;
     // The end of the log decides: a new leader may not have committed a creation, a deletion or the budget yet.
     const { atEnd } = log.tables;
     const newest = atEnd.named(name);
     const topic = newest && this.#topics.find({ id: newest.id });
-    if (newest !== undefined && topic !== undefined) {
-      this.#unusedSince.delete(topic);
-      // A compacted topic refuses records without keys, and one that has left the budget may keep too much.
-      return topic.settings.compacts || !appends.hasRoomIn(newest.number) ? parent : topic;
-    }
+    if (topic !== undefined) return this.#orParent(topic, parent);
     if (replicated.role.kind !== 'leader') throw new LoggerError('not-leader');
     const { budgetBytes, otlpFormat } = atEnd.withId(parent.topicId)?.settings ?? parent.settings;
     if (newest === undefined && (budgetBytes === null || !this.#hasRoomFor(name, parent))) return parent;
-    const settings = { 'budget.topic': parent.name, 'otlp.format': otlpFormat };
-    return (await this.#topics.create(name, { settings })).topic ?? parent;
+    const settings = { 'budget.topic': parent.name, 'otlp.format': otlpFormat, ...OF_PATTERN };
+    // A user's creation may come first.
+    return this.#orParent((await this.#topics.create(name, { settings })).topic ?? parent, parent);
+  }
+
+  #orParent(topic: ServedTopic, parent: ServedTopic): ServedTopic {
+    const { log, appends } = this.#parts;
+    const { settings, name } = topic;
+    this.#unusedSince.delete(topic);
+    if (topic !== parent && !takesRoutedLines(settings, parent)) {
+      const remedy = 'to store them there, set its managed.by=pattern, or its otlp.format=line';
+      this.#warn(
+        name,
+        `The topic ${name} is a user's, so the records of its key go to ${parent.name}: ${remedy}`,
+      );
+      return parent;
+    }
+    // A compacted topic refuses records without keys, and one that has left the budget may keep too much.
+    const number = log.tables.atEnd.withId(topic.topicId)?.number;
+    return settings.compacts || (number !== undefined && !appends.hasRoomIn(number)) ? parent : topic;
+  }
+
+  #warn(topic: string, text: string): void {
+    const { clock, warn } = this.#parts;
+    if (clock.now() - this.#warnedMs < WARNING_PERIOD_MS) return;
+    this.#warnedMs = clock.now();
+    warn({ event: 'missing-topic', topic }, text);
   }
 
   /** Implements `Topics.deleteUnused`. */
@@ -89,15 +111,12 @@ export class Routing {
   }
 
   #hasRoomFor(topic: string, parent: ServedTopic): boolean {
-    const { clock, warn } = this.#parts;
     const { shortage } = this;
-    if (shortage === null) return true;
-    if (clock.now() - this.#warnedMs < WARNING_PERIOD_MS) return false;
-    this.#warnedMs = clock.now();
-    warn(
-      { event: 'missing-topic', topic },
-      `Too few partitions are left for topic ${topic}, so its records go to ${parent.name}: ${shortage}`,
-    );
-    return false;
+    if (shortage !== null)
+      this.#warn(
+        topic,
+        `Too few partitions are left for topic ${topic}, so its records go to ${parent.name}: ${shortage}`,
+      );
+    return shortage === null;
   }
 }

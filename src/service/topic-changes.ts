@@ -9,6 +9,7 @@ import {
   checkSettings,
   FORMAT,
   type GivenSettings,
+  NO_SETTINGS,
   PARTITIONS_MAX,
   type SettingBounds,
   type SettingChanges,
@@ -16,9 +17,10 @@ import {
   TOPIC_PARTITIONS_MAX,
   withChanges,
 } from '../log/index.ts';
+import { withOwner } from './ownership.ts';
 import type { TopicParts } from './partition-access.ts';
 import type { CommittedTopics } from './topics.ts';
-import type { CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
+import type { ByPattern, CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
 
 /** The cleaner frees no less. */
 const WORTH_PACKS_BYTES = 1024 * 1024;
@@ -120,7 +122,7 @@ export class TopicChanges {
     const { partitions = 1, origin, validateOnly } = options;
     requireTopicName(name);
     requirePartitions(partitions);
-    const settings = withChanges({}, this.#checked(name, options.settings ?? {}));
+    const settings = withChanges({}, withOwner(NO_SETTINGS, this.#checked(name, options.settings ?? {})));
     if (settings['search.pattern']) await requireLinePattern(settings['search.pattern']);
     const id = newTopicId();
     for (;;) {
@@ -222,13 +224,16 @@ export class TopicChanges {
   async configure(
     name: string,
     changes: SettingChanges,
-    { replace = false, validateOnly }: Validation & { readonly replace?: boolean },
+    { replace = false, validateOnly, pattern }: Validation & ByPattern & { readonly replace?: boolean },
   ): Promise<void> {
     const { log, topics, appends, replicated } = this.#parts;
     const checked = this.#checked(name, changes);
     if (checked['search.pattern']) await requireLinePattern(checked['search.pattern']);
-    const settings = Object.entries(checked);
     const topic = await this.#existing(name);
+    // The end of the log decides: a user's change may be on its way.
+    const former = log.tables.atEnd.withId(topic.topicId)?.settings ?? topic.settings;
+    if (pattern === 'member' && !former.isGenerated) return;
+    const settings = Object.entries(pattern ? checked : withOwner(former, checked, replace));
     // Below that level no topic has settings. To take some back changes nothing, and must not raise it.
     if (log.tables.atEnd.format < FORMAT.partitions && settings.every(([, value]) => value === null))
       return await replicated.confirmLeadership();

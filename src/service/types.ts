@@ -124,7 +124,12 @@ export interface Validation {
   readonly validateOnly?: boolean;
 }
 
-export interface NewTopic extends Validation {
+export interface ByPattern {
+  /** Set if a declared pattern asks for the change: of the topic with its budget, or of one that it generated. */
+  readonly pattern?: 'parent' | 'member' | undefined;
+}
+
+export interface NewTopic extends Validation, ByPattern {
   /** 1 by default. */
   readonly partitions?: number;
   readonly settings?: SettingChanges;
@@ -292,7 +297,7 @@ export interface Topics {
   configure(
     name: string,
     changes: SettingChanges,
-    options?: Validation & { readonly replace?: boolean },
+    options?: Validation & ByPattern & { readonly replace?: boolean },
   ): Promise<void>;
   /** Figures that are a few seconds old, so a new topic has none. Does not reject. */
   usage(): Promise<{ get(topic: ServedTopic): TopicUsage | undefined }>;

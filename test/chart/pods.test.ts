@@ -58,17 +58,37 @@ test('neither the collector nor the producer may read the pods’ lines', async 
   assert.equal((await grantsOf('client'))['read.chart-client'], `topics=${NAME}`);
 });
 
+const half = String(4 * 2 ** 30);
+const days = (count: number) => String(count * 86_400_000);
+
+/** The budget, the namespaces' age, and that of the main topic. */
+async function limitsWith(values) {
+  const topics = parseDeclaredTopics(
+    get(await rendered(values), 'ConfigMap', `${NAME}-topics`).data['topics.json'],
+  );
+  const [pattern, main] = ['pods.*', 'pods'].map((name) => topics.find((one) => one.name === name).settings);
+  assert.equal(pattern['managed.by'], 'pattern', 'which keeps a leader of 0.5.0 from applying it');
+  return [pattern['budget.bytes'], pattern['retention.ms'], { ...pattern, ...main }['retention.ms']];
+}
+
+test('no default shortens what the user has declared for the main topic, or for a bucket that is left', async () => {
+  const main = (settings, more = {}) => ({ topics: [{ name: 'pods', settings }], ...more });
+  const year = { 'retention.ms': '365d' };
+  const bucket = { url: 's3://logs/a' };
+  for (const [values, expected] of [
+    [{ logger: main({ ...year, 'retention.bytes': '6Gi' }) }, [String(6 * 2 ** 30), days(365), days(365)]],
+    [{ logger: main({ 'retention.ms': -1, 'retention.bytes': -1 }) }, ['-1', '-1', '-1']],
+    [{ logger: main({ 'retention.ms': 86_400_000, 'retention.bytes': '1Gi' }) }, [half, days(30), days(1)]],
+    [{ logger: main(year, { retentionMs: '7d' }) }, [half, days(365), days(365)]],
+    [{ logger: main(year, { retentionMs: '400d' }) }, [half, null, days(365)]],
+    [{ logger: main(year), bucket: { ...bucket, retentionMs: '7d' } }, ['-1', days(365), days(365)]],
+    [{ logger: main(year, { retentionMs: '1d' }), bucket }, ['-1', null, days(365)]],
+    [{ bucket: { url: 'off', retentionMs: '90d' } }, [half, days(90), null]],
+  ])
+    assert.deepEqual(await limitsWith(values), expected, JSON.stringify(values));
+});
+
 test('the namespaces share half of a volume; the default age spares a bucket and the earlier history', async () => {
-  const limitsWith = async (values) => {
-    const topics = parseDeclaredTopics(
-      get(await rendered(values), 'ConfigMap', `${NAME}-topics`).data['topics.json'],
-    );
-    const [pattern, main] = ['pods.*', 'pods'].map(
-      (name) => topics.find((one) => one.name === name).settings,
-    );
-    return [pattern['budget.bytes'], pattern['retention.ms'], { ...pattern, ...main }['retention.ms']];
-  };
-  const half = String(4 * 2 ** 30);
   assert.deepEqual(await limitsWith({}), [half, String(30 * 86_400_000), null]);
   assert.deepEqual(await limitsWith({ bucket: { url: 's3://logs/a' } }), ['-1', null, null]);
   const topics = ['plain', { name: 'pods.*', settings: { 'retention.ms': 5 } }];

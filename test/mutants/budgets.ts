@@ -5,7 +5,10 @@ const POLICY = 'src/cleaner/policy.ts';
 const BUDGETS = 'src/cleaner/budgets.ts';
 const TABLE = 'src/log/tables/topic-table.ts';
 const ROUTING = 'src/service/routing.ts';
+const PATTERNS = 'src/service/patterns.ts';
+const OWNERSHIP = 'src/service/ownership.ts';
 
+const patterns = unit('service/patterns');
 const budgets = unit('cleaner/budgets');
 const routing = unit('service/routing');
 
@@ -75,5 +78,23 @@ export const BUDGET_MUTANTS = mutantsOf({
     '',
     routing,
   ],
+  "a pattern takes over a user's topic": [PATTERNS, 'topic.settings.isGenerated && ', '', patterns],
+  '`pods.*` matches `pods-archive`': [PATTERNS, '}.`);', '}`);', patterns],
+  "a pattern deletes a user's topic": [
+    'src/service/declared-topics.ts',
+    'isGenerated && names',
+    'names',
+    patterns,
+  ],
+  "a pattern overwrites a user's change that is on its way": [
+    'src/service/topic-changes.ts',
+    "pattern === 'member' && !former.isGenerated",
+    'false',
+    patterns,
+  ],
+  "a user's topic passes for one of 0.5.0": [OWNERSHIP, '!isGenerated || replace', 'replace', patterns],
+  'a pattern adopts a topic in doubt': [PATTERNS, 'doubtful.has(name)', 'false', patterns],
+  "a user's topic gets the lines of a namespace": [ROUTING, 'topic !== parent &&', 'false &&', patterns],
+  'a pattern forgets the earlier age': [PATTERNS, '{ ...earlier, ...own }', 'own', patterns],
   'a budget takes the last partitions': [ROUTING, 'SPARE_PARTITIONS + 1', '1', routing],
 });

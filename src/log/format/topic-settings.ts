@@ -23,6 +23,8 @@ export interface TopicSettings {
   readonly budgetBytes: number | null;
   /** The topic whose budget this one shares. Null if it is not set. */
   readonly budgetTopic: string | null;
+  /** Whether the topic was made for a key, such as a namespace. Only then may a pattern change or delete it. */
+  readonly isGenerated: boolean;
   /** `cleanup.policy` has `delete`. Otherwise the limits above do not apply. */
   readonly deletes: boolean;
   /** `cleanup.policy` has `compact`. */
@@ -182,6 +184,9 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     // These need no format level of their own: a logger that does not know them keeps them, and only searches without them.
     'search.pattern': honoured(PATTERN, ''),
     'search.timezone': honoured(TIME_ZONE, ''),
+    // Nor do these, which only the leader's patterns read.
+    'managed.by': honoured(oneOf('user', 'pattern'), 'user'),
+    'pattern.retention.ms': honoured(long(-1n), '-1'),
 
     'compression.gzip.level': kept(int(-1n, 9n), '-1'),
     'compression.lz4.level': kept(int(1n, 17n), '9'),
@@ -268,6 +273,7 @@ export function settingsOf(
     retentionBytes: numberOf('retention.bytes'),
     budgetBytes: numberOf('budget.bytes'),
     budgetTopic: given['budget.topic'] || null,
+    isGenerated: isGenerated(given, defaultTimestampType),
     deletes: policies.includes('delete'),
     compacts: policies.includes('compact'),
     merges: compression === undefined ? otlpFormat === 'line' || null : CODECS.includes(compression),
@@ -285,6 +291,17 @@ export function settingsOf(
         : null,
     maxMessageBytes: numberOf('max.message.bytes'),
   };
+}
+
+/** 0.5.0 recorded no owner. It created its topics with `budget.topic` and `otlp.format`, and never through Kafka's protocol. */
+function isGenerated(given: GivenSettings, defaultTimestampType: TimestampType): boolean {
+  // A pattern also marks its parent, which users may have created.
+  if ('budget.bytes' in given && !given['budget.topic']) return false;
+  if ('managed.by' in given) return given['managed.by'] === 'pattern';
+  const isPlain = !('budget.bytes' in given) && !given['cleanup.policy']?.includes('compact');
+  return (
+    isPlain && !!given['budget.topic'] && 'otlp.format' in given && defaultTimestampType === 'LogAppendTime'
+  );
 }
 
 export const NO_SETTINGS: TopicSettings = settingsOf({}, 'LogAppendTime');

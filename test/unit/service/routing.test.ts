@@ -14,7 +14,12 @@ const PATTERN = {
   name: 'pods.*',
   settings: { 'budget.bytes': '1Mi', 'otlp.format': 'line', 'retention.ms': '1s' },
 };
-const SHARED = { 'budget.topic': 'pods', 'otlp.format': 'line', 'retention.ms': '1000' };
+const SHARED = {
+  'managed.by': 'pattern',
+  'budget.topic': 'pods',
+  'otlp.format': 'line',
+  'retention.ms': '1000',
+};
 const write = (topic) => appendTo(topic.partition(0), [{ value: Buffer.from('a line') }]);
 
 async function declaring(...more) {

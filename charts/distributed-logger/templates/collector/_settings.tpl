@@ -31,13 +31,31 @@ refused once topics with a retention keep half of that. A bucket has its own ret
 
 {{/*
 The settings of the namespaces' topics, as JSON. Their budget replaces the limit of the main topic. Only an empty topic is deleted, so
-without an age those of deleted namespaces would stay.
+without an age those of deleted namespaces would stay. Where the user has declared more for the main topic, they get that instead.
+Loggers of 0.5.0 refuse managed.by, so they do not apply the pattern to users' topics while they wait for their upgrade.
 */}}
 {{- define "distributed-logger.namespaceTopicSettings" -}}
 {{- $room := get (include "distributed-logger.collectorTopicSettings" . | fromJson) "retention.bytes" -}}
-{{- $settings := dict "budget.bytes" ($room | default "-1") "retention.bytes" nil "otlp.format" "line" "retention.ms" nil -}}
-{{- if and $room (not (include "distributed-logger.number" (list . "logger.retentionMs") | int64)) -}}
-{{- $_ := set $settings "retention.ms" "30d" -}}
+{{- $settings := dict "budget.bytes" ($room | default "-1") "retention.bytes" nil "otlp.format" "line" "retention.ms" nil "managed.by" "pattern" -}}
+{{- $bucketMs := include "distributed-logger.number" (list . "bucket.retentionMs") | int64 -}}
+{{- $ageMs := empty $room | ternary $bucketMs (include "distributed-logger.number" (list . "logger.retentionMs") | int64) -}}
+{{- if and $room (not $ageMs) -}}
+{{- $ageMs = max 2592000000 $bucketMs -}}
+{{- $_ := set $settings "retention.ms" (eq $ageMs $bucketMs | ternary (toString $ageMs) "30d") -}}
+{{- end -}}
+{{- range .Values.logger.topics -}}
+{{- if and (kindIs "map" .) (eq .name $.Values.collector.topic) -}}
+{{- with get (.settings | default dict) "retention.ms" -}}
+{{- if and $ageMs (or (eq (toString .) "-1") (gt (include "distributed-logger.milliseconds" . | float64) (float64 $ageMs))) -}}
+{{- $_ := set $settings "retention.ms" . -}}
+{{- end -}}
+{{- end -}}
+{{- with get (.settings | default dict) "retention.bytes" -}}
+{{- if and $room (or (eq (toString .) "-1") (gt (include "distributed-logger.bytes" . | float64) (float64 $room))) -}}
+{{- $_ := set $settings "budget.bytes" . -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- toJson $settings -}}
 {{- end -}}

@@ -1,0 +1,86 @@
+// What a declared pattern such as `pods.*` means: the topic `pods` with a budget, and the settings of the topics that are generated to
+// share it (routing.ts). It leaves all other topics alone, whatever their names (ownership.ts).
+import type { SettingChanges } from '../log/index.ts';
+import { inDoubt, OF_PATTERN, OF_USER } from './ownership.ts';
+import type { ByPattern, ServedTopic, Topics } from './types.ts';
+
+export interface DeclaredTopic {
+  readonly name: string;
+  readonly partitions?: number | undefined;
+  readonly settings?: SettingChanges;
+}
+
+export type PlannedTopic = DeclaredTopic & ByPattern;
+
+export const isPattern = (name: string): boolean => name.endsWith('.*');
+const parentOf = (pattern: string): string => pattern.slice(0, -'.*'.length);
+
+/** Replaces each pattern by the topics that it covers. A longer pattern overrides a shorter one, and a name overrides both. */
+export function expanded(
+  declared: readonly DeclaredTopic[],
+  topics: Pick<Topics, 'all' | 'find'>,
+): PlannedTopic[] {
+  const named = declared.filter(({ name }) => !isPattern(name));
+  const patterns = declared.filter(({ name }) => isPattern(name));
+  const planned = new Map<string, PlannedTopic>();
+  for (const pattern of patterns.sort((one, other) => one.name.length - other.name.length))
+    for (const topic of coveredBy(pattern, named, topics)) planned.set(topic.name, topic);
+  for (const topic of named) {
+    const former = planned.get(topic.name);
+    const settings = { ...former?.settings, ...topic.settings };
+    // The chart declares this null to keep its default age from the earlier history, not to take a user's age away.
+    if (former?.pattern === 'parent' && topic.settings?.['retention.ms'] === null)
+      settings['retention.ms'] = earlierAgeOf(topics.find({ name: topic.name })) ?? null;
+    planned.set(topic.name, { ...former, ...topic, settings });
+  }
+  return [...planned.values()];
+}
+
+/** The parent comes first. */
+function coveredBy(
+  pattern: DeclaredTopic,
+  named: readonly DeclaredTopic[],
+  topics: Pick<Topics, 'all' | 'find'>,
+): PlannedTopic[] {
+  const name = parentOf(pattern.name);
+  const parent = topics.find({ name });
+  const own: SettingChanges = { ...pattern.settings, ...OF_PATTERN };
+  const { 'budget.bytes': _, ...rest } = own;
+  const shared: Record<string, string | null> = { ...rest, 'budget.topic': name };
+  const earlierMs = earlierAgeOf(parent);
+  const isDefaultAge =
+    !('retention.ms' in own) ||
+    named.some((one) => one.name === name && one.settings?.['retention.ms'] === null);
+  if (earlierMs !== undefined && isDefaultAge)
+    shared['retention.ms'] = longer(earlierMs, own['retention.ms']);
+
+  const isBelow = (topic: { readonly name: string }): boolean => topic.name.startsWith(`${name}.`);
+  const byName = new Map(named.filter(isBelow).map((topic) => [topic.name, topic]));
+  const generated = topics.all.filter((topic) => topic.settings.isGenerated && isBelow(topic));
+  const unmarked = generated.filter((one) => !one.settings.given['managed.by'] && !byName.has(one.name));
+  const doubtful = new Set(inDoubt(unmarked, parent, shared['retention.ms']).map((one) => one.name));
+  const missing = [...byName.values()].filter((topic) => topics.find({ name: topic.name }) === undefined);
+  const members = [...generated, ...missing].filter(
+    (topic) => byName.get(topic.name)?.settings?.['managed.by'] !== 'user',
+  );
+  const earlier = earlierMs === undefined ? {} : { 'pattern.retention.ms': earlierMs };
+  return [
+    { name, pattern: 'parent', settings: { ...earlier, ...own } },
+    ...members.map(
+      ({ name }): PlannedTopic => ({
+        name,
+        pattern: 'member',
+        settings: doubtful.has(name) ? OF_USER : shared,
+      }),
+    ),
+  ];
+}
+
+/** The age that a user had given the parent before its pattern came. Until then, the parent had the lines of all keys. */
+function earlierAgeOf(parent: ServedTopic | undefined): string | undefined {
+  const { given, budgetBytes } = parent?.settings ?? {};
+  return given?.[budgetBytes === null ? 'retention.ms' : 'pattern.retention.ms'];
+}
+
+const longer = (oneMs: string, otherMs: string | null | undefined): string =>
+  otherMs && oneMs !== '-1' && (otherMs === '-1' || Number(otherMs) > Number(oneMs)) ? otherMs : oneMs;
