@@ -110,6 +110,11 @@ function writeTopicAndTime(batch: Buffer, topic: number, flags: number, timestam
   batch[WIDE_TOPIC_AT] = topic >> NARROW_TOPIC_BITS;
 }
 
+/** True if the stored batch at `at` came without a time, as those do that a logger or our own client has encoded. See `stampTime`. */
+export const hasOnlyLogTime = (buffer: Buffer, at: number): boolean =>
+  (buffer.readUInt16BE(at + FIELD.attributes) & LOG_APPEND_TIME) !== 0 &&
+  readLong(buffer, at + FIELD.baseTimestamp) === logTimeAt(buffer, at);
+
 /** Parses the header at `at`, which needs 61 bytes. Does not validate it: see `batchProblem`. */
 export function readHeader(buffer: Buffer, at: number): BatchHeader {
   return {
@@ -275,8 +280,10 @@ export function stampTime(batch: Buffer, timestampMs: number, topic = 0, keepsCr
   const content = contentCrc(batch);
   const timeType = keepsCreateTime && hasCreateTime(batch) ? 0 : LOG_APPEND_TIME;
   writeTopicAndTime(batch, topic, timeType | codecAt(batch, 0), timestampMs);
-  if (timeType === LOG_APPEND_TIME && readLong(batch, FIELD.baseTimestamp) === 0)
-    writeLong(batch, timestampMs, FIELD.baseTimestamp);
+  const baseMs = timeType === LOG_APPEND_TIME ? readLong(batch, FIELD.baseTimestamp) : null;
+  if (baseMs === 0) writeLong(batch, timestampMs, FIELD.baseTimestamp);
+  // Equal times would mean that a logger has chosen the codec.
+  else if (baseMs === timestampMs && isCompressed(batch)) writeLong(batch, baseMs - 1, FIELD.baseTimestamp);
   batch.writeUInt32BE(joinCrcs(fieldsCrc(batch), content, batch.length - FIELD.records), FIELD.crc);
 }
 

@@ -50,4 +50,5 @@ export {
 } from './records.ts';
 export { KEYS_PER_STEP, type KeyedRecord, keyedRecordsOf, thinned } from './thinned.ts';
 export type * from './types.ts';
+export { changesForConsumers, wholeBatches } from './whole.ts';
 export { BatchWriter, HeaderWriter } from './writer.ts';

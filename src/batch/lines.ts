@@ -6,7 +6,8 @@
 //   otlp.fields    a JSON object with the level, the attributes and the ids
 //
 // A line omits the last two, or only the resource, if the record before it in the batch has the same key and the same values. So a batch
-// never depends on another, and code that removes records from a batch must give their headers to the next line.
+// never depends on another, and code that removes records from a batch must give their headers to the next line. Readers get all three
+// headers on every line (whole.ts).
 import {
   ABSENT,
   blobSize,
@@ -50,6 +51,13 @@ const encodedName = (name: string): Buffer => Buffer.from([2 * name.length, ...B
 const TIME = Buffer.from([...encodedName('otlp.time'), 2 * TIME_DIGITS]);
 const RESOURCE = encodedName('otlp.resource');
 const FIELDS = encodedName('otlp.fields');
+
+/** The count of headers, and the beginning of the first one. */
+const OMITTING = [OWN.none, OWN.fields].map((own) => Buffer.from([2 * own, ...TIME]));
+
+/** False if no line of these batches omits labels. It cannot see into compressed ones. */
+export const mayOmitLabels = (batches: Buffer): boolean =>
+  batches.includes(TIME) && OMITTING.some((start) => batches.includes(start));
 
 const areEqual = (one: Buffer | null, other: Buffer | null): boolean =>
   one === other || (one !== null && one.length === other?.length && one.equals(other));

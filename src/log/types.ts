@@ -318,7 +318,10 @@ export interface StoredPartition {
   read(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
   /** The same, but merged batches stay merged. */
   readStored(offset: TopicOffset, limits: ReadLimits): Promise<Buffer[]>;
-  /** The size of what `read` would return for a committed offset; null unless that is among the recent batches in memory. */
+  /**
+   * The size of what `read` would return for a committed offset; null unless that is among the recent batches in memory. Infinity if
+   * the batches grow on their way to a consumer (batch/whole.ts).
+   */
   recentBytes(offset: TopicOffset, limits: ReadLimits): number | null;
   /** Offset of the first record with this log time or a later one; the end if there is none. */
   offsetAtTime(timestampMs: number): Promise<TopicOffset>;

@@ -1,6 +1,6 @@
 // One partition of a topic, as clients see it. All offsets here count its records alone.
 
-import { countRecords, endOffsetOf, plainBatches, storedRecordsOf } from '../batch/index.ts';
+import { countRecords, endOffsetOf, plainBatches, storedRecordsOf, wholeBatches } from '../batch/index.ts';
 import type { AppendResult } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import {
@@ -30,6 +30,9 @@ import type {
   TopicOffsets,
 } from './types.ts';
 import type { TopicWaiters } from './waiters.ts';
+
+/** Their labels make compact lines about this much larger. Merged lines beyond a reader's limit would be unpacked in vain. */
+const LINE_GROWTH = 4;
 
 export interface TopicParts {
   readonly log: SharedLog;
@@ -193,7 +196,7 @@ export class PartitionAccess implements PartitionLog {
     if (offset < first)
       throw new LoggerError('offset-gone', `the log begins at offset ${first}`, { extra: { first, commit } });
     const stored = await this.readBatches(offset, limits.maxBytes);
-    const batches = await plainBatches(stored, limits.maxBytes);
+    const batches = await wholeBatches(await plainBatches(stored, limits.maxBytes), offset, limits.maxBytes);
     this.#requireExisting();
     if (offset < this.gapsBelow) {
       const { count, next } = countRecords(batches, offset, limits.maxRecords);
@@ -213,7 +216,9 @@ export class PartitionAccess implements PartitionLog {
     const { replicated } = this.#parts;
     if (offset >= this.offsets.commit) return [];
     this.#requireReadable();
-    return await this.#stored.read(offset, { maxBytes, below: replicated.commit, keepsColumns });
+    const isMergedLines = this.settings.otlpFormat === 'line' && offset < this.#stored.committed.packedBelow;
+    const readBytes = isMergedLines && !keepsColumns ? Math.ceil(maxBytes / LINE_GROWTH) : maxBytes;
+    return await this.#stored.read(offset, { maxBytes: readBytes, below: replicated.commit, keepsColumns });
   }
 
   async endOfEpoch(epoch: number): Promise<{ readonly epoch: number; readonly end: TopicOffset } | null> {

@@ -176,7 +176,7 @@ export interface PartitionLog {
   appendBatch(batch: OfferedBatch): Promise<AppendResult>;
   /**
    * Returns committed records from `offset` on, with gaps only below `gapsBelow`: at least one if `offset` is below the commit, even above `maxBytes`. Rejects
-   * with offset-gone (extra: first, commit), and as `requireReached`.
+   * with offset-gone (extra: first, commit), and as `requireReached`. Compact lines have all their labels.
    */
   read(offset: TopicOffset, limits: { maxRecords: number; maxBytes: number }): Promise<ReadResult>;
   /**
@@ -211,7 +211,7 @@ export interface PartitionLog {
   /** Records below it are read from the bucket. Without one it is the first offset. */
   readonly localFirst: TopicOffset;
   sourceOf(offset: TopicOffset): RecordSource;
-  /** The size of what `readBatches` would return now; null unless that is in memory. */
+  /** The size of what `readBatches` would return now; null unless that is in memory, and Infinity if it grows for consumers. */
   recentBytes(offset: TopicOffset, maxBytes: number): number | null;
   /** The size of the batches on the volume from about the first offset on. */
   storedBytes(): Promise<number>;

@@ -161,4 +161,43 @@ const LINES: Faults = {
   'a topic of level 7 gets columns': [MERGER, 'pace.share(), usesColumns', 'pace.share(), true', merger],
 };
 
-export const MERGING_MUTANTS = mutantsOf({ ...READING, ...CHOOSING, ...EXPIRING, ...LINES });
+const WHOLE = 'src/batch/whole.ts';
+const whole = unit('batch/whole');
+const fetching = unit('kafka/handlers/fetch');
+
+const READERS: Faults = {
+  'rows omit the labels of a line': [
+    'src/service/partition-access.ts',
+    'await wholeBatches(',
+    'await ((plain, ..._: number[]) => plain)(',
+    unit('api/ingest/destinations'),
+  ],
+  'consumers get the compression that a logger chose': [
+    WHOLE,
+    '=== CODEC.zstd) return true',
+    '=== CODEC.zstd) return false',
+    fetching,
+  ],
+  'consumers get merged lines without their labels': [
+    WHOLE,
+    'hasPlain && mayOmitLabels(batches)',
+    'false',
+    whole,
+  ],
+  'labels let a batch grow without a limit': [WHOLE, 'count > 0 && part.end > maxBytes', 'false', whole],
+  'the rest of a batch is skipped after its first part': [
+    WHOLE,
+    ' || endOffsetOf(batch) < endOffsetOf(bytes)',
+    '',
+    whole,
+  ],
+  'a damaged batch of lines gets a new CRC': [WHOLE, '!== crcOf(batch)', '< 0', whole],
+  'a response takes memory only for the stored size of its lines': [
+    'src/log/partitions/unpacked-reader.ts',
+    'batches?.some(changesForConsumers)',
+    'false',
+    fetching,
+  ],
+};
+
+export const MERGING_MUTANTS = mutantsOf({ ...READING, ...CHOOSING, ...EXPIRING, ...LINES, ...READERS });

@@ -193,7 +193,7 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
   return withBucket(terminal, async (code, stores) => {
     const { url, backup } = await code.findBackup(stores, source);
     const { chunkOf, LINES } = await import('../../api/index.ts');
-    const { endOffsetOf, plainBatches, unmerged } = await import('../../batch/index.ts');
+    const { endOffsetOf, plainBatches, unmerged, wholeBatches } = await import('../../batch/index.ts');
     const reader = new code.Reader(stores);
     reader.remember(url, backup);
     for (const { id, start, end, partition: index } of chosen(backup.partitions, topic?.at(-1), partition)) {
@@ -206,7 +206,8 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
           READ_BYTES,
         );
         if (stored.length === 0) break;
-        const batches = await plainBatches([await unmerged(stored, offset, READ_BYTES)], READ_BYTES);
+        const plain = await plainBatches([await unmerged(stored, offset, READ_BYTES)], READ_BYTES);
+        const batches = await wholeBatches(plain, offset, READ_BYTES);
         const below = endOffsetOf(batches.at(-1) as Buffer);
         const rows = chunkOf(batches, { offset, inRow: null }, below, format, Infinity).bytes;
         if (!terminal.out(printableJson(rows.toString()))) await terminal.drained();

@@ -1,4 +1,4 @@
-// Serves committed batches as they are stored. If there are too few, it waits for the next commits.
+// Serves committed batches: those of Kafka's producers as they were sent, others as batch/whole.ts says. If there are too few, it waits for the next commits.
 //
 // Versions: Fetch 4-18.
 // Deviations from Kafka:
@@ -8,7 +8,13 @@
 //     offset.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { batchesOf, clearOddTopic, endOffsetOf } from '../../batch/index.ts';
+import {
+  batchesOf,
+  changesForConsumers,
+  clearOddTopic,
+  endOffsetOf,
+  wholeBatches,
+} from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { linked } from '../../lib/linked.ts';
 import { loopShare } from '../../lib/loop-share.ts';
@@ -246,7 +252,7 @@ async function read(
 
 const isInBucket = ({ next, log }: Readable): boolean => next < log.localFirst && next >= log.offsets.first;
 
-/** The memory for reading these partitions, and the slowest of their sources. For new records, `recent` has the exact sizes. */
+/** The memory for reading these partitions, and the slowest of their sources. For new records, `recent` has the sizes. */
 function needOf(
   partitions: readonly Readable[],
   maxBytes: number,
@@ -297,7 +303,8 @@ async function readOne(
   readAhead: ReadAhead,
 ): Promise<readonly Buffer[] | number> {
   try {
-    return await readAhead.read(partition.log, partition.next, maxBytes);
+    const stored = await readAhead.read(partition.log, partition.next, maxBytes);
+    return await wholeBatches(stored, partition.next, maxBytes, changesForConsumers);
   } catch (error) {
     if (!(error instanceof LoggerError)) throw error;
     return errorCodeOf(error);

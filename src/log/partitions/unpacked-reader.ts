@@ -9,6 +9,7 @@ import {
   FIELD,
   writeLong,
 } from '../../batch/batch.ts';
+import { changesForConsumers } from '../../batch/whole.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import type { Disk } from '../disk/disk.ts';
@@ -111,6 +112,7 @@ export class UnpackedReader {
     const batches = this.#content.tables.topics.isPlain
       ? this.#content.recentBatches.collect(plainOffset(offset), limits)
       : this.#recentOf(partition, offset, limits);
+    if (batches?.some(changesForConsumers)) return Number.POSITIVE_INFINITY;
     return batches?.length ? batches.reduce((sum, { length }) => sum + length, 0) : null;
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { LABEL_MAX_BYTES, recordsOf } from '../../../../src/batch/index.ts';
-import { rowsOf, send, startApi } from '../../../support/api.ts';
+import { LABEL_MAX_BYTES, plainBatches, recordsOf } from '../../../../src/batch/index.ts';
+import { open, rowsOf, send, startApi } from '../../../support/api.ts';
 import { podOf } from '../../../support/collected-lines.ts';
 import { type CollectedLine, collectedBatches, collectedRequest } from '../../../support/ingest.ts';
 
@@ -40,8 +40,8 @@ async function startPods(t: TestContext, topics: Record<string, object> = {}) {
   };
 }
 
-test('a compact record has the line, its pod and its time, and the resource stands once', async (t) => {
-  const { post, rows } = await startPods(t);
+test('a compact record has the line, its pod and its time, and the log stores the resource once', async (t) => {
+  const { api, post, rows } = await startPods(t);
   await post([lineOf('shop', 'one'), lineOf('shop', 'two')], 'pods');
   const time = { key: 'otlp.time', value: String(NANOS) };
   const resource = {
@@ -53,8 +53,22 @@ test('a compact record has the line, its pod and its time, and the resource stan
     (await rows('pods')).map(({ key, value, headers }) => [key, value, headers]),
     [
       ['shop/a/main', 'one', [time, resource, fields]],
-      ['shop/a/main', 'two', [time]],
+      ['shop/a/main', 'two', [time, resource, fields]],
     ],
+  );
+  const url = `${api.url}/api/v1/topics/pods/log?offset=1`;
+  assert.deepEqual(rowsOf(await send(url))[0].headers, [time, resource, fields]);
+  const events = await open(url, { headers: { accept: 'text/event-stream' } });
+  let text = '';
+  for await (const chunk of events) {
+    text += chunk;
+    if (/data: .*\n/.test(text)) break;
+  }
+  assert.deepEqual(JSON.parse(/data: (.*)/.exec(text)[1]).headers, [time, resource, fields]);
+  const stored = await api.logger.service.topics.find({ name: 'pods' }).partition(0).readBatches(0, 1);
+  assert.deepEqual(
+    Array.from(recordsOf(await plainBatches(stored, 1)), ({ headers }) => headers.length),
+    [3, 1],
   );
 });
 

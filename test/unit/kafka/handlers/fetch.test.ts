@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { recordsOf } from '../../../../src/batch/index.ts';
+import { compressedBatch, recordsOf } from '../../../../src/batch/index.ts';
 import { errorNameOf } from '../../../../src/kafka/errors.ts';
 import { ProducerTable } from '../../../../src/log/tables/producers.ts';
 import { encodeSnapshot } from '../../../../src/log/tables/snapshot.ts';
+import { podOf } from '../../../support/collected-lines.ts';
+import { collectedBatches } from '../../../support/ingest.ts';
 import { batchOf } from '../../../support/kafka-batches.ts';
 import type { KafkaClient } from '../../../support/kafka-client.ts';
 import { producing, servedLog } from '../../../support/kafka-log.ts';
@@ -76,6 +78,20 @@ describe('Fetch', () => {
       });
     const stored = await kafka.log.read(0, { maxBytes: 1_000, below: 3 });
     assert.deepEqual((await answerTo(client)).records, Buffer.concat(stored));
+  });
+
+  test('gives compact lines their labels and no compression, within the limit and the memory that it has taken', async (t) => {
+    const { connect, kafka, service } = await servedLog(t);
+    const resource = { ...podOf('shop', 'a'), large: 'x'.repeat(10_000) };
+    const lines = Array.from({ length: 300 }, (_, at) => ({ resource, nanos: 10n ** 18n, line: `${at}` }));
+    const bytes = await compressedBatch(collectedBatches(lines)[0], 1);
+    await kafka.partition.appendBatch({ bytes, count: 300, producer: null });
+    const account = service.memory.of('newResponses');
+    const { mock } = t.mock.method(account, 'add');
+    const { records, values } = await answerTo(await connect(), { offset: 10 });
+    assert.deepEqual([values[0], values.length], ['10', 97]);
+    assert.ok([...recordsOf([records])].every(({ headers }) => headers.length === 3));
+    assert.ok(mock.calls[0].arguments[0] >= records.length && records.length <= 1_000_000);
   });
 
   test('returns at least one batch, however small the limit', async (t) => {
