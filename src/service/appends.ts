@@ -24,13 +24,13 @@ import {
   type TopicSettings,
 } from '../log/index.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
-import type { OfferedBatch } from './types.ts';
+import type { AddressedBatch, OfferedBatch } from './types.ts';
 
 export interface AppendsParts {
   readonly log: Pick<Log, 'lastTimestampMs' | 'tables' | 'judge'>;
   /** Why the log cannot rise to this format level; null if it can, or has. */
   readonly formatObstacle: (level: number) => string | null;
-  readonly replicated: Pick<ReplicatedLog, 'propose' | 'time'>;
+  readonly replicated: Pick<ReplicatedLog, 'propose' | 'proposeAll' | 'time'>;
   /** The error for an append to the partition with this number while too much is kept; otherwise null. */
   readonly lackOfRoom: (number: number, isTombstones: boolean) => LoggerError | null;
   readonly clock: Pick<Clock, 'after'>;
@@ -57,6 +57,21 @@ export class Appends {
   appendBatch(batch: OfferedBatch, number: number, settings: TopicSettings): Promise<AppendResult> {
     stampTime(batch.bytes, this.#time(), number, settings.timestampType === 'CreateTime');
     return this.#propose(batch, settings);
+  }
+
+  /** Implements `Topics.appendAll`. */
+  async appendAll(batches: readonly AddressedBatch[]): Promise<AppendResult> {
+    if (this.#isClosed) throw new LoggerError('shutting-down');
+    const timeMs = this.#time();
+    for (const { batch, number, settings } of batches) {
+      stampTime(batch.bytes, timeMs, number, settings.timestampType === 'CreateTime');
+      const refusal = this.#refusalOf(batch, settings, false);
+      if (refusal !== null) throw refusal;
+    }
+    const proposed = this.#parts.replicated.proposeAll(batches.map(({ batch }) => batch.bytes));
+    const result = await this.#withinDeadline(proposed);
+    for (const { batch } of batches) this.#parts.onAppended(batch.count, batch.bytes.length);
+    return result;
   }
 
   /** False while appends to the partition with this number are refused because it keeps too much. */
@@ -98,15 +113,20 @@ export class Appends {
     if (this.#isClosed) throw new LoggerError('shutting-down');
     const { bytes: batch, count, producer } = offered;
     const isTombstones = settings.compacts && hasOnlyTombstones(offered);
-    const refusal =
-      refusalOf(offered, settings) ??
-      timeRefusalOf(offered, settings, this.#lastTimestampMs) ??
-      this.#parts.lackOfRoom(topicOf(batch), isTombstones);
+    const refusal = this.#refusalOf(offered, settings, isTombstones);
     if (refusal !== null && !this.#isRepeat(offered)) throw refusal;
     const settled = this.#parts.replicated.propose(batch, count, producer, isTombstones);
     const result = await this.#withinDeadline(settled);
     this.#parts.onAppended(count, batch.length);
     return result;
+  }
+
+  #refusalOf(offered: OfferedBatch, settings: TopicSettings, isTombstones: boolean): LoggerError | null {
+    return (
+      refusalOf(offered, settings) ??
+      timeRefusalOf(offered, settings, this.#lastTimestampMs) ??
+      this.#parts.lackOfRoom(topicOf(offered.bytes), isTombstones)
+    );
   }
 
   /** A batch that was stored before the settings changed must not be called refused when its producer repeats it. */

@@ -21,6 +21,7 @@ import { caughtUp, reachedOrRuledOut } from './certainty.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 import { TimeSearch } from './time-search.ts';
 import type {
+  AddressedBatch,
   OfferedBatch,
   PartitionLog,
   ReadResult,
@@ -167,6 +168,11 @@ export class PartitionAccess implements PartitionLog {
   appendBatch(batch: OfferedBatch): Promise<AppendResult> {
     this.#requireNotReplaced();
     return this.#parts.appends.appendBatch(batch, this.#place.number, this.settings);
+  }
+
+  address(batch: OfferedBatch): AddressedBatch {
+    this.#requireNotReplaced();
+    return { batch, number: this.#place.number, settings: this.settings };
   }
 
   requireCurrentCommit(): void {

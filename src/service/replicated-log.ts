@@ -52,6 +52,8 @@ export interface ReplicatedLog {
     producer: ProducerStamp | null,
     isTombstones?: boolean,
   ): Promise<AppendResult>;
+  /** As `propose`, for batches without a producer. A refusal stores none. The result has the offset of the first and the count of all. */
+  proposeAll(batches: readonly Buffer[]): Promise<AppendResult>;
   /** Hands leadership to `to`, or to the most caught-up follower. Rejects with not-leader or transfer-impossible. */
   transfer(to: string | null, reason?: TransferReason): Promise<{ epoch: number; to: string }>;
   /** Resolves once it is certain that this logger leads now; rejects with not-leader or outcome-unknown. */

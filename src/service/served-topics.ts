@@ -17,6 +17,7 @@ export type ServedTopicsParts = TopicsParts &
 
 export class ServedTopics extends CommittedTopics implements Topics {
   readonly autoCreates: boolean;
+  readonly appendAll: Topics['appendAll'];
   readonly #defaultPartitions: () => number;
   readonly #changes: TopicChanges;
   readonly #announce: () => Promise<void>;
@@ -30,6 +31,7 @@ export class ServedTopics extends CommittedTopics implements Topics {
     const settingBounds = () => ({ majority: majorityOf(replicated.members.length) });
     this.#defaultPartitions = parts.defaultPartitions;
     this.autoCreates = parts.autoCreateTopics;
+    this.appendAll = (batches) => parts.appends.appendAll(batches);
     this.#changes = new TopicChanges({ ...parts, topics: this, settingBounds });
     this.#announce = announcing(parts);
     this.#autoCreation = new AutoCreation(parts, this);

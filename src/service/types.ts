@@ -37,6 +37,13 @@ export interface OfferedBatch {
   readonly createTimes?: TimeRange | undefined;
 }
 
+/** A batch with the number and the settings of its partition. */
+export interface AddressedBatch {
+  readonly batch: OfferedBatch;
+  readonly number: number;
+  readonly settings: TopicSettings;
+}
+
 /** Consecutive committed records, and the offset at which to continue. */
 export interface ReadResult {
   /** Whole batches without compression. They may also hold records before the offset that was asked for, and from `next` on. */
@@ -174,6 +181,8 @@ export interface PartitionLog {
    * producer-moved, shutting-down; record-too-large if the batch exceeds `max.message.bytes`.
    */
   appendBatch(batch: OfferedBatch): Promise<AppendResult>;
+  /** For `Topics.appendAll`, which must follow without a wait. Throws if the topic was deleted. */
+  address(batch: OfferedBatch): AddressedBatch;
   /**
    * Returns committed records from `offset` on, with gaps only below `gapsBelow`: at least one if `offset` is below the commit, even above `maxBytes`. Rejects
    * with offset-gone (extra: first, commit), and as `requireReached`. Compact lines have all their labels.
@@ -314,6 +323,11 @@ export interface Topics {
    * Rejects as `append`.
    */
   route(parent: ServedTopic, key: string): Promise<ServedTopic>;
+  /**
+   * Stores one or more batches without a producer, of any partitions, or refuses all of them: a sender can only repeat its whole request.
+   * Resolves with the offset of the first and the count of all. Rejects as `PartitionLog.appendBatch`.
+   */
+  appendAll(batches: readonly AddressedBatch[]): Promise<AppendResult>;
   /** Why `route` can create no further topic; null if it can. Every logger knows it. */
   readonly shortage: string | null;
   /** Deletes those of the topics that every call of the last minute has found empty, and resolves with them. Rejects as `append`. */

@@ -7,6 +7,7 @@ const CONTENT = 'src/log/segments/content.ts';
 const RECLAIM = 'src/cleaner/reclaim.ts';
 const CLEANER = 'src/cleaner/cleaner.ts';
 const CHANGES = 'src/service/topic-changes.ts';
+const PROPOSALS = 'src/logger/driver/proposals.ts';
 const GROUPS = 'src/service/groups.ts';
 
 const fitness: Command = { tests: ['test/unit/leadership/fitness.test.ts'] };
@@ -137,6 +138,25 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       'roomBytes + freedBytes',
       'roomBytes',
       reclaim,
+    ],
+    'the batches of a request are admitted one by one': [
+      'src/api/ingest/store.ts',
+      'batches.length > 1 &&',
+      'false &&',
+      { tests: ['test/unit/api/ingest/destinations.test.ts'] },
+    ],
+    'the batches of a request get room one by one': [
+      PROPOSALS,
+      "this.#log.append(batches, 'proposed');",
+      "for (const batch of batches) this.#log.append([batch], 'proposed');",
+      full,
+    ],
+    'only the first topic of a request must exist': [PROPOSALS, '!batches.every(', '!batches.some(', full],
+    "a request with several batches ignores its topics' limits": [
+      'src/service/appends.ts',
+      'if (refusal !== null) throw refusal;',
+      '',
+      full,
     ],
     'the lists of packs count as a gain': [RECLAIM, ' - listed * PACK_LISTED_BYTES', '', reclaim],
   };

@@ -186,6 +186,12 @@ export class TestLogger {
     for (const handler of this.#onRole) handler(role, 'test');
   }
 
+  #takeRefusal(): Promise<never> | null {
+    const { refusal } = this;
+    this.refusal = null;
+    return refusal && Promise.reject(refusal);
+  }
+
   #requireLeading(): void {
     if (this.role.kind !== 'leader') throw new LoggerError('not-leader');
   }
@@ -224,11 +230,8 @@ export class TestLogger {
         handler(this.role, 'start');
       },
       onCommit: (handler) => void this.#onCommit.push(handler),
-      propose: (...batch) => {
-        const { refusal } = this;
-        this.refusal = null;
-        return refusal === null ? this.#proposals.propose(...batch) : Promise.reject(refusal);
-      },
+      propose: (...batch) => this.#takeRefusal() ?? this.#proposals.propose(...batch),
+      proposeAll: (batches) => this.#takeRefusal() ?? this.#proposals.proposeAll(batches),
       confirmLeadership: async () => {
         this.#requireLeading();
         if (this.isReplaced) throw new LoggerError('outcome-unknown');

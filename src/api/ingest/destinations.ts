@@ -36,7 +36,7 @@ interface Opened extends Destination {
   readonly log: PartitionLog;
 }
 
-/** More than a log has partitions. The lines of further ones go to the main topic. */
+/** That are open at a time. Each has a buffer. */
 const NAMESPACES_MAX = 1024;
 /** For the open batches of all namespaces together. */
 const OPEN_BYTES_MAX = 4 * 1024 * 1024;
@@ -62,7 +62,8 @@ export class Destinations implements Router, Filling<RoutedBatch> {
   *of(namespace: string): Steps<Destination> {
     const { route } = this.#options;
     if (route === null) return this.main;
-    if (!this.#byNamespace.has(namespace) && this.#byNamespace.size < NAMESPACES_MAX) {
+    if (!this.#byNamespace.has(namespace)) {
+      if (this.#byNamespace.size === NAMESPACES_MAX) this.#forget();
       this.waiting = async () => {
         this.waiting = null;
         const log = await route(namespace);
@@ -93,6 +94,13 @@ export class Destinations implements Router, Filling<RoutedBatch> {
       this.#collect(opened);
     }
     this.#otherBytes = 0;
+  }
+
+  #forget(): void {
+    this.close();
+    this.#byNamespace.clear();
+    this.#byTopic.clear();
+    this.#byTopic.set(this.main.log.topicId, this.main);
   }
 
   #collect({ sink, log }: Opened): void {

@@ -107,7 +107,7 @@ async function storeBody(
   const result =
     stored.length === 0
       ? { offset: log.offsets.commit, count: 0, epoch: service.cluster.epoch }
-      : await store(stored).catch(isByNamespace ? throwRetryable : null);
+      : await store(stored, service.topics).catch(isByNamespace ? throwRetryable : null);
   for (const topicId of new Set(stored.map((batch) => batch.log.topicId))) searches.indexTopic(topicId);
   if (oversized > 0) onOversized(format, oversized);
   return { answer: answer(result, oversized, destinations.main.recordBytes), count: result.count };

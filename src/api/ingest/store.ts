@@ -1,13 +1,15 @@
-// Appends the batches of one request. A failover may keep only the first few of them. A repeat with the same producer header fields then
-// finds those in the log, and adds the others.
+// Appends the batches of one request. Without a producer, they are admitted or refused together. A failover may keep only the first few of
+// them. A repeat with the same producer header fields then finds those in the log, and adds the others.
 import { HEADER_SIZE_BYTES, isCompressed, plainBatch, readHeader } from '../../batch/index.ts';
 import type { AppendResult } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
-import type { OfferedBatch, PartitionLog } from '../../service/index.ts';
+import type { OfferedBatch, PartitionLog, Topics } from '../../service/index.ts';
 import type { RoutedBatch } from './destinations.ts';
 
 /** Resolves with the offset and epoch of the first batch, of which there must be one, and the count of all. */
-export async function store(batches: readonly RoutedBatch[]): Promise<AppendResult> {
+export async function store(batches: readonly RoutedBatch[], topics: Topics): Promise<AppendResult> {
+  if (batches.length > 1 && batches[0]?.producer === null)
+    return topics.appendAll(batches.map((batch) => batch.log.address(batch)));
   const results: AppendResult[] = [];
   // One at a time: if other records have these sequences, nothing of this request may be stored.
   for (const batch of batches) {

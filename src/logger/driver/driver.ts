@@ -181,6 +181,11 @@ export class ReplicationDriver implements ReplicatedLog {
     return this.#proposals.propose(batch, count, producer, isTombstones);
   }
 
+  proposeAll(batches: readonly Buffer[]): Promise<AppendResult> {
+    if (this.#stopped) return Promise.reject(new LoggerError('shutting-down'));
+    return this.#proposals.proposeAll(batches);
+  }
+
   async transfer(
     to: string | null,
     reason: TransferReason = 'transfer',

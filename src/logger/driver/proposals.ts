@@ -1,7 +1,14 @@
 // An append on the leader: checked against the producer table (rule 9), stamped, appended, then awaited until it is committed. During a
 // transfer, appends are held: they are refused if another logger takes over, which sends the clients there, and continue here if not.
 
-import { contentCrc, type ProducerStamp, SEQUENCE_MODULUS, stampBatch, topicOf } from '../../batch/index.ts';
+import {
+  contentCrc,
+  type ProducerStamp,
+  readHeader,
+  SEQUENCE_MODULUS,
+  stampBatch,
+  topicOf,
+} from '../../batch/index.ts';
 import type { AppendResult } from '../../contract/index.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
 import type { Log, LogOffset } from '../../log/index.ts';
@@ -64,11 +71,20 @@ export class Proposals {
     producer: ProducerStamp | null,
     isTombstones = false,
   ): Promise<AppendResult> {
+    return this.#asLeader((epoch) => this.#append(batch, count, producer, isTombstones, epoch));
+  }
+
+  /** Implements `ReplicatedLog.proposeAll`. */
+  proposeAll(batches: readonly Buffer[]): Promise<AppendResult> {
+    return this.#asLeader((epoch) => this.#appendAll(batches, epoch));
+  }
+
+  #asLeader(append: (epoch: number) => Promise<AppendResult>): Promise<AppendResult> {
     if (this.#epoch === null) return Promise.reject(notLeading());
-    if (!this.#holding) return this.#append(batch, count, producer, isTombstones, this.#epoch);
+    if (!this.#holding) return append(this.#epoch);
     if (this.#held.length >= HELD_MAX) return Promise.reject(new LoggerError('overloaded'));
     return new Promise((resolve, reject) => {
-      const run = (): void => resolve(this.propose(batch, count, producer, isTombstones));
+      const run = (): void => resolve(this.#asLeader(append));
       this.#held.push({ run, reject });
     });
   }
@@ -98,6 +114,22 @@ export class Proposals {
     this.#log.append([batch], isTombstones ? 'tombstones' : 'proposed');
     const settled = this.#pending.wait(end + count, result, false);
     this.#appended(this.#log.end);
+    return settled;
+  }
+
+  async #appendAll(batches: readonly Buffer[], epoch: number): Promise<AppendResult> {
+    const { end: start, tables } = this.#log;
+    if (!batches.every((batch) => tables.atEnd.isOpen(topicOf(batch)))) return this.#refuseDeleted(epoch);
+    let end = start;
+    for (const batch of batches) {
+      stampBatch(batch, end, epoch);
+      end += readHeader(batch, 0).count;
+    }
+    const result = { offset: tables.endOf(topicOf(batches[0] as Buffer)), count: end - start, epoch };
+    // In one call, the log finds room for all or for none.
+    this.#log.append(batches, 'proposed');
+    const settled = this.#pending.wait(end, result, false);
+    this.#appended(end);
     return settled;
   }
 

@@ -46,6 +46,7 @@ async function leader(t, { retentionBytes = 0, formatObstacle = (_level) => null
     onCommit: (handler) => handlers.push(handler),
     confirmLeadership: async () => {},
     propose: (...batch) => proposals.propose(...batch),
+    proposeAll: (batches) => proposals.proposeAll(batches),
   };
   const parts = { log, replicated, formatObstacle };
   const appends = new Appends({
@@ -340,4 +341,39 @@ test('endless changes of settings leave room for the deletion of a topic', async
   await service.topics.delete('debug');
   await clean();
   assert.ok(log.sizeBytes < VOLUME_BYTES / 4, `${log.sizeBytes} bytes are left`);
+});
+
+const appendAll = ({ service, partition }, ...names: string[]) =>
+  service.topics.appendAll(
+    names.map((name) => partition(name).address(offered([{ key: Buffer.from('k'), value: VALUE }], null))),
+  );
+
+test('batches that are appended together get room together', async (t) => {
+  const logger = await leader(t);
+  const { log, service, leaveRoom, partition } = logger;
+  await service.topics.create('other');
+  await leaveRoom(2.5 * VALUE.length);
+  const { end } = log;
+  await assert.rejects(appendAll(logger, 'test', 'other', 'test'), FULL);
+  assert.equal(log.end, end);
+  assert.deepEqual(await appendAll(logger, 'other', 'test'), { offset: 0, count: 2, epoch: 1 });
+  assert.deepEqual([partition('test').offsets.commit, partition('other').offsets.commit], [1, 1]);
+});
+
+test('a topic that keeps too much, or is deleted during a transfer, refuses the batches beside its own', async (t) => {
+  const logger = await leader(t, { retentionBytes: 4 * SEGMENT_BYTES });
+  const { service, write, clean, partition, proposals } = logger;
+  await service.topics.create('state', COMPACT);
+  await service.topics.create('other');
+  for (let at = 0; at < 50; at += 1) await write('state', `k${at}`);
+  await clean();
+  await assert.rejects(appendAll(logger, 'test', 'state'), { message: /DLOG_RETENTION_BYTES/ });
+
+  proposals.hold(true);
+  const deletion = service.topics.delete('other');
+  await sleep(0);
+  const appending = appendAll(logger, 'test', 'other');
+  proposals.hold(false);
+  await Promise.all([deletion, assert.rejects(appending, { code: 'unknown-topic' })]);
+  assert.equal(partition('test').offsets.end, 0);
 });

@@ -118,6 +118,31 @@ test('a compacted topic refuses lines, of which it would keep one for each conta
   assert.match((await post([lineOf('shop', 'one')], 'table')).text, /key-required/);
 });
 
+test('a request that one of its topics refuses stores nothing, so its repeat stores each line once', async (t) => {
+  const { api, post, values } = await startPods(t);
+  const lines = ['shop', 'data', 'web'].map((namespace) => lineOf(namespace, 'one'));
+  await post(lines);
+  const { topics } = api.service;
+  // The second topic is deleted after the request has found it.
+  const route = topics.route.bind(topics);
+  const { mock } = t.mock.method(topics, 'route');
+  mock.mockImplementationOnce((...given) => topics.delete('pods.data').then(() => route(...given)), 2);
+  assert.equal((await post(lines)).status, 503);
+  assert.equal((await post(lines)).status, 200);
+  assert.deepEqual(await Promise.all(['pods.shop', 'pods.data', 'pods.web'].map(values)), [
+    ['one', 'one'],
+    ['one'],
+    ['one', 'one'],
+  ]);
+});
+
+test('the lines of a namespace reach its topic after any number of other namespaces', async (t) => {
+  const { post, values } = await startPods(t);
+  const others = Array.from({ length: 1100 }, (_, at) => lineOf(`no name ${at}`, 'other'));
+  await post([lineOf('shop', '1'), ...others, lineOf('data', '2'), lineOf('shop', '3'), lineOf('', '4')]);
+  assert.deepEqual(await Promise.all(['pods.shop', 'pods.data'].map(values)), [['1', '3'], ['2']]);
+});
+
 test('a record with very large labels keeps the JSON form', () => {
   const [line, large] = [lineOf('shop', 'one'), 'x'.repeat(LABEL_MAX_BYTES)];
   const batches = collectedBatches([

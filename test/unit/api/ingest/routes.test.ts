@@ -110,11 +110,12 @@ test('the partition is chosen by a parameter, and for OTLP by a header field', a
   );
 });
 
-test('a request of which only a part was stored has an unknown outcome', async (t) => {
+test("a producer's request of which only a part was stored is not refused, but completed", async (t) => {
   const api = await startApi(t, LARGE);
   const append = t.mock.method(api.logger.partition, 'appendBatch');
   append.mock.mockImplementationOnce(() => Promise.reject(new LoggerError('disk-full')), 1);
-  assertProblem(await lines(api, `${'x'.repeat(9999)}\n`.repeat(150)), 'outcome-unknown');
+  const { status } = await lines(api, 'a\n'.repeat(RECORDS_PER_APPEND_MAX + 1), PRODUCER);
+  assert.deepEqual([status, api.logger.partition.offsets.commit], [200, RECORDS_PER_APPEND_MAX + 1]);
 });
 
 test('a producer cannot send more batches at once than the log remembers', async (t) => {
