@@ -114,7 +114,10 @@ const FAILURE = object({ code: text, detail: text });
 
 export const SEARCH_HINT = object(
   {
-    code: { ...text, description: '`unknown-field`, `foreign-syntax` or `incomparable-unit`' },
+    code: {
+      ...text,
+      description: '`unknown-field`, `hidden-field`, `foreign-syntax` or `incomparable-unit`',
+    },
     detail: { ...text, description: 'A sentence for people. It may quote the query and the records' },
     query: { ...text, description: 'A corrected query to try' },
   },

@@ -18,17 +18,21 @@ import { START_MS } from './search-model.ts';
 
 /**
  * `inputs` are those of `encodeBatch`, or a batch. With `joinedRows`, the records get small blocks of that size, which one block then takes
- * in as far as it can.
+ * in as far as it can. `writtenBy` has the classes of the version that writes the blocks.
  */
-export async function indexed(inputs, { joinedRows = Number.POSITIVE_INFINITY, ...sizes } = {}) {
+export async function indexed(
+  inputs,
+  { joinedRows = Number.POSITIVE_INFINITY, writtenBy = { BlockWriter, Records }, ...sizes } = {},
+) {
   const batch = Buffer.isBuffer(inputs)
     ? inputs
     : encodeBatch(inputs, { timestampMs: START_MS, producer: null });
   const records = await Records.of(batch, readHeader(batch, 0), USUAL_READING);
+  const toWrite = await writtenBy.Records.of(batch, readHeader(batch, 0), USUAL_READING);
   const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
-  const writerAt = (from) => new BlockWriter(from, { ...SIZES, ...sizes });
+  const writerAt = (from) => new writtenBy.BlockWriter(from, { ...SIZES, ...sizes });
   const written = (writer, from, to, isFinal) => {
-    for (let place = from; place < to; place += 1) writer.add(records, place);
+    for (let place = from; place < to; place += 1) writer.add(toWrite, place);
     const known = { to, firstLogMs: 1, lastLogMs: 1, storedBytes: 1, batchBytesMax: 1, isFinal };
     writeFileSync(`${directory}/block`, atOnce(writer.finish(known)).bytes);
     return new OpenBlock(readBlock(`${directory}/block`));

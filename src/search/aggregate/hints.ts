@@ -1,11 +1,11 @@
-// Explains an empty answer: a foreign syntax, an unknown field, or a range that no value can be compared with.
+// Explains an empty answer: a foreign syntax, an unknown field, a field that the source hides, or a range that no value can be compared with.
 //
 // Each suspicion is tested by a small search for a record that would refute it, without the period and the other terms. So a correct
 // query gets no hint just because nothing has happened. These searches are bounded, and never read from a bucket.
 import type { SearchHint } from '../../contract/search.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
-import { fieldsOfSource } from '../fields/source.ts';
+import { EXTRACTED, fieldsOfSource, isSourceField } from '../fields/source.ts';
 import type { Collector } from '../protocol/types.ts';
 import { foreignHintOf } from '../query/foreign.ts';
 import { NO } from '../query/match-mask.ts';
@@ -44,6 +44,13 @@ const SPELLINGS: readonly (readonly [RegExp, (...parts: string[]) => string])[] 
 ];
 
 const escaped = (text: string): string => text.replace(/[^\w]/g, '\\$&');
+
+/** The same query on the line's own field. */
+function replacedIn(syntax: Syntax, field: string): Syntax {
+  if ('operands' in syntax)
+    return { ...syntax, operands: syntax.operands.map((one) => replacedIn(one, field)) };
+  return 'field' in syntax && syntax.field === field ? { ...syntax, field: field + EXTRACTED } : syntax;
+}
 
 class Diagnosis {
   readonly #partitions: readonly WalkParts[];
@@ -135,6 +142,7 @@ class Diagnosis {
     const foreign = foreignHintOf(this.#text);
     if (foreign !== null) return this.#add(foreign);
     const terms = wantedTermsOf(queryOf(this.#text).syntax);
+    yield* this.#explainHidden(terms.filter((term): term is FieldTerm => isSourceField(term.field ?? '')));
     const words = this.#text.replace(/"[^"]*"/g, '""').match(PLAIN_WORDS) ?? [];
     const named = terms.filter((term): term is FieldTerm => !ALWAYS_KNOWN.includes(term.field ?? 'message'));
     const unknown = new Set<string>();
@@ -158,6 +166,32 @@ class Diagnosis {
       // The sentence still helps.
     }
     this.hints.push(hint);
+  }
+
+  /** The source wins over a line's own field of the same name. */
+  async *#explainHidden(terms: readonly FieldTerm[]): Steps<void> {
+    const hidden = new Set<string>();
+    for (const term of terms.slice(0, TERMS_MAX)) {
+      const { field } = term;
+      if (hidden.has(field) || (yield* this.#find({ ...term, field: field + EXTRACTED })) !== 'some')
+        continue;
+      // If sources have the value too, the line's field must make a difference to the whole query.
+      const { syntax } = queryOf(this.#text);
+      const isMeant =
+        (yield* this.#find(term)) !== 'some' ||
+        ((yield* this.#find(replacedIn(syntax, field))) === 'some' && (yield* this.#find(syntax)) !== 'some');
+      if (isMeant) hidden.add(field);
+    }
+    if (hidden.size === 0) return;
+    const names = [...hidden].map(escaped).join('|');
+    const written = new RegExp(String.raw`(?<=^|[\s("+!-])(?:${names})(?="?\s*[:=<>!])`, 'g');
+    this.#add({
+      code: 'hidden-field',
+      detail: [...hidden]
+        .map((field) => `${field} means the source of a line. The line's own field is ${field}${EXTRACTED}.`)
+        .join(' '),
+      query: this.#text.replace(written, `$&${EXTRACTED}`),
+    });
   }
 
   async *#explainField(term: FieldTerm, found: Found, isProse: boolean): Steps<void> {

@@ -2,7 +2,7 @@
 // counted from the block's first.
 
 import { CRITICAL_FIELD, namesFor } from '../fields/entry.ts';
-import { isReservedForPods, isSourceField, isSourceName } from '../fields/source.ts';
+import { EXTRACTED, isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
 import { readPlanes } from './codes.ts';
@@ -217,16 +217,14 @@ export class OpenBlock implements Disposable {
   columnsOf(field: string): Column[] {
     const inLines = this.#columnsInLines(field);
     if (!isSourceField(field)) return inLines;
-    const ofSources = (name: string): Column[] =>
-      this.sourceColumns.filter(({ layout }) => layout.name === name);
-    const own = ofSources(field);
-    const reserving = [...own, ...(isReservedForPods(field) ? ofSources('pod') : [])];
-    // Where all records are pods' lines, their own fields need not be read.
-    const isReserved = (): boolean => reserving.some(({ codes }) => !codes.includes(MISSING));
-    const others =
-      inLines.length === 0 || isReserved() ? [] : inLines.map((column) => column.without(reserving));
+    const own = this.sourceColumns.filter(({ layout }) => layout.name === field);
     // Of a source, only labels can be in the rest.
-    return [...own, ...others, ...(isSourceName(field) ? [] : this.#restWith([field]))];
+    if (!isSourceName(field)) own.push(...this.#restWith([field]));
+    const all = [...own, ...remainderOf(inLines, own)];
+    if (field !== 'service') return all;
+    // Blocks of 0.5.0 have no service for a pod whose source lacks one, so the records decide.
+    const unrecognized = remainderOf(this.#named([field + EXTRACTED]), all);
+    return [...all, ...unrecognized.map((column) => column.asUnknown())];
   }
 
   #columnsInLines(field: string): Column[] {
@@ -252,6 +250,15 @@ export class OpenBlock implements Disposable {
     const isInRest = (name: string): boolean => this.placesOf(hashOfName(name)).parts?.length !== 0;
     return this.columns.filter(({ layout }) => layout.role === 'rest' && names.some(isInRest));
   }
+}
+
+/** The columns, in the rows where `winners` have no value. An empty one is dropped: it would keep a search from using the summary. */
+function remainderOf(columns: Column[], winners: readonly Column[]): Column[] {
+  if (columns.length === 0 || winners.length === 0) return columns;
+  if (winners.some(({ codes }) => !codes.includes(MISSING))) return [];
+  return columns
+    .map((column) => column.without(winners))
+    .filter(({ codes }) => codes.some((code) => code !== MISSING));
 }
 
 /** Whether its name is that of a field in the records. */

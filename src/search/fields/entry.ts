@@ -2,15 +2,7 @@
 import type { Level } from '../../contract/search.ts';
 import type { Fields } from './json.ts';
 import { PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
-import {
-  EXTRACTED,
-  isSourceField,
-  isSourceName,
-  labelOfField,
-  reserves,
-  type Source,
-  valueIn,
-} from './source.ts';
+import { EXTRACTED, isSourceField, isSourceName, labelOfField, type Source, valueIn } from './source.ts';
 import { isOfShipper, SHIPPED_LABELS, type Wrapping } from './wrappings.ts';
 
 export interface Entry extends Fields {
@@ -55,7 +47,7 @@ export const isEnvelope = ({ names, wrapping, lineFrom, lineTo }: Entry, field: 
   field >= lineTo || (wrapping !== null && field < lineFrom && isOfShipper(wrapping, names[field] as string));
 
 /**
- * The names that a field of a query stands for, unless the source reserves it. Labels, OTLP's attributes and the members of its body need
+ * The names that a field of a query stands for, unless the source has it. Labels, OTLP's attributes and the members of its body need
  * no prefix.
  */
 export function namesFor(field: string): readonly string[] {
@@ -69,6 +61,7 @@ export function namesFor(field: string): readonly string[] {
     PUSHED_LABEL + field,
     PUSHED_METADATA + field,
     ...(SHIPPED_LABELS.get(field) ?? []),
+    ...(isSourceField(field) ? [field + EXTRACTED] : []),
     ...(isSourceName(own) ? [`attributes.${own}`, `body.${own}`] : []),
   ];
 }
@@ -93,10 +86,8 @@ export function readerOf(field: string): (entry: Entry) => readonly string[] {
   };
   if (isSourceField(field))
     return (entry) => {
-      const { source } = entry;
-      if (source === null || !reserves(source, field)) return read(entry);
-      const value = valueIn(source, field);
-      return value === undefined ? [] : [value];
+      const value = entry.source === null ? undefined : valueIn(entry.source, field);
+      return value === undefined ? read(entry) : [value];
     };
   if (field !== 'log' && field !== 'msg') return read;
   // People know these names from the raw line, but `unwrap` removes them.

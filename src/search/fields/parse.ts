@@ -7,7 +7,7 @@ import type { Origin } from './origin.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK } from './roles.ts';
 import { type Skimmed, skimJson } from './skim.ts';
-import { EXTRACTED, isSourceField, reserves, valueIn } from './source.ts';
+import { EXTRACTED, firstName, isExtracted, isSourceField, valueIn } from './source.ts';
 
 /** For the index. It is the entry of `entryOf`, but without the fields that go to `skimmed`, and without the line itself in `jsonLines`. */
 export function skimmedEntryOf(
@@ -95,10 +95,11 @@ const NANOS_PER_MS_DIGITS = 6;
 function finished(entry: Entry, headers: Headers | null): Entry {
   const { names, values, source } = entry;
   entry.lineTo = names.length;
-  if (source !== null && reserves(source, 'service')) entry.service = source.names.service ?? null;
+  if (source !== null && isExtracted(source, 'service'))
+    entry.service = source.names.service ?? firstName(values[names.indexOf('service')]) ?? null;
   for (let field = 0; source !== null && field < names.length; field += 1) {
     const name = names[field] as string;
-    if (!(isSourceField(name) ? reserves(source, name) : isPushedName(name))) continue;
+    if (!(isSourceField(name) ? isExtracted(source, name) : isPushedName(name))) continue;
     if (field >= entry.lineFrom || values[field] !== valueIn(source, name)) names[field] = name + EXTRACTED;
   }
   if (headers === null) return entry;

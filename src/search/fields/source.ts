@@ -130,12 +130,12 @@ export function fieldsOfSource(source: Source): Pairs {
   return fields;
 }
 
-/** On a pod's line, these mean the source even if it lacks them. A missing stream may still be in a runtime's prefix within the line. */
-export const isReservedForPods = (field: string): boolean => field !== 'stream' && isSourceField(field);
-
-/** Whether this field means the source, and not the line's own field of that name. */
-export const reserves = (source: Source, field: string): boolean =>
-  (source.names.pod !== undefined && isReservedForPods(field)) || valueIn(source, field) !== undefined;
+/**
+ * Whether a line's own field with this name of the source gets EXTRACTED. On a pod's line it does even if the source lacks the name, so that
+ * the field keeps its name when a shipper adds the label. A missing stream may still be in a runtime's prefix within the line.
+ */
+export const isExtracted = (source: Source, field: string): boolean =>
+  (source.names.pod !== undefined && field !== 'stream') || valueIn(source, field) !== undefined;
 
 // To make a source takes longer than to parse its line, so they are cached by the fields that they were made of.
 

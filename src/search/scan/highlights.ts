@@ -2,7 +2,7 @@
 import { RE2JS } from 're2js';
 import { Expression } from '../expression.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
-import { isSourceField, reserves } from '../fields/source.ts';
+import { EXTRACTED, isSourceField, valueIn } from '../fields/source.ts';
 import { queryOf } from '../query/query.ts';
 import { type Term, wantedTermsOf } from '../query/syntax.ts';
 import { valueTestOf } from '../query/values.ts';
@@ -93,14 +93,16 @@ function markerOf(term: Term): (entry: Entry, text: string, name: string | null,
   const [{ test, cost }, names, read] = [valueTestOf(term), namesFor(field), readerOf(field)];
   const matches = (value: string, spend: Spend): boolean => spend(value.length * (cost + 1)) && test(value);
   return (entry, text, name, spend) => {
+    const isOfSource =
+      entry.source !== null && isSourceField(field) && valueIn(entry.source, field) !== undefined;
+    if (isOfSource && name === field + EXTRACTED) return [];
     if (name === null ? MESSAGE_NAMES.includes(field) : names.includes(name)) {
       if (!matches(text, spend)) return [];
       const spans = find(text, spend);
       return spans.length > 0 || text === '' ? spans : [[0, text.length]];
     }
     // A plain line shows its fields in its message. Level, service and source have their own places in a row.
-    if (name !== null || field === 'level' || field === 'service') return [];
-    if (entry.source !== null && isSourceField(field) && reserves(entry.source, field)) return [];
+    if (name !== null || field === 'level' || field === 'service' || isOfSource) return [];
     return read(entry).flatMap((value) => (matches(value, spend) ? phraseFinder(value)(text, spend) : []));
   };
 }

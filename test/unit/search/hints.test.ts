@@ -21,6 +21,12 @@ const LINES = [
     user: 'ann',
   }),
   json({ log: 'paid', kubernetes: { namespace_name: 'shop', pod_name: 'cart-0' } }),
+  json({
+    log: 'cluster=pg-main stream=ORDERS service=search pod=cart-0 msg=elected',
+    stream: 'stdout',
+    cluster: 'eu',
+    kubernetes: { namespace_name: 'ops', pod_name: 'db-0', container_name: 'db' },
+  }),
   json({ level: 'info', msg: 'done', res: { statusCode: 200 }, wait_ms: 5, error: null }),
 ];
 
@@ -44,6 +50,14 @@ const MISTAKEN = {
     'severity:error': 'level:error',
     '(ns:shop) AND pod:="cart-0"': '(namespace:shop) AND pod:="cart-0"',
     'colour:red': null,
+  },
+  'hidden-field': {
+    'cluster:pg-main': 'cluster_extracted:pg-main',
+    'cluster:pg-main nothing': 'cluster_extracted:pg-main nothing',
+    'service:search': 'service_extracted:search',
+    'namespace:ops stream:="ORDERS" cluster:pg*':
+      'namespace:ops stream_extracted:="ORDERS" cluster_extracted:pg*',
+    'pod:cart-0 elected': 'pod_extracted:cart-0 elected',
   },
   'incomparable-unit': {
     'latency:>1s': 'latency:>1',
@@ -80,6 +94,9 @@ const CORRECT = [
   'status:418',
   'status:>600 level:fatal service:none',
   'rare:y',
+  'cluster:us',
+  'pod:cart-0 nothing',
+  'pod:cart-0',
   'res:* nothing',
   'class:5xx',
   'took:>1s',

@@ -47,17 +47,11 @@ describe('no line changes its source, its time or its text', () => {
       const entries = await entriesOf(lines.map((text) => ship(text)));
       const expected = name === 'kubectl' ? named : placed;
       for (const [at, entry] of entries.entries()) {
-        const found = SOURCE_NAMES.flatMap((field) => readerOf(field)(entry).map((value) => [field, value]));
-        // Without a stream in the source, the name still means a field of the line.
-        const { stream, ...rest } = Object.fromEntries(found);
-        assert.deepEqual(name === 'kubectl' ? rest : { ...rest, stream }, expected, lines[at]);
+        for (const [field, value] of Object.entries(expected))
+          assert.deepEqual(readerOf(field)(entry), [value], lines[at]);
         assert.deepEqual(entry.source.names, expected, lines[at]);
         assert.deepEqual(streamLabelsOf(entry), streamLabelsOf(entries[0]), lines[at]);
-        assert.deepEqual(
-          [...readerOf('k8s.pod.label.app')(entry), ...readerOf('user')(entry)],
-          [],
-          lines[at],
-        );
+        assert.deepEqual([entry.source.podLabels.size, readerOf('user')(entry)], [0, []], lines[at]);
         assert.deepEqual(
           [entry.line, entry.timeMs, nanosInMs(entry)],
           [lines[at], Date.parse(COLLECTED), 123_456],
@@ -98,9 +92,32 @@ describe("a line's own value", () => {
   it('is found under the name that LogQL gives it', async () => {
     for (const entry of await entriesOf(Object.values(SHIPPERS).map((ship) => ship(FORGERIES[2])))) {
       assert.ok(finds('service_extracted:vault namespace_extracted:bank cluster_extracted:far', entry));
-      assert.ok(!finds('service:vault OR namespace:bank OR cluster:far', entry));
+      assert.ok(!finds('service:vault', entry));
+      assert.equal(finds('namespace:bank', entry), entry.source.names.namespace === undefined);
     }
   });
+
+  for (const field of [...SOURCE_NAMES.filter((name) => name !== 'pod'), 'k8s.pod.label.team'])
+    it(`is found as ${field} only where the source of a pod lacks that`, () => {
+      const bare = { 'k8s.pod.name': 'db' };
+      const full = {
+        ...Object.fromEntries(
+          ['cluster', 'namespace', 'container', 'node', 'statefulset'].map((one) => [
+            `k8s.${one}.name`,
+            'db',
+          ]),
+        ),
+        'k8s.pod.label.team': 'db',
+      };
+      for (const message of [json({ [field]: 'own', msg: 'a' }), `${field}=own msg=a`]) {
+        const without = read({ message, resource: { attributes: bare } });
+        const attributes = { 'log.iostream': 'stdout' };
+        const within = read({ message, attributes, resource: { attributes: { ...bare, ...full } } });
+        assert.deepEqual(readerOf(field)(without), ['own']);
+        assert.equal(finds(`${field}_extracted:own`, without), field !== 'stream');
+        assert.ok(finds(`${field}:* ${field}_extracted:own NOT ${field}:own`, within));
+      }
+    });
 
   it('is found so in the attributes of OTLP too, which keep their long names', () => {
     const entry = read({ attributes: { pod: 'b' }, resource: { attributes: { 'k8s.pod.name': 'a' } } });
@@ -231,6 +248,8 @@ describe('the index', () => {
       'service:vault',
       'namespace:bank',
       'cluster:*',
+      'cluster:far',
+      'NOT workload:vault',
     ],
     ...['workload_kind:deployment', 'workload:/ca.t/', 'stream:stdout', 'node:far', 'pod_extracted:vault'],
     ...[
@@ -249,7 +268,13 @@ describe('the index', () => {
   });
   const input = fc
     .tuple(
-      fc.constantFrom(...Object.values(SHIPPERS), (text) => ({ value: Buffer.from(text) })),
+      fc.constantFrom(
+        ...Object.values(SHIPPERS),
+        (text) => ({ value: Buffer.from(text) }),
+        (message, { pod }) => ({
+          value: Buffer.from(json({ message, resource: { attributes: { 'k8s.pod.name': pod } } })),
+        }),
+      ),
       fc.oneof(line, fc.constantFrom(...FORGERIES)),
       pod,
     )
