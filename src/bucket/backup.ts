@@ -1,7 +1,7 @@
 // A backup: the log as of one offset. It names the tables and, for each partition, the roots of its extents. In the bucket it is
 // JSON in gzip, whose CRC guards it: a line for the backup, and one for each partition.
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { messageOf } from '../errors.ts';
+import { LoggerError, messageOf } from '../errors.ts';
 import {
   badField,
   type FieldsOf,
@@ -15,9 +15,11 @@ import {
   whole,
 } from '../lib/shapes.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
+import { FORMAT } from '../log/index.ts';
+import { VERSION } from '../version.ts';
 import { areExtents, type Extent } from './extents.ts';
 import { copyKeyOf } from './keys.ts';
-import { type Damage, damaged, isDamage, type Store, unavailable } from './store.ts';
+import { type Damage, damaged, isDamage, type Store } from './store.ts';
 
 export interface SavedPartition {
   /** The name of its folder. A later topic with the same name has another. */
@@ -38,7 +40,9 @@ export interface Milestone {
 }
 
 export interface Backup extends Milestone {
-  readonly version: typeof VERSION;
+  readonly version: number;
+  /** The first release that reads this version, which an older program cannot know. Missing in version 1. */
+  readonly needs?: string | undefined;
   readonly cluster: string;
   /** The backup that this one continues. */
   readonly parent: string | null;
@@ -60,7 +64,21 @@ export interface Backup extends Milestone {
   readonly partitions: readonly SavedPartition[];
 }
 
-export const VERSION = 1;
+/** From level 9 on, a backup's version is its format level. Every release refuses an unknown version before it reads anything else. */
+const FIRST_RELEASES: ReadonlyMap<number, string> = new Map([[FORMAT.namespaces, '0.6.0']]);
+
+/** Lower levels keep version 1, so that the releases which open them also read their backups. */
+export const versionAt = (format: number): Pick<Backup, 'version' | 'needs'> =>
+  format < FORMAT.namespaces ? { version: 1 } : { version: format, needs: FIRST_RELEASES.get(format) };
+
+/** A later release has written the backup. That is no damage, so nothing may take an older backup in its place. */
+export class NewerBackup extends LoggerError {
+  constructor(url: string, { version, needs }: Readonly<Record<string, unknown>>) {
+    const release = /^\d{1,9}\.\d{1,9}\.\d{1,9}$/.test(String(needs)) ? `${needs} or later` : 'a later release';
+    super('bucket-unavailable', `${url} has version ${version} and needs ${release}, but this is ${VERSION}`);
+  }
+}
+
 const TEXT_MAX_BYTES = 64 * 1024 * 1024;
 const PIECE_BYTES = 64 * 1024;
 const MILESTONES_MAX = 1024;
@@ -68,6 +86,7 @@ export const LOST_MAX = 64;
 
 const HEAD: FieldsOf<Omit<Backup, 'partitions'>> = {
   version: whole,
+  needs: optional(text),
   key: text,
   timeMs: whole,
   cluster: text,
@@ -121,7 +140,9 @@ export async function readBackup(
   } catch (error) {
     const copyKey = copyKeyOf(key);
     if (!isDamage(error) || copyKey === null) throw error;
-    const copy = await decodeBackup(store, key, await store.get(copyKey)).catch(() => Promise.reject(error));
+    const copy = await decodeBackup(store, key, await store.get(copyKey)).catch((other: unknown) =>
+      Promise.reject(other instanceof NewerBackup ? other : error),
+    );
     onDamage?.(error);
     return copy;
   }
@@ -147,19 +168,20 @@ async function decodeBackup(store: Store, key: string, bytes: Buffer | null): Pr
     throw damaged(store, key, 'is damaged: it is not JSON in gzip with the right CRC');
   }
   const [head, ...partitions] = values;
-  if (isObject(head) && whole(head.version) && head.version > VERSION)
-    throw unavailable(
-      `${store.url}/${key} has version ${head.version}, but this program reads only ${VERSION}`,
-    );
+  if (isNewer(head)) throw new NewerBackup(`${store.url}/${key}`, head);
   const fields = { ...HEAD, partitions: (count: unknown) => count === partitions.length };
   const field = badField(head, fields) ?? partitions.map((one) => badField(one, PARTITION)).find(Boolean);
   if (field) throw damaged(store, key, `is damaged: its field ${field} is invalid`);
   return { ...(head as Backup), partitions: partitions as SavedPartition[] };
 }
 
+const isNewer = (head: unknown): head is Record<string, unknown> =>
+  isObject(head) && whole(head.version) && head.version > 1 && !FIRST_RELEASES.has(head.version);
+
+/** Stops after the first line of a newer version, whose other lines may have any form. */
 function* parsing(lines: Buffer): Steps<unknown[]> {
   const values: unknown[] = [];
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length && !isNewer(values[0]); ) {
     const end = lines.indexOf('\n', at) + 1 || lines.length;
     values.push(JSON.parse(lines.toString('utf8', at, end)));
     if (Math.floor(end / PIECE_BYTES) > Math.floor(at / PIECE_BYTES)) yield;

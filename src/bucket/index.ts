@@ -5,7 +5,7 @@
 //   - damage: probe.ts, repair.ts, stand-in.ts;
 //   - deleting: sweep.ts;
 //   - a restore: find.ts, lineage.ts, restore.ts; other logs beside this one: rivals.ts, dependents.ts.
-export { type Backup, readBackup, type SavedPartition } from './backup.ts';
+export { type Backup, NewerBackup, readBackup, type SavedPartition } from './backup.ts';
 export { Bucket } from './bucket.ts';
 export { dependentsOf } from './dependents.ts';
 export {

@@ -3,7 +3,7 @@
 // continue it. A step that fails deletes its objects, or leaves them to the sweep.
 import { LoggerError, messageOf } from '../errors.ts';
 import type { BucketState, Cut } from '../log/index.ts';
-import { type Backup, encodeBackup, LOST_MAX, readBackup, VERSION, writeBackup } from './backup.ts';
+import { type Backup, encodeBackup, LOST_MAX, readBackup, versionAt, writeBackup } from './backup.ts';
 import type { Extent } from './extents.ts';
 import { backupKey, folderOf, newFolder, newStamp, pinKey, progressKey } from './keys.ts';
 import { FIRST_BYTE, Objects } from './objects.ts';
@@ -86,7 +86,7 @@ export class Saver {
 
     const { parent, lineage } = await this.#parentOf(state, cut);
     const objects = new Objects(stores, url, lineage);
-    const head = { version: VERSION, timeMs: cut.timeMs, cluster: settings.cluster, ...lineage } as const;
+    const head = { ...versionAt(cut.format), timeMs: cut.timeMs, cluster: settings.cluster, ...lineage };
     const stepBytes = settings.backupBytes * STEP_BACKUPS;
     let damage: Damage | null = null;
     const onDamage = ({ key }: Extent, error: Damage): void => {

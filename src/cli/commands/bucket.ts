@@ -33,6 +33,8 @@ async function withBucket(
   } catch (error) {
     terminal.signal.throwIfAborted();
     if (!(error instanceof LoggerError)) throw error;
+    if (error instanceof code.NewerBackup)
+      throw new CliError('version-too-old', error.message, { hint: 'use a newer dlog' });
     throw new CliError('bucket-failed', error.message);
   } finally {
     ending.abort();

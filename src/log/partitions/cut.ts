@@ -44,6 +44,8 @@ export interface Cut {
   readonly offset: LogOffset;
   readonly epoch: EpochEntry;
   readonly timeMs: number;
+  /** The format level of the tables, and so the highest of any record. */
+  readonly format: number;
   readonly partitions: readonly CutPartition[];
   tables(): Promise<Buffer>;
 }
@@ -85,6 +87,7 @@ export function cutOf(
     offset: end,
     epoch: epochs.at(-1) as EpochEntry,
     timeMs,
+    format: table.format,
     partitions,
     tables: tables.snapshot(end),
   };

@@ -1,0 +1,64 @@
+// A backup says which release it needs. No program takes a newer one for damage, or an older one in its place.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { versionAt } from '../../src/bucket/backup.ts';
+import { findBackup, findHeir, listBackups, readBackup } from '../../src/bucket/index.ts';
+import { copyKeyOf } from '../../src/bucket/keys.ts';
+import { currentLogs } from '../../src/export/saved-log.ts';
+import { FORMAT, FORMAT_MAX } from '../../src/log/index.ts';
+import { leaderIn, URL } from '../support/bucket-leader.ts';
+import { MemoryBucket } from '../support/memory-bucket.ts';
+import { RELEASES, release } from '../support/releases.ts';
+
+/** A bucket with a backup of level 8, and a later one of this level. */
+async function savedAt(format) {
+  const bucket = new MemoryBucket();
+  const leader = await leaderIn(bucket);
+  leader.append('0');
+  await leader.command({ format: FORMAT.pods });
+  await leader.save();
+  if (format > FORMAT.pods) await leader.command({ format });
+  leader.append('1');
+  return { bucket, backup: await leader.save() };
+}
+
+test('0.5.0 reads a backup of level 8 that is made today', async () => {
+  const { bucket, backup } = await savedAt(FORMAT.pods);
+  const old = await (await release('1925b556')).import('bucket/index.ts');
+  const found = await old.findBackup(bucket.stores, URL);
+  assert.equal((await old.seedOf(bucket.stores, found)).first, backup.offset);
+});
+
+test('the releases before 0.6.0 refuse a backup of level 9 by its version', async () => {
+  const { bucket } = await savedAt(FORMAT.namespaces);
+  assert.partialDeepStrictEqual((await findBackup(bucket.stores, URL)).backup, { version: 9, needs: '0.6.0' });
+  for (const name of RELEASES.slice(RELEASES.indexOf('052873f1'), RELEASES.indexOf('1925b556') + 1)) {
+    const old = await (await release(name)).import('bucket/index.ts');
+    const refusal = { code: 'bucket-unavailable', message: /has version 9, but this program reads only 1/ };
+    await assert.rejects(old.findBackup(bucket.stores, URL), refusal, name);
+  }
+});
+
+test('each level from 9 on names its release', () => {
+  for (let level = FORMAT.namespaces; level <= FORMAT_MAX; level += 1)
+    assert.match(versionAt(level).needs, /^\d+\.\d+\.\d+$/);
+});
+
+test('a backup of a later release is refused with that release, whatever else it holds', async () => {
+  const { bucket, backup } = await savedAt(FORMAT.pods);
+  const { stores } = bucket;
+  const write = (key, needs) =>
+    bucket.objects.set(`${URL}/${key}`, gzipSync(`${JSON.stringify({ version: FORMAT_MAX + 1, needs })}\n\0no JSON`));
+  const refusal = { code: 'bucket-unavailable', message: /needs 7\.1\.0 or later, but this is \d/ };
+  write(backup.key, '7.1.0');
+  await assert.rejects(findBackup(stores, URL), refusal, 'a restore');
+  await assert.rejects(findHeir(stores, URL, 'c'), refusal, 'a logger that restores itself');
+  await assert.rejects(currentLogs(stores, URL), refusal, 'the export');
+  await assert.rejects(listBackups(stores, URL), refusal, 'the list');
+  write(backup.key, '\u001b[2J');
+  await assert.rejects(readBackup(stores(URL), backup.key), /needs a later release/);
+  bucket.objects.set(`${URL}/${backup.key}`, Buffer.from('damaged'));
+  write(copyKeyOf(backup.key), '7.1.0');
+  await assert.rejects(findHeir(stores, URL, 'c'), refusal, 'its copy');
+});
