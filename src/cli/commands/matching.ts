@@ -6,6 +6,7 @@ import type { SearchHint } from '../../contract/search.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import { type Behaviour, type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { all, moment, topic, utf8 } from '../option-values.ts';
+import { requireKnownNames } from './older-loggers.ts';
 import { podQueryOf } from './pod-query.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
@@ -64,8 +65,10 @@ export const searching = <Options extends MatchOptions>(
     const { since, until } = invocation.options;
     const { query, typed, selectsPods } = podQueryOf(invocation.operands, invocation.podNamespace);
     const topics = await topicsOf(context, selectsPods);
+    const search = { ...context, typed, matches: { query, since, until, topics } };
     try {
-      await act({ ...context, typed, matches: { query, since, until, topics } });
+      await requireKnownNames(search);
+      await act(search);
     } catch (error) {
       const position = error instanceof ClientError && error.code === 'invalid-query' && error.extra.position;
       if (typeof position === 'number' && !invocation.json) {
