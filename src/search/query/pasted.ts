@@ -1,6 +1,8 @@
 // People paste a message into the search box. In `dial tcp db:5432: connect` the syntax sees fields, and in `init() failed` a mistake. So a
 // text that does not look like a query is also searched as it stands: besides what it means as a query, or instead of being refused.
-import { parseQuery, QUERY_MAX, type Syntax } from './syntax.ts';
+import { SOURCE_NAMES } from '../../contract/search.ts';
+import { isSourceField } from '../fields/source.ts';
+import { parseQuery, QUERY_MAX, type Syntax, type Term } from './syntax.ts';
 
 /** Without any of these, the words of a text find its line anyway. */
 const SPECIAL = /[:()[\]{}"'“\\*?<>!|]|[=&]\s|==|(?:^|\s)[-+/=]|\b(?:and|or|not)\b/i;
@@ -9,13 +11,17 @@ const QUOTED = /"(?:[^"\\]|\\.)*"/gs;
 const NAME = String.raw`(?:[\p{L}\p{N}_.@-]|\\.){1,512}`;
 const VALUE = String.raw`(?:=?${QUOTED.source}|[^\s()"]+)`;
 const GROUP = String.raw`\(${NAME}:=?${QUOTED.source}(?:${QUOTED.source}|[^()"])*\)`;
+/** Node.js writes `node:fs:12`, `node:internal/process` and `(node:7)`. */
+const OF_NODEJS = String.raw`node:(?:\w+[:/]|\d+\))`;
+/** A term that narrows the search wherever it stands. */
+const NARROWING = String.raw`(?!${OF_NODEJS})-?(?:level|${SOURCE_NAMES.join('|')}|k8s\.pod\.label\.[\w./-]+):(?:${VALUE}|\([^()]*\))`;
 /** Conditions around the text, such as those that the page and dlog add. */
 const FILTER_AFTER = new RegExp(
-  String.raw`\s(?:AND\s+((?:NOT\s+|-)?(?:${NAME}:${VALUE}|${GROUP}))|(?<!(?:OR|NOT|or|not|\|\|)\s+)(-?(?:level|service):${VALUE}))$`,
+  String.raw`\s(?:AND\s+((?:NOT\s+|-)?(?:${NAME}:${VALUE}|${GROUP}))|(?<!(?:OR|NOT|or|not|\|\|)\s+)(${NARROWING}))$`,
   'su',
 );
 const FILTER_BEFORE = new RegExp(
-  String.raw`^((?:level|service):${VALUE}|(?:NOT\s+)?(?:${NAME}:=|_pattern:)${QUOTED.source})\s+(?:AND\s|(?!OR\s|or\s|\|\||\s))`,
+  String.raw`^(${NARROWING}|(?:NOT\s+)?(?:${NAME}:=|_pattern:)${QUOTED.source})\s+(?:AND\s|(?!OR\s|or\s|\|\||\s))`,
   'su',
 );
 
@@ -71,15 +77,37 @@ export function splitFilters(
   return { text, filters };
 }
 
-/** The query as pasted text, or null if it is meant as a query. Throws LoggerError: invalid-query. */
-export function pastedOf(query: string, isValid: boolean): Syntax | null {
+/** `cannot create pod: timeout` is a sentence, and not a term on the source. */
+function isOnSource({ field, position }: Term, query: string): boolean {
+  if (field === null || !isSourceField(field)) return false;
+  const isOfNodeJs = new RegExp(`^${OF_NODEJS}`).test(query.slice(Math.max(0, position - 'node:'.length)));
+  return !isOfNodeJs && !/\w:\s+$/.test(query.slice(0, position));
+}
+
+/** What a query requires of the source, whatever its other terms give. Null if it allows every source. */
+function sourceConditionOf(syntax: Syntax, query: string, isNegated = false): Syntax | null {
+  if (syntax.kind === 'check') return null;
+  if (syntax.kind === 'not') return sourceConditionOf(syntax.operand, query, !isNegated);
+  if (!('operands' in syntax)) {
+    if (!isOnSource(syntax, query)) return null;
+    return isNegated ? { kind: 'not', operand: syntax } : syntax;
+  }
+  const operands = syntax.operands.flatMap((one) => sourceConditionOf(one, query, isNegated) ?? []);
+  if ((syntax.kind === 'and') !== isNegated) return operands.length === 0 ? null : { kind: 'and', operands };
+  return operands.length < syntax.operands.length ? null : { kind: 'or', operands };
+}
+
+/** The query as pasted text, or null if it is meant as a query. `parsed` is null for a wrong query. Throws LoggerError: invalid-query. */
+export function pastedOf(query: string, parsed: Syntax | null): Syntax | null {
   if (query.length > QUERY_MAX.chars) return null;
   const { text, filters } = splitFilters(query);
-  if (!readsAsText(text, isValid)) return null;
+  if (!readsAsText(text, parsed !== null)) return null;
+  const ofSource = parsed && sourceConditionOf(parsed, query);
   return {
     kind: 'and',
     operands: [
       ...filters.map(parseQuery),
+      ...(ofSource === null ? [] : [ofSource]),
       { kind: 'text', field: null, position: 0, isWhole: false, text, origin: 'pasted' },
     ],
   };

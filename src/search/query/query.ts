@@ -57,7 +57,7 @@ export function queryOf(text: string): WholeQuery {
   for (const isValid of [true, false])
     try {
       const own = isValid ? [parseQuery(text)] : [];
-      const pasted = pastedOf(text, isValid);
+      const pasted = pastedOf(text, own[0] ?? null);
       if (pasted !== null)
         return compileAll(isValid ? { kind: 'or', operands: [...own, pasted] } : pasted, text);
       if (isValid) return compileAll(own[0] as Syntax, text);

@@ -26,6 +26,10 @@ describe('a pasted message finds its line, and no other', () => {
     'plugged=2 level=3',
     'crop:[0, 48] size:<1024, 1> in frame 7 of 9',
     'version:[516A]',
+    'cannot create pod: timeout in namespace: shop',
+    'node:events:497',
+    'at load (node:internal/modules/cjs/loader:1228:3)',
+    '(node:7) Warning: too many listeners',
     'could not run SELECT count(*) FROM t WHERE a AND b[1]',
   ];
   const linesOf = (msg) => [
@@ -107,6 +111,41 @@ it('a message may be pasted behind the filters that clicks have left', () => {
   const text = 'user:="bob" AND NOT _pattern:"up" AND NOT kind:="a" dial tcp db:5432: connect: refused';
   const lineOf = (user) => json({ msg: 'dial tcp db:5432: connect: refused', user });
   assert.deepEqual([finds(text, lineOf('bob')), finds(text, lineOf('ann'))], [true, false]);
+});
+
+describe('a term on the source narrows the search, even if a line quotes the query', () => {
+  const lineOf = (name, log) =>
+    json({
+      log,
+      cluster: name,
+      stream: name === 'shop' ? 'stderr' : 'stdout',
+      kubernetes: {
+        ...{ namespace_name: name, pod_name: `${name}-5b8f7c9d6-q4w9z`, container_name: name, host: name },
+        labels: { team: name },
+      },
+    });
+  const names = ['cluster', 'namespace', 'workload', 'pod', 'container', 'node', 'service', 'k8s.pod.label.team'];
+  const terms = [
+    ...names.map((name) => `${name}:shop`),
+    ...['stream:stderr', 'namespace:="shop"', 'namespace:sh*', 'namespace:(shop OR bank)', '-namespace:ops'],
+  ];
+  const others = ['namespace : shop', 'NOT namespace:ops', '(namespace:shop OR pod:bank)', '+namespace:shop'];
+  const check = (text) =>
+    assert.deepEqual(
+      ['shop', 'ops'].map((name) => finds(text, lineOf(name, `asked for ${text} today`))),
+      [true, false],
+      text,
+    );
+
+  it('anywhere in a valid query', () => {
+    for (const term of [...terms, ...others])
+      for (const text of ['% panic', 'panic %', 'it will panic % very soon now', 'see db:5432: % lost: now'])
+        check(text.replace('%', term));
+  });
+
+  it('before and after a text that is no query', () => {
+    for (const term of terms) for (const text of [`${term} init() failed`, `init() failed ${term}`]) check(text);
+  });
 });
 
 it('reading a query as pasted text never refuses one that is valid as it is', () => {
