@@ -74,7 +74,9 @@ export const versionAt = (format: number): Pick<Backup, 'version' | 'needs'> =>
 /** A later release has written the backup. That is no damage, so nothing may take an older backup in its place. */
 export class NewerBackup extends LoggerError {
   constructor(url: string, { version, needs }: Readonly<Record<string, unknown>>) {
-    const release = /^\d{1,9}\.\d{1,9}\.\d{1,9}$/.test(String(needs)) ? `${needs} or later` : 'a later release';
+    const release = /^\d{1,9}\.\d{1,9}\.\d{1,9}$/.test(String(needs))
+      ? `${needs} or later`
+      : 'a later release';
     super('bucket-unavailable', `${url} has version ${version} and needs ${release}, but this is ${VERSION}`);
   }
 }

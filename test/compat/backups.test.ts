@@ -32,7 +32,10 @@ test('0.5.0 reads a backup of level 8 that is made today', async () => {
 
 test('the releases before 0.6.0 refuse a backup of level 9 by its version', async () => {
   const { bucket } = await savedAt(FORMAT.namespaces);
-  assert.partialDeepStrictEqual((await findBackup(bucket.stores, URL)).backup, { version: 9, needs: '0.6.0' });
+  assert.partialDeepStrictEqual((await findBackup(bucket.stores, URL)).backup, {
+    version: 9,
+    needs: '0.6.0',
+  });
   for (const name of RELEASES.slice(RELEASES.indexOf('052873f1'), RELEASES.indexOf('1925b556') + 1)) {
     const old = await (await release(name)).import('bucket/index.ts');
     const refusal = { code: 'bucket-unavailable', message: /has version 9, but this program reads only 1/ };
@@ -49,7 +52,10 @@ test('a backup of a later release is refused with that release, whatever else it
   const { bucket, backup } = await savedAt(FORMAT.pods);
   const { stores } = bucket;
   const write = (key, needs) =>
-    bucket.objects.set(`${URL}/${key}`, gzipSync(`${JSON.stringify({ version: FORMAT_MAX + 1, needs })}\n\0no JSON`));
+    bucket.objects.set(
+      `${URL}/${key}`,
+      gzipSync(`${JSON.stringify({ version: FORMAT_MAX + 1, needs })}\n\0no JSON`),
+    );
   const refusal = { code: 'bucket-unavailable', message: /needs 7\.1\.0 or later, but this is \d/ };
   write(backup.key, '7.1.0');
   await assert.rejects(findBackup(stores, URL), refusal, 'a restore');

@@ -12,7 +12,7 @@ const VERSIONS = RELEASES.slice(RELEASES.indexOf('052873f1'));
 
 /** The first release that answers, the command, and its answer. */
 const COMMANDS = [
-  ['052873f1', 'search --format {offset} stream:stderr AND stock', /^38\n$/],
+  ['052873f1', 'search --plain stream:stderr AND stock', /ERROR no stock/],
   ['d274a71d', 'search --count --namespace shop', /^6\n$/],
   ['d274a71d', 'search --count pod/scheduler-0', /^1\n$/],
   ['1925b556', 'search --count deploy/checkout', /^2\n$/],

@@ -12,7 +12,7 @@ export const serviceOn = (
   const all = {
     id: 'logger-0',
     cluster: 'test',
-    version: '0.0.0',
+    version: '1.2.3',
     clock: realClock,
     calls: { serve() {}, call: () => Promise.reject(new LoggerError('no-leader')) },
     limits: { maxPendingRequests: 1000, maxPendingBytes: 2 ** 20, appendTimeoutMs: 5000 },

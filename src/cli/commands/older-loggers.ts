@@ -63,7 +63,9 @@ export async function requireKnownNames(context: SearchContext): Promise<void> {
   const all = gapsIn(context);
   const status = all.length === 0 ? null : await statusOf(context);
   if (status === null) return;
-  const gaps = all.filter(({ version }) => status.version.localeCompare(version, 'en', { numeric: true }) < 0);
+  const gaps = all.filter(
+    ({ version }) => status.version.localeCompare(version, 'en', { numeric: true }) < 0,
+  );
   if (gaps[0] === undefined) return;
   const names = gaps.map(({ name }) => name);
   const fact = `${status.id} runs ${status.version}, and looks for ${names.join(', ')} only among a line's own fields`;

@@ -124,7 +124,16 @@ describe('a term on the source narrows the search, even if a line quotes the que
         labels: { team: name },
       },
     });
-  const names = ['cluster', 'namespace', 'workload', 'pod', 'container', 'node', 'service', 'k8s.pod.label.team'];
+  const names = [
+    'cluster',
+    'namespace',
+    'workload',
+    'pod',
+    'container',
+    'node',
+    'service',
+    'k8s.pod.label.team',
+  ];
   const terms = [
     ...names.map((name) => `${name}:shop`),
     ...['stream:stderr', 'namespace:="shop"', 'namespace:sh*', 'namespace:(shop OR bank)', '-namespace:ops'],
@@ -144,7 +153,8 @@ describe('a term on the source narrows the search, even if a line quotes the que
   });
 
   it('before and after a text that is no query', () => {
-    for (const term of terms) for (const text of [`${term} init() failed`, `init() failed ${term}`]) check(text);
+    for (const term of terms)
+      for (const text of [`${term} init() failed`, `init() failed ${term}`]) check(text);
   });
 });
 
