@@ -1,5 +1,6 @@
 // The store on S3, or on a server with its API. It uses only what all of them offer: PutObject in one part, GetObject with a range,
 // DeleteObject and ListObjectsV2. docs/reference/bucket.md says why.
+
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import {
@@ -9,6 +10,7 @@ import {
   PutObjectCommand,
   type S3Client,
 } from '@aws-sdk/client-s3';
+import { Deadline } from '../lib/deadline.ts';
 import { oneLine, withoutUserInfo } from '../lib/text.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import { S3Clients, SILENCE_MS } from './s3-clients.ts';
@@ -164,17 +166,17 @@ function* hashing(bytes: Buffer): Steps<Buffer> {
 async function collect(body: Readable, maxBytes: number, meter: Meter): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
-  const silence = setTimeout(() => body.destroy(new Error(`silent for ${SILENCE_MS} ms`)), SILENCE_MS);
+  const silence = new Deadline(SILENCE_MS, () => body.destroy(new Error(`silent for ${SILENCE_MS} ms`)));
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
-      silence.refresh();
+      silence.restart();
       size += chunk.length;
       meter.bytes('download', chunk.length);
       if (size > maxBytes) throw new Error(`the answer has more than ${maxBytes} bytes`);
       chunks.push(chunk);
     }
   } finally {
-    clearTimeout(silence);
+    silence.clear();
   }
   return Buffer.concat(chunks, size);
 }

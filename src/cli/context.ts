@@ -1,5 +1,7 @@
 // What a command gets: the client, the parsed command line and the terminal.
+
 import type { ClientOptions, LogClient } from '../client/index.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 import type { AccessRole } from '../security/index.ts';
 import type { GlobalOptions } from './global-options.ts';
 import type { KubeOptions } from './kube/index.ts';
@@ -86,4 +88,4 @@ export interface CommandContext<Options = unknown> {
 
 /** Aborts when the user interrupts dlog, or after `--timeout`. */
 export const deadlineOf = ({ invocation, terminal }: CommandContext): AbortSignal =>
-  AbortSignal.any([terminal.signal, AbortSignal.timeout(invocation.timeoutMs)]);
+  AbortSignal.any([terminal.signal, deadlineSignal(invocation.timeoutMs)]);

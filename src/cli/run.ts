@@ -1,5 +1,7 @@
 // Runs one command with its own client, and closes the client however the command ends.
+
 import { LogClient } from '../client/index.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 import { type AccessRole, tokenWith } from '../security/index.ts';
 import type { Invocation, Terminal } from './context.ts';
 import { CliError } from './failures.ts';
@@ -61,7 +63,7 @@ async function withLocalLogger(invocation: Invocation): Promise<Invocation> {
 
 async function listenerAt(url: string): Promise<'logger' | 'other' | 'nothing'> {
   try {
-    const response = await fetch(`${url}/livez`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
+    const response = await fetch(`${url}/livez`, { signal: deadlineSignal(PROBE_TIMEOUT_MS) });
     const { id } = (await response.json()) as { id?: unknown };
     return typeof id === 'string' ? 'logger' : 'other';
   } catch (error) {
@@ -105,7 +107,7 @@ async function openKube(
   onHopeless: (error: CliError) => void,
 ): Promise<KubeLoggers | null> {
   if (kube === null) return null;
-  const deadline = AbortSignal.timeout(timeoutMs);
+  const deadline = deadlineSignal(timeoutMs);
   try {
     const either = AbortSignal.any([signal, deadline]);
     const loggers = await KubeLoggers.open(kube, either);

@@ -1,8 +1,10 @@
 // Opens connections for undici: through the caller's `dial` if there is one, with the current certificate authorities, and within our
 // own deadline, since undici's timers are accurate to half a second and a dead node must be noticed sooner.
+
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buildConnector } from 'undici';
+import { Deadline } from '../lib/deadline.ts';
 import type { Access, Dial } from './settings.ts';
 
 /** The connection failed, so the request was never sent. */
@@ -40,11 +42,11 @@ function connectWithin(connector: Connector, timeoutMs: number): buildConnector.
     const where = `${options.hostname}:${options.port || options.protocol.replace(':', '')}`;
     // undici's connector returns its socket, which its type omits.
     const socket = connector()(options, (...[error, connected]) => {
-      clearTimeout(timer);
+      timer.clear();
       if (error === null) callback(null, connected);
       else callback(new ConnectError(`no connection to ${where}: ${error.message}`, { cause: error }), null);
     }) as unknown as { destroy(error: Error): void };
-    const timer = setTimeout(() => socket.destroy(new Error(`none within ${timeoutMs} ms`)), timeoutMs);
+    const timer = new Deadline(timeoutMs, () => socket.destroy(new Error(`none within ${timeoutMs} ms`)));
   };
 }
 
@@ -55,11 +57,11 @@ function dialWithin(connector: Connector, timeoutMs: number, dial: Dial): buildC
     const number = Number(port || (protocol === 'https:' ? 443 : 80));
     const late = Promise.withResolvers<never>();
     const deadline = new AbortController();
-    const timer = setTimeout(() => deadline.abort(new Error(`none within ${timeoutMs} ms`)), timeoutMs);
+    const timer = new Deadline(timeoutMs, () => deadline.abort(new Error(`none within ${timeoutMs} ms`)));
     deadline.signal.addEventListener('abort', () => late.reject(deadline.signal.reason), { once: true });
     const opening = opened(connector(), options, () => dial(hostname, number, deadline.signal));
     Promise.race([opening, late.promise])
-      .finally(() => clearTimeout(timer))
+      .finally(() => timer.clear())
       .then((socket) => {
         // undici handles errors from here on, but the stream may have failed before.
         if (socket.destroyed) throw socket.errored ?? new Error('closed at once');

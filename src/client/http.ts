@@ -2,6 +2,7 @@
 // type of an error shows whether the request may have reached the server.
 
 import { Agent, type Dispatcher } from 'undici';
+import { Deadline } from '../lib/deadline.ts';
 import { BATCHES_PER_PRODUCER } from '../limits.ts';
 import { ConnectError, connectorFor } from './connect.ts';
 import { type Access, accessOf, type Dial } from './settings.ts';
@@ -85,10 +86,10 @@ export class Http {
     const { origin, prefix } = this.#partsOf(base);
     const token = toLogger ? this.#access.token() : '';
     const headers = token === '' ? given : { ...given, authorization: `Bearer ${token}` };
-    const incoming = new Incoming(() => timer.refresh());
+    const incoming = new Incoming(() => deadline.restart());
     const late = (): void =>
       incoming.breakOff(new TimeoutError(`no whole answer from ${base} in ${timeoutMs} ms`));
-    const timer = setTimeout(late, timeoutMs);
+    const deadline = new Deadline(timeoutMs, late);
     const giveUp = (): void => incoming.breakOff(signal.reason);
     signal.addEventListener('abort', giveUp, { once: true });
     if (signal.aborted) giveUp();
@@ -107,7 +108,7 @@ export class Http {
       );
       return await consume(await incoming.head);
     } finally {
-      clearTimeout(timer);
+      deadline.clear();
       signal.removeEventListener('abort', giveUp);
       // Do not wait for what `consume` left unread. The check avoids the cost of creating an error for every request.
       if (!incoming.over) incoming.breakOff(new Error('the rest of the answer is not wanted'));

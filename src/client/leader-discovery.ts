@@ -2,7 +2,9 @@
 // frozen process does not respond while its kernel keeps the connection open, and a Service routes to a dead pod until Kubernetes has
 // noticed. Every status lists all loggers, so each can be asked at its own address. A leader of a higher epoch is passed to
 // `Addresses`, which ends the waits of all calls.
+
 import { pause } from '../lib/backoff.ts';
+import { Deadline } from '../lib/deadline.ts';
 import type { Addresses } from './addresses.ts';
 import { baseUrl } from './answers.ts';
 import { type Http, readBody } from './http.ts';
@@ -51,12 +53,12 @@ export class LeaderDiscovery {
   /** Asks repeatedly, starting after `afterMs`, until the returned function is called. Skips `silent`, which does not respond. */
   watch(silent: string | null, afterMs: number): () => void {
     const watcher = { silent };
-    const timer = setTimeout(() => {
+    const deadline = new Deadline(afterMs, () => {
       this.#watchers.add(watcher);
       this.#askAll();
-    }, afterMs);
+    });
     return () => {
-      clearTimeout(timer);
+      deadline.clear();
       if (!this.#watchers.delete(watcher) || this.#watchers.size > 0) return;
       this.#search.abort();
       this.#search = new AbortController();

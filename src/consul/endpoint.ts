@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import Consul from 'consul';
 import { isCertificateError, messageOf } from '../errors.ts';
+import { Deadline } from '../lib/deadline.ts';
 import { Agent as HttpAgent } from '../lib/node-http.ts';
 import { withoutUserInfo } from '../lib/text.ts';
 import type { CallOptions } from './client.ts';
@@ -15,7 +16,6 @@ import { ConsulError } from './errors.ts';
 /** Options that every call of the package accepts, although its types omit most of them. */
 interface CommonOptions {
   readonly ctx: EventEmitter;
-  readonly timeout: number;
   readonly token?: string;
 }
 
@@ -112,21 +112,24 @@ export class ConsulEndpoint {
     const ctx = Object.assign(new EventEmitter(), { includeResponse: true });
     const cancel = () => ctx.emit('cancel');
     signal?.addEventListener('abort', cancel, { once: true });
+    let isLate = false;
+    const deadline = new Deadline(timeoutMs, () => {
+      isLate = true;
+      cancel();
+    });
     const current = this.#access.token();
     const token = current === '' ? {} : { token: current };
     try {
       // With `includeResponse` the package resolves to a pair, unlike its types.
-      const [response, body] = (await run(this.#consul(), { ctx, timeout: timeoutMs, ...token })) as [
-        IncomingMessage,
-        unknown,
-      ];
+      const [response, body] = (await run(this.#consul(), { ctx, ...token })) as [IncomingMessage, unknown];
       const wallMs = Date.parse(response.headers.date ?? '');
       if (!Number.isNaN(wallMs)) this.#onClock?.(wallMs);
       const index = Number(response.headers['x-consul-index'] ?? 0);
       return { status: response.statusCode ?? 0, body, index };
     } catch (error) {
-      throw signal?.aborted ? this.#cancelled() : this.#failure(error, timeoutMs);
+      throw signal?.aborted ? this.#cancelled() : this.#failure(error, isLate ? timeoutMs : null);
     } finally {
+      deadline.clear();
       signal?.removeEventListener('abort', cancel);
     }
   }
@@ -139,12 +142,11 @@ export class ConsulEndpoint {
     return new ConsulError('cancelled', `${this.url}: cancelled`, { maybeDone: true });
   }
 
-  #failure(error: unknown, timeoutMs: number): ConsulError {
+  #failure(error: unknown, missedMs: number | null): ConsulError {
     const fail = (failure: ConsulError['failure'], text: string, maybeDone: boolean) =>
       new ConsulError(failure, `${this.url}: ${text}`, { maybeDone, cause: error });
     if (isResponseError(error)) return this.#refusal(error, fail);
-    if ((error as { isTimeout?: boolean }).isTimeout)
-      return fail('timeout', `no answer in ${timeoutMs} ms`, true);
+    if (missedMs !== null) return fail('timeout', `no answer in ${missedMs} ms`, true);
     if ((error as { isCodec?: boolean }).isCodec) return fail('malformed', messageOf(error), true);
     const distrust = distrustOf(error);
     if (distrust !== null) return fail('unreachable', `its certificate is not trusted: ${distrust}`, false);

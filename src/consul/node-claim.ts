@@ -4,6 +4,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
+import { deadlineSignal } from '../lib/deadline.ts';
 import { get as httpGet } from '../lib/node-http.ts';
 import type { CallOptions, CatalogNode, ConsulClient } from './client.ts';
 import { ConsulError, IdentityTaken, rolledBackFor } from './errors.ts';
@@ -133,7 +134,7 @@ export async function answersAs(other: Identity): Promise<boolean> {
 /** Null if there is no answer, or not one of a logger. The caller needs no distinction. */
 async function readIdentity(api: string): Promise<{ id?: unknown; cluster?: unknown } | null> {
   try {
-    const signal = AbortSignal.timeout(probeTimeoutMs);
+    const signal = deadlineSignal(probeTimeoutMs);
     const response = await get(`${api}/livez`, signal);
     const text = await readBounded(response);
     const answer: unknown = response.statusCode === 200 ? JSON.parse(text) : null;

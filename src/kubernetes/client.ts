@@ -4,6 +4,7 @@
 // replaced.
 //
 // The package takes half a second and tens of megabytes to load, so it is loaded with the first call: outside Kubernetes there is none.
+
 import type { RequestOptions } from 'node:https';
 import type {
   AppsV1Api,
@@ -15,6 +16,7 @@ import type {
 } from '@kubernetes/client-node';
 import type { buildConnector, Dispatcher } from 'undici';
 import { messageOf } from '../errors.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 import { type LoggerEvent, objectOf } from './events.ts';
 import { EPOCH_ANNOTATION, type Pod, type PodPatch, parseEpoch, ROLE_LABEL } from './pods.ts';
 
@@ -252,7 +254,7 @@ export class ApiClient {
     signal.throwIfAborted();
     const { clientNode } = await this.loaded();
     const { callTimeoutMs = CALL_TIMEOUT_MS, onCall } = this.#options;
-    const deadline = AbortSignal.timeout(callTimeoutMs);
+    const deadline = deadlineSignal(callTimeoutMs);
     const startedMs = performance.now();
     const ended = (result: KubernetesCall['result']): void =>
       onCall?.({ operation, result, seconds: (performance.now() - startedMs) / 1000 });

@@ -1,5 +1,6 @@
 // Serves Kafka's clients, if a port is set for them. Only then is the protocol's code loaded, because it
 // takes memory.
+
 import type { Logger as PinoLogger } from 'pino';
 import type { LoggerConfig } from '../config.ts';
 import {
@@ -12,6 +13,7 @@ import {
 } from '../kafka/index.ts';
 import { inUrl, type KafkaAddresses, parseHostPort } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 import { asSettingError } from '../lib/program.ts';
 import { EXPANDED_MAX_BYTES, KAFKA_RECORDS_PER_BATCH_MAX, MESSAGE_MAX_BYTES } from '../limits.ts';
 import type { DurableLog } from '../log/index.ts';
@@ -120,7 +122,7 @@ export async function serveKafka(parts: KafkaParts): Promise<KafkaServer> {
       service,
       calls: parts.transport.calls,
       commit: () => replicated.commit,
-      reached: (commit) => commits.wait(commit - 1, AbortSignal.timeout(FORWARDED_COMMIT_WAIT_MS)),
+      reached: (commit) => commits.wait(commit - 1, deadlineSignal(FORWARDED_COMMIT_WAIT_MS)),
     }),
     members: () => peersOf(parts),
     leader() {

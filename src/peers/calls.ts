@@ -1,6 +1,8 @@
 // Requests from one logger to another that are no part of replication; call-table.ts lists them.
 // They travel in keepalives, so a logger that does not know the kind of a call ignores it, and the call times out.
+
 import { LoggerError } from '../errors.ts';
+import { Deadline } from '../lib/deadline.ts';
 import { isObject, whole } from '../lib/shapes.ts';
 import { CALL_SHAPES, type CallKind, type ReplyOf, type RequestOf } from './call-table.ts';
 import { CALL_TIMEOUT_MS, CALLS_MAX } from './limits.ts';
@@ -37,13 +39,13 @@ export class Calls implements PeerCalls {
     const number = this.#lastNumber;
     return new Promise((resolve, reject) => {
       const end: Pending['end'] = (reply) => {
-        clearTimeout(timer);
+        deadline.clear();
         this.#pending.delete(number);
         if (reply === null) reject(new LoggerError('outcome-unknown', `${id} did not reply`));
         else if (CALL_SHAPES[kind].reply(reply.body)) resolve(reply.body as ReplyOf<Kind>);
         else reject(new LoggerError('internal', `${id} sent an invalid reply to ${kind}`));
       };
-      const timer = setTimeout(end, CALL_TIMEOUT_MS, null).unref();
+      const deadline = new Deadline(CALL_TIMEOUT_MS, () => end(null)).unref();
       this.#pending.set(number, { link, end });
       link.channel.send({ ...KEEPALIVE, call: { number, kind, body: request } });
     });

@@ -6,7 +6,9 @@
 //
 // Two loggers may dial each other at the same time. If each chose which of the two connections to keep, they could choose differently and
 // lose both. So only one of them decides, and the other waits for its welcome.
+
 import type { KafkaAddresses } from '../lib/addresses.ts';
+import { Deadline } from '../lib/deadline.ts';
 import {
   badField,
   type FieldsOf,
@@ -135,14 +137,13 @@ interface HandshakeOptions {
 export function shakeHands(channel: Channel, options: HandshakeOptions): void {
   const { own, kind, dialled } = options;
   let theirs: Hello | null = null;
-  const timer = setTimeout(
-    () => channel.close('deadline', `no handshake within ${options.timeoutMs} ms`),
-    options.timeoutMs,
+  const deadline = new Deadline(options.timeoutMs, () =>
+    channel.close('deadline', `no handshake within ${options.timeoutMs} ms`),
   );
-  channel.socket.once('close', () => clearTimeout(timer));
+  channel.socket.once('close', () => deadline.clear());
   const saying = (to: string): Hello => ({ ...own, kind, to, wallMs: Date.now() });
   const done = (peer: Hello): void => {
-    clearTimeout(timer);
+    deadline.clear();
     options.connected(peer);
   };
   const hello = (peer: Hello): void => {

@@ -1,7 +1,9 @@
 // Sends heartbeats to every linked logger, over one connection each. Both sides open a connection for their own heartbeats and use it in this
 // direction only, so there are no duplicate connections to resolve.
+
 import type { Socket } from 'node:net';
 import { parseHostPort } from '../lib/addresses.ts';
+import { Deadline } from '../lib/deadline.ts';
 import type { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import type { Heartbeat } from '../replica/index.ts';
 import { Channel, type Ending } from './channel.ts';
@@ -55,10 +57,6 @@ export class HeartbeatSender {
     this.#last = heartbeat;
     for (const connection of this.#connections) connection.send(heartbeat);
   }
-
-  check(): void {
-    for (const connection of this.#connections) connection.check();
-  }
 }
 
 /** The heartbeat connection to one logger. */
@@ -70,8 +68,8 @@ class Connection {
   readonly #redial: Redial;
   #channel: Channel | null = null;
   #askedMs = 0;
-  /** When the oldest unanswered echo was requested; null if there is none. */
-  #waitingMs: number | null = null;
+  /** For the oldest unanswered echo. Without one, the other node has lost its network, or its address belongs to another one now. */
+  #echo: Deadline | null = null;
 
   constructor(target: HeartbeatTarget, options: HeartbeatSenderOptions, first: () => Heartbeat | null) {
     this.target = target;
@@ -97,7 +95,9 @@ class Connection {
     const asks = nowMs - this.#askedMs >= ECHO_EVERY_MS;
     if (asks) {
       this.#askedMs = nowMs;
-      this.#waitingMs ??= nowMs;
+      this.#echo ??= new Deadline(ECHO_SILENCE_MS, () =>
+        this.#channel?.close('silent', `no echo for ${ECHO_SILENCE_MS} ms`),
+      );
     }
     this.#channel.send({
       type: 'beat',
@@ -106,10 +106,9 @@ class Connection {
     } satisfies HeartbeatFrame);
   }
 
-  /** Replaces a connection without echoes: the other node has lost its network, or its address belongs to another one now. */
-  check(): void {
-    if (this.#waitingMs !== null && performance.now() - this.#waitingMs > ECHO_SILENCE_MS)
-      this.#channel?.close('silent', `no echo for ${ECHO_SILENCE_MS} ms`);
+  #forgetEcho(): void {
+    this.#echo?.clear();
+    this.#echo = null;
   }
 
   #dial(signal: AbortSignal): void {
@@ -154,9 +153,9 @@ class Connection {
     const sinceMs = performance.now();
     this.#redial.connected();
     this.#channel = channel;
-    this.#waitingMs = null;
+    this.#forgetEcho();
     channel.receive = (frame) => {
-      this.#waitingMs = null;
+      this.#forgetEcho();
       const { echoMs, wallMs = null } = decodeEcho(frame);
       const { id, uid } = this.target;
       this.#options.roundTrip({ id, uid, ms: performance.now() - echoMs, wallMs, atMs: sharedMs() });

@@ -62,7 +62,6 @@ async function run(data: HeartbeatSettings): Promise<void> {
   setInterval(() => {
     watch.look();
     send();
-    sender.check();
     receiver.check();
   }, data.heartbeatMs);
   post({ type: 'listening', port: listener.port });

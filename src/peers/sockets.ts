@@ -1,10 +1,12 @@
 // Sockets between loggers, with mutual TLS or unencrypted: dialling and listening. Every connection uses the current certificates, which may
 // change at any time. Every attempt looks the host name up again, since pods change their addresses. DNS lookups share Node's thread pool
 // with fsync, so at most one lookup per name is in progress: a hanging name server cannot block the pool.
+
 import { type LookupAddress, type LookupAllOptions, lookup as systemLookup } from 'node:dns';
 import { connect, createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import type { TLSSocket, Server as TlsServer } from 'node:tls';
 import type { HostPort } from '../lib/addresses.ts';
+import { Deadline } from '../lib/deadline.ts';
 import { CONNECT_TIMEOUT_MS, CONNECTIONS_MAX, HANDSHAKE_TIMEOUT_MS, RESOLVE_TIMEOUT_MS } from './limits.ts';
 import type { TlsMaterial } from './types.ts';
 
@@ -38,7 +40,7 @@ export function dial(
   signal: AbortSignal,
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    let timer: NodeJS.Timeout;
+    let deadline: Deadline | undefined;
     const lookup: LookupFunction = (name, options, answer) => {
       sharedLookup(name, { ...options, all: true }, (error, addresses) => {
         if (socket.destroyed) return;
@@ -54,14 +56,16 @@ export function dial(
         ? connect({ host, port, lookup })
         : nodeTls().connect({ host, port, lookup, ...TLS_OPTIONS, ...tls });
     const limit = (timeoutMs: number, what: string): void => {
-      clearTimeout(timer);
-      timer = setTimeout(() => socket.destroy(new Error(`no ${what} within ${timeoutMs} ms`)), timeoutMs);
+      deadline?.clear();
+      deadline = new Deadline(timeoutMs, () =>
+        socket.destroy(new Error(`no ${what} within ${timeoutMs} ms`)),
+      );
     };
     if (isIP(host) === 0) limit(RESOLVE_TIMEOUT_MS, 'address');
     else limit(CONNECT_TIMEOUT_MS, 'connection');
     const abort = (): void => void socket.destroy(new Error('no longer wanted'));
     const settle = (): void => {
-      clearTimeout(timer);
+      deadline?.clear();
       signal.removeEventListener('abort', abort);
       socket.off('error', failed);
       socket.off('close', closed);

@@ -1,6 +1,8 @@
 // Questions to the loggers' HTTP API. A logger that was killed or frozen does not answer, which is not an error here.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LeadershipEpoch, Status } from '../contract/index.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 
 const ANSWER_TIMEOUT_MS = 900;
 const WRITES_TIMEOUT_MS = 10_000;
@@ -22,7 +24,7 @@ export async function takeoverOf(api: string, epoch: number): Promise<Leadership
 
 async function get<T>(url: string): Promise<T | null> {
   try {
-    const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
+    const response = await fetch(url, { signal: deadlineSignal(ANSWER_TIMEOUT_MS) });
     return response.ok ? ((await response.json()) as T) : null;
   } catch {
     return null;

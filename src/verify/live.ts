@@ -1,10 +1,12 @@
 // Checks a running log. All loggers are read in parallel, partition by partition and page by page, up to the lowest commit offset among them. They
 // must return the same records, without gaps, and with epochs and timestamps that never fall. In a compacted topic, a
 // logger may lack a record whose key has a later one.
+
 import { isDeepStrictEqual } from 'node:util';
 import { type ClientOptions, LogClient, type ReadRecord } from '../client/index.ts';
 import type { Status, TopicInfo } from '../contract/index.ts';
 import { messageOf } from '../errors.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 import type { LoggerAccess } from './load/types.ts';
 import { Removed } from './removed.ts';
 import { Findings, type Report } from './report.ts';
@@ -38,7 +40,7 @@ export async function verifyLive(options: LiveOptions): Promise<Report> {
   const { loggers, timeoutMs, signal } = options;
   const logs: Log[] = [];
   const findings = new Findings();
-  const deadline = () => AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+  const deadline = () => AbortSignal.any([signal, deadlineSignal(timeoutMs)]);
   try {
     for (const logger of loggers) logs.push(logOf(logger, options));
     const limits = deadline();
@@ -151,7 +153,7 @@ async function othersOf(named: readonly Status[], options: LiveOptions): Promise
   const notes: string[] = [];
   if (one === undefined || named.some(({ id }) => id !== one.id)) return { others: [], notes };
   const { loggers, signal, timeoutMs } = options;
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(Math.min(timeoutMs, OTHERS_TIMEOUT_MS))]);
+  const limit = AbortSignal.any([signal, deadlineSignal(Math.min(timeoutMs, OTHERS_TIMEOUT_MS))]);
   const isSecure = loggers.some((url) => url.startsWith('https:'));
   const found = one.members
     .filter(({ id }) => id !== one.id)

@@ -3,6 +3,7 @@
 import { HEADER_SIZE_BYTES, isCompressed, plainBatch, readHeader } from '../../batch/index.ts';
 import type { AppendResult } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import type { OfferedBatch, PartitionLog, Topics } from '../../service/index.ts';
 import type { RoutedBatch } from './destinations.ts';
 
@@ -59,7 +60,7 @@ const COMMIT_WAIT_MS = 5000;
 
 /** Null if retention has deleted it. */
 async function committedBatch(log: PartitionLog, offset: number): Promise<Buffer | null> {
-  if (!(await log.waitForCommit(offset, AbortSignal.timeout(COMMIT_WAIT_MS))))
+  if (!(await log.waitForCommit(offset, deadlineSignal(COMMIT_WAIT_MS))))
     throw new LoggerError('outcome-unknown', 'the first attempt of this request is not committed yet');
   if (offset < log.offsets.first) return null;
   const [bytes] = await log.readBatches(offset, 1);

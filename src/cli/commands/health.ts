@@ -1,8 +1,10 @@
 // dlog health and dlog version. They ask every logger that can be reached from here, because each one knows only its own log,
 // version and connection to Consul.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../client/index.ts';
 import type { Status, WarningCode } from '../../contract/index.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { VERSION } from '../../version.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
@@ -81,7 +83,7 @@ async function statusOfEach(
     first.members.map(async ({ id, api }) => {
       if (id === first.id || api === null) return [];
       const other = new LogClient({ ...access, target: api });
-      const signal = AbortSignal.any([terminal.signal, AbortSignal.timeout(ASK_TIMEOUT_MS)]);
+      const signal = AbortSignal.any([terminal.signal, deadlineSignal(ASK_TIMEOUT_MS)]);
       const status = await other.status({ signal }).catch(() => null);
       await other.close();
       return status ?? [];

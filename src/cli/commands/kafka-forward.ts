@@ -1,4 +1,5 @@
 // dlog kafka forward: a local address for Kafka's clients, through port-forwards to every logger's pod.
+
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
@@ -8,6 +9,7 @@ import { messageOf } from '../../errors.ts';
 import { KafkaConnection } from '../../kafka/client.ts';
 import { KafkaForwarder, LOCAL_HOST } from '../../kafka/forwarder.ts';
 import type { HostPort } from '../../lib/addresses.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Parent, runs } from '../definition.ts';
@@ -63,7 +65,7 @@ function dialer(
 ): (address: HostPort) => Promise<Duplex> {
   const ca = accessOf(options).ca();
   return async ({ host, port }) => {
-    const signal = AbortSignal.any([terminal.signal, AbortSignal.timeout(DIAL_TIMEOUT_MS)]);
+    const signal = AbortSignal.any([terminal.signal, deadlineSignal(DIAL_TIMEOUT_MS)]);
     const socket = await (options.dial as Dial)(host, port, signal);
     if (!hasTls) return socket;
     const secure = connectTls({ socket, servername: host, ...(ca !== undefined && { ca }) });
@@ -77,7 +79,7 @@ function dialer(
 
 /** A port-forward opens even if nothing listens behind it. */
 async function probe(opening: Promise<Duplex>): Promise<void> {
-  const connection = KafkaConnection.over(await opening, AbortSignal.timeout(DIAL_TIMEOUT_MS));
+  const connection = KafkaConnection.over(await opening, deadlineSignal(DIAL_TIMEOUT_MS));
   try {
     await connection.ask('ApiVersions', 0, { clientSoftwareName: '', clientSoftwareVersion: '' });
   } finally {

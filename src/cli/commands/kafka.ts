@@ -1,10 +1,12 @@
 // dlog kafka check: does what Kafka's clients do first. They ask one logger where all loggers are, and then connect to the address that each
 // logger advertises. With a wrong address, clients seem to connect and fail later, with messages that do not name the cause.
+
 import { ClientError } from '../../client/index.ts';
 import { accessOf } from '../../client/internal.ts';
 import { messageOf } from '../../errors.ts';
 import { ConnectionClosed, KafkaConnection, NotKafka } from '../../kafka/client.ts';
 import { type HostPort, inUrl, parseHostPort } from '../../lib/addresses.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { example, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
@@ -143,7 +145,7 @@ async function checkNode(
 
 /** Connects, logs in if there is a token, and asks what clients ask. */
 async function visitLogger(address: HostPort, { tls, token, signal }: Access): Promise<Visit> {
-  const limited = AbortSignal.any([signal, AbortSignal.timeout(ATTEMPT_TIMEOUT_MS)]);
+  const limited = AbortSignal.any([signal, deadlineSignal(ATTEMPT_TIMEOUT_MS)]);
   const connection = await KafkaConnection.open(address, tls, limited);
   try {
     await connection.ask('ApiVersions', 0, { clientSoftwareName: '', clientSoftwareVersion: '' });

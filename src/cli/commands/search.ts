@@ -3,6 +3,7 @@
 import { Option } from '@commander-js/extra-typings';
 import type { FoundRecord, SearchPage } from '../../client/index.ts';
 import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
+import { Deadline } from '../../lib/deadline.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Given } from '../context.ts';
@@ -198,14 +199,14 @@ async function* pagesOf(
   const wanted = { ...context.matches, limit, order, sort: invocation.options.sort };
   const stalled = new AbortController();
   const startMs = performance.now();
-  let timer: NodeJS.Timeout | undefined;
+  let deadline: Deadline | undefined;
   let isDrawn = false;
   const watch = (): void => {
-    clearTimeout(timer);
-    timer = setTimeout(() => stalled.abort(), invocation.timeoutMs);
+    deadline?.clear();
+    deadline = new Deadline(invocation.timeoutMs, () => stalled.abort());
   };
   const pause = (): void => {
-    clearTimeout(timer);
+    deadline?.clear();
     if (isDrawn) terminal.progress?.write(ERASE_LINE);
     isDrawn = false;
   };

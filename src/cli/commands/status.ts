@@ -1,7 +1,9 @@
 // dlog status and dlog history: who leads, who follows, and who led before.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../client/index.ts';
 import type { BucketStatus, LeadershipEpoch, Status } from '../../contract/index.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { jsonLine, line, memberTable, table } from '../output.ts';
@@ -99,7 +101,7 @@ async function watch(first: Status, { invocation, options, terminal }: CommandCo
         terminal.out(invocation.json ? jsonLine(status) : line(`${new Date().toISOString()} ${summary}`));
       shown = summary;
       await sleep(WATCH_EVERY_MS, undefined, { signal }).catch(() => undefined);
-      const limited = AbortSignal.any([signal, AbortSignal.timeout(WATCH_TIMEOUT_MS)]);
+      const limited = AbortSignal.any([signal, deadlineSignal(WATCH_TIMEOUT_MS)]);
       status = await client.status({ signal: limited }).catch(() => null);
     }
   } finally {

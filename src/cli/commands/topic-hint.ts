@@ -1,4 +1,5 @@
 // rpk and nats take the topic as the first argument. To dlog that is a text or a word of a query, which is valid, so it can only hint.
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import type { CommandContext } from '../context.ts';
 
@@ -12,7 +13,7 @@ export async function hintAtTopic(
   const [word = ''] = invocation.operands;
   if (terminal.progress === null || invocation.client.topic !== undefined) return;
   if (likely === undefined && !TOPIC_NAME.test(word)) return;
-  const [, ...named] = await client.topics({ signal: AbortSignal.timeout(ASK_MS) }).catch(() => []);
+  const [, ...named] = await client.topics({ signal: deadlineSignal(ASK_MS) }).catch(() => []);
   const topic = [word, likely].find((one) => named.some(({ name }) => name === one));
   if (topic !== undefined)
     terminal.note(`hint: this used the default topic; for the topic ${topic}, write --topic ${topic}`);

@@ -5,6 +5,7 @@
 // batches in flight before it continues, so they are stored in their place or never.
 
 import { ClientError, endsProducerEpoch, Producer } from '../../client/index.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { Pace } from '../../load/index.ts';
 import { historyNow } from '../history.ts';
 import { appendOnce, Targets } from './calls.ts';
@@ -77,7 +78,7 @@ class Producing {
   /** Waits for the sends in flight, which have deadlines, and closes the producer. */
   async end(): Promise<void> {
     await Promise.all(this.#unsettled);
-    await this.#producer.close({ signal: AbortSignal.timeout(CLOSE_MS) });
+    await this.#producer.close({ signal: deadlineSignal(CLOSE_MS) });
     if (this.#failure !== null) throw this.#failure;
   }
 
@@ -87,7 +88,7 @@ class Producing {
     const about = { process: this.#process, call, start, values, producer };
     try {
       const { offset, count, epoch, attempts } = await this.#producer.send(values, {
-        signal: AbortSignal.timeout(this.#timeoutMs),
+        signal: deadlineSignal(this.#timeoutMs),
       });
       this.#recorder.append({ ...about, end: historyNow(), outcome: 'ok', offset, count, epoch, attempts });
     } catch (error) {
@@ -106,7 +107,7 @@ class Producing {
   async #resumed(ending: AbortSignal): Promise<boolean> {
     try {
       await this.#producer.resume({
-        signal: AbortSignal.any([ending, AbortSignal.timeout(this.#timeoutMs)]),
+        signal: AbortSignal.any([ending, deadlineSignal(this.#timeoutMs)]),
       });
       this.#disagrees = false;
       return true;

@@ -22,11 +22,8 @@ import { Authority } from '../../support/authority.ts';
 import { joining, refusalOf } from '../../support/groups.ts';
 import { settle } from '../../support/log-fixture.ts';
 import { appendTo } from '../../support/service.ts';
-import { ignoreStalls } from '../../support/stalls.ts';
 import { loneLogger } from '../../support/test-logger.ts';
 import { answer, problem, ScriptedLogger, silence } from '../client/scripted-logger.ts';
-
-ignoreStalls();
 
 const TOKEN = 'a-token-with-every-role-there-is';
 /** For commands that run into their timeout, but must get an answer before it, even on a busy machine. */

@@ -5,10 +5,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { send, startApi } from '../../support/api.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';
 import { POD_LOGS, sendPodLogs } from '../../support/pod-logs.ts';
-import { ignoreStalls } from '../../support/stalls.ts';
 import { TestLogger } from '../../support/test-logger.ts';
-
-ignoreStalls();
 
 const END_MS = Date.UTC(2026, 0, 31, 12);
 const secondsAgo = (seconds) => String(END_MS - 1000 * seconds);

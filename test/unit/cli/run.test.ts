@@ -4,9 +4,6 @@ import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { parseArguments } from '../../../src/cli/arguments.ts';
 import { run } from '../../../src/cli/run.ts';
-import { ignoreStalls } from '../../support/stalls.ts';
-
-ignoreStalls();
 
 test('only a command that needs a logger looks for one on this machine', async (t) => {
   let probes = 0;

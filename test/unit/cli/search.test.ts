@@ -6,10 +6,7 @@ import { parseArguments } from '../../../src/cli/arguments.ts';
 import { LogClient } from '../../../src/client/index.ts';
 import { send, startApi, until } from '../../support/api.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';
-import { ignoreStalls } from '../../support/stalls.ts';
 import { TestLogger } from '../../support/test-logger.ts';
-
-ignoreStalls();
 
 const NOON_MS = new Date(2026, 0, 31, 12).getTime();
 const event = (n, level, name, msg = `event ${n}`) =>

@@ -24,7 +24,6 @@ export function producerFor(
   const producer = new Producer({
     target,
     retryMaxMs: 20,
-    connectTimeoutMs: 60_000,
     requestTimeoutMs: 60_000,
     onRetry: (retry) => retries.push(retry),
     id: 7n,

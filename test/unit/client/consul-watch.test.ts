@@ -28,7 +28,7 @@ async function watched(consuls: readonly ScriptedLogger[], count: number) {
   const seen: (RegisteredLeader | null)[] = [];
   const errors: string[] = [];
   const stop = new AbortController();
-  const http = new Http(60_000);
+  const http = new Http(250);
   await watchRegister(
     http,
     { urls: consuls.map(({ url }) => url), cluster: 'c', ...accessOf({ token: 'secret' }) },
@@ -156,7 +156,6 @@ test('a producer finds the leader in Consul, follows it to the next, and continu
   const producer = new Producer({
     consul: { urls: [consul.url], cluster: 'c' },
     retryMaxMs: 50,
-    connectTimeoutMs: 60_000,
     requestTimeoutMs: 600_000,
   });
   t.after(() => producer.close());

@@ -5,12 +5,14 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConnectError } from '../../../src/client/connect.ts';
 import { Http, type HttpResponse, readBody, TimeoutError } from '../../../src/client/http.ts';
+import { Deadline } from '../../../src/lib/deadline.ts';
+import { blockThread } from '../peers/children.ts';
 import { answer, type Owner, ScriptedLogger, silence } from './scripted-logger.ts';
 
 const get = { method: 'GET', path: '/x' } as const;
 const never = new AbortController().signal;
 
-function httpFor(owner: Owner, connectTimeoutMs = 60_000): Http {
+function httpFor(owner: Owner, connectTimeoutMs = 250): Http {
   const http = new Http(connectTimeoutMs);
   owner.after(() => http.close());
   return http;
@@ -40,7 +42,7 @@ test('a connection that does not open in time fails with ConnectError, so nothin
 });
 
 test('a refused connection and an unknown host fail with ConnectError', async (t) => {
-  const http = httpFor(t, 250);
+  const http = httpFor(t);
   for (const base of ['http://127.0.0.1:9', 'http://no-such-host.invalid'])
     await assert.rejects(
       http.request(base, get, { timeoutMs: 60_000, signal: never }, async () => 0),
@@ -67,16 +69,12 @@ test('the deadline begins again while a large body keeps arriving', async (t) =>
   const piece = Buffer.alloc(128 * 1024);
   const { url } = await ScriptedLogger.start(t, [({ response }) => void response.end(piece)]);
   const timeoutMs = 61_234;
-  const deadline = setTimeout(() => {}, timeoutMs);
-  const refresh = t.mock.method(deadline, 'refresh');
-  const real = setTimeout;
-  t.mock.method(globalThis, 'setTimeout', (run, ms, ...rest) =>
-    ms === timeoutMs ? deadline : real(run, ms, ...rest),
-  );
+  const restart = t.mock.method(Deadline.prototype, 'restart');
   await httpFor(t).request(url, get, { timeoutMs, signal: never }, (response) =>
     readBody(response, piece.length),
   );
-  assert.equal(refresh.mock.callCount(), 1);
+  const [request, ...later] = restart.mock.calls.map((call) => call.this);
+  assert.equal(later.filter((deadline) => deadline === request).length, 1);
 });
 
 test('an aborted request rejects with the reason of its signal', async (t) => {
@@ -207,4 +205,16 @@ test('a request that was sent before its connection broke does not fail with Con
     assert.equal(result.status, 'rejected');
     assert.ok(!(result.reason instanceof ConnectError));
   }
+});
+
+test('a stall of this process ends neither the connecting nor the request', async (t) => {
+  const logger = await ScriptedLogger.start(t, [], answer(200, {}));
+  const status = httpFor(t).request(
+    logger.url,
+    get,
+    { timeoutMs: 250, signal: never },
+    async (one) => one.status,
+  );
+  blockThread(300);
+  assert.equal(await status, 200);
 });

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ignoreStalls } from '../../support/stalls.ts';
 import { hastyProducer as producerFor } from './batches.ts';
 import {
   acknowledge,
@@ -11,8 +10,6 @@ import {
   silence,
   stampIn,
 } from './scripted-logger.ts';
-
-ignoreStalls();
 
 test('a frozen leader is replaced by the one that another logger names, long before the deadline', async (t) => {
   const store = { end: 1, epoch: 2 };

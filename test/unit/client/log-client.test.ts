@@ -14,7 +14,7 @@ import {
 } from './scripted-logger.ts';
 
 function clientFor(owner: Owner, target: string | readonly string[]): LogClient {
-  const client = new LogClient({ target, retryMaxMs: 50, connectTimeoutMs: 5_000, requestTimeoutMs: 5_000 });
+  const client = new LogClient({ target, retryMaxMs: 50, requestTimeoutMs: 5_000 });
   owner.after(() => client.close());
   return client;
 }

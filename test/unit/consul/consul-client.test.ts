@@ -3,6 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { CallOptions, CallReport } from '../../../src/consul/client.ts';
 import { createConsulClient } from '../../../src/consul/consul-client.ts';
 import { ConsulError } from '../../../src/consul/errors.ts';
+import { blockThread } from '../peers/children.ts';
 import { deadUrl, type Script, type ScriptedServer, scriptedServer } from './scripted-server.ts';
 import { base64, OPEN } from './values.ts';
 
@@ -309,4 +310,12 @@ it('a password in a URL is used but never shown', async (t) => {
   const error = await refused.key('a/key', read).catch((failure: Error) => failure.message);
   for (const text of [JSON.stringify(calls), String(error), JSON.stringify(refused.reachability)])
     assert.doesNotMatch(text, /secret/);
+});
+
+it('a stall of this process does not end a call', async (t) => {
+  const { client } = await setUp(t, () => {
+    blockThread(400);
+    return { status: 200, json: [found], index: 9 };
+  });
+  await assert.doesNotReject(client.key('a/key', { ...read, timeoutMs: 300 }));
 });

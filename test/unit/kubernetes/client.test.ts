@@ -4,6 +4,7 @@ import { ApiClient, ApiServerError, isStale } from '../../../src/kubernetes/clie
 import type { Pod } from '../../../src/kubernetes/pods.ts';
 import { type KubeApiDouble, kubeApi, NAMESPACE, SELECTOR } from '../../support/kube-api.ts';
 import { until } from '../../support/until.ts';
+import { blockThread } from '../peers/children.ts';
 
 const never = new AbortController().signal;
 const clients: ApiClient[] = [];
@@ -63,21 +64,17 @@ test('a patch fails as stale if the pod was changed or deleted since it was read
   await assert.rejects(client.patch({ pod: patched, role: 'follower', epoch: 3 }, never), isStale);
 });
 
-test('a call without an answer ends at its deadline and closes all connections', async (t) => {
+test('a call without an answer ends at its deadline and closes all connections', async () => {
   await using double = await kubeApi();
   double.addPod('a');
-  const client = clientOf(double, 200);
-  // Only the call that hangs gets its deadline: on a busy machine, the others take longer too.
-  const { timeout } = AbortSignal;
-  const deadlines = t.mock.method(AbortSignal, 'timeout', () => new AbortController().signal);
+  const client = clientOf(double, 1000);
   await Promise.all([client.pods(never), client.pods(never), client.pods(never)]);
   assert.equal(double.openConnections, 3);
-  deadlines.mock.mockImplementationOnce(timeout);
   double.faults.push(() => 'hang');
   await assert.rejects(client.pods(never), {
     name: 'ApiServerError',
     status: null,
-    message: 'list pods in namespace test: no answer within 200 ms',
+    message: 'list pods in namespace test: no answer within 1000 ms',
   });
   await until('all connections are closed', () => double.openConnections === 0);
   double.faults.length = 0;
@@ -132,4 +129,14 @@ test('creating an event twice creates one', async () => {
     double.events.map(({ metadata, message }) => [metadata.name, message]),
     [['a.uid-of-a.leaderelected.3', 'a leads epoch 3']],
   );
+});
+
+test('a stall of this process does not end a call', async () => {
+  await using double = await kubeApi();
+  const client = clientOf(double, 500);
+  double.faults.push(() => {
+    blockThread(600);
+    return null;
+  });
+  assert.deepEqual(await client.pods(never), []);
 });

@@ -3,10 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { ApiClient } from '../../../src/kubernetes/client.ts';
 import { StatefulSetMembers } from '../../../src/kubernetes/wanted-members.ts';
 import { type KubeApiDouble, kubeApi, NAMESPACE, SELECTOR } from '../../support/kube-api.ts';
-import { ignoreStalls } from '../../support/stalls.ts';
 import { until } from '../../support/until.ts';
-
-ignoreStalls();
 
 function wantedBy(t: TestContext, double: KubeApiDouble, resyncMs: number) {
   const api = new ApiClient({

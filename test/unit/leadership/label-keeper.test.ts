@@ -7,10 +7,7 @@ import { ApiClient } from '../../../src/kubernetes/client.ts';
 import '../../../src/kubernetes/client-node.ts';
 import { PodLabelKeeper } from '../../../src/leadership/label-keeper.ts';
 import { type KubeApiDouble, kubeApi, NAMESPACE, SELECTOR } from '../../support/kube-api.ts';
-import { ignoreStalls } from '../../support/stalls.ts';
 import { until } from '../../support/until.ts';
-
-ignoreStalls();
 
 const RESYNC_MS = 100;
 /** No call to a server that answers times out, even on a busy machine. */

@@ -7,9 +7,6 @@ import { type Report, reportText, verifyLive } from '../../../src/verify/index.t
 import { type RunningApi, startApi } from '../../support/api.ts';
 import { startGuardedApi } from '../../support/guarded-api.ts';
 import { appendTo } from '../../support/service.ts';
-import { ignoreStalls } from '../../support/stalls.ts';
-
-ignoreStalls();
 
 const check = (...apis: readonly RunningApi[]): Promise<Report> =>
   verifyLive({ loggers: apis.map(({ url }) => url), timeoutMs: 5000, signal: new AbortController().signal });

@@ -11,10 +11,7 @@ import { LogClient, Producer } from '../../../../src/client/index.ts';
 import { startApi } from '../../../support/api.ts';
 import { runCli } from '../../../support/cli.ts';
 import { KubeForwardDouble, NAMESPACE } from '../../../support/kube-forward.ts';
-import { ignoreStalls } from '../../../support/stalls.ts';
 import { until } from '../../../support/until.ts';
-
-ignoreStalls();
 
 const never = new AbortController().signal;
 

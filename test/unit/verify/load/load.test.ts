@@ -15,9 +15,6 @@ import {
 import { type RunningApi, startApi, until } from '../../../support/api.ts';
 import { startGuardedApi } from '../../../support/guarded-api.ts';
 import { verifyText } from '../../../support/history.ts';
-import { ignoreStalls } from '../../../support/stalls.ts';
-
-ignoreStalls();
 
 interface Loading {
   readonly lines: HistoryLine[];
