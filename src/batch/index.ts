@@ -51,4 +51,4 @@ export {
 export { KEYS_PER_STEP, type KeyedRecord, keyedRecordsOf, thinned } from './thinned.ts';
 export type * from './types.ts';
 export { changesForConsumers, wholeBatches } from './whole.ts';
-export { BatchWriter, HeaderWriter } from './writer.ts';
+export { BatchWriter, encodeLargeValue, HeaderWriter } from './writer.ts';

@@ -1,4 +1,7 @@
 // Encodes a batch record by record, for input that is parsed as it is written. No object per record or header outlives its step.
+
+import { concatInSteps } from '../lib/buffers.ts';
+import type { Steps } from '../lib/turns.ts';
 import { type BatchOptions, HEADER_SIZE_BYTES, writeHeader } from './batch.ts';
 import { type Line, type LineLabels, lineSize, ownAfter, writeLine } from './lines.ts';
 import {
@@ -59,6 +62,17 @@ export class Encoding {
     this.bytes.set(bytes, this.end);
     this.end += bytes.length;
   }
+}
+
+/** As `encodeBatch` for one record that has only a value. */
+export function* encodeLargeValue(value: Buffer, options: BatchOptions): Steps<Buffer> {
+  const head = new Encoding(HEADER_SIZE_BYTES);
+  head.end = HEADER_SIZE_BYTES;
+  // Attributes, time, offset and key take a byte each, and so does the number of headers after the value.
+  for (const field of [5 + blobSize(value), 0, 0, 0, ABSENT, value.length]) head.addNumber(field);
+  const batch = yield* concatInSteps([head.written, value, Buffer.of(0)]);
+  writeHeader(batch, 1, options);
+  return batch;
 }
 
 /** The headers of one record. */

@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import type { Steps } from './turns.ts';
 
 /** Smaller buffers die young, and V8 frees them soon enough. */
 const FREED_MIN_BYTES = 16 * 1024;
@@ -44,4 +45,20 @@ export function writeAndRelease(socket: Pick<Writable, 'write'>, parts: readonly
     else if (part.length > 0) socket.write(part);
   }
   return sizeBytes;
+}
+
+/** Above this size, a copy into new memory must be made in steps: its page faults take up to 3 ms for each MiB. */
+export const COPIED_AT_ONCE_MAX_BYTES = 4 * 1024 * 1024;
+const COPY_STEP_BYTES = 256 * 1024;
+
+/** As `Buffer.concat`. */
+export function* concatInSteps(parts: readonly Buffer[]): Steps<Buffer> {
+  const whole = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0));
+  let end = 0;
+  for (const part of parts)
+    for (let at = 0; at < part.length; at += COPY_STEP_BYTES) {
+      end += part.copy(whole, end, at, at + COPY_STEP_BYTES);
+      yield;
+    }
+  return whole;
 }

@@ -20,7 +20,7 @@ import type { MemoryBudget } from '../lib/memory-budget.ts';
 import { asSettingError, EXIT_SOFTWARE } from '../lib/program.ts';
 import type { StartGrace } from '../lib/start-grace.ts';
 import { createTransport, type HeartbeatThread, type WireTransport } from '../peers/index.ts';
-import { DEFAULT_TIMINGS, type Seed } from '../replica/index.ts';
+import { DEFAULT_TIMINGS, type Seed, stuckLimits } from '../replica/index.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { ReplicationDriver } from './driver/index.ts';
 import type { HealthWatch } from './health/watch.ts';
@@ -129,14 +129,13 @@ function transportOf({
   metrics,
   material,
 }: LoggerContext): Promise<WireTransport> {
-  const { heartbeatMs, suspectMs } = DEFAULT_TIMINGS;
   return createTransport({
     thread,
     cluster: config.cluster,
     self: { ...self, api: apiUrl, kafka },
     listen: { host: config.peerHost, port: config.peerPort, beatPort: config.beatPort },
-    heartbeatMs,
-    suspectMs,
+    heartbeatMs: DEFAULT_TIMINGS.heartbeatMs,
+    suspectMs: stuckLimits(config.bodyLimitBytes).threadMs,
     tls: material.peerTls,
     log: out,
     waiting: grace,
@@ -158,6 +157,7 @@ function driverOf(
     sessions: election.sessions,
     transport,
     clock: realClock,
+    timings: { leaderStuckMs: stuckLimits(config.bodyLimitBytes).commitMs },
     consulTimeMs: election.timeMs,
     newUuid: randomUUID,
     ...(seed && { seed }),

@@ -1,5 +1,6 @@
 // Implements the driver's `Transport` with links over TCP or TLS. Links for messages run on the main thread, heartbeats on a separate one
 // (heartbeats.ts). docs/internals/protocol.md describes the protocol.
+
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type KafkaAddresses, parseHostPort } from '../lib/addresses.ts';
@@ -34,6 +35,7 @@ import { decodeMessage, encodeMessage, KEEPALIVE } from './messages.ts';
 import { isProfile, type Profile } from './profile.ts';
 import type { Redial } from './redial.ts';
 import { dial, type Listener, listen, REFUSED_TLS } from './sockets.ts';
+import { LONG_TURN_SUSPECTS } from './turn-watch.ts';
 import type { PeerAddress, TransportHandlers, TransportOptions, WireTransport } from './types.ts';
 
 /** Starts listening; rejects if that fails. Connections are opened and accepted from `start` on. */
@@ -392,10 +394,12 @@ class Wire implements WireTransport {
     if (this.#handlers === null || nowMs - this.#checkedMs < LIVENESS_CHECK_MS) return;
     const paused = nowMs - this.#checkedMs > LIVENESS_CHECK_MS + PAUSE_MS;
     this.#checkedMs = nowMs;
+    // A peer sends no keepalives during a long turn.
+    const silenceMs = Math.max(LINK_SILENCE_MS, LONG_TURN_SUSPECTS * this.#options.suspectMs);
     for (const { channel } of this.#links.all) {
       if (paused) channel.receivedMs = nowMs;
-      if (nowMs - channel.receivedMs > LINK_SILENCE_MS)
-        channel.close('silent', `nothing was heard for ${LINK_SILENCE_MS} ms`);
+      if (nowMs - channel.receivedMs > silenceMs)
+        channel.close('silent', `nothing was heard for ${silenceMs} ms`);
       else if (nowMs - channel.sentMs >= KEEPALIVE_MS && channel.socket.writableLength === 0)
         channel.send(KEEPALIVE);
     }

@@ -8,5 +8,5 @@ export { comparePositions, majorityOf } from './position.ts';
 export { Replica } from './replica.ts';
 export { ALL_RULES, type Rules } from './rules.ts';
 export type { Config, Initial, State } from './state.ts';
-export { DEFAULT_TIMINGS, type Timings } from './timings.ts';
+export { DEFAULT_TIMINGS, stuckLimits, type Timings } from './timings.ts';
 export type * from './types.ts';

@@ -66,3 +66,15 @@ export const DEFAULT_TIMINGS: Timings = {
   confirmMs: 2000,
   caughtUpRecords: 4096,
 };
+
+/** The default timings leave enough time for a record of this size. */
+const COVERED_BYTES = 16 * 1024 * 1024;
+
+/**
+ * When a main thread and a commit count as stuck. A record is parsed in one step and committed as a whole, so both limits grow with the
+ * largest body. Otherwise a legal append would end the leadership at each attempt.
+ */
+export function stuckLimits(bodyLimitBytes: number): { threadMs: number; commitMs: number } {
+  const factor = Math.max(1, bodyLimitBytes / COVERED_BYTES);
+  return { threadMs: factor * DEFAULT_TIMINGS.suspectMs, commitMs: factor * DEFAULT_TIMINGS.leaderStuckMs };
+}

@@ -13,8 +13,9 @@ import {
   gunzipSync,
 } from 'node:zlib';
 import { type ErrorCode, LoggerError, messageOf } from '../../errors.ts';
-import { free } from '../../lib/buffers.ts';
+import { COPIED_AT_ONCE_MAX_BYTES, concatInSteps, free } from '../../lib/buffers.ts';
 import { queueOf } from '../../lib/queues.ts';
+import { inTurns } from '../../lib/turns.ts';
 import type { ArrivingTicket } from '../../service/index.ts';
 
 export interface BodyLimit {
@@ -242,11 +243,13 @@ export class Pieces {
  * The parser copies each chunk, so a single chunk can be used as it is. Buffer.concat would copy a small body into Node's buffer pool,
  * which also holds the batches of the recent window: each of those would then keep a used body in memory.
  */
-function joined(chunks: readonly Buffer[], size: number): Buffer {
+function joined(chunks: readonly Buffer[], size: number): Buffer | Promise<Buffer> {
   const [first] = chunks;
   // A view of a larger read buffer would keep all of that buffer in memory.
   const isOwn = chunks.length === 1 && first?.buffer.byteLength === size;
   if (isOwn) return first;
+  if (size > COPIED_AT_ONCE_MAX_BYTES)
+    return Promise.resolve(inTurns(concatInSteps(chunks))).finally(() => chunks.forEach(free));
   const body = Buffer.concat(chunks, size);
   if (size >= FREED_BODY_MIN_BYTES) chunks.forEach(free);
   return body;

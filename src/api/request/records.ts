@@ -1,11 +1,19 @@
 // The records of a request body. A raw body is one record, byte for byte. NDJSON and JSON bodies hold elements (elements.ts), which are
 // written straight into a batch.
+
 import { isUtf8 } from 'node:buffer';
-import { BatchWriter, encodeBatch, HeaderWriter, type ProducerStamp } from '../../batch/index.ts';
+import {
+  BatchWriter,
+  encodeBatch,
+  encodeLargeValue,
+  HeaderWriter,
+  type ProducerStamp,
+} from '../../batch/index.ts';
 import { type Element, malformed, readElement, readLine } from '../../contract/elements.ts';
 import { type JSON_TYPE, NDJSON } from '../../contract/index.ts';
 import { JsonReader, NotJson, TOKEN } from '../../contract/json-reader.ts';
 import { LoggerError } from '../../errors.ts';
+import { COPIED_AT_ONCE_MAX_BYTES } from '../../lib/buffers.ts';
 import { queueOf } from '../../lib/queues.ts';
 import { inTurns, type Steps } from '../../lib/turns.ts';
 
@@ -28,10 +36,17 @@ const SMALL_BODY_BYTES = 64 * 1024;
 const encoding = queueOf('encodeElements');
 
 /** The single record of a raw body. Throws invalid-record or record-too-large. */
-export function batchOfRaw(body: Buffer, limits: RecordLimits, producer: ProducerStamp | null): Encoded {
+export function batchOfRaw(
+  body: Buffer,
+  limits: RecordLimits,
+  producer: ProducerStamp | null,
+): Encoded | Promise<Encoded> {
   refuseEmpty(body);
   if (body.length > limits.recordBytes) throw recordTooLarge('the body', 1, body.length, limits);
-  return { bytes: encodeBatch([{ value: body }], { timestampMs: 0, producer }), count: 1 };
+  const options = { timestampMs: 0, producer };
+  if (body.length <= COPIED_AT_ONCE_MAX_BYTES)
+    return { bytes: encodeBatch([{ value: body }], options), count: 1 };
+  return Promise.resolve(inTurns(encodeLargeValue(body, options))).then((bytes) => ({ bytes, count: 1 }));
 }
 
 /** The records of an NDJSON or JSON body, at least one. Fails with invalid-request, invalid-record, record-too-large or body-too-large. */

@@ -10,23 +10,16 @@ import { Loggers } from '../../support/loggers.ts';
 
 const consul = sharedConsul();
 const TIMEOUT_MS = 60_000;
-/** A limit that is too small would fail every attempt, because each would end the leadership. */
-const ATTEMPTS_MAX = 6;
 const LIMIT = String(BODY_MAX_BYTES);
 
-/**
- * Resolves with the offset, or null for an unknown outcome: on a busy machine the leader may change for other
- * reasons.
- */
-async function post(api: string, body: Buffer): Promise<number | null> {
+async function post(api: string, type: string, body: Buffer): Promise<number> {
   const response = await fetch(`${api}/api/v1/log`, {
     method: 'POST',
-    headers: { 'content-type': 'text/plain' },
+    headers: { 'content-type': type },
     body,
     signal: AbortSignal.timeout(TIMEOUT_MS),
   });
   const text = await response.text();
-  if (response.status === 503 || response.status === 504) return null;
   assert.equal(response.status, 200, text);
   return (JSON.parse(text) as { offset: number }).offset;
 }
@@ -42,7 +35,7 @@ async function digestAt(api: string, offset: number): Promise<string | null> {
 
 const digest = (value: string | Buffer): string => createHash('sha256').update(value).digest('hex');
 
-test('a record of the largest size is acknowledged and replicated to all', async (t) => {
+test('a record of the largest size is acknowledged at the first attempt, and replicated to all', async (t) => {
   const loggers = await Loggers.start(t, {
     consulUrls: consul().urls,
     environment: {
@@ -53,11 +46,13 @@ test('a record of the largest size is acknowledged and replicated to all', async
     },
   });
   const value = Buffer.alloc(BODY_MAX_BYTES, 'the largest record ');
-  let offset: number | null = null;
-  for (let attempt = 0; offset === null && attempt < ATTEMPTS_MAX; attempt += 1)
-    offset = await post((await loggers.inSync()).api, value);
-  assert.ok(offset !== null, `acknowledged in one of ${ATTEMPTS_MAX} attempts`);
-  const stored = offset;
+  const { api: leader } = await loggers.inSync();
+  const offset = await post(leader, 'text/plain', value);
+  // One JSON string is parsed in one step.
+  const element = Buffer.from(value)
+    .fill('"', 0, 1)
+    .fill('"', BODY_MAX_BYTES - 1);
+  assert.equal(await post(leader, 'application/x-ndjson', element), offset + 1);
   for (const { api } of loggers.all)
-    assert.equal(await eventually('it is read', () => digestAt(api, stored)), digest(value));
+    assert.equal(await eventually('it is read', () => digestAt(api, offset)), digest(value));
 });

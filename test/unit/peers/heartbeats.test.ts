@@ -127,16 +127,17 @@ describe('heartbeats', () => {
   });
 
   it('continue while the main thread is busy', async (t) => {
-    const a = (await Node.create(t, 'a')).start();
     const suspectMs = 3000;
+    const a = (await Node.create(t, 'a', { suspectMs })).start();
     const child = await startChild(t, 'b', { peers: [a.address], suspectMs });
     await until('heartbeats arrive', () => countOf(a, 'uid-b') > 3);
     let before = 0;
-    await child.block(1000, () => {
+    await child.block(2400, () => {
       before = countOf(a, 'uid-b');
     });
-    // 50 are due. Even with a tenth of the processor time the thread sends 5.
-    assert.ok(countOf(a, 'uid-b') - before >= 5, `${countOf(a, 'uid-b') - before} heartbeats in 1 s`);
+    // 120 are due. Even with a tenth of the processor time the thread sends 12.
+    assert.ok(countOf(a, 'uid-b') - before >= 12, `${countOf(a, 'uid-b') - before} heartbeats in 2.4 s`);
+    assert.equal(a.count('disconnected'), 0, 'the link lasts as long as a turn may');
   });
 
   it('continue while one turn of the main thread handles many events', async (t) => {

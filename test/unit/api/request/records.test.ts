@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { encodeElements } from '../../../../src/api/request/records.ts';
+import { batchOfRaw, encodeElements } from '../../../../src/api/request/records.ts';
 import { encodeBatch, type RecordInput } from '../../../../src/batch/index.ts';
 import { JSON_TYPE, NDJSON } from '../../../../src/contract/index.ts';
 import { LoggerError } from '../../../../src/errors.ts';
@@ -124,4 +124,16 @@ for (const [what, type, body] of [
 test('a batch does not keep the room of a body that is mostly padding', () => {
   const { bytes } = atOnce(stepsOf(JSON_TYPE, `["a"${' '.repeat(1_000_000)}]`));
   assert.ok(bytes.buffer.byteLength <= Buffer.poolSize);
+});
+
+test('a large raw body becomes the same batch, over several turns of the event loop', async () => {
+  const body = Buffer.alloc(32 * 1024 * 1024 + 3, 'seven b');
+  const producer = { id: 7n, epoch: 1, sequence: 2 };
+  let hasTurned = false;
+  setImmediate(() => {
+    hasTurned = true;
+  });
+  const { bytes } = await batchOfRaw(body, { ...LIMITS, recordBytes: body.length }, producer);
+  assert.ok(hasTurned);
+  assert.ok(bytes.equals(encodeBatch([{ value: body }], { timestampMs: 0, producer })));
 });
