@@ -48,6 +48,7 @@ export {
   writeVarint,
   writeVarlong,
 } from './records.ts';
+export { batchSince, emptyBatchBelow } from './since.ts';
 export { KEYS_PER_STEP, type KeyedRecord, keyedRecordsOf, thinned } from './thinned.ts';
 export type * from './types.ts';
 export { changesForConsumers, wholeBatches } from './whole.ts';

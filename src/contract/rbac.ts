@@ -36,4 +36,6 @@ export interface Reviewer {
   /** Null for a token that is not valid. Without `audience`, the token must be one for the API server itself. */
   reviewToken(token: string, audience?: string): Promise<Subject | null>;
   reviewAccess(subject: Subject, attributes: Attributes): Promise<boolean>;
+  /** The creation time of a namespace, in milliseconds since 1970. Null if there is no such namespace. */
+  createdMs(namespace: string): Promise<number | null>;
 }

@@ -9,12 +9,13 @@ const KEEP_MS = 1000;
 interface Partition {
   readonly topicId: string;
   readonly index: number;
+  readonly sinceMs?: number;
   readonly offsets: { readonly first: number; readonly commit: number };
   readBatches(offset: number, maxBytes: number): Promise<readonly Buffer[]>;
 }
 
-const keyOf = ({ topicId, index }: Partition, offset: number, maxBytes: number): string =>
-  `${topicId} ${index} ${offset} ${maxBytes}`;
+const keyOf = ({ topicId, index, sinceMs }: Partition, offset: number, maxBytes: number): string =>
+  `${topicId} ${index} ${sinceMs} ${offset} ${maxBytes}`;
 
 /** A timer that does not keep the process running. */
 function inBackground(ms: number, run: () => void): () => void {
@@ -52,6 +53,7 @@ export class ReadAhead {
     begun?.cancelExpiry();
     // Retention may have deleted the records since.
     const batches = begun && offset >= partition.offsets.first ? await begun.batches : null;
-    return batches ?? partition.readBatches(offset, maxBytes);
+    // Lines that the reader may see can have followed the hidden ones.
+    return batches?.length ? batches : partition.readBatches(offset, maxBytes);
   }
 }

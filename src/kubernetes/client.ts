@@ -37,7 +37,14 @@ const HTTP_SERVER_ERROR = 500;
 
 /** The `operation` label in metrics. */
 export type KubernetesOperation =
-  'pods_list' | 'pod_patch' | 'event_create' | 'statefulset_get' | 'token_review' | 'access_review' | 'login';
+  | 'pods_list'
+  | 'pod_patch'
+  | 'event_create'
+  | 'statefulset_get'
+  | 'token_review'
+  | 'access_review'
+  | 'namespace_get'
+  | 'login';
 
 /** One call. `refused`: the API server answered with an error; `error`: there was no answer. */
 export interface KubernetesCall {
@@ -196,20 +203,34 @@ export class ApiClient {
     };
   }
 
-  /** Posts an object, for calls by the hundred: the package builds a dispatcher and reads files for each. */
-  post<T>(operation: KubernetesOperation, path: string, object: object, signal: AbortSignal): Promise<T> {
-    return this.#attempt(operation, `post ${path}`, signal, async (dispatcher, deadline) => {
-      const { clientNode, kubeConfig, undici } = await this.loaded();
-      const { statusCode, body } = await undici.request(`${kubeConfig.getCurrentCluster()?.server}${path}`, {
-        dispatcher,
-        signal: deadline,
-        method: 'POST',
-        headers: { 'content-type': 'application/json', authorization: await this.authorization() },
-        body: JSON.stringify(object),
-      });
-      if (statusCode >= 300) throw new clientNode.ApiException(statusCode, 'refused', await body.text(), {});
-      return (await body.json()) as T;
-    });
+  /** Posts an object, or gets one without it. For calls by the hundred: the package builds a dispatcher and reads files for each. */
+  send<T>(
+    operation: KubernetesOperation,
+    path: string,
+    object: object | null,
+    signal: AbortSignal,
+  ): Promise<T> {
+    return this.#attempt(
+      operation,
+      `${object ? 'post' : 'get'} ${path}`,
+      signal,
+      async (dispatcher, deadline) => {
+        const { clientNode, kubeConfig, undici } = await this.loaded();
+        const { statusCode, body } = await undici.request(
+          `${kubeConfig.getCurrentCluster()?.server}${path}`,
+          {
+            dispatcher,
+            signal: deadline,
+            method: object ? 'POST' : 'GET',
+            headers: { 'content-type': 'application/json', authorization: await this.authorization() },
+            body: object && JSON.stringify(object),
+          },
+        );
+        if (statusCode >= 300)
+          throw new clientNode.ApiException(statusCode, 'refused', await body.text(), {});
+        return (await body.json()) as T;
+      },
+    );
   }
 
   /** The header field with the kubeconfig's token, from its file or credential plugin. Undefined for a certificate. */

@@ -1,14 +1,20 @@
-// TokenReview and SubjectAccessReview. They have a client of their own, so that the patch of the pod label never waits for a connection
+// TokenReview, SubjectAccessReview and the ages of namespaces. They have a client of their own, so that the patch of the pod label never waits for a connection
 // behind them, and is not broken off when one of them gets no answer.
-import type { V1SubjectAccessReview, V1TokenReview } from '@kubernetes/client-node';
+import type { V1Namespace, V1SubjectAccessReview, V1TokenReview } from '@kubernetes/client-node';
 import { ConfigError } from '../config.ts';
 import type { Reviewer } from '../contract/rbac.ts';
-import { ApiClient, type KubernetesCall } from './client.ts';
+import { LoggerError } from '../errors.ts';
+import { ApiClient, ApiServerError, type KubernetesCall } from './client.ts';
 
 /** The API server may ask a webhook, as on EKS and GKE. */
 const CALL_TIMEOUT_MS = 5000;
 const TOKEN_REVIEWS = '/apis/authentication.k8s.io/v1/tokenreviews';
 const ACCESS_REVIEWS = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+const NAMESPACES = '/api/v1/namespaces';
+const HTTP_FORBIDDEN = 403;
+const HTTP_NOT_FOUND = 404;
+const NO_RIGHT =
+  "the loggers' ServiceAccount needs the RBAC rule {apiGroups: [''], resources: [namespaces], verbs: [get, list]}, to hide the lines of a namespace's predecessor";
 
 export interface ConnectedReviewer extends Reviewer {
   /** That of the loggers. */
@@ -38,19 +44,32 @@ export async function connectReviewer(
     namespace,
     async reviewToken(token, audience) {
       const body = { spec: { token, ...(audience && { audiences: [audience] }) } };
-      const { status } = await api.post<V1TokenReview>('token_review', TOKEN_REVIEWS, body, closed.signal);
+      const { status } = await api.send<V1TokenReview>('token_review', TOKEN_REVIEWS, body, closed.signal);
       const { username, groups = [], uid = '', extra = {} } = status?.user ?? {};
       return status?.authenticated === true && username ? { user: username, groups, uid, extra } : null;
     },
     async reviewAccess(subject, attributes) {
       const body = { spec: { ...subject, ...attributes } };
-      const { status } = await api.post<V1SubjectAccessReview>(
+      const { status } = await api.send<V1SubjectAccessReview>(
         'access_review',
         ACCESS_REVIEWS,
         body,
         closed.signal,
       );
       return status?.allowed === true;
+    },
+    async createdMs(name) {
+      try {
+        const path = `${NAMESPACES}/${encodeURIComponent(name)}`;
+        const { metadata } = await api.send<V1Namespace>('namespace_get', path, null, closed.signal);
+        const createdMs = Date.parse(String(metadata?.creationTimestamp));
+        if (Number.isNaN(createdMs)) throw new Error(`the namespace ${name} has no creationTimestamp`);
+        return createdMs;
+      } catch (cause) {
+        const status = cause instanceof ApiServerError ? cause.status : null;
+        if (status === HTTP_NOT_FOUND) return null;
+        throw status === HTTP_FORBIDDEN ? new LoggerError('access-unavailable', NO_RIGHT, { cause }) : cause;
+      }
     },
     close() {
       closed.abort(new Error('the logger stops'));

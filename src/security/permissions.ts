@@ -16,6 +16,8 @@ export interface Grant extends Limits {
   readonly role: AccessRole;
   /** Topics that it does not cover. */
   readonly except?: readonly string[];
+  /** For each of `topics`, the time of the first lines that it covers. */
+  readonly sinceMs?: ReadonlyMap<string, number>;
 }
 
 /** Who makes a request. Only identities about which Kubernetes decides have the optional methods. */
@@ -78,6 +80,15 @@ export class Permissions {
     return this.#grants.some((grant) => roles.includes(grant.role) && covers(grant, name));
   }
 
+  /** The time of the first lines that it may read in a topic: 0 for all, Infinity for none. */
+  sinceMsOf(name: string): number {
+    let first = Number.POSITIVE_INFINITY;
+    for (const grant of this.#grants)
+      if (grant.role === 'read' && covers(grant, name))
+        first = Math.min(first, grant.sinceMs?.get(name) ?? 0);
+    return first;
+  }
+
   /**
    * A group belongs to whoever may read all its topics: those in which it has offsets, and those to which its members subscribe. So
    * a limited token can use groups of its own without naming them, but cannot see, join, move or delete those of other topics.
@@ -91,11 +102,13 @@ export class Permissions {
   /** True if a token with these permissions has lost none of the `former` ones. */
   includes(former: Permissions): boolean {
     if (former === this) return true;
-    return former.#grants.every(({ role, topics = ['*'], groups, except }) => {
+    return former.#grants.every(({ role, topics = ['*'], groups, except, sinceMs }) => {
       const granting = this.#grants.filter((grant) => grant.role === role && allowsAll(grant.groups, groups));
       return topics.every((topic) =>
-        granting.some((grant) =>
-          grant.except === except ? allows(grant.topics, topic) : covers(grant, topic),
+        granting.some(
+          (grant) =>
+            (grant.except === except ? lists(grant, topic) : covers(grant, topic)) &&
+            (grant.sinceMs?.get(topic) ?? 0) <= (sinceMs?.get(topic) ?? 0),
         ),
       );
     });
@@ -103,8 +116,11 @@ export class Permissions {
 }
 
 /** A prefix is not covered if it includes an exception. */
-const covers = ({ topics, except }: Grant, name: string): boolean =>
-  allows(topics, name) && !except?.some((one) => allows([one], name) || allows([name], one));
+const covers = (grant: Grant, name: string): boolean =>
+  lists(grant, name) && !grant.except?.some((one) => allows([one], name) || allows([name], one));
+
+const lists = ({ topics, sinceMs }: Grant, name: string): boolean =>
+  sinceMs?.has(name) ?? allows(topics, name);
 
 const allows = (patterns: readonly string[] | undefined, name: string): boolean =>
   patterns?.some((one) => (one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : name === one)) ?? true;

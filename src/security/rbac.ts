@@ -6,12 +6,16 @@ import type { AccessRole } from './permissions.ts';
 export const ALL_TOPICS = '*';
 export const METRICS = '/metrics';
 
+/** The namespace whose lines a topic holds. Empty for any other topic. */
+export const namespaceOf = (topic: string): string =>
+  isPodTopic(topic) ? topic.slice(PODS_TOPIC.length + 1) : '';
+
 /** `ownNamespace` is that of the loggers. */
 export function attributesOf(role: AccessRole, topic: string, ownNamespace: string): Attributes {
   if (topic === METRICS) return { nonResourceAttributes: { verb: 'get', path: METRICS } };
   if (role === 'read' && isPodTopic(topic)) {
     // An empty namespace stands for all.
-    const namespace = topic.slice(PODS_TOPIC.length + 1);
+    const namespace = namespaceOf(topic);
     return {
       resourceAttributes: { verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace },
     };

@@ -6,7 +6,7 @@ import { queueOf } from '../lib/queues.ts';
 import type { WorkQueue } from '../lib/turns.ts';
 import { Lease, leaseExpired } from './lease.ts';
 import { type AccessRole, type Identity, invalidToken, type Permissions } from './permissions.ts';
-import { attributesOf, ruleOf } from './rbac.ts';
+import { attributesOf, namespaceOf, ruleOf } from './rbac.ts';
 import { Rights, type RightsParts } from './rights.ts';
 
 /** The size of each cache. An open stream keeps its identity after an eviction. */
@@ -60,8 +60,14 @@ export class Reviews {
     const shared = Object.entries(extra).filter(([name]) => !EXTRA_OF_TOKEN.test(name));
     const subject = { ...rest, extra: Object.fromEntries(shared) };
     const key = JSON.stringify(subject);
-    const review = (role: AccessRole, topic: string): Promise<boolean> =>
-      this.#call(this.#ofKnown, () => reviewer.reviewAccess(subject, attributesOf(role, topic, namespace)));
+    const review: RightsParts['review'] = (role, topic) =>
+      this.#call(this.#ofKnown, async () => {
+        if (!(await reviewer.reviewAccess(subject, attributesOf(role, topic, namespace)))) return null;
+        // After the review, and never from a cache: a binding in a new namespace must not meet the time of the old one.
+        return role === 'read' && namespaceOf(topic) !== ''
+          ? await reviewer.createdMs(namespaceOf(topic))
+          : 0;
+      });
     return remember(this.#rights, key, this.#rights.get(key) ?? new Rights({ ...this.#parts, review }));
   }
 
@@ -95,7 +101,9 @@ export class Reviews {
       return await queue.run(call);
     } catch (cause) {
       this.#parts.onFailure(messageOf(cause));
-      throw new LoggerError('access-unavailable', undefined, { cause });
+      throw cause instanceof LoggerError
+        ? cause
+        : new LoggerError('access-unavailable', undefined, { cause });
     }
   }
 }

@@ -30,7 +30,8 @@ const isWide = (role: AccessRole, topic: string): boolean =>
   WIDE.some((wide) => wide[0] === role && wide[1] === topic);
 
 export interface RightsParts {
-  readonly review: (...question: Question) => Promise<boolean>;
+  /** Null for a denial. Otherwise the time of the first lines that the subject may read. */
+  readonly review: (...question: Question) => Promise<number | null>;
   /** The names of all topics: the same array until they change. */
   readonly topics: () => readonly string[];
   readonly now: () => number;
@@ -40,7 +41,7 @@ export class Rights {
   readonly #parts: RightsParts;
   readonly #lease: Lease;
   /** By topic, the oldest first. */
-  readonly #answers: Record<AccessRole, Map<string, boolean>> = {
+  readonly #answers: Record<AccessRole, Map<string, number | null>> = {
     produce: new Map(),
     read: new Map(),
     operate: new Map(),
@@ -87,7 +88,7 @@ export class Rights {
     await this.#ask(topics.flatMap((topic) => this.#unasked(topic)));
     this.#covered = topics;
     this.#permissions = new Permissions(this.#grants(), {
-      readsMetrics: this.#answers.read.get(METRICS) === true,
+      readsMetrics: this.#answers.read.get(METRICS) === 0,
       seesTotals: this.#isCovered('read', PODS_TOPIC) || this.#isCovered('operate', PODS_TOPIC),
     });
   }
@@ -98,7 +99,8 @@ export class Rights {
     const repeated: Question[] = [];
     for (const role of ROLES) {
       let denials = (DENIALS_PER_SECOND * this.#lease.ageMs) / 1000;
-      for (const [topic, isAllowed] of this.#answers[role]) {
+      for (const [topic, sinceMs] of this.#answers[role]) {
+        const isAllowed = sinceMs !== null;
         if (isWide(role, topic)) continue;
         // A right outlives its topic, or each deletion would end the subject's streams.
         if (this.#isCovered(role, topic) || !(isAllowed || existing.has(topic)))
@@ -111,7 +113,8 @@ export class Rights {
 
   #mayAskOutOfTurn([role, topic]: Question): boolean {
     const [answers, key] = [this.#answers[role], `${role} ${topic}`];
-    if (answers.get(topic) || this.#isCovered(role, topic) || isWide(role, topic)) return false;
+    if (typeof answers.get(topic) === 'number' || this.#isCovered(role, topic) || isWide(role, topic))
+      return false;
     if (this.#named.has(key) || this.#named.size >= NAMED_MAX || answers.size >= ANSWERS_MAX) return false;
     this.#named.add(key);
     return true;
@@ -126,7 +129,7 @@ export class Rights {
 
   /** Whether a rule for all topics of this kind allows it. */
   #isCovered(role: AccessRole, topic: string): boolean {
-    return this.#answers[role].get(role === 'read' && isPodTopic(topic) ? PODS_TOPIC : ALL_TOPICS) === true;
+    return this.#answers[role].get(role === 'read' && isPodTopic(topic) ? PODS_TOPIC : ALL_TOPICS) === 0;
   }
 
   async #ask(questions: readonly Question[]): Promise<void> {
@@ -135,7 +138,7 @@ export class Rights {
       const answers = await Promise.all(some.map((question) => this.#parts.review(...question)));
       for (const [index, [role, topic]] of some.entries()) {
         this.#answers[role].delete(topic);
-        this.#answers[role].set(topic, answers[index] === true);
+        this.#answers[role].set(topic, answers[index] ?? null);
       }
     }
   }
@@ -144,12 +147,13 @@ export class Rights {
     return ROLES.flatMap((role): Grant[] => {
       const [hasPods, hasOthers] = [this.#isCovered(role, PODS_TOPIC), this.#isCovered(role, ALL_TOPICS)];
       if (hasPods && hasOthers) return [{ role }];
-      const topics = hasPods ? [...POD_TOPICS] : [];
-      for (const [topic, isAllowed] of this.#answers[role])
-        if (isAllowed && !isWide(role, topic)) topics.push(topic);
+      const sinceMs = new Map<string, number>();
+      for (const [topic, ms] of this.#answers[role])
+        if (ms !== null && !isWide(role, topic)) sinceMs.set(topic, ms);
       return [
         ...(hasOthers ? [{ role, except: POD_TOPICS }] : []),
-        ...(topics.length > 0 ? [{ role, topics }] : []),
+        ...(hasPods ? [{ role, topics: POD_TOPICS }] : []),
+        ...(sinceMs.size > 0 ? [{ role, topics: [...sinceMs.keys()], sinceMs }] : []),
       ];
     });
   }

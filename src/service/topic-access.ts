@@ -2,6 +2,7 @@
 
 import { LoggerError } from '../errors.ts';
 import type { Partition, TopicSettings } from '../log/index.ts';
+import { LimitedPartition } from './limited-partition.ts';
 import { PartitionAccess, type TopicParts } from './partition-access.ts';
 import type { PartitionLog, ServedTopic } from './types.ts';
 
@@ -15,12 +16,23 @@ interface TopicState {
 export class TopicAccess implements ServedTopic {
   readonly #parts: TopicParts;
   readonly #state: () => TopicState;
+  readonly #sinceMs: number;
   #partitions: readonly PartitionLog[] = [];
+  /** The last result of `since`. Caches and checks recognize a partition by its object. */
+  #limited: TopicAccess | null = null;
 
   /** `state` gives the last state of a topic that is deleted. */
-  constructor(parts: TopicParts, state: () => TopicState) {
+  constructor(parts: TopicParts, state: () => TopicState, sinceMs = 0) {
     this.#parts = parts;
     this.#state = state;
+    this.#sinceMs = sinceMs;
+  }
+
+  since(sinceMs: number): ServedTopic {
+    if (sinceMs <= this.#sinceMs) return this;
+    if (this.#limited === null || this.#limited.#sinceMs !== sinceMs)
+      this.#limited = new TopicAccess(this.#parts, this.#state, sinceMs);
+    return this.#limited;
   }
 
   get name(): string {
@@ -38,7 +50,11 @@ export class TopicAccess implements ServedTopic {
     const { partitions } = this.#state();
     if (partitions.length > known.length)
       this.#partitions = partitions.map(
-        (one) => known[one.index] ?? new PartitionAccess(this.#parts, this, one),
+        (one) =>
+          known[one.index] ??
+          (this.#sinceMs > 0
+            ? new LimitedPartition(this.#parts, this, one, this.#sinceMs)
+            : new PartitionAccess(this.#parts, this, one)),
       );
     return this.#partitions;
   }

@@ -121,6 +121,8 @@ export interface ServedTopic {
   readonly partitions: readonly PartitionLog[];
   /** Throws unknown-partition. */
   partition(index: number): PartitionLog;
+  /** The topic for a reader who may see only the lines that were written and stored at this time or later. With 0, the topic itself. */
+  since(sinceMs: number): ServedTopic;
 }
 
 /** The front door of a request. Topics that are created through Kafka's default to CreateTime. */
@@ -166,6 +168,8 @@ export interface PartitionLog {
   readonly topicId: string;
   readonly settings: TopicSettings;
   readonly index: number;
+  /** Only from `ServedTopic.since`. Earlier lines are gaps, and a read is empty if only those are left below the commit. */
+  readonly sinceMs?: number;
   /** Throws not-ready while the known commit may be lower than one that this logger reported before it restarted. */
   requireCurrentCommit(): void;
   /**

@@ -245,6 +245,8 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
       SETTINGS,
       'Role/-connect',
       'ClusterRoleBinding/default:-reviews',
+      'ClusterRole/default:-namespaces',
+      'ClusterRoleBinding/default:-namespaces',
       ...['ServiceAccount', 'Role', 'RoleBinding'].map((kind) => `${kind}/-admin`),
       ...['ClusterRole', 'ClusterRoleBinding'].flatMap((kind) => [
         `${kind}/default:-admin`,

@@ -3,7 +3,11 @@ import { mutantsOf, unit } from './faults.ts';
 
 const RIGHTS = 'src/security/rights.ts';
 const IDENTIFY = 'src/security/identify.ts';
+const WALK = 'src/search/scan/walk.ts';
+const SINCE = 'src/batch/since.ts';
 const reviews = unit('security/reviews');
+const limited = unit('search/limited');
+const recreated = unit('api/request/new-namespace');
 
 export const ACCESS_MUTANTS = mutantsOf({
   "a rule for all topics opens pods' lines": [RIGHTS, '{ role, except: POD_TOPICS }', '{ role }', reviews],
@@ -18,6 +22,45 @@ export const ACCESS_MUTANTS = mutantsOf({
     'this.#lease.isValid ? this.#permissions : leaseExpired()',
     'this.#permissions',
     reviews,
+  ],
+  "a new team's search finds late lines of the old one": [
+    WALK,
+    'Math.max(request.sinceMs, firstMs)',
+    'request.sinceMs',
+    recreated,
+  ],
+  "a new team's search finds old lines with a later time": [
+    WALK,
+    'records.logMsAt(place) < this.#firstLogMs',
+    'false',
+    recreated,
+  ],
+  'the index counts old lines with a later time': [
+    WALK,
+    'return firstLogMs < this.#firstLogMs;',
+    'return false;',
+    limited,
+  ],
+  'a new team reads late lines of the old one': [SINCE, 'timeMs < sinceMs', 'false', recreated],
+  'a new team reads old lines with a later time': [SINCE, 'maxTimestampMs < sinceMs', 'false', recreated],
+  "a team's stream shares its chunks": ['src/api/reading/chunks.ts', 'topic.sinceMs', "''", recreated],
+  "a team's consumer shares what was read ahead": [
+    'src/kafka/read-ahead.ts',
+    'index, sinceMs }',
+    'index, none: sinceMs }',
+    recreated,
+  ],
+  'Kafka gives a new team the old lines': [
+    'src/kafka/handlers/partition.ts',
+    'context.permissions.sinceMsOf(topic.name)',
+    '0',
+    recreated,
+  ],
+  'a stream outlives its namespace': [
+    'src/security/permissions.ts',
+    '<= (sinceMs?.get(topic) ?? 0)',
+    '>= 0',
+    recreated,
   ],
   'a proxy names a group of the system': [IDENTIFY, '!group.startsWith(RESERVED)', 'true', reviews],
   "dlog sends the kubeconfig's token to any pod with a logger's labels": [

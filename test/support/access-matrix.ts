@@ -12,6 +12,8 @@ export interface Reader {
   readonly token: string;
   /** Whether it may read each namespace. */
   readonly may: Readonly<Record<string, boolean>>;
+  /** No answer about one namespace may contain it. */
+  readonly hiddenText?: string;
 }
 
 interface Operation {
@@ -76,7 +78,7 @@ function ask(url: string, route: Route, token: string, topic: string | null, off
 }
 
 /** `url` is the leader's. Resolves with the number of routes. */
-export async function assertHttpAccess(url: string, { token, may }: Reader): Promise<number> {
+export async function assertHttpAccess(url: string, { token, may, hiddenText }: Reader): Promise<number> {
   const namespaces = Object.keys(may);
   const hidden = namespaces.filter((one) => !may[one]);
   const routes = await readingRoutes(url);
@@ -91,6 +93,7 @@ export async function assertHttpAccess(url: string, { token, may }: Reader): Pro
       const { status, text } = await ask(url, route, token, `pods.${namespace}`, lastOffsetOf(namespace));
       const expected = may[namespace] ? (operationId === 'producerInTopic' ? 404 : 200) : 403;
       assert.equal(status, expected, `${operationId} in ${namespace}: ${text}`);
+      if (hiddenText !== undefined) assert.ok(!text.includes(hiddenText), `${operationId}: ${text}`);
       if (status === 403)
         assert.ok(text.includes(`[pods/log], verbs: [get]} in the namespace ${namespace}`), text);
     }

@@ -75,7 +75,7 @@ function oneTopic(maxPendingBytes: number): LoggerService {
     index: 0,
     producers: () => [{ id: 9n, epoch: 1, lastSequence: 5, timestampMs: 1000 }],
   };
-  const topic = { ...named, partitions: [log], partition: () => log };
+  const topic = { ...named, partitions: [log], partition: () => log, since: () => topic };
   return {
     topics: {
       default: topic,

@@ -1,7 +1,7 @@
 // The reviews of an API server, for tests without a cluster. A token is valid if it is the name of a user that the test has added.
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import type { Attributes, Reviewer, Subject } from '../../src/contract/rbac.ts';
@@ -19,9 +19,13 @@ function ruleIn(attributes: Attributes): string {
 export class RbacDouble implements Reviewer {
   /** By user or group. */
   readonly rules: Map<string, string[]>;
+  /** When each namespace was created; null if it is gone. Others have always existed. */
+  readonly created = new Map<string, number | null>();
   readonly asked: string[] = [];
   tokenReviews = 0;
   isDown = false;
+  /** Whether the loggers have the right to see namespaces. */
+  showsNamespaces = true;
   /** Reviews of tokens wait for it. */
   gate: (token: string) => Promise<void> | void = () => {};
   /** The clock of `reviews`. */
@@ -53,6 +57,11 @@ export class RbacDouble implements Reviewer {
     );
   }
 
+  async createdMs(namespace: string): Promise<number | null> {
+    if (this.isDown) throw new Error('no answer');
+    return this.created.has(namespace) ? (this.created.get(namespace) as number | null) : 0;
+  }
+
   reviews(names: () => readonly string[]): Reviews {
     let last: readonly string[] = [];
     const topics = (): readonly string[] => {
@@ -69,11 +78,17 @@ export class RbacDouble implements Reviewer {
       const subject = await this.reviewToken(spec.token);
       return subject === null ? {} : { authenticated: true, user: { username: subject.user } };
     };
+    const answerOf = async (request: IncomingMessage): Promise<[number, object]> => {
+      if (request.method === 'POST')
+        return [201, { status: await statusOf(((await json(request)) as { spec: never }).spec) }];
+      if (!this.showsNamespaces) return [403, {}];
+      const createdMs = await this.createdMs(request.url?.split('/')[4] ?? '');
+      return createdMs === null ? [404, {}] : [200, { metadata: { creationTimestamp: new Date(createdMs) } }];
+    };
     const server = createServer((request, response) => {
-      json(request)
-        .then((body) => statusOf((body as { spec: never }).spec))
-        .then((status) =>
-          response.writeHead(201, { 'content-type': 'application/json' }).end(JSON.stringify({ status })),
+      answerOf(request)
+        .then(([status, body]) =>
+          response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body)),
         )
         .catch(() => response.destroy());
     });

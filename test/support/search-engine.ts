@@ -40,7 +40,11 @@ export function loggerOf(given, options = {}) {
   let lastId = 0;
   const logger = {
     volume,
-    scope: Array.isArray(given) ? { patterns: ['*'], topics } : { topicId: given.topicId, topics },
+    scope: {
+      ...(Array.isArray(given) ? { patterns: ['*'] } : { topicId: given.topicId }),
+      topics,
+      sinceMsOf: () => 0,
+    },
     engine: start(),
     restart: () => Object.assign(logger, { engine: start() }),
     files: () => globSync(`${directory}/*/*/*`).sort(),

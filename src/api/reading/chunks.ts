@@ -71,6 +71,7 @@ export class Chunks {
       // Reading one can take longer than a client waits. It is kept for the rows, and for that client's next attempt.
       const span = this.#takeBegun(topic, from) ?? (await this.#read(topic, from, from + limit, maxBytes));
       this.#keep(span);
+      if (span.batches.length === 0) return span.below;
       return Math.min(span.below, countRecords(span.batches, from, limit).next);
     });
   }
@@ -81,7 +82,7 @@ export class Chunks {
    */
   events(topic: PartitionLog, from: Position): Promise<Chunk> {
     const { offset, inRow } = from;
-    const key = `${offset} ${inRow && JSON.stringify(inRow)} ${topic.topicId} ${topic.index}`;
+    const key = `${offset} ${inRow && JSON.stringify(inRow)} ${topic.topicId} ${topic.index} ${topic.sinceMs}`;
     // Records that retention or compaction has removed are gone for every reader, cached or not.
     const known = offset < Math.max(topic.offsets.first, topic.gapsBelow) ? undefined : this.#live.get(key);
     if (known !== undefined) return known;

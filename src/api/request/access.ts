@@ -40,6 +40,8 @@ interface Caller {
   readonly check: () => Permissions | LoggerError;
   /** Its handler has decided by `permissions`, which `check` cannot repeat. */
   isDecidedByHandler: boolean;
+  /** From `sinceMsOf`. The request ends when its caller may no longer read that far back. */
+  read?: { readonly topic: string; readonly sinceMs: number };
 }
 
 /** By the header fields of the request, which the forwarder has too. */
@@ -60,13 +62,25 @@ export function permissionsOf({ raw }: FastifyRequest): Permissions {
   return caller.permissions;
 }
 
+/** The time of the first lines that the caller may read in the one topic of its request. */
+export function sinceMsOf(request: FastifyRequest, topic: string): number {
+  const caller = callers.get(request.raw.headers);
+  const sinceMs = caller?.permissions.sinceMsOf(topic) ?? 0;
+  if (caller !== undefined) caller.read = { topic, sinceMs };
+  return sinceMs;
+}
+
 /** For a request in progress: the error if its token has been removed or limited since, and may no longer cover it. Otherwise null. */
 export function revocationOf(request: IncomingMessage): LoggerError | null {
   const caller = callers.get(request.headers);
   if (caller === undefined) return null;
   const now = caller.check();
   if (now instanceof LoggerError) return now;
-  if (caller.isDecidedByHandler && !now.includes(caller.permissions))
+  const { isDecidedByHandler, permissions, read } = caller;
+  if (
+    (isDecidedByHandler && !now.includes(permissions)) ||
+    (read && now.sinceMsOf(read.topic) > read.sinceMs)
+  )
     return new LoggerError('not-ready', 'the limits of the token have changed: repeat the call');
   caller.permissions = now;
   return null;

@@ -17,15 +17,15 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import type { Progress } from '../reading/catch-up.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import type { Chunk, Position } from '../reading/rows.ts';
-import { forbidden, permissionsOf } from '../request/access.ts';
+import { forbidden, permissionsOf, sinceMsOf } from '../request/access.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from '../request/parameters.ts';
-import { partitionOf, withPartitions } from '../request/topics.ts';
+import { partitionIn, partitionIndexOf, topicOf, withPartitions } from '../request/topics.ts';
 import { CONSISTENCY, OFFSETS, READ } from './read-operations.ts';
 
 export function readRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [path, operation] of withPartitions('/log', READ))
     app.get(path, { config: { operation } }, async (request, reply) =>
-      read(request, reply, { ...context, topic: await partitionOf(request, context.service) }),
+      read(request, reply, { ...context, topic: await readableOf(request, context) }),
     );
   for (const [path, operation] of withPartitions('/offsets', OFFSETS))
     app.get(path, { config: { operation } }, async (request, reply) => {
@@ -39,13 +39,21 @@ export function readRoutes(app: FastifyInstance, context: ApiContext): void {
         0,
         Number.MAX_SAFE_INTEGER,
       ]);
-      const topic = await partitionOf(request, context.service);
+      const topic = await readableOf(request, context);
       await context.plainReads.volume.enter(reply.raw);
       reply.header('cache-control', 'no-store');
       if (createTime === undefined) return { offset: await topic.offsetAt(timeMs) };
       const { commit } = topic.offsets;
       return { offset: (await topic.firstAtOrAfter(timeMs))?.offset ?? commit };
     });
+}
+
+/** The partition of the request, with only those lines that its caller may read. */
+async function readableOf(request: FastifyRequest, { service }: ApiContext): Promise<PartitionLog> {
+  const index = partitionIndexOf(request);
+  const topic = await topicOf(request, service);
+  await partitionIn(topic, index, service);
+  return topic.since(sinceMsOf(request, topic.name)).partition(index);
 }
 
 interface ReadContext extends ApiContext {

@@ -1,9 +1,9 @@
 // The routes that list, create, change and delete topics.
 
 import type { FastifyInstance } from 'fastify';
-import { JSON_TYPE, TOPIC, TOPIC_CHANGE, TOPICS } from '../../contract/index.ts';
+import { JSON_TYPE, TOPIC, TOPIC_CHANGE, TOPICS, type TopicUsage } from '../../contract/index.ts';
 import { ROLES } from '../../security/index.ts';
-import { infoOf } from '../../service/index.ts';
+import { infoOf, type ServedTopic } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
@@ -24,7 +24,12 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
     const figures = wantsUsage ? await service.topics.usage() : undefined;
     const permissions = permissionsOf(request);
     const shown = service.topics.all.filter(({ name }) => permissions.onTopic(ROLES, name));
-    return { topics: shown.map((topic) => ({ ...infoOf(topic), usage: figures?.get(topic) })) };
+    const usageOf = (topic: ServedTopic): TopicUsage | undefined => {
+      const [usage, sinceMs] = [figures?.get(topic), permissions.sinceMsOf(topic.name)];
+      const isHidden = Number.isFinite(sinceMs) && (usage?.oldestTime ?? sinceMs) < sinceMs;
+      return usage && isHidden ? { ...usage, oldestTime: sinceMs } : usage;
+    };
+    return { topics: shown.map((topic) => ({ ...infoOf(topic), usage: usageOf(topic) })) };
   });
   app.get(TOPIC_ROUTE, { config: { operation: GET_TOPIC } }, async (request, reply) => {
     readQuery(request.query, []);

@@ -45,6 +45,7 @@ export class SearchRun implements Disposable {
       const named = {
         topicTag: topicTagOf(topic.topicId),
         topic: 'patterns' in scope ? topic.name : undefined,
+        sinceMs: scope.sinceMsOf(topic.name),
       };
       for (const range of await rangesOf(topic, named.topicTag, parsed)) ranges.push({ ...range, ...named });
     }

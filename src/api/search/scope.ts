@@ -6,13 +6,17 @@ import { TOPIC_NAME } from '../../lib/text.ts';
 import { type CursorScope, type Positions, topicTagOf } from '../../search/index.ts';
 import type { LoggerService, ServedTopic } from '../../service/index.ts';
 import { confirmLeadership } from '../leader/redirect.ts';
-import { forbiddenTopic, permissionsOf } from '../request/access.ts';
+import { forbiddenTopic, permissionsOf, sinceMsOf } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { choiceOf } from '../request/parameters.ts';
 import { topicOf } from '../request/topics.ts';
 import { CONSISTENCY } from '../routes/read-operations.ts';
 
-export type Scope = CursorScope & { readonly topics: readonly ServedTopic[] };
+export type Scope = CursorScope & {
+  readonly topics: readonly ServedTopic[];
+  /** The time of the first lines that the caller may read in a topic. */
+  readonly sinceMsOf: (topic: string) => number;
+};
 
 /** More than a log can have. */
 const TOPICS_MAX = 512;
@@ -62,12 +66,17 @@ export async function scopeOf(request: FastifyRequest, service: LoggerService): 
     const topic = await topicOf(request, service);
     // An answer says that it is complete, or that an event stream begins now.
     await service.cluster.caughtUp();
-    return { topicId: topic.topicId, topics: [topic] };
+    return scopeOfTopic(topic, request);
   }
   const names = readableNamesOf(patterns, request);
   await service.cluster.caughtUp();
   if (names.some((name) => service.topics.find({ name }) === undefined)) await confirmLeadership(service);
-  return scopeNow({ patterns, topics: [] }, request, service);
+  return selectedBy(patterns, request, service);
+}
+
+function scopeOfTopic(topic: ServedTopic, request: FastifyRequest): Scope {
+  const sinceMs = sinceMsOf(request, topic.name);
+  return { topicId: topic.topicId, topics: [topic], sinceMsOf: () => sinceMs };
 }
 
 /**
@@ -82,15 +91,15 @@ export async function scopeOfTenant(
   const patterns = /[|*]/.test(tenant) ? checkedPatterns('X-Scope-OrgID', tenant.split('|')) : null;
   readableNamesOf(patterns ?? [tenant], request);
   await service.cluster.caughtUp();
-  if (patterns !== null) return scopeNow({ patterns, topics: [] }, request, service);
-  const topic = service.topics.named(tenant);
-  return { topicId: topic.topicId, topics: [topic] };
+  if (patterns !== null) return selectedBy(patterns, request, service);
+  return scopeOfTopic(service.topics.named(tenant), request);
 }
 
 /** With the topics that its patterns select by now. Throws unknown-topic. */
-export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerService): Scope {
-  if ('topicId' in scope) return scope;
-  const { patterns } = scope;
+export const scopeNow = (scope: Scope, request: FastifyRequest, service: LoggerService): Scope =>
+  'topicId' in scope ? scope : selectedBy(scope.patterns, request, service);
+
+function selectedBy(patterns: readonly string[], request: FastifyRequest, service: LoggerService): Scope {
   const permissions = permissionsOf(request);
   const prefixes = patterns.filter(isPrefix).map((one) => one.slice(0, -1));
   const named = patterns.filter((one) => !isPrefix(one));
@@ -99,7 +108,7 @@ export function scopeNow(scope: Scope, request: FastifyRequest, service: LoggerS
     .filter(({ name }) => permissions.onTopic(READ, name));
   const topics = [...named.map((name) => service.topics.named(name)), ...selected];
   noteForAudit(request, { topics });
-  return { patterns, topics };
+  return { patterns, topics, sinceMsOf: (name) => permissions.sinceMsOf(name) };
 }
 
 const commitsOf = ({ partitions }: Scope['topics'][number]): number[] =>

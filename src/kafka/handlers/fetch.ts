@@ -12,6 +12,7 @@ import {
   batchesOf,
   changesForConsumers,
   clearOddTopic,
+  emptyBatchBelow,
   endOffsetOf,
   wholeBatches,
 } from '../../batch/index.ts';
@@ -27,7 +28,7 @@ import type { RequestOf, ResponseOf } from '../wire/schema.ts';
 import {
   currentLeader,
   epochError,
-  findPartition,
+  findReadable,
   isLeading,
   nodeEndpoints,
   onceOnly,
@@ -48,6 +49,9 @@ const BUCKET_MS = 200;
 const BEHIND_BUCKET_MS = 500;
 /** Older clients do not know KAFKA_STORAGE_ERROR, and would give up. */
 const STORAGE_ERROR_SINCE = 6;
+
+/** Stands for a read that has found only lines which the client may not see. */
+const HIDDEN: readonly Buffer[] = [];
 
 type Partition = RequestOf<'Fetch'>['topics'][number]['partitions'][number];
 type PartitionAnswer = ResponseOf<'Fetch'>['responses'][number]['partitions'][number];
@@ -76,7 +80,7 @@ export const fetchHandlers = {
       const wanted = partitions.map((partition) => {
         const { currentLeaderEpoch } = partition;
         const asked = { name: topic, topicId, partition: partition.partition };
-        const log = findPartition(asked, context);
+        const log = findReadable(asked, context);
         const errorCode =
           partitionError(asked, log, context, 'read') ||
           epochError(currentLeaderEpoch, context) ||
@@ -230,12 +234,14 @@ async function read(
         maxBytes - sizeBytes,
         need.recent.get(one) ?? Infinity,
       );
+      const { commit } = one.log.offsets;
       const reading = readOne(one, readBytes, readAhead);
       const others = isOld ? partitions.filter((other) => !isInBucket(other)) : [];
       const found = await (others.length === 0 ? reading : unlessOthersWait(reading, others, signal));
       if (typeof found === 'number') one.errorCode = found;
       const roomBytes = Math.min(one.allowedBytes - before, request.maxBytes - sizeBytes);
-      if (typeof found !== 'number') spareBytes += add(one, found, roomBytes, sizeBytes === 0);
+      if (found === HIDDEN) add(one, [emptyBatchBelow(commit, service.cluster.epoch)], Infinity, true);
+      else if (typeof found !== 'number') spareBytes += add(one, found, roomBytes, sizeBytes === 0);
       sizeBytes += one.sizeBytes - before;
       if (isOld) bucketMs += performance.now() - startMs;
       if (partitions.length > 1 && loopShare.spent()) await loopShare.turn();
@@ -304,6 +310,7 @@ async function readOne(
 ): Promise<readonly Buffer[] | number> {
   try {
     const stored = await readAhead.read(partition.log, partition.next, maxBytes);
+    if (stored.length === 0 && partition.log.sinceMs !== undefined) return HIDDEN;
     return await wholeBatches(stored, partition.next, maxBytes, changesForConsumers);
   } catch (error) {
     if (!(error instanceof LoggerError)) throw error;

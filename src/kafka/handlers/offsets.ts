@@ -10,14 +10,7 @@ import type { PartitionLog, TimedOffset } from '../../service/index.ts';
 import { errorCodeOf, KAFKA_ERRORS } from '../errors.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
 import type { ResponseOf } from '../wire/schema.ts';
-import {
-  eachPartition,
-  epochError,
-  findPartition,
-  isLeading,
-  onceOnly,
-  partitionError,
-} from './partition.ts';
+import { eachPartition, epochError, findReadable, isLeading, onceOnly, partitionError } from './partition.ts';
 
 /** Special timestamps. */
 const LATEST = -1;
@@ -41,7 +34,7 @@ export const offsetHandlers = {
         topics,
         async ({ name }, { partitionIndex, currentLeaderEpoch, timestamp }) => {
           const asked = { name, partition: partitionIndex, currentLeaderEpoch };
-          const log = findPartition(asked, context);
+          const log = findReadable(asked, context);
           const errorCode = leaderError(asked, log, context) || refuseRepeated(log);
           const found =
             errorCode || log === null
@@ -59,7 +52,7 @@ export const offsetHandlers = {
         topics,
         async ({ topic }, { partition, currentLeaderEpoch, leaderEpoch }) => {
           const asked = { name: topic, partition, currentLeaderEpoch };
-          const log = findPartition(asked, context);
+          const log = findReadable(asked, context);
           const errorCode = leaderError(asked, log, context);
           const none = { errorCode, partition, leaderEpoch: -1, endOffset: -1 };
           if (errorCode || log === null) return none;

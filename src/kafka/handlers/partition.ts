@@ -29,6 +29,12 @@ export const findPartition = (
   context: Pick<KafkaContext, 'service'>,
 ): PartitionLog | null => findTopic(asked, context)?.partitions[asked.partition] ?? null;
 
+/** The partition with only those lines that the client may read. */
+export function findReadable(asked: AskedPartition, context: KafkaContext): PartitionLog | null {
+  const topic = findTopic(asked, context);
+  return topic?.since(context.permissions.sinceMsOf(topic.name)).partitions[asked.partition] ?? null;
+}
+
 /** The error for a client that asks for a topic or partition that does not exist, or lacks the role; 0 if there is none. */
 export function partitionError(
   asked: AskedPartition,

@@ -131,6 +131,8 @@ export interface Range {
   readonly topic?: string | undefined;
   readonly low: number;
   readonly high: number;
+  /** The reader may see only the lines whose time and log time are this or later. */
+  readonly sinceMs?: number;
 }
 
 export interface SearchRequest extends Period {

@@ -84,9 +84,22 @@ const STEPS = {
   bucket: { usual: queueOf('searchStep'), large: queueOf('searchStepLarge') },
 };
 
+/** It follows `request`, whose period may narrow. */
+const notBefore = (request: WalkParts['request'], firstMs: number): WalkParts['request'] => ({
+  isBackward: request.isBackward,
+  get sinceMs() {
+    return Math.max(request.sinceMs, firstMs);
+  },
+  get untilMs() {
+    return request.untilMs;
+  },
+});
+
 export class Walk {
   readonly #parts: WalkParts;
   readonly #isBackward: boolean;
+  /** Every output gets its records from walks, so they alone hide the lines that the reader may not see. */
+  readonly #firstLogMs: number;
   /** The offsets [low, high) are left. */
   #low: number;
   #high: number;
@@ -103,7 +116,9 @@ export class Walk {
   frontierMs: number;
 
   constructor(parts: WalkParts) {
-    this.#parts = parts;
+    this.#firstLogMs = parts.range.sinceMs ?? 0;
+    this.#parts =
+      this.#firstLogMs > 0 ? { ...parts, request: notBefore(parts.request, this.#firstLogMs) } : parts;
     this.#isBackward = parts.request.isBackward;
     this.#low = parts.range.low;
     this.#high = parts.range.high;
@@ -127,7 +142,7 @@ export class Walk {
   /** The part of a step that reads no record. Returns the offsets to scan next, or null if it has advanced. */
   filter(sink: IndexSink): Span | null {
     const { request, index } = this.#parts;
-    if (this.#isBackward && this.frontierMs < request.sinceMs - AHEAD_MS_MAX) {
+    if (this.#isBackward && this.frontierMs < Math.max(request.sinceMs - AHEAD_MS_MAX, this.#firstLogMs)) {
       this.#high = this.#low;
       return null;
     }
@@ -228,7 +243,12 @@ export class Walk {
     // A summary still counts the records that retention or compaction has removed.
     const isWhole =
       records === rows && Math.max(this.#low, range.partition.gapsBelow) <= from && from + rows <= this.#high;
-    return isWhole && sink.takeStreams?.(summary, mask, request) === true;
+    return isWhole && !this.#hasHidden(block.head) && sink.takeStreams?.(summary, mask, request) === true;
+  }
+
+  /** The index has no log times of single records. */
+  #hasHidden({ firstLogMs }: Block): boolean {
+    return firstLogMs < this.#firstLogMs;
   }
 
   #wantedOf(block: OpenBlock, sink: IndexSink): Wanted | null {
@@ -244,7 +264,7 @@ export class Walk {
     const drop = (low: number, high: number): unknown => mask.fill(NO, low, high);
     if (!isWithin(block.head, period)) dropOutside(block, period, drop);
     // Only the log knows which of these records still exist.
-    const doubtful = records < rows ? rows : range.partition.gapsBelow - from;
+    const doubtful = records < rows || this.#hasHidden(block.head) ? rows : range.partition.gapsBelow - from;
     if (doubtful > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, doubtful));
     else if (sink.countsRows && has(mask, UNSURE)) this.#lineTest = this.#lineTestOf(block, mask);
     if (this.#lineTest !== null) return null;
@@ -375,6 +395,7 @@ export class Walk {
   /** A compact line shows its time without being parsed. */
   #isRuledOut(records: Records, place: number): boolean {
     const { sinceMs, untilMs } = this.#parts.request;
+    if (this.#firstLogMs > 0 && records.logMsAt(place) < this.#firstLogMs) return true;
     if (this.#wanted !== null || records.originAt(place) === null) return false;
     return records.timeMsAt(place) < sinceMs || records.timeMsAt(place) >= untilMs;
   }

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { send } from '../../support/api.ts';
+import { assertProblem, send } from '../../support/api.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';
 import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -57,6 +57,26 @@ test('loggers that let Kubernetes decide', async (t) => {
     );
     assert.equal((await send(`${leader.api}/metrics`)).status, 401);
   });
+
+  await t.test(
+    'a team reads only since its namespace was created, and nothing if that is unknown',
+    async () => {
+      const read = (user) => send(`${leader.api}/api/v1/topics/pods.bank/log`, { headers: as(user) });
+      for (const user of ['first', 'second', 'third']) rbac.rules.set(user, ['get pods/log bank']);
+      rbac.showsNamespaces = false;
+      assert.match(
+        assertProblem(await read('first'), 'access-unavailable').detail,
+        /resources: \[namespaces\]/,
+      );
+      rbac.showsNamespaces = true;
+      rbac.created.set('bank', Date.now() + 1000);
+      const { status, text } = await read('second');
+      assert.deepEqual([status, text], [200, '']);
+      assert.match((await read('admin')).text, /line of pods.bank/);
+      rbac.created.set('bank', null);
+      assertProblem(await read('third'), 'forbidden');
+    },
+  );
 
   await t.test('dlog page serves one identity, follows a redirect, and outlives a logger', async (t) => {
     const urls = [follower, ...loggers.others(follower)].flatMap(({ api }) => ['--url', api]);
