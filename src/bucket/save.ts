@@ -57,7 +57,7 @@ export async function savePartitions(parts: SaveParts): Promise<Pick<Backup, 'of
   const { log, cut, parent, stepBytes, uploads, assertWanted } = parts;
   const before = new Map(parent.partitions.map((saved) => [saved.id, saved]));
   const all = cut.partitions.map((partition): Saving => {
-    const { end: next = 0, extents = [] } = before.get(partition.id) ?? {};
+    const { end: next = partition.firstOffset, extents = [] } = before.get(partition.id) ?? {};
     return { partition, next, gathered: new Blocks(), extents: within(extents, partition.start, Infinity) };
   });
   const gather = gatherer(all);

@@ -135,7 +135,7 @@ export class GroupTable {
   readonly #groups = new Map<string, Entry>();
   #token = Symbol();
   #sizeBytes = 0;
-  /** The groups with an offset in each topic. Built when the first topic is created or deleted. */
+  /** The groups with an offset in each topic. Built at its first use. */
   #readers: Map<string, Set<string>> | null = null;
   /** The groups that were due before `#nextScanMs` at the last scan, the earliest last. They may have committed since. */
   #expiring: { readonly group: string; readonly dueMs: number }[] = [];
@@ -236,15 +236,25 @@ export class GroupTable {
       if (idleSinceMs !== null && idleSinceMs < timeMs) this.#setIdle(this.#writable(group), timeMs);
   }
 
-  /** Call it when a topic is deleted: a later topic of this name begins at offset 0. */
-  deleteTopic(topic: string): void {
+  /** Whether any group has an offset in the topic. */
+  isRead(topic: string): boolean {
+    return this.#readersByTopic().has(topic);
+  }
+
+  #readersByTopic(): Map<string, Set<string>> {
     if (this.#readers === null) {
       this.#readers = new Map();
       for (const [group, { offsets }] of this.#groups)
         for (const one of offsets.values()) this.#addReader(one.topic, group);
     }
-    const groups = this.#readers.get(topic) ?? [];
-    this.#readers.delete(topic);
+    return this.#readers;
+  }
+
+  /** Call it when a topic is deleted: a later topic of this name has other offsets. */
+  deleteTopic(topic: string): void {
+    const readers = this.#readersByTopic();
+    const groups = readers.get(topic) ?? [];
+    readers.delete(topic);
     for (const group of groups) this.#deleteOffsets({ group, topics: [topic] });
   }
 

@@ -158,6 +158,8 @@ export interface Pack {
 
 /** The same object until something changes. */
 export interface PartitionPacks {
+  /** The offset of the first record that the partition ever got. Absent if it is 0. */
+  readonly firstOffset?: TopicOffset;
   /** No offset below it can be read. */
   readonly start: TopicOffset;
   /** Offsets from `start` to below it are in packs, or else in the bucket. The others are where they were appended. */

@@ -93,7 +93,7 @@ export class Printer {
   readonly #options: PrinterOptions;
   readonly #linesPerSecond: number;
   #next: LogOffset = 0;
-  /** `#next` in the offsets of each topic, by its id. A topic that is missing begins at 0. */
+  /** `#next` in the offsets of each topic, by its id. A topic that is missing begins at its first offset. */
   #nextInTopic = new Map<string, TopicOffset>();
   /** Records below this are to be printed: while this logger leads, all committed ones; afterwards, those committed until then. */
   #until: LogOffset = 0;
@@ -278,7 +278,8 @@ export class Printer {
     if (this.#next >= this.#below) return;
     this.#next = this.#below;
     for (const [topic, end] of this.#endsAtStepDown ?? this.#commits()) {
-      const from = this.#nextInTopic.get(topic.id) ?? 0;
+      const from =
+        this.#nextInTopic.get(topic.id) ?? this.#options.log.partition(topic).committed.firstOffset ?? 0;
       const [to, records] = [end - 1, end - from];
       if (records <= 0 || this.#options.hides?.(topic.name)) continue;
       this.#nextInTopic.set(topic.id, end);

@@ -1,12 +1,12 @@
 // Makes the topics what the operator has declared, as the leader. It only adds: a topic or a setting that is no longer declared stays,
 // since to take either away could delete records.
 //
-// A pattern (patterns.ts) also has the topics that it generated deleted once they are unused, unless they are declared by name.
+// A pattern (patterns.ts) also has the topics that it generated deleted if too many are empty, unless they are declared by name.
 import { LoggerError, messageOf } from '../errors.ts';
 import { isObject } from '../lib/shapes.ts';
 import { withoutUnit } from '../lib/units.ts';
 import { checkSettings } from '../log/index.ts';
-import { type DeclaredTopic, expanded, isPattern, type PlannedTopic } from './patterns.ts';
+import { type DeclaredTopic, expanded, isPattern, type PlannedTopic, parentOf } from './patterns.ts';
 import type { LoggerService, ServedTopic } from './types.ts';
 
 /** One wrong setting in a pattern is an obstacle for hundreds of topics. */
@@ -57,6 +57,7 @@ export async function keepTopics(
   read: () => Promise<readonly DeclaredTopic[]>,
   service: LoggerService,
   onChange: OnChange,
+  emptyMax?: number,
 ): Promise<string[]> {
   const { cluster, topics } = service;
   if (!cluster.leadership().leading) return [];
@@ -82,9 +83,10 @@ export async function keepTopics(
     if (!cluster.leadership().leading) return [];
     await Promise.all(step.map(keep));
   }
-  const isDeletable = ({ name, settings: { isGenerated, budgetTopic } }: ServedTopic): boolean =>
-    isGenerated && names.has(`${budgetTopic}.*`) && !names.has(name) && !names.has(`${name}.*`);
-  const deleted = await topics.deleteUnused(topics.all.filter(isDeletable)).catch(add);
+  const parents = new Set([...names].filter(isPattern).map(parentOf));
+  const isDeletable = ({ name, settings: { budgetTopic } }: ServedTopic): boolean =>
+    parents.has(budgetTopic ?? '') && !names.has(name) && !parents.has(name);
+  const deleted = await topics.deleteUnused(topics.all.filter(isDeletable), emptyMax).catch(add);
   for (const { name } of deleted ?? []) onChange(name, `Deleted the topic ${name}, which was empty`);
   return [...obstacles].slice(0, OBSTACLES_MAX);
 }

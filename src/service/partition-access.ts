@@ -277,7 +277,7 @@ export class PartitionAccess implements PartitionLog {
   async endAt(logOffset: LogOffset): Promise<TopicOffset> {
     const offset = await this.#stored.offsetAt(logOffset);
     this.#requireReadable();
-    return offset;
+    return Math.max(offset, this.#stored.committed.firstOffset ?? 0);
   }
 
   waitForCommit(offset: TopicOffset, signal: AbortSignal): Promise<boolean> {

@@ -13,7 +13,7 @@ export interface DeclaredTopic {
 export type PlannedTopic = DeclaredTopic & ByPattern;
 
 export const isPattern = (name: string): boolean => name.endsWith('.*');
-const parentOf = (pattern: string): string => pattern.slice(0, -'.*'.length);
+export const parentOf = (pattern: string): string => pattern.slice(0, -'.*'.length);
 
 /** Replaces each pattern by the topics that it covers. A longer pattern overrides a shorter one, and a name overrides both. */
 export function expanded(

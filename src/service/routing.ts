@@ -1,9 +1,9 @@
-// Gives each key, such as a namespace, a topic `PARENT.KEY` in the budget of a parent topic, and deletes such topics once they are unused.
+// Gives each key, such as a namespace, a topic `PARENT.KEY` in the budget of a parent topic, and deletes such topics if too many are unused.
 // A sender has one queue for all keys, so a key that cannot get a topic is not refused: its records go to the parent.
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
-import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX } from '../log/index.ts';
+import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX, type PartitionPlace } from '../log/index.ts';
 import { OF_PATTERN, takesRoutedLines } from './ownership.ts';
 import type { TopicParts } from './partition-access.ts';
 import type { ServedTopic, Topics } from './types.ts';
@@ -12,6 +12,11 @@ import type { ServedTopic, Topics } from './types.ts';
 export const SPARE_PARTITIONS = 100;
 /** Longer than a request takes from finding its topic to its append. */
 export const UNUSED_MS = 60_000;
+/** Empty topics that stay, so that a key which returns continues its offsets. Those with a group's offset stay besides. */
+const EMPTY_TOPICS_MAX = 1000;
+/** Empty topics give way until this many partitions are free for new keys. */
+export const READY_PARTITIONS = 500;
+const DELETED_AT_ONCE = 500;
 const WARNING_PERIOD_MS = 60_000;
 
 export interface RoutingParts extends Pick<TopicParts, 'log' | 'replicated' | 'appends'> {
@@ -24,7 +29,10 @@ export class Routing {
   readonly #parts: RoutingParts;
   readonly #topics: Pick<Topics, 'find' | 'create'>;
   /** Since when a topic has been empty, and no key was routed to it. */
-  readonly #unusedSince = new WeakMap<ServedTopic, { readonly timeMs: number; readonly logEnd: number }>();
+  readonly #unusedSince = new WeakMap<
+    ServedTopic,
+    Readonly<Record<'timeMs' | 'logEnd' | 'records', number>>
+  >();
   #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: RoutingParts, topics: Pick<Topics, 'find' | 'create'>) {
@@ -75,28 +83,57 @@ export class Routing {
   }
 
   /** Implements `Topics.deleteUnused`. */
-  async deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]> {
-    const { log, appends, clock } = this.#parts;
-    // A backup must show the topic empty, or the export would take its deletion for a user's, and drop its rows.
-    const savedBelow = log.tables.committed.bucket?.savedBelow ?? Number.POSITIVE_INFINITY;
-    const nowMs = clock.now();
-    const unused: ServedTopic[] = [];
-    for (const topic of topics) {
-      const since = this.#unusedSince.get(topic);
-      if (!this.#isEmpty(topic)) this.#unusedSince.delete(topic);
-      else if (since === undefined) this.#unusedSince.set(topic, { timeMs: nowMs, logEnd: log.end });
-      else if (nowMs - since.timeMs >= UNUSED_MS && savedBelow >= since.logEnd) unused.push(topic);
-    }
+  async deleteUnused(
+    topics: readonly ServedTopic[],
+    emptyMax = EMPTY_TOPICS_MAX,
+  ): Promise<readonly ServedTopic[]> {
+    const { log, appends, formatObstacle } = this.#parts;
+    const { atEnd } = log.tables;
+    const unused = topics.filter((topic) => this.#isUnused(topic));
+    const lacking = atEnd.partitionCount + SPARE_PARTITIONS + READY_PARTITIONS - PARTITIONS_MAX;
+    // Only this level continues the offsets. A log with that many topics has it already.
+    if ((unused.length <= emptyMax && lacking <= 0) || formatObstacle(FORMAT.namespaces) !== null) return [];
+    // A group's offsets go with their topic, so such topics go last, and only to make room.
+    const byReaders = Map.groupBy(unused, ({ name }) => atEnd.groups.isRead(name));
+    const [unread, read] = [byReaders.get(false) ?? [], byReaders.get(true) ?? []];
+    const count = Math.min(DELETED_AT_ONCE, Math.max(unread.length - emptyMax, lacking, 0));
+    if (count === 0) return [];
+    const gone = [...this.#longestSilentFirst(unread), ...this.#longestSilentFirst(read)].slice(0, count);
     // Nothing is awaited between the check and the command, so no append comes between them.
-    if (unused.length > 0) await appends.command(...unused.map(({ topicId }) => ({ delete: topicId })));
-    return unused;
+    if (gone.length > 0)
+      await appends.command(...gone.map(({ topicId }) => ({ delete: topicId, keepsOffsets: true })));
+    return gone;
   }
 
-  /** Uncommitted records and partitions count: they would be acknowledged, and then deleted. */
-  #isEmpty({ topicId }: ServedTopic): boolean {
-    const { tables } = this.#parts.log;
-    const partitions = tables.atEnd.withId(topicId)?.partitions;
-    return partitions?.every((one) => tables.atEnd.packs.of(one).start === tables.endOf(one.number)) ?? false;
+  /** Uncommitted records, partitions and settings count: they would be acknowledged, and then deleted. */
+  #isUnused(topic: ServedTopic): boolean {
+    const { log, clock } = this.#parts;
+    const { atEnd, committed } = log.tables;
+    const newest = atEnd.withId(topic.topicId);
+    const isEmpty = (one: PartitionPlace): boolean =>
+      atEnd.packs.of(one).start === log.tables.endOf(one.number);
+    if (!newest?.settings.isGenerated || !newest.partitions.every(isEmpty)) return false;
+    // The records show whether the topic was used between two calls, perhaps under another leader.
+    const records = newest.partitions.reduce((sum, { number }) => sum + log.tables.endOf(number), 0);
+    const since = this.#unusedSince.get(topic);
+    if (since?.records !== records) {
+      this.#unusedSince.set(topic, { timeMs: clock.now(), logEnd: log.end, records });
+      return false;
+    }
+    // A backup must show the topic empty, or the export would take its deletion for a user's, and drop its rows.
+    return (
+      clock.now() - since.timeMs >= UNUSED_MS && (committed.bucket?.savedBelow ?? Infinity) >= since.logEnd
+    );
+  }
+
+  /** An unknown time is from before the upgrade to 0.6.0. */
+  #longestSilentFirst(topics: readonly ServedTopic[]): ServedTopic[] {
+    const { atEnd } = this.#parts.log.tables;
+    const timed = topics.map((topic) => {
+      const lastMs = atEnd.lastLogMsOf((atEnd.withId(topic.topicId) as PartitionPlace).number);
+      return { topic, lastMs: lastMs === Infinity ? 0 : lastMs };
+    });
+    return timed.sort((one, other) => one.lastMs - other.lastMs).map(({ topic }) => topic);
   }
 
   /** Implements `Topics.shortage`. */

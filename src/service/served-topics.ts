@@ -75,8 +75,8 @@ export class ServedTopics extends CommittedTopics implements Topics {
     return this.#routing.shortage;
   }
 
-  deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]> {
-    return this.#routing.deleteUnused(topics);
+  deleteUnused(topics: readonly ServedTopic[], emptyMax?: number): Promise<readonly ServedTopic[]> {
+    return this.#routing.deleteUnused(topics, emptyMax);
   }
 
   usage(): ReturnType<Topics['usage']> {

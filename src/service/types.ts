@@ -334,8 +334,11 @@ export interface Topics {
   appendAll(batches: readonly AddressedBatch[]): Promise<AppendResult>;
   /** Why `route` can create no further topic; null if it can. Every logger knows it. */
   readonly shortage: string | null;
-  /** Deletes those of the topics that every call of the last minute has found empty, and resolves with them. Rejects as `append`. */
-  deleteUnused(topics: readonly ServedTopic[]): Promise<readonly ServedTopic[]>;
+  /**
+   * Of the generated topics that have been empty for a minute, deletes those beyond `emptyMax`, or more if partitions are scarce.
+   * Resolves with them. Rejects as `append`.
+   */
+  deleteUnused(topics: readonly ServedTopic[], emptyMax?: number): Promise<readonly ServedTopic[]>;
   /** Resolves once the deletion is committed. Rejects with unknown-topic, default-topic, and as `append`. */
   delete(name: string): Promise<void>;
 }

@@ -9,6 +9,8 @@ const PATTERNS = 'src/service/patterns.ts';
 const OWNERSHIP = 'src/service/ownership.ts';
 
 const patterns = unit('service/patterns');
+const returning = unit('service/returning');
+const firstOffsets = unit('log/tables/first-offset');
 const budgets = unit('cleaner/budgets');
 const routing = unit('service/routing');
 
@@ -68,8 +70,8 @@ export const BUDGET_MUTANTS = mutantsOf({
   ],
   'a topic of a budget is deleted with an uncommitted record': [
     ROUTING,
-    'tables.endOf(',
-    'tables.commitOf(',
+    '=== log.tables.endOf(',
+    '=== log.tables.commitOf(',
     routing,
   ],
   'a declared topic of a budget is deleted': [
@@ -80,11 +82,46 @@ export const BUDGET_MUTANTS = mutantsOf({
   ],
   "a pattern takes over a user's topic": [PATTERNS, 'topic.settings.isGenerated && ', '', patterns],
   '`pods.*` matches `pods-archive`': [PATTERNS, '}.`);', '}`);', patterns],
-  "a pattern deletes a user's topic": [
-    'src/service/declared-topics.ts',
-    'isGenerated && names',
-    'names',
-    patterns,
+  "a pattern deletes a user's topic": [ROUTING, '!newest?.settings.isGenerated', '!newest', patterns],
+  'a topic is deleted when one of its partitions is empty': [
+    ROUTING,
+    'partitions.every(isEmpty)',
+    'partitions.some(isEmpty)',
+    returning,
+  ],
+  'the idle time never restarts': [ROUTING, 'since?.records !== records', 'since === undefined', returning],
+  'routing does not restart the idle time': [ROUTING, 'this.#unusedSince.delete(topic);', '', routing],
+  "a group's offset does not keep a topic": [ROUTING, 'atEnd.groups.isRead(name)', 'false', returning],
+  'empty topics use up the partitions': [ROUTING, 'emptyMax, lacking, 0', 'emptyMax, 0', returning],
+  'a topic that returns begins at offset 0': [
+    ROUTING,
+    'keepsOffsets: true',
+    'keepsOffsets: false',
+    returning,
+  ],
+  'a snapshot forgets where generated topics begin': [
+    TABLE,
+    'table.#firstOffset = firstOffset;',
+    '',
+    firstOffsets,
+  ],
+  'a truncation forgets where generated topics begin': [
+    TABLE,
+    'copy.#firstOffset = this.#firstOffset;',
+    '',
+    firstOffsets,
+  ],
+  "a topic that begins above 0 continues its predecessor's runs": [
+    'src/log/segments/topic-runs.ts',
+    'endOf(known) === batch.offset',
+    'batch.offset > 0',
+    firstOffsets,
+  ],
+  'a backup counts each new topic from 0': [
+    'src/bucket/save.ts',
+    'next = partition.firstOffset',
+    'next = 0',
+    firstOffsets,
   ],
   "a pattern overwrites a user's change that is on its way": [
     'src/service/topic-changes.ts',

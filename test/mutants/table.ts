@@ -276,8 +276,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   },
   'a partition keeps the runs of a deleted one with its number': {
     file: 'src/log/segments/topic-runs.ts',
-    find: 'batch.offset > 0 ?',
-    replace: 'batch.offset >= 0 ?',
+    find: 'endOf(known) === batch.offset ?',
+    replace: 'true ?',
     killedBy: { schedule: 'numberPassedOn' },
   },
   'an append to a deleted topic reaches the next one with its number': {

@@ -50,6 +50,8 @@ export interface Command extends GroupCommand, PackCommand, BucketCommand {
   };
   /** The id of the topic. */
   readonly delete?: string;
+  /** With `delete`: generated partitions begin at this topic's end or above from now on, so a reader that returns skips nothing. */
+  readonly keepsOffsets?: boolean;
   /** Gives the default topic another name. Groups keep their offsets in it. */
   readonly renameDefault?: { readonly from: string; readonly to: string };
 }
@@ -69,6 +71,7 @@ const LEVELS: Levels<Command> = {
   addPartitions: { id: 4, from: 4, numbers: 4 },
   configure: { id: 4, settings: 4, replace: 4 },
   delete: 2,
+  keepsOffsets: 9,
   renameDefault: { from: 3, to: 3 },
   ...PACK_LEVELS,
   ...BUCKET_LEVELS,

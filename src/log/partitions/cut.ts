@@ -35,6 +35,7 @@ export interface CutPartition
   readonly index: number;
   readonly isDefault: boolean;
   readonly end: TopicOffset;
+  readonly firstOffset: TopicOffset;
   /** Its offset at the cut's `first`. */
   readonly offsetAtFirst: TopicOffset;
 }
@@ -67,7 +68,7 @@ export function cutOf(
   const partitions = Array.from(table.places(), ({ number, createdAt }): CutPartition => {
     const place = { number, createdAt };
     const { topicId = '', index = 0 } = table.partitionOf(number) ?? {};
-    const { start, packedBelow, packs, gapsBelow } = table.packs.of(place);
+    const { firstOffset = 0, start, packedBelow, packs, gapsBelow } = table.packs.of(place);
     return {
       ...place,
       id: partitionIdIn(table, place) as string,
@@ -79,7 +80,8 @@ export function cutOf(
       packs,
       gapsBelow,
       end: table.endOf(number, end),
-      offsetAtFirst: startIn(segments.first, place),
+      firstOffset,
+      offsetAtFirst: Math.max(firstOffset, startIn(segments.first, place)),
     };
   });
   return {

@@ -35,6 +35,7 @@ const FIELDS = ['offset', 'logOffset', 'count', 'position', 'sizeBytes'] as cons
 /** The runs of one topic in columns: objects would be too many for the garbage collector. */
 type Columns = { readonly [Field in (typeof FIELDS)[number]]: number[] };
 const columns = (): Columns => ({ offset: [], logOffset: [], count: [], position: [], sizeBytes: [] });
+const endOf = ({ offset, count }: Columns): number => (offset.at(-1) ?? 0) + (count.at(-1) ?? 0);
 
 export class TopicRuns {
   readonly #topics = new Map<number, Columns>();
@@ -43,8 +44,9 @@ export class TopicRuns {
 
   /** Adds a batch, or several of one topic, at the end of the segment. */
   add(topic: number, batch: Run): void {
-    // A new topic may have the number of a deleted one.
-    const runs = (batch.offset > 0 ? this.#topics.get(topic) : undefined) ?? columns();
+    // A new topic may have the number of a deleted one. The offsets of one number's runs never jump.
+    const known = this.#topics.get(topic);
+    const runs = known && endOf(known) === batch.offset ? known : columns();
     this.#topics.set(topic, runs);
     const at = runs.offset.length - 1;
     if (topic === this.#last && at >= 0) {

@@ -108,6 +108,12 @@ export class PackTable implements Packs {
     if (this.#isUsed) for (const partition of changed) this.#change(partition, { configuredAt: offset });
   }
 
+  /** The new partition's first record gets this offset. */
+  begin(partition: PartitionPlace, firstOffset: TopicOffset): void {
+    this.#isUsed = true;
+    this.#change(partition, { firstOffset, start: firstOffset, packedBelow: firstOffset });
+  }
+
   /** The partition was deleted. */
   forget(number: number): void {
     this.#entries.delete(number);

@@ -80,6 +80,7 @@ const SHAPE = {
   addPartitions: optional(object({ id: text, from: whole, numbers: NUMBERS })),
   configure: optional(object({ id: nullable(text), settings: PAIRS, replace: flag })),
   delete: optional(text),
+  keepsOffsets: optional(flag),
   renameDefault: optional(object({ from: text, to: text })),
   ...PACK_SHAPES,
   ...BUCKET_SHAPES,
@@ -105,6 +106,8 @@ export class TopicTable implements TablesAt {
   readonly #deleted = new Map<number, number>();
   /** Records that do not belong to the default topic, deleted ones included. */
   #others = 0;
+  /** Where generated partitions begin: the highest end of those that were deleted with `keepsOffsets`. */
+  #firstOffset: TopicOffset = 0;
   #groups = new GroupTable();
   /** The highest level that a command has announced, or the one that any command implies. */
   #announced: number = FORMAT.topics;
@@ -153,6 +156,7 @@ export class TopicTable implements TablesAt {
     for (const [number, offset] of this.#deleted) copy.#deleted.set(number, offset);
     copy.#lastMs = new Map(this.#lastMs);
     copy.#others = this.#others;
+    copy.#firstOffset = this.#firstOffset;
     copy.#announced = this.#announced;
     copy.#renamed = this.#renamed;
     copy.#defaultSettings = this.#defaultSettings;
@@ -290,7 +294,10 @@ export class TopicTable implements TablesAt {
     if (!gone) return;
     this.#remove(gone);
     if (gone.settings.budgetBytes !== null) this.#endBudget(gone, offset);
-    for (const { number } of gone.partitions) this.#close(number, offset);
+    for (const { number } of gone.partitions) {
+      if (command.keepsOffsets) this.#firstOffset = Math.max(this.#firstOffset, this.#ends[number] as number);
+      this.#close(number, offset);
+    }
     this.#groups.deleteTopic(gone.name);
   }
 
@@ -304,6 +311,7 @@ export class TopicTable implements TablesAt {
     } as const;
     const topic = topicOf(name, id, this.#open(numbers, offset), configured(defaults, settings));
     this.#put(topic);
+    this.#begin(topic.partitions, topic.settings);
     this.#packs.configure([], topic.settings, offset);
     if (this.#renamed?.from === name) this.#renamed = { ...this.#renamed, from: null };
     // The deletion of an earlier topic may have overtaken a commit. Its offset would make the group skip the new topic's records.
@@ -312,8 +320,18 @@ export class TopicTable implements TablesAt {
 
   #addPartitions({ id, from, numbers }: NonNullable<Command['addPartitions']>, offset: number): void {
     const topic = this.withId(id);
-    if (topic?.partitions.length === from && this.#areFree(numbers))
-      this.#put(withPartitions(topic, this.#open(numbers, offset)));
+    if (topic?.partitions.length !== from || !this.#areFree(numbers)) return;
+    const places = this.#open(numbers, offset);
+    this.#put(withPartitions(topic, places));
+    this.#begin(places, topic.settings);
+  }
+
+  /** To readers, the offsets below the first look expired. */
+  #begin(places: readonly PartitionPlace[], { isGenerated }: TopicSettings): void {
+    for (const place of isGenerated && this.#firstOffset > 0 ? places : []) {
+      this.#ends[place.number] = this.#firstOffset;
+      this.#packs.begin(place, this.#firstOffset);
+    }
   }
 
   #configure({ id, settings, replace }: NonNullable<Command['configure']>, offset: LogOffset): void {
@@ -372,6 +390,7 @@ export class TopicTable implements TablesAt {
     const renamed = this.#renamed ?? undefined;
     return {
       others: this.#others,
+      firstOffset: this.#firstOffset || undefined,
       topics,
       deleted: [...this.#deleted],
       renamed,
@@ -386,6 +405,7 @@ export class TopicTable implements TablesAt {
   static fromJSON(json: string, format: number = FORMAT.topics): TopicTable {
     const {
       others,
+      firstOffset = 0,
       topics,
       deleted,
       renamed = null,
@@ -402,6 +422,7 @@ export class TopicTable implements TablesAt {
     table.#announced = announced;
     table.#renamed = renamed;
     table.#others = others;
+    table.#firstOffset = firstOffset;
     if (defaultTopic) table.#defaultSettings = restoredSettings(defaultTopic);
     for (const saved of topics as SavedTopic[]) {
       const partitions = [saved, ...(saved.more ?? [])];

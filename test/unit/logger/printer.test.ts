@@ -55,7 +55,7 @@ class Bench {
     const log = {
       first: 0,
       tables: { committed: { list: () => [] }, commitOf: () => this.commit },
-      partition: () => ({ offsetAt: async (offset: number) => offset }),
+      partition: () => ({ committed: {}, offsetAt: async (offset: number) => offset }),
       readRecent: (from: number) => (this.onDisk ? null : this.#batches.slice(from)),
       read: async () => {
         await this.onDisk?.promise;

@@ -38,6 +38,7 @@ async function declaring(...more) {
         async () => declared,
         logger.service,
         () => {},
+        0,
       );
     },
   };
@@ -84,21 +85,21 @@ test('namespaces get topics up to the limit, and then a warning says why they do
   assert.deepEqual([topics.shortage, (await route('late')).name], [null, 'pods.late']);
 });
 
-test('beside an older member, 600 namespaces leave partitions for other topics, and give theirs back once they are empty', async () => {
+test('beside an older member, 600 namespaces leave partitions for other topics, and give theirs back after its upgrade', async () => {
   const { logger, topics, names, route, keep } = await declaring();
   await keep();
   Object.assign(logger, { formatObstacle: 'b is too old', agreedFormat: FORMAT.pods });
-  for (const wave of ['a', 'b']) {
-    const routed = await Promise.all(Array.from({ length: 600 }, (_, at) => route(`${wave}${at}`)));
-    await Promise.all(routed.map(write));
-    assert.equal(new Set(routed).size, NARROW_PARTITIONS_MAX - SPARE_PARTITIONS);
-    assert.match(shortageCheck(topics).find(), /b is too old/);
-    await topics.create('orders', { partitions: SPARE_PARTITIONS, validateOnly: true });
-    await Promise.all(routed.map((topic) => topic.partition(0).deleteBelow(1)));
-    await keep();
-    await keep(UNUSED_MS);
-    assert.deepEqual(names(), ['pods']);
-  }
+  const routed = await Promise.all(Array.from({ length: 600 }, (_, at) => route(`a${at}`)));
+  await Promise.all(routed.map(write));
+  assert.equal(new Set(routed).size, NARROW_PARTITIONS_MAX - SPARE_PARTITIONS);
+  assert.match(shortageCheck(topics).find(), /b is too old/);
+  await topics.create('orders', { partitions: SPARE_PARTITIONS, validateOnly: true });
+  await Promise.all(routed.map((topic) => topic.partition(0).deleteBelow(1)));
+  assert.deepEqual([await keep(), await keep(UNUSED_MS)], [[], []]);
+  assert.equal(names().length, NARROW_PARTITIONS_MAX - SPARE_PARTITIONS);
+  logger.formatObstacle = null;
+  await keep();
+  assert.deepEqual(names(), ['pods']);
 });
 
 test('a topic stays if it is declared, was just routed to, or has a record, even an uncommitted one', async () => {
