@@ -1,7 +1,8 @@
-// Finds the topics that share each budget, and measures them. policy.ts divides the budget, and expiry raises the starts.
+// Finds the topics that share each budget, and measures them. policy.ts and allowances.ts divide the budget, and expiry raises the starts.
 
-import type { PartitionPlace, Topic, TopicSet } from '../log/index.ts';
-import { budgetsInForce, fairShareOf, sumOf } from './policy.ts';
+import { ALLOWANCES, type Command, type PartitionPlace, type Topic, type TopicSet } from '../log/index.ts';
+import { type Allowances, keptOf, nextAllowances, type SizedTopic } from './allowances.ts';
+import { budgetsInForce, fairShareOf, orUnlimited, sumOf } from './policy.ts';
 
 /** One partition in a budget. */
 export interface Share {
@@ -9,6 +10,17 @@ export interface Share {
   /** Less than `sizeBytes` if the partition must give way. */
   readonly keptBytes: number;
 }
+
+export interface Measured {
+  /** By number. */
+  readonly shares: ReadonlyMap<number, Share>;
+  /** They record the allowances that are due. Append them after the cuts, which they would overtake. */
+  readonly records: readonly Command[];
+}
+
+export const NO_BUDGETS: Measured = { shares: new Map(), records: [] };
+
+type Member = SizedTopic & Pick<Topic, 'partitions'> & { readonly sizes: readonly number[] };
 
 /** The topic that has the budget in which `topic` counts, which may be `topic` itself. */
 export function budgetOwnerOf(topic: Topic | undefined, topics: TopicSet): Topic | undefined {
@@ -18,39 +30,49 @@ export function budgetOwnerOf(topic: Topic | undefined, topics: TopicSet): Topic
   return owner?.settings.budgetBytes === null ? undefined : owner;
 }
 
-/** By number, with the settings as of the call. Budgets without a limit are left out. `logMaxBytes` is 0 for no limit. */
+/** With the settings as of the call. Budgets without a limit are left out. `roomBytes` is for all budgets together. */
 export async function measureShares(
   topics: TopicSet,
-  logMaxBytes: number,
+  { roomBytes, nowMs }: { readonly roomBytes: number; readonly nowMs: number },
   sizeOf: (place: PartitionPlace) => Promise<number>,
-): Promise<Map<number, Share>> {
-  const byOwner = Map.groupBy(topics.list(), (topic) => budgetOwnerOf(topic, topics));
-  const owners = [...byOwner.keys()].filter((owner) => owner !== undefined);
-  const budgets = budgetsInForce(
-    owners.map(({ settings }) => settings),
-    logMaxBytes,
-  );
-  const shares = new Map<number, Share>();
-  for (const [at, owner] of owners.entries()) {
-    const budgetBytes = budgets[at] as number;
-    if (budgetBytes === Infinity) continue;
-    const members: { partitions: Topic['partitions']; sizes: number[] }[] = [];
-    for (const { partitions } of byOwner.get(owner) ?? []) {
+): Promise<Measured> {
+  const budgets: { owner: Topic; members: Member[]; budgetBytes: number; usedBytes: number }[] = [];
+  for (const [owner, sharing] of Map.groupBy(topics.list(), (topic) => budgetOwnerOf(topic, topics))) {
+    const budgetBytes = Math.min(orUnlimited(owner?.settings.budgetBytes ?? null), roomBytes);
+    if (owner === undefined || budgetBytes === Infinity) continue;
+    const members: Member[] = [];
+    for (const { id, partitions } of sharing) {
       const sizes: number[] = [];
       for (const place of partitions) sizes.push(await sizeOf(place));
-      members.push({ partitions, sizes });
+      members.push({ id, partitions, sizes, sizeBytes: sumOf(sizes) });
     }
-    const topicMaxBytes = fairShareOf(
-      members.map(({ sizes }) => sumOf(sizes)),
+    budgets.push({
+      owner,
+      members,
       budgetBytes,
-    );
-    for (const { partitions, sizes } of members) {
-      const maxBytes = fairShareOf(sizes, topicMaxBytes);
+      usedBytes: sumOf(members.map(({ sizeBytes }) => sizeBytes)),
+    });
+  }
+  const inForce = budgetsInForce(budgets, roomBytes);
+  const shares = new Map<number, Share>();
+  const records: Command[] = [];
+  for (const [at, { owner, members }] of budgets.entries()) {
+    const budgetBytes = inForce[at] as number;
+    const allowances: Allowances | null = JSON.parse(owner.settings.given[ALLOWANCES] ?? 'null');
+    const kept = keptOf(members, budgetBytes, allowances, nowMs);
+    for (const [member, { partitions, sizes }] of members.entries()) {
+      const maxBytes = fairShareOf(sizes, kept[member] as number);
       for (const { number, index } of partitions) {
         const sizeBytes = sizes[index] as number;
         shares.set(number, { sizeBytes, keptBytes: Math.min(sizeBytes, maxBytes) });
       }
     }
+    // A topic that is alone in its budget has nobody to give way to.
+    const next = members.length > 1 && nextAllowances(members, kept, budgetBytes, allowances, nowMs);
+    if (next)
+      records.push({
+        configure: { id: owner.id, settings: [[ALLOWANCES, JSON.stringify(next)]], replace: false },
+      });
   }
-  return shares;
+  return { shares, records };
 }

@@ -13,11 +13,12 @@ import {
   type TopicOffset,
   type TopicSettings,
 } from '../log/index.ts';
-import { measureShares, type Share } from './budgets.ts';
+import { measureShares, NO_BUDGETS, type Share } from './budgets.ts';
 import { type CleanerParts, partitionsOf, readCommitted, readStored } from './parts.ts';
 import {
   AGE_SLACK,
   ageSlackMsOf,
+  budgetRoomOf,
   type Due,
   dueOf,
   type Limits,
@@ -108,16 +109,20 @@ export class Expiry {
 
   /** Cuts the partitions that exceed their share of a budget. With a bucket, saved-expiry.ts does that. */
   async #keepBudgets(
-    { maxBytes }: Retention,
+    retention: Retention,
     failed: (error: unknown) => number,
   ): Promise<ReadonlyMap<number, Share>> {
-    const { log, appends } = this.#parts;
+    const { log, replicated, appends } = this.#parts;
     const { committed } = log.tables;
     const partitions = partitionsOf(this.#parts);
     const sizeOf = (place: PartitionPlace): Promise<number> =>
       log.partition(place).bytesFrom(0).catch(failed);
-    const shares =
-      committed.bucket === null ? await measureShares(committed, maxBytes, sizeOf) : new Map<number, Share>();
+    const terms = {
+      roomBytes: budgetRoomOf(retention, false),
+      nowMs: Math.floor(replicated.time.certainMs()),
+    };
+    const { shares, records } =
+      committed.bucket === null ? await measureShares(committed, terms, sizeOf) : NO_BUDGETS;
     const commands: Command[] = [];
     for (const { place, asOf } of partitions) {
       const share = shares.get(place.number);
@@ -125,6 +130,8 @@ export class Expiry {
       if (offset > 0 && this.#isWorthCommand(place, offset, log.layout.segments))
         commands.push({ startAt: { ...place, offset, asOf } });
     }
+    // A full volume needs its reserve for the cuts.
+    if (!log.full) commands.push(...records);
     if (commands.length > 0) await appends.command(...commands);
     return shares;
   }

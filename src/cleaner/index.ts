@@ -5,6 +5,8 @@ export { type CleanerSizes, DEFAULT_SIZES } from './parts.ts';
 export {
   agreedRetention,
   backupBytesOf,
+  budgetProblemOf,
+  budgetRoomOf,
   type KeepSettings,
   leavesBucket,
   type MemberSettings,

@@ -1,7 +1,7 @@
 // Decides what is kept. Every deletion that no client has asked for follows from these pure functions:
 //   1. `agreedRetention`: the log's retention, from the settings of all members. No single logger can shorten it.
 //   2. `limitsOf`: how much of a topic stays readable. expiry.ts and saved-expiry.ts find the offsets, and raise the starts.
-//   3. `budgetsInForce`, `fairShareOf`: how much stays of the topics that share a budget. The largest give way.
+//   3. `budgetsInForce`, `fairShareOf`: how much stays of the topics that share a budget. Floods give way (allowances.ts), then the largest.
 //   4. `dueOf`: which segments the log's retention is done with. They cost a topic without limits its records, unless there is a bucket.
 //      The rule itself is `dueSegments` in log/retention.ts, because a log without packs applies it without the cleaner.
 //   5. `packsBeyondAge`, `beyondSize`: the same once there are packs. Each record counts once, however many copies the log holds.
@@ -9,6 +9,7 @@
 //   7. `takesBucket`, `leavesBucket`: whether the log has a bucket. Leaving gives up the records that only the bucket has.
 // Compaction (compactor.ts) removes only what a later record with the same key replaces.
 
+import { grouped } from '../lib/text.ts';
 import {
   dueSegments,
   hasOwnRetention,
@@ -127,7 +128,7 @@ export interface Limits {
   readonly bytes: number;
 }
 
-const orUnlimited = (value: number | null): number => (value === null || value < 0 ? Infinity : value);
+export const orUnlimited = (value: number | null): number => (value === null || value < 0 ? Infinity : value);
 
 /** The limits of each partition of a topic. Null if it has none of its own, and loses its records with the log's segments. */
 export function limitsOf(topic: TopicSettings, retention: Retention, hasBucket: boolean): Limits | null {
@@ -154,15 +155,37 @@ export const ageSlackMsOf = ({ budgetTopic }: TopicSettings, ageMs: number): num
 
 /** Of `DLOG_RETENTION_BYTES`, for all budgets together. It is below the share at which other topics are refused (cleaner.ts). */
 const BUDGETS_SHARE = 0.4;
+const NAMED_MAX = 5;
 
-/** The size of each of these topics' budgets; Infinity for no limit. Topics in a budget are never refused, so it must fit into the log. */
+/** Topics in a budget are never refused, so all budgets must fit into the log. With a bucket, its size only bounds the volumes. */
+export const budgetRoomOf = ({ maxBytes }: LogRetention, hasBucket: boolean): number =>
+  maxBytes === 0 || hasBucket ? Infinity : BUDGETS_SHARE * maxBytes;
+
+/** The size of each budget. Those that do not fit together share the room by their use, so an empty one takes nothing. */
 export function budgetsInForce(
-  owners: readonly Pick<TopicSettings, 'budgetBytes'>[],
-  logMaxBytes: number,
+  budgets: readonly { readonly budgetBytes: number; readonly usedBytes: number }[],
+  roomBytes: number,
 ): number[] {
-  const budgets = owners.map(({ budgetBytes }) => orUnlimited(budgetBytes));
-  const maxBytes = logMaxBytes === 0 ? Infinity : fairShareOf(budgets, BUDGETS_SHARE * logMaxBytes);
-  return budgets.map((budgetBytes) => Math.min(budgetBytes, maxBytes));
+  const wanted = budgets.map(({ budgetBytes, usedBytes }) => Math.min(budgetBytes, usedBytes));
+  const maxBytes = fairShareOf(wanted, roomBytes);
+  return budgets.map(({ budgetBytes }) => Math.min(budgetBytes, maxBytes));
+}
+
+/** Why the budgets of these topics may keep less than they say; null if they fit. One without a limit asks for all the room. */
+export function budgetProblemOf(
+  topics: readonly { readonly name: string; readonly settings: Pick<TopicSettings, 'budgetBytes'> }[],
+  roomBytes: number,
+): string | null {
+  const owners = topics.filter(({ settings }) => settings.budgetBytes !== null);
+  const sizes = owners.map(({ settings: { budgetBytes } }) =>
+    budgetBytes === -1 ? roomBytes : (budgetBytes ?? 0),
+  );
+  if (sumOf(sizes) <= Math.ceil(roomBytes)) return null;
+  const names = owners
+    .slice(0, NAMED_MAX)
+    .map(({ name }) => name)
+    .join(', ');
+  return `the budgets of ${names}${owners.length > NAMED_MAX ? ' and others' : ''} need more than the ${grouped(Math.floor(roomBytes))} bytes that DLOG_RETENTION_BYTES leaves for budgets`;
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import { LoggerError } from '../errors.ts';
 import type { Command } from '../log/index.ts';
-import { measureShares, type Share } from './budgets.ts';
+import { type Measured, measureShares, NO_BUDGETS } from './budgets.ts';
 import { type CleanerParts, partitionsOf } from './parts.ts';
 import { type Limits, limitsOf, type Retention } from './policy.ts';
 
@@ -37,7 +37,7 @@ export class SavedExpiry {
     const commands: Command[] = [];
     const lookedMs = new Map<number, number>();
     const partitions = partitionsOf(this.#parts);
-    const shares = await this.#sharesIfDue(startedMs);
+    const { shares, records } = await this.#sharesIfDue(startedMs, nowMs);
     for (const { place, settings, asOf } of partitions) {
       const share = shares.get(place.number);
       const givesWay = share !== undefined && share.keptBytes < share.sizeBytes;
@@ -52,16 +52,17 @@ export class SavedExpiry {
       const offset = await partition.savedStart(nowMs - limits.ageMs, limits.bytes).catch(zeroIfDamaged);
       if (offset > partition.committed.start) commands.push({ startAt: { ...place, asOf, offset } });
     }
+    if (!log.full) commands.push(...records);
     if (commands.length > 0) await appends.command(...commands);
     this.#lookedMs = lookedMs;
   }
 
   /** A budget counts what the bucket has. The log's size only bounds the volumes then. */
-  async #sharesIfDue(nowMs: number): Promise<ReadonlyMap<number, Share>> {
+  async #sharesIfDue(startedMs: number, nowMs: number): Promise<Measured> {
     const { log } = this.#parts;
-    if (nowMs - this.#measuredMs < BY_SIZE_PERIOD_MS) return new Map();
-    this.#measuredMs = nowMs;
-    return await measureShares(log.tables.committed, 0, (place) => {
+    if (startedMs - this.#measuredMs < BY_SIZE_PERIOD_MS) return NO_BUDGETS;
+    this.#measuredMs = startedMs;
+    return await measureShares(log.tables.committed, { roomBytes: Infinity, nowMs }, (place) => {
       const partition = log.partition(place);
       const span = { from: partition.committed.start, to: log.tables.commitOf(place.number) };
       return partition.savedBytes(span).catch(zeroIfDamaged);

@@ -41,6 +41,7 @@ export const WARNING_CODES = [
   'disk-filling',
   'disk-full',
   'kept-limit',
+  'budgets-too-large',
   'topics-not-applied',
   'too-many-topics',
   'log-damaged',

@@ -31,6 +31,7 @@ export { assertKnownAttributes, FORMAT, FORMAT_MAX } from './format/levels.ts';
 export { decodePack, encodePack } from './format/pack-batch.ts';
 export { BEGIN_PACKS } from './format/pack-commands.ts';
 export {
+  ALLOWANCES,
   checkSettings,
   type GivenSettings,
   NO_SETTINGS,

@@ -28,7 +28,7 @@ import { FORMAT } from '../log/index.ts';
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
 import type { Audit } from '../security/index.ts';
-import { type Appends, Operator, randomTopicId, Service } from '../service/index.ts';
+import { Operator, randomTopicId, Service } from '../service/index.ts';
 import { VERSION } from '../version.ts';
 import { accessOf, auditOf, openingsOf } from './access.ts';
 import { type Agreements, agree } from './agreements/index.ts';
@@ -38,7 +38,7 @@ import { connectBucket, keepBucket } from './bucket.ts';
 import { type Cluster, contextOf, type Die, joinCluster, type LoggerContext } from './cluster.ts';
 import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import { isDeclared } from './declared-topics.ts';
-import { keptCheck } from './health/checks.ts';
+import { budgetsCheck, keptCheck } from './health/checks.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, kafkaWarnings, serveKafka } from './kafka.ts';
 import { materialOf } from './material.ts';
@@ -160,6 +160,7 @@ async function build(
   const storage = storageOf(context, replicated, agreements, keeps, stack);
   const service = serviceOf(context, kubernetes, cluster, agreements, {
     appends: storage.appends,
+    budgetProblem: storage.budgetProblem,
     bucket: () => bucketStatus(),
   });
   const defaultTopic = (): string => agreements.defaultTopic.name;
@@ -171,6 +172,7 @@ async function build(
   const scrubber = await scrubberOf(context, cluster, stack);
   scrubMetrics(instruments, scrubber);
   health.add(keptCheck(storage.cleaner));
+  health.add(budgetsCheck(() => storage.budgetProblem(service.topics.all)));
   replicated.onRole(reactToRole({ label, catalog: election.catalog, metrics, out, after: realClock.after }));
   await serve({ context, instruments, kubernetes, cluster, service, backups, storage }, stack);
   replicated.start();
@@ -260,7 +262,7 @@ function serviceOf(
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
   { format, defaultTopic, profiles }: Agreements,
-  stored: { readonly appends: Appends; readonly bucket: () => BucketStatus | null },
+  stored: Pick<Storage, 'appends' | 'budgetProblem'> & { readonly bucket: () => BucketStatus | null },
 ): Service {
   if (config.printRecords)
     new Printer({

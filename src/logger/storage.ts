@@ -2,6 +2,8 @@
 import type { Bucket, BucketParts } from '../bucket/index.ts';
 import {
   agreedRetention,
+  budgetProblemOf,
+  budgetRoomOf,
   Cleaner,
   type CleanerSizes,
   DEFAULT_SIZES,
@@ -77,6 +79,10 @@ export class Storage {
       isTight: log.isTight,
     });
   };
+
+  /** Why the budgets of these topics do not fit into the log; null if they do. */
+  readonly budgetProblem = (topics: Parameters<typeof budgetProblemOf>[0]): string | null =>
+    budgetProblemOf(topics, budgetRoomOf(this.retention(), this.#parts.log.tables.committed.bucket !== null));
 
   /** What a bucket needs of the rest of the storage. */
   get bucketParts(): Pick<

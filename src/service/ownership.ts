@@ -1,6 +1,12 @@
 // Who decides about a topic: a pattern, or a user. The setting `managed.by` records it, because a name proves nothing. A setting needs
 // no format level: loggers of 0.5.0 keep it unread.
-import { type SettingChanges, settingsOf, type TopicSettings, withChanges } from '../log/index.ts';
+import {
+  ALLOWANCES,
+  type SettingChanges,
+  settingsOf,
+  type TopicSettings,
+  withChanges,
+} from '../log/index.ts';
 import type { ServedTopic } from './types.ts';
 
 export const OF_PATTERN = { 'managed.by': 'pattern' } as const;
@@ -9,7 +15,14 @@ export const OF_USER = { 'managed.by': 'user' } as const;
 /** The settings that decide what a topic keeps. */
 const KEEPING = ['retention.ms', 'retention.bytes', 'cleanup.policy', 'budget.bytes', 'budget.topic'];
 /** Kafka's clients replace all settings and know none of these. */
-const ROUTING = ['managed.by', 'budget.topic', 'otlp.format'];
+const OURS = [
+  'managed.by',
+  'budget.topic',
+  'budget.bytes',
+  'otlp.format',
+  'pattern.retention.ms',
+  ALLOWANCES,
+];
 
 /**
  * False for a user's topic that only has the name: its readers and its retention were not chosen for these lines. Without a pattern,
@@ -30,7 +43,7 @@ export const takesRoutedLines = (
  */
 export function withOwner(former: TopicSettings, changes: SettingChanges, replace = false): SettingChanges {
   const { given, isGenerated, defaultTimestampType } = former;
-  const spared = replace && (isGenerated || 'managed.by' in given) ? ROUTING : [];
+  const spared = replace && (isGenerated || 'managed.by' in given) ? OURS : [];
   const all = { ...Object.fromEntries(spared.map((name) => [name, given[name] ?? null])), ...changes };
   const owner = changes['managed.by'];
   if (owner && owner !== given['managed.by']) return all;

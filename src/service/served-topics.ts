@@ -13,7 +13,9 @@ import { Usage } from './usage.ts';
 export type ServedTopicsParts = TopicsParts &
   AnnounceParts &
   AutoCreationParts &
-  Pick<TopicChangesParts, 'newTopicId' | 'formatObstacle'> & { readonly defaultPartitions: () => number };
+  Pick<TopicChangesParts, 'newTopicId' | 'formatObstacle' | 'budgetProblem'> & {
+    readonly defaultPartitions: () => number;
+  };
 
 export class ServedTopics extends CommittedTopics implements Topics {
   readonly autoCreates: boolean;

@@ -15,6 +15,7 @@ import {
   type SettingChanges,
   settingsOf,
   TOPIC_PARTITIONS_MAX,
+  type Topic,
   withChanges,
 } from '../log/index.ts';
 import { withOwner } from './ownership.ts';
@@ -30,6 +31,8 @@ export interface TopicChangesParts extends TopicParts {
   readonly newTopicId: () => string;
   readonly formatObstacle: (level: number) => string | null;
   readonly settingBounds: () => SettingBounds;
+  /** Why the budgets of these topics do not fit into the log; null if they do. */
+  readonly budgetProblem: (topics: readonly Pick<Topic, 'name' | 'settings'>[]) => string | null;
 }
 
 interface Creation {
@@ -122,7 +125,10 @@ export class TopicChanges {
     const { partitions = 1, origin, validateOnly } = options;
     requireTopicName(name);
     requirePartitions(partitions);
-    const settings = withChanges({}, withOwner(NO_SETTINGS, this.#checked(name, options.settings ?? {})));
+    const settings = withChanges(
+      {},
+      withOwner(NO_SETTINGS, this.#checked(name, options.settings ?? {}, options)),
+    );
     if (settings['search.pattern']) await requireLinePattern(settings['search.pattern']);
     const id = newTopicId();
     for (;;) {
@@ -227,7 +233,7 @@ export class TopicChanges {
     { replace = false, validateOnly, pattern }: Validation & ByPattern & { readonly replace?: boolean },
   ): Promise<void> {
     const { log, topics, appends, replicated } = this.#parts;
-    const checked = this.#checked(name, changes);
+    const checked = this.#checked(name, changes, { pattern });
     if (checked['search.pattern']) await requireLinePattern(checked['search.pattern']);
     const topic = await this.#existing(name);
     // The end of the log decides: a user's change may be on its way.
@@ -269,10 +275,27 @@ export class TopicChanges {
     return topics.named(name);
   }
 
-  #checked(name: string, changes: SettingChanges): SettingChanges {
+  #checked(name: string, changes: SettingChanges, { pattern }: ByPattern): SettingChanges {
     if (Object.keys(changes).length === 0) return changes;
     const checked = checkSettings(changes, this.#parts.settingBounds());
     requireOwnBudget(name, checked, name === this.#parts.topics.default.name);
+    // A pattern's keys would get no topics without its budget.
+    if (pattern !== 'parent') this.#requireRoomForBudget(name, checked);
     return checked;
+  }
+
+  /** A budget must not grow at the cost of others. The only one is cut to the room, which harms nobody else. */
+  #requireRoomForBudget(name: string, { 'budget.bytes': wanted }: SettingChanges): void {
+    if (!wanted) return;
+    const { atEnd } = this.#parts.log.tables;
+    const formerBytes = atEnd.named(name)?.settings.budgetBytes ?? 0;
+    if (formerBytes === -1 || (wanted !== '-1' && Number(wanted) <= formerBytes)) return;
+    const others = atEnd.list().filter((one) => one.name !== name && one.settings.budgetBytes !== null);
+    const settings = settingsOf({ 'budget.bytes': wanted }, 'LogAppendTime');
+    const problem = others.length > 0 ? this.#parts.budgetProblem([{ name, settings }, ...others]) : null;
+    if (problem !== null)
+      throw new LoggerError('invalid-setting', `${name} cannot have this budget.bytes: ${problem}`, {
+        extra: { setting: 'budget.bytes' },
+      });
   }
 }

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { TopicInfo } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
-import { DEFAULT_PLACE, DEFAULT_TOPIC, type Topic, type TopicSet } from '../log/index.ts';
+import { ALLOWANCES, DEFAULT_PLACE, DEFAULT_TOPIC, type Topic, type TopicSet } from '../log/index.ts';
 import type { TopicParts } from './partition-access.ts';
 import { TopicAccess } from './topic-access.ts';
 import type { ServedTopic, TopicKey } from './types.ts';
@@ -101,6 +101,7 @@ export function infoOf({
     commit,
   }));
   const { first, commit } = each[0] as (typeof each)[number];
-  const { given, timestampType } = settings;
+  const { timestampType } = settings;
+  const { [ALLOWANCES]: _, ...given } = settings.given;
   return { name, id: topicId, first, commit, partitions: each, settings: given, timestampType };
 }

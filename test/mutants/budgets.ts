@@ -3,6 +3,7 @@ import { mutantsOf, unit } from './faults.ts';
 
 const POLICY = 'src/cleaner/policy.ts';
 const BUDGETS = 'src/cleaner/budgets.ts';
+const ALLOWANCES = 'src/cleaner/allowances.ts';
 const TABLE = 'src/log/tables/topic-table.ts';
 const ROUTING = 'src/service/routing.ts';
 const PATTERNS = 'src/service/patterns.ts';
@@ -11,6 +12,8 @@ const OWNERSHIP = 'src/service/ownership.ts';
 const patterns = unit('service/patterns');
 const returning = unit('service/returning');
 const firstOffsets = unit('log/tables/first-offset');
+const allowances = unit('cleaner/allowances');
+const room = unit('service/budget-room');
 const budgets = unit('cleaner/budgets');
 const routing = unit('service/routing');
 
@@ -19,14 +22,33 @@ export const BUDGET_MUTANTS = mutantsOf({
     POLICY,
     'Math.ceil(shareBytes)',
     'Math.ceil(shareBytes / 4)',
-    { mode: 'packs', seeds: 8 },
+    budgets,
   ],
   'a budget may exceed the log': [POLICY, 'Math.min(budgetBytes, maxBytes)', 'budgetBytes', budgets],
+  'an empty budget takes room': [POLICY, 'Math.min(budgetBytes, usedBytes)', 'budgetBytes', budgets],
+  'a budget that does not fit is accepted': [
+    'src/service/topic-changes.ts',
+    'this.#requireRoomForBudget(name, checked);',
+    '{}',
+    room,
+  ],
+  "a pattern's budget is refused": ['src/service/topic-changes.ts', "pattern !== 'parent'", 'true', room],
+  'allowances are never recorded': ['src/cleaner/expiry.ts', 'commands.push(...records);', '{}', budgets],
+  'allowances are never recorded with a bucket': [
+    'src/cleaner/saved-expiry.ts',
+    'commands.push(...records);',
+    '{}',
+    budgets,
+  ],
+  'an allowance follows a flood at once': [ALLOWANCES, 'formerBytes * factor', 'Infinity', allowances],
+  'an allowance never grows': [ALLOWANCES, 'HEADROOM = 1.25', 'HEADROOM = 1', allowances],
+  'a failed measurement ends an allowance': [ALLOWANCES, 'formerBytes / factor', '0', allowances],
+  "a young budget's allowances lag behind": [ALLOWANCES, 'Math.max(byAge, ', 'Math.max(1, ', allowances],
   'a budget cuts a compacted topic': [BUDGETS, '!topic?.settings.deletes', '!topic', budgets],
   "each partition gets its topic's share of a budget": [
     BUDGETS,
-    'fairShareOf(sizes, topicMaxBytes)',
-    'topicMaxBytes',
+    'fairShareOf(sizes, kept[member] as number)',
+    'kept[member]',
     budgets,
   ],
   'a topic in a budget is refused': [

@@ -23,6 +23,7 @@ export const serviceOn = (
     warn() {},
     format: () => parts.log.tables.atEnd.format,
     formatObstacle: () => null,
+    budgetProblem: () => null,
     operator: { wanted: null, setWantedMembers() {}, async rebuildRegister() {} },
     recent: { since: () => ({ intervalMs: 2000, maxSamples: 300, samples: [] }) },
     members: () => parts.replicated.members,

@@ -219,6 +219,9 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
   }),
 );
 
+/** The leader's note beside a budget (src/cleaner/allowances.ts). It is not among `SETTINGS`: clients neither see nor set it. */
+export const ALLOWANCES = 'budget.allowances';
+
 /** What the cluster can promise. */
 export interface SettingBounds {
   /** The loggers that hold a record before it is acknowledged. */

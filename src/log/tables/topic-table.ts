@@ -330,6 +330,7 @@ export class TopicTable implements TablesAt {
   #begin(places: readonly PartitionPlace[], { isGenerated }: TopicSettings): void {
     for (const place of isGenerated && this.#firstOffset > 0 ? places : []) {
       this.#ends[place.number] = this.#firstOffset;
+      this.#lastMs.set(place.number, 0);
       this.#packs.begin(place, this.#firstOffset);
     }
   }

@@ -147,6 +147,15 @@ export const shortageCheck = (topics: Pick<Topics, 'shortage' | 'all'>): Check =
   },
 });
 
+export const budgetsCheck = (problem: () => string | null): Check => ({
+  code: 'budgets-too-large',
+  runbook: 'kept-limit.md',
+  find() {
+    const text = problem();
+    return text && `Topics may keep less than their budgets say: ${text}`;
+  },
+});
+
 export const keptCheck = (cleaner: {
   readonly figures: { keptBytes: number; keptLimitBytes: number };
 }): Check => ({

@@ -75,7 +75,30 @@ test("a flood through a failover leaves another namespace's oldest line, and its
     });
     assert.match(await get(logger, '/api/v1/search?topic=pods.quiet'), /the oldest line/);
   }
+  assert.doesNotMatch(await get(first, '/api/v1/topics'), /allowances/);
   await eventually('the flood has kept megabytes', async () =>
     /topic_stored_bytes\{topic="pods.loud"\} \d{7}/.test(await get(await loggers.inSync(), '/metrics')),
+  );
+});
+
+test('a budget that does not fit is refused, and a pattern that does not fit is reported', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'budget-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const file = join(directory, 'topics');
+  const declare = (size: string) =>
+    writeFile(file, JSON.stringify([{ name: 'pods.*', settings: { 'budget.bytes': size } }]));
+  await declare('30MB');
+  const environment = { DLOG_RETENTION_BYTES: '100000000', DLOG_TOPICS_FILE: file };
+  const leader = await (await Loggers.start(t, { consulUrls: consul().urls, environment })).inSync();
+  await eventually('the budget', async () => (await get(leader, '/api/v1/topics')).includes('budget.bytes'));
+  const create = async (budgetBytes: number) => {
+    const body = JSON.stringify({ settings: { 'budget.bytes': budgetBytes } });
+    const request = { method: 'PUT', headers: { 'content-type': 'application/json' }, body };
+    return (await fetch(`${leader.api}/api/v1/topics/other`, request)).status;
+  };
+  assert.deepEqual([await create(10_000_001), await create(10_000_000)], [400, 201]);
+  await declare('40MB');
+  await eventually('the warning', async () =>
+    (await get(leader, '/api/v1/status')).includes('budgets-too-large'),
   );
 });

@@ -62,6 +62,7 @@ export class Shelf {
   readonly #all: Row[] = [...this.#rows.values()];
   #end = 0;
   #isGuarded = false;
+  #allowancesSinceMs = Infinity;
   /** How many records each partition got before that. */
   readonly #unguarded = new Map<Row, number>();
   /** Where the log began or ceased to have a bucket. */
@@ -200,14 +201,20 @@ export class Shelf {
   }
 
   /** What a budget leaves a partition whatever the others do. The runs have one budget. */
-  #equalShareOf(row: Row, hasBucket: boolean): number {
+  #equalShareOf(row: Row, nowMs: number, hasBucket: boolean): number {
     const rows = [...this.#rows.values()];
     const owner = rows.find(({ name }) => name === (row.settings['budget.topic'] ?? row.name));
     if (!owner?.settings['budget.bytes']) return Infinity;
     const logBytes = hasBucket ? Infinity : this.consent.lowest.maxBytes;
     const topics = new Set(this.#all.map(({ name }) => name).filter((name) => name.startsWith(owner.name)));
     const partitions = rows.filter(({ id }) => id === row.id);
-    return Math.min(limitIn(owner, 'budget.bytes'), 0.4 * logBytes) / topics.size / partitions.length;
+    // Once the topics have had ten seconds to show their usual size, one that grows quickly keeps a 64th.
+    this.#allowancesSinceMs = Math.min(
+      this.#allowancesSinceMs,
+      JSON.parse(owner.settings['budget.allowances'] ?? '{}').sinceMs ?? Infinity,
+    );
+    const parts = nowMs - this.#allowancesSinceMs >= 10_000 ? Math.max(64, topics.size) : topics.size;
+    return Math.min(limitIn(owner, 'budget.bytes'), 0.4 * logBytes) / parts / partitions.length;
   }
 
   #expiredBelow(row: Row, nowMs: number, hasBucket: boolean): number {
@@ -218,7 +225,7 @@ export class Shelf {
     if (!policyOf(row).includes('delete')) return 0;
     const ageMs = numberIn(row, 'retention.ms') ?? (compacts(row) ? -1 : maxAgeMs);
     const byAge = ageMs < 0 ? 0 : records.findLastIndex(({ timeMs }) => timeMs < nowMs - ageMs) + 1;
-    let missingBytes = Math.min(limitIn(row, 'retention.bytes'), this.#equalShareOf(row, hasBucket));
+    let missingBytes = Math.min(limitIn(row, 'retention.bytes'), this.#equalShareOf(row, nowMs, hasBucket));
     if (missingBytes === Infinity) return byAge;
     let bySizeBelow = records.length;
     while (missingBytes > 0 && bySizeBelow > 0) missingBytes -= records[--bySizeBelow]!.sizeBytes;

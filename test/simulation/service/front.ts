@@ -90,6 +90,7 @@ export class Front {
       id,
       ...wiring,
       appends: this.storage.appends,
+      budgetProblem: this.storage.budgetProblem,
       defaultTopic: {
         id: DEFAULT.id,
         get name() {

@@ -15,6 +15,7 @@ const batchOf = (topic: number, timestampMs: number) =>
 /** Sizes below are in records. */
 const RECORD_BYTES = batchOf(0, 0).length;
 const budget = (records: number) => ({ 'budget.bytes': String(records * RECORD_BYTES) });
+const DAY_MS = 86_400_000;
 const SHARING = { 'budget.topic': 'pods' };
 const [PODS, A, B, C] = [1, 2, 3, 4];
 
@@ -87,6 +88,36 @@ test('the largest topics give way, the old history among them, and then the clea
   const { end } = log;
   await clean();
   assert.deepEqual([kept(PODS, A, B), log.end], [[18, 4, 18], end]);
+});
+
+test('a flood gives way before the largest topic, under any leader, and gets its share if it goes on for days', async () => {
+  const cleaned = await logWith({ pods: budget(64), 'pods.production': SHARING, 'pods.b': SHARING });
+  const { clock, write, clean, kept } = cleaned;
+  await write(A, 56);
+  await write(B, 4);
+  await clean();
+  clock.nowMs += 30 * DAY_MS;
+  await clean();
+  await write(B, 100);
+  const successor = new Cleaner({ ...cleaned, sizes: DEFAULT_SIZES });
+  await successor.expire({ maxBytes: 0, maxAgeMs: 0 });
+  assert.deepEqual(kept(A, B), [56, 8]);
+  for (let day = 0; day < 4; day += 1) {
+    clock.nowMs += DAY_MS;
+    await write(B, 60);
+    await clean();
+  }
+  assert.deepEqual(kept(A, B), [32, 32]);
+});
+
+test('a budget that does not fit takes from the others only what it uses', async () => {
+  const { write, clean, kept } = await logWith({ other: budget(1000), pods: budget(40) }, { logSize: 100 });
+  await write(2, 40);
+  await clean();
+  assert.deepEqual(kept(1, 2), [0, 40]);
+  await write(1, 5);
+  await clean();
+  assert.deepEqual(kept(1, 2), [5, 35]);
 });
 
 test('partitions do not give a topic a larger share', async () => {
@@ -162,6 +193,27 @@ test("with a bucket, the budget counts what is saved, and the log's size does no
     await save();
   }
   await clean({ maxBytes: 1 });
+  assert.deepEqual(
+    [A, B].map((number) => log.partition(log.tables.placeOf(number)).first),
+    [0, 2],
+  );
+});
+
+test('with a bucket, a flood gives way first too', async () => {
+  const valueBytes = 300_000;
+  const { log, clock, command, append, save, clean } = await savedLog({
+    sizes: { segmentSizeBytes: valueBytes },
+  });
+  const pods = { 'budget.bytes': String(5.5 * valueBytes) };
+  await command(...creationsOf({ pods, 'pods.a': SHARING, 'pods.b': SHARING }));
+  for (const number of [A, B]) {
+    for (let at = 0; at < 4; at += 1) {
+      append('.'.repeat(valueBytes), number);
+      await save();
+    }
+    await clean();
+    clock.ms += DAY_MS;
+  }
   assert.deepEqual(
     [A, B].map((number) => log.partition(log.tables.placeOf(number)).first),
     [0, 2],
