@@ -23,5 +23,7 @@ annotations:
       url: https://prometheus-operator.dev
   # Of this version. CHANGELOG.md lists what to do before an upgrade.
   artifacthub.io/changes: |
+    - kind: fixed
+      description: The namespaces' topics inherit a longer retention that is declared for the collector's topic
     - kind: changed
       description: The default image is distributed-logger 0.6.0

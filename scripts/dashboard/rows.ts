@@ -223,7 +223,7 @@ const budgets: Row = {
     ),
     graph(
       'Who keeps most',
-      'The ten largest topics on the volume. When the budget is full, the largest lose their oldest records.',
+      'The ten largest topics on the volume. When the budget is full, floods and then the largest lose their oldest records.',
       'bytes',
       query(`topk(10, ${ofTopics('topic_stored_bytes')})`, '{{topic}}'),
     ),
