@@ -155,5 +155,10 @@ export const BUDGET_MUTANTS = mutantsOf({
   'a pattern adopts a topic in doubt': [PATTERNS, 'doubtful.has(name)', 'false', patterns],
   "a user's topic gets the lines of a namespace": [ROUTING, 'topic !== parent &&', 'false &&', patterns],
   'a pattern forgets the earlier age': [PATTERNS, '{ ...earlier, ...own }', 'own', patterns],
-  'a budget takes the last partitions': [ROUTING, 'SPARE_PARTITIONS + 1', '1', routing],
+  'a budget takes the last partitions': [
+    ROUTING,
+    'used + SPARE_PARTITIONS < NARROW',
+    'used < NARROW',
+    routing,
+  ],
 });

@@ -76,7 +76,12 @@ const EXPIRING: Faults = {
     '...place, offset',
     withBucket,
   ],
-  'expiry goes by a time that may not have come': [EXPIRY, 'time.certainMs()', 'time.now()', retention],
+  'expiry goes by a time that may not have come': [
+    EXPIRY,
+    '= Math.floor(replicated.time.certainMs())',
+    '= Math.floor(replicated.time.now())',
+    retention,
+  ],
   'expiry in the bucket goes by a time that may not have come': [
     SAVED,
     'time.certainMs()',
