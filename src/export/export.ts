@@ -8,6 +8,7 @@ import { dateOf, duplicatesIn, fileAt, gapsIn, keyOf, owns, type TableFile, type
 import type { Place } from './folder.ts';
 import { Rows } from './rows.ts';
 import { currentLogs, SavedLog } from './saved-log.ts';
+import { type Ownership, ownershipOf } from './takeovers.ts';
 
 const PROBLEMS_MAX = 10;
 const ROUNDS_MAX = 5;
@@ -41,8 +42,10 @@ export interface Exported {
 /** Yields a result for each log at the source. */
 export async function* exportTable(options: ExportOptions): AsyncGenerator<Exported, void, void> {
   const { stores, source, cluster } = options;
-  for (const found of await currentLogs(stores, source, cluster))
-    yield await new Run(options, await SavedLog.open(stores, found)).run();
+  for (const found of await currentLogs(stores, source, cluster)) {
+    const log = await SavedLog.open(stores, found);
+    yield await new Run(options, log, await ownershipOf(options.place, log.folder)).run();
+  }
 }
 
 const matches = (pattern: string, topic: string): boolean =>
@@ -59,20 +62,39 @@ interface Gap extends Span {
 class Run {
   readonly #options: ExportOptions;
   readonly #log: SavedLog;
+  readonly #ownership: Ownership;
+  /** Of the files that this log continues. */
+  readonly #writers = new Set<string>();
   readonly #counts = { records: 0, files: 0, removed: 0 };
   readonly #problems = new Set<string>();
   readonly #writtenFolders = new Set<string>();
   readonly #offsets = { done: 0, all: 0 };
 
-  constructor(options: ExportOptions, log: SavedLog) {
+  constructor(options: ExportOptions, log: SavedLog, ownership: Ownership) {
     this.#options = options;
     this.#log = log;
+    this.#ownership = ownership;
   }
 
   async run(): Promise<Exported> {
+    const { successor } = this.#ownership;
+    if (successor === undefined) await this.#export();
+    else this.#problems.add(`${successor} has taken over the files of ${this.#log.folder}`);
+    const { cluster, timeMs } = this.#log.backup;
+    return {
+      release: cluster,
+      ...this.#counts,
+      backupTime: new Date(timeMs).toISOString(),
+      backupAgeMs: Math.max(0, this.#options.now() - timeMs),
+      problems: [...this.#problems].slice(0, PROBLEMS_MAX),
+    };
+  }
+
+  async #export(): Promise<void> {
     let gaps: Gap[] = [];
     for (let round = 1; ; round += 1) {
       gaps = await this.#plan();
+      if (round === 1 && !this.#mayWrite()) return;
       const missing = gaps.filter(({ isLost }) => !isLost);
       this.#offsets.all += missing.reduce((sum, { from, to }) => sum + to - from, 0);
       for (const gap of missing) await this.#fill(gap).catch((error) => this.#noteDamage(error));
@@ -82,14 +104,18 @@ class Run {
     }
     // A loss is reported only once. It comes last, so that no other failure hides the report.
     for (const gap of gaps) if (gap.isLost) await this.#noteLoss(gap);
-    const { cluster, timeMs } = this.#log.backup;
-    return {
-      release: cluster,
-      ...this.#counts,
-      backupTime: new Date(timeMs).toISOString(),
-      backupAgeMs: Math.max(0, this.#options.now() - timeMs),
-      problems: [...this.#problems].slice(0, PROBLEMS_MAX),
-    };
+  }
+
+  /** A trial must not mix its records with the original's. A log that has files there already, as 0.5.0 allowed, goes on. */
+  #mayWrite(): boolean {
+    const { folder } = this.#log;
+    const others = [...this.#writers].filter((writer) => !this.#ownership.owned.has(writer));
+    if (others.length === 0) return true;
+    const text = `${folder} was restored from ${others.join(' and ')}, whose files are in this table. If it replaces that log, run this command once with --take-over`;
+    const hasFiles = this.#writers.has(folder);
+    if (hasFiles) this.#options.note(`${text}. Until then, none of those files is removed`);
+    else this.#problems.add(`${text}. A trial needs another table`);
+    return hasFiles;
   }
 
   /** One damaged object must not keep other records out of the table until they expire. */
@@ -149,8 +175,9 @@ class Run {
     const own: TableFile[] = [];
     for await (const name of place.list(folder, true)) {
       const file = fileAt(folder + name);
-      if (file?.release === log.backup.cluster && log.isOwn(file)) own.push(file);
+      if (file !== null && log.continues(file)) own.push(file);
     }
+    for (const file of own) this.#writers.add(file.log);
     const firstDate = this.#firstDate;
     const unwanted = new Set(own.filter(({ date }) => date < firstDate));
     for (const file of own)
@@ -163,7 +190,7 @@ class Run {
       );
     for (const file of [...kept().values()].flatMap(duplicatesIn)) unwanted.add(file);
     for (const file of unwanted) {
-      if (!owns(worker, file.id, file.from)) continue;
+      if (!this.#ownership.owned.has(file.log) || !owns(worker, file.id, file.from)) continue;
       if (log.isUndone(file)) this.#options.note(`removing ${keyOf(file)}: a restore went back behind it`);
       await place.remove(keyOf(file));
       this.#counts.removed += 1;

@@ -3,7 +3,9 @@
 //   - export.ts: one run of one worker;
 //   - files.ts: the names of the files, which are the only state;
 //   - saved-log.ts: what the bucket knows about a log;
+//   - takeovers.ts: which log may remove which files;
 //   - rows.ts, columns.ts: the content of a file;
 //   - folder.ts: a table on a disk.
 export { type Exported, exportTable } from './export.ts';
 export { folderAt } from './folder.ts';
+export { type TakenOver, takeOverTable } from './takeovers.ts';

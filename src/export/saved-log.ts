@@ -111,9 +111,11 @@ export class SavedLog {
     return { topic, date, release: this.backup.cluster, log: this.folder, id, ...kind, ...span, isMarker };
   }
 
-  /** Whether the file is from this log, or from one that it was restored from. */
-  isOwn({ log }: TableFile): boolean {
-    return log === this.folder || Object.hasOwn(this.backup.sources, log);
+  /** Whether the file is from this log, or from one of the same release that it was restored from. */
+  continues({ release, log }: TableFile): boolean {
+    return (
+      release === this.backup.cluster && (log === this.folder || Object.hasOwn(this.backup.sources, log))
+    );
   }
 
   /** Whether a restore went back behind the end of this file. Its offsets may now belong to other records. */

@@ -7,6 +7,10 @@ const onDemand: Command = { tests: ['test/unit/logger/backups.test.ts'] };
 
 const following: Command = { tests: ['test/unit/logger/restore.test.ts'] };
 
+const table: Command = { tests: ['test/unit/export/takeovers.test.ts'] };
+
+const EXPORT = 'src/export/export.ts';
+const TAKEOVERS = 'src/export/takeovers.ts';
 const RESTORE = 'src/logger/restore.ts';
 const LINEAGE = 'src/bucket/lineage.ts';
 const RIVALS = 'src/bucket/rivals.ts';
@@ -76,6 +80,22 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     '(s.config.seed?.() ?? null) === null',
     '!s.config.seed',
     firstStart,
+  ),
+  "a restored log removes its original's files from the table": mutant(
+    EXPORT,
+    '!this.#ownership.owned.has(file.log) || ',
+    '',
+    table,
+  ),
+  "a trial writes into its original's table": mutant(EXPORT, 'return hasFiles;', 'return true;', table),
+  'a log goes on after its files were taken over': mutant(EXPORT, 'successor === undefined', 'true', table),
+  'a takeover counts for every log': mutant(TAKEOVERS, '({ to }) => to === log', '() => true', table),
+  'two logs own the same files': mutant(TAKEOVERS, 'writers.has(from) && to !== log.folder', 'false', table),
+  'a log of another name takes a table over': mutant(
+    'src/export/saved-log.ts',
+    'release === this.backup.cluster',
+    'true',
+    table,
   ),
   'a rebuild gives up the end of an epoch': mutant(BACKUPS, 'held.end >= offset', 'true', onDemand),
   'a backup on demand may lack the last records': mutant(

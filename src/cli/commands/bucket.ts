@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
 import { LoggerError } from '../../errors.ts';
-import type { Exported } from '../../export/index.ts';
+import type { Exported, TakenOver } from '../../export/index.ts';
 import { parseDurationMs, UNITS_MS } from '../../lib/duration.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped, printableJson } from '../../lib/text.ts';
@@ -68,6 +68,7 @@ const exportCommand = (bucket: Parent) =>
       retention,
     )
     .option('--worker <i/n>', 'do only the share of one of n workers, such as 0/2 and 1/2', worker)
+    .option('--take-over', "export nothing, but let a restored log continue its original's table from now on")
     .addHelpText(
       'after',
       examples(
@@ -97,6 +98,7 @@ function worker(text: string): { index: number; count: number } {
 function exportProblem({ options, global }: Given<ExportOptions>): string | null {
   if (options.format) return options.to ? null : '--format parquet needs --to';
   if (global.cluster && !global.consul) return '--cluster needs --format parquet';
+  if (options.takeOver) return '--take-over needs --format parquet';
   const forTable = (['to', 'retention', 'worker'] as const).find((name) => options[name] !== undefined);
   return forTable ? `--${forTable} needs --format parquet` : null;
 }
@@ -238,11 +240,15 @@ function exportTable({ invocation, terminal }: CommandContext<ExportOptions>, so
     const progress = terminal.progress && new Progress(terminal.progress, { part: () => done });
     const problems: string[] = [];
     try {
+      const place = isInBucket ? stores(to) : await tables.folderAt(to);
+      const target = { stores, source, cluster: invocation.cluster, place };
+      if (invocation.options.takeOver) {
+        for await (const taken of tables.takeOverTable(target))
+          terminal.out(invocation.json ? jsonLine(taken) : line(takeoverOf(taken)));
+        return;
+      }
       const results = tables.exportTable({
-        stores,
-        source,
-        cluster: invocation.cluster,
-        place: isInBucket ? stores(to) : await tables.folderAt(to),
+        ...target,
         topics: topic,
         retentionMs: retention,
         worker,
@@ -281,6 +287,11 @@ const counted = (count: number, noun: string): string => `${grouped(count)} ${no
 
 const summaryOf = ({ release, records, files, removed, backupTime, backupAgeMs }: Exported): string =>
   `${release}: wrote ${counted(records, 'record')} in ${counted(files, 'file')}, removed ${counted(removed, 'file')}; the backup is from ${backupTime}, ${grouped(Math.round(backupAgeMs / 1000))} s ago`;
+
+const takeoverOf = ({ release, log, from }: TakenOver): string =>
+  from.length === 0
+    ? `${release}: the table has no files of a log that ${log} was restored from`
+    : `${release}: ${log} now owns the files of ${from.join(' and ')}`;
 
 function chosen(all: readonly SavedPartition[], topic?: string, partition?: number): SavedPartition[] {
   const ofTopic = all.filter((saved) => (topic === undefined ? saved.isDefault : saved.topic === topic));

@@ -295,6 +295,8 @@ step('dlog writes a table once, and fails if it cannot', async () => {
   );
   assert.match((await exportTo(table)).output, /wrote 0 records/);
   assert.match(String(await s3.keys(table)), /^[^,]+\/topic=audit\/date=[^,]+\.0-1\.parquet$/);
+  const taken = await dlog('bucket', 'export', url, '--format=parquet', '--to', table, '--take-over');
+  assert.match(taken.output, /the table has no files of a log that log-\S+ was restored from/);
   const refused = await exportTo(`${import.meta.filename}/table`);
   assert.deepEqual([refused.code, refused.output], [1, '']);
   assert.match(refused.errors, /cannot write .*ENOTDIR/);

@@ -87,7 +87,7 @@ describe('each record is in the table once', () => {
     assert.deepEqual(await log.messages(), ['a', 'b']);
   });
 
-  test('after a restore, which takes back what came after its backup', async () => {
+  test('after a restore and its takeover, which takes back what came after its backup', async () => {
     const log = await exportedLog();
     log.append('a');
     await log.saveAndRun();
@@ -99,7 +99,9 @@ describe('each record is in the table once', () => {
     await log.saveAndRun();
     const restored = await exportedLog({ restoreFrom: `${URL}/${key}`, nowMs: log.clock.ms + 1 }, log.memory);
     restored.append('c');
-    assert.equal((await restored.saveAndRun()).records, 2);
+    await restored.save();
+    await restored.takeOver();
+    assert.equal((await restored.run()).records, 2);
     assert.deepEqual(await log.messages(), ['a', 'b', 'c']);
   });
 

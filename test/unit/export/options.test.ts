@@ -25,6 +25,7 @@ test('options that would leave a table short or in the wrong place are refused',
   for (const [options, message] of [
     ['--format parquet', /needs --to/],
     ['--to table', /--to needs --format/],
+    ['--take-over', /--take-over needs --format/],
     ['--cluster eu', /--cluster needs --format/],
     ['--format parquet --to s3a://b1/table', /such as s3:/],
     ['--format parquet --to table --worker 2/2', /index from 0/],

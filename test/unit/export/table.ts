@@ -2,7 +2,7 @@
 import { zstdDecompressSync } from 'node:zlib';
 import { parquetReadObjects } from 'hyparquet';
 import { encodeBatch } from '../../../src/batch/index.ts';
-import { exportTable } from '../../../src/export/index.ts';
+import { exportTable, takeOverTable } from '../../../src/export/index.ts';
 import { URL } from '../../support/bucket-leader.ts';
 import { NOON_MS } from '../../support/format-lines.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
@@ -45,6 +45,7 @@ export async function exportedLog(options = {}, memory = new MemoryBucket()) {
     bytesOf,
     rows,
     run,
+    takeOver: async (more = {}) => (await Array.fromAsync(takeOverTable({ ...usual, ...more }))).at(-1),
     messages: async () => (await rows(['offset', 'message'])).map(({ message }) => message).sort(),
     appendRecords: (records) =>
       log.appendBatch(encodeBatch(records, { timestampMs: log.clock.ms, producer: null, topic: 0 })),
