@@ -107,7 +107,9 @@ export class SavedLog {
     isMarker: boolean,
   ): TableFile {
     const { partitions, settings } = this.#topics.named(topic) ?? {};
-    const kind = { createdAt: partitions?.[partition]?.createdAt ?? 0, isGenerated: !!settings?.budgetTopic };
+    // A leader of 0.5.0 ignores the recorded owner, and may delete any empty topic in a budget.
+    const isGenerated = !!(settings?.isGenerated || settings?.budgetTopic);
+    const kind = { createdAt: partitions?.[partition]?.createdAt ?? 0, isGenerated };
     return { topic, date, release: this.backup.cluster, log: this.folder, id, ...kind, ...span, isMarker };
   }
 

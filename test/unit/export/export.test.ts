@@ -178,27 +178,27 @@ describe('files go', () => {
     assert.deepEqual(await log.messages(), ['second']);
   });
 
-  test("with a namespace's topic only if that still had records", async () => {
-    const log = await exportedLog();
-    const generated = { 'budget.topic': 'pods' };
-    await log.command({ format: FORMAT.pods }, create('pods', 'pods', 1, { 'budget.bytes': '-1' }));
-    await log.save();
-    await log.command(create('pods.a', 'expired', 2, generated), create('pods.b', 'deleted', 3, generated));
-    log.append('expired', 2);
-    log.append('deleted', 3);
-    await log.saveAndRun();
-    const { number, createdAt } = log.log.tables.atEnd.named('pods.a');
-    await log.command({ startAt: { number, createdAt, offset: 1 } });
-    await log.save();
-    await log.command({ delete: 'expired' }, { delete: 'deleted' });
-    await log.save();
-    await log.command(create('pods.a', 'again', 2, generated));
-    log.append('again', 2);
-    await log.saveAndRun();
-    assert.deepEqual(await log.messages(), ['again', 'expired']);
-    for (const key of log.backups().slice(0, -1)) log.memory.objects.delete(key);
-    assert.equal((await log.run()).removed, 0);
-  });
+  for (const generated of [{ 'budget.topic': 'pods' }, { 'managed.by': 'pattern' }])
+    test(`with a namespace's topic (${Object.keys(generated)}) only if that still had records`, async () => {
+      const log = await exportedLog();
+      await log.command({ format: FORMAT.pods }, create('pods', 'pods', 1, { 'budget.bytes': '-1' }));
+      await log.save();
+      await log.command(create('pods.a', 'expired', 2, generated), create('pods.b', 'deleted', 3, generated));
+      log.append('expired', 2);
+      log.append('deleted', 3);
+      await log.saveAndRun();
+      const { number, createdAt } = log.log.tables.atEnd.named('pods.a');
+      await log.command({ startAt: { number, createdAt, offset: 1 } });
+      await log.save();
+      await log.command({ delete: 'expired' }, { delete: 'deleted' });
+      await log.save();
+      await log.command(create('pods.a', 'again', 2, generated));
+      log.append('again', 2);
+      await log.saveAndRun();
+      assert.deepEqual(await log.messages(), ['again', 'expired']);
+      for (const key of log.backups().slice(0, -1)) log.memory.objects.delete(key);
+      assert.equal((await log.run()).removed, 0);
+    });
 });
 
 describe('a table is never silently short', () => {
