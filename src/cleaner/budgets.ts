@@ -30,12 +30,16 @@ export function budgetOwnerOf(topic: Topic | undefined, topics: TopicSet): Topic
   return owner?.settings.budgetBytes === null ? undefined : owner;
 }
 
-/** With the settings as of the call. Budgets without a limit are left out. `roomBytes` is for all budgets together. */
+/**
+ * With the settings as of the call. Budgets without a limit are left out. `roomBytes` is for all budgets together. `sizeOf` gives null for
+ * a partition that cannot be read, which then counts as empty.
+ */
 export async function measureShares(
   topics: TopicSet,
   { roomBytes, nowMs }: { readonly roomBytes: number; readonly nowMs: number },
-  sizeOf: (place: PartitionPlace) => Promise<number>,
+  sizeOf: (place: PartitionPlace) => Promise<number | null>,
 ): Promise<Measured> {
+  const unmeasured = new Set<Topic>();
   const budgets: { owner: Topic; members: Member[]; budgetBytes: number; usedBytes: number }[] = [];
   for (const [owner, sharing] of Map.groupBy(topics.list(), (topic) => budgetOwnerOf(topic, topics))) {
     const budgetBytes = Math.min(orUnlimited(owner?.settings.budgetBytes ?? null), roomBytes);
@@ -43,7 +47,11 @@ export async function measureShares(
     const members: Member[] = [];
     for (const { id, partitions } of sharing) {
       const sizes: number[] = [];
-      for (const place of partitions) sizes.push(await sizeOf(place));
+      for (const place of partitions) {
+        const sizeBytes = await sizeOf(place);
+        if (sizeBytes === null) unmeasured.add(owner);
+        sizes.push(sizeBytes ?? 0);
+      }
       members.push({ id, partitions, sizes, sizeBytes: sumOf(sizes) });
     }
     budgets.push({
@@ -67,6 +75,8 @@ export async function measureShares(
         shares.set(number, { sizeBytes, keptBytes: Math.min(sizeBytes, maxBytes) });
       }
     }
+    // A topic that only looks empty would lose its allowance, and later give way like a flood.
+    if (unmeasured.has(owner)) continue;
     // A topic that is alone in its budget has nobody to give way to.
     const next = members.length > 1 && nextAllowances(members, kept, budgetBytes, allowances, nowMs);
     if (next)

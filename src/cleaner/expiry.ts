@@ -115,8 +115,14 @@ export class Expiry {
     const { log, replicated, appends } = this.#parts;
     const { committed } = log.tables;
     const partitions = partitionsOf(this.#parts);
-    const sizeOf = (place: PartitionPlace): Promise<number> =>
-      log.partition(place).bytesFrom(0).catch(failed);
+    const sizeOf = (place: PartitionPlace): Promise<number | null> =>
+      log
+        .partition(place)
+        .bytesFrom(0)
+        .catch((error) => {
+          failed(error);
+          return null;
+        });
     const terms = {
       roomBytes: budgetRoomOf(retention, false),
       nowMs: Math.floor(replicated.time.certainMs()),

@@ -49,8 +49,9 @@ export class SavedExpiry {
       lookedMs.set(place.number, isDue ? startedMs : lastMs);
       if (!isDue) continue;
       const partition = log.partition(place);
-      const offset = await partition.savedStart(nowMs - limits.ageMs, limits.bytes).catch(zeroIfDamaged);
-      if (offset > partition.committed.start) commands.push({ startAt: { ...place, asOf, offset } });
+      const offset = await partition.savedStart(nowMs - limits.ageMs, limits.bytes).catch(nullIfDamaged);
+      if (offset !== null && offset > partition.committed.start)
+        commands.push({ startAt: { ...place, asOf, offset } });
     }
     if (!log.full) commands.push(...records);
     if (commands.length > 0) await appends.command(...commands);
@@ -65,13 +66,13 @@ export class SavedExpiry {
     return await measureShares(log.tables.committed, { roomBytes: Infinity, nowMs }, (place) => {
       const partition = log.partition(place);
       const span = { from: partition.committed.start, to: log.tables.commitOf(place.number) };
-      return partition.savedBytes(span).catch(zeroIfDamaged);
+      return partition.savedBytes(span).catch(nullIfDamaged);
     });
   }
 }
 
 /** The bucket reports damage. It may last, and must not hold up the other partitions. */
-function zeroIfDamaged(error: unknown): number {
-  if (error instanceof LoggerError && error.code === 'bucket-damaged') return 0;
+function nullIfDamaged(error: unknown): null {
+  if (error instanceof LoggerError && error.code === 'bucket-damaged') return null;
   throw error;
 }
