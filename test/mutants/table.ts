@@ -14,8 +14,10 @@ import { PROOF_MUTANTS } from './proofs.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
 import { SCRUB_MUTANTS } from './scrub.ts';
 import { SERVICE_MUTANTS } from './service.ts';
+import { SEVERAL_TOPICS_MUTANTS } from './several-topics.ts';
 import { SPACE_MUTANTS } from './space.ts';
 import { STALL_MUTANTS } from './stalls.ts';
+import { WIRING_MUTANTS } from './wiring.ts';
 
 /** What to run: test files, or the simulation with the seeds from 1 on, either a schedule or random use. */
 export type Command =
@@ -387,6 +389,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...STALL_MUTANTS,
+  ...SEVERAL_TOPICS_MUTANTS,
+  ...WIRING_MUTANTS,
   ...ACCESS_MUTANTS,
   ...CLEANER_MUTANTS,
   ...MERGING_MUTANTS,
