@@ -153,6 +153,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
     'on Kubernetes, change the number of replicas: kubectl scale statefulset NAME --replicas N',
   'leader-present': `there is a leader, so no data is lost; ${STATUS}`,
   'rebuild-impossible': 'docs/how-to/recover.md explains what a rebuild needs',
+  'not-in-doubt': 'dlog give-up without offsets names those in doubt',
   'offset-gone': 'these records were deleted: dlog tail --from earliest starts at the first stored record',
   'body-too-large': 'send less at once, or increase DLOG_BODY_LIMIT_BYTES of the loggers',
   'record-too-large': 'send smaller records, or increase DLOG_RECORD_LIMIT_BYTES of the loggers',

@@ -1,7 +1,9 @@
 // Parsers of option and argument values. Each throws commander's InvalidArgumentError, which becomes an error message that
 // names the option and the expected values.
+
 import { setFlagsFromString } from 'node:v8';
 import { InvalidArgumentError } from 'commander';
+import { OFFSET_RANGE } from '../contract/index.ts';
 import { messageOf } from '../errors.ts';
 import { parseHostPort } from '../lib/addresses.ts';
 import { parseDurationMs } from '../lib/duration.ts';
@@ -101,6 +103,7 @@ const matching =
 
 /** Of a logger or a cluster. */
 export const id = matching(ID, 'Expected an id such as logger-0.');
+export const offsetRange = matching(OFFSET_RANGE, 'Expected offsets such as 12-15 or 12-end.');
 export const bucketUrl = matching(BUCKET_URL, 'Expected a URL such as s3://my-bucket/logs.');
 
 /** Of a Kubernetes object or a label value. */

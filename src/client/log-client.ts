@@ -401,6 +401,13 @@ export class LogClient implements AsyncDisposable {
     return (await this.connection.exchange(call, policy)).value;
   }
 
+  /** Allows an election without the offsets that the status names as in doubt. Rejects with ClientError: not-in-doubt, leader-present. */
+  async giveUp(offsets: string, { signal }: CallOptions = {}): Promise<void> {
+    const path = `/api/v1/leader/give-up?offsets=${encodeURIComponent(offsets)}`;
+    const call = { ...jsonCall(path, this.#timeoutMs, { id: text }), method: 'POST' } as const;
+    await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
+  }
+
   /** Returns the current and the requested members, as the leader knows them. */
   async membership({ signal }: CallOptions = {}): Promise<Membership> {
     const call = jsonCall<Membership>('/api/v1/members', this.#timeoutMs, MEMBERSHIP);

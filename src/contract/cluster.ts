@@ -262,6 +262,11 @@ export const REBUILD = object({
   id: { ...text, description: 'The logger that has written the register and will lead' },
 });
 
+/** Offsets in doubt, as the obstacle in the status names them: the first and the last. */
+export const OFFSET_RANGE = /^\d{1,16}-(\d{1,16}|end)$/;
+
+export const GIVEN_UP = object({ id: { ...text, description: 'The logger that now runs for leader' } });
+
 /** How long a request for a backup waits for it. */
 export const BACKUP_WAIT_MS = 10_000;
 

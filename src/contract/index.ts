@@ -4,6 +4,7 @@ import { PRODUCER_EPOCH_MAX, SEQUENCE_MAX } from '../batch/index.ts';
 import { ERRORS } from '../errors.ts';
 import {
   BACKUP_MADE,
+  GIVEN_UP,
   HISTORY,
   LEADER,
   LEADERSHIP_EPOCH,
@@ -280,6 +281,7 @@ export const SCHEMAS = {
   WantedMembers: WANTED_MEMBERS,
   Membership: MEMBERSHIP,
   Rebuild: REBUILD,
+  GivenUp: GIVEN_UP,
   BackupMade: BACKUP_MADE,
   Alive: ALIVE,
   Probe: PROBE,

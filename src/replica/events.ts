@@ -1,11 +1,13 @@
 // The interface of the core: the driver passes an Event to `Replica.step(event, nowMs)`, whose `nowMs` never falls, and
 // carries out the returned Effects in order. The driver decides nothing.
+
 import type { Heartbeat, Message } from './messages.ts';
 import type {
   DurableState,
   EpochEntry,
   LogView,
   Member,
+  OffsetRange,
   Position,
   RegisterOutcome,
   RegisterSnapshot,
@@ -56,6 +58,8 @@ export type OperatorEvent =
   | { readonly type: 'want-members'; readonly ids: readonly string[] | null }
   /** The operator allows a rebuild of the lost register without the missing members. `empty`: with an empty log (rule 6). */
   | { readonly type: 'rebuild-register'; readonly empty: boolean }
+  /** The operator allows an election without these offsets, which uncertain voters may have lost (rule 2). */
+  | { readonly type: 'give-up'; readonly offsets: OffsetRange }
   /** Do not run for leader any more. If the leadership should be transferred, that comes first. */
   | { readonly type: 'retire' };
 

@@ -54,6 +54,7 @@ export function onSynced(s: State, end: number, generation: number): void {
 /** Rule 2: the log has on disk again everything it may have lost, because it has all that its leader had committed. */
 export function becomeCertain(s: State): void {
   s.uncertain = false;
+  s.givenUp = null;
 }
 
 export function change(

@@ -1,11 +1,11 @@
-// For operators while there is no leader: the reason, and the permission to rebuild a lost register (rule 6). The election
-// itself is in election.ts and electorate.ts.
+// For operators while there is no leader: the reason, and the permissions to give up offsets in doubt (rule 2) and to rebuild a lost
+// register (rule 6). The election itself is in election.ts and electorate.ts.
 import { isOutdated, missing } from './electorate.ts';
 import { leaderIsLost } from './failure-detector.ts';
 import { majorityOf } from './position.ts';
-import { counts, identityOf, isMember, isOld, isQuorum, seedOf } from './predicates.ts';
+import { counts, doubtOf, identityOf, isMember, isOld, isQuorum, seedOf } from './predicates.ts';
 import { emit, type State } from './state.ts';
-import type { Member, RegisterValue } from './types.ts';
+import type { Member, OffsetRange, RegisterValue } from './types.ts';
 
 /** Why no leader can be elected, as far as this replica knows. Null if there is a leader or no known obstacle. */
 export function whyLeaderless(s: State): string | null {
@@ -31,14 +31,43 @@ function whyNoMajority(s: State, members: readonly Member[]): string | null {
   const needed = majorityOf(members.length);
   if (members.length - absent.length < needed)
     return `a leader needs ${needed} of the ${members.length} members that the register in Consul names; missing: ${list}`;
-  const votes = members.flatMap((member) => s.lastAnswers.get(identityOf(s, member)) ?? []);
-  if (absent.length === 0 || votes.length < needed || isQuorum(s, votes, members.length, 'majority'))
-    return null;
-  const doubting = members.filter((member) => {
-    const vote = s.lastAnswers.get(identityOf(s, member));
-    return vote !== undefined && !counts(s, vote, votes);
+  const doubt = doubtAmong(s, members);
+  if (doubt === null) return null;
+  const offsets = rangeText(doubt);
+  return `${idsOf(doubt.members)} may have lost records in a power failure or by damage, and counts only with all members; missing: ${list}. If they cannot return, "dlog give-up ${offsets}" continues without the log's offsets ${offsets}`;
+}
+
+/** The voters that keep a connected majority from electing a leader, and the offsets that they may have lost. */
+function doubtAmong(s: State, all: readonly Member[]): (OffsetRange & { readonly members: Member[] }) | null {
+  const answers = all.flatMap((member) => {
+    const vote = absence(s, member) === null && s.lastAnswers.get(identityOf(s, member));
+    return vote ? { member, vote } : [];
   });
-  return `${idsOf(doubting)} may have lost records in a power failure or by damage, and counts only with all members; missing: ${list}`;
+  const votes = answers.map(({ vote }) => vote);
+  if (votes.length < majorityOf(all.length) || isQuorum(s, votes, all.length, 'majority')) return null;
+  const doubting = answers.filter(({ vote }) => !counts(s, vote, votes));
+  const ranges = doubting.map(({ vote }) => doubtOf(vote, votes));
+  return {
+    members: doubting.map(({ member }) => member),
+    from: Math.min(...ranges.map(({ from }) => from)),
+    below: Math.max(...ranges.map(({ below }) => below)),
+  };
+}
+
+/** The offsets that an operator must give up before a leader can be elected; null if that would not help. */
+export function offsetsInDoubt(s: State): OffsetRange | null {
+  const value = s.seen?.value;
+  if (!value || !leaderIsLost(s) || isPast(s, value)) return null;
+  return doubtAmong({ ...s, givenUp: null }, value.members);
+}
+
+/** As an operator names them: the first and the last, such as 12-15 or 12-end. */
+export const rangeText = ({ from, below }: OffsetRange): string =>
+  `${from}-${Number.isFinite(below) ? below - 1 : 'end'}`;
+
+/** The permission lasts for one election, because it is for the cluster as the operator sees it now. */
+export function giveUp(s: State, { from, below }: OffsetRange): void {
+  s.givenUp = { from, below, untilMs: s.nowMs + s.config.timings.electionMs };
 }
 
 function whyNoFirstStart(s: State): string | null {

@@ -6,6 +6,7 @@ import type {
   DurableState,
   Member,
   MemberSet,
+  OffsetRange,
   RegisterSnapshot,
   RegisterValue,
   Seed,
@@ -59,12 +60,28 @@ export function isQuorum(
  * An uncertain voter may have lost records that it had acknowledged, and a new leader must learn of them. So it counts only if
  * one of the voters has a position as high as its own can have been: the leader adopts at least that one.
  */
-export function counts(s: State, { uncertain, upperBound }: VoterLog, votes: readonly VoterLog[]): boolean {
+export function counts(s: State, vote: VoterLog, votes: readonly VoterLog[]): boolean {
+  const { uncertain, upperBound } = vote;
   const { certainCounted, boundReached } = s.config.rules;
-  if (!uncertain || !certainCounted) return true;
+  if (!uncertain || !certainCounted || isGivenUp(s, doubtOf(vote, votes))) return true;
   if (!upperBound) return false;
   return !boundReached || votes.some(({ position }) => comparePositions(position, upperBound) >= 0);
 }
+
+/** The offsets that an uncertain voter may have acknowledged, and that the highest log of these voters may lack. */
+export function doubtOf({ position, upperBound }: VoterLog, votes: readonly VoterLog[]): OffsetRange {
+  const highest =
+    votes
+      .map((vote) => vote.position)
+      .toSorted(comparePositions)
+      .at(-1) ?? position;
+  if (upperBound?.epoch === highest.epoch) return { from: highest.end, below: upperBound.end };
+  // The voter may have followed a leader that the highest log does not know.
+  return { from: Math.min(position.end, highest.end), below: Number.POSITIVE_INFINITY };
+}
+
+const isGivenUp = ({ givenUp, nowMs }: State, { from, below }: OffsetRange): boolean =>
+  givenUp !== null && nowMs < givenUp.untilMs && givenUp.from <= from && below <= givenUp.below;
 
 /** These members, or newer ones, are on our disk. */
 export const areMembersStored = ({ durable }: State, { version }: Pick<MemberSet, 'version'>): boolean =>

@@ -8,7 +8,7 @@ import { advanceElection, onPreVote, onPreVoteAnswer, onTakeRead, onTakeWritten 
 import type { ConsulEvent, Effect, Event, OperatorEvent, ReplicaRole } from './events.ts';
 import * as failureDetector from './failure-detector.ts';
 import * as journal from './journal.ts';
-import { allowRebuild, settleRebuild } from './leaderless.ts';
+import { allowRebuild, giveUp, settleRebuild } from './leaderless.ts';
 import { advanceLeadership, onFollowerLost, onPromised, resume, sendPromiseRequest } from './leadership.ts';
 import { changeMembers, onChangeSeen, onChangeWritten, onMembersStored } from './members.ts';
 import type { Drained, Heartbeat, Message } from './messages.ts';
@@ -161,6 +161,9 @@ function dispatchOutside(s: State, event: ConsulEvent | OperatorEvent): void {
       break;
     case 'rebuild-register':
       allowRebuild(s, event.empty);
+      break;
+    case 'give-up':
+      giveUp(s, event.offsets);
       break;
     case 'retire':
       s.retired = true;

@@ -2,6 +2,7 @@
 // that change them; every file may read them. `leading` and everything in it is shared by the files of the
 // leader: leadership, members, transfer, commit, sender and session. replica.ts and failure-detector.ts update its times.
 // Nothing here is durable by itself: `durable` and `log` mirror what the driver reported.
+
 import type { Effect, Fault, ReplicaRole, StepDownReason } from './events.ts';
 import type { Batches, EpochEntryMessage, Heartbeat, PreVoteAnswer, Promised } from './messages.ts';
 import { UNKNOWN_VERSION } from './position.ts';
@@ -16,6 +17,7 @@ import type {
   Member,
   MemberSet,
   MembersVersion,
+  OffsetRange,
   Position,
   RegisterSnapshot,
   RegisterValue,
@@ -305,6 +307,8 @@ export interface State {
   // Changed by leaderless.ts.
   /** Rule 6: the operator allows a rebuild until then. */
   rebuild: { readonly empty: boolean; readonly untilMs: number } | null;
+  /** Rule 2: until then, the operator allows an election without these offsets. `becomeCertain` ends it earlier. */
+  givenUp: (OffsetRange & { readonly untilMs: number }) | null;
 
   // Changed by leadership.ts and step-down.ts.
   leading: Leadership | null;
@@ -370,6 +374,7 @@ export function createState(config: Config, { log, commit, durable }: Initial, n
     takeOver: null,
     lastAnswers: new Map(),
     rebuild: null,
+    givenUp: null,
     retired: false,
     leading: null,
     senders: new Map(),

@@ -113,3 +113,9 @@ export interface Seed {
   readonly epochEntry: EpochEntry;
   readonly snapshot: Buffer;
 }
+
+/** Offsets of the log. `below` is Infinity if the end is unknown. */
+export interface OffsetRange {
+  readonly from: number;
+  readonly below: number;
+}

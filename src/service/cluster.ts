@@ -139,6 +139,11 @@ export class ClusterAccess implements Cluster {
     return this.#parts.operator.rebuildRegister(empty);
   }
 
+  giveUp(offsets: string): void {
+    if (this.#leader() !== null) throw new LoggerError('leader-present');
+    this.#parts.replicated.giveUp(offsets);
+  }
+
   stats(since: number): Stats {
     return this.#parts.recent.since(since);
   }

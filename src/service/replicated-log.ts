@@ -63,6 +63,8 @@ export interface ReplicatedLog {
    * Resolves once this logger has written it. Rejects with rebuild-impossible or shutting-down.
    */
   rebuildRegister(empty: boolean): Promise<void>;
+  /** Allows an election without the offsets in doubt, named as in `obstacle`. Throws not-in-doubt for any others. */
+  giveUp(offsets: string): void;
   /** Stops leading at once, and no longer takes part. Transfer leadership first. The log stays open. */
   stop(): Promise<void>;
 }

@@ -383,6 +383,8 @@ export interface Cluster {
    * is written. Rejects with LoggerError: leader-present, rebuild-impossible, shutting-down.
    */
   rebuildRegister(empty: boolean): Promise<void>;
+  /** Allows an election without the offsets in doubt, named as in the status. Throws LoggerError: leader-present, not-in-doubt. */
+  giveUp(offsets: string): void;
   /** Samples later than `since`, in milliseconds since 1970; oldest first. */
   stats(since: number): Stats;
   /** The last epochs, newest first. */

@@ -1,5 +1,7 @@
 // One run: a cluster with a seed, and random faults for a number of steps. Then all faults heal, and the cluster must recover.
+
 import type { Rules } from '../../src/replica/index.ts';
+import { offsetsInDoubt, rangeText } from '../../src/replica/index.ts';
 import { Saving } from './bucket/saving.ts';
 import { Violation } from './checker.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
@@ -228,7 +230,8 @@ async function recover(cluster: Cluster, isWell = (): boolean => true): Promise<
   const helped =
     (await cluster.runUntil(alive, RECOVERY_MS)) ||
     (cluster.forgotten && (await operate(cluster, alive))) ||
-    (isInDoubt(cluster) && (await rebuildWithoutTheLost(cluster, alive)));
+    (isInDoubt(cluster) &&
+      ((await giveUpDoubt(cluster, alive)) || (await rebuildWithoutTheLost(cluster, alive))));
   if (!helped)
     throw new Violation(
       `no acknowledgement within ${RECOVERY_MS} ms after everything healed: ${summary(cluster)}`,
@@ -261,6 +264,19 @@ function isInDoubt({ machines, checker, consul }: Cluster): boolean {
   const members = checker.register?.members ?? consul.snapshot.value?.members ?? [];
   const isGone = members.some(({ uid }) => machines.every((machine) => machine.uid !== uid));
   return isGone && machines.some(({ driver }) => driver?.state.uncertain === true);
+}
+
+/** Follows docs/how-to/recover.md for offsets in doubt. */
+async function giveUpDoubt(cluster: Cluster, alive: () => boolean): Promise<boolean> {
+  for (const { driver } of cluster.machines) {
+    const offsets = driver && offsetsInDoubt(driver.state);
+    if (!offsets) continue;
+    cluster.trace(`the operator gives up ${rangeText(offsets)}`);
+    cluster.checker.counting = false;
+    driver.giveUp(rangeText(offsets));
+    return await cluster.runUntil(alive, RECOVERY_MS);
+  }
+  return false;
 }
 
 /** Follows docs/how-to/recover.md for a lost majority. */

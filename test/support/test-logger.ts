@@ -245,6 +245,9 @@ export class TestLogger {
       },
       setWantedMembers() {},
       rebuildRegister: async (empty) => void this.rebuilds.push(empty ? 'empty' : 'records'),
+      giveUp() {
+        throw new LoggerError('not-in-doubt');
+      },
       stop: async () => this.follow(null),
     };
   }

@@ -10,11 +10,22 @@ import { READS } from './head.ts';
 /** A request that lasts longer, such as a live tail, gets a line with the outcome `open` besides that at its end. */
 const OPEN_AFTER_MS = 5000;
 /** A topic's settings include its retention. */
-const DELETING = /^(deleteTopic|deleteRecords|alterTopic|rebuildRegister)/;
+const DELETING = /^(deleteTopic|deleteRecords|alterTopic|rebuildRegister|giveUp)/;
 const SEARCHING = /^(search|loki)/;
 const REFUSALS: readonly string[] = ['unauthorized', 'forbidden', 'access-unavailable'];
 /** Only these are logged, since a client may put a token into another. */
-const PARAMETERS = ['q', 'query', 'match[]', 'field', 'name', 'group', 'partition', 'below', 'empty'];
+const PARAMETERS = [
+  'q',
+  'query',
+  'match[]',
+  'field',
+  'name',
+  'group',
+  'partition',
+  'below',
+  'empty',
+  'offsets',
+];
 
 /** What only a handler finds out. */
 interface Notes {

@@ -1,9 +1,11 @@
-// What an operator may order: a handover of leadership, other members, and the rebuild of a lost register.
+// What an operator may order: a handover of leadership, other members, the rebuild of a lost register, and giving up offsets in doubt.
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import {
+  GIVEN_UP,
   JSON_TYPE,
   MEMBERSHIP,
+  OFFSET_RANGE,
   REBUILD,
   TRANSFER,
   TRANSFER_BEGUN,
@@ -50,6 +52,16 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
     refuseBody(request.raw);
     if (!isEmpty && !isIgnored) await context.backups?.checkRebuild();
     await service.cluster.rebuildRegister(isEmpty);
+    reply.code(202);
+    return { id: service.cluster.status().id };
+  });
+  app.post('/api/v1/leader/give-up', { config: { operation: POST_GIVE_UP } }, async (request, reply) => {
+    const { offsets = '' } = readQuery(request.query, ['offsets']);
+    if (!OFFSET_RANGE.test(offsets))
+      throw new LoggerError('invalid-request', 'offsets must be a range such as 12-15 or 12-end');
+    refuseDeclaredSize(request.raw, limitOf(context));
+    refuseBody(request.raw);
+    service.cluster.giveUp(offsets);
     reply.code(202);
     return { id: service.cluster.status().id };
   });
@@ -158,4 +170,23 @@ const POST_REBUILD: Operation = {
   ],
   responses: { '202': json('The register is written, and this logger will lead', REBUILD) },
   errors: ['leader-present', 'rebuild-impossible', 'body-too-large'],
+};
+
+const POST_GIVE_UP: Operation = {
+  operationId: 'giveUp',
+  summary: 'Allow an election without the offsets in doubt',
+  description: 'For 3 s. Records at these offsets are lost, also if a missing member has them.',
+  tags: ['cluster'],
+  roles: ['operate'],
+  parameters: [
+    {
+      ...parameter('query', 'offsets', 'As the obstacle in the status names them', {
+        type: 'string',
+        pattern: OFFSET_RANGE.source,
+      }),
+      required: true,
+    },
+  ],
+  responses: { '202': json('The election has begun', GIVEN_UP) },
+  errors: ['leader-present', 'not-in-doubt', 'body-too-large'],
 };

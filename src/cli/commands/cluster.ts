@@ -1,10 +1,10 @@
-// The commands that operate a cluster: members and transfer.
+// The commands that operate a cluster: members, transfer and give-up.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Membership } from '../../contract/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type Parent, runs } from '../definition.ts';
 import { afterAccepted, CliError } from '../failures.ts';
-import { all, id } from '../option-values.ts';
+import { all, id, offsetRange } from '../option-values.ts';
 import { byId, jsonLine, line, memberTable } from '../output.ts';
 
 const MEMBERS_POLL_MS = 200;
@@ -47,6 +47,17 @@ export function addClusterCommands(dlog: Parent): void {
       .argument('[id]', 'the next leader (default: the most caught-up follower)', id)
       .addHelpText('after', example('dlog transfer logger-1')),
     { act: transfer, roles: ['operate'], writes: true },
+  );
+  runs(
+    dlog
+      .command('give-up')
+      .summary('elect a leader without the offsets in doubt')
+      .description(
+        'Names the offsets that only a missing member may still have, if they prevent an election. Given exactly those, gives up their records and waits for a leader.',
+      )
+      .argument('[offsets]', 'the offsets in doubt (default: only name them)', offsetRange)
+      .addHelpText('after', example('dlog give-up 1200-1215')),
+    { act: giveUp, roles: ['operate'], writes: true },
   );
 }
 
@@ -122,6 +133,30 @@ async function transfer(context: CommandContext, target?: string): Promise<void>
     return;
   }
   const { epoch, to } = await client.transfer({ signal, ...(target !== undefined && { to: target }) });
+  await showLeader(context, signal, epoch, `${to} was asked to lead in epoch ${epoch}`);
+}
+
+async function giveUp(context: CommandContext, offsets?: string): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const signal = deadlineOf(context);
+  if (offsets === undefined) {
+    const { obstacle } = await client.status({ signal });
+    const named = /dlog give-up ([\w-]+)/.exec(obstacle ?? '')?.[1] ?? null;
+    const text = named === null ? 'No offsets are in doubt' : `Offsets ${named} are in doubt: ${obstacle}`;
+    terminal.out(invocation.json ? jsonLine({ offsets: named }) : line(text));
+    return;
+  }
+  await client.giveUp(offsets, { signal });
+  await showLeader(context, signal, 0, `a logger was asked to lead without the offsets ${offsets}`);
+}
+
+/** Waits for a leader of at least this epoch. `asked` is what the loggers have accepted. */
+async function showLeader(
+  { client, invocation, terminal }: CommandContext,
+  signal: AbortSignal,
+  epoch: number,
+  asked: string,
+): Promise<void> {
   try {
     for (;;) {
       const status = await client.status({ signal });
@@ -134,11 +169,8 @@ async function transfer(context: CommandContext, target?: string): Promise<void>
     }
   } catch (error) {
     if (terminal.signal.aborted) throw error;
-    if (!signal.aborted) throw afterAccepted(error, `${to} was asked to lead in epoch ${epoch}`);
-    throw new CliError(
-      'not-in-time',
-      `${to} was asked to lead in epoch ${epoch}, but does not lead after ${invocation.timeoutMs} ms`,
-    );
+    if (!signal.aborted) throw afterAccepted(error, asked);
+    throw new CliError('not-in-time', `${asked}, but does not lead after ${invocation.timeoutMs} ms`);
   }
 }
 

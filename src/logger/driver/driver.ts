@@ -21,7 +21,7 @@ import type { DriverOptions } from './dependencies.ts';
 import { LogRunner, viewOf } from './log-runner.ts';
 import { LogTime } from './log-time.ts';
 import { Proposals } from './proposals.ts';
-import { Requests } from './requests.ts';
+import { Requests, requireInDoubt } from './requests.ts';
 import { memberStatus } from './status.ts';
 import { differenceFrom, firstToTell, Streams } from './streams.ts';
 
@@ -209,6 +209,12 @@ export class ReplicationDriver implements ReplicatedLog {
   async rebuildRegister(empty: boolean): Promise<void> {
     if (this.#stopped) throw new LoggerError('shutting-down');
     await this.#requests.rebuild(empty);
+  }
+
+  giveUp(named: string): void {
+    const offsets = requireInDoubt(this.state, named);
+    this.#options.onNote?.(`An operator gives up the offsets ${named} of the log, which are in doubt`);
+    this.#dispatch({ type: 'give-up', offsets });
   }
 
   /** Deletes old segments as the leader; the followers do the same when they learn of it. Does nothing once the cleaner decides. */

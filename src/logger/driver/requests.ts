@@ -1,6 +1,13 @@
 // Requests to the core that a later effect answers: transfers, confirmations of leadership, and rebuilds of the register.
 import { LoggerError } from '../../errors.ts';
-import type { Effect, Event } from '../../replica/index.ts';
+import {
+  type Effect,
+  type Event,
+  type OffsetRange,
+  offsetsInDoubt,
+  rangeText,
+  type State,
+} from '../../replica/index.ts';
 
 interface Asked<T> {
   readonly resolve: (value: T) => void;
@@ -79,4 +86,12 @@ export class Requests {
     for (const { reject } of this.#transfers) reject(new LoggerError('not-leader'));
     this.#transfers = [];
   }
+}
+
+/** The offsets in doubt, if the operator has named exactly those. Otherwise the cluster has changed, or the operator is wrong about it. */
+export function requireInDoubt(state: State, named: string): OffsetRange {
+  const offsets = offsetsInDoubt(state);
+  if (offsets === null) throw new LoggerError('not-in-doubt', 'this logger knows of no offsets in doubt');
+  if (rangeText(offsets) === named) return offsets;
+  throw new LoggerError('not-in-doubt', `the offsets in doubt are ${rangeText(offsets)}, not ${named}`);
 }

@@ -1,9 +1,11 @@
 // All loggers are killed just after an append, and only two come back at first. What is wrong with the ends of their logs
 // decides whether they elect a leader. The acknowledged record must survive in each case.
+
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { encodeBatch, readHeader, stampBatch } from '../../../src/batch/index.ts';
+import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
@@ -77,6 +79,29 @@ test('a logger with a flipped bit waits for the intact copy, also after another 
   leader.start();
   await loggers.inSync();
   for (const logger of loggers.all) assert.deepEqual(await valuesOf(logger), [VALUE], logger.id);
+});
+
+test('an operator gives up the offset in doubt, and nothing else', async (t) => {
+  const loggers = await Loggers.start(t, { consulUrls: consul().urls });
+  const leader = await loggers.inSync();
+  const [damaged, behind] = loggers.others(leader) as [LoggerProcess, LoggerProcess];
+  await fetch(`${leader.api}/api/v1/log`, { method: 'POST', body: 'earlier' });
+  await loggers.inSync();
+  await behind.kill();
+  await appendAndKill(loggers, leader);
+  await flipBit(damaged);
+  behind.start();
+  damaged.start();
+  await eventually('it names the command', async () =>
+    (await behind.status())?.obstacle?.includes('dlog give-up 1-1'),
+  );
+  const giveUp = (...words) => runCli(['give-up', ...words, '--json', '--url', behind.api]);
+  assert.deepEqual(JSON.parse((await giveUp()).output), { offsets: '1-1' });
+  assert.match((await giveUp('0-1')).errors, /the offsets in doubt are 1-1, not 0-1/);
+  assert.equal(JSON.parse((await giveUp('1-1')).output).leader, behind.id);
+  await fetch(`${behind.api}/api/v1/log`, { method: 'POST', body: 'later' });
+  await loggers.inSync(loggers.all.map(({ id }) => id));
+  for (const logger of [damaged, behind]) assert.deepEqual(await valuesOf(logger), ['earlier', 'later']);
 });
 
 for (const [what, spoilOne] of [

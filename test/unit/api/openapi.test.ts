@@ -211,6 +211,8 @@ async function others({ url }: RunningApi): Promise<void> {
   assertDocumented('POST', '/api/v1/backups', await send(`${url}/api/v1/backups`, { method: 'POST' }));
   const rebuild = '/api/v1/register/rebuild';
   assertDocumented('POST', rebuild, await send(url + rebuild, { method: 'POST' }));
+  const giveUp = '/api/v1/leader/give-up';
+  assertDocumented('POST', giveUp, await send(`${url}${giveUp}?offsets=1-2`, { method: 'POST' }));
   const path = '/api/v1/leader/transfer';
   for (const body of ['{}', '{"to":1}', '{"to":"logger-0"}'])
     assertDocumented('POST', path, await send(url + path, { body, headers: JSON_TYPE }));

@@ -2,7 +2,7 @@
 // with their permission.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { whyLeaderless } from '../../../src/replica/index.ts';
+import { offsetsInDoubt, whyLeaderless } from '../../../src/replica/index.ts';
 import { Story } from './story.ts';
 
 const ALL = ['a', 'b', 'c'];
@@ -157,6 +157,65 @@ test('a voter that may have lost records is named while it waits for all members
   for (const id of ['b', 'c'])
     assert.equal(
       whyLeaderless(story.state(id)),
-      'b may have lost records in a power failure or by damage, and counts only with all members; missing: a with uid a1, which is not connected',
+      'b may have lost records in a power failure or by damage, and counts only with all members; missing: a with uid a1, which is not connected. If they cannot return, "dlog give-up 1-end" continues without the log\'s offsets 1-end',
     );
+});
+
+/** `a` is gone. `b` keeps one record and may have had five; `c` has two. */
+function inDoubt(epochsAhead = 0): Story {
+  const story = Story.begin(ALL, 'a', 'x1', 'x2');
+  story.crash(...ALL);
+  const disk = story.disks.get('b')!;
+  Object.assign(disk, { records: ['x1'], syncedEnd: 1, commit: 1 });
+  const upperBound = { epoch: disk.epochs.at(-1)!.epoch + epochsAhead, end: 5 };
+  disk.state = { ...disk.state, uncertain: true, upperBound };
+  story.start('b', 'c');
+  story.pass(2000);
+  return story;
+}
+
+const leads = (story: Story, id: string): boolean => story.state(id).leading?.phase === 'serving';
+
+for (const asked of ['b', 'c'])
+  test(`${asked} gives up only the offsets that no connected member has`, () => {
+    const story = inDoubt();
+    const { from, below } = offsetsInDoubt(story.state(asked))!;
+    assert.deepEqual([from, below], [2, 5]);
+    assert.match(whyLeaderless(story.state(asked))!, /"dlog give-up 2-4"/);
+    story.event(asked, { type: 'give-up', offsets: { from, below } });
+    story.pass(1000);
+    assert.ok(leads(story, asked));
+    for (const id of ['b', 'c']) {
+      assert.deepEqual(story.disks.get(id)!.records, ['x1', 'x2']);
+      assert.deepEqual([story.state(id).uncertain, story.state(id).givenUp], [false, null]);
+      assert.equal(offsetsInDoubt(story.state(id)), null);
+    }
+  });
+
+test('giving up a part of the offsets in doubt elects nobody', () => {
+  const story = inDoubt();
+  for (const offsets of [
+    { from: 3, below: 5 },
+    { from: 2, below: 4 },
+  ]) {
+    story.event('c', { type: 'give-up', offsets });
+    story.pass(2000);
+    assert.ok(!leads(story, 'b') && !leads(story, 'c'));
+  }
+});
+
+test('if a voter may have had a later epoch, all offsets after its own are in doubt', () => {
+  const { from, below } = offsetsInDoubt(inDoubt(1).state('c'))!;
+  assert.deepEqual([from, below], [1, Number.POSITIVE_INFINITY]);
+});
+
+test('the permission to give up offsets expires', () => {
+  const story = inDoubt();
+  story.crash('b');
+  assert.equal(offsetsInDoubt(story.state('c')), null, 'a minority cannot give up anything');
+  story.event('c', { type: 'give-up', offsets: { from: 2, below: 5 } });
+  story.pass(3100);
+  story.start('b');
+  story.pass(2000);
+  assert.ok(!leads(story, 'b') && !leads(story, 'c'));
 });

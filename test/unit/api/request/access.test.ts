@@ -56,6 +56,7 @@ const ALLOWED: Readonly<Record<string, readonly [AccessRole, ...AccessRole[]]>> 
   'DELETE /api/v1/groups/{group}/offsets/{topic}': ['read', 'operate'],
   'DELETE /api/v1/groups/{group}': ['read', 'operate'],
   'POST /api/v1/register/rebuild': ['operate'],
+  'POST /api/v1/leader/give-up': ['operate'],
   'POST /api/v1/backups': ['operate'],
 };
 

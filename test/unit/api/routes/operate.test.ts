@@ -84,3 +84,16 @@ test('a logger rebuilds the register on request while there is no leader', async
   assert.equal((await send(`${api.url}${REBUILD}?empty=true`, { method: 'POST' })).status, 202);
   assert.deepEqual(api.logger.rebuilds, ['records', 'empty']);
 });
+
+test('offsets are given up only without a leader, and only if they are in doubt', async (t) => {
+  const api = await startApi(t);
+  const giveUp = (query) => send(`${api.url}/api/v1/leader/give-up${query}`, { method: 'POST' });
+  assertProblem(await giveUp('?offsets=1-2'), 'leader-present');
+  api.logger.follow(null);
+  for (const query of ['', '?offsets=1', '?offsets=all', '?offsets=1-2-3'])
+    assertProblem(await giveUp(query), 'invalid-request');
+  assertProblem(await giveUp('?offsets=1-2'), 'not-in-doubt');
+  const { mock } = t.mock.method(api.logger.replicated, 'giveUp', () => {});
+  assert.equal((await giveUp('?offsets=1-end')).status, 202);
+  assert.deepEqual(mock.calls[0].arguments, ['1-end']);
+});
