@@ -40,6 +40,13 @@ const FAULTS: Faults = {
     tail,
   ],
   'a batch that ends with a zero is a torn write': [TAIL, '>= UNWRITTEN_MIN_BYTES', '>= 1', tail],
+  'a few zeros inside a sector are a torn write': [TAIL, 'dataEnd % SECTOR_BYTES !== 0 ||', '', tail],
+  'a last sector of zeros is a torn write, whatever the CRC shows': [
+    TAIL,
+    'return isExplainedByEnd(',
+    'return true || isExplainedByEnd(',
+    tail,
+  ],
   'an upper bound leaves out batches whose header is destroyed': [
     TAIL,
     'isFirst && position',

@@ -55,8 +55,21 @@ function* corrections(bytes: Buffer): Generator<{ at: number; value: number }> {
   // the wrong bits when it reaches the wrong byte.
   let difference = (crc ^ crcOf(bytes)) >>> 0;
   for (let at = size - 1; at >= FIELD.attributes && difference !== 0; at -= 1) {
-    for (let bit = 0; bit < 8; bit += 1)
-      difference = (difference >>> 31 ? ((difference ^ POLYNOMIAL) << 1) | 1 : difference << 1) >>> 0;
+    difference = backOneByte(difference);
     if (difference < BYTE_VALUES) yield { at, value: (bytes[at] as number) ^ difference };
   }
+}
+
+/** True if other values of the last `count` bytes of `batch` would make its CRC right. From four bytes on, some always do. */
+export function isExplainedByEnd(batch: Buffer, count: number): boolean {
+  let difference = (crc32c(batch.subarray(FIELD.attributes)) ^ crcOf(batch)) >>> 0;
+  for (let byte = 0; byte < count; byte += 1) difference = backOneByte(difference);
+  return difference !== 0 && difference < BYTE_VALUES ** count;
+}
+
+function backOneByte(difference: number): number {
+  let before = difference;
+  for (let bit = 0; bit < 8; bit += 1)
+    before = (before >>> 31 ? ((before ^ POLYNOMIAL) << 1) | 1 : before << 1) >>> 0;
+  return before;
 }

@@ -7,17 +7,20 @@
 // others, "Protocol-Aware Recovery for Consensus-Based Storage", 2018). The tail then only shows how far the log may have
 // reached, and the election decides with the other members' logs.
 
-import { batchProblem, HEADER_SIZE_BYTES } from '../../batch/batch.ts';
+import { batchProblem, codecAt, HEADER_SIZE_BYTES } from '../../batch/batch.ts';
+import { CODEC } from '../../batch/compression.ts';
 import type { BatchHeader } from '../../batch/index.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { epochAt } from '../segments/epochs.ts';
 import { type ChunkReader, nextWholeBatch, sizeWithoutZeros, wholeBatch } from '../segments/scan.ts';
 import type { EpochEntry } from '../types.ts';
-import { correctedHeader, headerAt, type Place } from './correction.ts';
+import { correctedHeader, headerAt, isExplainedByEnd, type Place } from './correction.ts';
 
-/** Fewer zeros at the end of a batch do not show that it is unfinished: most whole batches end with one to four. */
+/** Fewer zeros at the end of a batch do not show by themselves that it is unfinished: most whole batches end with one to four. */
 const UNWRITTEN_MIN_BYTES = 8;
 const SECTOR_BYTES = 512;
+/** The trailers of these codecs end with several zeros in every batch. */
+const ENDING_WITH_ZEROS: readonly number[] = [CODEC.gzip, CODEC.lz4];
 /** Each bad batch may cost a pass over the rest of the tail. */
 const BAD_BATCHES_MAX = 16;
 
@@ -86,8 +89,13 @@ async function skipBad(reader: ChunkReader, bad: BadBatch): Promise<Boundary | '
   return lacksHeader(bytes, bad) ? 'torn' : 'unknown';
 }
 
-const isCutShort = (bytes: Buffer, { sizeBytes }: BatchHeader, { at, dataEnd }: BadBatch): boolean =>
-  sizeBytes > bytes.length || at.position + sizeBytes - dataEnd >= UNWRITTEN_MIN_BYTES;
+function isCutShort(bytes: Buffer, { sizeBytes }: BatchHeader, { at, dataEnd }: BadBatch): boolean {
+  const zeros = at.position + sizeBytes - dataEnd;
+  if (sizeBytes > bytes.length || zeros >= UNWRITTEN_MIN_BYTES) return true;
+  // A disk writes whole sectors. Fewer zeros are a sector that was never written if they begin exactly with it, and explain the wrong CRC.
+  if (dataEnd % SECTOR_BYTES !== 0 || ENDING_WITH_ZEROS.includes(codecAt(bytes, 0))) return false;
+  return isExplainedByEnd(bytes.subarray(0, sizeBytes), zeros);
+}
 
 /** True if the header was never written completely. One byte that is not zero is a flipped bit in the zeros. */
 function lacksHeader(bytes: Buffer, { at: { position }, dataEnd, isFirst }: BadBatch): boolean {

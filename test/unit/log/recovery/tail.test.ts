@@ -4,6 +4,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { FIELD } from '../../../../src/batch/batch.ts';
+import { CODEC } from '../../../../src/batch/compression.ts';
 import { examineTail } from '../../../../src/log/recovery/tail.ts';
 import { ChunkReader } from '../../../../src/log/segments/scan.ts';
 import { appendMany, freshLog, hold, nextBatch, openOn, PROMISE } from '../../../support/log-fixture.ts';
@@ -113,6 +115,45 @@ test('a write that stopped at any byte is torn, unless almost nothing is missing
     assert.equal(await maxEndOf(log.content.subarray(0, at), log, 0), 1, `the file ends at ${at}`);
     if (at <= to - 8)
       assert.equal(await maxEndOf(Buffer.from(log.content).fill(0, at), log, 0), 1, `zeros from ${at}`);
+  }
+});
+
+/** A log whose last batch has one value that ends with `ending`, and reaches `overBytes` into its last sector. */
+async function overSector(overBytes: number, ending = '') {
+  const [, end] = (await crashed([LONG + ending])).starts as [number, number];
+  const log = await crashed(['x'.repeat(2048 + overBytes - end) + LONG + ending]);
+  assert.equal(log.starts[1], 2048 + overBytes);
+  return log;
+}
+
+test('a write that lacks only its last sector is torn, unless one wrong byte explains it too', async () => {
+  for (let overBytes = 2; overBytes < 10; overBytes += 1) {
+    const log = await overSector(overBytes);
+    // The batch ends with a zero anyway.
+    const expected = overBytes === 2 ? 2 : 1;
+    assert.equal(await maxEndOf(Buffer.from(log.content).fill(0, 2048), log, 0), expected, `${overBytes}`);
+  }
+});
+
+test('a few zeros that begin inside a sector are no torn write', async () => {
+  const log = await overSector(7);
+  assert.equal(await maxEndOf(Buffer.from(log.content).fill(0, 2050), log, 0), 2);
+});
+
+test('flipped bits are no torn write, although the last sector of the batch has only zeros', async () => {
+  for (let overBytes = 1; overBytes < 8; overBytes += 1) {
+    const log = await overSector(overBytes, '\0'.repeat(overBytes - 1));
+    const once = flipped(log.content, 1000, 4);
+    assert.equal(await maxEndOf(once, log, 0), 2, `one bit, ${overBytes}`);
+    if (overBytes < 4) assert.equal(await maxEndOf(flipped(once, 1100, 1), log, 0), 2, `two, ${overBytes}`);
+  }
+});
+
+test('the zeros with which lz4 and gzip end are no torn write', async () => {
+  const log = await overSector(5);
+  for (const codec of [CODEC.gzip, CODEC.lz4]) {
+    const content = flipped(log.content, log.starts[0]! + FIELD.attributes + 1, codec).fill(0, 2048);
+    assert.equal(await maxEndOf(content, log, 0), 2);
   }
 });
 
