@@ -1,8 +1,10 @@
 // The memory of one connection's response, from before its records are read until the client has taken it.
+
 import type { Socket } from 'node:net';
-import { type Holder, takenBytesOf } from '../lib/arbiter.ts';
+import type { Holder } from '../lib/arbiter.ts';
 import type { AwaitedAccount, MemoryBudget } from '../lib/memory-budget.ts';
 import { SMALL_BYTES } from '../lib/queues.ts';
+import { isPauseConfirmed, takenBytesOf } from '../lib/taken-bytes.ts';
 import type { RecordSource } from '../service/index.ts';
 
 /** Separate accounts, so that neither a silent bucket nor consumers of old records delay the others. */
@@ -27,6 +29,10 @@ export class ResponseMemory implements Holder {
 
   get movedBytes(): number | null {
     return takenBytesOf(this.#socket);
+  }
+
+  get isPauseConfirmed(): boolean {
+    return isPauseConfirmed(this.#socket);
   }
 
   get address(): string | undefined {

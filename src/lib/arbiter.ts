@@ -14,7 +14,7 @@ export const POLL_MS = 250;
 /** A client without progress for this long has stalled. TCP retransmits a lost packet three times in less. */
 export const STALL_MS = 2000;
 /**
- * The kernel reports the progress of a slow reader only in steps of up to a megabyte. So a client that has continued after a pause may
+ * A slow reader's kernel, or a proxy, takes data in steps of hundreds of kilobytes. So a client that has continued after a pause may
  * pause this many times as long, up to the maximum.
  */
 const PAUSE_FACTOR = 3;
@@ -27,6 +27,8 @@ export interface Holder {
   readonly held: number;
   /** The bytes that its client has sent or taken so far; null while the logger does not wait for the client. */
   readonly movedBytes: number | null;
+  /** False while `movedBytes` may not show recent progress yet. */
+  readonly isPauseConfirmed?: boolean;
   readonly address: string | undefined;
   /** Ends the request, and returns all that it holds before the call returns. */
   evict(): void;
@@ -219,7 +221,8 @@ export class Arbiter {
       if (hasProgressed(holder, progress)) noteProgress(progress, holder.movedBytes);
       else progress.pauseMs += POLL_MS;
       const overdue = progress.pauseMs / progress.allowedMs;
-      if (overdue >= 1) found.push({ holder, cost: overdue * holder.held });
+      if (overdue >= 1 && holder.isPauseConfirmed !== false)
+        found.push({ holder, cost: overdue * holder.held });
     }
     found.sort((one, other) => other.cost - one.cost);
     this.#stalled = new Map(found.map(({ holder }) => [holder, holder.held]));
@@ -236,24 +239,6 @@ function noteProgress(progress: Progress, movedBytes: number | null): void {
   progress.allowedMs = Math.max(progress.allowedMs, Math.min(PAUSE_FACTOR * progress.pauseMs, PAUSE_MAX_MS));
   progress.pauseMs = 0;
   progress.movedBytes = movedBytes;
-}
-
-interface Handle {
-  readonly bytesWritten?: number;
-  readonly writeQueueSize?: number;
-  /** The TCP connection below TLS. */
-  readonly _parent?: Handle;
-}
-
-/**
- * `Holder.movedBytes` for a client that reads. Progress within one long write shows only in the fields that Node's own socket timeout
- * uses (`_onTimeout` in its lib/net.js). They are not public: without them, only whole writes count.
- */
-export function takenBytesOf(socket: Socket): number | null {
-  if (socket.writableLength === 0) return null;
-  const handle = (socket as { readonly _handle?: Handle | null })._handle;
-  const { bytesWritten, writeQueueSize } = handle?._parent ?? handle ?? {};
-  return (bytesWritten ?? socket.bytesWritten) - (writeQueueSize ?? socket.writableLength);
 }
 
 /** Closes the connection of a stalled reader. A reset also frees what the kernel has buffered for it, but Node has none for TLS. */

@@ -1,8 +1,10 @@
 // What reads share: places for readers, waits that end, and writes with back-pressure.
+
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { LoggerError } from '../../errors.ts';
-import { type Arbiter, disconnect, type Holder, takenBytesOf } from '../../lib/arbiter.ts';
+import { type Arbiter, disconnect, type Holder } from '../../lib/arbiter.ts';
+import { isPauseConfirmed, takenBytesOf } from '../../lib/taken-bytes.ts';
 import { revocationOf } from '../request/access.ts';
 import { hasBody } from '../request/body.ts';
 
@@ -31,6 +33,10 @@ class Place implements Holder {
   get movedBytes(): number | null {
     const { req } = this.response;
     return !req.complete && hasBody(req) ? req.socket.bytesRead : takenBytesOf(req.socket);
+  }
+
+  get isPauseConfirmed(): boolean {
+    return isPauseConfirmed(this.response.req.socket);
   }
 
   get address(): string | undefined {

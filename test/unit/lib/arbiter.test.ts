@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
-import { Arbiters, POLL_MS, STALL_MS, takenBytesOf } from '../../../src/lib/arbiter.ts';
+import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
+import { Arbiters, POLL_MS, STALL_MS } from '../../../src/lib/arbiter.ts';
 import { RESOURCES } from '../../../src/lib/queues.ts';
+import { isPauseConfirmed, takenBytesOf } from '../../../src/lib/taken-bytes.ts';
 import { until } from '../../support/until.ts';
 
 /** Enough for a first look at a holder, and for its time to run out. */
@@ -136,6 +137,17 @@ test('a client that has continued after a pause may pause for longer', (t) => {
   assert.deepEqual(evicted, ['slow']);
 });
 
+test('a pause counts only once it is confirmed', (t) => {
+  const { ask, pass, evicted } = resourceOf(t, 1);
+  const reader = Object.assign(ask('reader', 1), { isPauseConfirmed: false });
+  ask('other', 1);
+  pass(2 * STALL_MS);
+  assert.deepEqual(evicted, []);
+  reader.isPauseConfirmed = true;
+  pass(POLL_MS);
+  assert.deepEqual(evicted, ['reader']);
+});
+
 test("a reader's progress shows within one long write", async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -152,3 +164,27 @@ test("a reader's progress shows within one long write", async (t) => {
   await until('it has moved', () => (takenBytesOf(socket) ?? 0) > before);
   assert.equal(socket.writableLength, 2 ** 26);
 });
+
+for (const host of ['127.0.0.1', '::ffff:127.0.0.1'])
+  test(`a reader's progress shows before the kernel accepts more (${host})`, {
+    skip: process.platform !== 'linux',
+  }, async (t) => {
+    const server = createServer().listen(0, host);
+    if (!(await once(server, 'listening').catch(() => false))) return t.skip('no IPv6');
+    const client = connect((server.address() as AddressInfo).port, '127.0.0.1').pause();
+    const [socket] = await once(server, 'connection');
+    t.after(() => {
+      for (const end of [socket, client]) end.destroy();
+      server.close();
+    });
+    socket.write(Buffer.alloc(2 ** 26));
+    let before = takenBytesOf(socket) as number;
+    assert.equal(isPauseConfirmed(socket), false);
+    while (!isPauseConfirmed(socket)) {
+      await sleep(POLL_MS);
+      before = takenBytesOf(socket) as number;
+    }
+    // A second of a steady download, and much less than a third of the send buffer.
+    client.on('data', () => client.bytesRead >= 512 * 1024 && client.pause()).resume();
+    await until('it has moved', () => (takenBytesOf(socket) ?? 0) > before);
+  });

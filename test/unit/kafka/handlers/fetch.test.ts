@@ -161,7 +161,7 @@ describe('Fetch', () => {
 
   test('while others wait for the memory that its response holds, a slow reader is closed soon', async (t) => {
     const { connect, kafka, closed, service } = await servedLog(t, { budgetBytes: 2 });
-    service.memory.arbiters.pollMs = 10;
+    service.memory.arbiters.pollMs = 100;
     await fill(kafka, 'a'.repeat(32 * 1024 * 1024), LARGE, PUSHING_OUT);
     await until('both have left memory', () => kafka.partition.sourceOf(1) === 'volume');
     const [slow, other] = [await connect(), await connect()];
@@ -177,7 +177,7 @@ describe('Fetch', () => {
 
   test('a response counts with the size of its batch, however little the client asked for', async (t) => {
     const { connect, kafka, closed, service } = await servedLog(t, { budgetBytes: 2_000_000 });
-    service.memory.arbiters.pollMs = 10;
+    service.memory.arbiters.pollMs = 100;
     await fill(kafka, 'a'.repeat(2 ** 25), LARGE, PUSHING_OUT);
     await until('both have left memory', () => kafka.partition.sourceOf(1) === 'volume');
     const [slow, other] = [await connect(), await connect()];
