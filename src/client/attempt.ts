@@ -43,11 +43,16 @@ export interface Call<T> extends HttpRequest {
 }
 
 /** A GET whose response is a JSON object with at least the members of `shape`. */
-export const jsonCall = <T>(path: string, timeoutMs: number, shape: ShapeOf<T>): Call<T> => ({
+export const jsonCall = <T>(
+  path: string,
+  timeoutMs: number,
+  shape: ShapeOf<T>,
+  maxBytes?: number,
+): Call<T> => ({
   method: 'GET',
   path,
   timeoutMs,
-  consume: (response) => objectOf(response, shape),
+  consume: (response) => objectOf(response, shape, maxBytes),
 });
 
 export type Attempted<T> = { readonly kind: 'done'; readonly value: T } | Failure;

@@ -48,6 +48,8 @@ import {
 } from './statistics.ts';
 
 const MAX_READ_BYTES = 8 * 1024 * 1024;
+/** 2 KiB for each topic that a log can have. */
+const TOPICS_MAX_BYTES = 32 * 1024 * 1024;
 /** More than the loggers' limit of 8 MiB for all groups becomes as JSON. */
 const MAX_GROUPS_BYTES = 64 * 1024 * 1024;
 /** How long one poll of `follow` waits. Also the time after which a reader leaves a logger that is cut off from the others. */
@@ -242,7 +244,7 @@ export class LogClient implements AsyncDisposable {
   }: CallOptions & { readonly usage?: boolean } = {}): Promise<readonly TopicInfo[]> {
     const shape = { topics: (value: unknown) => Array.isArray(value) && value.every(isTopic) };
     const path = usage ? '/api/v1/topics?usage=true' : '/api/v1/topics';
-    const call = jsonCall<{ topics: readonly TopicInfo[] }>(path, this.#timeoutMs, shape);
+    const call = jsonCall<{ topics: readonly TopicInfo[] }>(path, this.#timeoutMs, shape, TOPICS_MAX_BYTES);
     const { value } = await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
     return value.topics;
   }

@@ -38,4 +38,5 @@ export interface Reviewer {
   reviewAccess(subject: Subject, attributes: Attributes): Promise<boolean>;
   /** The creation time of a namespace, in milliseconds since 1970. Null if there is no such namespace. */
   createdMs(namespace: string): Promise<number | null>;
+  namespaces(): Promise<string[]>;
 }

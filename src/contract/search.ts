@@ -116,7 +116,7 @@ export const SEARCH_HINT = object(
   {
     code: {
       ...text,
-      description: '`unknown-field`, `hidden-field`, `foreign-syntax` or `incomparable-unit`',
+      description: '`unknown-field`, `hidden-field`, `foreign-syntax`, `incomparable-unit` or `shared-topic`',
     },
     detail: { ...text, description: 'A sentence for people. It may quote the query and the records' },
     query: { ...text, description: 'A corrected query to try' },

@@ -1,6 +1,11 @@
 // TokenReview, SubjectAccessReview and the ages of namespaces. They have a client of their own, so that the patch of the pod label never waits for a connection
 // behind them, and is not broken off when one of them gets no answer.
-import type { V1Namespace, V1SubjectAccessReview, V1TokenReview } from '@kubernetes/client-node';
+import type {
+  V1Namespace,
+  V1NamespaceList,
+  V1SubjectAccessReview,
+  V1TokenReview,
+} from '@kubernetes/client-node';
 import { ConfigError } from '../config.ts';
 import type { Reviewer } from '../contract/rbac.ts';
 import { LoggerError } from '../errors.ts';
@@ -40,6 +45,13 @@ export async function connectReviewer(
   });
   const { namespace } = await api.loaded();
   const closed = new AbortController();
+  /** Null for 404. */
+  const getNamespaces = <Answer>(path: string): Promise<Answer | null> =>
+    api.send<Answer>('namespace_get', NAMESPACES + path, null, closed.signal).catch((cause: unknown) => {
+      const status = cause instanceof ApiServerError ? cause.status : null;
+      if (status === HTTP_NOT_FOUND) return null;
+      throw status === HTTP_FORBIDDEN ? new LoggerError('access-unavailable', NO_RIGHT, { cause }) : cause;
+    });
   return {
     namespace,
     async reviewToken(token, audience) {
@@ -59,17 +71,16 @@ export async function connectReviewer(
       return status?.allowed === true;
     },
     async createdMs(name) {
-      try {
-        const path = `${NAMESPACES}/${encodeURIComponent(name)}`;
-        const { metadata } = await api.send<V1Namespace>('namespace_get', path, null, closed.signal);
-        const createdMs = Date.parse(String(metadata?.creationTimestamp));
-        if (Number.isNaN(createdMs)) throw new Error(`the namespace ${name} has no creationTimestamp`);
-        return createdMs;
-      } catch (cause) {
-        const status = cause instanceof ApiServerError ? cause.status : null;
-        if (status === HTTP_NOT_FOUND) return null;
-        throw status === HTTP_FORBIDDEN ? new LoggerError('access-unavailable', NO_RIGHT, { cause }) : cause;
-      }
+      const found = await getNamespaces<V1Namespace>(`/${encodeURIComponent(name)}`);
+      if (found === null) return null;
+      const createdMs = Date.parse(String(found.metadata?.creationTimestamp));
+      if (Number.isNaN(createdMs)) throw new Error(`the namespace ${name} has no creationTimestamp`);
+      return createdMs;
+    },
+    async namespaces() {
+      const list = await getNamespaces<V1NamespaceList>('');
+      if (!list?.items) throw new Error('the API server has sent no list of namespaces');
+      return list.items.flatMap(({ metadata }) => metadata?.name ?? []);
     },
     close() {
       closed.abort(new Error('the logger stops'));

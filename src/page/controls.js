@@ -5,12 +5,13 @@ import { zone } from './format.js';
 import { inOrder } from './line.js';
 import { currentView, go, viewButton } from './navigation.js';
 import { addressOf } from './record.js';
-import { ALL_PODS, between, hasNamespaceTopics, TABS } from './view.js';
+import { ALL_PODS, between, hasNamespaceTopics, TABS, TOPICS_SHOWN_MAX } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @import { SearchHint } from '../contract/search.ts' */
 /** @import { View } from './view.js' */
 
+const NAMED_MAX = 512;
 const menu = byId('log-topics');
 const query = byId('log-query', HTMLInputElement);
 const range = byId('log-range', HTMLSelectElement);
@@ -58,13 +59,14 @@ export function offerTopics(all, chosen, named) {
   const text = groups.get(named) ?? (several > 2 ? `${several} topics` : named.replace(',', ', '));
   say(byId('log-topic-names'), text);
   const [first, ...others] = all.map(({ name }) => name);
-  const names = first === undefined ? [] : [first, ...others.sort()];
+  const names = first === undefined ? [] : [first, ...others.slice(-TOPICS_SHOWN_MAX).sort()];
   fill(menu, [
     ...Array.from(groups, (group) => choiceOf(...group)),
     ...names.map((name) => choiceOf(name, name)),
   ]);
+  const checked = new Set(chosenNames);
   for (const box of menu.querySelectorAll('input'))
-    box.checked = groups.has(box.value) ? named === box.value : chosenNames.includes(box.value);
+    box.checked = groups.has(box.value) ? named === box.value : checked.has(box.value);
   const partitions = chosen[0]?.partitions?.length ?? 1;
   byId('log-offset-form').hidden = chosen.length !== 1;
   byId('log-partitions').hidden = partitions === 1;
@@ -78,7 +80,8 @@ function choiceOf(name, text) {
   box.addEventListener('change', () => {
     if (name.endsWith('*')) return go({ topic: box.checked ? name : '' });
     const others = chosenNames.filter((one) => one !== name);
-    go({ topic: (box.checked ? [...others, name] : others).join() });
+    // A request cannot name so many.
+    go({ topic: others.length >= NAMED_MAX ? name : (box.checked ? [...others, name] : others).join() });
   });
   const only = viewButton(name.endsWith('*') ? text : `Only ${text}`, text, 'name', () => {
     menu.hidePopover();

@@ -13,6 +13,7 @@ import { logsSee, makeLogs, searchAgain } from './logs.js';
 import { showOld, showStatus } from './members.js';
 import { makeRecord, showRecord } from './record.js';
 import { showTopics } from './topics.js';
+import { TOPICS_SHOWN_MAX } from './view.js';
 import { makeViews } from './views.js';
 import { showWarnings } from './warnings.js';
 
@@ -167,6 +168,8 @@ async function askTopics() {
   if (answer === null) return;
   logsSee(answer.topics);
   showTopics(answer.topics);
+  // Thousands of topics are megabytes.
+  if (answer.topics.length > TOPICS_SHOWN_MAX) await sleep(answer.topics.length * 3);
 }
 
 async function askGroups() {

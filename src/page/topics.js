@@ -1,17 +1,20 @@
 // The topics, with their usage, partitions and settings.
 import { byId, element, fill } from './dom.js';
 import { count, exactMoment, measure, rate, span } from './format.js';
-import { searchOf, viewIn } from './view.js';
+import { searchOf, TOPICS_SHOWN_MAX, viewIn } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 
 /** @param {readonly TopicInfo[]} topics */
 export function showTopics(topics) {
-  // The topics of a budget may be hundreds. They come last, the largest first.
+  // The topics of a budget may be thousands. They come last, the largest first.
   const own = topics.filter(({ settings }) => !settings?.['budget.topic']);
   const sharing = topics.filter(({ settings }) => settings?.['budget.topic']);
   sharing.sort((one, other) => (other.usage?.storedBytes ?? 0) - (one.usage?.storedBytes ?? 0));
-  fill(byId('topics-rows'), [...own, ...sharing].map(topicRow));
+  const rows = [...own, ...sharing].slice(0, TOPICS_SHOWN_MAX).map(topicRow);
+  const rest = `${count(topics.length - rows.length)} more: dlog topics lists all`;
+  if (rows.length < topics.length) rows.push(element('tr', {}, element('td', { colSpan: 8 }, rest)));
+  fill(byId('topics-rows'), rows);
 }
 
 /** @param {TopicInfo['usage']} usage */

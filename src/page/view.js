@@ -71,6 +71,9 @@ export const PODS_TOPIC = 'pods';
 /** That topic and those of the namespaces, as far as the user may read them. */
 export const ALL_PODS = 'pods*';
 
+/** In a table or a menu. A query finds the others by their namespace. */
+export const TOPICS_SHOWN_MAX = 1000;
+
 /** @param {readonly import('../contract/index.ts').TopicInfo[]} topics */
 export const hasNamespaceTopics = (topics) =>
   topics.some(

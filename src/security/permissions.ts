@@ -80,6 +80,13 @@ export class Permissions {
     return this.#grants.some((grant) => roles.includes(grant.role) && covers(grant, name));
   }
 
+  /** The topics that it has by their names, which need not exist. */
+  namesOn(role: AccessRole): string[] {
+    return this.#grants
+      .flatMap((grant) => (grant.role === role && grant.topics) || [])
+      .filter((one) => !one.endsWith('*'));
+  }
+
   /** The time of the first lines that it may read in a topic: 0 for all, Infinity for none. */
   sinceMsOf(name: string): number {
     let first = Number.POSITIVE_INFINITY;

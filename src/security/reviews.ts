@@ -5,6 +5,7 @@ import { LoggerError, messageOf } from '../errors.ts';
 import { queueOf } from '../lib/queues.ts';
 import type { WorkQueue } from '../lib/turns.ts';
 import { Lease, leaseExpired } from './lease.ts';
+import { type LivingParts, LivingTopics } from './living-topics.ts';
 import { type AccessRole, type Identity, invalidToken, type Permissions } from './permissions.ts';
 import { attributesOf, namespaceOf, ruleOf } from './rbac.ts';
 import { Rights, type RightsParts } from './rights.ts';
@@ -17,7 +18,7 @@ export const WAITING_PER_ADDRESS_MAX = 16;
 /** These differ between the tokens and pods of one ServiceAccount, and RBAC ignores them. */
 const EXTRA_OF_TOKEN = /^authentication\.kubernetes\.io\/(credential-id|(pod|node)-(name|uid))$/;
 
-export interface ReviewsParts extends Omit<RightsParts, 'review'> {
+export interface ReviewsParts extends Omit<LivingParts, 'namespaces'> {
   readonly reviewer: Reviewer;
   /** That of the loggers. */
   readonly namespace: string;
@@ -27,6 +28,7 @@ export interface ReviewsParts extends Omit<RightsParts, 'review'> {
 
 export class Reviews {
   readonly #parts: ReviewsParts;
+  readonly #living: LivingTopics;
   /** By the digest of the token. */
   readonly #accepted = new Map<string, Login>();
   readonly #unknown = new Map<string, Login>();
@@ -38,6 +40,8 @@ export class Reviews {
 
   constructor(parts: ReviewsParts) {
     this.#parts = parts;
+    const namespaces = () => this.#call(this.#ofKnown, () => parts.reviewer.namespaces());
+    this.#living = new LivingTopics({ ...parts, namespaces });
   }
 
   identityOf(token: string, digest: string, address: string): Identity {
@@ -56,7 +60,7 @@ export class Reviews {
 
   /** All tokens of a subject share them. */
   rightsOf({ extra = {}, ...rest }: Subject): Rights {
-    const { reviewer, namespace } = this.#parts;
+    const { reviewer, namespace, now } = this.#parts;
     const shared = Object.entries(extra).filter(([name]) => !EXTRA_OF_TOKEN.test(name));
     const subject = { ...rest, extra: Object.fromEntries(shared) };
     const key = JSON.stringify(subject);
@@ -68,7 +72,8 @@ export class Reviews {
           ? await reviewer.createdMs(namespaceOf(topic))
           : 0;
       });
-    return remember(this.#rights, key, this.#rights.get(key) ?? new Rights({ ...this.#parts, review }));
+    const parts = { now, review, topics: this.#living.names, refreshTopics: this.#living.refresh };
+    return remember(this.#rights, key, this.#rights.get(key) ?? new Rights(parts));
   }
 
   readonly ruleFor = (role: AccessRole, topic: string): string =>

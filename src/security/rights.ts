@@ -14,8 +14,8 @@ import { ALL_TOPICS, METRICS } from './rbac.ts';
 export const DENIALS_PER_SECOND = 5;
 /** Reviews out of turn between two renewals. */
 export const NAMED_MAX = 64;
-/** For each role; twice the topics that a log can have. */
-const ANSWERS_MAX = 1024;
+/** For each role, besides one for each topic. */
+const MORE_ANSWERS_MAX = 1024;
 /** Fewer than the queue runs, so that one subject's first request does not delay the others. */
 const AT_ONCE = 4;
 
@@ -32,8 +32,9 @@ const isWide = (role: AccessRole, topic: string): boolean =>
 export interface RightsParts {
   /** Null for a denial. Otherwise the time of the first lines that the subject may read. */
   readonly review: (...question: Question) => Promise<number | null>;
-  /** The names of all topics: the same array until they change. */
+  /** These two are those of `LivingTopics`. */
   readonly topics: () => readonly string[];
+  readonly refreshTopics: () => Promise<void>;
   readonly now: () => number;
 }
 
@@ -80,8 +81,8 @@ export class Rights {
   }
 
   async #update(isDue: boolean, named: readonly Question[]): Promise<void> {
+    if (isDue) await this.#renew();
     const topics = this.#parts.topics();
-    if (isDue) await this.#renew(new Set(topics));
     const outOfTurn = named.filter((question) => this.#mayAskOutOfTurn(question));
     if (!isDue && outOfTurn.length === 0 && topics === this.#covered) return;
     await this.#ask(outOfTurn);
@@ -93,9 +94,11 @@ export class Rights {
     });
   }
 
-  async #renew(existing: ReadonlySet<string>): Promise<void> {
+  async #renew(): Promise<void> {
     this.#named.clear();
     await this.#ask(WIDE);
+    if (!this.#isCovered('read', PODS_TOPIC)) await this.#parts.refreshTopics();
+    const existing = new Set(this.#parts.topics());
     const repeated: Question[] = [];
     for (const role of ROLES) {
       let denials = (DENIALS_PER_SECOND * this.#lease.ageMs) / 1000;
@@ -115,7 +118,8 @@ export class Rights {
     const [answers, key] = [this.#answers[role], `${role} ${topic}`];
     if (typeof answers.get(topic) === 'number' || this.#isCovered(role, topic) || isWide(role, topic))
       return false;
-    if (this.#named.has(key) || this.#named.size >= NAMED_MAX || answers.size >= ANSWERS_MAX) return false;
+    const isFull = answers.size >= this.#parts.topics().length + MORE_ANSWERS_MAX;
+    if (this.#named.has(key) || this.#named.size >= NAMED_MAX || isFull) return false;
     this.#named.add(key);
     return true;
   }

@@ -14,7 +14,7 @@ import { FORMAT, FORMAT_MAX } from '../log/index.ts';
 import { majorityOf } from '../replica/index.ts';
 import type { AdmissionLimits } from './admission.ts';
 import type { AppendsParts } from './appends.ts';
-import { caughtUp } from './certainty.ts';
+import { caughtUp, reachedOrRuledOut } from './certainty.ts';
 import type { Operator } from './operator.ts';
 import type { TopicsParts } from './topics.ts';
 import type { Cluster, ServedTopic } from './types.ts';
@@ -104,6 +104,10 @@ export class ClusterAccess implements Cluster {
 
   caughtUp(): Promise<void> {
     return caughtUp(this.#parts);
+  }
+
+  async reached(isReached: () => boolean): Promise<void> {
+    if (!isReached()) await reachedOrRuledOut(this.#parts, isReached);
   }
 
   leaderKnown(): Promise<void> {

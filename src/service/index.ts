@@ -15,6 +15,7 @@ export type { Admission } from './admission.ts';
 export { Appends, type AppendsParts } from './appends.ts';
 export { keepTopics, parseDeclaredTopics } from './declared-topics.ts';
 export { Operator } from './operator.ts';
+export { takesRoutedLines } from './ownership.ts';
 export type { DeclaredTopic } from './patterns.ts';
 export type * from './replicated-log.ts';
 export { Service } from './service.ts';

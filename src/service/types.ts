@@ -365,6 +365,8 @@ export interface Cluster {
    * is behind and does not catch up within a second.
    */
   caughtUp(): Promise<void>;
+  /** Resolves once `isReached` holds, or nothing that was acknowledged so far can make it hold. Rejects with not-ready. */
+  reached(isReached: () => boolean): Promise<void>;
   /** Hands leadership over. Resolves with the next epoch once the handover has begun. */
   transfer(to: string | null): Promise<{ epoch: number; to: string }>;
   /**

@@ -62,6 +62,24 @@ export const ACCESS_MUTANTS = mutantsOf({
     '>= 0',
     recreated,
   ],
+  'a namespace that returns is never reviewed': [
+    'src/security/living-topics.ts',
+    'this.#made = null;',
+    '',
+    reviews,
+  ],
+  'a cursor skips a topic that its logger does not have yet': [
+    'src/api/search/scope.ts',
+    'unknown.size === 0',
+    'true',
+    unit('api/search-topics'),
+  ],
+  'a cursor repeats the rows of its last millisecond': [
+    'src/api/search/run.ts',
+    'this.#reachedTags.has(tagOf(topic))',
+    'false',
+    unit('search/many-topics'),
+  ],
   'a proxy names a group of the system': [IDENTIFY, '!group.startsWith(RESERVED)', 'true', reviews],
   "dlog sends the kubeconfig's token to any pod with a logger's labels": [
     'src/cli/kube/login.ts',

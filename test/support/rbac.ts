@@ -21,6 +21,8 @@ export class RbacDouble implements Reviewer {
   readonly rules: Map<string, string[]>;
   /** When each namespace was created; null if it is gone. Others have always existed. */
   readonly created = new Map<string, number | null>();
+  /** The list of namespaces, for which only a logger with hundreds of topics asks. */
+  readonly living = new Set<string>();
   readonly asked: string[] = [];
   tokenReviews = 0;
   isDown = false;
@@ -62,6 +64,11 @@ export class RbacDouble implements Reviewer {
     return this.created.has(namespace) ? (this.created.get(namespace) as number | null) : 0;
   }
 
+  async namespaces(): Promise<string[]> {
+    if (this.isDown) throw new Error('no answer');
+    return [...this.living];
+  }
+
   reviews(names: () => readonly string[]): Reviews {
     let last: readonly string[] = [];
     const topics = (): readonly string[] => {
@@ -82,7 +89,10 @@ export class RbacDouble implements Reviewer {
       if (request.method === 'POST')
         return [201, { status: await statusOf(((await json(request)) as { spec: never }).spec) }];
       if (!this.showsNamespaces) return [403, {}];
-      const createdMs = await this.createdMs(request.url?.split('/')[4] ?? '');
+      const name = request.url?.split('/')[4];
+      if (name === undefined)
+        return [200, { items: (await this.namespaces()).map((one) => ({ metadata: { name: one } })) }];
+      const createdMs = await this.createdMs(name);
       return createdMs === null ? [404, {}] : [200, { metadata: { creationTimestamp: new Date(createdMs) } }];
     };
     const server = createServer((request, response) => {

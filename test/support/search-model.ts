@@ -256,6 +256,10 @@ class ModelPartition {
     this.batches.push({ records: numbered, codec, baseOffset, logMs, end: this.offsets.commit });
   }
 
+  get lastLogMs(): number {
+    return this.batches.at(-1)?.logMs ?? 0;
+  }
+
   get localFirst(): number {
     return Math.max(this.offsets.first, this.bucketBelow);
   }

@@ -104,6 +104,7 @@ export const READS = TABLE.flatMap(([path, summary, names, answer, form]) =>
           'query-too-large',
           'query-timeout',
           'unknown-topic',
+          'too-many-topics',
         ] as const),
         ...(['too-many-requests', 'not-ready', 'search-failed', 'bucket-unavailable'] as const),
         ...(method === 'POST' ? (['body-too-large', 'unsupported-media-type'] as const) : []),

@@ -43,6 +43,7 @@ export class LokiQueries {
     this.#context = context;
     this.#scope = scope;
     this.#left = left;
+    if (scope.notice !== undefined) this.warnings.push(scope.notice);
     this.#endMs = startMs + context.bounds.searchMs;
   }
 

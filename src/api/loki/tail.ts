@@ -6,7 +6,8 @@ import { LoggerError } from '../../errors.ts';
 import type { Hit, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf } from '../problems.ts';
-import { nowOf, type Scope, scopeNow, stateOf } from '../search/scope.ts';
+import { nowOf } from '../search/extents.ts';
+import { type Scope, scopeNow, stateOf } from '../search/scope.ts';
 import { Parameters } from './parameters.ts';
 import { type Entries, LokiQueries, periodOf, streamsJsonOf, tenantScopeOf } from './queries.ts';
 
@@ -94,9 +95,9 @@ class Tail {
       await this.#send(newest.splice(0));
       for (let [positions, searched] = [from, '']; !left.aborted; await sleep(bounds.searchPauseMs)) {
         const scope = presentScope();
-        for (const topic of scope.topics) topic.partition(0).requireCurrentCommit();
-        if (stateOf(scope) === searched) continue;
-        searched = stateOf(scope);
+        const state = stateOf(scope);
+        if (state === searched) continue;
+        searched = state;
         const queries = new LokiQueries(this.#context, scope, left);
         using run = await queries.begin(logqlRequest, periodOf(logqlRequest), false, positions);
         while (!run.isDone) await this.#send(await queries.slice(run));

@@ -70,6 +70,14 @@ export function sinceMsOf(request: FastifyRequest, topic: string): number {
   return sinceMs;
 }
 
+/** For a handler that has waited for new topics. Rejects as the guard does. */
+export async function reviewAgain(request: FastifyRequest, service: LoggerService): Promise<void> {
+  const { roles = [] } = request.routeOptions.config.operation ?? {};
+  await identityOf(request.raw.headers)?.prepare?.(roles, targetOf(request, service).topics);
+  const revocation = revocationOf(request.raw);
+  if (revocation !== null) throw revocation;
+}
+
 /** For a request in progress: the error if its token has been removed or limited since, and may no longer cover it. Otherwise null. */
 export function revocationOf(request: IncomingMessage): LoggerError | null {
   const caller = callers.get(request.headers);

@@ -69,6 +69,7 @@ const COMMON = [
 ];
 const ERRORS = [
   'unknown-topic',
+  'too-many-topics',
   'invalid-query',
   'query-too-costly',
   'too-many-requests',

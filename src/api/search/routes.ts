@@ -13,6 +13,7 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
+import { nowOf } from './extents.ts';
 import { CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
 import {
   contextRequestOf,
@@ -26,7 +27,7 @@ import {
   valuesRequestOf,
 } from './request.ts';
 import { hintsOf, SearchRun } from './run.ts';
-import { nowOf, type Scope, scopeNow, scopeOf, stateOf } from './scope.ts';
+import { type Scope, scopeAt, scopeNow, scopeOf, stateOf } from './scope.ts';
 
 /** The work for hints is bounded. This limits the wait for them on a busy logger. */
 const HINTS_MS = 8000;
@@ -35,8 +36,9 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service, bounds } = context;
   for (const [path, operation] of withTopics('/search', SEARCH))
     app.get(path, { config: { operation } }, async (request, reply) => {
-      const scope = await scopeOf(request, service);
+      let scope = await scopeOf(request, service);
       const wanted = rowsRequestOf(request, scope, bounds.searchMs);
+      if (wanted.positions !== null) scope = await scopeAt(wanted.positions, scope, request, service);
       await (wanted.isLive ? followLive : sendRows)(scope, wanted, reply, context);
     });
   for (const [path, operation] of withTopics('/search/context', CONTEXT))
@@ -237,9 +239,9 @@ async function followLive(
       // One search for the records of this long costs less than one for each commit.
       await sleep(bounds.searchPauseMs);
       const scope = scopeNow(first, reply.request, context.service);
-      for (const topic of scope.topics) topic.partition(0).requireCurrentCommit();
-      if (stateOf(scope) === searched) continue;
-      searched = stateOf(scope);
+      const state = stateOf(scope);
+      if (state === searched) continue;
+      searched = state;
       run[Symbol.dispose]();
       run = await SearchRun.begin(searches, scope, { ...wanted, positions: run.positions });
     }

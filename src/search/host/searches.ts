@@ -176,10 +176,17 @@ export class Searches {
   }
 
   readonly #read: ReadBatches = async (id, index, offset, maxBytes) => {
-    const topic = this.#options.service.topics.find({ id });
-    if (topic === undefined) throw new LoggerError('unknown-topic', 'the topic was deleted');
+    const { topics, cluster } = this.#options.service;
+    const deleted = (): LoggerError => new LoggerError('unknown-topic', 'the topic was deleted');
+    const topic = topics.find({ id });
+    if (topic === undefined) throw deleted();
     const partition = topic.partition(index);
-    const batches = await partition.readBatches(offset, maxBytes, true).catch((error: unknown) => {
+    const batches = await partition.readBatches(offset, maxBytes, true).catch(async (error: unknown) => {
+      const isDeleted = (): boolean => topics.find({ id }) === undefined;
+      // A deletion that is not committed yet gives not-ready.
+      if (error instanceof LoggerError && error.code === 'not-ready')
+        await cluster.reached(isDeleted).catch(() => {});
+      if (isDeleted()) throw deleted();
       if (!(error instanceof LoggerError) || error.code !== 'offset-gone') throw error;
       throw new LoggerError('offset-gone', error.message, { extra: { first: partition.offsets.first } });
     });

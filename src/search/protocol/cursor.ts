@@ -3,13 +3,19 @@
 // Its numbers are in base 36: the order, a check, `-SINCE-UNTIL`, and `-POSITION` for each partition. In a search of several topics,
 // `_TAG` stands before the positions of each. A search by time adds `.` and the numbers of its sort key. The key's nanoseconds
 // come before that as `_0-NANOS`, which older loggers ignore as the position of a deleted topic.
+//
+// Thousands of topics do not fit into a URL. Their cursor has `-MARK` after the period, and lists only those that the mark does not
+// describe. Its order is a capital letter, so that older loggers refuse it.
 import { hash } from 'node:crypto';
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../../errors.ts';
 import { NO_NANOS, type Period, type SortKey } from './types.ts';
 
-/** By the tag of a topic, and by partition: the next offset, or backward the one above it. Those that are missing have not begun. */
-export type Positions = ReadonlyMap<number, readonly number[]>;
+/** By the tag of a topic, and by partition: the next offset, or backward the one above it. */
+export interface Positions extends ReadonlyMap<number, readonly number[]> {
+  /** Topics that are missing are at their first record with this log time or a later one. Without a mark, they have not begun. */
+  readonly markMs?: number;
+}
 
 /** The period is kept because `since=10m` means another time at each request. */
 export interface Cursor extends Period {
@@ -26,7 +32,7 @@ export type CursorScope = { readonly topicId: string } | { readonly patterns: re
 const RADIX = 36;
 const NUMBER = '[0-9a-z]{1,11}';
 const CURSOR = new RegExp(
-  `^([no])([0-9a-z]{1,7})(((?:-${NUMBER}){2,})((?:_${NUMBER}(?:-${NUMBER})+)*)(\\.(?:-${NUMBER}){5}|\\.)?)$`,
+  `^([noNO])([0-9a-z]{1,7})(((?:-${NUMBER}){2,})((?:_${NUMBER}(?:-${NUMBER})+)*)(\\.(?:-${NUMBER}){5}|\\.)?)$`,
 );
 /** Stands for no end. The others are stored one higher. */
 const OPEN = 0;
@@ -69,9 +75,10 @@ function taggedTextOf(positions: Positions): string {
 
 export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
   const { isBackward, sinceMs, untilMs, positions, byTime } = cursor;
-  const order = isBackward ? 'n' : 'o';
+  const mark = positions.markMs === undefined ? [] : [positions.markMs];
+  const order = (mark.length > 0 ? 'ON' : 'on').charAt(isBackward ? 1 : 0);
   const rest = [
-    textOf([sinceMs, Number.isFinite(untilMs) ? untilMs + 1 : OPEN]),
+    textOf([sinceMs, Number.isFinite(untilMs) ? untilMs + 1 : OPEN, ...mark]),
     'topicId' in scope ? textOf([...positions.values()].flat()) : taggedTextOf(positions),
     byTime === undefined ? '' : sortKeyText(byTime.after),
   ].join('');
@@ -92,11 +99,13 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
       : parts.filter(([tag]) => tag !== NANOS_TAG);
   const [timeMs, ...stored] = numbersIn(sortKey ?? '');
   const after = timeMs === undefined ? null : ([timeMs, nanos, ...stored] as unknown as SortKey);
+  const positions = new Map(tagged.map(([tag = 0, ...listed]) => [tag, listed]));
   return {
-    isBackward: order === 'n',
+    isBackward: order.toLowerCase() === 'n',
     sinceMs,
     untilMs: until === OPEN ? Number.POSITIVE_INFINITY : until - 1,
-    positions: new Map(tagged.map(([tag = 0, ...positions]) => [tag, positions])),
+    positions:
+      order === order.toLowerCase() ? positions : Object.assign(positions, { markMs: offsets[0] ?? 0 }),
     byTime: sortKey === undefined ? undefined : { after },
   };
 }

@@ -133,6 +133,10 @@ export interface Range {
   readonly high: number;
   /** The reader may see only the lines whose time and log time are this or later. */
   readonly sinceMs?: number;
+  /** No record comes before this log time in the direction of the search. */
+  readonly frontierMs?: number | undefined;
+  /** If its topic is deleted, the search goes on without it. */
+  readonly mayVanish?: boolean;
 }
 
 export interface SearchRequest extends Period {
@@ -141,12 +145,16 @@ export interface SearchRequest extends Period {
   readonly isBackward: boolean;
   /** By `topicTag`, and then by partition. */
   readonly ranges: readonly Range[];
+  /** Partitions that are not among them have records up to this log time, so a backward search in stored order ends above it. */
+  readonly horizonMs?: number;
 }
 
 export interface Hit {
   /** The place of its partition in `SearchRequest.ranges`. */
   readonly rangeIndex: number;
   readonly offset: number;
+  /** Only in stored order. */
+  readonly logMs?: number;
   /** A batch of this record alone, without compression. */
   readonly batch: Uint8Array;
   /** What was recognized, as members of a JSON object, in ASCII. */
@@ -158,6 +166,8 @@ export interface Slice {
   readonly hits: readonly Hit[];
   /** In stored order: where each range continues after these hits. Backward, the offsets below are left. */
   readonly positions?: readonly number[];
+  /** Also in stored order: no match that is left comes before this log time. */
+  readonly frontierMs?: number | undefined;
   /** In the order by time: the mark to continue after, and about how many offsets are left. 0 only if no match is. */
   readonly byTime?: { readonly after: SortKey | null; readonly left: number };
   readonly readBytes: number;

@@ -159,7 +159,7 @@ export class TimeSearch implements Collector {
         boundMs,
       });
     }
-    addGap(high, Number.MAX_SAFE_INTEGER);
+    addGap(high, parts.range.frontierMs ?? Number.MAX_SAFE_INTEGER);
     return pieces;
   }
 

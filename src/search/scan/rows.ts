@@ -22,16 +22,26 @@ interface RangeWalk {
   waiting: Match[];
 }
 
+const frontierOf = ({ waiting, walk }: RangeWalk): number => waiting.at(-1)?.logMs ?? walk.frontierMs;
+
 export class RowSearch implements Collector {
   readonly #ranges: readonly RangeWalk[];
   readonly #isBackward: boolean;
   readonly #hitOf: HitMaker;
+  readonly #horizonMs: number;
   #left: number;
 
-  constructor(partitions: readonly WalkParts[], isBackward: boolean, limit: number, hitOf: HitMaker) {
+  constructor(
+    partitions: readonly WalkParts[],
+    isBackward: boolean,
+    limit: number,
+    hitOf: HitMaker,
+    horizonMs = -1,
+  ) {
     this.#ranges = partitions.map((parts) => ({ parts, walk: new Walk(parts), waiting: [] }));
     this.#isBackward = isBackward;
     this.#hitOf = hitOf;
+    this.#horizonMs = horizonMs;
     this.#left = limit;
   }
 
@@ -48,7 +58,7 @@ export class RowSearch implements Collector {
         const hit = match.hit ?? (await this.#readAgain(range, match.offset));
         range.waiting.pop();
         if (hit === null) continue;
-        hits.push(hit);
+        hits.push({ ...hit, logMs: match.logMs });
         sizeBytes += sizeOf(hit);
         this.#left -= 1;
       }
@@ -58,7 +68,13 @@ export class RowSearch implements Collector {
       const match = waiting.at(-1);
       return match === undefined ? walk.position : match.offset + (this.#isBackward ? 1 : 0);
     });
-    return { hits, positions, isDone: this.#first() === null };
+    const first = this.#first();
+    return {
+      hits,
+      positions,
+      frontierMs: first === null ? undefined : frontierOf(first),
+      isDone: first === null,
+    };
   }
 
   /** The lane whose next match may come first. */
@@ -67,11 +83,11 @@ export class RowSearch implements Collector {
     for (const range of this.#left > 0 ? this.#ranges : []) {
       const match = range.waiting.at(-1);
       if (match === undefined && range.walk.isDone) continue;
-      const logMs = match?.logMs ?? range.walk.frontierMs;
+      const logMs = frontierOf(range);
       if (first === null || (this.#isBackward ? logMs >= firstMs : logMs < firstMs))
         [first, firstMs] = [range, logMs];
     }
-    return first;
+    return firstMs > this.#horizonMs ? first : null;
   }
 
   async #fill(range: RangeWalk): Promise<void> {

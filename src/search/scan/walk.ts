@@ -122,7 +122,7 @@ export class Walk {
     this.#isBackward = parts.request.isBackward;
     this.#low = parts.range.low;
     this.#high = parts.range.high;
-    this.frontierMs = this.#isBackward ? Number.MAX_SAFE_INTEGER : 0;
+    this.frontierMs = parts.range.frontierMs ?? (this.#isBackward ? Number.MAX_SAFE_INTEGER : 0);
   }
 
   get isDone(): boolean {

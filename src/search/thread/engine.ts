@@ -60,7 +60,10 @@ export class Engine implements EngineCalls {
     const query = queryOf(request.query);
     const partitions: WalkParts[] = [];
     for (const range of request.ranges) {
-      const reader = new PartitionReader(this.#read, range.partition);
+      const reader = new PartitionReader(
+        range.mayVanish ? this.#readUnlessDeleted : this.#read,
+        range.partition,
+      );
       partitions.push({
         request,
         query,
@@ -73,11 +76,24 @@ export class Engine implements EngineCalls {
     this.#searches.set(id, { collector: await this.#collectorOf(request, partitions), readers });
   }
 
+  /** To a walk, a deleted topic is then one whose records have all expired. */
+  readonly #readUnlessDeleted: ReadBatches = (...place) =>
+    this.#read(...place).catch((error: unknown) => {
+      if (!(error instanceof LoggerError) || error.code !== 'unknown-topic') throw error;
+      throw new LoggerError('offset-gone', error.message, { extra: { first: Number.MAX_SAFE_INTEGER } });
+    });
+
   async #collectorOf(request: SearchRequest, partitions: readonly WalkParts[]): Promise<Collector> {
     const { output } = request;
     switch (output.kind) {
       case 'rows':
-        return new RowSearch(partitions, request.isBackward, output.limit, hitMakerOf(request, output));
+        return new RowSearch(
+          partitions,
+          request.isBackward,
+          output.limit,
+          hitMakerOf(request, output),
+          request.horizonMs,
+        );
       case 'rows-by-time':
         return new TimeSearch(partitions, request, output, hitMakerOf(request, output));
       case 'context':

@@ -14,6 +14,7 @@ const namespaces = (count) => Array.from({ length: count }, (_, at) => `pods.n${
 
 function start(rules, topics = ['log', 'orders', 'pods', 'pods.shop', 'pods.bank']) {
   const rbac = new RbacDouble(rules);
+  for (const topic of topics) if (topic.startsWith('pods.')) rbac.living.add(topic.slice('pods.'.length));
   const files = {
     tokens: new Tokens([
       { token: 'file', role: 'read', topics: ['log'] },
@@ -101,6 +102,23 @@ test('a renewal repeats all rights and a few denials, so that each denial has it
   assert.deepEqual(await readable('team'), ['pods.n499']);
   for (let round = 0; round < 9; round += 1) await renew('team');
   assert.deepEqual(await readable('team'), ['pods.n400', 'pods.n499']);
+});
+
+test('namespaces that are gone cost no review until they return, and one without a topic has one', async () => {
+  const { rbac, readable, renew, permissionsOf } = start(
+    { team: ['get pods/log n7', 'get pods/log n1999', 'get pods/log late'] },
+    namespaces(2000),
+  );
+  for (let at = 1100; at < 2000; at += 1) rbac.living.delete(`n${at}`);
+  rbac.living.add('late');
+  assert.deepEqual(await readable('team'), ['pods.n7']);
+  assert.equal(rbac.asked.length, WIDE_REVIEWS + 1101);
+  assert.deepEqual((await permissionsOf('team')).namesOn('read'), ['pods.n7', 'pods.late']);
+  rbac.living.add('n1999');
+  await renew('team');
+  assert.deepEqual(await readable('team'), ['pods.n7', 'pods.n1999']);
+  rbac.rules.get('team').push('get pods/log n1000');
+  assert.ok((await readable('team', { named: ['pods.n1000'] })).includes('pods.n1000'));
 });
 
 test('a request that names a denied topic has it reviewed, within a bound', async () => {

@@ -123,10 +123,10 @@ test('pages, a group and a Kafka consumer reach the end, also after a late line'
   }
   assert.deepEqual(wordsIn(text), [...PRESENT, 'present9']);
 
-  const consume = async (token) => {
+  const consume = async (token, from = 0, below = commit) => {
     const kafka = await kafkaAs({ host: '127.0.0.1', port }, token);
     const offsets = [];
-    for (let fetchOffset = 0; fetchOffset < commit; ) {
+    for (let fetchOffset = from; fetchOffset < below; ) {
       const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }];
       const topics = [{ topic: 'pods.shop', topicId: NO_TOPIC, partitions }];
       const answer = await kafka.ask('Fetch', 12, {
@@ -147,7 +147,9 @@ test('pages, a group and a Kafka consumer reach the end, also after a late line'
   };
   assert.deepEqual(await consume('team'), [[3, 6, 7, 9], 3]);
   assert.deepEqual(await consume('platform'), [[...Array(commit).keys()], 0]);
-  assert.deepEqual(await consume('team'), [[3, 6, 7, 9], 3]);
+  // The logger has read the next batch ahead for another consumer.
+  await consume('platform', 0, 1);
+  assert.deepEqual(await consume('team', 2, 3), [[3], 3]);
 });
 
 test('open streams end when the namespace is created once more, and a namespace that is gone gives no right', async (t) => {

@@ -1,0 +1,120 @@
+// The offsets that a search must cover in each partition, and their positions in a cursor. Thousands of silent topics cost no read here.
+import { LoggerError } from '../../errors.ts';
+import { AHEAD_MS_MAX, type Positions } from '../../search/index.ts';
+import type { PartitionLog, ServedTopic } from '../../service/index.ts';
+import type { ParsedSearch } from './request.ts';
+import { newestMsIn, type Scope, tagOf } from './scope.ts';
+
+/** The offsets [low, high) of one partition. */
+export interface Extent {
+  readonly topic: ServedTopic;
+  readonly partition: PartitionLog;
+  /** These two are as of the start of the search. No record has a later log time. */
+  readonly commit: number;
+  readonly lastMs: number;
+  low: number;
+  high: number;
+}
+
+export interface Extents {
+  readonly all: readonly Extent[];
+  /** The log time of the newest record, if cursors need a mark. Then `all` omits topics that have nothing to search. */
+  readonly newestMs: number | null;
+}
+
+/** A cursor lists up to so many partitions, in the form that 0.5.0 reads. That release cannot have more. */
+export const LISTED_MAX = 511;
+
+/** A topic that only a prefix selects may be deleted during the search, which goes on without it. */
+export const mayVanish = (scope: Scope, { name }: ServedTopic): boolean =>
+  'patterns' in scope && !scope.patterns.includes(name);
+
+/** All committed records, at one moment. */
+function committedIn({ topics }: Scope, only?: number): Extents {
+  const isMarked = topics.reduce((sum, { partitions }) => sum + partitions.length, 0) > LISTED_MAX;
+  const newestMs = isMarked ? newestMsIn(topics) : null;
+  const all: Extent[] = [];
+  for (const topic of topics)
+    for (const partition of only === undefined ? topic.partitions : [topic.partition(only)]) {
+      const { first, commit } = partition.offsets;
+      const lastMs = Math.min(partition.lastLogMs, newestMs ?? Number.MAX_SAFE_INTEGER);
+      all.push({ topic, partition, commit, lastMs, low: first, high: commit });
+    }
+  return { all, newestMs };
+}
+
+/** With a mark, only the topics for which `isListed` holds in some partition. */
+export function positionsOf(
+  all: readonly Extent[],
+  offsetOf: (extent: Extent, at: number) => number,
+  mark?: { readonly markMs: number; readonly isListed: (extent: Extent, at: number) => boolean },
+): Map<number, number[]> & Positions {
+  const listed = mark && new Set(all.filter(mark.isListed).map(({ topic }) => topic));
+  const positions = new Map<number, number[]>();
+  for (const [at, extent] of all.entries()) {
+    if (listed?.has(extent.topic) === false) continue;
+    const ofTopic = positions.get(tagOf(extent.topic)) ?? [];
+    ofTopic[extent.partition.index] = offsetOf(extent, at);
+    positions.set(tagOf(extent.topic), ofTopic);
+  }
+  return mark ? Object.assign(positions, { markMs: mark.markMs }) : positions;
+}
+
+/** The commits. More records may get the newest log time, so the mark alone does not do for the topics that have it. */
+export const endsOf = ({ all, newestMs: markMs }: Extents): Positions =>
+  positionsOf(
+    all,
+    ({ commit }) => commit,
+    markMs === null ? undefined : { markMs, isListed: ({ lastMs }) => lastMs >= markMs },
+  );
+
+export const nowOf = (scope: Scope): Positions => endsOf(committedIn(scope));
+
+/** Rejects with LoggerError: not-ready, unknown-topic, offset-out-of-range. */
+export async function extentsOf(scope: Scope, parsed: ParsedSearch): Promise<Extents> {
+  const { output, isBackward, sinceMs, positions } = parsed;
+  const unlessVanished = (topic: ServedTopic) => (error: unknown) => {
+    if (error instanceof LoggerError && error.code === 'unknown-topic' && mayVanish(scope, topic)) return 0;
+    throw error;
+  };
+  const listedOf = (topic: ServedTopic) => positions?.get(tagOf(topic));
+  for (const topic of scope.topics)
+    if (listedOf(topic)) await requireReached(topic, listedOf(topic) ?? []).catch(unlessVanished(topic));
+  for (const [at, topic] of scope.topics.entries())
+    if (at === 0 || !mayVanish(scope, topic)) await requireReached(topic, []).catch(unlessVanished(topic));
+  const { all, newestMs } = committedIn(scope, parsed.partition);
+  const isUpperEnd = isBackward || output.kind === 'rows-by-time';
+  const markMs = positions?.markMs;
+  for (const extent of all) {
+    const { topic, partition, commit, lastMs } = extent;
+    const isTooOld = scope.topics.length > 1 && lastMs + AHEAD_MS_MAX < sinceMs;
+    let position = positions === null ? null : (listedOf(topic)?.[partition.index] ?? 0);
+    if (markMs !== undefined && !listedOf(topic))
+      position =
+        lastMs < markMs || isTooOld
+          ? commit
+          : Math.min(commit, await partition.offsetAt(markMs).catch(unlessVanished(topic)));
+    if (position !== null && isUpperEnd) extent.high = position;
+    else if (position !== null) extent.low = Math.max(extent.low, position);
+    // This spares the bucket. What is on the volume gets an index.
+    const canSkip = !isBackward && (isUpperEnd || position === null) && sinceMs > AHEAD_MS_MAX;
+    if (isTooOld) extent.low = Math.max(extent.low, extent.high);
+    else if (canSkip && extent.low < partition.localFirst)
+      extent.low = Math.max(
+        extent.low,
+        await partition.offsetAt(sinceMs - AHEAD_MS_MAX).catch(unlessVanished(topic)),
+      );
+  }
+  if (newestMs === null)
+    return { all: all.toSorted((one, other) => tagOf(one.topic) - tagOf(other.topic)), newestMs };
+  const isNeeded = ({ topic, low, high, lastMs }: Extent): boolean =>
+    low < high || lastMs >= newestMs || topic.partitions.length > 1 || listedOf(topic) !== undefined;
+  return { all: all.filter(isNeeded), newestMs };
+}
+
+async function requireReached(topic: ServedTopic, offsets: readonly number[]): Promise<void> {
+  for (const [index, offset] of offsets.entries()) await topic.partitions[index]?.requireReached(offset);
+  topic.partition(0).requireCurrentCommit();
+  if (offsets.length > topic.partitions.length)
+    throw new LoggerError('not-ready', 'this logger does not know all partitions of the cursor yet');
+}

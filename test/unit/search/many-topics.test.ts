@@ -1,0 +1,91 @@
+// Searches of more topics than a cursor can list, against a naive scan.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decodeCursor } from '../../../src/search/index.ts';
+import { loggerOf, rows } from '../../support/search-engine.ts';
+import { ModelTopic, START_MS } from '../../support/search-model.ts';
+
+const DAY_MS = 86_400_000;
+const BY_TIME = { kind: 'rows-by-time', after: null };
+
+/** 520 topics, of which 300 have lines: some over weeks, and some in the same millisecond. */
+function world() {
+  const topics = Array.from({ length: 520 }, (_, at) => new ModelTopic(at === 7 ? 2 : 1, `t${at}`));
+  const written = [];
+  let logMs = START_MS;
+  const write = (at, laterMs) => {
+    logMs += laterMs;
+    const value = `${written.length % 5 === 0 ? 'rare' : 'usual'} ${written.length}`;
+    topics[at].partitions
+      .at(written.length % 3 === 0 ? -1 : 0)
+      .append({ records: [{ value }], codec: 'none' }, logMs);
+    written.push({ value, logMs });
+  };
+  for (let at = 0; at < 300; at += 1) write(at, at % 3 === 0 ? DAY_MS / 4 : 0);
+  for (let at = 0; at < 100; at += 1) write((7 * at) % 40, at % 4 === 0 ? 1 : 0);
+  const logger = loggerOf(topics);
+  const opened = [];
+  const { open } = logger;
+  logger.open = (request) => {
+    opened.push(request.ranges.length);
+    return open(request);
+  };
+  const search = async (request, text) => {
+    const cursor = text && decodeCursor(logger.scope, text);
+    const output = { ...request.output, ...(cursor?.byTime && { after: cursor.byTime.after }) };
+    const end = await logger.search({ ...request, ...cursor, output });
+    assert.ok(end.cursor.length < 150 && end.follow.length < 150, end.cursor);
+    return { ...end, values: end.hits.map(({ members }) => JSON.parse(`{${members}}`).message) };
+  };
+  return { logger, written, write, opened, search, [Symbol.dispose]: logger[Symbol.dispose] };
+}
+
+for (const [name, kind, isBackward] of [
+  ['newest', {}, true],
+  ['oldest', {}, false],
+  ['newest by time', BY_TIME, true],
+  ['oldest by time', BY_TIME, false],
+])
+  test(`the pages of the ${name} and what follows them have each match once, with short cursors`, async () => {
+    using all = world();
+    const { written, write, search } = all;
+    const request = { query: 'rare', isBackward, output: { ...rows(27), ...kind } };
+    let page = await search(request);
+    let { follow } = page;
+    const found = [...page.values];
+    for (const at of [519, 3, 299, 7, 400, 12]) write(at, 1);
+    while (!page.isComplete) {
+      page = await search(request, page.cursor);
+      found.push(...page.values);
+    }
+    const timesMs = found.map((one) => written.find(({ value }) => value === one).logMs);
+    assert.deepEqual(
+      timesMs,
+      timesMs.toSorted((a, b) => (isBackward ? b - a : a - b)),
+    );
+    if (name === 'oldest') ({ follow } = page);
+    for (let round = 0; round < 2; round += 1) {
+      page = await search({ query: 'rare', output: rows(100) }, follow);
+      found.push(...page.values);
+      ({ follow } = page);
+      // In the millisecond of the cursor.
+      for (const at of round === 0 ? [1, 2, 500, 501, 502] : []) write(at, 0);
+    }
+    const due = written.map(({ value }) => value).filter((one) => one.startsWith('rare'));
+    assert.deepEqual(found.sort(), due.sort());
+  });
+
+test('topics that have been silent are opened only if the search needs them', async () => {
+  using all = world();
+  const { written, opened, search } = all;
+  await search({ query: '', output: rows(100) });
+  await search({ query: '', output: { ...rows(100), ...BY_TIME } });
+  const counts = { kind: 'counts', buckets: 1, span: [] };
+  const { matches } = await search({ query: '', output: counts, sinceMs: written.at(-100).logMs });
+  assert.equal(matches, 100);
+  assert.deepEqual(opened.splice(0), [128, 128, 53]);
+  for (const kind of [{}, BY_TIME]) {
+    const { values, isComplete } = await search({ query: '"usual 51"', output: { ...rows(9), ...kind } });
+    assert.deepEqual([values, isComplete, opened.splice(0)], [['usual 51'], true, [128, 301]]);
+  }
+});
