@@ -113,6 +113,13 @@ const PARTITION: FieldsOf<SavedPartition> = {
   extents: areExtents,
 };
 
+const indexes = new WeakMap<Backup['partitions'], ReadonlyMap<string, SavedPartition>>();
+
+export function partitionIn({ partitions }: Backup, id: string): SavedPartition | undefined {
+  if (!indexes.has(partitions)) indexes.set(partitions, new Map(partitions.map((one) => [one.id, one])));
+  return indexes.get(partitions)?.get(id);
+}
+
 export const encodeBackup = ({ partitions, ...head }: Backup): Buffer | Promise<Buffer> =>
   inTurns(writing([{ ...head, partitions: partitions.length }, ...partitions]));
 

@@ -4,8 +4,8 @@ import { isMerged, unmerged } from '../batch/merged.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
 import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
 import { queueOf } from '../lib/queues.ts';
-import type { OffsetSpan as Span } from '../log/index.ts';
-import { type Backup, readBackup, type SavedPartition } from './backup.ts';
+import { PARTITIONS_MAX, type OffsetSpan as Span } from '../log/index.ts';
+import { type Backup, partitionIn, readBackup, type SavedPartition } from './backup.ts';
 import { baseAt, batchesBetween } from './blocks.ts';
 import {
   blockAt,
@@ -25,7 +25,7 @@ const ENTRY_BYTES = 4096;
 const AHEAD_BYTES = 4 * 1024 * 1024;
 const AHEAD_BLOCKS = 8;
 const ENDS_MAX = 1024;
-const FOUND_MAX = 1024;
+const FOUND_MAX = 2 * PARTITIONS_MAX;
 const FETCHES_MAX = 1024;
 
 /** Where a backup is. */
@@ -95,7 +95,7 @@ export class Reader {
   async #open(pointer: Pointer, id: string): Promise<Opened | null> {
     const loaded = this.backup(pointer);
     const backup = await (this.#last?.hasArrived ? loaded : this.#silence.wait(loaded));
-    const saved = backup.partitions.find((partition) => partition.id === id);
+    const saved = partitionIn(backup, id);
     if (saved === undefined) return null;
     const objects = new Objects(this.#stores, pointer.url, backup);
     return {

@@ -159,7 +159,7 @@ async function tidyAll(all: readonly Saving[], parts: SaveParts): Promise<void> 
   for (let at = 0; at < untidy.length; at += TIDIED_AT_ONCE) {
     parts.assertWanted();
     const group = untidy.slice(at, at + TIDIED_AT_ONCE).map(async (saving) => {
-      saving.extents = await tidy(saving.partition.id, saving.extents, parts);
+      saving.extents = await tidy(saving.partition.id, saving.extents, parts, parts.cut.timeMs);
     });
     await Promise.all(group);
   }

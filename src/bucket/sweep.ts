@@ -1,7 +1,7 @@
 // Deletes what no backup needs any more, in the log's own folder only. All backups from a committed one on, the horizon, are kept. Each
 // of them names only objects of the horizon and objects with a later stamp. So it is enough to walk the horizon, and a deposed
 // leader may finish its sweep (docs/internals/proofs.md).
-import { type Backup, type Milestone, readBackup } from './backup.ts';
+import { type Backup, type Milestone, partitionIn, readBackup } from './backup.ts';
 import { collectKeys, type ReadList } from './extents.ts';
 import { backupsIn } from './find.ts';
 import { copyKeyOf, folderOf, isShared, partitionFolder, sharedFolder, stampOf } from './keys.ts';
@@ -95,9 +95,9 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
   for await (const name of store.list(`${folder}/partitions/`))
     if (name.endsWith('/')) ids.add(name.slice(0, -1));
   for (const id of ids)
-    await sweepFolder(partitionFolder(folder, id), async ({ partitions }, list) => {
+    await sweepFolder(partitionFolder(folder, id), async (backup, list) => {
       const keys = new Set<string>();
-      await collectKeys(partitions.find((saved) => saved.id === id)?.extents ?? [], list, keys);
+      await collectKeys(partitionIn(backup, id)?.extents ?? [], list, keys);
       return keys;
     });
   // The folders that a restored log began with are not listed. One read of each shows if somebody has deleted it.

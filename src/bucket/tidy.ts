@@ -14,12 +14,17 @@ const SHARED_MAX = 16;
 const SHARED_MAX_MS = 24 * 60 * 60 * 1000;
 const ROOTS_MAX = 32;
 const INDEX_EXTENTS = 16;
+/** Every backup repeats the roots of every partition, and thousands may be silent. */
+const SILENT_ROOTS_MAX = 4;
+
+const rootsMaxOf = (extents: readonly Extent[], nowMs: number): number =>
+  extents.every(({ timeMs }) => timeMs < nowMs - SHARED_MAX_MS) ? SILENT_ROOTS_MAX : ROOTS_MAX;
 
 export function isUntidy(extents: readonly Extent[], nowMs: number): boolean {
   const shared = extents.filter(({ key }) => isShared(key));
   return (
     shared.length >= SHARED_MAX ||
-    extents.length - shared.length > ROOTS_MAX ||
+    extents.length - shared.length > rootsMaxOf(extents, nowMs) ||
     shared.some(({ timeMs }) => timeMs < nowMs - SHARED_MAX_MS)
   );
 }
@@ -36,6 +41,7 @@ export async function tidy(
   id: string,
   extents: readonly Extent[],
   { objects, uploads, onDamage }: TidyParts,
+  nowMs = 0,
 ): Promise<Extent[]> {
   const read = (block: Extent): Promise<Buffer | null> =>
     objects.read(block).catch((error: unknown) => {
@@ -57,8 +63,8 @@ export async function tidy(
       roots.push(await uploads.own(id, blocks.list));
     }
   }
-  while (roots.length > ROOTS_MAX) {
-    const at = shallowest(roots);
+  while (roots.length > rootsMaxOf(extents, nowMs)) {
+    const at = Math.max(0, shallowest(roots));
     roots.splice(at, INDEX_EXTENTS, await uploads.index(id, roots.slice(at, at + INDEX_EXTENTS)));
   }
   return roots;

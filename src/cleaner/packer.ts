@@ -64,7 +64,8 @@ export class Packer {
   get #hasFewPacks(): boolean {
     const { committed } = this.#parts.log.tables;
     let count = 0;
-    for (const place of committed.places()) count += committed.packs.of(place).packs.length;
+    // A partition's first pack cannot be saved by larger ones.
+    for (const place of committed.places()) count += Math.max(0, committed.packs.of(place).packs.length - 1);
     return count < PACKS_WANTED_MAX;
   }
 

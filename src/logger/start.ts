@@ -335,7 +335,7 @@ async function serve(
     { dataDir: config.dataDir, log: opened.log, service, transport, instruments, out },
     stack,
   );
-  storage.getsLines = (id) => searches.linesTopics.includes(id ?? service.topics.default.topicId);
+  storage.getsLines = (id) => searches.getsLines(id ?? service.topics.default.topicId);
   const api = apiOf(context, { service, searches, backups, audit }, access);
   createGauges(instruments, {
     log: opened.log,

@@ -17,6 +17,7 @@ import {
 } from '../cleaner/index.ts';
 import { LoggerError, messageOf } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
+import { spacedOut } from '../lib/periodic.ts';
 import { type Job, Runner } from '../lib/runner.ts';
 import { type DurableLog, FORMAT } from '../log/index.ts';
 import { Appends, type AppendsParts } from '../service/index.ts';
@@ -43,6 +44,9 @@ const VARIABLES: Readonly<Record<keyof Retention, string>> = {
   historyMs: 'DLOG_BUCKET_HISTORY_MS',
 };
 
+/** Once clients have appended this much, no round over all partitions is left out. */
+const URGENT_BYTES = 8 * 1024 * 1024;
+
 export class Storage {
   readonly #parts: StorageParts;
   readonly runner: Runner;
@@ -51,6 +55,7 @@ export class Storage {
   /** Set once searching has started, which keeps track of that. */
   getsLines: MergeOrder['getsLines'] = () => false;
   #explained = '';
+  #appendedBytes = 0;
 
   constructor(parts: StorageParts, ending: AbortSignal) {
     const { log, replicated, clock, report, sizes = DEFAULT_SIZES } = parts;
@@ -60,6 +65,7 @@ export class Storage {
       lackOfRoom: (...append) => this.cleaner.lackOfRoom(...append),
       onAppended: (records, bytes) => {
         this.cleaner.noteAppend(bytes);
+        this.#appendedBytes += bytes;
         parts.onAppended(records, bytes);
       },
     });
@@ -112,14 +118,28 @@ export class Storage {
     const { cleaner, retention } = this;
     return [
       { name: 'Removing old segments', everyMs, work: () => this.#retain() },
-      { name: 'Expiry', everyMs, work: () => cleaner.expire(retention()) },
-      { name: 'Expiry in the bucket', everyMs, work: () => cleaner.expireSaved(retention()) },
-      { name: 'Reclaiming space', everyMs, work: () => cleaner.reclaim(retention()) },
-      { name: 'Compaction', everyMs, work: () => cleaner.compact(retention()) },
-      { name: 'Merging', everyMs, work: () => this.#merge() },
+      { name: 'Expiry', everyMs, work: this.#overAll(() => cleaner.expire(retention())) },
+      { name: 'Expiry in the bucket', everyMs, work: this.#overAll(() => cleaner.expireSaved(retention())) },
+      { name: 'Reclaiming space', everyMs, work: this.#overAll(() => cleaner.reclaim(retention())) },
+      { name: 'Compaction', everyMs, work: this.#overAll(() => cleaner.compact(retention())) },
+      { name: 'Merging', everyMs, work: this.#overAll(() => this.#merge()) },
       { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
       { name: 'Comparing the retention', everyMs, work: async () => this.#explain() },
     ];
+  }
+
+  /** For a job that looks at every partition. Thousands may be silent, so it runs less often unless space is at stake. */
+  #overAll(work: () => Promise<void>): Job['work'] {
+    const { log } = this.#parts;
+    let beforeBytes = 0;
+    return spacedOut(
+      () => log.tables.committed.partitionCount,
+      () => {
+        beforeBytes = this.#appendedBytes;
+        return work();
+      },
+      () => log.isTight || this.#appendedBytes - beforeBytes >= URGENT_BYTES,
+    );
   }
 
   #retain(): Promise<void> {

@@ -3,7 +3,7 @@
 import { messageOf } from '../errors.ts';
 import type { Kubernetes } from '../kubernetes/index.ts';
 import { watchFitness } from '../leadership/index.ts';
-import { everySecond } from '../lib/periodic.ts';
+import { everySecond, spacedOut } from '../lib/periodic.ts';
 import { infoOf, keepTopics, type Service } from '../service/index.ts';
 import type { Agreements } from './agreements/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
@@ -63,14 +63,17 @@ export function keepUp(
     const onChange = (topic: string, text: string): void =>
       out.info({ event: 'declared-topic', topic }, text);
     everySecond(
-      async () => {
-        const topics = agreedTopics(config, declare);
-        const { waiting } = await topics.catch(() => ({ waiting: [] }));
-        const found = await keepTopics(async () => (await topics).agreed, service, onChange);
-        const isWaiting = waiting.length > 0 && service.cluster.leadership().leading;
-        const wait = `${waiting.join(', ')}: a majority of the members must declare the same settings`;
-        obstacles = isWaiting ? [wait, ...found] : found;
-      },
+      spacedOut(
+        () => (replicated.role.kind === 'leader' ? opened.log.tables.committed.partitionCount : 0),
+        async () => {
+          const topics = agreedTopics(config, declare);
+          const { waiting } = await topics.catch(() => ({ waiting: [] }));
+          const found = await keepTopics(async () => (await topics).agreed, service, onChange);
+          const isWaiting = waiting.length > 0 && service.cluster.leadership().leading;
+          const wait = `${waiting.join(', ')}: a majority of the members must declare the same settings`;
+          obstacles = isWaiting ? [wait, ...found] : found;
+        },
+      ),
       logged('error', 'Declared topics cannot be applied'),
       signal,
     );

@@ -8,7 +8,7 @@ import { Routing } from './routing.ts';
 import { TopicChanges, type TopicChangesParts } from './topic-changes.ts';
 import { CommittedTopics, type TopicsParts } from './topics.ts';
 import type { CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } from './types.ts';
-import { Usage } from './usage.ts';
+import { Usage, watchedOf } from './usage.ts';
 
 export type ServedTopicsParts = TopicsParts &
   AnnounceParts &
@@ -26,6 +26,7 @@ export class ServedTopics extends CommittedTopics implements Topics {
   readonly #autoCreation: AutoCreation;
   readonly #routing: Routing;
   readonly #usage: Usage;
+  readonly #watchedUsage: Usage;
 
   constructor(parts: ServedTopicsParts) {
     super(parts);
@@ -38,7 +39,8 @@ export class ServedTopics extends CommittedTopics implements Topics {
     this.#announce = announcing(parts);
     this.#autoCreation = new AutoCreation(parts, this);
     this.#routing = new Routing(parts, this);
-    this.#usage = new Usage(parts, this);
+    this.#usage = new Usage(parts, () => this.all);
+    this.#watchedUsage = new Usage(parts, () => watchedOf(this.all));
   }
 
   get defaultPartitions(): number {
@@ -83,6 +85,10 @@ export class ServedTopics extends CommittedTopics implements Topics {
 
   usage(): ReturnType<Topics['usage']> {
     return this.#usage.read();
+  }
+
+  watchedUsage(): ReturnType<Topics['usage']> {
+    return this.#watchedUsage.read();
   }
 
   renameDefault(to: string): Promise<void> {

@@ -313,7 +313,9 @@ export interface Topics {
     options?: Validation & ByPattern & { readonly replace?: boolean },
   ): Promise<void>;
   /** Figures that are a few seconds old, so a new topic has none. Does not reject. */
-  usage(): Promise<{ get(topic: ServedTopic): TopicUsage | undefined }>;
+  usage(): Promise<ReadonlyMap<ServedTopic, TopicUsage>>;
+  /** The same for a bounded number of the topics in budgets: those that were appended to last. */
+  watchedUsage(): ReturnType<Topics['usage']>;
   readonly autoCreates: boolean;
   /** Of a topic that is created automatically, or by a Kafka client that leaves the number to the cluster. */
   readonly defaultPartitions: number;

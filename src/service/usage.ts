@@ -17,16 +17,31 @@ export interface UsageParts {
   readonly clock: Pick<Clock, 'now' | 'after'>;
 }
 
+/** Each has three series in the metrics. */
+export const WATCHED_MAX = 1024;
+
+/** The topics in budgets that were appended to last. */
+export function watchedOf(topics: readonly ServedTopic[]): ServedTopic[] {
+  const lastMsOf = ({ partitions }: ServedTopic): number =>
+    Math.min(Number.MAX_VALUE, Math.max(...partitions.map(({ lastLogMs }) => lastLogMs)));
+  const budgeted = topics.filter(({ settings }) => (settings.budgetBytes ?? settings.budgetTopic) !== null);
+  const timed = budgeted.map((topic) => ({ topic, lastMs: lastMsOf(topic) }));
+  return timed
+    .sort((one, other) => other.lastMs - one.lastMs)
+    .slice(0, WATCHED_MAX)
+    .map(({ topic }) => topic);
+}
+
 export class Usage {
   readonly #parts: UsageParts;
-  readonly #topics: Pick<Topics, 'all'>;
-  readonly #figures = new WeakMap<ServedTopic, TopicUsage>();
+  readonly #topics: () => readonly ServedTopic[];
+  readonly #figures = new Map<ServedTopic, TopicUsage>();
   readonly #oldest = new WeakMap<PartitionLog, { readonly first: number; readonly timeMs: number }>();
   #ready = Promise.resolve();
   /** Infinity during a measurement. */
   #staleAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: UsageParts, topics: Pick<Topics, 'all'>) {
+  constructor(parts: UsageParts, topics: () => readonly ServedTopic[]) {
     this.#parts = parts;
     this.#topics = topics;
   }
@@ -44,8 +59,10 @@ export class Usage {
 
   async #measureAll(): Promise<void> {
     this.#staleAtMs = Number.POSITIVE_INFINITY;
+    const topics = new Set(this.#topics());
+    for (const topic of this.#figures.keys()) if (!topics.has(topic)) this.#figures.delete(topic);
     // A topic that is being deleted, or has not reached this logger yet, has no figures.
-    for (const topic of this.#topics.all) await this.#measure(topic).catch(() => this.#figures.delete(topic));
+    for (const topic of topics) await this.#measure(topic).catch(() => this.#figures.delete(topic));
     this.#staleAtMs = this.#parts.clock.now() + FRESH_MS;
   }
 
@@ -75,6 +92,7 @@ export class Usage {
 
   async #rateOf(partition: PartitionLog, oldestMs: number | null): Promise<number> {
     const nowMs = Math.floor(this.#parts.replicated.time.now());
+    if (partition.lastLogMs < nowMs - RATE_PERIOD_MS) return 0;
     const from = await partition.offsetAt(Math.max(0, nowMs - RATE_PERIOD_MS));
     const { first, commit } = partition.offsets;
     // A flood may have lost records of this very period.

@@ -1,5 +1,7 @@
 // What the cleaner must know of the segments: where they end, and how many bytes of them belong to a partition. Packs do not count here.
 
+import { binarySearch } from '../../lib/binary-search.ts';
+import { loopShare } from '../../lib/loop-share.ts';
 import { DEFAULT_TOPIC } from '../format/commands.ts';
 import type { Content } from '../segments/content.ts';
 import type { LogReader } from '../segments/reader.ts';
@@ -7,6 +9,8 @@ import type { Segment } from '../segments/segments.ts';
 import { TopicRuns } from '../segments/topic-runs.ts';
 import type { LogLayout, LogOffset, PartitionPlace, SegmentSpan, TopicOffset } from '../types.ts';
 import { startIn, type UnpackedReader } from './unpacked-reader.ts';
+
+const MANY_PARTITIONS = 1024;
 
 export interface LayoutParts {
   readonly content: Content;
@@ -45,14 +49,21 @@ export class Layout implements LogLayout {
     }));
   }
 
-  bytesFrom(partition: PartitionPlace, from: TopicOffset): Promise<Map<LogOffset, number>> {
+  async bytesFrom(partition: PartitionPlace, from: TopicOffset): Promise<Map<LogOffset, number>> {
     const { content, reader } = this.#parts;
-    return reader.attempt(async () => {
+    // Callers measure all partitions in a row, which mostly needs no read, and appends would wait for the whole pass.
+    if (content.tables.topics.atEnd.partitionCount > MANY_PARTITIONS && loopShare.spent())
+      await loopShare.turn();
+    return await reader.attempt(async () => {
       const sizes = new Map<LogOffset, number>();
       const { list } = content.segments;
-      for (const [at, segment] of list.entries()) {
-        const next = list[at + 1];
+      // A silent partition is in few segments, and there may be thousands of such partitions.
+      const lowest = Math.max(from, startIn(list[0] as Segment, partition));
+      const after = binarySearch(list.length, (at) => startIn(list[at] as Segment, partition) > lowest);
+      for (let at = after - 1; at < list.length; at += 1) {
+        const [segment, next] = [list[at] as Segment, list[at + 1]];
         const start = startIn(segment, partition);
+        if (Math.max(start, from) >= content.tables.topics.endOf(partition.number)) break;
         const end = next ? startIn(next, partition) : content.tables.topics.endOf(partition.number);
         if (end <= Math.max(start, from)) continue;
         const totalBytes = this.#totals.get(segment)?.get(partition.number);

@@ -25,8 +25,17 @@ export const withPartitions = (topic: Topic, places: readonly PartitionPlace[]):
   partitions: [...topic.partitions, ...placed(topic.id, places, topic.partitions.length)],
 });
 
+let last: { readonly key: string; readonly settings: TopicSettings } | null = null;
+
+/** The topics of namespaces follow each other with equal settings, and share one object. */
+function sharedSettings(...given: Parameters<typeof settingsOf>): TopicSettings {
+  const key = JSON.stringify(given);
+  if (last?.key !== key) last = { key, settings: settingsOf(...given) };
+  return last.settings;
+}
+
 export const configured = (former: TopicSettings, changes: SettingPairs, replace = false): TopicSettings =>
-  settingsOf(
+  sharedSettings(
     withChanges(replace ? {} : former.given, Object.fromEntries(changes)),
     former.defaultTimestampType,
     former.hasHadCreateTime,
@@ -51,7 +60,7 @@ export const restoredSettings = ({
   createTime,
   hasHadCreateTime,
 }: SavedSettings): TopicSettings =>
-  settingsOf(settings, createTime ? 'CreateTime' : 'LogAppendTime', hasHadCreateTime);
+  sharedSettings(settings, createTime ? 'CreateTime' : 'LogAppendTime', hasHadCreateTime);
 
 interface SavedEnd {
   readonly end: number;

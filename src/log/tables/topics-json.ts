@@ -1,7 +1,9 @@
 // The topics and groups of a snapshot as JSON. The groups, which come last, can be 20 MB, so they are written and parsed in pieces.
 // The bytes are those of JSON.stringify. A table of the usual size is one piece, and never waits for a turn of the event loop.
 
+import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Steps } from '../../lib/turns.ts';
+import { FORMAT } from '../format/levels.ts';
 import { TopicTable } from './topic-table.ts';
 
 const PIECE_BYTES = 128 * 1024;
@@ -9,11 +11,33 @@ const PIECE_BYTES = 128 * 1024;
 const GROUPS_BEGIN = ',"groups":[';
 const LAST_FIELD_OF_GROUP = ',"idleSinceMs":';
 const END = ']}';
+/** Far above what the limits of topics, packs and groups allow. */
+const JSON_MAX_BYTES = 256 * 1024 * 1024;
 
 /** The JSON is that of the table at the call, whenever the steps run. */
 export function encodeTopics(topics: TopicTable): Steps<Buffer[]> {
   const start = JSON.stringify({ ...topics.toJSON(), groups: [] }).slice(0, -END.length);
-  return withGroups(start, topics.groups.saved());
+  const json = withGroups(start, topics.groups.saved());
+  return topics.format < FORMAT.namespaces ? json : zipped(json);
+}
+
+/** Each segment and each backup has a snapshot, and 10,000 topics are 5 MB of JSON. Pieces of gzip, one after the other, are gzip too. */
+function* zipped(encoding: Steps<Buffer[]>): Steps<Buffer[]> {
+  const pieces: Buffer[] = [];
+  for (const json of yield* encoding)
+    for (let at = 0; at < json.length; at += PIECE_BYTES) {
+      if (pieces.length > 0) yield;
+      pieces.push(gzipSync(json.subarray(at, at + PIECE_BYTES), { level: 1 }));
+    }
+  return pieces;
+}
+
+function unzipped(bytes: Buffer): Buffer | null {
+  try {
+    return gunzipSync(bytes, { maxOutputLength: JSON_MAX_BYTES });
+  } catch {
+    return null;
+  }
 }
 
 function* withGroups(start: string, groups: Iterable<object>): Steps<Buffer[]> {
@@ -32,7 +56,9 @@ function* withGroups(start: string, groups: Iterable<object>): Steps<Buffer[]> {
 }
 
 /** Null if the JSON is invalid. */
-export function* decodeTopics(json: Buffer, version: number): Steps<TopicTable | null> {
+export function* decodeTopics(bytes: Buffer, version: number): Steps<TopicTable | null> {
+  const json = version < FORMAT.namespaces ? bytes : unzipped(bytes);
+  if (json === null) return null;
   try {
     if (json.length <= PIECE_BYTES) return TopicTable.fromJSON(json.toString(), version);
     const end = json.length - END.length;

@@ -47,24 +47,24 @@ export function cleaningMetrics(
   );
 }
 
-/** Only the leader has them, since there may be hundreds of topics. */
+/** Only the leader has them, since there may be thousands of topics. */
 export function budgetMetrics({ read, readEach }: Instruments, { topics, cluster }: LoggerService): void {
   read('topics_exhausted', '1 while new namespaces get no topic, because too few partitions are left', () =>
     bit(namespaceShortageOf(topics) !== null),
   );
   const gauge = (name: string, help: string, read: (usage: TopicUsage) => number | null): void => {
-    readEach(name, `On the leader, for each topic in a budget: ${help}`, ['topic'], async () => {
-      const shown = topics.all.filter(
-        ({ settings }) => (settings.budgetBytes ?? settings.budgetTopic) !== null,
-      );
-      if (shown.length === 0 || !cluster.leadership().leading) return [];
-      const figures = await topics.usage();
-      return shown.flatMap((topic) => {
-        const usage = figures.get(topic);
-        const value = usage ? read(usage) : null;
-        return value === null ? [] : [[topic.name, value] as const];
-      });
-    });
+    readEach(
+      name,
+      `On the leader, for the 1,024 topics in budgets that were appended to last: ${help}`,
+      ['topic'],
+      async () => {
+        if (!cluster.leadership().leading) return [];
+        return [...(await topics.watchedUsage())].flatMap(([topic, usage]) => {
+          const value = read(usage);
+          return value === null ? [] : [[topic.name, value] as const];
+        });
+      },
+    );
   };
   gauge('topic_stored_bytes', 'size of its records on the volume', ({ storedBytes }) => storedBytes);
   gauge(

@@ -30,12 +30,14 @@ interface Served extends Indexed {
 
 /** The work on one update. */
 interface Pass {
-  /** The wanted partitions. */
-  readonly served: Served[];
+  /** The wanted partitions, without those that are found to need no block. */
+  served: Served[];
   /** These wait for the next update. */
   readonly failed: Set<PartitionState>;
   problem: string | null;
 }
+
+const needsBlocks = (indexed: Indexed): boolean => lagOf(indexed) > 0 || !indexed.index.fetched.isEmpty;
 
 function noteFailure(pass: Pass, partition: PartitionState, error: unknown): void {
   pass.failed.add(partition);
@@ -49,6 +51,10 @@ export class Indexer {
   /** For how many updates a few new records have waited. */
   readonly #waited = new WeakMap<PartitionIndex, number>();
   #latest: IndexUpdate | null = null;
+  /** The updates that wait for a pass, from the last whole one on. */
+  #waiting: IndexUpdate[] = [];
+  /** Those of the last pass. A partial update continues with them. */
+  #served: Served[] = [];
   #working: Promise<void> | null = null;
   #state = { lag: 0, isIndexing: false, problem: null as string | null };
 
@@ -69,6 +75,7 @@ export class Indexer {
   /** Resolves when nothing more is due. Does not reject. */
   updateIndex(update: IndexUpdate): Promise<void> {
     this.#latest = update;
+    this.#waiting = update.isPartial ? [...this.#waiting, update] : [update];
     this.#working ??= this.#work().finally(() => {
       this.#working = null;
     });
@@ -78,7 +85,7 @@ export class Indexer {
   async #work(): Promise<void> {
     for (let update: IndexUpdate | null = null; update !== this.#latest; ) {
       update = this.#latest as IndexUpdate;
-      const pass = await this.#begin(update);
+      const pass = await this.#begin(this.#waiting.splice(0));
       const lag = (): number => pass.served.reduce((sum, one) => sum + lagOf(one), 0);
       this.#state = { ...this.#state, lag: lag() };
       await this.#writeShort(pass);
@@ -86,22 +93,28 @@ export class Indexer {
         const written = [await this.#writeNewest(pass), await this.#writeOlder(pass)];
         // Last, so that no other record waits for a bucket.
         const isIndexing = written.includes(true) || (await this.#writeFetched(pass));
+        this.#served = pass.served = pass.served.filter(needsBlocks);
         this.#state = { lag: lag(), isIndexing, problem: pass.problem };
       } while (this.#state.isIndexing && update === this.#latest);
     }
   }
 
-  async #begin({ partitions, wanted }: IndexUpdate): Promise<Pass> {
-    const [kept, wantedIds] = [new Set(this.#indexes.prune(partitions)), new Set(wanted)];
+  async #begin(updates: readonly IndexUpdate[]): Promise<Pass> {
     const pass: Pass = { served: [], failed: new Set(), problem: null };
-    for (const partition of partitions.filter((one) => wantedIds.has(one.topicId) || kept.has(one)))
-      try {
-        const reader = new PartitionReader(this.#read, partition);
-        const index = await this.#indexes.of(partition, reader);
-        if (wantedIds.has(partition.topicId)) pass.served.push({ partition, index, reader });
-      } catch (error) {
-        noteFailure(pass, partition, error);
-      }
+    const served = new Map(updates[0]?.isPartial ? this.#served.map((one) => [one.index, one]) : []);
+    for (const { partitions, isPartial, wanted } of updates) {
+      const [kept, wantedIds] = [new Set(isPartial ? [] : this.#indexes.prune(partitions)), new Set(wanted)];
+      for (const partition of partitions.filter((one) => wantedIds.has(one.topicId) || kept.has(one)))
+        try {
+          const reader = new PartitionReader(this.#read, partition);
+          const one = { partition, index: await this.#indexes.of(partition, reader), reader };
+          if (wantedIds.has(partition.topicId) && needsBlocks(one)) served.set(one.index, one);
+          if (loopShare.spent()) await loopShare.turn();
+        } catch (error) {
+          noteFailure(pass, partition, error);
+        }
+    }
+    pass.served = [...served.values()];
     this.#makeRoom(pass);
     return pass;
   }

@@ -77,7 +77,7 @@ export class Indexes {
     for (const block of index.blocks)
       if (block.to > partition.commit || block.to <= partition.first) index.remove(block);
     try {
-      if (!(await belongsTo(index, reader))) index.removeAll();
+      if (!(await belongsTo(index, partition, reader))) index.removeAll();
     } catch (error) {
       this.#opening.delete(name);
       throw error;
@@ -110,7 +110,8 @@ export class Indexes {
     let excessBytes = Math.max(roomMinBytes - roomBytes, this.sizeBytes - SHARE_MAX * sizeBytes);
     while (excessBytes > 0) {
       const oldestMs = (index: PartitionIndex): number => index.blocks[0]?.lastLogMs ?? Number.MAX_VALUE;
-      const [index] = [...this.#opened.values()].sort((a, b) => oldestMs(a) - oldestMs(b));
+      let index: PartitionIndex | undefined;
+      for (const one of this.#opened.values()) if (!index || oldestMs(one) < oldestMs(index)) index = one;
       const block = index?.blocks[0];
       if (index === undefined || block === undefined) break;
       const beforeBytes = index.sizeBytes;
@@ -139,9 +140,15 @@ function keepOnly(directory: string, stays: (name: string) => boolean): string[]
  * The default topic has the same id in a log that was begun again. If the last indexed record still has its log time, it is the same
  * record, and so are all before it. If compaction has removed it, nothing shows that.
  */
-async function belongsTo(index: PartitionIndex, reader: PartitionReader): Promise<boolean> {
+async function belongsTo(
+  index: PartitionIndex,
+  partition: PartitionState,
+  reader: PartitionReader,
+): Promise<boolean> {
   const last = index.blocks.at(-1);
   if (last === undefined) return true;
+  // Otherwise each start would read from every silent partition, perhaps in a bucket.
+  if (last.to === partition.commit && last.lastLogMs === partition.lastLogMs) return true;
   try {
     return (await reader.logMsFrom(last.to - 1)) === last.lastLogMs;
   } catch (error) {

@@ -12,6 +12,10 @@ const SPANS_MAX = 64;
 export class Spans {
   #spans: Span[] = [];
 
+  get isEmpty(): boolean {
+    return this.#spans.length === 0;
+  }
+
   /** Removes the one that grew last. */
   take(): Span | null {
     return this.#spans.pop() ?? null;

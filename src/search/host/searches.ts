@@ -13,6 +13,7 @@ import {
   type Aggregation,
   type EngineCalls,
   type IndexState,
+  type IndexUpdate,
   type PartitionState,
   type ReadBatches,
   readingSettingsOf,
@@ -49,6 +50,10 @@ const TIMING = {
   /** After the thread has ended, only a search starts it sooner. */
   restartMs: 60_000,
 };
+/** A whole update costs both threads time for each topic, so the next one waits a tick for every this many. */
+const TOPICS_PER_TICK = 300;
+/** No log that an older logger can follow has more. */
+const TOLD_LINE_TOPICS_MAX = 510;
 const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 96, maxYoungGenerationSizeMb: 12 };
 const NO_INDEX: IndexState = { sizeBytes: 0, lag: 0, isIndexing: false, problem: null };
 
@@ -58,6 +63,8 @@ interface Thread {
   /** It has answered a call. Before that it loads its modules, which cannot hang. */
   hasStarted: boolean;
   unansweredTicks: number;
+  /** Until the next whole update. */
+  partialUpdates: number;
 }
 
 export const stateOf = (partition: PartitionLog): PartitionState => ({
@@ -69,6 +76,7 @@ export const stateOf = (partition: PartitionLog): PartitionState => ({
   gapsBelow: partition.gapsBelow,
   reading: readingSettingsOf(partition.settings.given),
   hasLargeBatches: hasLargeBatches(partition.settings),
+  lastLogMs: partition.lastLogMs,
 });
 
 export class Searches {
@@ -82,6 +90,8 @@ export class Searches {
   #lastId = 0;
   #isClosed = false;
   #index = NO_INDEX;
+  /** The latest known log time in the last update. */
+  #updatedMs = 0;
 
   constructor(options: SearchesOptions) {
     this.#options = options;
@@ -104,8 +114,19 @@ export class Searches {
     this.#options.onLinesTopic?.();
   }
 
+  getsLines(topicId: string): boolean {
+    return this.#wanted.get(topicId) === Number.POSITIVE_INFINITY;
+  }
+
+  /** For the other loggers. Since version 0.6.0 they index topics of compact lines without being told of each. */
   get linesTopics(): string[] {
-    return [...this.#wanted].flatMap(([id, untilMs]) => (Number.isFinite(untilMs) ? [] : id));
+    const { topics } = this.#options.service;
+    const ids = [...this.#wanted.keys()].filter((id) => this.getsLines(id));
+    const { line = [], json = [] } = Object.groupBy(
+      ids,
+      (id) => topics.find({ id })?.settings.otlpFormat ?? 'json',
+    );
+    return [...json, ...line.slice(0, TOLD_LINE_TOPICS_MAX)];
   }
 
   /** Rejects with LoggerError: invalid-query, search-failed, shutting-down. */
@@ -155,6 +176,7 @@ export class Searches {
       calls: new Calls<EngineCalls>(port1, { read: this.#read }),
       hasStarted: false,
       unansweredTicks: 0,
+      partialUpdates: 0,
     };
     worker.on('error', (error) => this.#end(thread, messageOf(error)));
     worker.on('exit', (code) => this.#end(thread, `exit code ${code}`));
@@ -200,9 +222,6 @@ export class Searches {
   };
 
   #tick(): void {
-    const { service, reservedBytes } = this.#options;
-    for (const [id, untilMs] of this.#wanted)
-      if (untilMs < performance.now() || service.topics.find({ id }) === undefined) this.#wanted.delete(id);
     if (this.#thread === null && (performance.now() < this.#restartAtMs || !this.#isCurrent())) return;
     const thread = this.#thread ?? this.#start();
     if (thread.unansweredTicks > 0 && !thread.hasStarted) return;
@@ -210,10 +229,7 @@ export class Searches {
     if (thread.unansweredTicks > this.#timing.hungTicks) this.#end(thread, 'it did not answer');
     if (thread.unansweredTicks > 1) return;
     if (isMemoryShort()) thread.calls.call('shrink').catch(() => {});
-    const partitions = service.topics.all.flatMap((topic) => topic.partitions.map(stateOf));
-    // A logger that catches up has no time for more.
-    const wanted = service.cluster.isFarBehind ? [] : [...this.#wanted.keys()];
-    thread.calls.call('updateIndex', { partitions, wanted, reservedBytes: reservedBytes?.() }).then(
+    thread.calls.call('updateIndex', this.#updateFor(thread)).then(
       (index) => {
         thread.hasStarted = true;
         thread.unansweredTicks = 0;
@@ -226,6 +242,35 @@ export class Searches {
       },
       () => {},
     );
+  }
+
+  #updateFor(thread: Thread): IndexUpdate {
+    const { service, reservedBytes } = this.#options;
+    const { all } = service.topics;
+    const isPartial = thread.partialUpdates > 0;
+    thread.partialUpdates = isPartial ? thread.partialUpdates - 1 : Math.floor(all.length / TOPICS_PER_TICK);
+    const nowMs = performance.now();
+    for (const [id, untilMs] of isPartial ? [] : this.#wanted)
+      if (untilMs < nowMs || service.topics.find({ id }) === undefined) this.#wanted.delete(id);
+    const sinceMs = isPartial ? this.#updatedMs : 0;
+    const partitions: PartitionState[] = [];
+    const wanted: string[] = [];
+    for (const topic of all)
+      for (const partition of topic.partitions) {
+        const { lastLogMs } = partition;
+        if (lastLogMs < sinceMs) continue;
+        if (Number.isFinite(lastLogMs)) this.#updatedMs = Math.max(this.#updatedMs, lastLogMs);
+        partitions.push(stateOf(partition));
+        if (topic.settings.otlpFormat === 'line' || this.#wanted.has(topic.topicId))
+          wanted.push(topic.topicId);
+      }
+    // A logger that catches up has no time for more.
+    return {
+      partitions,
+      isPartial,
+      wanted: service.cluster.isFarBehind ? [] : wanted,
+      reservedBytes: reservedBytes?.(),
+    };
   }
 
   /** Before that, topics and offsets may be missing, and their index would be deleted. */

@@ -36,6 +36,8 @@ export interface PartitionState {
   /** Null if the topic has none of these settings. */
   readonly reading: ReadingSettings | null;
   readonly hasLargeBatches: boolean;
+  /** See `PartitionLog`. */
+  readonly lastLogMs?: number;
 }
 
 /** As `PartitionLog.readBatches`, in one buffer. */
@@ -197,6 +199,8 @@ export interface Collector {
 export interface IndexUpdate {
   /** All that exist. The indexes of others are deleted. */
   readonly partitions: readonly PartitionState[];
+  /** Set if `partitions` and `wanted` have only those with new records. The others stay as they were. */
+  readonly isPartial?: boolean;
   /** The ids of the topics whose new records are indexed. */
   readonly wanted: readonly string[];
   /** The log refuses records when less of the volume is free. */

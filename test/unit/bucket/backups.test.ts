@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { encodeBatch, stampBatch } from '../../../src/batch/index.ts';
+import { batchesProblem, encodeBatch, stampBatch, topicOf } from '../../../src/batch/index.ts';
 import { type Backup, encodeBackup, readBackup } from '../../../src/bucket/backup.ts';
 import { collectKeys, type Extent, offsetKeeping, within } from '../../../src/bucket/extents.ts';
 import { findBackup } from '../../../src/bucket/find.ts';
@@ -10,7 +10,7 @@ import { copyKeyOf, sourceOf } from '../../../src/bucket/keys.ts';
 import { Objects } from '../../../src/bucket/objects.ts';
 import { Reader } from '../../../src/bucket/reader.ts';
 import { sweep } from '../../../src/bucket/sweep.ts';
-import { isUntidy, tidy } from '../../../src/bucket/tidy.ts';
+import { isUntidy, SMALL_BYTES, tidy } from '../../../src/bucket/tidy.ts';
 import { Uploads } from '../../../src/bucket/uploads.ts';
 import { encodePack } from '../../../src/log/index.ts';
 import { leaderIn, URL, valuesIn } from '../../support/bucket-leader.ts';
@@ -37,6 +37,33 @@ test('510 quiet partitions share one object in each backup, and end up with one 
     JSON.stringify(leader.log.tables.committed.packs).length < 500,
     'the table names one backup, and no object',
   );
+});
+
+test('a number above 511 stays out of the bucket, and a silent partition has few roots', async () => {
+  const bucket = new MemoryBucket();
+  const leader = await leaderIn(bucket);
+  await leader.command({ format: 9, create: { name: 'wide', id: 'id', numbers: [1023] } });
+  const values = numbers(6).map((at) => at.padEnd(SMALL_BYTES));
+  let head: Backup;
+  for (const value of values) {
+    leader.append(value, 1023);
+    head = await leader.save();
+  }
+  const { id, extents } = head.partitions[1];
+  const objects = new Objects(bucket.stores, URL, head);
+  const block = await new Reader(bucket.stores).read(
+    { url: URL, backup: head.key },
+    id,
+    { from: 0, to: 1 },
+    1,
+  );
+  assert.deepEqual([batchesProblem(block), topicOf(block), extents.length], [null, 0, 6]);
+  const laterMs = head.timeMs + 2 * 86_400_000;
+  assert.deepEqual([isUntidy(extents, head.timeMs), isUntidy(extents, laterMs)], [false, true]);
+  const uploads = new Uploads(bucket.stores(URL), head.key.split('/')[0], '999999999999-0000000001-abcdef');
+  const roots = await tidy(id, extents, { objects, uploads, onDamage: assert.fail }, laterMs);
+  await uploads.finished();
+  assert.deepEqual([roots.length, await objects.list(roots[0])], [1, JSON.parse(JSON.stringify(extents))]);
 });
 
 test('large partitions are read across blocks, objects and indexes, also after a sweep, and found by time', async () => {

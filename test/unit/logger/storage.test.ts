@@ -1,7 +1,9 @@
 // Every job that deletes goes by the settings of a majority of the members, and not by those of its own logger.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { encodeBatch } from '../../../src/batch/index.ts';
 import { realClock } from '../../../src/lib/clock.ts';
+import { NO_SETTINGS } from '../../../src/log/index.ts';
 import { keepSettingsOf, MemberProfiles } from '../../../src/logger/agreements/member-settings.ts';
 import { Storage } from '../../../src/logger/storage.ts';
 import { leaderIn } from '../../support/bucket-leader.ts';
@@ -91,4 +93,33 @@ test("a logger's bucket counts only if a majority has been heard to have it", as
   assert.deepEqual(await countsBeside(own, null), [true, true]);
   assert.deepEqual(await countsBeside(null, null), [false, false]);
   assert.deepEqual(await countsBeside(other, other), [false, false]);
+});
+
+test('with thousands of partitions the cleaner leaves out rounds, but not during a flood or on a tight volume', async (t) => {
+  const { log, parts, command } = await leaderIn(new MemoryBucket());
+  for (let from = 512; from < 3012; from += 500) {
+    const numbers = Array.from({ length: 500 }, (_, at) => from + at);
+    await command({ format: 9, create: { name: `t${from}`, id: `t${from}`, numbers } });
+  }
+  const more = {
+    own: settingsOf(USUAL),
+    members: () => [],
+    limits: { appendTimeoutMs: 60_000 },
+    onAppended() {},
+  };
+  const replicated = { ...parts.replicated, propose: async () => ({}) };
+  const storage = new Storage({ log, replicated, clock: realClock, ...more }, t.signal);
+  const { mock } = t.mock.method(storage.cleaner, 'expire', async () => {});
+  const { work } = storage.jobs().find(({ name }) => name === 'Expiry');
+  const runsIn = async (rounds: number): Promise<number> => {
+    mock.resetCalls();
+    for (let round = 0; round < rounds; round += 1) await work();
+    return mock.callCount();
+  };
+  assert.equal(await runsIn(6), 2);
+  const bytes = encodeBatch([{ value: Buffer.alloc(8 * 1024 * 1024) }], { timestampMs: 1, producer: null });
+  await storage.appends.appendBatch({ bytes, count: 1, producer: null }, 512, NO_SETTINGS);
+  assert.deepEqual([await runsIn(1), await runsIn(2)], [1, 0]);
+  Object.defineProperty(log, 'isTight', { value: true });
+  assert.equal(await runsIn(3), 3);
 });

@@ -1,8 +1,10 @@
 // The search thread from the logger's side.
 
 import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { it } from 'node:test';
 import { stateOf } from '../../../src/search/index.ts';
+import { eventually } from '../../support/eventually.ts';
 import { searchesOn } from '../../support/search.ts';
 import { appendTo } from '../../support/service.ts';
 import { loneLogger } from '../../support/test-logger.ts';
@@ -51,4 +53,31 @@ it('a thread that does not answer is ended', async (t) => {
   };
   using search = await searches.open(request);
   await assert.rejects(search.next(), { code: 'search-failed', message: /did not answer/ });
+});
+
+it('among hundreds of topics, lines are indexed without a word from the leader, and deleted topics lose their index', async (t) => {
+  const { service } = await loneLogger(t);
+  const { searches, directory, remove } = searchesOn(service, { timing: { tickMs: 20, hungTicks: 10_000 } });
+  t.after(remove);
+  const { topics } = service;
+  const names = Array.from({ length: 700 }, (_, at) => `pods.${at}`);
+  await Promise.all(names.map((name) => topics.create(name, { settings: { 'otlp.format': 'line' } })));
+  const indexed = (...expected: string[]) =>
+    eventually(`${expected} are indexed`, () => {
+      const files = readdirSync(directory, { recursive: true }).filter((name) => name.endsWith('.block'));
+      const has = (name: string) => files.some((file) => file.includes(topics.named(name).topicId));
+      return files.length === expected.length && expected.every(has);
+    });
+  const write = (name: string) =>
+    appendTo(topics.named(name).partition(0), [{ value: Buffer.from('one') }], null);
+  mkdirSync(directory);
+  await write('pods.1');
+  searches.indexTopic(topics.default.topicId);
+  await indexed('pods.1');
+  await write('pods.699');
+  await indexed('pods.1', 'pods.699');
+  await topics.delete('pods.1');
+  await indexed('pods.699');
+  for (const { topicId } of topics.all) searches.indexTopic(topicId);
+  assert.equal(searches.linesTopics.length, 511);
 });

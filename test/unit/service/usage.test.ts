@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realClock } from '../../../src/lib/clock.ts';
+import { WATCHED_MAX } from '../../../src/service/usage.ts';
 import { appendTo } from '../../support/service.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 
@@ -65,4 +66,19 @@ test('a topic whose oldest record cannot be read keeps its other figures', async
   t.mock.method(partition, 'readBatches', () => Promise.reject(new Error('the bucket is away')));
   const storedBytes = await partition.storedBytes();
   assert.partialDeepStrictEqual((await usage()).get(topics.default), { storedBytes, oldestTime: null });
+});
+
+test('the metrics watch a bounded number of topics, those that were appended to last', async () => {
+  let nowMs = 0;
+  const logger = await TestLogger.open({ clock: { ...realClock, now: () => nowMs } });
+  const { topics } = logger.service;
+  const names = Array.from({ length: WATCHED_MAX + 1 }, (_, at) => `pods.${at}`);
+  await Promise.all(names.map((name) => topics.create(name, { settings: { 'budget.topic': 'pods' } })));
+  await topics.create('orders');
+  const watched = async () => [...(await topics.watchedUsage()).keys()].map(({ name }) => name).sort();
+  assert.deepEqual(await watched(), names.slice(0, -1).sort());
+  for (const name of ['orders', `pods.${WATCHED_MAX}`])
+    await appendTo(topics.named(name).partition(0), [{ value: Buffer.from('a line') }]);
+  nowMs += 10_000;
+  assert.deepEqual(await watched(), names.toSpliced(-2, 1).sort());
 });

@@ -8,6 +8,7 @@ import { ProducerTable } from '../../../../src/log/tables/producers.ts';
 import { decodeSnapshot, decodingOf, encodingOf } from '../../../../src/log/tables/snapshot.ts';
 import { TopicTable } from '../../../../src/log/tables/topic-table.ts';
 import { decodeTopics, encodeTopics } from '../../../../src/log/tables/topics-json.ts';
+import { randomTopicId } from '../../../../src/service/topics.ts';
 
 function commit(table: TopicTable, group: string, metadata: string): void {
   const offsets = [{ topic: 'groups', offset: 1, leaderEpoch: 1, metadata }];
@@ -54,4 +55,23 @@ test('a snapshot has nothing that was applied after it began', () => {
   commit(table, 'group-0', 'after');
   commit(table, 'later', '');
   assert.equal(JSON.stringify(decodeSnapshot(atOnce(steps))?.topics), JSON.stringify(tableOf(['before'])));
+});
+
+test('thousands of topics take little room in a snapshot, and share their settings', () => {
+  const table = new TopicTable();
+  const settings = [
+    ['budget.topic', 'pods'],
+    ['otlp.format', 'line'],
+  ] as const;
+  const commands = Array.from({ length: 2000 }, (_, at) => ({
+    format: 9,
+    create: { name: `pods.preview-${at}`, id: randomTopicId(), numbers: [512 + at], settings },
+  }));
+  table.apply({ topic: INTERNAL_TOPIC, base: 0, end: 1, timestampMs: 1, commands });
+  const bytes = Buffer.concat(atOnce(encodeTopics(table)));
+  assert.ok(bytes.length < 50 * commands.length, `${bytes.length} bytes`);
+  const decoded = atOnce(decodeTopics(bytes, 9));
+  assert.equal(JSON.stringify(decoded), JSON.stringify(table));
+  assert.equal(new Set(decoded.list().map((topic) => topic.settings)).size, 1);
+  assert.equal(atOnce(decodeTopics(bytes.subarray(0, -1), 9)), null);
 });
