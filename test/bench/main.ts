@@ -28,6 +28,7 @@ import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
 import { namespaces } from './pods/namespaces.ts';
 import { search } from './pods/search.ts';
+import { silent } from './pods/silent.ts';
 import { ready } from './ready.ts';
 import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
@@ -211,6 +212,13 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   identity: () => identity(whole('runs', [1, 1000], '60')),
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
   namespaces: () => namespaces(podsText('200')),
+  silent: () =>
+    silent({
+      megabytes: whole('megabytes', [1, 100_000], '10'),
+      logs: asked.flags.logs,
+      silent: whole('topics', [0, 14_000], '9000'),
+      runs: whole('runs', [0, 100], '3'),
+    }),
   export: () => tableExport(podsText('1000')),
   bulk: () =>
     bulk({

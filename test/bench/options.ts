@@ -18,6 +18,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  how much of them three loggers store and index
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
   namespaces  [--megabytes N] [--logs FOLDER]                a topic for each of 100 namespaces, against one topic
+  silent      [--megabytes N] [--topics N] [--runs N]        1,000 living namespaces and N silent ones, against 40
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
   bulk        [--megabytes N] [--seconds N] [--only pino,pods]   JSON lines in large bodies, beside VictoriaLogs
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces

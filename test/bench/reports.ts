@@ -19,6 +19,7 @@ import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
 import { namespacesReport } from './pods/namespaces.ts';
 import { searchReport } from './pods/search.ts';
+import { silentReport } from './pods/silent.ts';
 import type { ReadyResult } from './ready.ts';
 import type { RecoveryResult } from './recovery.ts';
 import { arrivalReport } from './search/arrival.ts';
@@ -309,6 +310,7 @@ const REPORTS = {
   search: searchReport,
   bulk: bulkReport,
   namespaces: namespacesReport,
+  silent: silentReport,
   export: exportReport,
   capacity: capacityReport,
   growth: growthReport,

@@ -39,6 +39,7 @@ const CHARTS: Readonly<Record<string, Bars>> = {
 export const SERIES: Readonly<Record<string, Series>> = {
   figures: {
     capacity: ['capacity --megabytes 100 --seconds 30'],
+    silent: ['silent'],
     machine: ['machine'],
     appends: [
       ...each('throughput --seconds 5 --size', [1024, 100]),

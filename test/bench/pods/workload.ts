@@ -47,13 +47,13 @@ export class Workload {
   readonly #random = new Random(1);
 
   /** The last line of `megabytes` is a few minutes old. */
-  constructor({ megabytes, logs }: TextOptions, namespaces = 8) {
+  constructor({ megabytes, logs }: TextOptions, namespaces = 8, pods = PODS) {
     const random = this.#random;
     const programs = logs === undefined ? generatedPrograms(random) : replayedPrograms(logs, random);
     const deployments = Math.max(30, namespaces);
     const hashes = Array.from({ length: deployments }, () => random.hex());
-    this.pods = Array.from({ length: PODS }, (_, at): Pod => {
-      const rank = Math.floor((at * deployments) / PODS);
+    this.pods = Array.from({ length: pods }, (_, at): Pod => {
+      const rank = Math.floor((at * deployments) / pods);
       const [app, namespace, node] = [`app${rank}`, `team-${rank % namespaces}`, random.below(NODES)];
       const name = `${app}-${hashes[rank]}-${random.hex().slice(3)}`;
       const attributes = {
