@@ -1,7 +1,8 @@
 // Every change of a log is interrupted after each single disk operation, and unsynced data is lost in several ways. The
 // log must always open, in its old or its new state, and never end in quarantine.
 import assert from 'node:assert/strict';
-import { DEFAULT_PLACE, type Log, type OpenedLog } from '../../src/log/index.ts';
+import { recordsOf } from '../../src/batch/index.ts';
+import { DEFAULT_PLACE, FORMAT, INTERNAL_TOPIC, type Log, type OpenedLog } from '../../src/log/index.ts';
 import * as fixture from '../support/log-fixture.ts';
 import { MemoryDisk, type Survival } from '../support/memory-disk.ts';
 import { Random } from '../support/random.ts';
@@ -69,6 +70,27 @@ const scenarios: Record<string, Scenario> = {
       for (const { epoch, start } of log.epochs)
         if (epoch > 1) assert.ok(log.end >= start, 'the log before its epoch entry');
       if (done) assert.equal(log.end, 25);
+    },
+  },
+  'the first partition with a number above 511, across a roll': {
+    prepare: async () => {},
+    change: async ({ log }) => {
+      const create = { format: FORMAT.namespaces, create: { name: 'wide', id: 'id', numbers: [1023] } };
+      log.append([nextBatch(log, { topic: INTERNAL_TOPIC, values: [JSON.stringify(create)] })]);
+      for (let at = 0; at < 3; at += 1)
+        log.append([nextBatch(log, { topic: 1023, values: [String(at).padEnd(4 * BATCH_BYTES)] })]);
+      await log.sync();
+    },
+    check: async ({ log }, done) => {
+      if (done) assert.equal(log.end, 4);
+      if (log.end === 0) return;
+      assert.deepEqual([log.format, log.tables.endOf(1023)], [FORMAT.namespaces, log.end - 1]);
+      for (let offset = 0; offset < log.end - 1; offset += 1) {
+        const read = await log
+          .partition(log.tables.placeOf(1023))
+          .read(offset, { maxBytes: 1, below: log.end });
+        assert.equal(Number([...recordsOf(read)][0]?.value), offset);
+      }
     },
   },
   'a truncation of two segments and two epoch entries': {

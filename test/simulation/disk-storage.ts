@@ -4,6 +4,7 @@ import { batchProblem, batchSizeAt, HEADER_SIZE_BYTES } from '../../src/batch/ba
 import { FENCE_FILE, MARK_FILE, STATE_FILE } from '../../src/log/disk/files.ts';
 import type { Log, StateFile } from '../../src/log/index.ts';
 import { openLog } from '../../src/log/index.ts';
+import { useWideNumbers } from '../support/log-fixture.ts';
 import { MemoryDisk, type Operation } from '../support/memory-disk.ts';
 import type { Storage } from './machine.ts';
 import type { Owner, World } from './world.ts';
@@ -35,9 +36,11 @@ export class DiskStorage implements Storage {
   slow = { recordsMs: 0, epochsMs: 0, stateMs: 0 };
 
   readonly #readsVary: boolean;
+  readonly #isWide: boolean;
 
   /** If `readsVary`, some reads take so long that commits, deletions and truncations overtake them. */
-  constructor(world: World, readsVary = false) {
+  constructor(world: World, readsVary = false, isWide = false) {
+    this.#isWide = isWide;
     this.#readsVary = readsVary;
     this.#world = world;
     this.#disk.hooks.add(this.#before);
@@ -55,6 +58,7 @@ export class DiskStorage implements Storage {
       recentBytes: RECENT_BYTES,
       reserveBytes: RESERVE_BYTES,
     });
+    if (this.#isWide) useWideNumbers(log);
     const addEpoch = log.addEpoch.bind(log);
     log.addEpoch = async (epochEntry) => {
       await this.#world.sleep(this.slow.epochsMs, owner);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { testsInThread } from '../support/thread-tests.ts';
 import { SERVICE_SEEDS } from './service/seeds.ts';
-import { simulate } from './simulation.ts';
+import { simulate, WIDE_SEEDS_FROM } from './simulation.ts';
 
 const test = testsInThread(import.meta.url);
 
@@ -22,6 +22,19 @@ test('topics keep what their settings say, on every logger', async () => {
   for (const seed of PACK_SEEDS) {
     const { committed } = await simulate({ seed, steps: STEPS, service: true, packs: true });
     assert.ok(committed > RECORDS_MIN, `only ${committed} records were committed`);
+  }
+});
+
+test('partitions with numbers above 511 are served, packed, merged, saved and restored like others', async () => {
+  const modes = [
+    [0, {}],
+    [5, { packs: true }],
+    [5, { packs: true, bucket: true }],
+  ] as const;
+  for (const [after, mode] of modes) {
+    const seed = WIDE_SEEDS_FROM + after;
+    const { committed } = await simulate({ seed, steps: STEPS / 5, service: true, ...mode });
+    assert.ok(committed > RECORDS_MIN / 5, `only ${committed} records were committed`);
   }
 });
 

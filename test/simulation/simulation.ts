@@ -51,6 +51,8 @@ const ASK_AGAIN_MS = 5000;
 /** By then, every replica must have all committed records. */
 const CONVERGENCE_MS = 60_000;
 
+/** From here on, two seeds in five give partitions numbers above 511. Lower ones keep the runs that mutants rely on. */
+export const WIDE_SEEDS_FROM = 1000;
 const SERVICE_SIZES = [3, 3, 3, 3, 5, 3, 3, 3, 2, 1];
 const USERS = 2;
 const FAULTS_END_MS = 2000;
@@ -85,7 +87,7 @@ export async function simulate(options: RunOptions): Promise<RunResult> {
     storage: (world) =>
       options.log === 'model'
         ? new ModelStorage(world, options.flaws)
-        : new DiskStorage(world, options.service),
+        : new DiskStorage(world, options.service, seed >= WIDE_SEEDS_FROM && seed % 5 < 2),
     timings: options.schedule ? TIMINGS[options.schedule] : undefined,
     rules: options.rules,
     flaws: options.flaws,

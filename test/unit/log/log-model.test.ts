@@ -8,7 +8,15 @@ import { contentCrc, readHeader, recordsOf } from '../../../src/batch/index.ts';
 import type { EpochEntry, OpenedLog } from '../../../src/log/index.ts';
 import { ProducerTable } from '../../../src/log/tables/producers.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
-import { assertBytes, nextBatch, openOn, PROMISE, readAll, settle } from '../../support/log-fixture.ts';
+import {
+  assertBytes,
+  nextBatch,
+  openOn,
+  PROMISE,
+  readAll,
+  settle,
+  useWideNumbers,
+} from '../../support/log-fixture.ts';
 import { MemoryDisk } from '../../support/memory-disk.ts';
 import { Random, SEED } from '../../support/random.ts';
 import { DEFAULT, TopicModel } from './topic-model.ts';
@@ -42,11 +50,14 @@ class Run {
   readonly topics: TopicModel;
   /** Half of the logs have the default topic only. */
   readonly #hasTopics: boolean;
+  /** Half of the others give their partitions numbers above 511. */
+  readonly #isWide: boolean;
 
   constructor(seed: number) {
     this.random = new Random(seed);
     this.topics = new TopicModel(this.random);
     this.#hasTopics = seed % 2 === 1;
+    this.#isWide = seed % 4 === 1;
   }
 
   get log() {
@@ -58,6 +69,8 @@ class Run {
 
   async open(): Promise<void> {
     this.opened = await openOn(this.disk, OPTIONS);
+    // The low nine bits of 1023 and 1024 are those of the commands and of the default topic.
+    if (this.#isWide) useWideNumbers(this.log, 1023);
   }
 
   #producer(topic: number): ProducerStamp | null {

@@ -1,9 +1,9 @@
 // What the log must say of its topics, by the simplest means: a list of all batches that were ever appended, in order.
 import assert from 'node:assert/strict';
-import { batchesOf, stampBatch } from '../../../src/batch/index.ts';
+import { batchesOf, readHeader, stampBatch, stampTime } from '../../../src/batch/index.ts';
 import { INTERNAL_TOPIC } from '../../../src/log/format/commands.ts';
 import type { DurableLog } from '../../../src/log/index.ts';
-import { encodeCommands, NO_SETTINGS, type Topic } from '../../../src/log/index.ts';
+import { encodeCommands, FORMAT, NO_SETTINGS, type Topic } from '../../../src/log/index.ts';
 import { placesOf, topicOf } from '../../../src/log/tables/topic.ts';
 import type { Random } from '../../support/random.ts';
 
@@ -63,7 +63,8 @@ export class TopicModel {
     // The number of a deleted topic is used again once that is committed.
     const numbers = log.tables.freeNumbers(1 + this.#random.below(2)) as number[];
     const command = known ? { delete: known.id } : { create: { name, numbers, id } };
-    const bytes = encodeCommands([command], log.lastTimestampMs);
+    const level = numbers.some((number) => number > INTERNAL_TOPIC) && { format: FORMAT.namespaces };
+    const bytes = encodeCommands([{ ...level, ...command }], log.lastTimestampMs);
     const base = log.end;
     stampBatch(bytes, base, log.position.epoch);
     const change = known
@@ -125,7 +126,10 @@ export class TopicModel {
         const [batch, ...rest] = wanted;
         assert.ok(batch);
         assert.equal(header.baseOffset, this.offsetAt(topic, batch.base));
-        assert.ok(bytes.subarray(8).equals(batch.bytes.subarray(8)));
+        const expected = Buffer.from(batch.bytes);
+        if (topic.number > INTERNAL_TOPIC)
+          stampTime(expected, readHeader(expected, 0).maxTimestampMs, DEFAULT.number);
+        assert.ok(bytes.subarray(8).equals(expected.subarray(8)));
         offset = header.baseOffset + header.count;
         wanted = rest;
       }
