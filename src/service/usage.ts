@@ -25,6 +25,7 @@ export function watchedOf(topics: readonly ServedTopic[]): ServedTopic[] {
   const lastMsOf = ({ partitions }: ServedTopic): number =>
     Math.min(Number.MAX_VALUE, Math.max(...partitions.map(({ lastLogMs }) => lastLogMs)));
   const budgeted = topics.filter(({ settings }) => (settings.budgetBytes ?? settings.budgetTopic) !== null);
+  if (budgeted.length <= WATCHED_MAX) return budgeted;
   const timed = budgeted.map((topic) => ({ topic, lastMs: lastMsOf(topic) }));
   return timed
     .sort((one, other) => other.lastMs - one.lastMs)

@@ -34,7 +34,7 @@ export const WIRING_MUTANTS = mutantsOf({
     'void id',
     search,
   ],
-  'followers show the figures of topics': [METRICS, ' || !cluster.leadership().leading', '', metrics],
+  'followers show the figures of topics': [METRICS, '!cluster.leadership().leading', 'false', metrics],
   "a topic's oldest time is shown in milliseconds": [METRICS, 'oldestTime / 1000', 'oldestTime', metrics],
   "Kafka's port does not ask Kubernetes": [START, 'reviews: access?.reviews,', '', logger],
   "Kafka's port writes no audit lines": [START, '      audit,\n      tls', '      tls', logger],

@@ -2,7 +2,7 @@
 // epoch entries, and the recovery mark.
 
 import { readHeader } from '../../../../src/batch/index.ts';
-import type { EpochEntry, OpenedLog } from '../../../../src/log/index.ts';
+import { type EpochEntry, FORMAT, INTERNAL_TOPIC, type OpenedLog } from '../../../../src/log/index.ts';
 import { appendMany, freshLog, nextBatch, PROMISE } from '../../../support/log-fixture.ts';
 import type { MemoryDisk } from '../../../support/memory-disk.ts';
 
@@ -27,12 +27,19 @@ type Made = OpenedLog & { readonly disk: MemoryDisk; readonly batches: Map<numbe
 
 const OPTIONS = { segmentSizeBytes: SEGMENT_SIZE_BYTES, recentBytes: 2048 };
 
+/** They are no plain files, and only stop the first releases. */
+const FENCES = ['names.tmp', 'log/names.tmp'];
+
 function filesOf(disk: MemoryDisk): Map<string, Buffer> {
   const paths = [
     ...disk.names(DIRECTORY).filter((name) => name !== 'log'),
     ...disk.names(`${DIRECTORY}/log`).map((name) => `log/${name}`),
   ];
-  return new Map(paths.map((path) => [path, Buffer.from(disk.content(`${DIRECTORY}/${path}`))]));
+  return new Map(
+    paths
+      .filter((path) => !FENCES.includes(path))
+      .map((path) => [path, Buffer.from(disk.content(`${DIRECTORY}/${path}`))]),
+  );
 }
 
 /** Three epochs, with batches of several sizes, with and without producers, in several segments. */
@@ -120,6 +127,28 @@ async function retained(): Promise<GoodDirectory> {
   return goodOf('retained', made, { synced: { both: made.log.first, newest: made.log.end } });
 }
 
+/** Its last segments have partitions with numbers above 511, and so longer heads in `.topics` and snapshots in gzip. */
+async function wide(): Promise<GoodDirectory> {
+  const made = await written();
+  const { log, batches } = made;
+  const append = (topic: number, value: string): void => {
+    const batch = nextBatch(log, { topic, values: [value] });
+    batches.set(log.end, batch);
+    log.append([batch]);
+  };
+  const numbers = [512, 1023, 16_001];
+  append(
+    INTERNAL_TOPIC,
+    JSON.stringify({ format: FORMAT.namespaces, create: { name: 'a', id: 'a', numbers } }),
+  );
+  for (let at = 0; at < 30; at += 1) append(numbers[at % 3], String(at).padEnd(900));
+  await log.sync();
+  log.noteCommit(log.end);
+  await log.saveMark();
+  await log.close();
+  return goodOf('wide', made, { synced: { both: log.end, newest: log.end } });
+}
+
 async function empty(): Promise<GoodDirectory> {
   const made = await freshLog(OPTIONS);
   await made.log.close();
@@ -150,7 +179,7 @@ async function resetting(operations: number): Promise<GoodDirectory> {
 const RESET_STOPS = [8, 11, 14, 20, 26];
 
 export async function goodDirectories(): Promise<GoodDirectory[]> {
-  const made = [await closed(), await killed(), await retained(), await empty()];
+  const made = [await closed(), await killed(), await retained(), await empty(), await wide()];
   for (const stop of RESET_STOPS) made.push(await resetting(stop));
   return made;
 }
