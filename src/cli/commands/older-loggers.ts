@@ -1,10 +1,13 @@
 // Loggers refuse a parameter that they do not know, but take every name in a query for a field of the line. An older logger therefore
 // finds nothing for `workload:cart`, and that must not pass for an empty log.
-import { ClientError, type Status } from '../../client/index.ts';
+import { ClientError, type SearchOptions, type Status } from '../../client/index.ts';
 import { PODS_TOPIC } from '../../contract/rbac.ts';
-import { deadlineOf } from '../context.ts';
+import { type CommandContext, deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
-import type { SearchContext } from './matching.ts';
+
+interface SearchContext extends CommandContext {
+  readonly matches: SearchOptions & { readonly query: string };
+}
 
 interface Addition {
   readonly version: string;
