@@ -27,5 +27,5 @@ test('rows and counts have exactly the lines that were written and stored since 
         assert.equal(counts.matches, due.length);
       }
     }),
-    { numRuns: 12 },
+    { numRuns: 12, endOnFailure: true },
   ));
