@@ -214,7 +214,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   namespaces: () => namespaces(podsText('200')),
   silent: () =>
     silent({
-      megabytes: whole('megabytes', [1, 100_000], '10'),
+      megabytes: whole('megabytes', [1, 100_000], '5'),
       logs: asked.flags.logs,
       silent: whole('topics', [0, 14_000], '9000'),
       runs: whole('runs', [0, 100], '3'),

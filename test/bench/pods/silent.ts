@@ -1,6 +1,6 @@
 // The same lines in 40 namespaces, and in 1,000 living and 9,000 silent ones, as a month of previews leaves them. Three loggers have the
 // declaration of values-pods.yaml.
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../../src/client/index.ts';
@@ -23,6 +23,7 @@ const SILENT_LINES = 5;
 const SILENT_PER_REQUEST = 100;
 const DAY_MS = 86_400_000;
 const IDLE_MS = 4000;
+const WRONG_CLOCK = new URL('../../support/wrong-clock.js', import.meta.url).href;
 const PATTERN = {
   name: 'pods.*',
   settings: { 'budget.bytes': '4Gi', 'otlp.format': 'line', 'retention.ms': '30d' },
@@ -43,7 +44,7 @@ function placed(pod: Pod, rank: number, isFew: boolean): Pod {
 /** Each preview has written a few lines, days ago. */
 function* previewsOf({ pods, startMs }: Workload, count: number, isFew: boolean): Generator<Poll> {
   for (let from = 0; from < count; from += SILENT_PER_REQUEST) {
-    const atMs = Math.floor(startMs - DAY_MS * (29 - (28 * from) / count));
+    const atMs = Math.floor(startMs - DAY_MS * (12 - from / count));
     const previews = Array.from({ length: Math.min(SILENT_PER_REQUEST, count - from) }, (_, at) => ({
       pod: placed(pods[(from + at) % LIVING], LIVING + from + at, isFew),
       lines: Array.from({ length: SILENT_LINES }, (_, line) => ({
@@ -93,14 +94,33 @@ async function side(options: Options, isFew: boolean) {
   const requests = await requestsOf(livingOf(workload, options.megabytes, isFew));
   using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-silent-`);
   writeFileSync(`${directory.path}/topics.json`, JSON.stringify([PATTERN]));
+  // The previews are appended ten days ago.
+  const clocks = [0, 1, 2].map((at) => `${directory.path}/logger-${at}`);
+  for (const path of clocks) writeFileSync(path, String(-10 * DAY_MS));
   await using rig = await Rig.start({
     members: options.runs > 0 ? 3 : 1,
-    environment: { DLOG_TOPICS_FILE: `${directory.path}/topics.json`, DLOG_PRINT_RECORDS: 'false' },
+    environment: {
+      DLOG_TOPICS_FILE: `${directory.path}/topics.json`,
+      DLOG_PRINT_RECORDS: 'false',
+      TEST_CLOCKS: directory.path,
+    },
+    nodeArguments: ['--import', WRONG_CLOCK],
   });
+  let peak = 0;
+  const notePeak = (): void => {
+    peak = Math.max(peak, ...rig.loggers.all.map((logger) => peakMiB(logger.pid as number)));
+  };
+  const first = await rig.leader();
+  await eventually('the topic pods', async () => (await fetch(`${first.api}/api/v1/topics/pods`)).ok);
+  await send(`${first.api}/v1/logs`, BY_NAMESPACE, previews);
+  await Promise.all(rig.loggers.apis.map((one) => untilUnindexedBelow(one, isFew ? Infinity : 100)));
+  notePeak();
+  await Promise.all(rig.loggers.all.map((logger) => logger.kill('SIGKILL')));
+  for (const path of clocks) rmSync(path);
+  for (const logger of rig.loggers.all) logger.start();
+
   const leader = await rig.leader();
   const [{ api }, pid] = [leader, leader.pid as number];
-  await eventually('the topic pods', async () => (await fetch(`${api}/api/v1/topics/pods`)).ok);
-  await send(`${api}/v1/logs`, BY_NAMESPACE, previews);
   // The living namespaces exist already, too.
   const greetings = Array.from(previewsOf(workload, LIVING, isFew), ({ atMs, pods }, request) => ({
     atMs,
@@ -134,10 +154,6 @@ async function side(options: Options, isFew: boolean) {
   await allTimed(asks, pid);
   const works = await allTimed(asks, pid);
 
-  let peak = 0;
-  const notePeak = (): void => {
-    peak = Math.max(peak, ...rig.loggers.all.map((logger) => peakMiB(logger.pid as number)));
-  };
   const gapMs = options.runs > 0 ? await takeoverMs(rig, options.runs, notePeak) : Number.NaN;
   notePeak();
   const { textBytes } = workload;
