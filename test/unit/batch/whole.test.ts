@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import {
   batchesOf,
   batchesProblem,
@@ -41,6 +42,12 @@ function completed(batches: readonly Buffer[]) {
   });
 }
 
+/** Describing the difference of long lists takes minutes. */
+function assertSame(found: readonly object[], expected: readonly object[], note = ''): void {
+  const at = expected.findIndex((record, at) => !isDeepStrictEqual(found[at], record));
+  assert.deepEqual([at, found.length], [-1, expected.length], `${note} record ${at} of ${found.length}`);
+}
+
 /** Reads to the end, as a consumer does. */
 async function readAll(stored: readonly Buffer[], from: number, maxBytes: number): Promise<Buffer[]> {
   const parts: Buffer[] = [];
@@ -67,7 +74,7 @@ test('each line has its labels from any offset on, in plain, compressed, merged 
       const from = random.below(300);
       const parts = await readAll(stored, from, 1 + random.below(100 * KiB));
       const expected = completed(plain).filter((record) => record.offset >= from && has(record));
-      assert.deepEqual([...recordsOf(parts, from)], expected, `seed ${seed}`);
+      assertSame([...recordsOf(parts, from)], expected, `seed ${seed}`);
     }
   }
 });
@@ -81,7 +88,7 @@ test('a batch that its labels make hundreds of times larger comes in valid parts
   stampBatch(stored[1], 200, 0);
   const parts = await readAll(stored, 5, 100 * KiB);
   for (const part of parts) assert.ok(part.length <= 100 * KiB && batchesProblem(part) === null);
-  assert.deepEqual([...recordsOf(parts)], completed(stored).slice(5));
+  assertSame([...recordsOf(parts)], completed(stored).slice(5));
 });
 
 test('a part keeps the times and the sequences of its records', async () => {
@@ -89,7 +96,7 @@ test('a part keeps the times and the sequences of its records', async () => {
   const timed = lines.map((line, at) => ({ ...line, createTimeMs: NOW_MS - 1000 * at }));
   const batch = encodeBatch(timed, { timestampMs: NOW_MS, producer: { id: 7n, epoch: 0, sequence: 100 } });
   const [part] = await wholeBatches([batch], 10, Infinity);
-  assert.deepEqual([...recordsOf([part])], completed([batch]).slice(10));
+  assertSame([...recordsOf([part])], completed([batch]).slice(10));
   assert.equal([...batchesOf(part)][0].header.producer.sequence, 110);
 });
 
