@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { ReleaseName } from '../support/releases.ts';
 import { BUCKET } from '../support/s3-server.ts';
 
@@ -15,6 +15,7 @@ export const FORMATS: Readonly<Record<number, ReleaseName>> = {
   5: '052873f1',
   6: '052873f1',
   7: 'd274a71d',
+  8: '1925b556',
 };
 /** The default topic is named after it. */
 export const CLUSTER = 'kept';
@@ -22,6 +23,8 @@ export const CLUSTER = 'kept';
 export const RENAMED = 'main';
 /** The first format with a bucket. Its archive has the objects in `bucket/`, under their keys. */
 export const BUCKET_FORMAT = 6;
+/** The first format with namespaces' topics. Its archive has a Parquet table of their earlier lines in `table/`. */
+export const PODS_FORMAT = 8;
 /** Each format has its own prefix, so that one server can hold all. */
 export const bucketUrlOf = (format: number): string =>
   `s3://${BUCKET}/${CLUSTER}${format > BUCKET_FORMAT ? `-${format}` : ''}`;
@@ -45,7 +48,10 @@ export async function contentsOf(api: string, paths: readonly string[]): Promise
   for (const path of paths) {
     const answer = await fetch(`${api}/api/v1${path}`);
     const lines = (await answer.text()).split('\n').filter((line) => line !== '');
-    contents[path] = { status: answer.status, rows: answer.ok ? lines.map((line) => JSON.parse(line)) : [] };
+    // What a search reads depends on its index.
+    const rowOf = (line: string) =>
+      JSON.parse(line, (name, value) => (name === 'readBytes' ? undefined : value));
+    contents[path] = { status: answer.status, rows: answer.ok ? lines.map(rowOf) : [] };
   }
   return contents;
 }
@@ -72,6 +78,19 @@ export async function appendAs(
   return JSON.parse(text).offset;
 }
 
+/** Sends a request of the collector, which names a topic for each namespace. */
+export async function collect(api: string, body: string): Promise<void> {
+  const headers = { 'content-type': 'application/json', 'dlog-topic': 'pods.{namespace}' };
+  const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body });
+  assert.equal(answer.status, 200, await answer.text());
+}
+
+/** The arguments of dlog that bring a table up to date. */
+export const exportOf = (url: string, table: string): string[] => [
+  ...['bucket', 'export', url, '--format', 'parquet'],
+  ...['--topic', 'pods*', '--to', table, '--json'],
+];
+
 /** The first batch of every data directory. Only snapshots know its producer when the directory is opened. */
 export const FIRST_BATCH = {
   producer: 1,
@@ -83,7 +102,12 @@ const archiveOf = (format: number): URL => new URL(`./data/format-${format}.tar.
 export function pack(format: number, directory: string, names: readonly string[]): void {
   const options = { maxBuffer: MAX_ARCHIVE_BYTES };
   const tar = execFileSync('tar', ['-cf', '-', '--numeric-owner', '-C', directory, ...names], options);
-  writeFileSync(archiveOf(format), brotliCompressSync(tar));
+  // The highest quality takes minutes. The largest window finds the same records in log, bucket and contents.
+  const params = {
+    [constants.BROTLI_PARAM_QUALITY]: 9,
+    [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS,
+  };
+  writeFileSync(archiveOf(format), brotliCompressSync(tar, { params }));
 }
 
 export function unpack(format: number, directory: string): void {

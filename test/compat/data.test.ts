@@ -4,7 +4,11 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';
 import { after, before, describe, it, type TestContext, test } from 'node:test';
+import { zstdDecompressSync } from 'node:zlib';
+import { parquetReadObjects } from 'hyparquet';
+import { runCli } from '../support/cli.ts';
 import { testConsul } from '../support/consul.ts';
+import { collectedRequest } from '../support/ingest.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { S3Server } from '../support/s3-server.ts';
@@ -13,9 +17,12 @@ import {
   BUCKET_FORMAT,
   bucketUrlOf,
   type Contents,
+  collect,
   contentsOf,
+  exportOf,
   FIRST_BATCH,
   FORMATS,
+  PODS_FORMAT,
   settingsOf,
   unpack,
 } from './contents.ts';
@@ -30,13 +37,29 @@ function withFieldsOf(model: unknown, value: unknown): unknown {
   );
 }
 
+/** 0.5.0 left out the headers that a compact line shares with the line before it. Later versions give them. */
+function withAllHeaders(rows: readonly unknown[]): unknown[] {
+  const latest = new Map();
+  return rows.map((row) => {
+    if (row.headers?.[0]?.key !== 'otlp.time') return row;
+    for (const header of row.headers) latest.set(header.key, header);
+    return { ...row, headers: [...latest.values()] };
+  });
+}
+
 const HOUR_MS = 3_600_000;
 
 async function assertServes(t: TestContext, { api }: LoggerProcess, written: Contents): Promise<void> {
   const log = `${api}/api/v1/log`;
 
   await t.test('has every record, topic, group and producer', async () => {
-    assert.deepEqual(withFieldsOf(written, await contentsOf(api, Object.keys(written))), written);
+    const served = await contentsOf(api, Object.keys(written));
+    // Row by row, since the difference of whole topics takes minutes to print.
+    for (const [path, { status, rows }] of Object.entries(written)) {
+      assert.deepEqual([path, served[path].status, served[path].rows.length], [path, status, rows.length]);
+      for (const [at, row] of withAllHeaders(rows).entries())
+        assert.deepEqual([path, withFieldsOf(row, served[path].rows[at])], [path, row]);
+    }
   });
 
   await t.test('recognises a repeated batch', async () => {
@@ -74,6 +97,27 @@ async function unpacked(t: TestContext, format: number, environment: Record<stri
   return { loggers, logger, directory, written };
 }
 
+/** The content of each file of a table, by its path. */
+async function filesOf(table: string): Promise<Map<string, Buffer>> {
+  const paths = (await readdir(table, { recursive: true })).filter((path) => path.endsWith('.parquet'));
+  return new Map(
+    await Promise.all(paths.map(async (path) => [path, await readFile(join(table, path))] as const)),
+  );
+}
+
+/** By topic, the rows of a table in the order of their offsets. */
+async function rowsOf(files: ReadonlyMap<string, Buffer>) {
+  const how = { utf8: false, compressors: { ZSTD: (page) => zstdDecompressSync(page) } };
+  const rows = [];
+  for (const [path, bytes] of files)
+    for (const row of await parquetReadObjects({ file: Uint8Array.from(bytes).buffer, ...how }))
+      rows.push({ ...row, topic: /^topic=([^/]+)/.exec(path)[1], offset: Number(row.offset) });
+  return Map.groupBy(
+    rows.sort((one, other) => one.offset - other.offset),
+    ({ topic }) => topic,
+  );
+}
+
 const formats = Object.keys(FORMATS).map(Number);
 
 for (const format of formats.filter((one) => one < BUCKET_FORMAT))
@@ -104,6 +148,57 @@ describe('with its bucket', () => {
     return url;
   }
 
+  /** Collects a line of an old and of a new namespace. The release's table must then get each missing line once, and keep its files. */
+  async function assertContinuesTable(
+    { api }: LoggerProcess,
+    url: string,
+    table: string,
+    written: Contents,
+    ...flags: string[]
+  ) {
+    const before = await filesOf(table);
+    assert.ok(before.size > 0);
+    const { timestamp } = Object.values(written)[0].rows[0];
+    for (const namespace of ['shop', 'later'])
+      await collect(
+        api,
+        collectedRequest([
+          {
+            line: 'next',
+            nanos: BigInt(timestamp) * 1_000_000n,
+            resource: { 'k8s.namespace.name': namespace },
+          },
+        ]),
+      );
+    assert.equal((await fetch(`${api}/api/v1/backups`, { method: 'POST' })).status, 200);
+    const { code, errors } = await runCli([...exportOf(url, table), ...flags], {
+      environment: s3.environment,
+    });
+    assert.equal(code, 0, errors);
+    const files = await filesOf(table);
+    for (const [path, bytes] of before) assert.ok(files.get(path)?.equals(bytes), `${path} is kept`);
+    const rows = await rowsOf(files);
+    for (const namespace of ['shop', 'payments', 'ingress', 'ops', 'later']) {
+      const old = written[`/topics/pods.${namespace}/log?limit=100000`]?.rows ?? [];
+      const lines = [
+        ...old.map(({ value }) => value),
+        ...(['shop', 'later'].includes(namespace) ? ['next'] : []),
+      ];
+      assert.deepEqual(
+        rows
+          .get(`pods.${namespace}`)
+          .map((row) => [row.offset, row.namespace, Buffer.from(row.value).toString()]),
+        lines.map((line, offset) => [offset, namespace, line]),
+      );
+    }
+    const [old] = (await rowsOf(before)).get('pods.shop');
+    assert.deepEqual(
+      Object.keys(old).filter((column) => !(column in rows.get('pods.shop').at(-1))),
+      [],
+      'new files have all columns',
+    );
+  }
+
   for (const format of formats.filter((one) => one >= BUCKET_FORMAT)) {
     it(`format ${format} opens as a data directory`, async (t) => {
       const { loggers, logger, directory, written } = await unpacked(t, format, s3.environment);
@@ -118,6 +213,8 @@ describe('with its bucket', () => {
         [now?.level, warnings?.filter(({ code }) => code.startsWith('bucket-'))],
         [format, []],
       );
+      if (format >= PODS_FORMAT)
+        await assertContinuesTable(logger, bucketUrlOf(format), join(directory, 'table'), written);
     });
 
     it(`format ${format} is restored from a copy of its backup of version 1`, async (t) => {
@@ -127,6 +224,8 @@ describe('with its bucket', () => {
       logger.start(undefined, { ...settingsOf(format), DLOG_BUCKET_URL: url, DLOG_RESTORE_FROM: url });
       await loggers.inSync();
       await assertServes(t, logger, written);
+      if (format >= PODS_FORMAT)
+        await assertContinuesTable(logger, url, join(directory, 'table'), written, '--take-over');
     });
   }
 });

@@ -165,6 +165,31 @@ const CALLS_SINCE_0_4: readonly Call[] = [
   ].map((route): Call => [`GET /loki/api/v1/${route}?query={app="a"}&start=999999999&end=1000000001`]),
 ];
 
+const COLLECTED = {
+  resource: {
+    attributes: Object.entries({
+      namespace: 'shop',
+      pod: 'cart-0',
+      statefulset: 'cart',
+      container: 'app',
+    }).map(([name, stringValue]) => ({ key: `k8s.${name}.name`, value: { stringValue } })),
+  },
+  scopeLogs: [{ logRecords: [{ body: { stringValue: 'level=error msg=collected pod=other' } }] }],
+};
+
+const CALLS_SINCE_0_5: readonly Call[] = [
+  ['PUT /api/v1/topics/pods', { settings: { 'otlp.format': 'line', 'budget.bytes': 64 * 1024 * 1024 } }],
+  ['POST /v1/logs', { resourceLogs: [COLLECTED] }, { 'dlog-topic': 'pods.{namespace}' }],
+  ['POST /otlp/v1/logs', { resourceLogs: [COLLECTED] }],
+  ['GET /api/v1/topics/pods.shop'],
+  ['GET /api/v1/topics/pods.shop/log'],
+  ['GET /api/v1/topics?usage=true'],
+  ['GET /api/v1/search?q=workload:cart&topic=pods*&fields=true&consistency=linearizable'],
+  ['GET /api/v1/search?q=worklaod:cart&topic=pods*'],
+  ['GET /api/v1/search/patterns?topic=pods*&since=1h&compare=previous'],
+  ['GET /api/v1/topics/pods.shop/search/context?offset=0'],
+];
+
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
@@ -199,6 +224,7 @@ const COMMANDS = [
 
 const COMMANDS_SINCE_0_3 = ['topics describe orders', 'search found'];
 const COMMANDS_SINCE_0_4 = ['search found --count', 'stats found --by level', 'fields found'];
+const COMMANDS_SINCE_0_5 = ['search --namespace shop sts/cart', 'patterns collected', 'topics usage'];
 
 async function dlogAnswers({ dlog }: Version, api: string, commands: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
@@ -247,7 +273,12 @@ export async function servedBy(
   const isRelease = version.name !== undefined;
   const since = <Item>(name: ReleaseName, items: readonly Item[]): readonly Item[] =>
     version.name === undefined || RELEASES.indexOf(version.name) >= RELEASES.indexOf(name) ? items : [];
-  const calls = [...CALLS, ...since('052873f1', CALLS_SINCE_0_3), ...since('d274a71d', CALLS_SINCE_0_4)];
+  const calls = [
+    ...CALLS,
+    ...since('052873f1', CALLS_SINCE_0_3),
+    ...since('d274a71d', CALLS_SINCE_0_4),
+    ...since('1925b556', CALLS_SINCE_0_5),
+  ];
   const loggers = await Loggers.start(owner, {
     consulUrls,
     count: 2,
@@ -266,6 +297,7 @@ export async function servedBy(
     ...COMMANDS,
     ...since('052873f1', COMMANDS_SINCE_0_3),
     ...since('d274a71d', COMMANDS_SINCE_0_4),
+    ...since('1925b556', COMMANDS_SINCE_0_5),
   ]);
   const scrape = async (url: string): Promise<string[]> => {
     const answer = await eventually(`${url} listens`, () => fetch(`${url}/metrics`).catch(() => null));

@@ -7,12 +7,14 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
+import { runCli } from '../support/cli.ts';
 import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { batchOf, gzipped, JAVA_BATCHES, withAttributes } from '../support/kafka-batches.ts';
 import { KafkaClient } from '../support/kafka-client.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
+import { podLogRequests } from '../support/pod-logs.ts';
 import { release } from '../support/releases.ts';
 import { BUCKET, S3Server } from '../support/s3-server.ts';
 import {
@@ -20,9 +22,12 @@ import {
   BUCKET_FORMAT,
   bucketUrlOf,
   CLUSTER,
+  collect,
   contentsOf,
+  exportOf,
   FIRST_BATCH,
   FORMATS,
+  PODS_FORMAT,
   pack,
   RENAMED,
   settingsOf,
@@ -35,6 +40,7 @@ const ROUNDS = 7;
 const FILLER_BYTES = 400_000;
 const BUSY_ROUNDS = 26;
 const MERGED_BATCHES = 700;
+const POD_REQUESTS = 12;
 /** Compaction leaves the records of the last 10 s alone. */
 const COMPACTION_LAG_MS = 11_000;
 /** For the leader's background work, which runs once a second. */
@@ -174,12 +180,44 @@ async function addFormat7({ api }: LoggerProcess): Promise<void> {
       await appendAs(`${topic}/log`, 10 + (number % 10), Math.floor(number / 10), [record]);
     }
   }
-  await eventually('batches are merged', async () =>
-    /^distributed_logger_merge_saved_bytes_total [1-9]/m.test(await (await fetch(`${api}/metrics`)).text()),
-  );
+  await eventually('batches are merged', async () => (await mergedBytes(api)) > 0);
 }
 
 const FORMAT_7_PATHS = [`/topics/merged/${ALL}`, '/topics/merged/producers/11'];
+
+const mergedBytes = async (api: string): Promise<number> =>
+  Number(
+    /^distributed_logger_merge_saved_bytes_total (\S+)/m.exec(
+      await (await fetch(`${api}/metrics`)).text(),
+    )?.[1],
+  );
+
+/** The collector's lines, compact and merged, in topics that share a budget. The table gets the first half. */
+async function addFormat8({ api }: LoggerProcess, table: string): Promise<void> {
+  const settings = { 'otlp.format': 'line', 'budget.bytes': 64 * MiB, 'retention.ms': -1 };
+  await call(`${api}/api/v1/topics/pods`, 'PUT', { settings });
+  const before = await mergedBytes(api);
+  const requests = (await podLogRequests(Date.now() - AGE_MS)).slice(0, POD_REQUESTS);
+  for (const [at, request] of requests.entries()) {
+    for (const one of JSON.parse(request).resourceLogs)
+      await collect(api, JSON.stringify({ resourceLogs: [one] }));
+    if (at + 1 !== POD_REQUESTS / 2) continue;
+    await call(`${api}/api/v1/backups`, 'POST');
+    const { code, errors } = await runCli(exportOf(bucketUrlOf(format), table), {
+      main: (await release(name)).dlog,
+      environment: s3?.environment,
+    });
+    assert.equal(code, 0, errors);
+  }
+  await eventually('lines are merged', async () => (await mergedBytes(api)) > before);
+}
+
+const FORMAT_8_PATHS = [
+  ...['shop', 'payments', 'ingress', 'ops'].map((namespace) => `/topics/pods.${namespace}/${ALL}`),
+  '/search/values?topic=pods*&field=workload',
+  '/search/values?topic=pods*&field=level&q=cluster:demo+namespace:shop',
+  '/search/values?topic=pods*&field=service&q=service_extracted:*',
+];
 
 async function download(server: S3Server, to: string): Promise<void> {
   for (const Key of await server.keys(bucketUrlOf(format))) {
@@ -226,6 +264,8 @@ if (format >= 5) {
   await addFormat5(logger);
 }
 if (format >= 7) await addFormat7(logger);
+const directory = dirname(logger.dataDir);
+if (format >= PODS_FORMAT) await addFormat8(logger, join(directory, 'table'));
 if (format >= 6) await addFormat6(logger);
 await sleep(SETTLE_MS);
 if (format >= 3)
@@ -238,9 +278,10 @@ const paths = [
   ...(format >= 4 ? FORMAT_4_PATHS : []),
   ...(format >= 5 ? FORMAT_5_PATHS : []),
   ...(format >= 7 ? FORMAT_7_PATHS : []),
+  ...(format >= PODS_FORMAT ? FORMAT_8_PATHS : []),
 ];
-const directory = dirname(logger.dataDir);
 await writeFile(join(directory, 'contents.json'), JSON.stringify(await contentsOf(logger.api, paths)));
 await logger.terminate();
 if (s3) await download(s3, join(directory, 'bucket'));
-pack(format, directory, [basename(logger.dataDir), 'contents.json', ...(s3 ? ['bucket'] : [])]);
+const folders = ['bucket', 'table'].filter((folder) => existsSync(join(directory, folder)));
+pack(format, directory, [basename(logger.dataDir), 'contents.json', ...folders]);
