@@ -27,3 +27,5 @@ annotations:
       description: The namespaces' topics inherit a longer retention that is declared for the collector's topic
     - kind: changed
       description: The default image is distributed-logger 0.6.0
+    - kind: security
+      description: The masks find secrets in connection strings, SQL, XML and commands, and keys with a known prefix

@@ -552,7 +552,11 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'resources: [pods, events]',
     changes: ['ClusterRole/default:-collector', 'ConfigMap/-events', 'Deployment/-events'],
   },
-  'collector.mask.presets': ofCollector(['tokens'], '- IsMatch(log.body, "eyJ")', COLLECTOR_SETTINGS),
+  'collector.mask.presets': ofCollector(
+    ['tokens'],
+    String.raw`- IsMatch(log.body, "AIza[\\w-]{30,}")`,
+    COLLECTOR_SETTINGS,
+  ),
   'collector.mask.fields': ofCollector(
     ['IBAN'],
     '- IsMatch(ToLowerCase(log.body), "iban")',

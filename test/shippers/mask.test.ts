@@ -1,7 +1,9 @@
 // collector.mask, in the real Collector.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { sharedConsul } from '../support/consul.ts';
+import { eventually } from '../support/eventually.ts';
 import { setUp, written } from './collector-node.ts';
 
 const { raw } = String;
@@ -26,12 +28,13 @@ const TEXTS = [
   "{'password': b'«hunter2»'}",
   'X-Api-Key: «hunter2»',
   'Authorization: «Basic hunter2==»',
-  'map[Authorization:«[Basic hunter2]» Host:[a]]',
+  'map[Authorization:[«Basic hunter2»] Host:[a]]',
   'sent Bearer «hunter2hunter2hunter2» twice',
   'got «eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxIn0.hunter2» back',
   'postgres://ann:«p@hunter2»@db:5432/shop',
   'GET /pay?access_token=«hunter2» HTTP/1.1',
   'IBAN=«DE02hunter2» card «4111111111111111» «pin hunter2»',
+  'iban=«true» iban: «not» known iban=«7»&page=2',
   'then «cvc hunter2 and more»',
   'the password is too short, tokens=5, http://db:5432/a@b, password=',
 ];
@@ -46,8 +49,10 @@ const LINES = [
   // biome-ignore lint/suspicious/noTemplateCurlyInString: the Collector must not expand it.
   'at «${env:HOME}»',
 ];
+const plain = (line) => line.replaceAll(/[«»¦]/g, '');
+const masked = (line) => plain(line.replaceAll(/«.*?»/g, '***'));
 const CASES = [
-  ...LINES.map((line) => [line.replaceAll(/[«»]/g, ''), line.replaceAll(/«.*?»/g, '***')]),
+  ...LINES.map((line) => [plain(line), masked(line)]),
   ['{"password":1234,"card":4111111111111111,"n":1}', '{"password":"***","card":"***","n":1}'],
   ['{"cvc code":"123","n":2}', raw`{"message":"{\"***\",\"n\":2}"}`],
   ['{"ssn":"123","n":1}', raw`{"message":"{***,\"n\":1}"}`],
@@ -76,7 +81,7 @@ test('secrets are masked', async (t) => {
   await t.test('and the rest of a line stays as it is', async () => {
     assert.deepEqual(
       await linesOf('cases'),
-      CASES.map(([, masked]) => masked),
+      CASES.map(([, expected]) => expected),
     );
   });
   await t.test('and JSON keeps its members, whatever its strings contain', async () => {
@@ -84,5 +89,48 @@ test('secrets are masked', async (t) => {
       const object = JSON.parse(line);
       assert.deepEqual([Object.keys(object), object.secret], [['text', 'secret', 'n'], '***'], line);
     }
+  });
+});
+
+const textOf = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
+const corpusOf = (name) =>
+  textOf(`../fixtures/masks/${name}.txt`)
+    .split('\n')
+    .filter((line) => line !== '' && !line.startsWith('# '));
+
+test('the presets tell secrets from harmless values', async (t) => {
+  const node = await setUp(t, consul().urls, { mask: { presets: mask.presets } });
+  const tuning = corpusOf('tuning').flatMap((msg) => [msg, JSON.stringify({ msg, a: 'b c' })]);
+  const heldOut = corpusOf('held-out');
+  const all = [...tuning, ...heldOut];
+  await node.write(
+    'shop_corpus',
+    all.flatMap((line) => written(plain(line))),
+  );
+  node.start();
+  const stored = await eventually(
+    'all lines are stored',
+    async () => {
+      const rows = await node.search('pods');
+      return rows.length >= all.length && rows.map(({ value }) => JSON.parse(value).message);
+    },
+    240_000,
+  );
+
+  await t.test('in each line that they were written against', () =>
+    assert.deepEqual(stored.slice(0, tuning.length), tuning.map(masked)),
+  );
+  await t.test('in as many other lines as the manual says', () => {
+    const results = heldOut.map((line, at) => ({ line, result: stored[tuning.length + at] }));
+    const { true: secret, false: harmless } = Object.groupBy(results, ({ line }) => line.includes('«'));
+    // A secret counts as masked only if none of its pieces of four characters is left.
+    const isClean = ({ line, result }) =>
+      line
+        .match(/«.*?»/g)
+        .flatMap((one) => plain(one).match(/.{4}/g))
+        .every((part) => !result.includes(part) || masked(line).includes(part));
+    const changed = harmless.filter(({ line, result }) => result !== plain(line));
+    const claim = `masked ${secret.filter(isClean).length} of ${secret.length} lines with a secret, and changed ${changed.length} of ${harmless.length} harmless lines`;
+    assert.ok(textOf('../../docs/reference/shippers.md').replace(/\s+/g, ' ').includes(claim), claim);
   });
 });

@@ -1,43 +1,49 @@
 {{/*
-The processor of collector.mask, or nothing. In a JSON line, a line break is first put before the closing quote of each string. It stops
-\S+ and .* there, so a match stays inside its string. A line that is no JSON afterwards becomes the message of a new object.
+The processor of collector.mask, or nothing. _secrets.tpl has what the presets look for.
+
+RE2 cannot look around, so the statements work with a mark: a noncharacter and a letter for its kind. They mark each place where a secret
+may follow, unmark those with a harmless value, and mask the rest. The kinds: f, a name of collector.mask.fields, whatever its value;
+p, a password; t, a token; w, a name that counts only before a random value; c, the place of the value itself; -, the end of a word.
+
+In a JSON line, a line break is put before the closing quote of each string. It stops \S+ and .* there, so a match stays inside its
+string. A line that is no JSON afterwards becomes the message of a new object.
 */}}
 {{- define "distributed-logger.maskProcessor" -}}
 {{- $mask := .Values.collector.mask | default dict -}}
-{{- $fields := $mask.fields | default list -}}
-{{- $hasPasswords := has "passwords" ($mask.presets | default list) -}}
-{{- $hasTokens := has "tokens" ($mask.presets | default list) -}}
-{{- if $hasPasswords }}{{ $fields = concat $fields (list "password" "passwd" "passphrase" "db_pass" "secret") }}{{ end -}}
-{{- if $hasTokens }}{{ $fields = concat $fields (list "token" "authorization" "api_key" "access_key" "secret_key" "secret_key_base" "private_key") }}{{ end -}}
-{{- $names := list -}}
-{{- range $fields }}{{ $names = append $names (regexReplaceAll `[-_.]` (lower .) `[-_.]?`) }}{{ end -}}
-{{- $name := printf `(?i:%s)` (join "|" $names) -}}
+{{- $known := include "distributed-logger.knownSecrets" . | fromYaml -}}
+{{- $all := dict "f" list "p" list "t" list "w" list "c" list "hints" list "whole" list -}}
+{{- range $mask.presets -}}
+{{- range $kind, $patterns := get $known . }}{{ $_ := set $all $kind (concat (get $all $kind) $patterns) }}{{ end -}}
+{{- end -}}
+{{- range $mask.fields }}{{ $_ := set $all "f" (append $all.f (regexReplaceAll `[-_.]` (lower .) `[-_.]?`)) }}{{ end -}}
+{{- $hasNames := or $mask.presets $mask.fields -}}
+{{- $m := "\ufdd0" -}}
+{{- $quote := `(?:\\*["'])?` -}}
 {{- /* Spaces and colours. */ -}}
 {{- $gap := `(?:[ \t]|\x1b\[[\d;]*m)*` -}}
-{{- $sign := print $gap `(?:=>|[:=])` $gap -}}
-{{- /* Up to a value's opening quote, also in a list and of Python's bytes. */ -}}
-{{- $assigned := print $name `(?:\\*["'])?` $sign `[\[b]?` -}}
-{{- $word := `(?:[^\s"'\\>\x1b]|\\[^"\n])(?:[^\s"\\\x1b]|\\[^"\n]|\\?"\w)*` -}}
+{{- $sign := print `(?:(?:` $m `-)?\]|%5D)?` $gap `(?:=>|:=|[:=]|%3D)` $gap -}}
+{{- /* The value may also be the second of a pair, as in name=DB_PASSWORD value=x. */ -}}
+{{- $toValue := print `(?:` $quote `(?:` $m `-)?[,;]?(?:\s|\\n)*` $quote `[A-Za-z]*[vV]alue` $quote `)?` -}}
+{{- $link := print $toValue $quote $sign -}}
+{{- $opening := print `(?:` $link `| +|>)?\[?` $quote -}}
+{{- $end := printf `(?:$|[\s"'\\,;&)\]}<\x1b%s]|[.:!](?:$|[\s"\\]))` $m -}}
+{{- /* Up to a value's opening quote, also in a list, of Python's bytes and of SQL's national strings. */ -}}
+{{- $assigned := print $m `(?:[fpt]` $link `|p(?: +|\()|c)[\[bN]?` -}}
+{{- $word := printf `(?:[^\s"'\\>\x1b%[1]s]|\\[^"\n])(?:[^\s"\\\x1b%[1]s]|%[1]s[a-z]|\\[^"\n]|\\?"\w)*` $m -}}
 {{- $inString := `(?:[^"\\]|\\.)*` -}}
-{{- $userInfo := `(://[^\s:/@"\\]*:)[^\s/"\\]+@` -}}
-{{- $jwt := `eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*` -}}
 {{- $isJson := `log.cache["before"] != nil` -}}
 {{- $isBroken := print $isJson ` and log.cache["after"] == nil` -}}
-{{- if or $names $mask.expressions -}}
+{{- if or $hasNames $mask.expressions -}}
 # ParseJSON fails for text, and a logged error could quote the line.
 error_mode: silent
 log_statements:
   # Most lines meet none of these. Go finds an expression quickly if it begins with a literal.
   - conditions:
-      {{- range $names }}
+      {{- range concat $all.f $all.hints }}
       - {{ printf `IsMatch(ToLowerCase(log.body), %q)` . | quote }}
       {{- end }}
-      {{- if $hasPasswords }}
-      - {{ printf `IsMatch(log.body, %q)` $userInfo | quote }}
-      {{- end }}
-      {{- if $hasTokens }}
-      - IsMatch(ToLowerCase(log.body), "bearer ")
-      - IsMatch(log.body, "eyJ")
+      {{- range concat $all.c $all.whole }}
+      - {{ printf `IsMatch(log.body, %q)` (trimPrefix `\b` .) | quote }}
       {{- end }}
       {{- range $mask.expressions }}
       {{- if mustRegexMatch . "" }}{{ fail (printf "collector.mask.expressions: %q matches the empty text" .) }}{{ end }}
@@ -45,27 +51,46 @@ log_statements:
       {{- end }}
     statements:
       - set(log.cache["before"], Len(ParseJSON(log.body)))
-      {{- if $names }}
+      {{- range $all.whole }}
+      - {{ include "distributed-logger.replace" (list . `${1}***${2}`) }}
+      {{- end }}
+      {{- range $all.c }}
+      - {{ include "distributed-logger.replace" (list . (print `${0}` $m "c")) }}
+      {{- end }}
+      {{- range $kind := list "f" "p" "t" "w" }}
+      {{- with get $all $kind }}
+      - {{ include "distributed-logger.replace" (list (printf `((?i:%s))([^\w.-])` (join "|" .)) (print `${1}` $m $kind `${2}`)) }}
+      {{- end }}
+      {{- end }}
+      {{- if $mask.presets }}
+      # In a sentence, only the value's shape shows a secret.
+      - {{ include "distributed-logger.replace" (list (print `(` $m `p +(?:(?:is:?|was|(?:[a-z]+ )?to|(?:is generated )?for \S+(?: is|:)) +)?)` $known.mixed `(` $end `)`) `${1}***${2}`) }}
+      - {{ include "distributed-logger.replace" (list (print `(` $m `(?:w` $link `|t +(?:is +)?)` $quote `)` $known.random) `${1}***`) }}
+      {{- range $known.harmless }}
+      - {{ include "distributed-logger.replace" (list (. | replace "MARK" $m | replace "LINK" $link | replace "OPENING" $opening | replace "END" $end) `${1}${2}`) }}
+      {{- end }}
+      {{- end }}
+      {{- if $hasNames }}
+      # An option of a command, also in a list, and the first of a tuple.
+      - {{ include "distributed-logger.replace" (list (printf `((?:^|[\s"'\[])--?[\w.-]*%[1]s[fpt](?: +|\\*["'](?:, ?| ))|\(\\*["'][\w.-]*%[1]s[fpt]\\*["'], ?)([^\s-])` $m) (print `${1}` $m `c${2}`)) }}
       # Members of JSON: a string or a number, and a list of strings.
-      - {{ include "distributed-logger.replace" (list (printf `(%s"\s*:\s*)(?:"%s"|-?\d[\d.eE+-]*)` $name $inString) `${1}"***"`) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s"\s*:\s*\[)\s*"%s"(?:\s*,\s*"%s")*` $name $inString $inString) `${1}"***"`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s[fpt]"(?:\s*,\s*"[A-Za-z]*[vV]alue")?\s*:\s*)(?:"%s"|-?\d[\d.eE+-]*)` $m $inString) `${1}"***"`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s[fpt]"\s*:\s*\[)\s*"%s"(?:\s*,\s*"%s")*` $m $inString $inString) `${1}"***"`) }}
       {{- end }}
       - {{ include "distributed-logger.replace" (list (printf `("%s)"` $inString) "${1}\n\"" $isJson) }}
-      {{- if $hasPasswords }}
-      - {{ include "distributed-logger.replace" (list $userInfo `${1}***@`) }}
-      {{- end }}
-      {{- if $hasTokens }}
-      - {{ include "distributed-logger.replace" (list (print `((?i:bearer) +)[\w.~+/-]{16,}=*|` $jwt) `${1}***`) }}
-      # A scheme and its credentials.
-      - {{ include "distributed-logger.replace" (list (printf `((?i:authorization)%s)\[?[\w-]+ +%s` $sign $word) `${1}***`) }}
-      {{- end }}
-      {{- if $names }}
-      # Values in text: in escaped, double or single quotes, a number after a quoted name, and a word.
+      {{- if $hasNames }}
+      # Values in text: in an element of XML, in escaped, double or single quotes or in braces, and a number after a quoted name.
+      - {{ include "distributed-logger.replace" (list (printf `(%s[fpt]%s(?: [^<>\n]*)?>(?:<value>)?(?:<!\[CDATA\[)?)[^<\s][^<\n]*?((?:\]\]>)?</)` $m $quote) `${1}***${2}`) }}
       - {{ include "distributed-logger.replace" (list (printf `(%s\\")(?:[^"\\\n]|\\\\(?:\\.)?|\\[^"\n])+` $assigned) `${1}***`) }}
       - {{ include "distributed-logger.replace" (list (printf `(%s")(?:[^"\\\n]|\\.)+` $assigned) `${1}***`) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s')(?:[^'\\\n]|\\+.)+` $assigned) `${1}***`) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s(?:\\"|') *: *)\d+` $name) `${1}***`) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s%s|--[\w-]*%s +)%s` $name $sign $name $word) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s')(?:[^'\\\n]|\\+.|'')+` $assigned) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s[fp]=)\{[^}"\n]+\}` $m) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s[fpt](?:\\"|') *: *)\d+` $m) `${1}***`) }}
+      # A word, also after a scheme. It ends before the next pair of a query or a connection string, and before closing punctuation.
+      - {{ include "distributed-logger.replace" (list (printf `(?:[&;,]|&amp;|\\+u0026)[a-zA-Z_][\w.%%\[\]-]*(?: [A-Z]\w+)*(?:%s[a-z])*(?:\]|%%5D)?=|%%26\w+%%3D|,[A-Z]\w+:|[,;)\]}']+(?:$|[\s"\\])|</|[bN]'\*{3}` $m) (print $m `-${0}`)) }}
+      - {{ include "distributed-logger.replace" (list (printf `((?i:authorization)(?:%[1]s[ft])+%[2]s\[?)[A-Za-z][\w-]*(?:%[1]s[a-z])* +%[3]s` $m $sign $word) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s(?:[fpt]%s%s|c)\[?)%s` $m $toValue $sign $word) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (print $m `[a-z-]`) "") }}
       {{- end }}
       {{- with $mask.expressions }}
       # A match that begins in a member's name goes on into its value.
