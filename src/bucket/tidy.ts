@@ -16,9 +16,13 @@ const ROOTS_MAX = 32;
 const INDEX_EXTENTS = 16;
 /** Every backup repeats the roots of every partition, and thousands may be silent. */
 const SILENT_ROOTS_MAX = 4;
+/** With so few roots, each index is deeper than the last. A backlog of old records would soon exceed the depth that readers accept. */
+const SILENT_DEPTH_MAX = 4;
 
 const rootsMaxOf = (extents: readonly Extent[], nowMs: number): number =>
-  extents.every(({ timeMs }) => timeMs < nowMs - SHARED_MAX_MS) ? SILENT_ROOTS_MAX : ROOTS_MAX;
+  extents.every(({ timeMs, depth }) => timeMs < nowMs - SHARED_MAX_MS && depth < SILENT_DEPTH_MAX)
+    ? SILENT_ROOTS_MAX
+    : ROOTS_MAX;
 
 export function isUntidy(extents: readonly Extent[], nowMs: number): boolean {
   const shared = extents.filter(({ key }) => isShared(key));
@@ -63,7 +67,7 @@ export async function tidy(
       roots.push(await uploads.own(id, blocks.list));
     }
   }
-  while (roots.length > rootsMaxOf(extents, nowMs)) {
+  while (roots.length > rootsMaxOf(roots, nowMs)) {
     const at = Math.max(0, shallowest(roots));
     roots.splice(at, INDEX_EXTENTS, await uploads.index(id, roots.slice(at, at + INDEX_EXTENTS)));
   }

@@ -120,6 +120,27 @@ test('400 GB of one partition have at most 32 roots, few levels, and every objec
   assert.equal([...keys].filter((key) => !key.endsWith('.json')).length, OBJECTS);
 });
 
+test('a backlog of old records gets a shallow index too', async () => {
+  const { stores } = new MemoryBucket();
+  const parts = {
+    uploads: new Uploads(stores(URL), 'f', 's'),
+    objects: new Objects(stores, URL, { sources: {} }),
+  };
+  const nowMs = 2 * 86_400_000;
+  const object = { depth: 1, batchBytes: 8e6, timeMs: 0, at: 0, size: 1, crc: 0 };
+  let roots: Extent[] = [];
+  for (let from = 0; from < 1000; from += 1) {
+    roots.push({ ...object, from, to: from + 1, key: `f/${from}` });
+    if (isUntidy(roots, nowMs)) roots = await tidy('p', roots, parts, nowMs);
+    assert.ok(!isUntidy(roots, nowMs));
+  }
+  await parts.uploads.finished();
+  assert.equal(Math.max(...roots.map(({ depth }) => depth)), 4);
+  const keys = new Set<string>();
+  await collectKeys(roots, parts.objects.list, keys);
+  assert.equal([...keys].filter((key) => !key.endsWith('.json')).length, 1000);
+});
+
 test('bytes that compaction has replaced do not count towards retention.bytes', async () => {
   const block = (from: number) => ({ from, to: from + 10, depth: 0, batchBytes: 100 }) as Extent;
   const extents = [block(0), ...within([block(10)], 19, 20), block(20)];
