@@ -221,8 +221,9 @@ export class Arbiter {
       if (hasProgressed(holder, progress)) noteProgress(progress, holder.movedBytes);
       else progress.pauseMs += POLL_MS;
       const overdue = progress.pauseMs / progress.allowedMs;
-      if (overdue >= 1 && holder.isPauseConfirmed !== false)
-        found.push({ holder, cost: overdue * holder.held });
+      // A trickle keeps a pause unconfirmed forever.
+      const isCertain = holder.isPauseConfirmed !== false || progress.pauseMs >= PAUSE_MAX_MS;
+      if (overdue >= 1 && isCertain) found.push({ holder, cost: overdue * holder.held });
     }
     found.sort((one, other) => other.cost - one.cost);
     this.#stalled = new Map(found.map(({ holder }) => [holder, holder.held]));

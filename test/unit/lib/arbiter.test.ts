@@ -148,6 +148,15 @@ test('a pause counts only once it is confirmed', (t) => {
   assert.deepEqual(evicted, ['reader']);
 });
 
+test('a trickle that never lets its pause be confirmed does not keep megabytes', (t) => {
+  const { ask, pass, evicted } = resourceOf(t, 1e6);
+  const reader = Object.assign(ask('reader', 1e6), { isPauseConfirmed: false });
+  pass(30_000 + POLL_MS, () => {
+    reader.movedBytes! += 1;
+  });
+  assert.deepEqual([ask('other', 1).state, evicted], ['holding', ['reader']]);
+});
+
 test("a reader's progress shows within one long write", async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
