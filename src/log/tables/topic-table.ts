@@ -293,7 +293,9 @@ export class TopicTable implements TablesAt {
     const gone = id === undefined ? undefined : this.withId(id);
     if (!gone) return;
     this.#remove(gone);
-    if (gone.settings.budgetBytes !== null) this.#endBudget(gone, offset);
+    // Version 0.5.0 does this for every topic, and its table must be the same. With thousands of topics, that costs too much.
+    if (gone.settings.budgetBytes !== null || this.#announced < FORMAT.namespaces)
+      this.#endBudget(gone, offset);
     for (const { number } of gone.partitions) {
       if (command.keepsOffsets) this.#firstOffset = Math.max(this.#firstOffset, this.#ends[number] as number);
       this.#close(number, offset);

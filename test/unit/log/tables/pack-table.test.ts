@@ -252,3 +252,24 @@ test("after a reset, packs are missing up to the sender's last deletion, also if
   next.run(BELOW_11);
   assert.equal(next.table.packs.isIncomplete, false);
 });
+
+test('at level 8, the deletion of a parent without a budget voids a start, as in 0.5.0', () => {
+  const table = new TopicTable();
+  const commands = [
+    { format: 8, create: { name: 'pods', id: 'parent', numbers: [1] } },
+    { create: { name: 'pods.a', id: 'child', numbers: [2], settings: [['budget.topic', 'pods']] } },
+    null,
+    { delete: 'parent' },
+    { startAt: { number: 2, createdAt: 1, asOf: 3, offset: 1 } },
+  ];
+  for (const [base, command] of commands.entries())
+    table.apply({
+      topic: command ? 511 : 2,
+      base,
+      end: base + 1,
+      timestampMs: 0,
+      commands: command ? [command] : [],
+    });
+  const { start, configuredAt } = table.packs.of({ number: 2, createdAt: 1 });
+  assert.deepEqual([start, configuredAt], [0, 3]);
+});
