@@ -46,7 +46,7 @@ function doubtAmong(s: State, all: readonly Member[]): (OffsetRange & { readonly
   const votes = answers.map(({ vote }) => vote);
   if (votes.length < majorityOf(all.length) || isQuorum(s, votes, all.length, 'majority')) return null;
   const doubting = answers.filter(({ vote }) => !counts(s, vote, votes));
-  const ranges = doubting.map(({ vote }) => doubtOf(vote, votes));
+  const ranges = doubting.map(({ vote }) => doubtOf(s, vote, votes));
   return {
     members: doubting.map(({ member }) => member),
     from: Math.min(...ranges.map(({ from }) => from)),

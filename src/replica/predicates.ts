@@ -63,21 +63,26 @@ export function isQuorum(
 export function counts(s: State, vote: VoterLog, votes: readonly VoterLog[]): boolean {
   const { uncertain, upperBound } = vote;
   const { certainCounted, boundReached } = s.config.rules;
-  if (!uncertain || !certainCounted || isGivenUp(s, doubtOf(vote, votes))) return true;
+  if (!uncertain || !certainCounted || isGivenUp(s, doubtOf(s, vote, votes))) return true;
   if (!upperBound) return false;
   return !boundReached || votes.some(({ position }) => comparePositions(position, upperBound) >= 0);
 }
 
 /** The offsets that an uncertain voter may have acknowledged, and that the highest log of these voters may lack. */
-export function doubtOf({ position, upperBound }: VoterLog, votes: readonly VoterLog[]): OffsetRange {
+export function doubtOf(
+  { commit }: State,
+  { position, upperBound }: VoterLog,
+  votes: readonly VoterLog[],
+): OffsetRange {
   const highest =
     votes
       .map((vote) => vote.position)
       .toSorted(comparePositions)
       .at(-1) ?? position;
   if (upperBound?.epoch === highest.epoch) return { from: highest.end, below: upperBound.end };
-  // The voter may have followed a leader that the highest log does not know.
-  return { from: Math.min(position.end, highest.end), below: Number.POSITIVE_INFINITY };
+  // The voter may have followed a leader that the highest log does not know. Logs of two epochs are surely equal only where committed.
+  const from = position.epoch === highest.epoch ? position.end : Math.min(position.end, commit);
+  return { from, below: Number.POSITIVE_INFINITY };
 }
 
 const isGivenUp = ({ givenUp, nowMs }: State, { from, below }: OffsetRange): boolean =>

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { offsetsInDoubt, whyLeaderless } from '../../../src/replica/index.ts';
+import { doubtOf } from '../../../src/replica/predicates.ts';
 import { Story } from './story.ts';
 
 const ALL = ['a', 'b', 'c'];
@@ -207,6 +208,15 @@ test('giving up a part of the offsets in doubt elects nobody', () => {
 test('if a voter may have had a later epoch, all offsets after its own are in doubt', () => {
   const { from, below } = offsetsInDoubt(inDoubt(1).state('c'))!;
   assert.deepEqual([from, below], [1, Number.POSITIVE_INFINITY]);
+});
+
+test('if the highest log may have other records than the voter, all that are not known as committed are in doubt', () => {
+  // The leader of epoch 3 may have committed the voter's ten records. The other log has those of epoch 2 from offset 5 on.
+  const other = { position: { epoch: 2, end: 20 } };
+  for (const bound of [{ upperBound: { epoch: 3, end: 10 } }, {}]) {
+    const voter = { position: { epoch: 1, end: 10 }, uncertain: true, ...bound };
+    assert.deepEqual(doubtOf({ commit: 4 }, voter, [voter, other]), { from: 4, below: Infinity });
+  }
 });
 
 test('the permission to give up offsets expires', () => {
