@@ -37,10 +37,11 @@ export const ACCESS_MUTANTS = mutantsOf({
   ],
   'the index counts old lines with a later time': [
     WALK,
-    'return firstLogMs < this.#firstLogMs;',
-    'return false;',
+    'Math.min(firstLogMs, minMs) < this.#firstLogMs',
+    'false',
     limited,
   ],
+  'a hint names a field of a late line': [WALK, 'Math.min(firstLogMs, minMs)', 'firstLogMs', limited],
   'a new team reads late lines of the old one': [SINCE, 'timeMs < sinceMs', 'false', recreated],
   'a new team reads old lines with a later time': [SINCE, 'maxTimestampMs < sinceMs', 'false', recreated],
   "a team's stream shares its chunks": ['src/api/reading/chunks.ts', 'topic.sinceMs', "''", recreated],

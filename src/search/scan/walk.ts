@@ -246,9 +246,9 @@ export class Walk {
     return isWhole && !this.#hasHidden(block.head) && sink.takeStreams?.(summary, mask, request) === true;
   }
 
-  /** The index has no log times of single records. */
-  #hasHidden({ firstLogMs }: Block): boolean {
-    return firstLogMs < this.#firstLogMs;
+  /** No sink may see such a block: the index has no log times of single records, and hidden lines have named some of its columns. */
+  #hasHidden({ firstLogMs, minMs }: Block): boolean {
+    return this.#firstLogMs > 0 && Math.min(firstLogMs, minMs) < this.#firstLogMs;
   }
 
   #wantedOf(block: OpenBlock, sink: IndexSink): Wanted | null {

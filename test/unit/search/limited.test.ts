@@ -29,3 +29,18 @@ test('rows and counts have exactly the lines that were written and stored since 
     }),
     { numRuns: 12, endOnFailure: true },
   ));
+
+test('a hint names no field of an indexed line that was stored late', async () => {
+  const topic = new ModelTopic(1);
+  using logger = loggerOf(topic);
+  const lineOf = (timeMs, field) => ({ value: JSON.stringify({ time: new Date(timeMs), [field]: 1 }) });
+  const records = [lineOf(START_MS - 1, 'former_field'), lineOf(START_MS, 'present_field')];
+  topic.partitions[0].append({ records, codec: 'none' }, START_MS);
+  await logger.index();
+  assert.notDeepEqual(logger.files(), []);
+  logger.scope.sinceMsOf = () => START_MS;
+  const hintsFor = async (query) =>
+    JSON.stringify((await logger.search({ query, output: { kind: 'hints' } })).hints);
+  assert.match(await hintsFor('present_fild:1'), /present_field/);
+  assert.doesNotMatch(await hintsFor('former_fild:1'), /former_field/);
+});
