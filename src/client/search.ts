@@ -92,7 +92,7 @@ export interface SearchPage {
   readonly follow: string;
   /** By time only: the logger ran out of time, so matches may be missing before and between these. */
   readonly partial?: true;
-  /** Only if the whole search has no match and the query looks mistaken: the likely reasons. */
+  /** The likely reasons if the whole search has no match and the query looks mistaken. `shared-topic` also comes with matches. */
   readonly hints?: readonly SearchHint[];
 }
 
@@ -279,8 +279,8 @@ export async function* searchPages(
     // By time, each page counts what the earlier ones have searched.
     if (options.sort !== 'time') before += end.searched;
     left -= records.length;
-    // Only the first page has hints, and a later one may still find a match.
-    hints = records.length > 0 ? undefined : (hints ?? end.hints);
+    // Only the first page explains why nothing matches, and a later one may still find a match.
+    hints = records.length > 0 ? end.hints : (hints ?? end.hints);
     // Going backward, later pages do not cover what was committed after the first. Going forward, both cursors are the same.
     if (end.follow !== end.cursor) firstFollow ??= end.follow;
     yield {
@@ -289,7 +289,7 @@ export async function* searchPages(
       cursor: end.cursor,
       follow: firstFollow ?? end.follow,
       ...(end.partial && { partial: true }),
-      ...(end.complete && hints && { hints }),
+      ...((end.complete || records.length > 0) && hints && { hints }),
     };
     // Its cursor has not moved.
     if (end.partial && records.length === 0) return;

@@ -127,7 +127,8 @@ export interface SearchHint extends ValueOf<typeof SEARCH_HINT> {}
 
 const hints = {
   type: 'array',
-  description: 'Only if nothing matches and the query looks mistaken: the likely reasons',
+  description:
+    'The likely reasons if nothing matches and the query looks mistaken. `shared-topic` also comes with matches',
   items: SEARCH_HINT,
 } as const;
 

@@ -195,7 +195,7 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
   further.hidden = next === null;
   further.disabled = false;
   showEmpty(rowCount() === 0 && !isIncomplete ? chosenTopics() : null);
-  showHints(rowCount() === 0 ? hints : []);
+  showHints(hints.filter(({ code }) => rowCount() === 0 || code === 'shared-topic'));
   state('');
 }
 

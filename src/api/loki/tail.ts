@@ -6,7 +6,7 @@ import { LoggerError } from '../../errors.ts';
 import type { Hit, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf } from '../problems.ts';
-import { nowOf } from '../search/extents.ts';
+import { nowOf, withJoined } from '../search/extents.ts';
 import { type Scope, scopeNow, stateOf } from '../search/scope.ts';
 import { Parameters } from './parameters.ts';
 import { type Entries, LokiQueries, periodOf, streamsJsonOf, tenantScopeOf } from './queries.ts';
@@ -67,8 +67,14 @@ export async function tail(
     newest.reverse(),
     { ...logqlRequest, limit: null },
     () => scopeNow(scope, request, context.service),
-    positions,
+    { scope, positions },
   );
+}
+
+/** How far a tail has got. */
+interface Place {
+  readonly scope: Scope;
+  readonly positions: Positions;
 }
 
 class Tail {
@@ -83,7 +89,7 @@ class Tail {
   }
 
   /** Does not reject. `newest` is emptied. */
-  async run(newest: Hit[], logqlRequest: Entries, presentScope: () => Scope, from: Positions): Promise<void> {
+  async run(newest: Hit[], logqlRequest: Entries, presentScope: () => Scope, from: Place): Promise<void> {
     const [ws, left, { bounds }] = [this.#ws, this.#left, this.#context];
     ws.on('error', () => ws.terminate());
     ws.on('ping', (data) => ws.bufferedAmount < UNSENT_PONGS_MAX_BYTES && ws.pong(data));
@@ -93,15 +99,16 @@ class Tail {
     const beat = setInterval(() => ws.ping(), bounds.heartbeatMs);
     try {
       await this.#send(newest.splice(0));
-      for (let [positions, searched] = [from, '']; !left.aborted; await sleep(bounds.searchPauseMs)) {
+      for (let [place, searched] = [from, '']; !left.aborted; await sleep(bounds.searchPauseMs)) {
         const scope = presentScope();
         const state = stateOf(scope);
         if (state === searched) continue;
         searched = state;
         const queries = new LokiQueries(this.#context, scope, left);
+        const positions = withJoined(place.positions, place.scope, scope);
         using run = await queries.begin(logqlRequest, periodOf(logqlRequest), false, positions);
         while (!run.isDone) await this.#send(await queries.slice(run));
-        positions = run.positions;
+        place = { scope, positions: run.positions };
       }
       end();
     } catch (error) {

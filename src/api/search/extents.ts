@@ -70,6 +70,17 @@ export const endsOf = ({ all, newestMs: markMs }: Extents): Positions =>
 
 export const nowOf = (scope: Scope): Positions => endsOf(committedIn(scope));
 
+/** For a live search. A new topic joins its scope only after a review, when the mark may have passed the first lines. */
+export function withJoined(positions: Positions, former: Scope, scope: Scope): Positions {
+  const { markMs } = positions;
+  if (markMs === undefined) return positions;
+  const known = new Set(former.topics.map(tagOf));
+  const joined = scope.topics.map(tagOf).filter((tag) => !known.has(tag));
+  // More come only with a new right to all namespaces, and would not fit into a cursor.
+  if (joined.length > LISTED_MAX) return positions;
+  return Object.assign(new Map([...joined.map((tag) => [tag, [0]] as const), ...positions]), { markMs });
+}
+
 /** Rejects with LoggerError: not-ready, unknown-topic, offset-out-of-range. */
 export async function extentsOf(scope: Scope, parsed: ParsedSearch): Promise<Extents> {
   const { output, isBackward, sinceMs, positions } = parsed;

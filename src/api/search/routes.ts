@@ -13,7 +13,7 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
-import { nowOf } from './extents.ts';
+import { nowOf, withJoined } from './extents.ts';
 import { CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
 import {
   contextRequestOf,
@@ -77,8 +77,16 @@ async function aggregation(
   const isEmpty = 'matches' in answer && answer.matches === 0;
   const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, inTime)) : {};
   throwIfRevoked(inTime);
-  return { ...answer, ...hints, complete, ...progress };
+  return { ...answer, ...withNotice(hints, scope), complete, ...progress };
 }
+
+type Hints = Awaited<ReturnType<typeof hintsOf>>;
+
+/** An answer with matches needs the notice too, since it lacks a namespace. */
+const withNotice = (found: Hints, { notice }: Scope): Hints =>
+  notice === undefined
+    ? found
+    : { hints: [{ code: 'shared-topic', detail: notice }, ...(found.hints ?? [])] };
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
 function begin(reply: FastifyReply, type: string): ServerResponse {
@@ -161,7 +169,7 @@ async function sendRows(
   }
   const isEmpty = failure === null && !run.hasHits;
   const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, left)) : {};
-  response.end(jsonOf({ end: { ...endOf(run, isLate, failure), ...hints } }));
+  response.end(jsonOf({ end: { ...endOf(run, isLate, failure), ...withNotice(hints, scope) } }));
 }
 
 const errorOf = (failure: LoggerError | null) =>
@@ -218,7 +226,7 @@ async function followLive(
   const { bounds, searches } = context;
   const left = await context.searchFollowers.enter(reply.raw);
   const positions = wanted.positions ?? (wanted.hasSince ? null : nowOf(first));
-  let searched = stateOf(first);
+  let [searched, former] = [stateOf(first), first];
   let run = await SearchRun.begin(searches, first, { ...wanted, positions });
   const response = begin(reply, EVENTS);
   const asEvents = { before: () => `id: ${run.cursor}\ndata: `, after: '\n\n' };
@@ -241,9 +249,10 @@ async function followLive(
       const scope = scopeNow(first, reply.request, context.service);
       const state = stateOf(scope);
       if (state === searched) continue;
-      searched = state;
+      const next = { ...wanted, positions: withJoined(run.positions, former, scope) };
+      [searched, former] = [state, scope];
       run[Symbol.dispose]();
-      run = await SearchRun.begin(searches, scope, { ...wanted, positions: run.positions });
+      run = await SearchRun.begin(searches, scope, next);
     }
     throwIfRevoked(left);
   } catch (error) {

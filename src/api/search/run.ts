@@ -279,7 +279,6 @@ export async function hintsOf(
   parsed: ParsedSearch,
   signal: AbortSignal,
 ): Promise<{ readonly hints?: readonly SearchHint[] }> {
-  if (scope.notice !== undefined) return { hints: [{ code: 'shared-topic', detail: scope.notice }] };
   // After a cursor, earlier pages may have had matches.
   if (parsed.query === '' || parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
   const lastMsOf = (topic: Scope['topics'][number]): number => topic.partition(0).lastLogMs;

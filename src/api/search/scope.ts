@@ -140,6 +140,8 @@ function diversionOf(name: string, request: FastifyRequest, { topics }: LoggerSe
   const isTaken = topic !== undefined && !takesRoutedLines(topic.settings, parent);
   const reason = topic ? isTaken && `the topic ${name} is a user's` : topics.shortage;
   if (!reason || permissionsOf(request).onTopic(READ, PODS_TOPIC)) return undefined;
+  // Only a right in a namespace has a time. Another caller reads the user's topic for its own records.
+  if (isTaken && permissionsOf(request).sinceMsOf(name) === 0) return undefined;
   return `The lines for ${name} go to the topic ${PODS_TOPIC}, which needs the right to all namespaces, because ${reason}.`;
 }
 

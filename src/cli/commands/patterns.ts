@@ -7,7 +7,14 @@ import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { localTime } from '../found-text.ts';
 import { sparkline } from '../numbers.ts';
 import { jsonLine, table } from '../output.ts';
-import { noteNoMatch, quoted, type SearchContext, searching, withMatchOptions } from './matching.ts';
+import {
+  noteHints,
+  noteNoMatch,
+  quoted,
+  type SearchContext,
+  searching,
+  withMatchOptions,
+} from './matching.ts';
 import { cut, requestOf, requireComplete } from './stats.ts';
 
 const DEFAULT_PATTERNS = 20;
@@ -66,6 +73,7 @@ async function patterns(context: SearchContext<PatternsOptions>): Promise<void> 
   else {
     if (shown.length > 0) terminal.out(table(rowsOf(shown, changed === true)));
     for (const note of notesOf(found, shown)) terminal.note(`dlog: ${note}`);
+    noteHints(context, found.hints);
     if (terminal.isScreen && shown[0] !== undefined)
       terminal.note(
         `hint: dlog search ${quoted(shown[0].query)} finds the first of these; NOT before it hides it`,

@@ -167,6 +167,7 @@ async function printMatches(print: Print, context: SearchContext<SearchOptions>)
   if (!isComplete)
     terminal.note(`dlog: stopped at the ${order} ${grouped(found)}; -n or --all looks for more`);
   if (found === 0) await noteNoMatch(context, hints);
+  else noteHints(context, hints);
 }
 
 async function printAndFollow(print: Print, context: SearchContext<SearchOptions>): Promise<void> {

@@ -306,6 +306,7 @@ async function fields(context: SearchContext<OptionsOf<typeof fieldsCommand>>): 
         `dlog: these are the fields of the newest ${grouped(FIELD_SAMPLE)} matches; --all looks at all`,
       );
     if (!found.exact) terminal.note('dlog: there are too many different names, so rare fields are left out');
+    noteHints(context, found.hints);
   }
   if (!isSample) requireComplete(found);
 }

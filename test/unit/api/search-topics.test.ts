@@ -1,10 +1,13 @@
 // Searches of a prefix while its topics come and go.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
+import { WebSocket } from 'ws';
 import { LogClient } from '../../../src/client/index.ts';
 import { encodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { Tokens } from '../../../src/security/index.ts';
-import { assertProblem, rowsOf, send, startApi } from '../../support/api.ts';
+import { assertProblem, open, rowsOf, send, startApi, until } from '../../support/api.ts';
+import { RbacDouble } from '../../support/rbac.ts';
 
 async function start(t, names, options = {}) {
   const api = await startApi(t, options);
@@ -85,7 +88,7 @@ test("a team's answer says that its lines go to the shared topic", async (t) => 
     ...['read', 'produce'].map((role) => ({ token: 'admin', role })),
     { token: 'team', role: 'read', topics: ['pods.late', 'pods.early'] },
   ]);
-  const { service, get } = await start(t, ['pods', 'pods.early'], { access: { tokens: () => tokens } });
+  const { url, service, get } = await start(t, ['pods', 'pods.early'], { access: { tokens: () => tokens } });
   assert.equal((await get('search?topic=pods.late*', 'team')).status, 200);
   Object.defineProperty(service.topics, 'shortage', { value: 'there are too many' });
   const notice = /lines for pods.late go to the topic pods.*there are too many/;
@@ -94,4 +97,64 @@ test("a team's answer says that its lines go to the shared topic", async (t) => 
     assert.match(assertProblem(await get(path, 'team'), 'unknown-topic').detail, notice);
   assert.match(rowsOf(await get('search?topic=pods*&q=none', 'team'))[0].end.hints[0].detail, notice);
   assert.doesNotMatch((await get('search?topic=pods.late*')).text, notice);
+
+  const counts = JSON.parse((await get('search/counts?topic=pods*', 'team')).text);
+  assert.equal(counts.matches, 1);
+  assert.match(counts.hints[0].detail, notice);
+  const client = new LogClient({ target: url, token: 'team' });
+  t.after(() => client.close());
+  const [page] = await Array.fromAsync(client.search({ topics: ['pods*'] }));
+  assert.equal(page.records.length, 1);
+  assert.match(page.hints[0].detail, notice);
+});
+
+test("a user's topic with a namespace's name gives the notice to that team, and not to the topic's own readers", async (t) => {
+  const rbac = new RbacDouble({ team: ['get pods/log audit'] });
+  rbac.created.set('audit', 1);
+  const tokens = new Tokens([
+    { token: 'admin', role: 'produce' },
+    { token: 'auditor', role: 'read', topics: ['pods.audit'] },
+  ]);
+  const access = { tokens: () => tokens, reviews: rbac.reviews(() => ['pods', 'pods.audit']) };
+  const { service, get } = await start(t, ['pods.audit'], { access });
+  await service.topics.create('pods', {
+    settings: { 'budget.bytes': '1000000000', 'managed.by': 'pattern' },
+  });
+  const hintsOf = async (token) => rowsOf(await get('topics/pods.audit/search', token)).at(-1).end.hints;
+  assert.match((await hintsOf('team'))[0].detail, /pods.audit is a user's/);
+  assert.equal(await hintsOf('auditor'), undefined);
+});
+
+test('a live search of more partitions than a cursor lists has the first lines of a topic that joins late', async (t) => {
+  const tokensFor = (...topics) =>
+    new Tokens([
+      { token: 'admin', role: 'produce' },
+      { token: 'team', role: 'read', topics },
+    ]);
+  let tokens = tokensFor('pods.a*');
+  const { url, logger, service, add } = await start(t, ['pods.a1'], { access: { tokens: () => tokens } });
+  await service.topics.create('pods.a2', { partitions: 510 });
+  await service.topics.create('pods.a3');
+  const headers = { authorization: 'Bearer team', accept: 'text/event-stream', 'x-scope-orgid': 'pods*' };
+  const events = await open(`${url}/api/v1/search?topic=pods*`, { headers });
+  const tail = new WebSocket(`${url.replace('http', 'ws')}/loki/api/v1/tail?query={service_name=~".%2B"}`, {
+    headers,
+  });
+  t.after(() => [events.destroy(), tail.terminate()]);
+  const texts = ['', ''];
+  events.on('error', () => {}).on('data', (data) => texts.splice(0, 1, texts[0] + data));
+  tail.on('error', () => {}).on('message', (data) => texts.splice(1, 1, texts[1] + data));
+  await once(tail, 'open');
+  const arrival = (name) => until(`${name} has come`, () => texts.every((text) => text.includes(name)));
+  for (const name of ['pods.new', 'pods.a4']) {
+    logger.nowMs = Math.max(logger.nowMs, Date.now()) + 1;
+    await add(name);
+  }
+  await arrival('pods.a4');
+  tokens = tokensFor('pods.a*', 'pods.new');
+  await arrival('pods.new');
+  await add('pods.a5');
+  await arrival('pods.a5');
+  assert.match(texts[0], /^id: O/m);
+  assert.equal(texts[0].match(/"value":"pods.new"/g).length, 1);
 });
