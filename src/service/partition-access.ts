@@ -123,6 +123,10 @@ export class PartitionAccess implements PartitionLog {
     return this.#isIn(this.#parts.log.tables.atEnd) && offset > this.offsets.end;
   }
 
+  get origin(): TopicOffset {
+    return this.#stored.committed.firstOffset ?? 0;
+  }
+
   get gapsBelow(): TopicOffset {
     return this.#stored.committed.gapsBelow;
   }
@@ -277,7 +281,7 @@ export class PartitionAccess implements PartitionLog {
   async endAt(logOffset: LogOffset): Promise<TopicOffset> {
     const offset = await this.#stored.offsetAt(logOffset);
     this.#requireReadable();
-    return Math.max(offset, this.#stored.committed.firstOffset ?? 0);
+    return Math.max(offset, this.origin);
   }
 
   waitForCommit(offset: TopicOffset, signal: AbortSignal): Promise<boolean> {

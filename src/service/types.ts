@@ -217,6 +217,8 @@ export interface PartitionLog {
   readonly offsets: TopicOffsets;
   /** False while the log holds a deletion of the topic that is not committed: the end is not known then, and the topic may stay. */
   isBeyondEnd(offset: TopicOffset): boolean;
+  /** The offset at which the partition was created. It is 0 unless a pattern has deleted topics before. */
+  readonly origin: TopicOffset;
   /** From here on, every offset has its record. 0 unless compaction has removed some. It only rises. */
   readonly gapsBelow: TopicOffset;
   /** No committed record has a later log time. It costs no read; Infinity if it is unknown. */

@@ -121,6 +121,13 @@ export const fetchHandlers = {
 /** A client that asks for nothing still gets a batch, so that it makes progress. */
 const responseBytes = (asked: number): number => Math.max(1, Math.min(asked, MAX_RESPONSE_BYTES));
 
+/**
+ * A consumer may have its position from a topic that a pattern has deleted. While the new one has all its records, the offsets below them
+ * are a gap: after OFFSET_OUT_OF_RANGE, most clients would skip to the end.
+ */
+const beginningOf = ({ origin, offsets }: PartitionLog, offset: TopicOffset): TopicOffset =>
+  offset >= 0 && offset < origin && offsets.first === origin ? origin : offset;
+
 function wantedOf(
   { partition, fetchOffset, partitionMaxBytes }: Partition,
   log: PartitionLog | null,
@@ -132,7 +139,7 @@ function wantedOf(
     index: partition,
     log,
     errorCode,
-    next: fetchOffset,
+    next: log === null ? fetchOffset : beginningOf(log, fetchOffset),
     maxBytes: responseBytes(Math.min(maxBytes, partitionMaxBytes)),
     allowedBytes: partitionMaxBytes,
     sizeBytes: 0,

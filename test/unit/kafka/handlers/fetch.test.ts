@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compressedBatch, recordsOf } from '../../../../src/batch/index.ts';
 import { errorNameOf } from '../../../../src/kafka/errors.ts';
+import { FORMAT } from '../../../../src/log/index.ts';
 import { ProducerTable } from '../../../../src/log/tables/producers.ts';
 import { encodeSnapshot } from '../../../../src/log/tables/snapshot.ts';
 import { podOf } from '../../../support/collected-lines.ts';
@@ -92,6 +93,31 @@ describe('Fetch', () => {
     assert.deepEqual([values[0], values.length], ['10', 97]);
     assert.ok([...recordsOf([records])].every(({ headers }) => headers.length === 3));
     assert.ok(mock.calls[0].arguments[0] >= records.length && records.length <= 1_000_000);
+  });
+
+  test("a position from a pattern's deleted topic continues at the start of the next one, unless that has lost records", async (t) => {
+    const { connect, kafka } = await servedLog(t);
+    const generate = async (name: string) =>
+      (await kafka.service.topics.create(name, { settings: { 'managed.by': 'pattern' } })).topic.partition(0);
+    const write = (partition, values: string[]) =>
+      partition.appendBatch({ bytes: batchOf(values), count: values.length, producer: null });
+    const long = await generate('pods.long');
+    await write(long, ['1', '2', '3', '4', '5']);
+    await kafka.command({ format: FORMAT.namespaces }, { delete: long.topicId, keepsOffsets: true });
+    const short = await generate('pods.short');
+    const client = await connect();
+    const from = async (offset: number) => {
+      const request = fetching({ offset });
+      request.topics[0].topic = short.name;
+      const { error, values } = parsed(await client.ask('Fetch', 12, request));
+      return [error, ...values];
+    };
+    assert.deepEqual([short.offsets.first, await from(2)], [5, ['NONE']]);
+    await write(short, ['a', 'b']);
+    for (const offset of [0, 2, 5]) assert.deepEqual(await from(offset), ['NONE', 'a', 'b']);
+    assert.deepEqual(await from(-1), ['OFFSET_OUT_OF_RANGE']);
+    await short.deleteBelow(6);
+    assert.deepEqual(await from(2), ['OFFSET_OUT_OF_RANGE']);
   });
 
   test('returns at least one batch, however small the limit', async (t) => {
