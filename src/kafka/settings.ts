@@ -47,6 +47,7 @@ const NOT_IN_KAFKA: readonly string[] = [
   'message.format.version',
   'message.timestamp.difference.max.ms',
   'otlp.format',
+  'pattern.retention.bytes',
   'pattern.retention.ms',
   'search.pattern',
   'search.timezone',

@@ -20,6 +20,7 @@ const OURS = [
   'budget.topic',
   'budget.bytes',
   'otlp.format',
+  'pattern.retention.bytes',
   'pattern.retention.ms',
   ALLOWANCES,
 ];

@@ -30,7 +30,7 @@ export function expanded(
     const settings = { ...former?.settings, ...topic.settings };
     // The chart declares this null to keep its default age from the earlier history, not to take a user's age away.
     if (former?.pattern === 'parent' && topic.settings?.['retention.ms'] === null)
-      settings['retention.ms'] = earlierAgeOf(topics.find({ name: topic.name })) ?? null;
+      settings['retention.ms'] = earlierOf(topics.find({ name: topic.name }), 'retention.ms') ?? null;
     planned.set(topic.name, { ...former, ...topic, settings });
   }
   return [...planned.values()];
@@ -47,12 +47,11 @@ function coveredBy(
   const own: SettingChanges = { ...pattern.settings, ...OF_PATTERN };
   const { 'budget.bytes': _, ...rest } = own;
   const shared: Record<string, string | null> = { ...rest, 'budget.topic': name };
-  const earlierMs = earlierAgeOf(parent);
-  const isDefaultAge =
-    !('retention.ms' in own) ||
-    named.some((one) => one.name === name && one.settings?.['retention.ms'] === null);
+  const ofParent = named.find((one) => one.name === name)?.settings ?? {};
+  const earlierMs = earlierOf(parent, 'retention.ms');
+  const isDefaultAge = !('retention.ms' in own) || ofParent['retention.ms'] === null;
   if (earlierMs !== undefined && isDefaultAge)
-    shared['retention.ms'] = longer(earlierMs, own['retention.ms']);
+    shared['retention.ms'] = larger(earlierMs, own['retention.ms']);
 
   const isBelow = (topic: { readonly name: string }): boolean => topic.name.startsWith(`${name}.`);
   const byName = new Map(named.filter(isBelow).map((topic) => [topic.name, topic]));
@@ -63,9 +62,13 @@ function coveredBy(
   const members = [...generated, ...missing].filter(
     (topic) => byName.get(topic.name)?.settings?.['managed.by'] !== 'user',
   );
-  const earlier = earlierMs === undefined ? {} : { 'pattern.retention.ms': earlierMs };
+  // An age that is declared for the parent alone must not replace the log's longer one when its declaration goes.
+  const isKept = earlierMs !== undefined && (isDefaultAge || own['retention.ms']);
+  const earlier = isKept ? { 'pattern.retention.ms': earlierMs } : {};
+  // As with the age, the chart declares this null while the budget is its default.
+  const size = ofParent['retention.bytes'] === null ? inheritedSize(parent, own['budget.bytes']) : {};
   return [
-    { name, pattern: 'parent', settings: { ...earlier, ...own } },
+    { name, pattern: 'parent', settings: { ...earlier, ...own, ...size } },
     ...members.map(
       ({ name }): PlannedTopic => ({
         name,
@@ -76,11 +79,19 @@ function coveredBy(
   ];
 }
 
-/** The age that a user had given the parent before its pattern came. Until then, the parent had the lines of all keys. */
-function earlierAgeOf(parent: ServedTopic | undefined): string | undefined {
+/** The limit that a user had given the parent before its pattern came. Until then, the parent had the lines of all keys. */
+function earlierOf(parent: ServedTopic | undefined, limit: 'retention.ms' | 'retention.bytes'): string | undefined {
   const { given, budgetBytes } = parent?.settings ?? {};
-  return given?.[budgetBytes === null ? 'retention.ms' : 'pattern.retention.ms'];
+  return given?.[budgetBytes === null ? limit : `pattern.${limit}`];
 }
 
-const longer = (oneMs: string, otherMs: string | null | undefined): string =>
-  otherMs && oneMs !== '-1' && (otherMs === '-1' || Number(otherMs) > Number(oneMs)) ? otherMs : oneMs;
+/** The parent's earlier size replaces a smaller budget. */
+function inheritedSize(parent: ServedTopic | undefined, budgetBytes: string | null | undefined): SettingChanges {
+  const earlier = earlierOf(parent, 'retention.bytes');
+  if (earlier === undefined) return {};
+  const bytes = Number(earlier) < 0 ? '-1' : earlier;
+  return larger(bytes, budgetBytes) === budgetBytes ? {} : { 'pattern.retention.bytes': bytes, 'budget.bytes': bytes };
+}
+
+const larger = (one: string, other: string | null | undefined): string =>
+  other && one !== '-1' && (other === '-1' || Number(other) > Number(one)) ? other : one;

@@ -95,6 +95,18 @@ test('the namespaces share half of a volume; the default age spares a bucket and
   assert.deepEqual(await limitsWith({ logger: { topics } }), [half, '5', '5']);
 });
 
+test('the main topic tells the loggers which limits of the pattern are defaults', async () => {
+  for (const [settings, expected] of [
+    [{}, { 'retention.bytes': null, 'retention.ms': null }],
+    [{ 'budget.bytes': '1Gi' }, { 'retention.ms': null }],
+    [{ 'retention.ms': '7d' }, { 'retention.bytes': null }],
+  ]) {
+    const objects = await rendered({ logger: { topics: [{ name: 'pods.*', settings }] } });
+    const topics = JSON.parse(get(objects, 'ConfigMap', `${NAME}-topics`).data['topics.json']);
+    assert.deepEqual(topics.find(({ name }) => name === 'pods').settings, expected);
+  }
+});
+
 test('a small volume with a budget gets small segments', async () => {
   const segmentWith = async (size, values = {}) =>
     get(await rendered({ logger: { persistence: { size } }, ...values }), 'ConfigMap', NAME).data

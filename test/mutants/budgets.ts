@@ -154,7 +154,7 @@ export const BUDGET_MUTANTS = mutantsOf({
   "a user's topic passes for one of 0.5.0": [OWNERSHIP, '!isGenerated || replace', 'replace', patterns],
   'a pattern adopts a topic in doubt': [PATTERNS, 'doubtful.has(name)', 'false', patterns],
   "a user's topic gets the lines of a namespace": [ROUTING, 'topic !== parent &&', 'false &&', patterns],
-  'a pattern forgets the earlier age': [PATTERNS, '{ ...earlier, ...own }', 'own', patterns],
+  'a pattern forgets the earlier age': [PATTERNS, '...earlier, ...own', '...own', patterns],
   'a budget takes the last partitions': [
     ROUTING,
     'used + SPARE_PARTITIONS < NARROW',

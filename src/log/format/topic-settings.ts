@@ -186,6 +186,7 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     'search.timezone': honoured(TIME_ZONE, ''),
     // Nor do these, which only the leader's patterns read.
     'managed.by': honoured(oneOf('user', 'pattern'), 'user'),
+    'pattern.retention.bytes': honoured(long(-1n), '-1'),
     'pattern.retention.ms': honoured(long(-1n), '-1'),
 
     'compression.gzip.level': kept(int(-1n, 9n), '-1'),

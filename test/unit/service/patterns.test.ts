@@ -13,7 +13,7 @@ const pattern = (settings = {}) => ({
   settings: { 'budget.bytes': '1Gi', 'otlp.format': 'line', 'retention.ms': '30d', ...settings },
 });
 /** As the chart declares them. */
-const CHART = [pattern({ 'managed.by': 'pattern' }), { name: 'pods', settings: { 'retention.ms': null } }];
+const CHART = [pattern({ 'managed.by': 'pattern' }), { name: 'pods', settings: { 'retention.ms': null, 'retention.bytes': null } }];
 const SHARING = { 'budget.topic': 'pods', 'otlp.format': 'line' };
 const GENERATED = { ...SHARING, 'managed.by': 'pattern', 'retention.ms': days(30) };
 
@@ -164,3 +164,28 @@ test('an age that was only declared for the pattern goes with its declaration', 
   await declare(CHART);
   assert.deepEqual([given('pods')['retention.ms'], given('pods.shop')], [undefined, GENERATED]);
 });
+
+test("an age that was declared for the parent alone does not replace the log's when its declaration goes", async () => {
+  const main = { name: 'pods', settings: { 'retention.ms': '1d' } };
+  const ageless = pattern({ 'retention.ms': null });
+  const { declare, given, route } = await patternLogger([main]);
+  await declare([ageless, main]);
+  await route('shop');
+  await declare([ageless, CHART[1]]);
+  assert.equal(given('pods.shop')['retention.ms'], undefined);
+});
+
+const gibibytes = (count: number) => String(count * 2 ** 30);
+for (const [what, earlierBytes, expected] of [
+  ['replaces a smaller default budget', gibibytes(6), gibibytes(6)],
+  ['may be no limit', '-2', '-1'],
+  ['does not lower the default budget', '1000', gibibytes(1)],
+])
+  test(`the size that a user gave the parent before the pattern ${what}, until a budget is declared`, async () => {
+    const { topics, declare, keep, given } = await patternLogger(['pods']);
+    await topics.configure('pods', { 'retention.bytes': earlierBytes });
+    assert.deepEqual([await declare(CHART), await keep()], [[], []]);
+    assert.deepEqual([given('pods')['budget.bytes'], given('pods')['retention.bytes']], [expected, undefined]);
+    await declare([pattern({ 'budget.bytes': '2Gi' })]);
+    assert.equal(given('pods')['budget.bytes'], gibibytes(2));
+  });

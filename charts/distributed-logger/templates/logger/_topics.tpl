@@ -8,10 +8,15 @@
 {{- if .Values.collector.topicPerNamespace -}}
 {{- $pattern := print .Values.collector.topic ".*" -}}
 {{- $_ := set $collected $pattern (include "distributed-logger.namespaceTopicSettings" . | fromJson) -}}
-{{- /* The main topic has a release's earlier history, which only an age from the user may delete. */ -}}
-{{- $main := dict "retention.ms" nil -}}
+{{- /* The main topic has a release's earlier history, which only an age from the user may delete. Each null also tells the loggers that
+the pattern's limit is a default, which a larger one from before the pattern replaces. */ -}}
+{{- $main := dict "retention.ms" nil "retention.bytes" nil -}}
 {{- range .Values.logger.topics -}}
-{{- if and (kindIs "map" .) (eq .name $pattern) (hasKey (.settings | default dict) "retention.ms") }}{{ $main = dict }}{{ end -}}
+{{- if and (kindIs "map" .) (eq .name $pattern) -}}
+{{- $own := .settings | default dict -}}
+{{- if hasKey $own "retention.ms" }}{{ $_ := unset $main "retention.ms" }}{{ end -}}
+{{- if or (hasKey $own "budget.bytes") (hasKey $own "retention.bytes") }}{{ $_ := unset $main "retention.bytes" }}{{ end -}}
+{{- end -}}
 {{- end -}}
 {{- $_ := set $collected .Values.collector.topic $main -}}
 {{- end -}}
