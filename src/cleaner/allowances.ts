@@ -28,6 +28,10 @@ export interface Allowances {
   readonly atMs: number;
   /** By the id of the topic. */
   readonly bytes: Readonly<Record<string, number>>;
+  /** The size of all topics. */
+  readonly usedBytes?: number;
+  /** Nothing has changed since the record before, so no further one follows until something does. */
+  readonly isIdle?: boolean;
 }
 
 export interface SizedTopic {
@@ -63,15 +67,14 @@ export function nextAllowances(
   former: Allowances | null,
   nowMs: number,
 ): Allowances | null {
-  const { sinceMs, atMs, bytes } = former ?? {
-    sinceMs: nowMs,
-    atMs: -Infinity,
-    bytes: {} as Allowances['bytes'],
-  };
-  const [ageMs, elapsedMs] = [nowMs - sinceMs, nowMs - atMs];
-  if (elapsedMs < Math.min(PERIOD_MAX_MS, Math.max(PERIOD_MIN_MS, PERIOD_SHARE * ageMs))) return null;
+  const { sinceMs, atMs, bytes }: Allowances = former ?? { sinceMs: nowMs, atMs: -Infinity, bytes: {} };
+  const ageMs = nowMs - sinceMs;
+  const periodMs = Math.min(PERIOD_MAX_MS, Math.max(PERIOD_MIN_MS, PERIOD_SHARE * ageMs));
+  if (nowMs - atMs < periodMs) return null;
+  // A flood must not get the growth of the idle time at once.
+  const elapsedMs = former?.isIdle ? periodMs : nowMs - atMs;
   // In a budget's first days, a steady topic grows with its age. The square lets it catch up.
-  const byAge = (ageMs / Math.max(PERIOD_MIN_MS, atMs - sinceMs)) ** 2;
+  const byAge = (ageMs / Math.max(PERIOD_MIN_MS, ageMs - elapsedMs)) ** 2;
   const factor = ageMs < LEARNING_MS ? Infinity : Math.max(byAge, 2 ** (elapsedMs / DOUBLING_MS));
   const minBytes = ALLOWANCE_MIN_SHARE * budgetBytes;
   const listed: [string, number][] = [];
@@ -83,5 +86,8 @@ export function nextAllowances(
   }
   const next = Object.fromEntries(listed.sort((one, other) => other[1] - one[1]).slice(0, LISTED_MAX));
   const isSame = JSON.stringify(next) === JSON.stringify(bytes);
-  return isSame && elapsedMs < UNCHANGED_MS ? null : { sinceMs, atMs: nowMs, bytes: next };
+  const usedBytes = sumOf(topics.map(({ sizeBytes }) => sizeBytes));
+  const isIdle = isSame && usedBytes === former?.usedBytes;
+  if ((isSame && nowMs - atMs < UNCHANGED_MS) || (isIdle && former?.isIdle)) return null;
+  return { sinceMs, atMs: nowMs, bytes: next, usedBytes, isIdle };
 }

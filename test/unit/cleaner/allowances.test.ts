@@ -108,6 +108,18 @@ test('with 10,000 topics, the record is small and is written six times a day', (
   assert.deepEqual([state.records, Object.keys(state.allowances.bytes)], [2, ['production', 'staging']]);
 });
 
+test('an idle budget gets no records, and a flood gains nothing from that time', () => {
+  const { run, sizeOf, state } = month();
+  run(48, {});
+  state.records = 0;
+  run(10 * 24, {});
+  assert.equal(state.records, 0);
+  run(1, { staging: FLOOD });
+  assert.ok(sizeOf('production') >= 85, `${sizeOf('production')}`);
+  run(3 * 24, { production: 3, staging: FLOOD });
+  assert.equal(sizeOf('staging'), 50);
+});
+
 test('whatever the allowances, a full budget stays full, and each topic keeps an equal part or a 64th', () => {
   const topic = fc.record({ sizeBytes: fc.nat(5000), allowed: fc.nat(5000) });
   const property = fc.property(
