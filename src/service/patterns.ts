@@ -80,17 +80,25 @@ function coveredBy(
 }
 
 /** The limit that a user had given the parent before its pattern came. Until then, the parent had the lines of all keys. */
-function earlierOf(parent: ServedTopic | undefined, limit: 'retention.ms' | 'retention.bytes'): string | undefined {
+function earlierOf(
+  parent: ServedTopic | undefined,
+  limit: 'retention.ms' | 'retention.bytes',
+): string | undefined {
   const { given, budgetBytes } = parent?.settings ?? {};
   return given?.[budgetBytes === null ? limit : `pattern.${limit}`];
 }
 
 /** The parent's earlier size replaces a smaller budget. */
-function inheritedSize(parent: ServedTopic | undefined, budgetBytes: string | null | undefined): SettingChanges {
+function inheritedSize(
+  parent: ServedTopic | undefined,
+  budgetBytes: string | null | undefined,
+): SettingChanges {
   const earlier = earlierOf(parent, 'retention.bytes');
   if (earlier === undefined) return {};
   const bytes = Number(earlier) < 0 ? '-1' : earlier;
-  return larger(bytes, budgetBytes) === budgetBytes ? {} : { 'pattern.retention.bytes': bytes, 'budget.bytes': bytes };
+  return larger(bytes, budgetBytes) === budgetBytes
+    ? {}
+    : { 'pattern.retention.bytes': bytes, 'budget.bytes': bytes };
 }
 
 const larger = (one: string, other: string | null | undefined): string =>

@@ -13,7 +13,10 @@ const pattern = (settings = {}) => ({
   settings: { 'budget.bytes': '1Gi', 'otlp.format': 'line', 'retention.ms': '30d', ...settings },
 });
 /** As the chart declares them. */
-const CHART = [pattern({ 'managed.by': 'pattern' }), { name: 'pods', settings: { 'retention.ms': null, 'retention.bytes': null } }];
+const CHART = [
+  pattern({ 'managed.by': 'pattern' }),
+  { name: 'pods', settings: { 'retention.ms': null, 'retention.bytes': null } },
+];
 const SHARING = { 'budget.topic': 'pods', 'otlp.format': 'line' };
 const GENERATED = { ...SHARING, 'managed.by': 'pattern', 'retention.ms': days(30) };
 
@@ -185,7 +188,10 @@ for (const [what, earlierBytes, expected] of [
     const { topics, declare, keep, given } = await patternLogger(['pods']);
     await topics.configure('pods', { 'retention.bytes': earlierBytes });
     assert.deepEqual([await declare(CHART), await keep()], [[], []]);
-    assert.deepEqual([given('pods')['budget.bytes'], given('pods')['retention.bytes']], [expected, undefined]);
+    assert.deepEqual(
+      [given('pods')['budget.bytes'], given('pods')['retention.bytes']],
+      [expected, undefined],
+    );
     await declare([pattern({ 'budget.bytes': '2Gi' })]);
     assert.equal(given('pods')['budget.bytes'], gibibytes(2));
   });
