@@ -2,7 +2,7 @@
 #   docker build --tag distributed-logger .
 #   docker run distributed-logger dist/logger/main.js
 # The last stage is the product: Node without a shell or a package manager, and the bundled programs.
-# `--target dev` is for `skaffold dev --profile dev`, which copies changed sources into the running container.
+# `--target dev` is for `skaffold dev`.
 
 FROM node:24-slim AS modules
 WORKDIR /app
@@ -22,16 +22,20 @@ RUN printf '#!/nodejs/bin/node --max-old-space-size=32\nimport("/app/dist/cli/ma
 # The sources, run as they are and started again when they change. The programs have the same names as in the product.
 FROM node:24-slim AS dev
 WORKDIR /app
-RUN chown 65532:65532 /app \
+# Skaffold copies edits into /edits of every container. Only the gateway reads them there, and passes them on (scripts/dev).
+RUN install -d -o 65532 -g 65532 /app /edits \
     && printf '#!/usr/bin/env -S node --max-heap-size=32\nimport("/app/dist/cli/main.js");\n' > /usr/local/bin/dlog && chmod 755 /usr/local/bin/dlog
 USER 65532:65532
 COPY --from=modules --chown=65532:65532 /app/node_modules ./node_modules
 COPY --chown=65532:65532 package.json ./
+COPY scripts/dev ./scripts/dev
 COPY --chown=65532:65532 src ./src
 RUN for program in logger producer secrets cli; do \
       mkdir -p "dist/$program" && echo "import '../../src/$program/main.ts';" > "dist/$program/main.js"; \
     done
-ENTRYPOINT ["node", "--watch-path=/app/src", "--watch-preserve-output"]
+# A restart then strips the types only from the files that have changed.
+ENV NODE_COMPILE_CACHE=/tmp/compile-cache
+ENTRYPOINT ["node", "scripts/dev/supervisor.ts"]
 CMD ["dist/logger/main.js"]
 
 # The root file system of the product: Node, its allocator, and the libraries that they load. Node has its own TLS library,

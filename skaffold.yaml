@@ -1,6 +1,6 @@
-# `skaffold run` builds the image, installs the chart and forwards the ports below (with --port-forward).
-# With --profile monitoring a small Prometheus and Grafana come along (k8s/monitoring).
-# `skaffold dev --profile dev` runs the sources and copies each change into the containers, which start again by themselves.
+# `skaffold dev` runs the sources in the namespace logs-dev, or in $SKAFFOLD_NAMESPACE, and restarts the programs after each edit.
+# `skaffold run` builds the product's image, installs the chart in your context's namespace, and with --port-forward forwards the ports below.
+# For both, --profile pods adds the collector and access control, and --profile monitoring a small Prometheus and Grafana (k8s/monitoring).
 apiVersion: skaffold/v4beta13
 kind: Config
 metadata:
@@ -36,6 +36,8 @@ portForward:
     localPort: 8500
 profiles:
   - name: dev
+    activation:
+      - command: dev
     patches:
       - op: replace
         path: /build/artifacts/0/docker/target
@@ -44,15 +46,34 @@ profiles:
         path: /build/artifacts/0/sync
         value:
           manual:
-            - src: src/**/*.ts
-              dest: /app
-      # Changed files are written into the running container.
+            - src: src/**/*
+              dest: /edits
       - op: add
-        path: /deploy/helm/releases/0/setValues/containerSecurityContext.readOnlyRootFilesystem
-        value: false
+        path: /deploy/helm/releases/0/namespace
+        value: &namespace '{{index . "SKAFFOLD_NAMESPACE" | default "logs-dev"}}'
       - op: add
-        path: /deploy/helm/releases/0/setValues/logger.logLevel
-        value: debug
+        path: /deploy/helm/releases/0/createNamespace
+        value: true
+      - op: add
+        path: /deploy/helm/releases/0/valuesFiles
+        value: [k8s/dev/values.yaml]
+      - op: replace
+        path: /portForward/0/resourceName
+        value: distributed-logger-gateway
+      - op: add
+        path: /portForward/0/namespace
+        value: *namespace
+      - op: add
+        path: /portForward/1/namespace
+        value: *namespace
+  - name: pods
+    patches:
+      # As flags, because a patch cannot append to a list that only the profile dev creates.
+      - op: add
+        path: /deploy/helm/flags
+        value:
+          install: &pods [--values=charts/distributed-logger/values-pods.yaml]
+          upgrade: *pods
   - name: monitoring
     patches:
       - op: add
@@ -64,22 +85,20 @@ profiles:
       - op: add
         path: /deploy/kubectl
         value: {}
-      - op: replace
-        path: /portForward
+      - op: copy
+        from: /deploy/helm/releases/0/namespace
+        path: /deploy/kubectl/defaultNamespace
+      - op: add
+        path: /portForward/-
         value:
-          - resourceType: service
-            resourceName: distributed-logger-leader
-            port: 8080
-            localPort: 8080
-          - resourceType: service
-            resourceName: distributed-logger-consul
-            port: 8500
-            localPort: 8500
-          - resourceType: service
-            resourceName: distributed-logger-grafana
-            port: 3000
-            localPort: 3000
-          - resourceType: service
-            resourceName: distributed-logger-prometheus
-            port: 9090
-            localPort: 9090
+          resourceType: service
+          resourceName: distributed-logger-grafana
+          port: 3000
+          localPort: 3000
+      - op: add
+        path: /portForward/-
+        value:
+          resourceType: service
+          resourceName: distributed-logger-prometheus
+          port: 9090
+          localPort: 9090

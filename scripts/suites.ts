@@ -103,7 +103,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   shippers: { files: 'test/shippers/*.test.ts', concurrency: 1, bundled: true },
   monitoring: { files: 'test/monitoring/*.test.ts', concurrency: 1, bundled: true },
   engines: { files: 'test/engines/*.test.ts', concurrency: 1, bundled: true },
-  skaffold: { files: 'test/skaffold/*.test.ts', concurrency: 1, timeoutMs: 20 * MINUTE_MS },
+  skaffold: { files: 'test/skaffold/*.test.ts', concurrency: 1, timeoutMs: 25 * MINUTE_MS },
+  compose: { files: 'test/compose/*.test.ts', concurrency: 1, timeoutMs: 15 * MINUTE_MS },
   e2e: {
     files: 'test/e2e/**/*.test.ts',
     concurrency: 1,

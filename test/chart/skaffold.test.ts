@@ -17,7 +17,10 @@ interface Skaffold {
     }[];
   };
   readonly manifests?: { readonly kustomize: { readonly paths: readonly string[] } };
-  readonly deploy: { readonly kubectl?: object; readonly helm: { readonly releases: Release[] } };
+  readonly deploy: {
+    readonly kubectl?: { readonly defaultNamespace?: string };
+    readonly helm: { readonly releases: Release[]; readonly flags?: Record<string, string[]> };
+  };
   readonly portForward: {
     readonly resourceName: string;
     readonly port: number;
@@ -28,23 +31,26 @@ interface Skaffold {
 interface Release {
   readonly name: string;
   readonly chartPath: string;
+  readonly namespace?: string;
+  readonly valuesFiles?: string[];
   readonly setValues: Record<string, unknown>;
   readonly setValueTemplates: Record<string, string>;
 }
 interface Patch {
-  readonly op: 'add' | 'replace';
+  readonly op: 'add' | 'replace' | 'copy';
   readonly path: string;
-  readonly value: unknown;
+  readonly from?: string;
+  readonly value?: unknown;
 }
 
 const load = async (): Promise<Skaffold> => parse(await readFile('skaffold.yaml', 'utf8')) as Skaffold;
 
-/** Applies a profile's JSON patches like Skaffold, as far as this file uses them: members of objects. */
+/** Applies a profile's JSON patches like Skaffold, as far as this file uses them: members of objects, and the end of lists. */
 function activate(config: Skaffold, profile: string): Skaffold {
   const patched = structuredClone(config);
   const patches = config.profiles.find(({ name }) => name === profile)?.patches ?? [];
   assert.ok(patches.length > 0, `there is no profile ${profile}`);
-  for (const { op, path, value } of patches) {
+  for (const { op, path, from, value } of patches) {
     const keys = path.split('/').slice(1);
     const last = keys.pop() ?? '';
     const parent = keys.reduce<Record<string, unknown>>(
@@ -55,15 +61,21 @@ function activate(config: Skaffold, profile: string): Skaffold {
       patched as unknown as Record<string, unknown>,
     );
     assert.equal(last in parent, op === 'replace', `${op} ${path}`);
-    parent[last] = value;
+    if (last === '-') parent.push(value);
+    else if (op !== 'copy') parent[last] = value;
+    else
+      parent[last] = from
+        .split('/')
+        .slice(1)
+        .reduce((at, key) => at[key], patched);
   }
   return patched;
 }
 
-/** Converts dotted names to nested values, like `--set`. */
-function nested(values: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  const root: Record<string, unknown> = {};
-  for (const [path, value] of Object.entries(values)) {
+/** The release's values file, with its dotted names set as by `--set`. */
+async function valuesOf({ valuesFiles: [file] = [], setValues }: Release, more = {}) {
+  const root: Record<string, unknown> = file ? parse(await readFile(file, 'utf8')) : {};
+  for (const [path, value] of Object.entries({ ...setValues, ...more })) {
     const keys = path.split('.');
     const last = keys.pop() ?? '';
     const parent = keys.reduce<Record<string, unknown>>((at, key) => {
@@ -100,17 +112,18 @@ describe('skaffold.yaml', () => {
         'image.tag': `{{.IMAGE_TAG_${name}}}{{with .IMAGE_DIGEST_${name}}}@{{.}}{{end}}`,
       });
       const tag = `now@sha256:${'0'.repeat(64)}`;
-      const values = nested({ ...release.setValues, 'image.repository': 'built', 'image.tag': tag });
+      const values = await valuesOf(release, { 'image.repository': 'built', 'image.tag': tag });
       const objects = await render({ release: release.name, values });
       const images = pods(objects).map(([, template]) => onlyContainer(template).image);
-      assert.equal(images.filter((image) => image === `built:${tag}`).length, 3); // loggers, producer, test
+      // Loggers, producer and test, and in the profile dev the gateway.
+      assert.equal(images.filter((image) => image === `built:${tag}`).length, release.valuesFiles ? 4 : 3);
       const names = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata.name);
       for (const { resourceName } of config.portForward)
         assert.ok(names.includes(resourceName), resourceName);
     }
   });
 
-  it('builds existing stages of the Dockerfile, and syncs the sources to where the dev stage runs them', async () => {
+  it('builds existing stages of the Dockerfile, and syncs the sources to where the gateway reads them', async () => {
     const dockerfile = await readFile('Dockerfile', 'utf8');
     const stages = [...dockerfile.matchAll(/^FROM \S+ AS (\S+)$/gm)].map(([, stage]) => stage);
     const config = await load();
@@ -118,14 +131,26 @@ describe('skaffold.yaml', () => {
     assert.equal(config.build.artifacts[0]?.docker.target, stages.at(-1));
     assert.equal(dev.build.artifacts[0]?.docker.target, 'dev');
     assert.ok(stages.includes('dev'));
-    assert.deepEqual(dev.build.artifacts[0]?.sync?.manual, [{ src: 'src/**/*.ts', dest: '/app' }]);
-    const values = nested(dev.deploy.helm.releases[0]?.setValues ?? {});
-    const [, template] = pods(await render({ values }))[0] ?? [];
-    assert.ok(template);
-    const writable = pods(await render({ values })).filter(
-      ([, each]) => onlyContainer(each).securityContext?.readOnlyRootFilesystem === false,
+    assert.deepEqual(dev.build.artifacts[0]?.sync?.manual, [{ src: 'src/**/*', dest: '/edits' }]);
+    const all = pods(await render({ values: await valuesOf(dev.deploy.helm.releases[0]) }));
+    const ours = all
+      .map(([, each]) => onlyContainer(each))
+      .filter(({ image }) => image.startsWith('distributed-logger:'));
+    assert.equal(ours.length, 4);
+    for (const { name, securityContext } of ours) assert.ok(!securityContext.readOnlyRootFilesystem, name);
+    const gateway = ours.find(({ name }) => name === 'gateway');
+    assert.deepEqual([gateway.args[0], gateway.volumeMounts[0].mountPath], ['/edits', '/edits']);
+  });
+
+  it('dev: keeps the chart, the port-forwards and the monitoring in one namespace, apart from an install', async () => {
+    const dev = activate(await load(), 'dev');
+    const { namespace } = dev.deploy.helm.releases[0];
+    assert.match(namespace, /logs-dev/);
+    assert.deepEqual(
+      dev.portForward.map((forward) => forward.namespace),
+      [namespace, namespace],
     );
-    assert.equal(writable.length, 3);
+    assert.equal(activate(dev, 'monitoring').deploy.kubectl.defaultNamespace, namespace);
   });
 
   it('monitoring: adds k8s/monitoring, and keeps the other port-forwards', async () => {

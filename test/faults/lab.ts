@@ -1,7 +1,7 @@
 // Faults of nodes, processes, networks, disks and the API server, which Kubernetes has no API for. LAB is the
 // path of a command that runs a cluster on this machine. Each node has a network namespace `lab-node-N` and
 // all processes run on the host, so host tools can make the faults that the command does not offer. Without
-// LAB, the faults that need it are skipped. test/skaffold also uses `LAB image NAME DIR DOCKERFILE FLAG…` and `LAB skaffold`.
+// LAB, the faults that need it are skipped. test/support/user-project.ts names what the tests of Skaffold and Compose need.
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';

@@ -1,99 +1,242 @@
-// `skaffold dev --profile dev` on a cluster, step by step. Skaffold itself deploys, checks and deletes. Its build and its file sync
-// need a Docker daemon, so the test builds the same stage by other means, and copies a change with the command that Skaffold uses.
+// The README's `skaffold dev`, on a copy of the project and beside an install. The steps run in order and share one log.
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ROLE_LABEL } from '../../src/kubernetes/index.ts';
-import { eventually, isReady, Namespace, run } from '../support/cluster.ts';
-import { DEV_IMAGE, devSetting, loadDevImage } from '../support/kube-images.ts';
-import { API_PORT, LOGGERS, RECOVERY_MS } from '../support/kube-stack.ts';
+import { eventually, isReady, run } from '../support/cluster.ts';
+import { imageOf, loadCollectorImage } from '../support/kube-images.ts';
+import { CHART, RECOVERY_MS } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
+import { type Command, documented, UserProject } from '../support/user-project.ts';
 
-const PROFILE = ['--profile', 'dev'];
-const CHANGED = 'src/logger/main.ts';
-const SLOW = { timeoutMs: 900_000 };
-const { LAB } = process.env;
+const NAMESPACE = 'logs-dev';
+const NAME = 'distributed-logger';
+const ADDRESS = 'http://localhost:8080';
+const PROGRAMS = 'app.kubernetes.io/component in (logger,producer)';
+/** Loggers and producer import both files. */
+const [EDITED, BROKEN] = ['src/lib/program.ts', 'src/config.ts'];
+const TYPO = '\nconst typo = ;\n';
+/** Six failed liveness probes, 5 s apart, would restart a container. */
+const BEYOND_LIVENESS_MS = 36_000;
+const { LAB, IMAGES_LOADED } = process.env;
 
-describe('skaffold with the profile dev', () => {
-  let namespace: Namespace;
-  let directory: string;
-  const step = storySteps(() => namespace.diagnose());
+const kubectl = (...args: string[]) => run('kubectl', ['--namespace', NAMESPACE, ...args]);
+const podsOf = async (selector: string) =>
+  JSON.parse(await kubectl('get', 'pods', '--selector', selector, '--output', 'json')).items;
+const containers = async () =>
+  (await podsOf(PROGRAMS)).map(({ metadata, status }) => [
+    metadata.uid,
+    status.containerStatuses[0].restartCount,
+  ]);
+const ask = (path: string, options = {}) =>
+  fetch(ADDRESS + path, { redirect: 'manual', signal: AbortSignal.timeout(RECOVERY_MS), ...options });
+const epoch = async () => (await (await ask('/api/v1/status')).json()).epoch;
 
-  function skaffold(...words: string[]): Promise<string> {
-    const all = [
-      ...words,
-      ...PROFILE,
-      '--namespace',
-      namespace.name,
-      '--interactive=false',
-      '--update-check=false',
-    ];
-    return LAB ? run(LAB, ['skaffold', ...all], SLOW) : run('skaffold', all, SLOW);
+const serves = (path: string, pattern: RegExp) =>
+  eventually(`${path} has ${pattern}`, RECOVERY_MS, async () =>
+    pattern.test(await (await ask(path)).text()) ? true : undefined,
+  );
+
+/** Waits until all loggers and the producer are ready, and have printed these lines since their last start. */
+const allRun = (...lines: string[]) =>
+  eventually(`all programs run ${lines}`, RECOVERY_MS, async () => {
+    await sleep(1000);
+    const pods = await podsOf(PROGRAMS);
+    assert.deepEqual(pods.map(isReady), [true, true, true, true]);
+    for (const { metadata } of pods) {
+      const printed = (await kubectl('logs', metadata.name))
+        .split(/^dev: starting/m)
+        .at(-1)
+        .split('\n');
+      for (const line of lines) assert.ok(printed.includes(line), `${metadata.name} has printed ${line}`);
+    }
+    return true;
+  });
+
+describe('skaffold dev', () => {
+  let project: UserProject;
+  let skaffold: Command;
+  let install: string | undefined;
+  let firstContainers: unknown;
+  /** Values by their offsets. */
+  const acknowledged = new Map<number, string>();
+  const step = storySteps(async () => {
+    console.log(skaffold?.lastOutput);
+    console.log(await kubectl('get', 'pods'), await kubectl('events', '--types=Warning'));
+  });
+  const installed = () =>
+    run('kubectl', [
+      ...['get', 'statefulsets,deployments,daemonsets,services,configmaps,secrets'],
+      ...['--output', 'custom-columns=:kind,:metadata.name,:metadata.uid,:metadata.generation'],
+    ]);
+
+  async function start(command: string): Promise<void> {
+    skaffold = project.start(await documented('README.md', command));
+    await skaffold.prints(/Port forwarding .* -> http:\/\/127.0.0.1:8080/);
+    await skaffold.prints(/Watching for changes/);
   }
 
-  /** Resolves once the labelled pod leads, and has committed more than `beyond` of the producer's messages. */
-  const leading = (beyond: number) =>
-    eventually('the leader has new messages', RECOVERY_MS, async () => {
-      const [pod] = await namespace.pods(`${LOGGERS},${ROLE_LABEL}=leader`);
-      const status = JSON.parse(await namespace.httpGet(pod.metadata.name, API_PORT, '/api/v1/status'));
-      return status.role === 'leader' && status.offsets.commit > beyond ? status : undefined;
-    });
+  async function append(headers = {}): Promise<void> {
+    const body = `append ${acknowledged.size}`;
+    const response = await ask('/api/v1/log', { method: 'POST', body, headers });
+    const text = await response.text();
+    // A leader that stops may leave this open, as it may for any client.
+    if (text.includes('"code":"outcome-unknown"')) return append(headers);
+    assert.equal(response.status, 200, text);
+    acknowledged.set(JSON.parse(text).offset, body);
+  }
 
-  before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'distributed-logger-skaffold-'));
-    await loadDevImage();
-    namespace = await Namespace.create('skaffold');
-  });
-  after(async () => {
-    await namespace?.[Symbol.asyncDispose]();
-    await rm(directory, { recursive: true });
-  });
+  /** Appends and loads the page before, during and after the action. No request may fail. */
+  async function keepsServing(action: () => Promise<unknown>): Promise<void> {
+    const use = async () => {
+      await append();
+      assert.match(await (await ask('/')).text(), /<title>/);
+    };
+    await use();
+    let isDone = false;
+    const using = async () => {
+      for (; !isDone; await sleep(200)) await use();
+    };
+    await Promise.all([using(), action().finally(() => (isDone = true))]);
+    await use();
+  }
 
-  step('deploys the chart, whose loggers run the sources and elect a leader', async () => {
-    assert.match(
-      await skaffold('deploy', '--images', `distributed-logger=${DEV_IMAGE}`),
-      /Deployments stabilized/,
-    );
-    const pods = await namespace.pods(LOGGERS);
-    assert.deepEqual(
-      pods.map((pod) => [pod.spec.containers[0].image, isReady(pod)]),
-      Array(3).fill([DEV_IMAGE, true]),
-    );
-    await leading(0);
-  });
+  async function assertLogIsWhole(headers = {}): Promise<void> {
+    const response = await ask('/api/v1/log?offset=0&limit=10000&consistency=linearizable', { headers });
+    const rows = (await response.text())
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    for (const [offset, value] of acknowledged) assert.equal(rows[offset].value, value);
+  }
 
-  step('a changed source runs in the same containers, and the log continues', async () => {
-    const before = await leading(0);
-    const restartsOf = (pods) =>
-      pods.map(({ metadata, status }) => [metadata.uid, status.containerStatuses[0].restartCount]);
-    const pods = await namespace.pods(LOGGERS);
-    const [{ dest }] = (await devSetting('/sync')).manual;
-    const file = join(directory, dest, CHANGED);
-    await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, `${await readFile(CHANGED, 'utf8')}\nconsole.log('the change runs');\n`);
-    const input = await run('tar', ['-cf', '-', '-C', directory, join('.', dest, CHANGED)]);
-    for (const { metadata } of pods)
-      await namespace.kubectl(
-        ['exec', '-i', metadata.name, '--', 'tar', 'xmf', '-', '-C', '/', '--no-same-owner'],
-        { input },
-      );
-    for (const { metadata } of pods)
-      await eventually(`${metadata.name} runs the change`, RECOVERY_MS, async () =>
-        (await namespace.kubectl(['logs', metadata.name])).includes('the change runs') ? true : undefined,
-      );
-    const restarted = await leading(before.offsets.commit);
-    assert.ok(restarted.epoch > before.epoch);
-    await leading(restarted.offsets.commit);
-    assert.deepEqual(restartsOf(await namespace.pods(LOGGERS)), restartsOf(pods));
-  });
-
-  step('deletes what it has deployed', async () => {
-    await skaffold('delete');
+  async function end(): Promise<void> {
+    assert.equal(await skaffold.pressCtrlC(), 0);
     assert.equal(
-      await namespace.kubectl(['get', 'statefulsets,deployments,services', '--output', 'name']),
+      await kubectl('get', 'statefulsets,deployments,daemonsets,services', '--output', 'name'),
       '',
     );
+    await assert.rejects(ask('/'));
+    assert.equal(await installed(), install);
+  }
+
+  before(async () => {
+    const existing = await run('kubectl', ['get', 'namespace', NAMESPACE, '--ignore-not-found']);
+    assert.equal(existing, '', `this test deletes the namespace ${NAMESPACE}, so it must not exist yet`);
+    project = await UserProject.copy();
+    if (LAB && !IMAGES_LOADED) await run(LAB, ['consul-image', await imageOf('consul')]);
+    // The README's install, in the namespace of the context. Only its objects matter here, so no node runs its pods.
+    const nowhere = ['logger', 'producer', 'consul', 'collector'].map(
+      (part) => `--set=${part}.nodeSelector.no=node`,
+    );
+    await run('helm', [
+      'install',
+      NAME,
+      CHART,
+      `--values=${CHART}/values-pods.yaml`,
+      '--no-hooks',
+      ...nowhere,
+    ]);
+    install = await installed();
   });
+  after(async () => {
+    if (project === undefined) return;
+    await project[Symbol.asyncDispose]();
+    await run('kubectl', ['delete', 'namespace', NAMESPACE, '--ignore-not-found']);
+    if (LAB) await rm(`/var/lib/distributed-logger/${NAMESPACE}`, { recursive: true, force: true });
+    if (install === undefined) return;
+    await run('helm', ['uninstall', NAME]);
+    await run('kubectl', [
+      'delete',
+      'pvc',
+      '--selector',
+      `app.kubernetes.io/instance=${NAME}`,
+      '--wait=false',
+    ]);
+  });
+
+  step(
+    'starts a leader that prints the producer’s messages, and takes appends at localhost:8080',
+    async () => {
+      await start('skaffold dev');
+      await skaffold.prints(/Received Message: \d+/, { deadlineMs: RECOVERY_MS });
+      await append();
+      firstContainers = await containers();
+    },
+  );
+
+  step('an edit restarts all programs in their containers, and no request fails', async () => {
+    const before = await epoch();
+    await keepsServing(async () => {
+      await project.edit(EDITED, (text) => `${text}\nconsole.log('the first edit');\n`);
+      await allRun('the first edit');
+    });
+    assert.ok((await epoch()) > before);
+    assert.deepEqual(await containers(), firstContainers);
+  });
+
+  step('edits of the page show without a restart or a build', async () => {
+    const from = skaffold.output.length;
+    await project.edit('src/page/index.html', (text) => text.replace('<title>', '<title>Edited '));
+    await project.edit('src/page/page.css', (text) => `${text}\n/* edited */\n`);
+    await serves('/', /<title>Edited /);
+    await serves('/page/page.css', /\/\* edited/);
+    assert.doesNotMatch(skaffold.output.slice(from), /dev: starting|Building \[/);
+    assert.deepEqual(await containers(), firstContainers);
+  });
+
+  step('a typo stops the programs, and shows in the terminal and at localhost:8080', async () => {
+    const from = skaffold.output.length;
+    await project.edit(BROKEN, (text) => text + TYPO);
+    await serves('/', /config\.ts.*SyntaxError/s);
+    await sleep(BEYOND_LIVENESS_MS);
+    await skaffold.prints(/SyntaxError/, { from, deadlineMs: RECOVERY_MS });
+    assert.deepEqual((await podsOf(PROGRAMS)).map(isReady), [false, false, false, false]);
+    assert.deepEqual(await containers(), firstContainers);
+  });
+
+  step('after the typo is mended, the earlier edits still run', async () => {
+    await project.edit(BROKEN, (text) => text.replace(TYPO, `\nconsole.log('the second edit');\n`));
+    await allRun('the first edit', 'the second edit');
+    await append();
+  });
+
+  step('the leader is deleted: no request fails, and its new pod has the edits', async () => {
+    const before = await epoch();
+    await keepsServing(async () => {
+      await kubectl('delete', 'pod', '--selector', `${ROLE_LABEL}=leader`);
+      await allRun('the first edit', 'the second edit');
+    });
+    assert.ok((await epoch()) > before);
+  });
+
+  step('the edits and the log survive the deletion of all pods that have them', async () => {
+    await kubectl('delete', 'pod', '--selector', 'app.kubernetes.io/component in (logger,producer,gateway)');
+    await allRun('the first edit', 'the second edit');
+    await serves('/', /<title>Edited /);
+    await append();
+    await assertLogIsWhole();
+  });
+
+  step('Ctrl-C removes the release, and leaves the other install as it was', end);
+
+  step('the profile pods continues the log, collects lines, and asks for a token', async () => {
+    if (LAB) await loadCollectorImage(LAB);
+    await start('skaffold dev --profile pods');
+    assert.equal((await ask('/api/v1/log')).status, 401);
+    const token = await kubectl('create', 'token', `${NAME}-admin`, '--audience', NAME);
+    const headers = { authorization: `Bearer ${token.trim()}` };
+    await append(headers);
+    await assertLogIsWhole(headers);
+    await project.edit(EDITED, (text) => `${text}\nconsole.log('the third edit');\n`);
+    await allRun('the first edit', 'the second edit', 'the third edit');
+    const search = `/api/v1/search?${new URLSearchParams({ topic: `pods.${NAMESPACE}`, q: '"the third edit"' })}`;
+    await eventually('the collector has stored the line', RECOVERY_MS, async () => {
+      const rows = (await (await ask(search, { headers })).text()).trim().split('\n');
+      return rows.find((row) => JSON.parse(row).value?.includes('the third edit'));
+    });
+  });
+
+  step('Ctrl-C ends that profile too', end);
 });

@@ -1,5 +1,5 @@
-// The images that tests on a cluster need besides the product's. As a program, this file loads those of Skaffold, the last release, the
-// Collector and Consul side by side. Tests load the first three themselves, unless IMAGES_LOADED is set.
+// The images that tests on a cluster need besides the product's. As a program, this file loads those of the last release, the
+// Collector and Consul side by side. Tests load the first two themselves, unless IMAGES_LOADED is set.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -12,8 +12,6 @@ import { RELEASES, type Release, release } from './releases.ts';
 const BUILD_TIMEOUT_MS = 900_000;
 const LAST_RELEASE = RELEASES.at(-1);
 const { LAB, IMAGES_LOADED } = process.env;
-
-export const DEV_IMAGE = 'distributed-logger:skaffold-dev';
 
 /** The image that the chart asks for by default. */
 export async function imageOf(part: 'collector' | 'consul'): Promise<string> {
@@ -43,22 +41,12 @@ export async function loadReleaseImage({
   return image;
 }
 
-/** The value that Skaffold's profile dev gives to the path with this ending. */
-export async function devSetting(end: string) {
-  const { profiles } = parse(await readFile('skaffold.yaml', 'utf8'));
-  return profiles.find(({ name }) => name === 'dev').patches.find(({ path }) => path.endsWith(end)).value;
-}
-
-export async function loadDevImage(): Promise<void> {
-  if (!IMAGES_LOADED) await load(DEV_IMAGE, '.', '--target', await devSetting('/docker/target'));
-}
-
 /** Builds a Dockerfile and loads the image into the cluster: by `$LAB image`, or else by Docker and kind. */
-async function load(name: string, directory: string, ...flags: string[]): Promise<void> {
+async function load(name: string, directory: string): Promise<void> {
   const options = { timeoutMs: BUILD_TIMEOUT_MS };
-  if (LAB) await run(LAB, ['image', name, directory, join(directory, 'Dockerfile'), ...flags], options);
+  if (LAB) await run(LAB, ['image', name, directory, join(directory, 'Dockerfile')], options);
   else {
-    await run('docker', ['build', ...flags, '--tag', name, directory], options);
+    await run('docker', ['build', '--tag', name, directory], options);
     const cluster = (await run('kubectl', ['config', 'current-context'])).trim().replace(/^kind-/, '');
     await run('kind', ['load', 'docker-image', name, '--name', cluster], options);
   }
@@ -66,7 +54,6 @@ async function load(name: string, directory: string, ...flags: string[]): Promis
 
 if (import.meta.main)
   await Promise.all([
-    loadDevImage(),
     release(LAST_RELEASE).then(loadReleaseImage),
     LAB && loadCollectorImage(LAB),
     LAB && run(LAB, ['consul-image', await imageOf('consul')]),

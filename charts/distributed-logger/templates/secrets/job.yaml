@@ -25,7 +25,6 @@ spec:
         - name: secrets
           image: {{ include "distributed-logger.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # The entrypoint of the image for development never ends.
           command: [node, dist/secrets/main.js]
           args:
             - {{ dict "secrets" .generatedSecrets "directory" $directory | toJson | squote }}

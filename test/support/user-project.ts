@@ -1,0 +1,132 @@
+// A copy of the project, in which a test edits files and runs the documented commands as a user does. Docker, kind and Skaffold come from
+// PATH. With LAB, Skaffold is `LAB skaffold`, and the command `engine` beside LAB provides Docker and stand-ins for public images.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { run } from './cluster.ts';
+import { dockerfile } from './dockerfile.ts';
+import { eventually } from './eventually.ts';
+import { imageOf } from './kube-images.ts';
+
+const BUILD_MS = 900_000;
+const SHOWN_CHARACTERS = 12_000;
+const { LAB } = process.env;
+
+/** Returns the command, after checking that the file gives it to users. */
+export async function documented(file: string, command: string): Promise<string> {
+  const lines = (await readFile(file, 'utf8')).split('\n').map((line) => line.replace(/ +# .*/, ''));
+  assert.ok(lines.includes(command), `${file} has the command ${command}`);
+  return command;
+}
+
+/** A command in a terminal. */
+export class Command {
+  /** Both of its streams. */
+  output = '';
+  /** Its exit code, or the signal that ended it. */
+  readonly ended: Promise<number | string>;
+  isRunning = true;
+  readonly #pid: number;
+
+  constructor(words: string[], cwd: string, env: NodeJS.ProcessEnv) {
+    const [program, ...args] = words;
+    const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text) => (this.output += text));
+    this.#pid = child.pid;
+    this.ended = once(child, 'close').then(([code, signal]) => {
+      this.isRunning = false;
+      return code ?? signal;
+    });
+  }
+
+  get lastOutput(): string {
+    return this.output.slice(-SHOWN_CHARACTERS);
+  }
+
+  /** Waits for a match in the output after its first `from` characters. */
+  prints(pattern: RegExp, { from = 0, deadlineMs = BUILD_MS } = {}): Promise<RegExpExecArray> {
+    const find = () => {
+      const found = pattern.exec(this.output.slice(from));
+      assert.ok(found || this.isRunning, `it ended before it printed ${pattern}:\n${this.lastOutput}`);
+      return found;
+    };
+    return eventually(`it prints ${pattern}`, find, deadlineMs);
+  }
+
+  /** Like a terminal, it signals the whole process group. */
+  pressCtrlC(): Promise<number | string> {
+    if (this.isRunning) process.kill(-this.#pid, 'SIGINT');
+    return this.ended;
+  }
+}
+
+export class UserProject implements AsyncDisposable {
+  readonly #directory: string;
+  readonly #environment = terminalEnvironment();
+  readonly #commands: Command[] = [];
+
+  private constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  static async copy(): Promise<UserProject> {
+    // Compose names its containers and volumes after the folder, so those of the checkout stay untouched.
+    const directory = join(
+      await mkdtemp(join(tmpdir(), 'distributed-logger-user-')),
+      'distributed-logger-test',
+    );
+    const files = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard']);
+    for (const file of files.split('\0').filter(existsSync)) await cp(file, join(directory, file));
+    const project = new UserProject(directory);
+    if (LAB) await project.#startEngine();
+    return project;
+  }
+
+  async #startEngine(): Promise<void> {
+    const engine = join(dirname(LAB), 'engine');
+    const [, DOCKER_HOST, programs] = /DOCKER_HOST=(\S+) PATH=([^:]+):/.exec(await this.run(`${engine} up`));
+    await this.run(`${engine} node-image ${/^FROM (node\S+)/m.exec(dockerfile)[1]}`);
+    await this.run(`${engine} consul-image ${await imageOf('consul')}`);
+    Object.assign(this.#environment, { DOCKER_HOST, PATH: `${programs}:${this.#environment.PATH}` });
+  }
+
+  /** Ends the commands that still run. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#commands.map((command) => command.pressCtrlC()));
+    await rm(dirname(this.#directory), { recursive: true });
+  }
+
+  start(line: string): Command {
+    const words = line.split(' ');
+    if (LAB && words[0] === 'skaffold') words.unshift(LAB);
+    const command = new Command(words, this.#directory, this.#environment);
+    this.#commands.push(command);
+    return command;
+  }
+
+  /** Resolves with the output of a command that succeeds. */
+  async run(line: string): Promise<string> {
+    const command = this.start(line);
+    assert.equal(await command.ended, 0, `${line}:\n${command.lastOutput}`);
+    return command.output;
+  }
+
+  async edit(path: string, change: (text: string) => string): Promise<void> {
+    const file = join(this.#directory, path);
+    const before = await readFile(file, 'utf8');
+    assert.notEqual(change(before), before, `the edit changes ${path}`);
+    await writeFile(file, change(before));
+  }
+}
+
+/** Without the variables and programs that `npm run` adds. They would get into the lab's builds. */
+function terminalEnvironment(): NodeJS.ProcessEnv {
+  const variables = Object.entries(process.env).filter(([name]) => !/^npm_(?!config_registry)/.test(name));
+  const folders = process.env.PATH.split(':').filter((folder) => !folder.endsWith('node_modules/.bin'));
+  return { ...Object.fromEntries(variables), PATH: folders.join(':') };
+}
