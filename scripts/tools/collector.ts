@@ -7,7 +7,8 @@ import { runGo } from './go.ts';
 import { hashOf } from './kafka.ts';
 
 export const COLLECTOR_MODULE = join(import.meta.dirname, 'collector');
-const BUILD_TIMEOUT_MS = 1_800_000;
+/** In CI, the build gets only the processor time that the tests leave. */
+const BUILD_TIMEOUT_MS = 3_600_000;
 /** Unoptimized, since compiling costs far more than the tests' use of it. */
 const FLAGS = ['-trimpath', '-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w'];
 

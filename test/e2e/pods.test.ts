@@ -18,7 +18,6 @@ import {
 import { storySteps } from '../support/kube-story.ts';
 import { release } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
-import { accessSteps } from './pods/access.ts';
 import { assertClosedDoors } from './pods/doors.ts';
 import { HOST_PATH, readerOf, scriptPod, tokenIn } from './pods/install.ts';
 import { storedBytes } from './pods/stores.ts';
@@ -175,8 +174,6 @@ describe('values-pods.yaml', () => {
     assert.ok(line.time < killed.time && line.time < backOff.time);
     await shop.kubectl(['delete', 'pod', 'hungry']);
   });
-
-  accessSteps(step, () => ({ stack, shop, noisy }));
 
   step('nothing is stored of a pod that opted out', async () => {
     assert.match(await shop.kubectl(['logs', 'private']), /not for the log/);

@@ -1,15 +1,16 @@
-// The images that tests on a cluster need besides the product's. As a program, this file loads those of the last release, the
-// Collector and Consul side by side. Tests load the first two themselves, unless IMAGES_LOADED is set.
+// The images that tests on a cluster need. As a program, this file builds and loads those of the product, the last release, the
+// Collector and Consul. Tests load the last release and the Collector themselves, unless IMAGES_LOADED is set.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { buildCollector } from '../../scripts/tools/index.ts';
 import { run } from './cluster.ts';
-import { CHART } from './kube-stack.ts';
+import { CHART, IMAGE } from './kube-stack.ts';
 import { RELEASES, type Release, release } from './releases.ts';
 
-const BUILD_TIMEOUT_MS = 900_000;
+/** In CI, a build gets only the processor time that the tests leave. */
+const BUILD_TIMEOUT_MS = 3_600_000;
 const LAST_RELEASE = RELEASES.at(-1);
 const { LAB, IMAGES_LOADED } = process.env;
 
@@ -26,7 +27,9 @@ export async function loadCollectorImage(lab: string): Promise<void> {
   try {
     const file = join(directory, 'Dockerfile');
     await writeFile(file, 'FROM scratch\nCOPY otelcol /\nUSER 10001\nENTRYPOINT ["/otelcol"]\n');
-    await run(lab, ['image', await imageOf('collector'), dirname(await buildCollector()), file]);
+    await run(lab, ['image', await imageOf('collector'), dirname(await buildCollector()), file], {
+      timeoutMs: BUILD_TIMEOUT_MS,
+    });
   } finally {
     await rm(directory, { recursive: true });
   }
@@ -52,9 +55,12 @@ async function load(name: string, directory: string): Promise<void> {
   }
 }
 
-if (import.meta.main)
+if (import.meta.main) {
+  // First, because the others begin with its base images and layers.
+  await load(IMAGE, '.');
   await Promise.all([
     release(LAST_RELEASE).then(loadReleaseImage),
     LAB && loadCollectorImage(LAB),
-    LAB && run(LAB, ['consul-image', await imageOf('consul')]),
+    LAB && run(LAB, ['consul-image', await imageOf('consul')], { timeoutMs: BUILD_TIMEOUT_MS }),
   ]);
+}
