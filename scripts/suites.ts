@@ -1,5 +1,6 @@
 // The test suites that scripts/test.ts runs. package.json has a script for each.
 import { globSync } from 'node:fs';
+import { RELEASES } from '../test/support/releases.ts';
 
 export interface Suite {
   /** Globs. */
@@ -15,12 +16,13 @@ export interface Suite {
   readonly reporter?: 'dot';
   /** For the processes of the tests, but not for the programs that they start. */
   readonly nodeOptions?: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
   /** What `--short` runs. */
   readonly short?: {
     readonly files: string;
-    readonly environment: Readonly<Record<string, string>>;
+    readonly environment?: Readonly<Record<string, string>>;
     /** A pattern of the names of tests that it leaves out. */
-    readonly without: string;
+    readonly without?: string;
   };
 }
 
@@ -43,28 +45,35 @@ const SLOW_UNITS = [
   'test/unit/api/{search-source,search-incident,request/access,loki/queries,loki/tail}.test.ts',
   'test/unit/cleaner/{size-expiry,merger}.test.ts',
   'test/unit/cli/{commands,kube/kube-loggers}.test.ts',
-  'test/unit/search/{columns,costly,engine,logql}.test.ts',
+  'test/unit/search/costly.test.ts',
   'test/unit/log/{log-model,recovery/tail}.test.ts',
   'test/unit/peers/heartbeats.test.ts',
   'test/unit/verify/verify.test.ts',
 ];
 
-export const filesOf = ({ files, without = [] }: Pick<Suite, 'files' | 'without'>): string[] => {
-  const excluded = globSync(without);
-  return globSync(files).filter((file) => !excluded.includes(file));
-};
+/** They compare searches with a naive scan. `npm test` runs their first cases, and `npm run test:rest` all. */
+export const SEARCH_MODELS = 'test/unit/search/{columns,engine,logql}.test.ts';
+
+/** The files that a suite runs with these flags of scripts/test.ts. */
+export function filesOf({ files, without = [], short }: Suite, flags: readonly string[] = []): string[] {
+  const others = flags.flatMap((flag) => SUITES[/^--without=(.*)/.exec(flag)?.[1] ?? '']?.files ?? []);
+  const excluded = globSync([...without, ...others]);
+  const chosen = short && flags.includes('--short') ? short.files : files;
+  return globSync(chosen).filter((file) => !excluded.includes(file));
+}
 
 export const SUITES: Readonly<Record<string, Suite>> = {
   default: {
     files: 'test/{unit,smoke}/**/*.test.ts',
     without: SLOW_UNITS,
+    environment: { SEARCH_MODEL_RUNS: '4' },
     concurrency: 4,
     timeoutMs: 10 * MINUTE_MS,
     bundled: true,
     nodeOptions: ROOMY_HEAP,
   },
   rest: {
-    files: ['test/{chart,compat,fuzz,integration,simulation}/**/*.test.ts', ...SLOW_UNITS],
+    files: ['test/{chart,compat,fuzz,integration,simulation}/**/*.test.ts', ...SLOW_UNITS, SEARCH_MODELS],
     // Each file may run a whole cluster. With more of them on two cores, leaders stall and are replaced.
     concurrency: 3,
     timeoutMs: 10 * MINUTE_MS,
@@ -110,11 +119,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     concurrency: 1,
     timeoutMs: 20 * MINUTE_MS,
     bundled: true,
-    // Upgrades only the last release on the cluster. test/compat still opens the older ones' data, and test/chart reuses their values.
+    // The README's install, a failover, access, and the upgrade from the last release. test/compat still opens the older ones' data.
     short: {
-      files: 'test/e2e/**/*.test.ts',
-      environment: {},
-      without: 'an installation of (f669eaa|f2165e4|052873f1) ',
+      files: 'test/e2e/{readme,upgrade}.test.ts',
+      without: `an installation of (${RELEASES.slice(0, -1).join('|')}) `,
     },
   },
 };

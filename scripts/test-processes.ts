@@ -64,7 +64,11 @@ export function writeProcesses(files: readonly string[], directory: string): str
 /** Of several files, each is a suite, which limits its hooks to its tests. The next file loads when that suite has ended. */
 function moduleOf(files: readonly string[]): string {
   const load = (file: string): string => `import(${JSON.stringify(pathToFileURL(file))})`;
-  if (files.length === 1) return `await ${files.map(load)};`;
-  const suites = files.map((file) => `await describe(${JSON.stringify(file)}, () => ${load(file)});`);
-  return ["import { describe } from 'node:test';", ...suites].join('\n');
+  const run = (file: string): string =>
+    files.length === 1 ? load(file) : `describe(${JSON.stringify(file)}, () => ${load(file)})`;
+  return [
+    "import { describe } from 'node:test';",
+    `import { beginFile } from ${JSON.stringify(import.meta.resolve('../test/support/times.ts'))};`,
+    ...files.map((file) => `beginFile(${JSON.stringify(file)});\nawait ${run(file)};`),
+  ].join('\n');
 }

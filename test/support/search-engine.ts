@@ -20,6 +20,8 @@ import { batches, query, sizes, timeMs } from './search-model.ts';
 
 /** A seed in the environment asks for a longer search for faults. */
 export const RUNS = Number(process.env.SEARCH_RUNS ?? (process.env.SEED ? 60 : 28));
+/** For the slowest comparisons with a naive scan, of which `npm test` runs a short form. */
+export const MODEL_RUNS = Number(process.env.SEARCH_MODEL_RUNS ?? RUNS);
 const GiB = 2 ** 30;
 export const NEVER = new AbortController().signal;
 export const ALWAYS = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };

@@ -11,7 +11,7 @@ import { podOf, storedLines } from '../../support/collected-lines.ts';
 import { FORMAT_LINES, NOON_MS } from '../../support/format-lines.ts';
 import { jsonText } from '../../support/json-fields.ts';
 import { indexed } from '../../support/search-block.ts';
-import { RUNS } from '../../support/search-engine.ts';
+import { MODEL_RUNS } from '../../support/search-engine.ts';
 import {
   sizes as blockSizes,
   FIELDS,
@@ -22,7 +22,7 @@ import {
   START_MS,
 } from '../../support/search-model.ts';
 
-const SEEDED = { numRuns: RUNS, seed: Number(process.env.SEARCH_SEED ?? 46) };
+const SEEDED = { numRuns: MODEL_RUNS, seed: Number(process.env.SEARCH_SEED ?? 46) };
 
 const sizes = fc
   .tuple(blockSizes, fc.constantFrom(3, 10, 100))

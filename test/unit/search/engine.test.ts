@@ -20,8 +20,8 @@ import {
   history,
   live,
   loggerOf,
+  MODEL_RUNS,
   NEVER,
-  RUNS,
   rows,
   searchDisturbed,
   searched,
@@ -72,7 +72,7 @@ describe('compared with a naive scan', () => {
           }
         },
       ),
-      { numRuns: RUNS },
+      { numRuns: MODEL_RUNS },
     ));
 
   it('a search and what follows it have each match once', () =>
@@ -94,7 +94,7 @@ describe('compared with a naive scan', () => {
           topic.scan(request).map(expected).sort(),
         );
       }),
-      { numRuns: RUNS / 2 },
+      { numRuns: MODEL_RUNS / 2 },
     ));
 
   it('counts and values are the same', () =>
@@ -132,7 +132,7 @@ describe('compared with a naive scan', () => {
           }
         },
       ),
-      { numRuns: RUNS },
+      { numRuns: MODEL_RUNS },
     ));
 });
 
@@ -207,7 +207,7 @@ describe('while the index and the log change', () => {
           if (end !== null) ('isBackward' in wanted ? checkRows : checkAggregation)(end, matches, wanted);
         }
       }),
-      { numRuns: RUNS / 4, seed: SEED },
+      { numRuns: MODEL_RUNS / 4, seed: SEED },
     ));
 });
 

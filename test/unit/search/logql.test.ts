@@ -8,7 +8,7 @@ import { Records } from '../../../src/search/records/records.ts';
 import { keyOf, logQuery, metricQuery, PipelineError, record, selector } from '../../support/logql-model.ts';
 import { NOON_MS, nanos } from '../../support/loki.ts';
 import { SEED } from '../../support/random.ts';
-import { askerOf, loggerOf, RUNS } from '../../support/search-engine.ts';
+import { askerOf, loggerOf, MODEL_RUNS } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
 
 const log = fc.record({
@@ -26,7 +26,7 @@ const log = fc.record({
 /** Calls `check` for each of several questions about each log. */
 async function forAll(questions, check) {
   const cases = fc.tuple(log, fc.array(questions, { minLength: 10, maxLength: 10 }));
-  for (const [given, asked] of fc.sample(cases, { seed: SEED, numRuns: Math.ceil(RUNS / 5) })) {
+  for (const [given, asked] of fc.sample(cases, { seed: SEED, numRuns: Math.ceil(MODEL_RUNS / 5) })) {
     const topic = new ModelTopic(given.partitions);
     using logger = loggerOf(topic, {
       sliceMs: given.sliceMs,
