@@ -29,6 +29,39 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: npm ci && npm test
       - run: npm run test:rest
+      - run: npm run test:ninety-days -- --short
+
+  page-and-shells:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    env:
+      CHROMIUM: /usr/bin/google-chrome
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends zsh fish
+      - run: npm ci
+      - run: npm run test:browser
+      - run: npm run test:shells
+      - run: npm run test:monitoring
+
+  compose:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: npm ci
+      - run: npm run test:compose
+
+  skaffold:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: curl --fail --location --output skaffold https://storage.googleapis.com/skaffold/releases/v2.16.1/skaffold-linux-amd64
+      - run: sudo install skaffold /usr/local/bin && rm skaffold
+      - run: kind create cluster --config k8s/kind.yaml
+      - run: npm ci
+      - run: npm run test:skaffold
 
   install:
     runs-on: ubuntu-24.04

@@ -18,6 +18,7 @@ jobs:
           - npm run simulate -- --all --minutes 150
           - npm run fuzz -- --minutes 60
           - SEED=$RANDOM npm run test:fast
+          - npm run test:ninety-days
         include:
           - command: npm run test:kafka
             packages: kcat
@@ -34,3 +35,17 @@ jobs:
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends ${{ matrix.packages }}
       - run: npm ci
       - run: ${{ matrix.command }}
+
+  # The faults that kubectl can make. The others need control of the nodes, and are skipped.
+  faults:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    env:
+      IMAGE: distributed-logger:ci
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: docker build --tag "$IMAGE" .
+      - run: kind create cluster --config k8s/kind.yaml
+      - run: kind load docker-image "$IMAGE"
+      - run: npm ci
+      - run: npm run test:faults -- --short
