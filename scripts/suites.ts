@@ -109,6 +109,14 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       without: 'without idempotence|WordCount',
     },
   },
+  'ninety-days': {
+    files: 'test/ninety-days/*.test.ts',
+    concurrency: 1,
+    bundled: true,
+    // kafkajs 2.2.4 sets a timer with a negative delay.
+    nodeOptions: ['--disable-warning=TimeoutNegativeWarning'],
+    short: { files: 'test/ninety-days/*.test.ts', environment: { NINETY_DAYS: 'short' } },
+  },
   shippers: { files: 'test/shippers/*.test.ts', concurrency: 1, bundled: true },
   monitoring: { files: 'test/monitoring/*.test.ts', concurrency: 1, bundled: true },
   engines: { files: 'test/engines/*.test.ts', concurrency: 1, bundled: true },

@@ -1,0 +1,173 @@
+// What the manual promises: each line, when it may go, and who may read it. It uses none of the product's code.
+import assert from 'node:assert/strict';
+import { BUDGET_BYTES, DECLARED, RETENTION_DAYS } from './chart.ts';
+import { DAY_MS, MINUTE_MS } from './clock.ts';
+
+/** May run `kubectl logs` in all namespaces, and read all other topics. */
+export const OPERATOR = 'operator-of-the-cluster';
+/** Records outlive their retention by up to ten minutes, and by five more in a bucket. */
+const LATE_MS = 15 * MINUTE_MS;
+/** Log time may be this far from the test's clock. */
+const EARLY_MS = MINUTE_MS;
+/** A line's random text takes between these shares of its length on disk, and its source up to this much. */
+const STORED = { least: 0.7, most: 0.8, sourceBytes: 300 };
+const SHOWN_LINES = 5;
+
+export interface Namespace {
+  readonly name: string;
+  /** May run `kubectl logs` in it. A namespace that is created again has a new team. */
+  readonly team: string;
+  readonly createdMs: number;
+}
+
+export interface UserTopic {
+  readonly name: string;
+  readonly partitions: number;
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+export interface Line {
+  /** Begins with a word that no other line has. */
+  readonly text: string;
+  readonly topic: string;
+  /** Null in a user's topic. */
+  readonly source: { readonly namespace: Namespace; readonly pod: string; readonly app: string } | null;
+  readonly sentMs: number;
+  acknowledgedMs: number;
+  /** Each request that got no answer may have stored it too. */
+  attempts: number;
+  /** The budget may have taken it. */
+  mayBeCut?: true;
+  /** A search no longer found it, so it must not come back. */
+  isGone?: true;
+}
+
+export const idOf = (text: string): string => text.slice(0, text.indexOf(' '));
+
+export class Model {
+  /** By id, in the order of their appends. */
+  readonly lines = new Map<string, Line>();
+  /** Those that exist now, by name. */
+  readonly namespaces = new Map<string, Namespace>();
+  readonly deletedNamespaces: Namespace[] = [];
+  readonly userTopics = new Map<string, UserTopic>();
+  readonly hasBucket: boolean;
+  readonly #now: () => number;
+
+  constructor(hasBucket: boolean, now: () => number) {
+    this.hasBucket = hasBucket;
+    this.#now = now;
+  }
+
+  createNamespace(name: string, day: number): void {
+    assert.ok(!this.namespaces.has(name), `${name} exists`);
+    this.namespaces.set(name, { name, team: `team-of-${name}-since-day-${day}`, createdMs: this.#now() });
+  }
+
+  deleteNamespace(name: string): void {
+    this.deletedNamespaces.push(this.namespaces.get(name));
+    this.namespaces.delete(name);
+  }
+
+  /** Kubernetes' RBAC. */
+  allows(user: string, { verb, resource, subresource, namespace }): boolean {
+    if (resource === 'topics') return user === OPERATOR && verb === 'read';
+    if (verb !== 'get' || resource !== 'pods' || subresource !== 'log') return false;
+    return user === OPERATOR || user === this.namespaces.get(namespace)?.team;
+  }
+
+  /** A team reads the lines of its namespace while that exists, and none of an earlier one with the same name. */
+  linesFor(user: string): Line[] {
+    const isOwn = ({ source }: Line): boolean =>
+      source?.namespace.team === user && this.namespaces.get(source.namespace.name) === source.namespace;
+    return [...this.lines.values()].filter((line) => user === OPERATOR || isOwn(line));
+  }
+
+  mustStay(line: Line): boolean {
+    return !line.mayBeCut && this.#now() < line.sentMs + this.#retentionMs(line.topic) - EARLY_MS;
+  }
+
+  mustBeGone(line: Line): boolean {
+    return line.isGone || this.#now() > line.acknowledgedMs + this.#retentionMs(line.topic) + LATE_MS;
+  }
+
+  /** Call it after each write. The largest topics may be cut to the same size, but a flood costs only its own topic. */
+  applyBudget(floodedTopic: string | null): void {
+    if (this.hasBucket) return;
+    const held = [...this.lines.values()].filter((line) => line.source !== null && !line.isGone);
+    const byTopic = Map.groupBy(held, ({ topic }) => topic);
+    const sizes = Array.from(byTopic.values(), (lines) =>
+      lines.reduce(
+        (sum, { text, attempts }) => sum + attempts * (STORED.most * text.length + STORED.sourceBytes),
+        0,
+      ),
+    );
+    const shareBytes = equalShareOf(sizes, BUDGET_BYTES);
+    for (const [topic, lines] of byTopic) {
+      if (floodedTopic !== null && topic !== floodedTopic) continue;
+      let leftBytes = floodedTopic === null ? shareBytes : 0;
+      for (const line of lines.toReversed()) {
+        leftBytes -= line.attempts * (STORED.most * line.text.length + STORED.sourceBytes);
+        if (leftBytes < 0) line.mayBeCut = true;
+      }
+    }
+  }
+
+  /** The least that these lines take on disk. */
+  leastBytesOf(lines: readonly Line[]): number {
+    return lines.reduce((sum, { text }) => sum + STORED.least * text.length, 0);
+  }
+
+  /** Fails unless `texts` are whole lines of `allowed`, none too often, and include all that `isRequired` selects. */
+  compare(
+    what: string,
+    texts: readonly string[],
+    allowed: readonly Line[],
+    isRequired = (line) => this.mustStay(line),
+  ): void {
+    const copies = new Map<Line, number>();
+    for (const text of texts) {
+      const line = this.lines.get(idOf(text));
+      assert.ok(line?.text === text, `${what}: nobody wrote ${text.slice(0, 100)}`);
+      copies.set(line, (copies.get(line) ?? 0) + 1);
+    }
+    const found = [...copies.keys()];
+    const permitted = new Set(allowed);
+    assertNone(
+      `${what} must not have`,
+      found.filter((line) => !permitted.has(line)),
+    );
+    assertNone(
+      `${what} repeats`,
+      found.filter((line) => copies.get(line) > line.attempts),
+    );
+    assertNone(
+      `${what} lacks`,
+      allowed.filter((line) => !copies.has(line) && isRequired(line)),
+    );
+  }
+
+  #retentionMs(topic: string): number {
+    const user = this.userTopics.get(topic);
+    if (user === undefined)
+      return DAY_MS * (topic === `pods.${DECLARED.namespace}` ? DECLARED.days : RETENTION_DAYS);
+    const ownMs = Number(user.settings['retention.ms'] ?? (this.hasBucket ? RETENTION_DAYS * DAY_MS : -1));
+    return ownMs < 0 ? Number.POSITIVE_INFINITY : ownMs;
+  }
+}
+
+/** The size to which the largest must be cut, so that all fit. */
+function equalShareOf(sizes: readonly number[], budgetBytes: number): number {
+  const fits = (share: number): boolean =>
+    sizes.reduce((sum, size) => sum + Math.min(size, share), 0) <= budgetBytes;
+  let share = budgetBytes;
+  while (!fits(share)) share *= 0.95;
+  return share;
+}
+
+export function assertNone(complaint: string, lines: readonly Line[]): void {
+  const shown = lines
+    .slice(0, SHOWN_LINES)
+    .map(({ text, topic }) => `${text.split(' ', 2).join(' of ')} in ${topic}`);
+  assert.ok(lines.length === 0, `${complaint} ${lines.length} lines, such as ${shown.join(', ')}`);
+}
