@@ -44,7 +44,7 @@ function manyRecords(): Buffer {
 test('the largest body fits into the largest batch, as one record or as many', async () => {
   const one = Buffer.alloc(BODY_MAX_BYTES, 'x');
   const many = await batchOfElements('application/json', manyRecords(), fits, null);
-  for (const batch of [batchOfRaw(one, fits, null).bytes, many.bytes])
+  for (const batch of [(await batchOfRaw(one, fits, null)).bytes, many.bytes])
     assert.ok(batch.length <= BATCH_MAX_SIZE_BYTES, `${batch.length} bytes`);
   const empty = Array(RECORDS_PER_APPEND_MAX).fill({ key: Buffer.alloc(1), value: Buffer.alloc(0) });
   const overhead = encodeBatch(empty, { timestampMs: 0, producer: null }).length;
