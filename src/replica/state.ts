@@ -307,6 +307,8 @@ export interface State {
   // Changed by leaderless.ts.
   /** Rule 6: the operator allows a rebuild until then. */
   rebuild: { readonly empty: boolean; readonly untilMs: number } | null;
+
+  // Changed by leaderless.ts and journal.ts.
   /** Rule 2: until then, the operator allows an election without these offsets. `becomeCertain` ends it earlier. */
   givenUp: (OffsetRange & { readonly untilMs: number }) | null;
 

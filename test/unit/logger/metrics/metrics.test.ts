@@ -40,7 +40,7 @@ async function leaderParts(t: TestContext) {
       damage: null,
       bytesFrom: () => 100,
       tables: {
-        committed: { list: () => [{ name: 'orders', partitions: [{ number: 1 }] }] },
+        committed: { list: () => [{ name: 'orders', partitions: [{ number: 1 }] }], partitionCount: 1 },
         commitOf: () => 7,
       },
     },
