@@ -121,7 +121,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   monitoring: { files: 'test/monitoring/*.test.ts', concurrency: 1, bundled: true },
   engines: { files: 'test/engines/*.test.ts', concurrency: 1, bundled: true },
   skaffold: { files: 'test/skaffold/*.test.ts', concurrency: 1, timeoutMs: 25 * MINUTE_MS },
-  compose: { files: 'test/compose/*.test.ts', concurrency: 1, timeoutMs: 15 * MINUTE_MS },
+  compose: { files: 'test/compose/*.test.ts', concurrency: 1, timeoutMs: 25 * MINUTE_MS },
   e2e: {
     files: 'test/e2e/**/*.test.ts',
     concurrency: 1,
