@@ -102,9 +102,10 @@ test('a flood gives way before the largest topic, under any leader, and gets its
   const successor = new Cleaner({ ...cleaned, sizes: DEFAULT_SIZES });
   await successor.expire({ maxBytes: 0, maxAgeMs: 0 });
   assert.deepEqual(kept(A, B), [56, 8]);
-  for (let day = 0; day < 4; day += 1) {
-    clock.nowMs += DAY_MS;
-    await write(B, 60);
+  // Allowances move every four hours.
+  for (let round = 0; round < 4 * 6; round += 1) {
+    clock.nowMs += DAY_MS / 6;
+    await write(B, 10);
     await clean();
   }
   assert.deepEqual(kept(A, B), [32, 32]);
