@@ -57,7 +57,7 @@ test('the references describe', async (t) => {
   await t.test('every command that dlog offers', async () => {
     const offered = async (...parent) => {
       const [, list = ''] = (await runCli([...parent, '--help'])).output.split(/^Commands:$/m);
-      const names = found(list.split('\n\n')[0], /^ {2}([a-z]+)/gm);
+      const names = found(list.split('\n\n')[0], /^ {2}([a-z-]+)/gm);
       return names.filter((name) => name !== 'help').map((name) => [...parent, name].join(' '));
     };
     const sections = found(page('cli'), /^### dlog (.*)$/gm);
