@@ -93,6 +93,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     concurrency: 2,
     timeoutMs: 10 * MINUTE_MS,
     bundled: true,
+    setup: 'test/support/prepare.ts',
+    nodeOptions: ROOMY_HEAP,
+    // Today's loggers beside those of the releases, and the reference against a running logger.
+    short: { files: 'test/integration/{upgrade/*,logger/references}.test.ts' },
   },
   simulation: { files: 'test/simulation/*.test.ts', concurrency: 2 },
   browser: { files: 'test/browser/*.test.ts', concurrency: 1, timeoutMs: 5 * MINUTE_MS, bundled: true },
