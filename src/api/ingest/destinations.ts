@@ -1,7 +1,7 @@
 // Where the records of one request go: to one partition, or to that of each namespace.
 import type { ProducerStamp } from '../../batch/index.ts';
-import type { Steps } from '../../lib/turns.ts';
-import type { OfferedBatch, PartitionLog } from '../../service/index.ts';
+import { inTurns, type Steps } from '../../lib/turns.ts';
+import type { OfferedBatch, PartitionLog, ServedTopic, Topics } from '../../service/index.ts';
 import { Batches, type Filling, type LineSink, recordRoom } from './batches.ts';
 
 export interface Destination {
@@ -42,6 +42,35 @@ const NAMESPACES_MAX = 1024;
 const OPEN_BYTES_MAX = 4 * 1024 * 1024;
 /** Most namespaces have a few lines in a request. */
 const ROUTED_EXPECTED_BYTES = 3000;
+const CREATED_AT_ONCE = 100;
+/** No record fits, so none is decoded. */
+const NOWHERE: Destination = { sink: new Batches(null, 0), recordBytes: 0, takesLines: false };
+
+/**
+ * Finds or creates the topic of each namespace of one request. Each creation waits for a commit, while other requests wait to be
+ * encoded. So the first new namespace makes it `read` the body ahead, and create the other topics together.
+ */
+export function topicFinder(
+  topics: Pick<Topics, 'find' | 'route'>,
+  parent: ServedTopic,
+  read: (of: Router['of']) => Steps<unknown>,
+): (namespace: string) => Promise<ServedTopic> {
+  const all = new Set<string>();
+  function* note(namespace: string): Steps<Destination> {
+    if (all.size < NAMESPACES_MAX) all.add(namespace);
+    yield;
+    return NOWHERE;
+  }
+  return async (namespace) => {
+    const isKnown = all.size > 0 || topics.find({ name: `${parent.name}.${namespace}` }) !== undefined;
+    const topic = await topics.route(parent, namespace);
+    if (isKnown || topic === parent) return topic;
+    await inTurns(read(note));
+    for (const left = [...all]; left.length > 0; )
+      await Promise.all(left.splice(0, CREATED_AT_ONCE).map((one) => topics.route(parent, one)));
+    return topic;
+  };
+}
 
 export class Destinations implements Router, Filling<RoutedBatch> {
   readonly main: Opened;

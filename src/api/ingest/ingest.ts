@@ -15,7 +15,7 @@ import { type Answer, loggerErrorOf, problemAnswer, sendEarly } from '../problem
 import { codingOf, receiveBody, refuseDeclaredSize } from '../request/body.ts';
 import { partitionIn, topicToWrite } from '../request/topics.ts';
 import { encode } from './batches.ts';
-import { Destinations, type Router } from './destinations.ts';
+import { Destinations, type Router, topicFinder } from './destinations.ts';
 import { store } from './store.ts';
 
 export interface Ingest {
@@ -83,8 +83,9 @@ async function storeBody(
 ): Promise<{ answer: Answer; count: number }> {
   const main = await topicToWrite(topic, service);
   const log = await partitionIn(main, partition, service);
+  const topicOf = topicFinder(service.topics, main, (of) => read(body, { main: destinations.main, of }));
   const route = async (namespace: string): Promise<PartitionLog> =>
-    partitionIn(await service.topics.route(main, namespace), partition, service);
+    partitionIn(await topicOf(namespace), partition, service);
   const { pendingBytes = limits.bodyBytes } = limits;
   const destinations = new Destinations(log, {
     producer,

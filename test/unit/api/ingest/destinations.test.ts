@@ -143,6 +143,27 @@ test('the lines of a namespace reach its topic after any number of other namespa
   assert.deepEqual(await Promise.all(['pods.shop', 'pods.data'].map(values)), [['1', '3'], ['2']]);
 });
 
+test('the new topics of one request are created together, and known ones are not looked for twice', async (t) => {
+  const { api, post, values } = await startPods(t);
+  const { topics } = api.service;
+  const route = topics.route.bind(topics);
+  let [waiting, most] = [0, 0];
+  const { mock } = t.mock.method(topics, 'route', (...given: Parameters<typeof route>) => {
+    most = Math.max(most, ++waiting);
+    return route(...given).finally(() => waiting--);
+  });
+  const lines = Array.from({ length: 120 }, (_, at) => lineOf(at === 0 ? 'no name' : `n${at}`, `${at}`));
+  await post(lines);
+  assert.equal(most, 100);
+  mock.resetCalls();
+  await post(lines);
+  assert.equal(mock.callCount(), 120);
+  assert.deepEqual(await Promise.all(['pods', 'pods.n119'].map(values)), [
+    ['0', '0'],
+    ['119', '119'],
+  ]);
+});
+
 test('a record with very large labels keeps the JSON form', () => {
   const [line, large] = [lineOf('shop', 'one'), 'x'.repeat(LABEL_MAX_BYTES)];
   const batches = collectedBatches([
