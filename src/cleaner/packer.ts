@@ -62,11 +62,8 @@ export class Packer {
   }
 
   get #hasFewPacks(): boolean {
-    const { committed } = this.#parts.log.tables;
-    let count = 0;
     // A partition's first pack cannot be saved by larger ones.
-    for (const place of committed.places()) count += Math.max(0, committed.packs.of(place).packs.length - 1);
-    return count < PACKS_WANTED_MAX;
+    return this.#parts.log.tables.committed.packs.laterPacks < PACKS_WANTED_MAX;
   }
 
   /** Chooses the size of packs for a log in which this much is wanted. */

@@ -89,6 +89,8 @@ export interface Topic extends PartitionPlace {
 export interface TopicSet {
   /** The same array until a topic is created, changed or deleted. */
   list(): readonly Topic[];
+  /** The same number until then. */
+  readonly revision: number;
   named(name: string): Topic | undefined;
   /** The topic of the partition with this number. */
   numbered(number: number): Topic | undefined;
@@ -138,6 +140,8 @@ export interface LogTables {
   freeNumbers(count: number): number[] | null;
   /** Topic offset after the last committed record. */
   commitOf(number: number): TopicOffset;
+  /** It grows with each committed record of any topic, and not with commands. Only its differences have a meaning. */
+  readonly recordCount: number;
   /** Topic offset after the last record. */
   endOf(number: number): TopicOffset;
   /** Called with the numbers of the partitions that new commits belong to. */
@@ -192,6 +196,8 @@ export interface Packs {
   /** True after a reset, until the packs that replace the deleted part of the log have arrived. */
   readonly isIncomplete: boolean;
   readonly floor: Floor;
+  /** The number of packs, without the first one of each partition. */
+  readonly laterPacks: number;
   of(partition: PartitionPlace): PartitionPacks;
 }
 

@@ -294,9 +294,12 @@ export class Printer {
   }
 
   #commits(): (readonly [PrintedTopic, TopicOffset])[] {
-    const { tables } = this.#options.log;
+    const { log, hides } = this.#options;
+    const { tables } = log;
+    // A takeover waits for this, and thousands of topics may be hidden.
     const others = tables.committed
       .list()
+      .filter(({ name }) => !hides?.(name))
       .flatMap((topic) => topic.partitions.map((one) => printedOf(topic, one)));
     return [DEFAULT, ...others].map((topic) => [topic, tables.commitOf(topic.number)]);
   }

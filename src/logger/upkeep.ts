@@ -4,7 +4,7 @@ import { messageOf } from '../errors.ts';
 import type { Kubernetes } from '../kubernetes/index.ts';
 import { watchFitness } from '../leadership/index.ts';
 import { everySecond, spacedOut } from '../lib/periodic.ts';
-import { infoOf, keepTopics, type Service } from '../service/index.ts';
+import { keepTopics, type Service } from '../service/index.ts';
 import type { Agreements } from './agreements/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import { agreedTopics } from './declared-topics.ts';
@@ -30,7 +30,7 @@ export function keepUp(
       out[level](`${text}: ${messageOf(error)}`);
   recent.keep(() => {
     const { role, commit, members } = replicated;
-    return { role: role.kind, epoch: role.epoch, commit, topics: service.topics.all.map(infoOf), members };
+    return { role: role.kind, epoch: role.epoch, commit, records: opened.log.tables.recordCount, members };
   }, signal);
   wantedMembers.start((ids) => replicated.setWantedMembers(ids));
   // The closer the mark is to the end of the log, the shorter is the tail that recovery must judge after a crash.

@@ -76,9 +76,12 @@ export class CommittedTopics {
     // Only when many are of deleted topics, or each new access would cost a pass over all.
     if (this.#accesses.size > 1.125 * tables.committed.partitionCount)
       for (const id of this.#accesses.keys()) if (!tables.committed.withId(id)) this.#accesses.delete(id);
-    let last = topic;
+    // Each use of a topic asks for its state several times, and a lookup among thousands is slow.
+    let [last, revision] = [topic, -1];
     const access = new TopicAccess(this.#parts, () => {
-      last = tables.committed.withId(topic.id) ?? last;
+      const { committed } = tables;
+      if (committed.revision !== revision) last = committed.withId(topic.id) ?? last;
+      ({ revision } = committed);
       return last;
     });
     this.#accesses.set(topic.id, access);

@@ -55,9 +55,12 @@ export function localFirstOf({
   return Math.max(start, first);
 }
 
+const laterPacksIn = (entry: Entry | undefined): number => Math.max(0, (entry?.packs.length ?? 0) - 1);
+
 export class PackTable implements Packs {
   /** By number. */
   #entries = new Map<number, Entry>();
+  #laterPacks = 0;
   #isUsed = false;
   #floor: Floor = { offset: 0, allowedAt: 0 };
   /** The only field that differs between loggers: it comes with the snapshot of a reset, and is 0 again from this offset on. */
@@ -66,6 +69,9 @@ export class PackTable implements Packs {
 
   get bucket(): PlacedBucketState | null {
     return this.#bucket;
+  }
+  get laterPacks(): number {
+    return this.#laterPacks;
   }
   get isUsed(): boolean {
     return this.#isUsed;
@@ -89,6 +95,7 @@ export class PackTable implements Packs {
   copy(): PackTable {
     const copy = new PackTable();
     copy.#entries = new Map(this.#entries);
+    copy.#laterPacks = this.#laterPacks;
     copy.#isUsed = this.#isUsed;
     copy.#bucket = this.#bucket;
     copy.#floor = this.#floor;
@@ -116,6 +123,7 @@ export class PackTable implements Packs {
 
   /** The partition was deleted. */
   forget(number: number): void {
+    this.#laterPacks -= laterPacksIn(this.#entries.get(number));
     this.#entries.delete(number);
   }
 
@@ -144,7 +152,12 @@ export class PackTable implements Packs {
   }
 
   #change({ number, createdAt }: PartitionPlace, changes: Partial<PartitionPacks>): void {
-    this.#entries.set(number, { number, createdAt, ...this.of({ number, createdAt }), ...changes });
+    this.#put({ number, createdAt, ...this.of({ number, createdAt }), ...changes });
+  }
+
+  #put(entry: Entry): void {
+    this.#laterPacks += laterPacksIn(entry) - laterPacksIn(this.#entries.get(entry.number));
+    this.#entries.set(entry.number, entry);
   }
 
   #startAt(command: Of<'startAt'>, end: TopicOffset): void {
@@ -236,7 +249,7 @@ export class PackTable implements Packs {
     if (saved === undefined) return table;
     for (const entry of saved.partitions) {
       const packs = entry.packs.map(({ place, ...pack }) => ({ ...pack, logOffset: place }));
-      table.#entries.set(entry.number, { ...entry, packs });
+      table.#put({ ...entry, packs });
     }
     table.#isUsed = saved.isUsed;
     table.#bucket = saved.bucket ?? null;

@@ -90,6 +90,9 @@ const SHAPE = {
 export const commandsIn = (batch: Buffer): Command[] =>
   parseCommands(batch).filter((command) => badField(command, SHAPE) === null);
 
+/** Counted for all tables together, since one may replace another. */
+let revisions = 0;
+
 /** The topics as of one offset of the log. */
 export class TopicTable implements TablesAt {
   /** The existing partitions by number, without the default topic's. */
@@ -98,6 +101,7 @@ export class TopicTable implements TablesAt {
   readonly #byName = new Map<string, Topic>();
   readonly #byId = new Map<string, Topic>();
   #list: readonly Topic[] | null = null;
+  #revision = 0;
   /** The next topic offset of each partition, by number. `#put` enlarges it. */
   #ends = new Float64Array(INTERNAL_TOPIC);
   /** The log time of each partition's last batch, by number. */
@@ -175,14 +179,23 @@ export class TopicTable implements TablesAt {
     }
     this.#byName.set(topic.name, topic);
     this.#byId.set(topic.id, topic);
-    this.#list = null;
+    this.#changed();
   }
 
   #remove({ partitions, name, id }: Topic): void {
     for (const { number } of partitions) this.#partitions.delete(number);
     this.#byName.delete(name);
     this.#byId.delete(id);
+    this.#changed();
+  }
+
+  #changed(): void {
     this.#list = null;
+    this.#revision = ++revisions;
+  }
+
+  get revision(): number {
+    return this.#revision;
   }
 
   list(): readonly Topic[] {

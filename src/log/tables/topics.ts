@@ -15,6 +15,8 @@ export class Topics implements LogTables {
   #pending: Change[] = [];
   #end: number;
   #commit: number;
+  /** Those that were committed here, without the default topic's. */
+  #otherRecords = 0;
   onCommit: (numbers: ReadonlySet<number>) => void = () => {};
 
   /**
@@ -87,6 +89,10 @@ export class Topics implements LogTables {
     return this.#committed.endOf(number, this.#commit);
   }
 
+  get recordCount(): number {
+    return this.commitOf(DEFAULT_TOPIC) + this.#otherRecords;
+  }
+
   endOf(number: number): TopicOffset {
     return this.#atEnd.endOf(number, this.#end);
   }
@@ -114,6 +120,7 @@ export class Topics implements LogTables {
     for (const change of due) {
       this.#committed.apply(change);
       changed.add(change.topic);
+      if (change.topic !== INTERNAL_TOPIC) this.#otherRecords += change.end - change.base;
     }
     this.onCommit(changed);
   }

@@ -1,7 +1,7 @@
 // The data of the status page's charts: a sample every two seconds for the last ten minutes, in a ring. Appends and syncs only increment
 // counters; a timer takes the samples.
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
-import type { MemberStatus, Stats, StatsSample, TopicInfo } from '../../contract/index.ts';
+import type { MemberStatus, Stats, StatsSample } from '../../contract/index.ts';
 
 const SAMPLE_INTERVAL_MS = 2000;
 const MAX_SAMPLES = 300;
@@ -12,7 +12,8 @@ export interface Sampled {
   readonly epoch: number;
   /** Of the whole log, where commands count too. */
   readonly commit: number;
-  readonly topics: readonly Pick<TopicInfo, 'id' | 'commit' | 'partitions'>[];
+  /** See `LogTables.recordCount`. */
+  readonly records: number;
   readonly members: readonly MemberStatus[];
 }
 
@@ -21,8 +22,8 @@ export class RecentStats {
   readonly #fsync = latencies();
   readonly #samples: StatsSample[] = [];
   #bytes = 0;
-  /** By the id of the topic; null before the first sample. */
-  #lastCommits: ReadonlyMap<string, number> | null = null;
+  /** Null before the first sample. */
+  #lastRecords: number | null = null;
   #lastMs = 0;
 
   /** Counts an append that was committed and answered. */
@@ -41,19 +42,15 @@ export class RecentStats {
   /** Takes samples until `signal` aborts. */
   keep(now: () => Sampled, signal: AbortSignal): void {
     const clocks = (): Clocks => ({ timeMs: Date.now(), monotonicMs: performance.now() });
-    this.#lastCommits = commitsOf(now().topics);
+    this.#lastRecords = now().records;
     this.#lastMs = clocks().monotonicMs;
     const timer = setInterval(() => this.sample(now(), clocks()), SAMPLE_INTERVAL_MS);
     timer.unref();
     signal.addEventListener('abort', () => clearInterval(timer), { once: true });
   }
 
-  sample({ role, epoch, commit, topics, members }: Sampled, { timeMs, monotonicMs }: Clocks): void {
+  sample({ role, epoch, commit, records, members }: Sampled, { timeMs, monotonicMs }: Clocks): void {
     const seconds = (monotonicMs - this.#lastMs) / 1000;
-    const commits = commitsOf(topics);
-    const last = this.#lastCommits ?? commits;
-    let records = 0;
-    for (const [id, end] of commits) records += Math.max(0, end - (last.get(id) ?? 0));
     const leading = role === 'leader';
     this.#samples.push({
       // If the clock is set back, times must still ascend, because `since` depends on it.
@@ -61,7 +58,7 @@ export class RecentStats {
       role,
       epoch,
       commit,
-      recordsPerSecond: perSecond(records, seconds),
+      recordsPerSecond: perSecond(Math.max(0, records - (this.#lastRecords ?? records)), seconds),
       bytesPerSecond: leading ? perSecond(this.#bytes, seconds) : null,
       append: take(this.#append),
       fsync: take(this.#fsync),
@@ -69,7 +66,7 @@ export class RecentStats {
     });
     if (this.#samples.length > MAX_SAMPLES) this.#samples.shift();
     this.#bytes = 0;
-    this.#lastCommits = commits;
+    this.#lastRecords = records;
     this.#lastMs = monotonicMs;
   }
 
@@ -87,14 +84,6 @@ interface Clocks {
   readonly timeMs: number;
   readonly monotonicMs: number;
 }
-
-const commitsOf = (topics: Sampled['topics']): Map<string, number> =>
-  new Map(
-    topics.map(({ id, commit, partitions = [{ commit }] }) => [
-      id,
-      partitions.reduce((sum, one) => sum + one.commit, 0),
-    ]),
-  );
 
 const perSecond = (amount: number, seconds: number): number =>
   seconds <= 0 ? 0 : Math.round((amount / seconds) * 10) / 10;

@@ -346,3 +346,15 @@ test('a value of megabytes is printed in parts, each after stdout has taken the 
   }
   assert.ok(bench.lines.map(({ msg }) => msg.slice('Received '.length)).join('') === value);
 });
+
+test('a new leader does not look up the offsets of hidden topics', () => {
+  const topics = ['shown', 'hidden'].map((name, at) => ({ name, partitions: [{ number: at + 1 }] }));
+  const asked: number[] = [];
+  new Printer({
+    log: { tables: { committed: { list: () => topics }, commitOf: (number) => asked.push(number) } },
+    replicated: { commit: 0, onRole: (handler) => handler({ kind: 'leader' }), onCommit: () => {} },
+    stdout: new EventEmitter(),
+    hides: (name) => name === 'hidden',
+  } as never);
+  assert.deepEqual(asked, [0, 1]);
+});

@@ -273,3 +273,23 @@ test('at level 8, the deletion of a parent without a budget voids a start, as in
   const { start, configuredAt } = table.packs.of({ number: 2, createdAt: 1 });
   assert.deepEqual([start, configuredAt], [0, 3]);
 });
+
+test('the count of later packs follows every change, a copy and a snapshot', () => {
+  const { table, run, pack } = tableOfTen();
+  const counts: number[] = [];
+  for (const change of [
+    () => pack(0, 2),
+    () => pack(2, 4),
+    () => pack(4, 6),
+    () => pack(6, 8),
+    () => pack(4, 8),
+    () => run({ startAt: { ...AUDIT, offset: 2 } }),
+    () => run({ delete: 'first' }),
+  ]) {
+    change();
+    counts.push(table.packs.laterPacks);
+    for (const other of [table.copy(), TopicTable.fromJSON(JSON.stringify(table))])
+      assert.equal(other.packs.laterPacks, counts.at(-1));
+  }
+  assert.deepEqual(counts, [0, 1, 2, 3, 2, 1, 0]);
+});

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { batchesOf, contentCrc, endOffsetOf, recordsOf, stampBatch } from '../../../../src/batch/index.ts';
 import type { DurableLog } from '../../../../src/log/index.ts';
 import { encodeCommands, type OpenOptions, type Topic } from '../../../../src/log/index.ts';
+import { TopicTable } from '../../../../src/log/tables/topic-table.ts';
+import { Topics } from '../../../../src/log/tables/topics.ts';
 import { count, freshLog, hold, nextBatch, openOn } from '../../../support/log-fixture.ts';
 
 function command(log: DurableLog, one: Parameters<typeof encodeCommands>[0][number]): void {
@@ -213,4 +215,39 @@ test('a read that the deletion of its topic and retention overtake reports no da
   slow.release();
   await assert.rejects(read, { code: 'not-ready' });
   assert.equal(log.damage, null);
+});
+
+test('the count of records has those of all topics once they are committed, and no commands', () => {
+  const tables = new Topics();
+  const create = encodeCommands([{ create: { name: 'rare', number: 1, id: 'id' } }], 0);
+  const batches = [
+    [511, 0, 1],
+    [1, 1, 3],
+    [0, 4, 2],
+    [1, 6, 5],
+  ];
+  for (const [topic, baseOffset, count] of batches)
+    tables.append({ topic, baseOffset, count, maxTimestampMs: 0 } as never, create);
+  const counts = [1, 4, 6, 11].map((commit) => {
+    tables.advance(commit);
+    return tables.recordCount;
+  });
+  assert.deepEqual(counts, [0, 3, 5, 10]);
+});
+
+test('the revision changes with the topics, and differs between tables', () => {
+  const table = new TopicTable();
+  const run = (one): number => {
+    table.apply({ topic: 511, base: 0, end: 1, timestampMs: 0, commands: [one] });
+    return table.revision;
+  };
+  const revisions = [
+    table.revision,
+    run({ create: { name: 'rare', number: 1, id: 'id' } }),
+    table.copy().revision,
+    run({ configure: { id: 'id', settings: [['retention.ms', '1']], replace: false } }),
+    run({ delete: 'id' }),
+  ];
+  assert.equal(new Set(revisions).size, revisions.length);
+  assert.equal(run({ newSegment: true }), revisions.at(-1));
 });

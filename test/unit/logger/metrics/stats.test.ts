@@ -8,7 +8,7 @@ const leading = (commit: number): Sampled => ({
   role: 'leader',
   epoch: 3,
   commit,
-  topics: [{ id: 'default', commit }],
+  records: commit,
   members: [
     { ...member, id: 'logger-0', role: 'leader', lag: 0 },
     { ...member, id: 'logger-1', role: 'follower', lag: 5 },
@@ -59,11 +59,7 @@ test('a sample covers the time since the previous one', () => {
 test('the rate counts the records of topics, not the commands between them', () => {
   const stats = new RecentStats();
   stats.sample(leading(100), at(0));
-  const topics = [
-    { id: 'default', commit: 104 },
-    { id: 'new', commit: 6 },
-  ];
-  stats.sample({ ...leading(500), topics }, at(2));
+  stats.sample({ ...leading(500), records: 110 }, at(2));
   assert.partialDeepStrictEqual(stats.since(0).samples.at(-1), { commit: 500, recordsPerSecond: 5 });
 });
 
