@@ -31,10 +31,10 @@ export type Known = Record<
 export class BlockWriter {
   readonly #sizes: Sizes;
   readonly #from: number;
-  readonly #hidden = new Hidden(ROWS_MAX);
+  readonly #hidden: Hidden;
   readonly #fields: FieldsWriter;
   readonly #sources: SourceWriter;
-  readonly #lineBytes = new Uint16Array(ROWS_MAX);
+  readonly #lineBytes: Uint16Array;
   readonly #timesMs: number[] = [];
   readonly #parts = [0];
   /** That of the latest record. */
@@ -45,11 +45,15 @@ export class BlockWriter {
   #maxMs = 0;
   #plainBytes = 0;
 
-  constructor(from: number, sizes: Sizes) {
+  /** For offsets in [from, to). Arrays for a full block would cost a small one more than its records do. */
+  constructor(from: number, to: number, sizes: Sizes) {
+    const rowsMax = Math.min(ROWS_MAX, to - from);
+    this.#hidden = new Hidden(rowsMax);
+    this.#lineBytes = new Uint16Array(rowsMax);
     this.#from = from;
     this.#sizes = sizes;
     this.#fields = new FieldsWriter(this.#hidden, sizes);
-    this.#sources = new SourceWriter(this.#hidden, ROWS_MAX, sizes.columns);
+    this.#sources = new SourceWriter(this.#hidden, rowsMax, sizes.columns);
   }
 
   #fillUpTo(offset: number): number {

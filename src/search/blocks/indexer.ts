@@ -120,9 +120,10 @@ export class Indexer {
   }
 
   /** Without room, nothing more is written in this pass. */
-  #makeRoom(pass: Pass): void {
+  #makeRoom(pass: Pass, writtenBytes?: number): void {
     try {
-      if (!this.#indexes.makeRoom(this.#latest?.reservedBytes)) throw new Error('the volume is nearly full');
+      if (!this.#indexes.makeRoom(this.#latest?.reservedBytes, writtenBytes))
+        throw new Error('the volume is nearly full');
     } catch (error) {
       for (const { partition } of pass.served) noteFailure(pass, partition, error);
     }
@@ -178,6 +179,7 @@ export class Indexer {
 
   async #write(pass: Pass, served: Served, plan: Plan | null): Promise<boolean> {
     if (plan === null || pass.failed.has(served.partition)) return false;
+    const beforeBytes = served.index.sizeBytes;
     try {
       const { writer, known } = await inTurns(begun(plan, this.#sizes));
       await addBatches(served, plan.to, writer, known);
@@ -188,7 +190,7 @@ export class Indexer {
       noteFailure(pass, served.partition, error);
       return false;
     }
-    this.#makeRoom(pass);
+    this.#makeRoom(pass, served.index.sizeBytes - beforeBytes);
     return true;
   }
 }
@@ -196,7 +198,7 @@ export class Indexer {
 /** A writer with the blocks that the plan joins. If one is damaged, or they have too many columns, it begins with their records instead. */
 function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: Known }> {
   const from = plan.joined[0]?.from ?? plan.from;
-  const writer = new BlockWriter(from, sizes);
+  const writer = new BlockWriter(from, plan.to, sizes);
   const known = {
     to: from,
     firstLogMs: Number.MAX_SAFE_INTEGER,

@@ -40,6 +40,8 @@ export class Indexes {
   readonly #root: string;
   readonly #opening = new Map<string, Promise<PartitionIndex>>();
   readonly #opened = new Map<string, PartitionIndex>();
+  /** As of the last call of `makeRoom`. */
+  #countedBytes = 0;
 
   constructor(options: IndexOptions) {
     this.#options = options;
@@ -100,14 +102,19 @@ export class Indexes {
     return keepOnly(this.#root, (name) => states.has(name)).flatMap((name) => states.get(name) ?? []);
   }
 
-  /** Deletes the oldest blocks if the index is too large or the log needs the space. Returns whether more may be written. */
-  makeRoom(reservedBytes = 0): boolean {
+  /**
+   * Deletes the oldest blocks if the index is too large or the log needs the space. Returns whether more may be written. `addedBytes`
+   * are those since the last call, and spare it a pass over all partitions.
+   */
+  makeRoom(reservedBytes = 0, addedBytes = Number.POSITIVE_INFINITY): boolean {
     const { sizeBytes, freeBytes } = (
       this.#options.volume ?? (() => volumeOf(dirname(this.#options.directory)))
     )();
     const roomBytes = freeBytes - reservedBytes;
     const roomMinBytes = Math.min(ROOM_MIN_BYTES, ROOM_MIN_SHARE * sizeBytes);
-    let excessBytes = Math.max(roomMinBytes - roomBytes, this.sizeBytes - SHARE_MAX * sizeBytes);
+    this.#countedBytes += addedBytes;
+    if (this.#countedBytes > SHARE_MAX * sizeBytes) this.#countedBytes = this.sizeBytes;
+    let excessBytes = Math.max(roomMinBytes - roomBytes, this.#countedBytes - SHARE_MAX * sizeBytes);
     while (excessBytes > 0) {
       const oldestMs = (index: PartitionIndex): number => index.blocks[0]?.lastLogMs ?? Number.MAX_VALUE;
       let index: PartitionIndex | undefined;

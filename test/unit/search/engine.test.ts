@@ -7,6 +7,7 @@ import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { Indexes } from '../../../src/search/blocks/indexes.ts';
 import { PartitionIndex } from '../../../src/search/blocks/partition-index.ts';
 import { SectionReader } from '../../../src/search/blocks/sections.ts';
 import { readerOf } from '../../../src/search/fields/entry.ts';
@@ -488,6 +489,16 @@ describe('the index', () => {
     logger.volume.freeBytes = 0.15 * logger.volume.sizeBytes;
     await logger.index();
     assert.deepEqual([logger.files(), logger.engine.indexer.state.problem], [files, null]);
+  });
+
+  it('does not add up the sizes of all partitions after each block', async (t) => {
+    const topic = new ModelTopic(30);
+    for (const partition of topic.partitions)
+      partition.append({ records: [{ value: 'a' }], codec: 'none' }, 1);
+    using logger = loggerOf(topic);
+    const { mock } = t.mock.getter(Indexes.prototype, 'sizeBytes');
+    await logger.index();
+    assert.deepEqual([logger.files().length, mock.callCount()], [30, 1]);
   });
 
   it('takes 30 % of the volume at most, for the newest records', async () => {
