@@ -28,6 +28,7 @@ export {
   type OutputOf,
   type Period,
   type Range,
+  readingSettingsOf,
   type SearchRequest,
   type Slice,
 } from './protocol/types.ts';

@@ -1,6 +1,7 @@
 // The offsets that a search must cover in each partition, and their positions in a cursor. Thousands of silent topics cost no read here.
+import { isDeepStrictEqual } from 'node:util';
 import { LoggerError } from '../../errors.ts';
-import { AHEAD_MS_MAX, type Positions } from '../../search/index.ts';
+import { AHEAD_MS_MAX, type Positions, type Range, readingSettingsOf } from '../../search/index.ts';
 import type { PartitionLog, ServedTopic } from '../../service/index.ts';
 import type { ParsedSearch } from './request.ts';
 import { newestMsIn, type Scope, tagOf } from './scope.ts';
@@ -28,6 +29,26 @@ export const LISTED_MAX = 511;
 /** A topic that only a prefix selects may be deleted during the search, which goes on without it. */
 export const mayVanish = (scope: Scope, { name }: ServedTopic): boolean =>
   'patterns' in scope && !scope.patterns.includes(name);
+
+/** A line's time may be a day ahead of its log time, so a search by time would have to open all partitions that were written since. */
+const latest = new WeakMap<
+  PartitionLog,
+  Pick<Extent, 'commit' | 'lastMs'> & { readonly reading: unknown; readonly timeMs: number }
+>();
+
+/** `range` has all records of the extent, and none has an event after `timeMs`. */
+export function noteLatest({ partition, commit, lastMs }: Extent, range: Range, timeMs: number): void {
+  latest.set(partition, { commit, lastMs, reading: range.partition.reading, timeMs });
+}
+
+/** Undefined if it rules out nothing, or the partition has got records since, or other settings for reading their times. */
+export function latestMsOf({ partition, commit, lastMs }: Extent): number | undefined {
+  const known = latest.get(partition);
+  if (known?.commit !== commit || known.lastMs !== lastMs || known.timeMs >= lastMs + AHEAD_MS_MAX)
+    return undefined;
+  const reading = readingSettingsOf(partition.settings.given);
+  return isDeepStrictEqual(known.reading, reading) ? known.timeMs : undefined;
+}
 
 /** All committed records, at one moment. */
 function committedIn({ topics }: Scope, only?: number): Extents {

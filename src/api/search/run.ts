@@ -19,7 +19,9 @@ import {
   endsOf,
   extentsOf,
   LISTED_MAX,
+  latestMsOf,
   mayVanish,
+  noteLatest,
   positionsOf,
 } from './extents.ts';
 import type { ParsedSearch } from './request.ts';
@@ -39,8 +41,11 @@ export class SearchRun implements Disposable {
   #open: OpenSearch | null = null;
   /** The places of the extents that the thread has. A live search of many topics finds most of them empty. */
   #sent: readonly number[] = [];
+  #ranges: readonly Range[] = [];
   /** Those that it may get later, the newest first. */
   readonly #unsent: number[];
+  /** By extent, in a backward search by time: the latest time of its events, if an earlier search has found it. */
+  readonly #latestMs: readonly (number | undefined)[];
   /** By extent. In a search by time they stay at its end. */
   readonly #positions: number[];
   /** The same by topic, once they were asked for. A list is replaced, never changed. */
@@ -81,7 +86,11 @@ export class SearchRun implements Disposable {
     this.#extents = extents;
     this.#positions = all.map(({ low, high }) => (isBackward || output.kind === 'rows-by-time' ? high : low));
     this.#unsent = [...all.keys()].filter((at) => this.#sizeOf(at) > 0 || all.length === 1);
-    if (this.#opensInSteps) this.#unsent.sort((one, other) => this.#lastMsOf(other) - this.#lastMsOf(one));
+    this.#latestMs = isBackward && output.kind === 'rows-by-time' ? all.map(latestMsOf) : [];
+    if (this.#opensInSteps) {
+      const boundsMs = all.map((_, at) => this.#boundMsOf(at));
+      this.#unsent.sort((one, other) => (boundsMs[other] as number) - (boundsMs[one] as number));
+    }
     const markMs = positions?.markMs;
     this.#reachedMs = isBackward ? (markMs === undefined ? (newestMs ?? 0) : markMs - 1) : (markMs ?? 0);
     this.#reachedTags = new Set(positions?.keys());
@@ -110,12 +119,19 @@ export class SearchRun implements Disposable {
     return Math.min(this.#extents.all[at ?? -1]?.lastMs ?? -1, markMs);
   }
 
+  /** The same for the times that the search is ordered by. */
+  #boundMsOf(at: number | undefined): number {
+    const aheadMs = this.#parsed.output.kind === 'rows-by-time' ? AHEAD_MS_MAX : 0;
+    return Math.min(this.#latestMs[at ?? -1] ?? Number.POSITIVE_INFINITY, this.#lastMsOf(at) + aheadMs);
+  }
+
   async #openMore(): Promise<void> {
     const { query, isBackward, sinceMs, untilMs, output } = this.#parsed;
     const unsent = this.#unsent;
     let count = this.#opensInSteps ? Math.max(FIRST_OPENED, GROWTH * this.#sent.length) : unsent.length;
-    const oldestMs = this.#lastMsOf(unsent[0]) - (this.#byTime ? AHEAD_MS_MAX + FIRST_PERIOD_MS : 0);
-    while (count < unsent.length && this.#lastMsOf(unsent[count]) >= oldestMs) count += 1;
+    const oldestMs = this.#lastMsOf(unsent[0]) - (this.#byTime ? FIRST_PERIOD_MS : 0);
+    for (let at = count; at < unsent.length && this.#boundMsOf(unsent[at]) >= oldestMs; at += 1)
+      if (this.#latestMs[unsent[at] as number] === undefined) count = at + 1;
     const tagAt = (at: number): number => tagOf((this.#extents.all[at] as Extent).topic);
     this.#sent = [...this.#sent, ...unsent.splice(0, count)].sort(
       (one, other) => tagAt(one) - tagAt(other) || one - other,
@@ -123,6 +139,7 @@ export class SearchRun implements Disposable {
     const horizonMs = this.#lastMsOf(unsent[0]);
     this.#open?.[Symbol.dispose]();
     this.#formerReadBytes = this.#readBytes;
+    this.#ranges = this.#sent.map((at) => this.#rangeOf(at));
     this.#open = await this.#searches.open({
       query,
       isBackward,
@@ -134,10 +151,11 @@ export class SearchRun implements Disposable {
               ...(this.#byTime && { after: this.#byTime.after }),
             }
           : output,
-      sinceMs: this.#byTime && unsent.length > 0 ? Math.max(sinceMs, horizonMs + AHEAD_MS_MAX + 1) : sinceMs,
+      sinceMs:
+        this.#byTime && unsent.length > 0 ? Math.max(sinceMs, this.#boundMsOf(unsent[0]) + 1) : sinceMs,
       untilMs,
       horizonMs,
-      ranges: this.#sent.map((at) => this.#rangeOf(at)),
+      ranges: this.#ranges,
     });
   }
 
@@ -154,6 +172,7 @@ export class SearchRun implements Disposable {
       high: isBackward ? (this.#positions[at] as number) : high,
       sinceMs: scope.sinceMsOf(topic.name),
       frontierMs: this.#opensInSteps ? this.#lastMsOf(at) : forwardMs,
+      latestMs: this.#latestMs[at],
       mayVanish: mayVanish(scope, topic),
     };
   }
@@ -260,6 +279,9 @@ export class SearchRun implements Disposable {
     for (const [at, position] of slice.positions?.entries() ?? [])
       this.#move(this.#sent[at] as number, position);
     if (slice.frontierMs !== undefined) this.#reach(slice.frontierMs);
+    // A search from a cursor leaves out the newer records.
+    for (const [at, timeMs] of (this.#parsed.positions === null && slice.latestMs?.entries()) || [])
+      noteLatest(this.#extents.all[this.#sent[at] as number] as Extent, this.#ranges[at] as Range, timeMs);
     this.#byTime = slice.byTime;
     this.#readBytes = this.#formerReadBytes + slice.readBytes;
     const wantsMore = this.#unsent.length > 0 && 'limit' in output && this.#hits < output.limit && !isLate;

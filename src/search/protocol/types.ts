@@ -137,6 +137,8 @@ export interface Range {
   readonly sinceMs?: number;
   /** No record comes before this log time in the direction of the search. */
   readonly frontierMs?: number | undefined;
+  /** No event has a later time. It is from the `Slice` of an earlier search. */
+  readonly latestMs?: number | undefined;
   /** If its topic is deleted, the search goes on without it. */
   readonly mayVanish?: boolean;
 }
@@ -172,6 +174,8 @@ export interface Slice {
   readonly frontierMs?: number | undefined;
   /** In the order by time: the mark to continue after, and about how many offsets are left. 0 only if no match is. */
   readonly byTime?: { readonly after: SortKey | null; readonly left: number };
+  /** In the last slice of a backward search by time: for each range, a time that none of its events exceeds, whether it matches or not. */
+  readonly latestMs?: readonly number[] | undefined;
   readonly readBytes: number;
   /** True if nothing is left, or the limit is reached. */
   readonly isDone: boolean;

@@ -102,6 +102,11 @@ export class Records implements Disposable {
     return this.#isPlausible(place, timeMs) ? timeMs : this.recordMsAt(place);
   }
 
+  /** The time of its entry is not later. */
+  latestMsAt(place: number): number {
+    return this.originAt(place) === null ? this.logMsAt(place) + AHEAD_MS_MAX : this.timeMsAt(place);
+  }
+
   /** For a record with an origin: the nanoseconds beyond `timeMsAt`. */
   nanosAt(place: number): number {
     return this.#isPlausible(place, this.#table.timeMsAt(place)) ? this.#table.nanosAt(place) : 0;

@@ -67,6 +67,8 @@ export class TimeSearch implements Collector {
   #keptBytes = 0;
   /** For the first pass only: if retention has removed the matches that it counted, another pass must reach further. */
   #cutoff: Cutoff | null = null;
+  /** By partition, the latest time in its blocks and in the gaps that are not among the pieces. */
+  readonly #latestMs = new Map<WalkParts, number>();
 
   constructor(
     partitions: readonly WalkParts[],
@@ -99,7 +101,15 @@ export class TimeSearch implements Collector {
     }
     const left = this.#pieces.reduce((sum, { from, to }) => sum + to - from, this.#kept.length);
     const byTime = { after: this.#after, left: left + (this.#dropped === null ? 0 : 1) };
-    return { hits, byTime, isDone: this.#isDone };
+    if (!this.#isDone || !this.#request.isBackward) return { hits, byTime, isDone: this.#isDone };
+    for (const { parts, boundMs } of this.#pieces) this.#note(parts, boundMs);
+    const latestMs = this.#partitions.map((parts) => this.#latestMs.get(parts) ?? 0);
+    return { hits, byTime, latestMs, isDone: true };
+  }
+
+  #note(parts: WalkParts, timeMs: number): void {
+    const boundMs = Math.min(timeMs, parts.range.latestMs ?? timeMs);
+    this.#latestMs.set(parts, Math.max(this.#latestMs.get(parts) ?? 0, boundMs));
   }
 
   /** Otherwise the matches so far are sent first, since a scan may take long and a bucket may fail. */
@@ -138,17 +148,19 @@ export class TimeSearch implements Collector {
   /** The blocks of a partition whose times reach into the window, and the gaps around all its blocks. */
   #piecesOf(parts: WalkParts): Piece[] {
     const { isBackward, sinceMs, untilMs } = this.#window;
-    const { low, high } = parts.range;
+    const { low, high, latestMs = Number.POSITIVE_INFINITY } = parts.range;
     const pieces: Piece[] = [];
     let from = low;
     const addGap = (to: number, lastLogMs: number): void => {
-      const boundMs = isBackward ? lastLogMs + AHEAD_MS_MAX : 0;
-      if (from < to) pieces.push({ kind: 'gap', parts, from, to, boundMs });
+      const boundMs = isBackward ? Math.min(lastLogMs + AHEAD_MS_MAX, latestMs) : 0;
+      if (from < to && latestMs < sinceMs) this.#note(parts, latestMs);
+      else if (from < to) pieces.push({ kind: 'gap', parts, from, to, boundMs });
     };
     for (const block of parts.index.blocks) {
       if (block.to <= low || block.from >= high) continue;
       addGap(block.from, block.firstLogMs);
       from = block.to;
+      this.#note(parts, block.maxMs);
       if (block.maxMs < sinceMs || block.minMs >= untilMs) continue;
       const boundMs = isBackward ? block.maxMs : block.minMs;
       pieces.push({
@@ -218,6 +230,7 @@ export class TimeSearch implements Collector {
     const { kind, parts, from } = piece;
     const walk = this.#walkOf(piece);
     if (!walk.isDone) await walk.step(this.#sinkOf(parts));
+    this.#note(parts, walk.latestMs);
     if (walk.isDone) return;
     if (!this.#request.isBackward) return this.#add({ ...piece, walk, from: walk.position });
     const boundMs = Math.min(piece.boundMs, walk.frontierMs + AHEAD_MS_MAX);

@@ -114,6 +114,8 @@ export class Walk {
   #spanOffsets = 256;
   /** No record that is left comes before this log time in the direction of the walk. */
   frontierMs: number;
+  /** No event that the walk has passed has a later time, whether it matches or not. */
+  latestMs = 0;
 
   constructor(parts: WalkParts) {
     this.#firstLogMs = parts.range.sinceMs ?? 0;
@@ -144,6 +146,7 @@ export class Walk {
     const { request, index } = this.#parts;
     if (this.#isBackward && this.frontierMs < Math.max(request.sinceMs - AHEAD_MS_MAX, this.#firstLogMs)) {
       this.#high = this.#low;
+      this.#note(this.frontierMs + AHEAD_MS_MAX);
       return null;
     }
     const offset = this.#offset;
@@ -151,6 +154,7 @@ export class Walk {
       this.#wanted = null;
     const block = this.#wanted?.block ?? index.blockAt(offset);
     if (block === null) return index.gapAt(offset);
+    this.#note(block.maxMs);
     if (!this.#filterBlock(block, sink)) return block;
     if (this.#lineTest !== null) return null;
     if (!this.#leaves(block)) return block;
@@ -158,9 +162,14 @@ export class Walk {
     while (!this.isDone) {
       const next = index.blockAt(this.#offset);
       if (next === null || !isOutside(next, request)) break;
+      this.#note(next.maxMs);
       this.#leaves(next);
     }
     return null;
+  }
+
+  #note(timeMs: number): void {
+    this.latestMs = Math.max(this.latestMs, timeMs);
   }
 
   /** Always advances. */
@@ -366,6 +375,7 @@ export class Walk {
       if (wanted?.firstIn(low, high, false) !== null) {
         using records = await Records.of(bytes, header, readingOf(this.#parts.range.partition.reading));
         const places = placesIn(records, { from: low, to: high }, wanted);
+        if (wanted === null) for (const place of places) this.#note(records.latestMsAt(place));
         if (this.#isBackward) places.reverse();
         const isWhole =
           this.#serves === null

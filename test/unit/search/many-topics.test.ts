@@ -1,7 +1,11 @@
 // Searches of more topics than a cursor can list, against a naive scan.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { stampBatch, stampTime } from '../../../src/batch/index.ts';
 import { decodeCursor } from '../../../src/search/index.ts';
+import { podOf } from '../../support/collected-lines.ts';
+import { collectedBatches } from '../../support/ingest.ts';
+import { Random, SEED } from '../../support/random.ts';
 import { loggerOf, rows } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
 
@@ -37,7 +41,7 @@ function world() {
     assert.ok(end.cursor.length < 150 && end.follow.length < 150, end.cursor);
     return { ...end, values: end.hits.map(({ members }) => JSON.parse(`{${members}}`).message) };
   };
-  return { logger, written, write, opened, search, [Symbol.dispose]: logger[Symbol.dispose] };
+  return { logger, topics, written, write, opened, search, [Symbol.dispose]: logger[Symbol.dispose] };
 }
 
 for (const [name, kind, isBackward] of [
@@ -87,5 +91,71 @@ test('topics that have been silent are opened only if the search needs them', as
   for (const kind of [{}, BY_TIME]) {
     const { values, isComplete } = await search({ query: '"usual 51"', output: { ...rows(9), ...kind } });
     assert.deepEqual([values, isComplete, opened.splice(0)], [['usual 51'], true, [128, 301]]);
+  }
+});
+
+/** 200 topics get a compact line each, and some of those are hours ahead of their log time. No two lines have the same time. */
+function worldOfLines() {
+  const all = world();
+  const random = new Random(SEED);
+  const lines = [];
+  const startMs = all.written.at(-1).logMs + 3 * DAY_MS;
+  const write = (
+    at,
+    aheadMs = random.chance(0.1) ? 1000 * random.below(80_000) : -1000 * random.below(99),
+  ) => {
+    const [partition] = all.topics[at].partitions;
+    const offset = partition.offsets.commit++;
+    const logMs = startMs + lines.length;
+    const timeMs = logMs + aheadMs;
+    const line = `line ${lines.length % 3 === 0 ? 'rare' : 'usual'} ${lines.length}`;
+    const [bytes] = collectedBatches([
+      { resource: podOf('shop', 'a'), nanos: BigInt(timeMs) * 1_000_000n, line },
+    ]);
+    stampTime(bytes, logMs, 3);
+    stampBatch(bytes, offset, 1);
+    partition.batches.push({ records: [{ offset, logMs }], logMs, bytes, encodedAt: 0 });
+    lines.push({ line, timeMs });
+  };
+  for (let at = 300; at < 500; at += 1) write(at);
+  const check = async (query, limit, pages = 1, untilMs = Number.POSITIVE_INFINITY) => {
+    const found = [];
+    for (let page = null, count = 0; count < pages; count += 1) {
+      page = await all.search({ query, untilMs, output: { ...rows(limit), ...BY_TIME } }, page?.cursor);
+      found.push(...page.values);
+    }
+    const due = lines.filter(({ line, timeMs }) => line.includes(query) && timeMs < untilMs);
+    const sorted = due.sort((one, other) => other.timeMs - one.timeMs).map(({ line }) => line);
+    assert.deepEqual(found, sorted.slice(0, limit * pages), `SEED=${SEED}`);
+  };
+  return { ...all, random, startMs, write, check };
+}
+
+test('a search by time opens only the topics with the latest events, once another has seen their times', async () => {
+  using all = worldOfLines();
+  const { topics, opened, write, check } = all;
+  // Also the times of lines that did not match.
+  await check('rare', 1);
+  await check('line', 100);
+  assert.deepEqual(opened.splice(0), [200, 128]);
+  for (let at = 300; at < 450; at += 1) write(at, at === 400 ? DAY_MS : -DAY_MS);
+  await check('line', 1);
+  for (const { partitions } of topics) partitions[0].settings.given['search.timezone'] = 'Asia/Tokyo';
+  await check('line', 1);
+  assert.deepEqual(opened, [150, 200]);
+});
+
+test('remembered times hide no line, whatever is written, indexed and asked between the searches', async () => {
+  using all = worldOfLines();
+  const { logger, topics, random, startMs, write, check } = all;
+  for (let round = 0; round < 7; round += 1) {
+    const untilMs = random.pick([Number.POSITIVE_INFINITY, startMs - 20_000]);
+    const { cursor } = await all.search({ query: 'rare', untilMs, output: { ...rows(2), ...BY_TIME } });
+    for (let count = 0; count < 9; count += 1) write(300 + random.below(20));
+    // A cursor does not reach the new lines.
+    await all.search({ query: 'rare', untilMs, output: { ...rows(50), ...BY_TIME } }, cursor);
+    await check('line', random.pick([1, 20, 70]), 2);
+    if (round % 3 === 0) await logger.index(topics.slice(300, 310).flatMap(({ partitions }) => partitions));
+    await check('rare', 9, 2, untilMs);
   }
 });
