@@ -23,6 +23,8 @@ const SILENT_LINES = 5;
 const SILENT_PER_REQUEST = 100;
 const DAY_MS = 86_400_000;
 const IDLE_MS = 4000;
+/** While the previews are indexed. The metrics of thousands of topics would take the processor from the indexer. */
+const POLL_MS = 2000;
 const WRONG_CLOCK = new URL('../../support/wrong-clock.js', import.meta.url).href;
 const PATTERN = {
   name: 'pods.*',
@@ -113,7 +115,7 @@ async function side(options: Options, isFew: boolean) {
   const first = await rig.leader();
   await eventually('the topic pods', async () => (await fetch(`${first.api}/api/v1/topics/pods`)).ok);
   await send(`${first.api}/v1/logs`, BY_NAMESPACE, previews);
-  await Promise.all(rig.loggers.apis.map((one) => untilUnindexedBelow(one, isFew ? Infinity : 100)));
+  await Promise.all(rig.loggers.apis.map((one) => untilUnindexedBelow(one, isFew ? Infinity : 100, POLL_MS)));
   notePeak();
   await Promise.all(rig.loggers.all.map((logger) => logger.kill('SIGKILL')));
   for (const path of clocks) rmSync(path);

@@ -32,8 +32,12 @@ export async function startLoggers(members: number, environment = {}): Promise<R
   return rig;
 }
 
-export async function untilUnindexedBelow(api: string, records = TAIL_RECORDS): Promise<void> {
-  for (const endMs = performance.now() + INDEXING_MAX_MS; performance.now() < endMs; await sleep(POLL_MS)) {
+export async function untilUnindexedBelow(
+  api: string,
+  records = TAIL_RECORDS,
+  pollMs = POLL_MS,
+): Promise<void> {
+  for (const endMs = performance.now() + INDEXING_MAX_MS; performance.now() < endMs; await sleep(pollMs)) {
     const metrics = await textAt(`${api}/metrics`);
     if (gaugeOf(metrics, 'search_index_bytes') > 0 && gaugeOf(metrics, 'search_unindexed_records') < records)
       return;
