@@ -154,7 +154,7 @@ describe('with its bucket', () => {
     url: string,
     table: string,
     written: Contents,
-    ...flags: string[]
+    { isRestored = false } = {},
   ) {
     const before = await filesOf(table);
     assert.ok(before.size > 0);
@@ -171,10 +171,12 @@ describe('with its bucket', () => {
         ]),
       );
     assert.equal((await fetch(`${api}/api/v1/backups`, { method: 'POST' })).status, 200);
-    const { code, errors } = await runCli([...exportOf(url, table), ...flags], {
-      environment: s3.environment,
-    });
-    assert.equal(code, 0, errors);
+    for (const flags of isRestored ? [['--take-over'], []] : [[]]) {
+      const { code, errors } = await runCli([...exportOf(url, table), ...flags], {
+        environment: s3.environment,
+      });
+      assert.equal(code, 0, errors);
+    }
     const files = await filesOf(table);
     for (const [path, bytes] of before) assert.ok(files.get(path)?.equals(bytes), `${path} is kept`);
     const rows = await rowsOf(files);
@@ -225,7 +227,7 @@ describe('with its bucket', () => {
       await loggers.inSync();
       await assertServes(t, logger, written);
       if (format >= PODS_FORMAT)
-        await assertContinuesTable(logger, url, join(directory, 'table'), written, '--take-over');
+        await assertContinuesTable(logger, url, join(directory, 'table'), written, { isRestored: true });
     });
   }
 });
