@@ -31,9 +31,9 @@ async function write({ api }: LoggerProcess, namespaces: readonly string[], text
   assert.equal(answer.status, 200, await answer.text());
 }
 
-async function fetched({ kafka }: LoggerProcess, topic: string) {
+async function fetched({ kafka }: LoggerProcess, topic: string, fetchOffset: number) {
   const client = await KafkaClient.connect(Number(kafka.split(':')[1]));
-  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 100_000 }];
+  const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 100_000 }];
   const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, topicId: '', partitions }] };
   const { responses } = await client.ask('Fetch', 11, { ...request, forgottenTopicsData: [] });
   client.socket.destroy();
@@ -84,11 +84,11 @@ test('600 namespaces get their topics once no member is older, and keep their li
     for (const topic of ['pods.team-509', 'pods.team-599'])
       for (const logger of [leader, wiped])
         assert.deepEqual(await valuesAt(logger, `/topics/${topic}/log?offset=0`, 2), ['first', 'second']);
-    const [, last] = await fetched(leader, 'pods.team-599');
-    assert.ok(
-      Math.abs(last.timestampMs - fromMs) < 600_000,
-      `Kafka's clients get the time ${last.timestampMs}`,
-    );
+    // A Fetch ends with its segment.
+    for (const offset of [0, 1]) {
+      const [{ timestampMs }] = await fetched(leader, 'pods.team-599', offset);
+      assert.ok(Math.abs(timestampMs - fromMs) < 600_000, `Kafka's clients get the time ${timestampMs}`);
+    }
     assert.match(await succeed(wiped, 'GET', '/search?topic=pods.team-599&q=first'), /"first"/);
   });
 
