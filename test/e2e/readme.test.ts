@@ -125,6 +125,37 @@ describe("the README's install", () => {
   });
 
   accessSteps(step, () => installed);
+
+  step('a namespace that is created again shows its team only the new lines', async () => {
+    const { stack, reader } = installed;
+    const logs = stack.namespace;
+    await using again = await Namespace.create('again');
+    const topic = `pods.${again.name}`;
+    await again.apply(scriptPod('first', `console.log('of the old team')`));
+    await reader.found(topic, '"of the old team"');
+    await logs.kubectl(['delete', 'namespace', again.name]);
+    await logs.kubectl(['create', 'namespace', again.name]);
+    await logs.kubectl(['create', 'serviceaccount', 'new-team']);
+    await again.kubectl([
+      'create',
+      'rolebinding',
+      'team',
+      '--clusterrole=view',
+      `--serviceaccount=${logs.name}:new-team`,
+    ]);
+    await eventually('the pod is admitted', RECOVERY_MS, async () => {
+      await again.apply(scriptPod('second', `console.log('of the new team')`));
+      return true;
+    });
+    await reader.found(topic, '"of the new team"');
+    const token = await logs.kubectl(['create', 'token', 'new-team', '--audience=distributed-logger']);
+    for (const path of ['/api/v1/search?topic=pods*', `/api/v1/topics/${topic}/log?offset=0`]) {
+      const { text } = await reader.ask(path, { authorization: `Bearer ${token.trim()}` });
+      assert.match(text, /of the new team/);
+      assert.doesNotMatch(text, /of the old team/);
+    }
+    await reader.found(topic, '"of the old team"');
+  });
 });
 
 describe("the README's install of the last release", () => {
