@@ -157,7 +157,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       ratePerSecond: whole('rate', [0, PER_SECOND[1]]),
     }),
   topics: () => {
-    const count = whole('topics', [1, 500]);
+    const count = whole('topics', [1, 500], '200');
     return topics({
       ...load('10'),
       topics: count,

@@ -68,7 +68,7 @@ const OPTIONS = {
   peer: { type: 'string' },
   release: { type: 'string' },
   runs: { type: 'string' },
-  topics: { type: 'string', default: '200' },
+  topics: { type: 'string' },
   partitions: { type: 'string', default: '100' },
   groups: { type: 'string', default: '0' },
   batch: { type: 'string', default: '16' },
