@@ -1,6 +1,5 @@
 // The test suites that scripts/test.ts runs. package.json has a script for each.
 import { globSync } from 'node:fs';
-import { RELEASES } from '../test/support/releases.ts';
 
 export interface Suite {
   /** Globs. */
@@ -132,9 +131,6 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     timeoutMs: 20 * MINUTE_MS,
     bundled: true,
     // The README's install, a failover, access, and the upgrade from the last release. test/compat still opens the older ones' data.
-    short: {
-      files: 'test/e2e/{readme,upgrade}.test.ts',
-      without: `an installation of (${RELEASES.slice(0, -1).join('|')}) `,
-    },
+    short: { files: 'test/e2e/readme.test.ts' },
   },
 };
