@@ -30,7 +30,7 @@ export async function indexed(
   const records = await Records.of(batch, readHeader(batch, 0), USUAL_READING);
   const toWrite = await writtenBy.Records.of(batch, readHeader(batch, 0), USUAL_READING);
   const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
-  const writerAt = (from) => new writtenBy.BlockWriter(from, { ...SIZES, ...sizes });
+  const writerAt = (from) => new writtenBy.BlockWriter(from, { ...SIZES, ...sizes }, records.count);
   const written = (writer, from, to, isFinal) => {
     for (let place = from; place < to; place += 1) writer.add(toWrite, place);
     const known = { to, firstLogMs: 1, lastLogMs: 1, storedBytes: 1, batchBytesMax: 1, isFinal };

@@ -46,7 +46,7 @@ export class BlockWriter {
   #plainBytes = 0;
 
   /** For offsets in [from, to). Arrays for a full block would cost a small one more than its records do. */
-  constructor(from: number, to: number, sizes: Sizes) {
+  constructor(from: number, sizes: Sizes, to = from + ROWS_MAX) {
     const rowsMax = Math.min(ROWS_MAX, to - from);
     this.#hidden = new Hidden(rowsMax);
     this.#lineBytes = new Uint16Array(rowsMax);

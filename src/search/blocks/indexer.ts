@@ -198,7 +198,7 @@ export class Indexer {
 /** A writer with the blocks that the plan joins. If one is damaged, or they have too many columns, it begins with their records instead. */
 function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: Known }> {
   const from = plan.joined[0]?.from ?? plan.from;
-  const writer = new BlockWriter(from, plan.to, sizes);
+  const writer = new BlockWriter(from, sizes, plan.to);
   const known = {
     to: from,
     firstLogMs: Number.MAX_SAFE_INTEGER,

@@ -41,10 +41,7 @@ for (const [name, calls] of Object.entries({ '.ci/run --all': all, "GitHub's wor
   });
 
 test(".ci/run has every unit, simulation and compatibility test, the README's install and the upgrade", () => {
-  const wanted = globSync([
-    'test/{unit,simulation,compat}/**/*.test.ts',
-    'test/e2e/readme.test.ts',
-  ]);
+  const wanted = globSync(['test/{unit,simulation,compat}/**/*.test.ts', 'test/e2e/readme.test.ts']);
   assert.deepEqual(missing(wanted, short), []);
 });
 
