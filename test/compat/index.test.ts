@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { SOURCE_NAMES } from '../../src/contract/search.ts';
 import { INDEX_VERSION } from '../../src/search/blocks/block.ts';
-import { queryOf } from '../../src/search/query/query.ts';
+import { queryOf } from '../../src/search/filter/query.ts';
 import { Summary } from '../../src/search/summaries/summary.ts';
 import { RELEASES, release } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';

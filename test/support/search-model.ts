@@ -8,7 +8,7 @@ import { CODEC } from '../../src/batch/compression.ts';
 import { encodeBatch, stampBatch, VarintReader } from '../../src/batch/index.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { entryOf } from '../../src/search/fields/parse.ts';
-import { queryOf } from '../../src/search/query/query.ts';
+import { queryOf } from '../../src/search/filter/query.ts';
 
 export const START_MS = 1_790_000_000_000;
 const WORDS = [

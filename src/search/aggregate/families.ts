@@ -3,7 +3,7 @@
 // Patterns with the same number of words are split by the word at one place, again and again, until what still varies in a group has
 // many values. Two families therefore differ in a word that both keep, and no record fits both. The result does not depend on the order
 // in which the patterns were found.
-import { ANY_WORD } from '../query/patterns.ts';
+import { ANY_WORD } from '../filter/patterns.ts';
 
 /** Fewer different words at one place are taken for different events, such as `started` and `stopped`. */
 const VARIANTS_MIN = 8;

@@ -2,8 +2,8 @@
 // two views of this. To stay within its memory it rounds the measured numbers, or forgets the lower half of the groups.
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
+import { NO, YES } from '../filter/match-mask.ts';
 import type { OutputOf, Period, Timing } from '../protocol/types.ts';
-import { NO, YES } from '../query/match-mask.ts';
 import type { Quantity } from '../query/quantities.ts';
 import { areKnown, type Coded, keysOf, valueAt } from '../summaries/coded.ts';
 import { Selection } from '../summaries/selection.ts';

@@ -5,9 +5,9 @@ import { LEVELS, type Level, type SearchPattern } from '../../contract/search.ts
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Entry } from '../fields/entry.ts';
 import { MASK } from '../fields/mask.ts';
+import { NO, UNSURE, YES } from '../filter/match-mask.ts';
+import { ANY_WORD, fitsWords, PATTERNS, type PatternReader, patternQueryOf } from '../filter/patterns.ts';
 import type { Aggregation, Collector, OutputOf, Range } from '../protocol/types.ts';
-import { NO, UNSURE, YES } from '../query/match-mask.ts';
-import { ANY_WORD, fitsWords, PATTERNS, type PatternReader, patternQueryOf } from '../query/patterns.ts';
 import type { Records } from '../records/records.ts';
 import { rowSourceOf } from '../scan/hits.ts';
 import type { WalkParts } from '../scan/walk.ts';

@@ -126,7 +126,7 @@ export class OpenBlock implements Disposable {
   readonly #places = new Map<number, Places>();
   readonly #trigrams: Partial<Record<'maskedTrigrams' | 'unknownTrigrams', Uint8Array>> = {};
   readonly #pages = new Map<EntriesLayout, Page>();
-  /** For query/filter-block.ts. */
+  /** For filter/filter-block.ts. */
   readonly pagesOfFragments = new Map<string, number>();
   #contents: Contents | null = null;
   #columns: Column[] | null = null;

@@ -23,7 +23,7 @@ const CACHE_BYTES_MAX = 8 * 1024 * 1024;
 /** What each takes of V8's heap, roughly. The first includes two sources. */
 const BYTES = { object: 4000, field: 200, character: 2 } as const;
 
-/** The indexer has a character for each byte, which is the text only in ASCII. For the escape, see blocks/frames.ts. */
+/** The indexer has a character for each byte, which is the text only in ASCII. For the escape, see indexer/frames.ts. */
 const UNUSUAL = /[^ -~]|\\u005c/i;
 
 const cache = new Map<string, Shipped>();

@@ -269,7 +269,7 @@ function addEscaped({ bytes, to, entry }: Line, name: Name, open: number, plainT
   while (at < to && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
   if (at >= to) return INVALID;
   const text = bytes.toString('utf8', open + 1, at);
-  // A line with the second needs a frame in the index: see blocks/frames.ts. The third may stand for bytes of another size.
+  // A line with the second needs a frame in the index: see indexer/frames.ts. The third may stand for bytes of another size.
   if (UNUSUAL.test(text)) return INVALID;
   addField(entry, name, unquoted(text, -1, text.length));
   return at + 1;

@@ -1,9 +1,9 @@
 // Counts the lines of a block, and their bytes, by labels and buckets of time: from its summary, or else from its columns.
 
 import { LINE_BYTES_MAX, type OpenBlock } from '../blocks/block.ts';
+import { both, either, type MatchMask, NO, opposite, UNSURE } from '../filter/match-mask.ts';
+import { compileAll } from '../filter/query.ts';
 import type { Period } from '../protocol/types.ts';
-import { both, either, type MatchMask, NO, opposite, UNSURE } from '../query/match-mask.ts';
-import { compileAll } from '../query/query.ts';
 import { areKnown, type Coded, keysOf, valueAt } from '../summaries/coded.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Selection } from '../summaries/selection.ts';

@@ -1,12 +1,12 @@
 // The line filters of a query, without parsing: the index settles them where it can, and the bytes of the lines settle the rest.
 
 import { withoutColours } from '../fields/colours.ts';
+import type { BlockFilter } from '../filter/filter-block.ts';
+import { lineFilterOf } from '../filter/filter-line.ts';
+import { both, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../filter/match-mask.ts';
+import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
+import { compileAll, type Query } from '../filter/query.ts';
 import type { Stage } from '../protocol/logql.ts';
-import type { BlockFilter } from '../query/filter-block.ts';
-import { lineFilterOf } from '../query/filter-line.ts';
-import { both, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../query/match-mask.ts';
-import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
-import { compileAll, type Query } from '../query/query.ts';
 import type { Syntax } from '../query/syntax.ts';
 import type { Records } from '../records/records.ts';
 import { Compiler } from './stages.ts';

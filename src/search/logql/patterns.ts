@@ -1,9 +1,9 @@
 // The patterns of Logs Drilldown. The engine's are patterns of messages, but Drilldown sends one back as a filter on whole lines.
 import { Patterns } from '../aggregate/patterns.ts';
 import { withoutColours } from '../fields/colours.ts';
+import { MESSAGE_PATTERNS } from '../filter/patterns.ts';
 import type { Answers } from '../protocol/logql.ts';
 import type { Period } from '../protocol/types.ts';
-import { MESSAGE_PATTERNS } from '../query/patterns.ts';
 import type { Plan } from './plan.ts';
 import type { Scans, Sliced } from './scans.ts';
 

@@ -1,9 +1,9 @@
 // Runs the stages of a pipeline on a row.
 import { Expression } from '../expression.ts';
 import { withoutColours } from '../fields/colours.ts';
+import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
+import { INSTRUCTIONS_MAX, valueTestOf } from '../filter/values.ts';
 import type { Comparison, LabelFilter, Matcher, Stage, Template } from '../protocol/logql.ts';
-import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
-import { INSTRUCTIONS_MAX, valueTestOf } from '../query/values.ts';
 import { ERROR, ERROR_DETAILS } from './labels.ts';
 import {
   jsonParser,
@@ -27,7 +27,7 @@ export type Step = (row: Row) => boolean;
 type Test = (text: string) => boolean;
 
 const FORMATTED_CHARS_MAX = 1024 * 1024;
-/** As in query/query.ts. */
+/** As in filter/query.ts. */
 const TEXT_CHARS_PER_STEP = 4;
 const PARSER_STEPS = 8;
 /** For a template that does more than copy: its steps for each character of a record, and how many times the record its text may be. */

@@ -4,8 +4,8 @@
 // name the source, where the index helps, and then reads on from each. It collects offsets first, and then reads their rows.
 import { LoggerError } from '../../errors.ts';
 import type { Entry } from '../fields/entry.ts';
+import { forRows, YES } from '../filter/match-mask.ts';
 import type { Aggregation, Collector, Hit, OutputOf, Slice } from '../protocol/types.ts';
-import { forRows, YES } from '../query/match-mask.ts';
 import type { Records } from '../records/records.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import { Walk, type WalkParts } from './walk.ts';

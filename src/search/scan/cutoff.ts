@@ -2,8 +2,8 @@
 
 import type { OpenBlock } from '../blocks/block.ts';
 import { has } from '../blocks/vectors.ts';
-import { NO, YES } from '../query/match-mask.ts';
-import { allowanceOf } from '../query/pace.ts';
+import { NO, YES } from '../filter/match-mask.ts';
+import { allowanceOf } from '../filter/pace.ts';
 import { Walk, type WalkParts } from './walk.ts';
 import { isOutside } from './wanted.ts';
 

@@ -3,9 +3,9 @@ import { RE2JS } from 're2js';
 import { Expression } from '../expression.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { EXTRACTED, isSourceField, valueIn } from '../fields/source.ts';
-import { queryOf } from '../query/query.ts';
+import { queryOf } from '../filter/query.ts';
+import { valueTestOf } from '../filter/values.ts';
 import { type Term, wantedTermsOf } from '../query/syntax.ts';
-import { valueTestOf } from '../query/values.ts';
 import { fold, isLetterAt } from '../words.ts';
 
 export type Span = readonly [start: number, end: number];

@@ -3,8 +3,8 @@
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
 import { has } from '../blocks/vectors.ts';
+import { UNSURE } from '../filter/match-mask.ts';
 import type { Period } from '../protocol/types.ts';
-import { UNSURE } from '../query/match-mask.ts';
 import type { Records } from '../records/records.ts';
 
 export const isWithin = (

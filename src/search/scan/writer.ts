@@ -2,8 +2,8 @@
 import { type Entry, readerOf } from '../fields/entry.ts';
 import type { Source } from '../fields/source.ts';
 import { SHIPPED_LABELS } from '../fields/wrappings.ts';
-import { both, UNSURE } from '../query/match-mask.ts';
-import { queryOf } from '../query/query.ts';
+import { both, UNSURE } from '../filter/match-mask.ts';
+import { queryOf } from '../filter/query.ts';
 import type { WalkParts } from './walk.ts';
 
 /** The fields that the lines of a context have in common. */

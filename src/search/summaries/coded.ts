@@ -4,7 +4,7 @@ import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { MISSING, UNKNOWN } from '../blocks/layout.ts';
 import { addMapped } from '../blocks/vectors.ts';
-import { forRows, type MatchMask, NO, UNSURE, YES } from '../query/match-mask.ts';
+import { forRows, type MatchMask, NO, UNSURE, YES } from '../filter/match-mask.ts';
 
 /** A field in a block. */
 export interface Coded {

@@ -1,9 +1,9 @@
 // Gives each stream of a summary the verdict that holds for all its rows. Terms on the source and the level decide; others are unsure.
 import { copiesOf, isSourceField } from '../fields/source.ts';
-import { joined, type MatchMask, NO, opposite, UNSURE, YES } from '../query/match-mask.ts';
-import { UNLIMITED_STEPS_MAX } from '../query/pace.ts';
+import { joined, type MatchMask, NO, opposite, UNSURE, YES } from '../filter/match-mask.ts';
+import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
+import { type ValueTest, valueTestOf } from '../filter/values.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
-import { type ValueTest, valueTestOf } from '../query/values.ts';
 import { type Coded, maskOf } from './coded.ts';
 import type { Summary } from './summary.ts';
 

@@ -3,7 +3,7 @@ import { binarySearch } from '../../lib/binary-search.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { TimedPart } from '../blocks/times.ts';
 import { has, mapped, rowsWith } from '../blocks/vectors.ts';
-import { dropSure, forRows, UNSURE, YES } from '../query/match-mask.ts';
+import { dropSure, forRows, UNSURE, YES } from '../filter/match-mask.ts';
 import { type Coded, codedIn, type Keys, keepKnown } from './coded.ts';
 import { type AddCell, type BucketOf, Tally } from './tally.ts';
 

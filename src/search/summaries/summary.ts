@@ -6,8 +6,8 @@ import { BlockCache } from '../blocks/block-cache.ts';
 import { type SlotsLayout, slotStartMs, UNKNOWN_BYTES } from '../blocks/summary-layout.ts';
 import { decodeTimes } from '../blocks/times.ts';
 import { labelOfField } from '../fields/source.ts';
+import { YES } from '../filter/match-mask.ts';
 import type { Period } from '../protocol/types.ts';
-import { YES } from '../query/match-mask.ts';
 import { type Coded, codedIn, type Keys } from './coded.ts';
 import { type BucketOf, Tally } from './tally.ts';
 

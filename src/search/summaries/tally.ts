@@ -1,6 +1,6 @@
 // Counts lines and bytes by key and bucket of time, in typed arrays. An aggregation then works once for each cell, not for each row.
 import type { TimedPart } from '../blocks/times.ts';
-import { YES } from '../query/match-mask.ts';
+import { YES } from '../filter/match-mask.ts';
 import type { Keys } from './coded.ts';
 
 /** Never falls as the time rises. */

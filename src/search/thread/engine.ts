@@ -10,8 +10,9 @@ import { hintsCollector } from '../aggregate/hints.ts';
 import { patternsCollector } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
 import { trimBlockCaches } from '../blocks/block-cache.ts';
-import { Indexer } from '../blocks/indexer.ts';
 import { Indexes, type IndexOptions } from '../blocks/indexes.ts';
+import { queryOf } from '../filter/query.ts';
+import { Indexer } from '../indexer/indexer.ts';
 import { logqlCollector } from '../logql/collector.ts';
 import type {
   Aggregation,
@@ -23,7 +24,6 @@ import type {
   SearchRequest,
   Slice,
 } from '../protocol/types.ts';
-import { queryOf } from '../query/query.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { TimeSearch } from '../scan/by-time.ts';
 import { ContextSearch } from '../scan/context.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { LoggerError } from '../../../src/errors.ts';
-import { queryOf } from '../../../src/search/query/query.ts';
+import { queryOf } from '../../../src/search/filter/query.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { compareReaders, jsonText } from '../../support/json-fields.ts';
 import { indexed } from '../../support/search-block.ts';

@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { Expression } from '../../../src/search/expression.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';
-import { paced } from '../../../src/search/query/pace.ts';
-import { queryOf } from '../../../src/search/query/query.ts';
+import { paced } from '../../../src/search/filter/pace.ts';
+import { queryOf } from '../../../src/search/filter/query.ts';
 import { startApi } from '../../support/api.ts';
 import { appendTo } from '../../support/service.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
+import { queryOf } from '../../../src/search/filter/query.ts';
 import { foreignHintOf } from '../../../src/search/query/foreign.ts';
-import { queryOf } from '../../../src/search/query/query.ts';
 import { loggerOf } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
 

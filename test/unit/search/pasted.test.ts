@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { entryOf } from '../../../src/search/fields/parse.ts';
-import { compileAll, queryOf } from '../../../src/search/query/query.ts';
+import { compileAll, queryOf } from '../../../src/search/filter/query.ts';
 import { parseQuery } from '../../../src/search/query/syntax.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { entryOf } from '../../../src/search/fields/parse.ts';
-import { queryOf } from '../../../src/search/query/query.ts';
+import { queryOf } from '../../../src/search/filter/query.ts';
 
 const LINES = {
   ok: '{"level":30,"name":"checkout","errors":0,"ms":5,"req":{"url":"/cart/17"},"msg":"request completed"}',

@@ -3,8 +3,8 @@ import { BlockList } from 'node:net';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { entryOf } from '../../../src/search/fields/parse.ts';
-import { queryOf } from '../../../src/search/query/query.ts';
-import { quantityOf } from '../../../src/search/query/values.ts';
+import { queryOf } from '../../../src/search/filter/query.ts';
+import { quantityOf } from '../../../src/search/filter/values.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { indexed } from '../../support/search-block.ts';
 

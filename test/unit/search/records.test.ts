@@ -4,7 +4,7 @@ import { batchesOf, readHeader, thinned, unmerged } from '../../../src/batch/ind
 import { type Entry, isEnvelope } from '../../../src/search/fields/entry.ts';
 import { nanosInMs } from '../../../src/search/fields/nanos.ts';
 import { USUAL_READING } from '../../../src/search/fields/reading.ts';
-import { queryOf } from '../../../src/search/query/query.ts';
+import { queryOf } from '../../../src/search/filter/query.ts';
 import { Records } from '../../../src/search/records/records.ts';
 import { columnsOf, randomLines, storedLines } from '../../support/collected-lines.ts';
 import { Random, SEED } from '../../support/random.ts';

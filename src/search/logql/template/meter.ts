@@ -1,6 +1,6 @@
 // Bounds the work of templates, which have loops and functions that multiply a text.
 import { LoggerError } from '../../../errors.ts';
-import { allowanceOf } from '../../query/pace.ts';
+import { allowanceOf } from '../../filter/pace.ts';
 
 export const tooCostly = (problem: string): LoggerError =>
   new LoggerError('query-too-costly', `a template ${problem}`);

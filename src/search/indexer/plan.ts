@@ -2,11 +2,12 @@
 //
 // Large blocks take less room and are searched faster, but new records should not wait for one. So those get small blocks, which a later
 // block takes in from their columns. A record is parsed once, and no block stays in memory, however many partitions there are.
+
+import type { Block } from '../blocks/block.ts';
+import { FINAL_FILL, ROWS_MAX, type Sizes } from '../blocks/layout.ts';
+import type { PartitionIndex } from '../blocks/partition-index.ts';
+import type { Span } from '../blocks/spans.ts';
 import type { PartitionState } from '../protocol/types.ts';
-import type { Block } from './block.ts';
-import { FINAL_FILL, ROWS_MAX, type Sizes } from './layout.ts';
-import type { PartitionIndex } from './partition-index.ts';
-import type { Span } from './spans.ts';
 
 /** A block for as many of the records [from, to) as fit. */
 export interface Plan extends Span {

@@ -5,14 +5,14 @@ import { messageOf } from '../../errors.ts';
 import { expandedChars } from '../../lib/patterns.ts';
 import { Expression } from '../expression.ts';
 import { levelOf, numberedLevelOf } from '../fields/levels.ts';
+import { NUMBER } from '../query/quantities.ts';
+import { between, networkTest, scaleOf } from '../query/ranges.ts';
+import { invalidQuery, type Term } from '../query/syntax.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Prefilter } from '../records/prefilter.ts';
 import { fold, hasPhrase, isLetterAt, type Word, wordsOf } from '../words.ts';
 import { Literal } from './literal.ts';
-import { NUMBER } from './quantities.ts';
-import { between, networkTest, scaleOf } from './ranges.ts';
-import { invalidQuery, type Term } from './syntax.ts';
 
-export { type Quantity, quantityOf } from './quantities.ts';
+export { type Quantity, quantityOf } from '../query/quantities.ts';
 
 export interface ValueTest {
   readonly test: (value: string) => boolean;

@@ -4,16 +4,16 @@
 import { hash } from 'node:crypto';
 import { SOURCE_NAMES } from '../../contract/search.ts';
 import type { Steps } from '../../lib/turns.ts';
+import type { OpenBlock } from '../blocks/block.ts';
+import { type Base, planesOf, readPlanes } from '../blocks/codes.ts';
+import { type ColumnLayout, FIRST_ENTRY, SOURCE_BASE, type SourcesLayout } from '../blocks/layout.ts';
+import type { Section, SectionWriter } from '../blocks/sections.ts';
+import { mapped } from '../blocks/vectors.ts';
 import type { Fields } from '../fields/json.ts';
 import type { Origin } from '../fields/origin.ts';
 import { fieldsOfSource, isSourceName, type Source } from '../fields/source.ts';
-import type { OpenBlock } from './block.ts';
-import { type Base, planesOf, readPlanes } from './codes.ts';
+import type { Hidden } from './block-terms.ts';
 import { ColumnWriter, fitsDictionary } from './column-writer.ts';
-import type { Hidden } from './hidden.ts';
-import { type ColumnLayout, FIRST_ENTRY, SOURCE_BASE, type SourcesLayout } from './layout.ts';
-import type { Section, SectionWriter } from './sections.ts';
-import { mapped } from './vectors.ts';
 
 /** A block ends at these. With the first, the values of a field fit into a dictionary in any characters. */
 const FIELD_CHARS_MAX = 512 * 1024;

@@ -1,12 +1,13 @@
 // What the columns of a block have in common: the words of their dictionaries, and the words and trigrams of text that is in none.
 // Masking is the hottest loop of the indexer, so it copies four bytes at a time until it meets a digit.
+
+import { END, type EntriesLayout, MASKS, maskOfWord, NOT_HEX, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
+import type { SectionWriter } from '../blocks/sections.ts';
+import { TrigramWriter } from '../blocks/trigrams.ts';
+import { ALL_PARTS, WordTableWriter } from '../blocks/word-table.ts';
 import { Viewed } from '../viewed.ts';
 import { ASCII_LETTERS, FNV_BASIS, hashStep, WordCursor } from '../words.ts';
 import { Dictionary } from './dictionary.ts';
-import { END, type EntriesLayout, MASKS, maskOfWord, NOT_HEX, SHORT_DIGITS_MAX } from './layout.ts';
-import type { SectionWriter } from './sections.ts';
-import { TrigramWriter } from './trigrams.ts';
-import { ALL_PARTS, WordTableWriter } from './word-table.ts';
 
 export const VALUE_BYTES_MAX = 8 * 1024;
 

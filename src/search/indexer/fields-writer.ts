@@ -1,19 +1,19 @@
 // Sorts the fields of a block's records into columns, and keeps those within their share of the records' size.
 import type { Steps } from '../../lib/turns.ts';
+import { hashOfName, type OpenBlock } from '../blocks/block.ts';
+import { type Base, CodesWriter } from '../blocks/codes.ts';
+import { formOf, spellingOf } from '../blocks/forms.ts';
+import { type ColumnLayout, type Envelope, type Role, type Sizes, UNKNOWN } from '../blocks/layout.ts';
+import type { SectionWriter } from '../blocks/sections.ts';
 import { type Entry, isEnvelope } from '../fields/entry.ts';
 import type { Fields } from '../fields/json.ts';
 import type { Origin } from '../fields/origin.ts';
 import { mayBeTime } from '../fields/roles.ts';
 import { type Name, Skimmed } from '../fields/skim.ts';
 import { isOfShipper, type Wrapping } from '../fields/wrappings.ts';
-import { hashOfName, type OpenBlock } from './block.ts';
-import { type Base, CodesWriter } from './codes.ts';
+import type { Hidden } from './block-terms.ts';
 import { ColumnWriter } from './column-writer.ts';
-import { formOf, spellingOf } from './forms.ts';
 import { framesOf } from './frames.ts';
-import type { Hidden } from './hidden.ts';
-import { type ColumnLayout, type Envelope, type Role, type Sizes, UNKNOWN } from './layout.ts';
-import type { SectionWriter } from './sections.ts';
 
 /** Of the size of the records. That of a dictionary is before compression. */
 const SHARES = { dictionary: 1 / 5, columns: 1 / 16 } as const;

@@ -4,17 +4,17 @@ import { LoggerError, messageOf } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { inTurns, type Steps } from '../../lib/turns.ts';
+import { type Block, OpenBlock } from '../blocks/block.ts';
+import type { Indexes } from '../blocks/indexes.ts';
+import { SIZES, type Sizes } from '../blocks/layout.ts';
+import type { PartitionIndex } from '../blocks/partition-index.ts';
+import { DamagedBlock } from '../blocks/sections.ts';
 import { readingOf } from '../fields/reading.ts';
 import type { IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
-import { type Block, OpenBlock } from './block.ts';
 import { BlockWriter, type Known } from './block-writer.ts';
-import type { Indexes } from './indexes.ts';
-import { SIZES, type Sizes } from './layout.ts';
-import type { PartitionIndex } from './partition-index.ts';
 import { fetchedOf, type Indexed, lagOf, newestOf, olderOf, type Plan } from './plan.ts';
-import { DamagedBlock } from './sections.ts';
 
 const READ_BYTES = 128 * 1024;
 /** A few new records get their block after so many updates, which come once a second. */

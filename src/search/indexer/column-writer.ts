@@ -1,11 +1,8 @@
 // Collects the values of one column. They stay as they are while they repeat, or are numbers. Otherwise their words with digits are masked,
 // and if they still vary too much, the rare ones become unknown. The words that a dictionary loses so are hidden: see `Hidden`.
 
-import { Viewed } from '../viewed.ts';
-import type { OpenBlock } from './block.ts';
-import type { Column } from './column.ts';
-import { Dictionary } from './dictionary.ts';
-import { type Hidden, masked, VALUE_BYTES_MAX } from './hidden.ts';
+import type { OpenBlock } from '../blocks/block.ts';
+import type { Column } from '../blocks/column.ts';
 import {
   type ColumnLayout,
   END,
@@ -16,10 +13,13 @@ import {
   type PageLayout,
   type Role,
   UNKNOWN,
-} from './layout.ts';
-import { writeNumbers } from './numbers.ts';
-import type { SectionWriter } from './sections.ts';
-import { pagePlace } from './word-table.ts';
+} from '../blocks/layout.ts';
+import { writeNumbers } from '../blocks/numbers.ts';
+import type { SectionWriter } from '../blocks/sections.ts';
+import { pagePlace } from '../blocks/word-table.ts';
+import { Viewed } from '../viewed.ts';
+import { type Hidden, masked, VALUE_BYTES_MAX } from './block-terms.ts';
+import { Dictionary } from './dictionary.ts';
 
 const UNSLICED_CHARS_MAX = 12;
 const NUMBER_BYTES_MAX = 24;

@@ -7,6 +7,10 @@ import type { Role } from '../blocks/layout.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { mayBeTime } from '../fields/roles.ts';
 import { isInRecord } from '../fields/source.ts';
+import { foreignHintOf } from '../query/foreign.ts';
+import { pastedOf } from '../query/pasted.ts';
+import { rangesInFormats } from '../query/ranges.ts';
+import { invalidQuery, parseQuery, QUERY_MAX, type Syntax, type Term } from '../query/syntax.ts';
 import { allOf, anyOf, MAYBE, type Prefilter } from '../records/prefilter.ts';
 import { fold, type Word } from '../words.ts';
 import {
@@ -19,14 +23,10 @@ import {
   type Probe,
 } from './filter-block.ts';
 import { filterWithinValues } from './filter-line.ts';
-import { foreignHintOf } from './foreign.ts';
 import { allLeaves, fragmentsOf, NO_TERMS } from './index-terms.ts';
 import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from './match-mask.ts';
 import { limited } from './pace.ts';
-import { pastedOf } from './pasted.ts';
 import { PATTERN_FIELD, withPattern } from './patterns.ts';
-import { rangesInFormats } from './ranges.ts';
-import { invalidQuery, parseQuery, QUERY_MAX, type Syntax, type Term } from './syntax.ts';
 import { INSTRUCTIONS_MAX, type ValueTest, valueTestOf } from './values.ts';
 
 export interface Query {

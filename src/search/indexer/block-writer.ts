@@ -2,18 +2,25 @@
 
 import { randomInt } from 'node:crypto';
 import type { Steps } from '../../lib/turns.ts';
+import {
+  type Contents,
+  encodeHead,
+  HEAD_BYTES,
+  type Head,
+  LINE_BYTES_MAX,
+  type OpenBlock,
+} from '../blocks/block.ts';
+import { planesOf } from '../blocks/codes.ts';
+import { FINAL_FILL, ROWS_MAX, type Sizes } from '../blocks/layout.ts';
+import { SectionWriter } from '../blocks/sections.ts';
+import { writeSummary } from '../blocks/summary-layout.ts';
+import { writeTimes } from '../blocks/times.ts';
+import { PARTS } from '../blocks/word-table.ts';
 import { CRITICAL_FIELD, isCritical } from '../fields/entry.ts';
 import type { Records } from '../records/records.ts';
-import { type Contents, encodeHead, HEAD_BYTES, type Head, LINE_BYTES_MAX, type OpenBlock } from './block.ts';
-import { planesOf } from './codes.ts';
+import { Hidden } from './block-terms.ts';
 import { FieldsWriter } from './fields-writer.ts';
-import { Hidden } from './hidden.ts';
-import { FINAL_FILL, ROWS_MAX, type Sizes } from './layout.ts';
-import { SectionWriter } from './sections.ts';
 import { SourceWriter } from './source-writer.ts';
-import { writeSummary } from './summary-layout.ts';
-import { writeTimes } from './times.ts';
-import { PARTS } from './word-table.ts';
 
 const CELLS_MAX = 2 ** 21;
 /** Of the size of the records. That of the vocabulary is before compression. */
