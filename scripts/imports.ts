@@ -56,7 +56,7 @@ const SHARED = [
   'log/types.ts',
   'log/failures.ts',
   'search/expression.ts',
-  'search/viewed.ts',
+  'search/byte-view.ts',
   'search/words.ts',
 ];
 

@@ -6,7 +6,7 @@ import { EXTRACTED, isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
 import { readPlanes } from './codes.ts';
-import { Column, Page } from './column.ts';
+import { Column, DictionaryPage } from './column.ts';
 import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import { readSharedBucket, type SharedWords } from './shared-words.ts';
@@ -125,7 +125,7 @@ export class OpenBlock implements Disposable {
   readonly #file: SectionReader;
   readonly #places = new Map<number, Places>();
   readonly #trigrams: Partial<Record<'maskedTrigrams' | 'unknownTrigrams', Uint8Array>> = {};
-  readonly #pages = new Map<EntriesLayout, Page>();
+  readonly #pages = new Map<EntriesLayout, DictionaryPage>();
   /** For filter/filter-block.ts. */
   readonly pagesOfFragments = new Map<string, number>();
   #contents: Contents | null = null;
@@ -172,8 +172,8 @@ export class OpenBlock implements Disposable {
     return this.#trigrams[of];
   }
 
-  page(layout: EntriesLayout): Page {
-    const page = this.#pages.get(layout) ?? new Page(this.#file.read(layout.text), layout.entries);
+  page(layout: EntriesLayout): DictionaryPage {
+    const page = this.#pages.get(layout) ?? new DictionaryPage(this.#file.read(layout.text), layout.entries);
     this.#pages.set(layout, page);
     return page;
   }

@@ -10,7 +10,7 @@ const END_CHARACTER = String.fromCharCode(END);
 const ANY_MASK = /[\xfb-\xfe]/;
 
 /** Some entries of a dictionary. */
-export class Page {
+export class DictionaryPage {
   readonly bytes: Buffer;
   /** A character for each byte. */
   readonly latin1: string;
@@ -59,7 +59,7 @@ export class Page {
 type ReadCodes = (rows?: Uint16Array) => Uint16Array;
 
 interface Pages {
-  page(layout: EntriesLayout): Page;
+  page(layout: EntriesLayout): DictionaryPage;
   read(section: Section): Buffer;
 }
 

@@ -6,7 +6,7 @@ import { isLetterAt } from '../words.ts';
 
 /** Stands for a masked part, as in Loki's patterns. */
 export const MASK = '<_>';
-/** What `Page.textOf` gives for a word that the index has masked. */
+/** What `DictionaryPage.textOf` gives for a word that the index has masked. */
 const M = '\ufffd';
 
 /** Only this much of a line is looked at, which bounds the backtracking of the rules. */

@@ -1,6 +1,6 @@
 // The indexer's short cut through a JSON line. Most values matter to it only as bytes, so one pass notes where those are, and makes texts
 // of the others alone. It gives up on anything unusual, which json.ts then reads.
-import { areSame, Viewed } from '../viewed.ts';
+import { areSame, ByteView } from '../byte-view.ts';
 import { type Fields, NAME_CHARS_MAX, unquoted } from './json.ts';
 import { isPushedName } from './labels.ts';
 import { ROLE_NAMES } from './roles.ts';
@@ -63,7 +63,7 @@ export class Name<Note = unknown> {
 
 /** The fields of the last line that are not in its entry, and what is kept from line to line. The values are ASCII. */
 export class Skimmed<Note = unknown> {
-  source = new Viewed(Buffer.alloc(0));
+  source = new ByteView(Buffer.alloc(0));
   count = 0;
   readonly names: Name<Note>[] = [];
   readonly starts: number[] = [];
@@ -107,7 +107,7 @@ export function skimJson(
   if (bytes[from] !== OPEN_OBJECT || to - from > LINE_BYTES_MAX) return false;
   if (skimmed.known > NAMES_MAX) Object.assign(skimmed, new Skimmed());
   const isNew = skimmed.source.bytes !== bytes;
-  if (isNew) skimmed.source = new Viewed(bytes);
+  if (isNew) skimmed.source = new ByteView(bytes);
   if (isNew || from < skimmed.windowAt || to > skimmed.windowAt + skimmed.window.length) {
     skimmed.window = bytes.toString('latin1', from, from + WINDOW_BYTES);
     skimmed.windowAt = from;

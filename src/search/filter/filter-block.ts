@@ -1,7 +1,7 @@
 // Answers one term for all records of a block. It tests each entry of the dictionaries once, and gives its verdict to the rows with
 // that code. Where a value is masked or unknown, the hidden words and trigrams may still rule it out.
 import type { OpenBlock } from '../blocks/block.ts';
-import type { Column, Page } from '../blocks/column.ts';
+import type { Column, DictionaryPage } from '../blocks/column.ts';
 import { type ColumnLayout, FIRST_ENTRY, type PageLayout, UNKNOWN } from '../blocks/layout.ts';
 import type { Numbers } from '../blocks/numbers.ts';
 import { mayContain, mayMaskedContain } from '../blocks/trigrams.ts';
@@ -103,7 +103,7 @@ function patternOf(leaf: Leaf): RegExp | null {
 }
 
 /** By entry: YES if it may have the leaf. */
-function entriesWith(leaf: Leaf, page: Page, entries: number): MatchMask {
+function entriesWith(leaf: Leaf, page: DictionaryPage, entries: number): MatchMask {
   const marks = forRows(entries);
   const pattern = patternOf(leaf);
   if (pattern === null) return markFolded(leaf, page, marks);
@@ -123,7 +123,7 @@ function entriesWith(leaf: Leaf, page: Page, entries: number): MatchMask {
   return isFound ? marks : NO;
 }
 
-function markFolded({ text }: Leaf, page: Page, marks: Uint8Array): Uint8Array {
+function markFolded({ text }: Leaf, page: DictionaryPage, marks: Uint8Array): Uint8Array {
   for (let entry = 0; entry < marks.length; entry += 1)
     if (hasPhrase(fold(page.textOf(entry)), text)) marks[entry] = YES;
   return marks;
@@ -142,7 +142,7 @@ function pagesWith(block: OpenBlock, { layout }: Column, leaf: Leaf): number {
   );
 }
 
-function lookUp(block: OpenBlock, fragment: Leaf, vocabulary: Page, entries: number): number {
+function lookUp(block: OpenBlock, fragment: Leaf, vocabulary: DictionaryPage, entries: number): number {
   const found = spread(entriesWith(fragment, vocabulary, entries), entries);
   let pages = 0;
   for (
@@ -233,7 +233,7 @@ function addPending(
   mask: Uint8Array,
   column: Column,
   pending: Verdicts['pending'],
-  stretches: readonly Stretch[],
+  ranges: readonly RowRange[],
 ): void {
   const { codes } = column;
   const numbers = column.numbersOf(codes) as Numbers;
@@ -245,11 +245,11 @@ function addPending(
   if (isZero(isFound)) return;
   const candidates = new Uint8Array(mask.length);
   addMapped(candidates, codes, isFound);
-  let stretch = 0;
+  let range = 0;
   for (const row of rowsWith(candidates, 1, mask.length) as Uint16Array) {
-    while (row >= (stretches[stretch] as Stretch).to) stretch += 1;
+    while (row >= (ranges[range] as RowRange).to) range += 1;
     const verdict = sorted[(numbers.firsts[codes[row] as number] as number)++] as number;
-    if (verdict === YES || (stretches[stretch] as Stretch).holding & IF_MASKED)
+    if (verdict === YES || (ranges[range] as RowRange).conditions & IF_MASKED)
       (mask[row] as number) |= verdict;
   }
 }
@@ -279,25 +279,25 @@ function verdictsOf(filter: BlockFilter, column: Column, probe: Probe, isOfField
 }
 
 /** The table for rows in which these of IF_MASKED and IF_UNKNOWN hold. Null if it has only NO. */
-function resolved(table: Uint8Array, holding: number): Uint8Array | null {
+function resolved(table: Uint8Array, conditions: number): Uint8Array | null {
   const result = new Uint8Array(table.length);
   let any = NO;
   for (let code = 0, { length } = table; code < length; code += 1) {
     const verdict = table[code] as number;
-    result[code] = verdict & holding ? UNSURE : verdict & YES;
+    result[code] = verdict & conditions ? UNSURE : verdict & YES;
     any |= result[code] as number;
   }
   return any === NO ? null : result;
 }
 
 /** The rows [from, to), and those of IF_MASKED and IF_UNKNOWN that hold in them. */
-interface Stretch {
+interface RowRange {
   readonly from: number;
   to: number;
-  readonly holding: number;
+  readonly conditions: number;
 }
 
-function stretchesOf(block: OpenBlock, indexTerms: IndexTerms): Stretch[] {
+function rowRangesOf(block: OpenBlock, indexTerms: IndexTerms): RowRange[] {
   const words = wordsIn(indexTerms);
   const masked = hiddenIn(
     block,
@@ -305,17 +305,17 @@ function stretchesOf(block: OpenBlock, indexTerms: IndexTerms): Stretch[] {
   );
   const unknown = hiddenIn(block, words);
   const starts = block.contents.parts;
-  const stretches: Stretch[] = [];
+  const ranges: RowRange[] = [];
   starts.forEach((from, part) => {
     const to = starts[part + 1] ?? block.head.rows;
-    const holding =
+    const conditions =
       (masked?.includes(part) === false ? 0 : IF_MASKED) |
       (unknown?.includes(part) === false ? 0 : IF_UNKNOWN);
-    const last = stretches.at(-1);
-    if (last?.holding === holding) last.to = to;
-    else stretches.push({ from, to, holding });
+    const last = ranges.at(-1);
+    if (last?.conditions === conditions) last.to = to;
+    else ranges.push({ from, to, conditions });
   });
-  return stretches;
+  return ranges;
 }
 
 /** The pages that may have all words which every match has. */
@@ -335,7 +335,7 @@ export function filterColumns(
 ): MatchMask {
   if (columns.length === 0) return NO;
   const { block, isOver } = filter;
-  let stretches: Stretch[] | null = null;
+  let ranges: RowRange[] | null = null;
   let mask: Uint8Array | null = null;
   const pages = pagesWithWords(block, probe.indexTerms);
   for (const column of columns) {
@@ -346,14 +346,14 @@ export function filterColumns(
     if ('constant' in layout && table[layout.constant] === YES) return YES;
     const tables = new Map<number, Uint8Array | null>();
     let codes: Uint16Array | null = null;
-    stretches ??= stretchesOf(block, probe.indexTerms);
+    ranges ??= rowRangesOf(block, probe.indexTerms);
     if (pending.size > 0) {
       mask ??= forRows(block.head.rows);
-      addPending(mask, column, pending, stretches);
+      addPending(mask, column, pending, ranges);
     }
-    for (const { from, to, holding } of stretches) {
-      if (!tables.has(holding)) tables.set(holding, resolved(table, holding));
-      const own = tables.get(holding) ?? null;
+    for (const { from, to, conditions } of ranges) {
+      if (!tables.has(conditions)) tables.set(conditions, resolved(table, conditions));
+      const own = tables.get(conditions) ?? null;
       if (own === null) continue;
       if (codes === null && isOver()) return UNSURE;
       mask ??= forRows(block.head.rows);

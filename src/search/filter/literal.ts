@@ -1,6 +1,6 @@
 // Finds a fixed text among the entries of a dictionary, masked or not. Each word of the text that a mask could hide matches that mask
 // too. The kept numbers then decide row by row, so `status 503` and `10.0.3.17` need no record.
-import type { Page } from '../blocks/column.ts';
+import type { DictionaryPage } from '../blocks/column.ts';
 import { END, MASKS, maskOfWord, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
 import type { Numbers } from '../blocks/numbers.ts';
 import { ASCII_LETTERS, WordCursor } from '../words.ts';
@@ -115,7 +115,11 @@ export class Literal {
   }
 
   /** Calls `take` for each entry that may have the text. */
-  find(pattern: RegExp, page: Page, take: (entry: number, occurrences: readonly Occurrence[]) => void): void {
+  find(
+    pattern: RegExp,
+    page: DictionaryPage,
+    take: (entry: number, occurrences: readonly Occurrence[]) => void,
+  ): void {
     const { latin1 } = page;
     pattern.lastIndex = 0;
     for (let found = pattern.exec(latin1); found !== null; ) {

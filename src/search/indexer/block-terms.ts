@@ -5,15 +5,15 @@ import { END, type EntriesLayout, MASKS, maskOfWord, NOT_HEX, SHORT_DIGITS_MAX }
 import type { SectionWriter } from '../blocks/sections.ts';
 import { TrigramWriter } from '../blocks/trigrams.ts';
 import { ALL_PARTS, WordTableWriter } from '../blocks/word-table.ts';
-import { Viewed } from '../viewed.ts';
+import { ByteView } from '../byte-view.ts';
 import { ASCII_LETTERS, FNV_BASIS, hashStep, WordCursor } from '../words.ts';
 import { Dictionary } from './dictionary.ts';
 
 export const VALUE_BYTES_MAX = 8 * 1024;
 
-/** The result of `Hidden.mask`, until its next call. */
+/** The result of `BlockTerms.mask`, until its next call. */
 export const masked = {
-  text: new Viewed(Buffer.alloc(VALUE_BYTES_MAX)),
+  text: new ByteView(Buffer.alloc(VALUE_BYTES_MAX)),
   sizeBytes: 0,
   numbers: new Uint16Array(VALUE_BYTES_MAX / 2),
   count: 0,
@@ -53,7 +53,7 @@ function continues(bytes: Uint8Array, at: number, to: number): boolean {
   return sign >= MINUS && sign <= COLON && isDigit(bytes[at + 1] as number);
 }
 
-export class Hidden {
+export class BlockTerms {
   readonly words = new WordTableWriter();
   /** Without those of hexadecimal words, a few hundred of which have all that there are. */
   readonly maskedTrigrams = new TrigramWriter();
@@ -81,7 +81,7 @@ export class Hidden {
     for (let at = from; cursor.find(bytes, at, to); at = cursor.end) this.words.add(cursor.hash, place);
   }
 
-  addToVocabulary(page: Viewed, place: number): void {
+  addToVocabulary(page: ByteView, place: number): void {
     for (let at = 0; cursor.find(page.bytes, at, page.bytes.length); at = cursor.end) {
       const word = this.#vocabulary?.entryOf(page, cursor.start, cursor.end) ?? -1;
       if (word < 0) this.#vocabulary = null;
@@ -99,7 +99,7 @@ export class Hidden {
   }
 
   /** Writes the value to `masked`. It keeps the short numbers that people search for: `status 503`, `code=137`, `10.0.3.17`. */
-  mask({ bytes, view }: Viewed, from: number, to: number, row: number): void {
+  mask({ bytes, view }: ByteView, from: number, to: number, row: number): void {
     const { bytes: text, view: textView } = masked.text;
     let size = 0;
     let dottedTo = 0;

@@ -18,7 +18,7 @@ import { writeTimes } from '../blocks/times.ts';
 import { PARTS } from '../blocks/word-table.ts';
 import { CRITICAL_FIELD, isCritical } from '../fields/entry.ts';
 import type { Records } from '../records/records.ts';
-import { Hidden } from './block-terms.ts';
+import { BlockTerms } from './block-terms.ts';
 import { FieldsWriter } from './fields-writer.ts';
 import { SourceWriter } from './source-writer.ts';
 
@@ -30,7 +30,7 @@ const BYTES_PER_BUCKET = 80 * 1024;
 const IDS = 2 ** 48;
 
 /** What only the reader of the log knows of a block. */
-export type Known = Record<
+export type BlockStats = Record<
   'to' | 'firstLogMs' | 'lastLogMs' | 'storedBytes' | 'batchBytesMax' | 'isFinal',
   number
 >;
@@ -38,7 +38,7 @@ export type Known = Record<
 export class BlockWriter {
   readonly #sizes: Sizes;
   readonly #from: number;
-  readonly #hidden: Hidden;
+  readonly #terms: BlockTerms;
   readonly #fields: FieldsWriter;
   readonly #sources: SourceWriter;
   readonly #lineBytes: Uint16Array;
@@ -55,12 +55,12 @@ export class BlockWriter {
   /** For offsets in [from, to). Arrays for a full block would cost a small one more than its records do. */
   constructor(from: number, sizes: Sizes, to = from + ROWS_MAX) {
     const rowsMax = Math.min(ROWS_MAX, to - from);
-    this.#hidden = new Hidden(rowsMax);
+    this.#terms = new BlockTerms(rowsMax);
     this.#lineBytes = new Uint16Array(rowsMax);
     this.#from = from;
     this.#sizes = sizes;
-    this.#fields = new FieldsWriter(this.#hidden, sizes);
-    this.#sources = new SourceWriter(this.#hidden, rowsMax, sizes.columns);
+    this.#fields = new FieldsWriter(this.#terms, sizes);
+    this.#sources = new SourceWriter(this.#terms, rowsMax, sizes.columns);
   }
 
   #fillUpTo(offset: number): number {
@@ -69,7 +69,7 @@ export class BlockWriter {
       this.#plainBytes / this.#sizes.blockBytes,
       this.#fields.cells / CELLS_MAX,
       this.#sources.fill,
-      this.#hidden.words.fill,
+      this.#terms.words.fill,
     );
   }
 
@@ -95,17 +95,17 @@ export class BlockWriter {
     const { from, rows, records, plainBytes, minMs, maxMs } = block.head;
     const { keys } = block.contents;
     if (keys === null || rows === 0) return false;
-    const hidden = this.#hidden;
+    const terms = this.#terms;
     const firstRow = from - this.#from;
     while (this.#timesMs.length < firstRow) this.#timesMs.push(minMs);
     const parts = block.timedParts.map((own) => {
       const part = this.#partFor(firstRow + own.from, (plainBytes * (own.to - own.from)) / rows, true);
-      hidden.parts.fill(part, firstRow + own.from, firstRow + own.to);
+      terms.parts.fill(part, firstRow + own.from, firstRow + own.to);
       for (const timeMs of own.timesMs()) this.#timesMs.push(timeMs);
       return part;
     });
-    hidden.words.addKeys(keys, block, parts);
-    for (const set of ['maskedTrigrams', 'unknownTrigrams'] as const) hidden[set].addSet(block.trigrams(set));
+    terms.words.addKeys(keys, block, parts);
+    for (const set of ['maskedTrigrams', 'unknownTrigrams'] as const) terms[set].addSet(block.trigrams(set));
     this.#lineBytes.set(block.lineBytes, firstRow);
     this.#row = firstRow + rows - 1;
     this.#records += records;
@@ -125,7 +125,7 @@ export class BlockWriter {
     // Without its labels, which take room only until its batch is merged.
     const sizeBytes = origin === null ? records.plainBytesAt(place) : lineBytes + 1;
     while (this.#timesMs.length <= row) this.#timesMs.push(entry.timeMs);
-    this.#hidden.parts[row] = this.#partFor(row, sizeBytes, place === 0);
+    this.#terms.parts[row] = this.#partFor(row, sizeBytes, place === 0);
     this.#row = row;
     this.#records += 1;
     this.#plainBytes += sizeBytes;
@@ -143,9 +143,9 @@ export class BlockWriter {
   }
 
   /** Returns the head, and the bytes of the file. */
-  *finish(known: Known): Steps<{ head: Head; bytes: Buffer }> {
+  *finish(known: BlockStats): Steps<{ head: Head; bytes: Buffer }> {
     const plainBytes = this.#plainBytes;
-    const hidden = this.#hidden;
+    const terms = this.#terms;
     const rows = this.#row + 1;
     const { budgetBytesMin, blockBytes } = this.#sizes;
     const fill = this.#fillUpTo(known.to);
@@ -164,13 +164,13 @@ export class BlockWriter {
       ),
       sources: yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes),
       lineBytes: planesOf(this.#lineBytes.subarray(0, rows), LINE_BYTES_MAX + 1, sections),
-      vocabulary: hidden.writeVocabulary(sections, SHARES.vocabulary * budgetBytes),
+      vocabulary: terms.writeVocabulary(sections, SHARES.vocabulary * budgetBytes),
       parts: this.#parts,
       times: writeTimes(this.#timesMs, this.#parts, sections),
       timeCharacters: this.#fields.timeCharacters,
-      maskedTrigrams: sections.add(hidden.maskedTrigrams.set, 'text'),
-      unknownTrigrams: sections.add(hidden.unknownTrigrams.set, 'text'),
-      keys: isFinal ? null : hidden.words.writeKeys(sections),
+      maskedTrigrams: sections.add(terms.maskedTrigrams.set, 'text'),
+      unknownTrigrams: sections.add(terms.unknownTrigrams.set, 'text'),
+      keys: isFinal ? null : terms.words.writeKeys(sections),
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(
@@ -178,7 +178,7 @@ export class BlockWriter {
       'text',
     );
     const buckets = isFinal ? Math.ceil(blockBytes / BYTES_PER_BUCKET) : null;
-    const table = hidden.words.finish(
+    const table = terms.words.finish(
       sections,
       SHARES.words * budgetBytes,
       SHARES.wordsMax * budgetBytes,

@@ -1,5 +1,5 @@
 // Collects the values of one column. They stay as they are while they repeat, or are numbers. Otherwise their words with digits are masked,
-// and if they still vary too much, the rare ones become unknown. The words that a dictionary loses so are hidden: see `Hidden`.
+// and if they still vary too much, the rare ones become unknown. The words that a dictionary loses so are hidden: see `BlockTerms`.
 
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
@@ -17,8 +17,8 @@ import {
 import { writeNumbers } from '../blocks/numbers.ts';
 import type { SectionWriter } from '../blocks/sections.ts';
 import { pagePlace } from '../blocks/word-table.ts';
-import { Viewed } from '../viewed.ts';
-import { type Hidden, masked, VALUE_BYTES_MAX } from './block-terms.ts';
+import { ByteView } from '../byte-view.ts';
+import { type BlockTerms, masked, VALUE_BYTES_MAX } from './block-terms.ts';
 import { Dictionary } from './dictionary.ts';
 
 const UNSLICED_CHARS_MAX = 12;
@@ -34,7 +34,7 @@ const KEPT_NUMBER_BYTES = 1;
 /** A column with more gives them up. */
 const KEPT_NUMBERS_MAX = 2 ** 20;
 
-const ENCODED = new Viewed(Buffer.alloc(3 * VALUE_BYTES_MAX));
+const ENCODED = new ByteView(Buffer.alloc(3 * VALUE_BYTES_MAX));
 const COPIED_CHARS_MAX = 16;
 
 /** Returns its size in ENCODED. For a short text, a loop is faster than a call of Node. */
@@ -61,18 +61,18 @@ function looksLikeNumber(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /** The pages of a column as one. `starts` is by code. */
-function entriesOf(block: OpenBlock, { layout, size }: Column): { source: Viewed; starts: Int32Array } {
+function entriesOf(block: OpenBlock, { layout, size }: Column): { source: ByteView; starts: Int32Array } {
   const bytes = Buffer.concat(layout.pages.map(({ text }) => block.read(text)));
   const starts = new Int32Array(size + 1);
   for (let code = FIRST_ENTRY; code < size; code += 1)
     starts[code + 1] = bytes.indexOf(END, starts[code]) + 1;
-  return { source: new Viewed(bytes), starts };
+  return { source: new ByteView(bytes), starts };
 }
 
 export class ColumnWriter {
   readonly name: string;
   readonly role: Role;
-  readonly #hidden: Hidden;
+  readonly #terms: BlockTerms;
   readonly #blockBytes: number;
   #dictionary = new Dictionary();
   /** Of the entries, those that look like a number or a quantity. */
@@ -93,10 +93,10 @@ export class ColumnWriter {
   /** For a record's next value of this name. */
   next: ColumnWriter | null = null;
 
-  constructor(name: string, role: Role, hidden: Hidden, blockBytes: number) {
+  constructor(name: string, role: Role, terms: BlockTerms, blockBytes: number) {
     this.name = name;
     this.role = role;
-    this.#hidden = hidden;
+    this.#terms = terms;
     this.#blockBytes = blockBytes;
   }
 
@@ -110,7 +110,7 @@ export class ColumnWriter {
   }
 
   /** The value is UTF-8. */
-  add(source: Viewed, from: number, to: number, row: number): void {
+  add(source: ByteView, from: number, to: number, row: number): void {
     const { count } = this.#dictionary;
     this.addCode(this.#codeOf(source, from, to, row), row);
     if (this.isMasked || this.#dictionary.count === count) return;
@@ -124,7 +124,7 @@ export class ColumnWriter {
     else if (text.length <= VALUE_BYTES_MAX && text.isWellFormed()) this.add(ENCODED, 0, encode(text), row);
     else {
       const bytes = Buffer.from(text);
-      this.#hidden.add(bytes, 0, bytes.length, row);
+      this.#terms.add(bytes, 0, bytes.length, row);
       this.addCode(UNKNOWN, row);
     }
     // Only a short one, which is no slice that would keep its line in memory.
@@ -177,26 +177,26 @@ export class ColumnWriter {
     }
   }
 
-  #addMasked(source: Viewed, from: number, to: number, row: number, width: number): void {
+  #addMasked(source: ByteView, from: number, to: number, row: number, width: number): void {
     const entry = this.#dictionary.entryOf(source, from, to);
-    if (entry < 0) this.#hidden.add(source.bytes, from, to, row);
+    if (entry < 0) this.#terms.add(source.bytes, from, to, row);
     else this.#widths[entry] = width;
     this.addCode(entry < 0 ? UNKNOWN : FIRST_ENTRY + entry, row);
   }
 
-  #codeOf(source: Viewed, from: number, to: number, row: number): number {
+  #codeOf(source: ByteView, from: number, to: number, row: number): number {
     let entry = -1;
     if (to - from <= VALUE_BYTES_MAX)
       entry = this.isMasked
         ? this.#maskedEntryOf(source, from, to, row)
         : this.#dictionary.entryOf(source, from, to);
     if (entry >= 0) return FIRST_ENTRY + entry;
-    this.#hidden.add(source.bytes, from, to, row);
+    this.#terms.add(source.bytes, from, to, row);
     return UNKNOWN;
   }
 
-  #maskedEntryOf(source: Viewed, from: number, to: number, row: number): number {
-    this.#hidden.mask(source, from, to, row);
+  #maskedEntryOf(source: ByteView, from: number, to: number, row: number): number {
+    this.#terms.mask(source, from, to, row);
     const entry = this.#dictionary.entryOf(masked.text, 0, masked.sizeBytes);
     if (entry === this.#widths.length) this.#widths.push(masked.count);
     if (entry >= 0) this.#keep(masked.numbers, 0, masked.count);
@@ -227,7 +227,7 @@ export class ColumnWriter {
   }
 
   /** Gives each record that has an entry a new code, in a new dictionary. */
-  #recode(codeOf: (source: Viewed, from: number, to: number, row: number, code: number) => number): void {
+  #recode(codeOf: (source: ByteView, from: number, to: number, row: number, code: number) => number): void {
     const { entries, starts } = this.#dictionary;
     const cells = this.#cells;
     this.#dictionary = new Dictionary();
@@ -284,7 +284,7 @@ export class ColumnWriter {
         if (this.#kept !== null) this.#keep(this.#kept, numbersTo - width, width);
         return FIRST_ENTRY + entry;
       }
-      this.#hidden.add(source.bytes, from, to, row);
+      this.#terms.add(source.bytes, from, to, row);
       return UNKNOWN;
     });
   }
@@ -311,7 +311,7 @@ export class ColumnWriter {
     const finals = new Uint16Array(this.size).fill(UNKNOWN);
     const pages: PageLayout[] = [];
     for (let at = 0; at < count; ) {
-      const [first, number] = [at, this.#hidden.pages++];
+      const [first, number] = [at, this.#terms.pages++];
       let text = '';
       for (; at < count && text.length < pageBytes; at += 1) {
         const entry = entries[at] as (typeof entries)[number];
@@ -319,8 +319,8 @@ export class ColumnWriter {
         finals[entry.code] = FIRST_ENTRY + at;
       }
       const page = Buffer.from(text, 'latin1');
-      if (isInVocabulary) this.#hidden.addToVocabulary(new Viewed(page), pagePlace(number));
-      else this.#hidden.addWords(page, 0, page.length, pagePlace(number));
+      if (isInVocabulary) this.#terms.addToVocabulary(new ByteView(page), pagePlace(number));
+      else this.#terms.addWords(page, 0, page.length, pagePlace(number));
       pages.push({ number, entries: at - first, text: sections.add(page, 'text') });
     }
     const codes = this.#codesOf(rows, finals);

@@ -1,5 +1,5 @@
 // Numbers the different values of a column. It works on bytes, since to make a string of each value takes longer than all the rest.
-import { areSame, hashOf, Viewed } from '../viewed.ts';
+import { areSame, ByteView, hashOf } from '../byte-view.ts';
 
 /** Beyond these, no value is added. */
 const BYTES_MAX = 2 * 1024 * 1024;
@@ -7,7 +7,7 @@ const ENTRIES_MAX = 65_000;
 
 export class Dictionary {
   /** The entries, one after another. */
-  entries = new Viewed(Buffer.allocUnsafe(64));
+  entries = new ByteView(Buffer.allocUnsafe(64));
   /** Of each entry in `entries`, and of the next one. */
   readonly starts = [0];
   readonly #hashes: number[] = [];
@@ -24,7 +24,7 @@ export class Dictionary {
   }
 
   /** The entry of this value, which is added if it is new. -1 if there is no room. */
-  entryOf(source: Viewed, from: number, to: number): number {
+  entryOf(source: ByteView, from: number, to: number): number {
     const hash = hashOf(source.view, from, to);
     const slots = this.#slots;
     let slot = hash & this.#lastSlot;
@@ -52,7 +52,7 @@ export class Dictionary {
   #append(bytes: Uint8Array, from: number, to: number): void {
     const shift = this.sizeBytes - from;
     if (to + shift > this.entries.bytes.length)
-      this.entries = new Viewed(Buffer.concat([this.entries.bytes], 2 * (to + shift)));
+      this.entries = new ByteView(Buffer.concat([this.entries.bytes], 2 * (to + shift)));
     const own = this.entries.bytes;
     for (let at = from; at < to; at += 1) own[at + shift] = bytes[at] as number;
     this.starts.push(to + shift);

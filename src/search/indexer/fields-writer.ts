@@ -11,7 +11,7 @@ import type { Origin } from '../fields/origin.ts';
 import { mayBeTime } from '../fields/roles.ts';
 import { type Name, Skimmed } from '../fields/skim.ts';
 import { isOfShipper, type Wrapping } from '../fields/wrappings.ts';
-import type { Hidden } from './block-terms.ts';
+import type { BlockTerms } from './block-terms.ts';
 import { ColumnWriter } from './column-writer.ts';
 import { framesOf } from './frames.ts';
 
@@ -39,7 +39,7 @@ function envelopeAt(entry: Entry, field: number, isMessage: boolean): Envelope {
 
 export class FieldsWriter {
   readonly #sizes: Sizes;
-  readonly #hidden: Hidden;
+  readonly #terms: BlockTerms;
   readonly skimmed = new Skimmed<ColumnWriter>();
   readonly #columns: ColumnWriter[] = [];
   /** The first column of each name. */
@@ -60,8 +60,8 @@ export class FieldsWriter {
   #restRow = -1;
   cells = 0;
 
-  constructor(hidden: Hidden, sizes: Sizes) {
-    this.#hidden = hidden;
+  constructor(terms: BlockTerms, sizes: Sizes) {
+    this.#terms = terms;
     this.#sizes = sizes;
   }
 
@@ -203,14 +203,14 @@ export class FieldsWriter {
   addToRest(name: string, value: Uint8Array): void {
     this.#hide(value);
     this.#hide(Buffer.from(name));
-    this.#hidden.words.add(hashOfName(name), this.#hidden.parts[this.#row] as number);
+    this.#terms.words.add(hashOfName(name), this.#terms.parts[this.#row] as number);
     this.#restRow = this.#row;
     const rest = this.#named.rest.get('') ?? (this.#columnOf('', 'rest') as ColumnWriter);
     if (rest.lastRow !== this.#row) rest.addCode(UNKNOWN, this.#row);
   }
 
   #hide(bytes: Uint8Array): void {
-    this.#hidden.add(bytes, 0, bytes.length, this.#row);
+    this.#terms.add(bytes, 0, bytes.length, this.#row);
   }
 
   /** One without a value of this record. Null if a field can get none. */
@@ -228,7 +228,7 @@ export class FieldsWriter {
     if (!isBounded && (repeats >= this.#sizes.repeats || this.#columns.length >= this.#sizes.columns))
       return null;
     // A copy, since a slice keeps its whole line in memory.
-    column = new ColumnWriter(structuredClone(name), role, this.#hidden, this.#sizes.blockBytes);
+    column = new ColumnWriter(structuredClone(name), role, this.#terms, this.#sizes.blockBytes);
     this.#columns.push(column);
     if (last === null) named.set(column.name, column);
     else last.next = column;

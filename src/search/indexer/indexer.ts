@@ -13,7 +13,7 @@ import { readingOf } from '../fields/reading.ts';
 import type { IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
-import { BlockWriter, type Known } from './block-writer.ts';
+import { type BlockStats, BlockWriter } from './block-writer.ts';
 import { fetchedOf, type Indexed, lagOf, newestOf, olderOf, type Plan } from './plan.ts';
 
 const READ_BYTES = 128 * 1024;
@@ -24,14 +24,14 @@ const SHORT_BLOCKS_MAX = 4;
 /** Retention and deletions are known at the next update, and a bucket reports its own trouble. */
 const PASSING = ['offset-gone', 'unknown-topic', 'not-ready', 'bucket-unavailable', 'bucket-damaged'];
 
-interface Served extends Indexed {
+interface IndexedPartition extends Indexed {
   readonly reader: PartitionReader;
 }
 
 /** The work on one update. */
 interface Pass {
   /** The wanted partitions, without those that are found to need no block. */
-  served: Served[];
+  served: IndexedPartition[];
   /** These wait for the next update. */
   readonly failed: Set<PartitionState>;
   problem: string | null;
@@ -54,7 +54,7 @@ export class Indexer {
   /** The updates that wait for a pass, from the last whole one on. */
   #waiting: IndexUpdate[] = [];
   /** Those of the last pass. A partial update continues with them. */
-  #served: Served[] = [];
+  #served: IndexedPartition[] = [];
   #working: Promise<void> | null = null;
   #state = { lag: 0, isIndexing: false, problem: null as string | null };
 
@@ -177,7 +177,7 @@ export class Indexer {
     return false;
   }
 
-  async #write(pass: Pass, served: Served, plan: Plan | null): Promise<boolean> {
+  async #write(pass: Pass, served: IndexedPartition, plan: Plan | null): Promise<boolean> {
     if (plan === null || pass.failed.has(served.partition)) return false;
     const beforeBytes = served.index.sizeBytes;
     try {
@@ -196,7 +196,7 @@ export class Indexer {
 }
 
 /** A writer with the blocks that the plan joins. If one is damaged, or they have too many columns, it begins with their records instead. */
-function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: Known }> {
+function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: BlockStats }> {
   const from = plan.joined[0]?.from ?? plan.from;
   const writer = new BlockWriter(from, sizes, plan.to);
   const known = {
@@ -224,7 +224,7 @@ function* takesIn(writer: BlockWriter, head: Block): Steps<boolean> {
   }
 }
 
-function extend(known: Known, next: Omit<Known, 'isFinal'>): void {
+function extend(known: BlockStats, next: Omit<BlockStats, 'isFinal'>): void {
   known.to = next.to;
   known.firstLogMs = Math.min(known.firstLogMs, next.firstLogMs);
   known.lastLogMs = next.lastLogMs;
@@ -234,10 +234,10 @@ function extend(known: Known, next: Omit<Known, 'isFinal'>): void {
 
 /** Adds the records from `known.to` up to `end`, or until the block is full. */
 async function addBatches(
-  { partition, reader }: Served,
+  { partition, reader }: IndexedPartition,
   end: number,
   writer: BlockWriter,
-  known: Known,
+  known: BlockStats,
 ): Promise<void> {
   while (known.to < end) {
     const read = await reader.read(known.to, READ_BYTES);

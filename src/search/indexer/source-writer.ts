@@ -12,7 +12,7 @@ import { mapped } from '../blocks/vectors.ts';
 import type { Fields } from '../fields/json.ts';
 import type { Origin } from '../fields/origin.ts';
 import { fieldsOfSource, isSourceName, type Source } from '../fields/source.ts';
-import type { Hidden } from './block-terms.ts';
+import type { BlockTerms } from './block-terms.ts';
 import { ColumnWriter, fitsDictionary } from './column-writer.ts';
 
 /** A block ends at these. With the first, the values of a field fit into a dictionary in any characters. */
@@ -60,7 +60,7 @@ function split({ names, values }: Origin): { resource: Map<string, string>; othe
 }
 
 export class SourceWriter {
-  readonly #hidden: Hidden;
+  readonly #terms: BlockTerms;
   readonly #columnsMax: number;
   readonly #fields = new Map<string, Field>();
   /** Weak, so that the cache of sources alone bounds their memory. */
@@ -76,8 +76,8 @@ export class SourceWriter {
   /** See `Head.fill`. */
   fill = 0;
 
-  constructor(hidden: Hidden, rowsMax: number, columnsMax: number) {
-    this.#hidden = hidden;
+  constructor(terms: BlockTerms, rowsMax: number, columnsMax: number) {
+    this.#terms = terms;
     this.#numbers = new Uint16Array(rowsMax);
     this.#columnsMax = SOURCE_NAMES.length + columnsMax;
   }
@@ -193,7 +193,7 @@ export class SourceWriter {
     sections: SectionWriter,
     pageBytes: number,
   ): Omit<ColumnLayout, 'name'> {
-    const column = new ColumnWriter('', 'recognized', this.#hidden, Number.POSITIVE_INFINITY);
+    const column = new ColumnWriter('', 'recognized', this.#terms, Number.POSITIVE_INFINITY);
     for (const [number, value] of values) column.addText(value, number);
     const { pages, isInVocabulary, codes } = column.finish(sections, this.#count, pageBytes);
     // As the namespace is in its own topic. A search then reads no codes; a block that takes this one in still needs the planes.

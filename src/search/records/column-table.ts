@@ -4,7 +4,7 @@ import { type BatchHeader, HEADER_SIZE_BYTES, type LineLabels, NO_TIME } from '.
 import { type Original, restoreHeader } from '../../batch/originals.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import { isReleasable } from '../../lib/buffers.ts';
-import { Page } from './page.ts';
+import { RecordPage } from './page.ts';
 import type { Table } from './table.ts';
 
 /** Tables that nobody uses now, newest first. The next step of a search mostly needs the pages that the last one has unpacked. */
@@ -14,7 +14,7 @@ const IDLE_MAX = 3;
 export class ColumnTable implements Table {
   readonly #merged: Buffer;
   readonly #columns: Columns;
-  readonly #pages: (Page | undefined)[];
+  readonly #pages: (RecordPage | undefined)[];
   /** Null if some offsets have no record. */
   readonly #baseOffset: number | null;
   #latest: Original;
@@ -69,14 +69,14 @@ export class ColumnTable implements Table {
     return this.#columns.valueAt(place);
   }
 
-  pageAt(place: number): Page {
+  pageAt(place: number): RecordPage {
     const index = this.#columns.pageAt(place);
     return this.#pages[index] ?? this.#open(index);
   }
 
-  #open(index: number): Page {
+  #open(index: number): RecordPage {
     const { bytes, starts } = this.#columns.textOf(index);
-    const page = new Page(bytes, starts, {
+    const page = new RecordPage(bytes, starts, {
       valueFrom: (cell) => starts[cell] as number,
       valueTo: (cell) => (starts[cell + 1] as number) - 1,
     });

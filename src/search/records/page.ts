@@ -40,7 +40,7 @@ interface Values {
   valueTo(cell: number): number;
 }
 
-export class Page {
+export class RecordPage {
   readonly bytes: Buffer;
   readonly #starts: Int32Array;
   readonly #cells: number;

@@ -16,7 +16,7 @@ import { type LineLabels, LineReader, standaloneLine } from '../../batch/lines.t
 import { declaredBytes, unzstd } from '../../lib/zstd.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { Headers } from '../fields/labels.ts';
-import { Page, SEARCHED_BYTES_MAX } from './page.ts';
+import { RecordPage, SEARCHED_BYTES_MAX } from './page.ts';
 import type { Table } from './table.ts';
 
 const SEARCHED_HEADERS_MAX = 1000;
@@ -74,7 +74,7 @@ export class RowTable implements Table {
   readonly #head: Buffer;
   readonly #header: BatchHeader;
   readonly #body: Buffer;
-  readonly #page: Page;
+  readonly #page: RecordPage;
   readonly #reader: VarintReader;
   #lines: Lines | undefined;
 
@@ -83,7 +83,7 @@ export class RowTable implements Table {
     this.#header = header;
     this.#body = body;
     this.#reader = new VarintReader(body, 0, body.length);
-    this.#page = new Page(body, startsOf(body, header.count), this);
+    this.#page = new RecordPage(body, startsOf(body, header.count), this);
   }
 
   [Symbol.dispose](): void {
@@ -116,7 +116,7 @@ export class RowTable implements Table {
     return hasCreateTime(this.#head) ? this.#header.baseTimestampMs + this.#enter(place).next() : NO_TIME;
   }
 
-  pageAt(): Page {
+  pageAt(): RecordPage {
     return this.#page;
   }
 

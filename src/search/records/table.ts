@@ -1,7 +1,7 @@
 // Where the parts of a batch's records are. Kafka's batches and those with columns differ in that alone.
 import type { LineLabels } from '../../batch/index.ts';
 import type { Headers } from '../fields/labels.ts';
-import type { Page } from './page.ts';
+import type { RecordPage } from './page.ts';
 
 /** A place counts the records of the batch in the order of their offsets. */
 export interface Table extends Disposable {
@@ -11,7 +11,7 @@ export interface Table extends Disposable {
   createMsAt(place: number): number;
   keyAt(place: number): Buffer | null;
   valueAt(place: number): Buffer | null;
-  pageAt(place: number): Page;
+  pageAt(place: number): RecordPage;
   /** The record's cell in that page. */
   cellAt(place: number): number;
   /** Positions in that page. */

@@ -7,9 +7,9 @@ import type { Entry } from '../fields/entry.ts';
 import { forRows, YES } from '../filter/match-mask.ts';
 import type { Aggregation, Collector, Hit, OutputOf, Slice } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
+import { type ContextKey, type KeyReader, keyReaderOf, queryFor } from './context-key.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
 import { Walk, type WalkParts } from './walk.ts';
-import { queryFor, type Writer, type WriterReader, writerReaderOf } from './writer.ts';
 
 /** A line is continued for at most so many offsets, by lines that were stored at most so much later. */
 const TRACE_OFFSETS_MAX = 1000;
@@ -47,8 +47,8 @@ export class ContextSearch implements Collector {
   readonly #parts: WalkParts;
   readonly #output: OutputOf<'context'>;
   readonly #hitOf: HitMaker;
-  readonly #sourceOf: WriterReader;
-  #source: Writer = [];
+  readonly #sourceOf: KeyReader;
+  #source: ContextKey = [];
   /** Of the line that names the source: the record, or the line that it continues. */
   #headOffset: number;
   /** The offsets that were found, the nearest first. */
@@ -75,7 +75,7 @@ export class ContextSearch implements Collector {
     this.#output = output;
     this.#hitOf = hitOf;
     this.#headOffset = output.offset;
-    this.#sourceOf = writerReaderOf(output.same);
+    this.#sourceOf = keyReaderOf(output.same);
   }
 
   /** Finds the source: that of the record, or of the line that it continues. */

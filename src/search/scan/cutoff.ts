@@ -4,8 +4,8 @@ import type { OpenBlock } from '../blocks/block.ts';
 import { has } from '../blocks/vectors.ts';
 import { NO, YES } from '../filter/match-mask.ts';
 import { allowanceOf } from '../filter/pace.ts';
+import { isOutside } from './candidates.ts';
 import { Walk, type WalkParts } from './walk.ts';
-import { isOutside } from './wanted.ts';
 
 /** More matches are not counted: their times would take too long to sort. */
 export const CUTOFF_ROWS_MAX = 20_000;

@@ -20,8 +20,8 @@ import type { PartitionReader } from '../records/reader.ts';
 import { Records } from '../records/records.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Summary } from '../summaries/summary.ts';
+import { Candidates, dropOutside, isOutside, isWithin, placesIn } from './candidates.ts';
 import { endOf, HELD_BYTES_MAX, type Read, readSpan, releaseAll } from './reads.ts';
-import { dropOutside, isOutside, isWithin, placesIn, Wanted } from './wanted.ts';
 
 export interface Sink {
   /** Takes a match. Returns false if the step should end after it. */
@@ -68,7 +68,7 @@ export interface WalkParts {
 
 const KiB = 1024;
 const READ_BYTES = 256 * KiB;
-/** In a block, a step covers records of about this size, times its stride. Wanted records this near are read together. */
+/** In a block, a step covers records of about this size, times its stride. Candidates this near are read together. */
 const STRIDE_BYTES = 128 * KiB;
 const STRIDE_MAX = 16;
 /** A step ends after this long in its batches. */
@@ -104,7 +104,7 @@ export class Walk {
   #low: number;
   #high: number;
   /** Of the block that the walk is in. */
-  #wanted: Wanted | null = null;
+  #wanted: Candidates | null = null;
   #lineTest: LineTest | null = null;
   /** The test that this walk belongs to. Its mask gets the verdicts, and the sink nothing. */
   #serves: LineTest | null = null;
@@ -260,7 +260,7 @@ export class Walk {
     return this.#firstLogMs > 0 && Math.min(firstLogMs, minMs) < this.#firstLogMs;
   }
 
-  #wantedOf(block: OpenBlock, sink: IndexSink): Wanted | null {
+  #wantedOf(block: OpenBlock, sink: IndexSink): Candidates | null {
     const { query, request, range } = this.#parts;
     const { from, rows, records } = block.head;
     if (this.#isSettledBySummary(block, sink)) return null;
@@ -279,7 +279,7 @@ export class Walk {
     if (this.#lineTest !== null) return null;
     if (has(mask, YES)) sink.takeRows?.(block, mask);
     if (this.#hasNarrowed(period)) dropOutside(block, request, drop);
-    return has(mask, YES) || has(mask, UNSURE) ? new Wanted(block.head, mask, request) : null;
+    return has(mask, YES) || has(mask, UNSURE) ? new Candidates(block.head, mask, request) : null;
   }
 
   /** For the unsure rows that only their lines keep from being sure. Null if there are none. */
@@ -292,7 +292,7 @@ export class Walk {
     if (!has(tested, YES)) return null;
     const { from: low, to: high } = this.#clipped(block.head);
     const walk = new Walk({ ...this.#parts, range: { ...range, low, high } });
-    walk.#wanted = new Wanted(block.head, tested, request);
+    walk.#wanted = new Candidates(block.head, tested, request);
     walk.#serves = { block: block.head, mask, walk };
     walk.#stride = STRIDE_MAX;
     return walk.#serves;
@@ -310,10 +310,10 @@ export class Walk {
       this.#parts.index.remove(head);
     }
     this.#lineTest = null;
-    this.#wanted = new Wanted(head, mask, this.#parts.request);
+    this.#wanted = new Candidates(head, mask, this.#parts.request);
   }
 
-  async #scanBlock(wanted: Wanted, sink: Sink): Promise<void> {
+  async #scanBlock(wanted: Candidates, sink: Sink): Promise<void> {
     const { block } = wanted;
     const stride = this.#stride;
     const near = Math.ceil((STRIDE_BYTES * block.rows) / block.plainBytes);
@@ -364,7 +364,13 @@ export class Walk {
   }
 
   /** Goes through the batches as far as they lie in `within`. False if it ended early. */
-  async #scan(read: Read, within: Span, wanted: Wanted | null, sink: Sink, endMs: number): Promise<boolean> {
+  async #scan(
+    read: Read,
+    within: Span,
+    wanted: Candidates | null,
+    sink: Sink,
+    endMs: number,
+  ): Promise<boolean> {
     using _ = { [Symbol.dispose]: () => releaseAll(read.batches) };
     for (const { header, bytes } of read.batches) {
       const low = Math.max(within.from, this.#low, header.baseOffset);
@@ -411,7 +417,7 @@ export class Walk {
   }
 
   /** False if it ended early. */
-  #scanRecords(records: Records, places: readonly number[], wanted: Wanted | null, sink: Sink): boolean {
+  #scanRecords(records: Records, places: readonly number[], wanted: Candidates | null, sink: Sink): boolean {
     const { query, request, range } = this.#parts;
     const prefilter = wanted?.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;

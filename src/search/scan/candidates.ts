@@ -37,7 +37,7 @@ export function dropOutside(
   }
 }
 
-export class Wanted {
+export class Candidates {
   readonly block: Block;
   /** What was applied. */
   period: Period;
@@ -113,7 +113,7 @@ export class Wanted {
 }
 
 /** The places of the wanted records in a span of their batch, ascending. Without an index, all are wanted. */
-export function placesIn(records: Records, { from, to }: Span, wanted: Wanted | null): number[] {
+export function placesIn(records: Records, { from, to }: Span, wanted: Candidates | null): number[] {
   const places: number[] = [];
   for (let place = records.placeOf(from), end = records.placeOf(to); place < end; ) {
     const offset = records.offsetAt(place);

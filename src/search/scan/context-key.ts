@@ -7,7 +7,7 @@ import { queryOf } from '../filter/query.ts';
 import type { WalkParts } from './walk.ts';
 
 /** The fields that the lines of a context have in common. */
-export type Writer = readonly { readonly name: string; readonly value: string }[];
+export type ContextKey = readonly { readonly name: string; readonly value: string }[];
 
 const OF_PODS = ['cluster', 'namespace', 'pod', 'container'] as const;
 /** What names a container or a file in a line that has no pod as its source, as in the line of a pushed entry. */
@@ -25,11 +25,11 @@ const OF_SHIPPERS = [
 const OF_VECTOR = ['host', 'file'];
 const OF_HOSTS = ['hostname', 'host.name'];
 const OF_PROGRAMS = ['service', 'service.instance.id', ...OF_HOSTS];
-const NO_WRITER = ['level', 'severity', 'severity_text', 'lvl', 'stream'];
+const NOT_IN_KEY = ['level', 'severity', 'severity_text', 'lvl', 'stream'];
 /** Longer values are compared, but not looked up in the index. */
 const LOOKED_UP_CHARS_MAX = 128;
 
-function fieldReaderOf(names: readonly string[]): (entry: Entry) => Writer {
+function fieldReaderOf(names: readonly string[]): (entry: Entry) => ContextKey {
   const readers = names.map((name) => ({ name, read: readerOf(name) }));
   return (entry) =>
     readers.flatMap(({ name, read }) =>
@@ -44,21 +44,21 @@ const ofVector = fieldReaderOf(OF_VECTOR);
 const ofHosts = fieldReaderOf(OF_HOSTS);
 const ofPrograms = fieldReaderOf(OF_PROGRAMS);
 
-export type WriterReader = (entry: Entry) => Writer;
+export type KeyReader = (entry: Entry) => ContextKey;
 
 /** Whether only pairs in the message have this value, as in `calling service=payments`. */
 const isInSentence = ({ names, values, message }: Entry, value: string): boolean =>
   values.includes(message) && values.every((one, at) => one !== value || message.includes(`${names[at]}=`));
 
-const ofSource = ({ names }: Source): Writer =>
+const ofSource = ({ names }: Source): ContextKey =>
   OF_PODS.flatMap((name) => (names[name] === undefined ? [] : { name, value: names[name] }));
 
 /** Some senders make the level a label, which would leave an error without the lines before it. */
-const ofStream = ({ streamLabels }: Source): Writer =>
-  [...streamLabels].flatMap(([name, value]) => (NO_WRITER.includes(name) ? [] : { name, value }));
+const ofStream = ({ streamLabels }: Source): ContextKey =>
+  [...streamLabels].flatMap(([name, value]) => (NOT_IN_KEY.includes(name) ? [] : { name, value }));
 
 /** What a shipper says wins, because it is also on the lines that a program writes as plain text. */
-function recognized(entry: Entry): Writer {
+function recognized(entry: Entry): ContextKey {
   const { source } = entry;
   if (source?.names.pod !== undefined) return ofSource(source);
   const shipped = ofShippers(entry);
@@ -72,19 +72,19 @@ function recognized(entry: Entry): Writer {
 }
 
 /** By these fields, or else by the usual ones. */
-export const writerReaderOf = (names: readonly string[] | null): WriterReader =>
+export const keyReaderOf = (names: readonly string[] | null): KeyReader =>
   names === null ? recognized : fieldReaderOf(names);
 
-/** Matches the lines of this writer. Its terms let the index rule out the others. */
-export function queryFor(writer: Writer, read: WriterReader): WalkParts['query'] {
-  const terms = writer
+/** Matches the lines of this key. Its terms let the index rule out the others. */
+export function queryFor(key: ContextKey, read: KeyReader): WalkParts['query'] {
+  const terms = key
     .filter(({ name, value }) => /^[a-z][\w.]{0,99}$/i.test(name) && value.length <= LOOKED_UP_CHARS_MAX)
     .slice(0, 8)
     .map(({ name, value }) => `${name}:"${value.replace(/["\\]/g, '\\$&')}"`);
   const { prefilter, filterBlock } = queryOf(terms.join(' AND '));
-  const isSame = (other: Writer): boolean =>
-    other.length === writer.length &&
-    writer.every(({ name, value }, at) => other[at]?.name === name && other[at].value === value);
+  const isSame = (other: ContextKey): boolean =>
+    other.length === key.length &&
+    key.every(({ name, value }, at) => other[at]?.name === name && other[at].value === value);
   return {
     prefilter,
     filterBlock: (filter) => both(filterBlock(filter), UNSURE),

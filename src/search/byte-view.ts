@@ -1,6 +1,6 @@
 // Bytes with a view that reads four at a time. Indexing spends most of its time in loops over bytes, and these take a third as long so.
 
-export class Viewed {
+export class ByteView {
   readonly bytes: Buffer;
   readonly view: DataView;
 
