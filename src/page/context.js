@@ -4,10 +4,10 @@ import { byId, element, fill, onClick, say } from './dom.js';
 import { zone } from './format.js';
 import { inOrder } from './line.js';
 import { currentView } from './navigation.js';
-import { placeIn } from './record.js';
 import { headsOf, layoutOf, rowOf, walkRows } from './row.js';
 import { findContext } from './search.js';
 import { continues } from './trace.js';
+import { placeIn } from './view.js';
 
 /** @import { Row } from './search.js' */
 

@@ -1,11 +1,10 @@
 // The controls around the matches: topics, query and time, what is wrong with a query, the tabs, and the way to a record by its offset.
 import { remember } from './completion.js';
 import { byId, element, fill, onClick, onSubmit, say } from './dom.js';
-import { zone } from './format.js';
+import { shifted, useUtc, zone } from './format.js';
 import { inOrder } from './line.js';
 import { currentView, go, viewButton } from './navigation.js';
-import { addressOf } from './record.js';
-import { ALL_PODS, between, hasNamespaceTopics, TABS, TOPICS_SHOWN_MAX } from './view.js';
+import { ALL_PODS, addressOf, between, hasNamespaceTopics, TABS, TOPICS_SHOWN_MAX } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @import { SearchHint } from '../contract/search.ts' */
@@ -20,6 +19,10 @@ const partition = byId('log-partition', HTMLInputElement);
 /** @type {readonly string[]} */
 let chosenNames = [];
 
+const isUtc = () => currentView().zone === 'utc';
+/** @param {HTMLInputElement} input */
+const timeIn = ({ value }) => Date.parse(isUtc() ? `${value}Z` : value);
+
 export function makeControls() {
   onSubmit('log-form', () => {
     remember(query.value);
@@ -29,7 +32,8 @@ export function makeControls() {
     if (range.value === 'custom') byId('log-times').hidden = false;
     else go({ since: range.value, until: '', live: currentView().live || currentView().until !== '' });
   });
-  onSubmit('log-times', () => go(between(Date.parse(from.value), Date.parse(to.value))));
+  onSubmit('log-times', () => go(between(timeIn(from), timeIn(to))));
+  onClick('log-utc', () => go({ zone: isUtc() ? '' : 'utc' }));
   onClick('log-live', () =>
     go(currentView().live ? { live: false } : { live: true, until: '', order: 'newest' }),
   );
@@ -47,6 +51,13 @@ export function makeControls() {
     if (event.key !== '/' || document.activeElement?.matches('input, select, dialog *')) return;
     event.preventDefault();
     query.focus();
+  });
+  // The form gets the key after the suggestions, which take the first Escape while they are open.
+  byId('log-form').addEventListener('keydown', ({ key, target, defaultPrevented, isComposing }) => {
+    if (key !== 'Escape' || target !== query || defaultPrevented || isComposing) return;
+    const shown = byId('results').querySelector('.scroll:not([hidden])');
+    const first = shown?.querySelector('.opener') ?? shown;
+    if (first instanceof HTMLElement) first.focus();
   });
 }
 
@@ -93,9 +104,15 @@ function choiceOf(name, text) {
 /** For a datetime-local input. @param {string} time */
 function local(time) {
   const ms = time.includes('T') ? Date.parse(time) : Number.NaN;
-  return Number.isNaN(ms)
-    ? ''
-    : new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+  return Number.isNaN(ms) ? '' : shifted(ms).toISOString().slice(0, 19);
+}
+
+/** Must be called before other parts show times. @param {View} view */
+export function showZone({ since, until }) {
+  useUtc(isUtc());
+  byId('log-utc').ariaPressed = String(isUtc());
+  [from.value, to.value] = [local(since), local(until)];
+  say(byId('log-zone'), zone(timeIn(from) || Date.now()));
 }
 
 /** @param {View} view */
@@ -106,9 +123,7 @@ export function showControls({ q, since, until, live }) {
   const isOffered = until === '' && [...range.options].some(({ value }) => value === since);
   range.value = isOffered ? since : 'custom';
   byId('log-times').hidden = isOffered;
-  [from.value, to.value] = [local(since), local(until)];
   range.title = isOffered ? '' : `${since} – ${until || 'now'}`;
-  say(byId('log-zone'), zone(Date.parse(from.value) || Date.now()));
   byId('log-mistake').hidden = true;
   showHints([]);
 }

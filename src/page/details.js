@@ -3,16 +3,20 @@ import { marked } from './cells.js';
 import { element } from './dom.js';
 import { momentMs, zone } from './format.js';
 import { inOrder } from './line.js';
-import { filterSigns } from './navigation.js';
-import { addressOf } from './record.js';
+import { copyLink } from './link.js';
+import { filterSigns, findButton, isFilterable } from './navigation.js';
 import { FIELDS_MAX, findContext, LINE_CHARACTERS_MAX } from './search.js';
 import { linesOf, traceAtStart } from './trace.js';
+import { addressOf } from './view.js';
 
 /** @import { Marked } from './line.js' */
 /** @import { Field, Row } from './search.js' */
 
 const VALUE_CHARACTERS = 10_000;
 const TRACE_LINES = 200;
+/** A UUID, or a long hexadecimal number such as a trace's id. */
+const ID = /\b(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?=\d*[a-f])(?=[a-f]*\d)[\da-f]{8,64})\b/gi;
+const IDS_MAX = 3;
 
 /** @param {Row} row */
 export function detailsOf(row) {
@@ -24,13 +28,20 @@ export function detailsOf(row) {
     line.length > LINE_CHARACTERS_MAX ||
     shown.some(({ value }) => value.length > VALUE_CHARACTERS);
   const place = `Record ${offset}${partition === 0 ? '' : ` of partition ${partition}`}`;
+  const note = element('span', { role: 'status' });
+  const onclick = () => copyLink(`${addressOf(row)}&context`, note);
+  // An id in a sentence has no field, whose button would find it.
+  const ids = [...new Set(line.match(ID))].filter((id) => !shown.some(({ value }) => value === id));
   const actions = element(
     'p',
     { className: 'actions' },
     element('a', { href: `${addressOf(row)}&context` }, 'Lines around it'),
     element('a', { href: addressOf(row) }, place),
+    element('button', { type: 'button', className: 'link', onclick }, 'Copy link to it'),
+    ...ids.slice(0, IDS_MAX).map((id) => findButton(id, `Find ${id}`, 'link')),
     element('span', { className: 'quiet' }, `${topic} · ${momentMs(time)} ${zone(time)}`),
     isCut ? 'The record has more than is shown here.' : '',
+    note,
   );
   const written = element(
     'p',
@@ -90,7 +101,8 @@ const listOf = (fields, className) =>
 
 /** @param {Field} field */
 function fieldOf({ name, value, highlights = [] }) {
-  const signs = element('span', { className: 'signs' }, ...filterSigns(name, value));
+  const find = value.trim() !== '' && isFilterable(name, value) ? findButton(value, '', 'sign find') : '';
+  const signs = element('span', { className: 'signs' }, ...filterSigns(name, value), find);
   return element(
     'div',
     {},

@@ -1,4 +1,4 @@
-// Formats numbers and times for people.
+// Formats numbers, times and JSON for people.
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
@@ -57,45 +57,82 @@ export function measure(value, unit) {
   return (value < 100 ? precise : whole).format(value);
 }
 
+const localOffsets = new Intl.DateTimeFormat('en', { timeZoneName: 'shortOffset' });
+const dayOfYear = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' });
+let isUtc = false;
+/** Chooses the zone of all times below: UTC, or the browser's. @param {boolean} wanted */
+export function useUtc(wanted) {
+  isUtc = wanted;
+}
+/** The zone in which the page shows this time, such as UTC+1. @param {number} ms */
+export function zone(ms) {
+  if (isUtc) return 'UTC';
+  const name = localOffsets.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
+  return name.replace('GMT', 'UTC').replace(/\+0$/, '');
+}
+/** A date whose UTC parts are those of this time in the chosen zone. @param {number} ms */
+export const shifted = (ms) => new Date(isUtc ? ms : ms - new Date(ms).getTimezoneOffset() * 60_000);
+
 /** @param {number} value */
 const two = (value) => String(value).padStart(2, '0');
 /** @param {number} ms */
 export function clock(ms) {
-  const date = new Date(ms);
-  return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
+  const date = shifted(ms);
+  return `${two(date.getUTCHours())}:${two(date.getUTCMinutes())}:${two(date.getUTCSeconds())}`;
 }
 /** @param {number} ms */
 export const clockMs = (ms) => `${clock(ms)}.${String(new Date(ms).getMilliseconds()).padStart(3, '0')}`;
-/** @param {Date} date */
-const isToday = (date) => date.toDateString() === new Date().toDateString();
+/** @param {number} ms */
+function day(ms) {
+  const date = shifted(ms);
+  return `${date.getUTCFullYear()}-${two(date.getUTCMonth() + 1)}-${two(date.getUTCDate())}`;
+}
+/** @param {number} ms */
+const isToday = (ms) => day(ms) === day(Date.now());
 /** With the date, unless it is today. @param {number} ms */
-export function moment(ms) {
-  const date = new Date(ms);
-  const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
-  return isToday(date) ? clock(ms) : `${day} ${clock(ms)}`;
-}
-const offsets = new Intl.DateTimeFormat('en', { timeZoneName: 'shortOffset' });
-/** The zone in which the page shows this time, such as UTC+1. @param {number} ms */
-export function zone(ms) {
-  const name = offsets.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
-  return name.replace('GMT', 'UTC').replace(/\+0$/, '');
-}
+export const moment = (ms) => (isToday(ms) ? clock(ms) : `${day(ms)} ${clock(ms)}`);
 /** @param {number} ms */
 export const momentMs = (ms) => `${moment(ms)}${clockMs(ms).slice(-4)}`;
 /** @param {number} ms */
 export const exactMoment = (ms) => `${momentMs(ms)} ${zone(ms)}`;
-const dayOfYear = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 /** For narrow columns: the time if it is today, else the day and the minute. @param {number} ms */
-export function shortMoment(ms) {
-  const date = new Date(ms);
-  return isToday(date) ? clock(ms) : `${dayOfYear.format(date)} ${clock(ms).slice(0, 5)}`;
-}
+export const shortMoment = (ms) =>
+  isToday(ms) ? clock(ms) : `${dayOfYear.format(shifted(ms))} ${clock(ms).slice(0, 5)}`;
 
 /** A label on an axis whose labels are `stepMs` apart. @param {number} ms @param {number} stepMs */
 export function tick(ms, stepMs) {
-  const date = new Date(ms);
-  const day = dayOfYear.format(date);
-  if (stepMs >= 86_400_000) return `${day} ${date.getFullYear()}`;
+  const date = shifted(ms);
+  if (stepMs >= 86_400_000) return `${dayOfYear.format(date)} ${date.getUTCFullYear()}`;
   if (stepMs < 60_000) return stepMs < 1000 ? clockMs(ms) : clock(ms);
-  return `${isToday(date) ? '' : `${day} `}${clock(ms).slice(0, 5)}`;
+  return `${isToday(ms) ? '' : `${dayOfYear.format(date)} `}${clock(ms).slice(0, 5)}`;
+}
+
+/**
+ * Indents a JSON object or array; null if the text is neither. Works on the text, since parsing and printing would change long numbers
+ * and the order of keys.
+ * @param {string | null | undefined} text
+ */
+export function laidOut(text) {
+  if (typeof text !== 'string') return null;
+  try {
+    const parsed = JSON.parse(text);
+    if (parsed === null || typeof parsed !== 'object') return null;
+  } catch {
+    return null;
+  }
+  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
+  let depth = 0;
+  const line = () => `\n${'  '.repeat(depth)}`;
+  return tokens
+    .map((token, at) => {
+      const before = tokens[at - 1];
+      if (token === '}' || token === ']') {
+        depth -= 1;
+        return before === '{' || before === '[' ? token : line() + token;
+      }
+      const start = before === '{' || before === '[' || before === ',' ? line() : '';
+      if (token === '{' || token === '[') depth += 1;
+      return start + (token === ':' ? ': ' : token);
+    })
+    .join('');
 }

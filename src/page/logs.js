@@ -2,10 +2,19 @@
 import { messageOf, Refused } from './api.js';
 import { completeIn, makeCompletion } from './completion.js';
 import { makeContext, showContext } from './context.js';
-import { makeControls, offerTopics, showControls, showHints, showMistake, showTab } from './controls.js';
+import {
+  makeControls,
+  offerTopics,
+  showControls,
+  showHints,
+  showMistake,
+  showTab,
+  showZone,
+} from './controls.js';
 import { byId, onClick, say, sleep } from './dom.js';
 import { makeDownloads } from './download.js';
 import { makeHistogram, showPlot } from './histogram.js';
+import { copyLink, noteSearch } from './link.js';
 import { tail } from './live.js';
 import { currentView, go, landOn, whenViewChanges } from './navigation.js';
 import { loadPatterns, showPatterns } from './patterns.js';
@@ -25,7 +34,7 @@ const MAX_ROWS = 1000;
 const RETRY_MS = 2000;
 const SUMMARY_MS = 5000;
 /** A change of only these properties of the view keeps the rows. */
-const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by'];
+const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by', 'zone'];
 const LIVE_TEXTS = {
   live: 'Live',
   skipping: 'Live, skipping records to keep up',
@@ -54,6 +63,7 @@ function chosenTopics() {
 }
 
 export function makeLogs() {
+  showZone(currentView());
   for (const make of [
     makeRows,
     makeControls,
@@ -66,6 +76,7 @@ export function makeLogs() {
     make();
   makeDownloads(named);
   whenViewChanges((changed) => {
+    if (changed.some((name) => ['zone', 'since', 'until'].includes(name))) showZone(currentView());
     showContext();
     showTab(currentView());
     if (changed.some((name) => !PRESENTATION.includes(name))) return void searchAgain();
@@ -75,6 +86,7 @@ export function makeLogs() {
   onClick('log-all-time', () => go({ since: 'all', until: '' }));
   onClick('log-clear', () => go({ q: '' }));
   onClick('log-resume', release);
+  onClick('log-link', () => copyLink('', byId('download-note')));
   onClick('log-further', () => {
     if (!currentView().live) return void load(PAGE_ROWS, searching.signal);
     // The live list has dropped its oldest rows, so its cursor no longer continues it.
@@ -118,6 +130,7 @@ export async function searchAgain() {
   if (topics.length === 0) return;
   offerTopics(topics, chosenTopics(), named().topic);
   completeIn(named());
+  noteSearch();
   cursor = null;
   further.hidden = true;
   resume.hidden = true;

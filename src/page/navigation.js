@@ -1,9 +1,8 @@
 // The present state of the Logs view, and the one way to change it: through the page's address.
 import { byId, element } from './dom.js';
-import { withFilter } from './filters.js';
+import { quoted, withFilter } from './filters.js';
 import { inOrder } from './line.js';
-import { placeIn } from './record.js';
-import { searchOf, viewIn } from './view.js';
+import { placeIn, searchOf, viewIn } from './view.js';
 
 /** @import { Filter } from './filters.js' */
 /** @import { View } from './view.js' */
@@ -47,7 +46,8 @@ export function go(change) {
   const all = query.value === view.q ? change : { q: query.value, ...change };
   const address = searchOf({ ...view, ...all });
   view = viewIn(address);
-  if (address !== location.search) history.pushState(null, '', location.pathname + address);
+  if (address !== location.search || placeIn(location.hash) !== null)
+    history.pushState(null, '', location.pathname + address);
   shownAddress = location.search;
   onChange(Object.keys(all));
 }
@@ -74,6 +74,16 @@ export const filterSigns = (name, value) =>
         filterButton({ name, value, isExcluded }, isExcluded ? '−' : '+', 'sign'),
       )
     : [];
+
+/** A button that searches all topics and all time for a value, under any name. @param {string} value @param {string} text @param {string} className */
+export const findButton = (value, text, className) =>
+  viewButton(inOrder(`Find ${value} everywhere`), text, className, () => ({
+    topic: '*',
+    q: quoted(value),
+    since: 'all',
+    until: '',
+    show: 'lines',
+  }));
 
 /** Adds or removes the column of a field. @param {string} name @returns {Partial<View>} */
 export const toggledColumn = (name) => ({

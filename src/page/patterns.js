@@ -5,8 +5,8 @@ import { withTerm } from './filters.js';
 import { count, moment, span } from './format.js';
 import { inOrder } from './line.js';
 import { typedQuery, viewButton } from './navigation.js';
-import { addressOf } from './record.js';
 import { summaryOf, withoutColours } from './search.js';
+import { addressOf } from './view.js';
 
 /** @import { SearchPattern, SearchPatterns } from '../contract/search.ts' */
 /** @import { View } from './view.js' */

@@ -2,10 +2,12 @@
 // and the browser's back button works.
 
 import { messageOf, readRecord } from './api.js';
-import { byId, element, fill, say } from './dom.js';
-import { count, exactMoment } from './format.js';
+import { byId, element, fill, onClick, say } from './dom.js';
+import { count, exactMoment, laidOut } from './format.js';
+import { copy, copyLink } from './link.js';
+import { addressOf, placeIn } from './view.js';
 
-/** @import { Place, Row } from './api.js' */
+/** @import { Row } from './api.js' */
 
 /** A browser takes many seconds to lay out megabytes of text. */
 const SHOWN_CHARACTERS_MAX = 1_048_576;
@@ -20,22 +22,11 @@ export function makeRecord() {
   dialog.addEventListener('close', () => {
     if (recordInAddress() !== null) history.replaceState(null, '', location.pathname + location.search);
   });
-  byId('record-copy').addEventListener('click', () =>
-    copy(shown?.value ?? shown?.base64 ?? '', 'Value copied.'),
+  onClick('record-copy', () =>
+    copy(shown?.value ?? shown?.base64 ?? '', byId('record-note'), 'Value copied.'),
   );
-  byId('record-link').addEventListener('click', () => copy(location.href, 'Link copied.'));
+  onClick('record-link', () => copyLink(location.hash, byId('record-note')));
   showRecord();
-}
-
-/** @param {Place} place */
-export const addressOf = ({ topic, partition, offset }) =>
-  `#${topic === null ? '' : `topic=${topic}&`}${partition === 0 ? '' : `partition=${partition}&`}offset=${offset}`;
-
-/** The record that an address names, also for its context. @param {string} hash @returns {Place | null} */
-export function placeIn(hash) {
-  const [, topic = null, partition = '0', digits] =
-    /^#(?:topic=([\w.-]{1,249})&)?(?:partition=(\d{1,9})&)?offset=(\d{1,15})(?:&context)?$/.exec(hash) ?? [];
-  return digits === undefined ? null : { topic, partition: Number(partition), offset: Number(digits) };
 }
 
 const recordInAddress = () => (location.hash.endsWith('&context') ? null : placeIn(location.hash));
@@ -100,50 +91,4 @@ function kindOf(value, base64) {
   if (typeof value !== 'string') return 'none';
   const size = new TextEncoder().encode(value).length;
   return `${count(size)} ${size === 1 ? 'byte' : 'bytes'}${laidOut(value) === null ? '' : ', JSON'}`;
-}
-
-/**
- * Indents a JSON object or array; null if the text is neither. Works on the text, since parsing and printing would change long numbers
- * and the order of keys.
- * @param {Row['value']} text
- */
-export function laidOut(text) {
-  if (typeof text !== 'string') return null;
-  try {
-    const parsed = JSON.parse(text);
-    if (parsed === null || typeof parsed !== 'object') return null;
-  } catch {
-    return null;
-  }
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
-  let depth = 0;
-  const line = () => `\n${'  '.repeat(depth)}`;
-  return tokens
-    .map((token, at) => {
-      const before = tokens[at - 1];
-      if (token === '}' || token === ']') {
-        depth -= 1;
-        return before === '{' || before === '[' ? token : line() + token;
-      }
-      const start = before === '{' || before === '[' || before === ',' ? line() : '';
-      if (token === '{' || token === '[') depth += 1;
-      return start + (token === ':' ? ': ' : token);
-    })
-    .join('');
-}
-
-/**
- * `navigator.clipboard` exists only over HTTPS and on localhost, but a port-forward or a node's address may be neither.
- * @param {string} text @param {string} done
- */
-function copy(text, done) {
-  /** @param {ClipboardEvent} event */
-  const put = (event) => {
-    event.clipboardData?.setData('text/plain', text);
-    event.preventDefault();
-  };
-  document.addEventListener('copy', put, { once: true });
-  const isCopied = document.execCommand('copy');
-  document.removeEventListener('copy', put);
-  say(byId('record-note'), isCopied ? done : 'The browser refused to copy.');
 }

@@ -71,7 +71,8 @@ export const newestOf = (all, max) => all.toSorted((one, other) => other.time - 
 
 export function drawRows() {
   const layout = layoutOf(rows);
-  if (JSON.stringify(layout) !== drawnLayout) [drawn, drawnLayout] = [new WeakMap(), JSON.stringify(layout)];
+  const wanted = JSON.stringify([layout, currentView().zone]);
+  if (wanted !== drawnLayout) [drawn, drawnLayout] = [new WeakMap(), wanted];
   const isNewest = currentView().order === 'newest';
   const made = withTracesUpright(rows).map((row, at, all) => {
     const one = drawn.get(row) ?? rowOf(row, layout);

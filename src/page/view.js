@@ -1,5 +1,6 @@
 // What the Logs view shows. It is kept in the page's address, so that it can be sent to others and the back button works.
 
+/** @import { Place } from './api.js' */
 /**
  * @typedef {object} View
  * @property {string} topic Names with commas between them, `*` for all, or empty for the default one.
@@ -10,6 +11,7 @@
  * @property {string} show `lines`, `patterns` or `statistics`.
  * @property {string} stat What the chart shows: `count`, or a statistic of `field` such as `p95`.
  * @property {string} field
+ * @property {string} zone `utc`, or empty for the browser's.
  * @property {string[]} by The fields by which statistics are grouped. The chart uses the first.
  * @property {string[]} columns
  * @property {boolean} live
@@ -24,11 +26,14 @@ const DEFAULTS = {
   show: 'lines',
   stat: 'count',
   field: '',
+  zone: '',
 };
 const NAMES = /** @type {(keyof typeof DEFAULTS)[]} */ (Object.keys(DEFAULTS));
 export const TABS = ['lines', 'patterns', 'statistics'];
 const GROUPINGS_MAX = 2;
 const COLUMNS_MAX = 20;
+/** @type {Record<string, number>} */
+const UNITS_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** New lines have no place in a range that has an end, or in a list that begins with the oldest. @param {Omit<View, 'live'>} view */
 const canBeLive = ({ until, order }) => until === '' && order === 'newest';
@@ -46,7 +51,22 @@ export function viewIn(search) {
   view.topic = list('topic').join();
   if (!TABS.includes(view.show)) view.show = DEFAULTS.show;
   if (view.field === '') view.stat = 'count';
+  // An alert's template knows the time, but cannot subtract from it. So `at` says from when ages count, in seconds since 1970.
+  const at = given.get('at') ?? '';
+  if (/^\d{10}$/.test(at)) Object.assign(view, fixedPeriod(view, 1000 * Number(at)));
   return { ...view, live: canBeLive(view) && given.get('live') !== 'off' };
+}
+
+/** Replaces ages and an open end by the times that they mean at `nowMs`. @param {Pick<View, 'since' | 'until'>} view @param {number} nowMs */
+export function fixedPeriod({ since, until }, nowMs) {
+  const fixed = (/** @type {string} */ time) => {
+    if (!/^(?:now|(?:\d{1,9}(?:\.\d+)?(?:ms|[smhd]))+)$/.test(time)) return time;
+    let ms = nowMs;
+    for (const [, amount, unit = ''] of time.matchAll(/([\d.]+)([a-z]+)/g))
+      ms -= Number(amount) * (UNITS_MS[unit] ?? 0);
+    return new Date(Math.max(0, ms)).toISOString();
+  };
+  return { since: fixed(since), until: fixed(until || 'now') };
 }
 
 /** The query part of the address, without defaults. @param {View} view */
@@ -57,6 +77,17 @@ export function searchOf(view) {
   for (const name of view.columns) given.append('column', name);
   if (!view.live && canBeLive(view)) given.set('live', 'off');
   return given.size === 0 ? '' : `?${given}`;
+}
+
+/** @param {Place} place */
+export const addressOf = ({ topic, partition, offset }) =>
+  `#${topic === null ? '' : `topic=${topic}&`}${partition === 0 ? '' : `partition=${partition}&`}offset=${offset}`;
+
+/** The record that an address names, also for its context. @param {string} hash @returns {Place | null} */
+export function placeIn(hash) {
+  const [, topic = null, partition = '0', digits] =
+    /^#(?:topic=([\w.-]{1,249})&)?(?:partition=(\d{1,9})&)?offset=(\d{1,15})(?:&context)?$/.exec(hash) ?? [];
+  return digits === undefined ? null : { topic, partition: Number(partition), offset: Number(digits) };
 }
 
 /** @param {number} fromMs @param {number} toMs */

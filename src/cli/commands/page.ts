@@ -1,5 +1,6 @@
 // dlog page: serves the loggers' page on this machine, and adds dlog's token to its requests, so the browser never holds one. The address
-// has a random path, without which other users of the machine and pages of other sites get nothing.
+// has a random path, without which other users of the machine and pages of other sites get nothing. Of a link it uses only the
+// search: the loggers are those that dlog finds, so a link cannot send the token anywhere.
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,10 +12,11 @@ import { accessOf, Http, type HttpResponse } from '../../client/internal.ts';
 import { PROBLEM } from '../../contract/index.ts';
 import { LoggerError, messageOf, problemOf } from '../../errors.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
-import { type CommandContext, deadlineOf } from '../context.ts';
-import { example, type Parent, runs } from '../definition.ts';
+import { type CommandContext, deadlineOf, type Given } from '../context.ts';
+import { examples, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { jsonLine, line } from '../output.ts';
+import { type MatchOptions, type SearchContext, searching, withMatchOptions } from './matching.ts';
 
 const HOST = '127.0.0.1';
 const CONNECT_TIMEOUT_MS = 5000;
@@ -23,23 +25,72 @@ const ANSWER_TIMEOUT_MS = 24 * 3_600_000;
 const BODY_MAX_BYTES = 1024 * 1024;
 const REQUEST_FIELDS = ['accept', 'content-type', 'if-none-match', 'last-event-id'];
 const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding'];
-const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' };
+/** Windows' `explorer` does not open an address that has parameters. */
+const OPENERS: Partial<Record<NodeJS.Platform, readonly [command: string, ...before: string[]]>> = {
+  darwin: ['open'],
+  win32: ['rundll32', 'url.dll,FileProtocolHandler'],
+};
+/** A whole address, or its part from the search on. */
+const LINK = /^(https?:\/\/|\/?\?\w+=)/i;
+
+type Options = MatchOptions & { readonly port: number };
 
 export function addPageCommand(dlog: Parent): void {
+  const ofQuery = searching<Options>((context) => serve(context, searchOf(context)));
   runs(
-    dlog
-      .command('page')
-      .summary('open the page in a browser, with your identity')
+    withMatchOptions(dlog.command('page'))
+      .summary('open the page, a link or a query in a browser, with your identity')
       .description(
-        'Serves the page at 127.0.0.1 until it is interrupted, and prints its address. In a terminal it also opens a browser. The page can do what dlog can, and continues at another logger if one fails.',
+        'Serves the page at 127.0.0.1 until it is interrupted, and prints its address. In a terminal it also opens a browser. The page can do what dlog can, and continues at another logger if one fails. In place of a query, give a link from the page or from an alert: dlog opens its search on your loggers, and never contacts its host.',
       )
       .option('--port <n>', 'local port; 0 takes a free one', wholeNumber(0, 65_535), 0)
-      .addHelpText('after', example('dlog page --kube')),
-    { act: page, roles: ['read'] },
+      .addHelpText(
+        'after',
+        examples(
+          'dlog page --kube',
+          "dlog page --kube 'http://localhost/?topic=pods*&q=timeout'",
+          'dlog page --kube -n shop deploy/cart',
+        ),
+      ),
+    {
+      ...ofQuery,
+      check: (given) => checkLink(given) ?? ofQuery.check?.(given) ?? null,
+      act(context) {
+        const { operands, options, podNamespace } = context.invocation;
+        const link = linkIn(operands);
+        if (link !== null) return serve(context, link.search + link.hash);
+        const isSearch = operands.length > 0 || podNamespace !== null || narrows(options);
+        return isSearch ? ofQuery.act(context) : serve(context, '');
+      },
+    },
   );
 }
 
-async function page(context: CommandContext<{ port: number }>): Promise<void> {
+const narrows = ({ since, until, topic, allTopics }: Options): boolean =>
+  (since ?? until ?? topic ?? allTopics) !== undefined;
+
+const linkIn = ([first = '']: readonly string[]): URL | null =>
+  LINK.test(first) ? URL.parse(first, `http://${HOST}`) : null;
+
+const checkLink = ({ operands, options }: Given<Options>): string | null =>
+  linkIn(operands) !== null && (operands.length > 1 || narrows(options))
+    ? 'a link has its own query, period and topics: give it alone, in quotes'
+    : null;
+
+/** As the page's address has it. */
+function searchOf({ matches: { query, since, until, topics }, invocation }: SearchContext): string {
+  const time = (ms?: number): string | undefined => (ms === undefined ? ms : new Date(ms).toISOString());
+  const parts = {
+    topic: topics?.join() ?? invocation.client.topic,
+    q: query,
+    // The page's default is the last hour, which may be after `until`.
+    since: time(since) ?? (until === undefined ? undefined : 'all'),
+    until: time(until),
+  };
+  return `?${new URLSearchParams(Object.entries(parts).filter(([, value]) => value) as [string, string][])}`;
+}
+
+async function serve(context: CommandContext<Options>, search: string): Promise<void> {
   const { client, options, invocation, terminal } = context;
   const { members } = await client.status({ signal: deadlineOf(context) });
   const given = [options.target ?? []].flat();
@@ -50,10 +101,11 @@ async function page(context: CommandContext<{ port: number }>): Promise<void> {
     await once(server.listen(invocation.options.port, HOST), 'listening').catch((cause) => {
       throw new CliError('failed', messageOf(cause), { cause, hint: 'choose another port with --port' });
     });
-    const url = `http://${HOST}:${(server.address() as AddressInfo).port}${proxy.prefix}/`;
+    const url = `http://${HOST}:${(server.address() as AddressInfo).port}${proxy.prefix}/${search}`;
     terminal.out(invocation.json ? jsonLine({ url }) : line(url));
+    const [opener, ...before] = OPENERS[process.platform] ?? ['xdg-open'];
     if (terminal.isScreen && !invocation.json)
-      spawn(OPENERS[process.platform] ?? 'xdg-open', [url], { stdio: 'ignore', detached: true })
+      spawn(opener, [...before, url], { stdio: 'ignore', detached: true })
         .on('error', () => terminal.note('dlog: open this address in a browser'))
         .unref();
     if (!terminal.signal.aborted) await once(terminal.signal, 'abort');
@@ -78,7 +130,13 @@ class PageProxy {
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { url = '', method, headers } = request;
     if (!url.startsWith(`${this.prefix}/`))
-      return refuse(response, new LoggerError('not-found', 'use the address that dlog page has printed'));
+      return refuse(
+        response,
+        new LoggerError(
+          'not-found',
+          'use the address that dlog page has printed, or give this link to dlog page',
+        ),
+      );
     if ('transfer-encoding' in headers || Number(headers['content-length']) > BODY_MAX_BYTES)
       return refuse(response, new LoggerError('body-too-large'));
     let failure: unknown;

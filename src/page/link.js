@@ -1,0 +1,43 @@
+// Links for other people. A link has a fixed period, so it shows the same lines tomorrow, and it has no secret.
+import { loggerNow } from './api.js';
+import { say } from './dom.js';
+import { currentView } from './navigation.js';
+import { fixedPeriod, searchOf } from './view.js';
+
+/** `dlog page` serves the page below a random path, which gives its user's rights. */
+const SECRET_PATH = /^\/[\da-f]{32}\/$/;
+/** `loggerNow` may be this far behind, and the link must include the newest row. */
+const CLOCK_ERROR_MS = 2000;
+
+let searchedMs = loggerNow();
+
+/** The period of a search that is not live ends when the search begins. */
+export function noteSearch() {
+  searchedMs = loggerNow();
+}
+
+/** @param {string} hash Names a record, or is empty. @param {Element} note Shows the outcome. */
+export function copyLink(hash, note) {
+  const view = currentView();
+  const period = fixedPeriod(view, (view.live ? loggerNow() : searchedMs) + CLOCK_ERROR_MS);
+  const isLocal = SECRET_PATH.test(location.pathname);
+  const base = isLocal ? 'http://localhost/' : location.origin + location.pathname;
+  const done = isLocal ? 'Link copied. Others open it with dlog page.' : 'Link copied.';
+  copy(base + searchOf({ ...view, ...period }) + hash, note, done);
+}
+
+/**
+ * `navigator.clipboard` exists only over HTTPS and on localhost, but a port-forward or a node's address may be neither.
+ * @param {string} text @param {Element} note @param {string} done
+ */
+export function copy(text, note, done) {
+  /** @param {ClipboardEvent} event */
+  const put = (event) => {
+    event.clipboardData?.setData('text/plain', text);
+    event.preventDefault();
+  };
+  document.addEventListener('copy', put, { once: true });
+  const isCopied = document.execCommand('copy');
+  document.removeEventListener('copy', put);
+  say(note, isCopied ? done : 'The browser refused to copy.');
+}
