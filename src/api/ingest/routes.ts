@@ -4,12 +4,20 @@ import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../..
 import { type ErrorCode, LoggerError } from '../../errors.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
-import { TENANT, TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
+import { TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
 import { BY_NAMESPACE } from '../request/access.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
-import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
+import {
+  contentType,
+  essence,
+  readQuery,
+  stampAfter,
+  stampOf,
+  TENANT,
+  wholeNumber,
+} from '../request/parameters.ts';
 import { withTopics } from '../request/topics.ts';
 import { answerShipper, ingest, NO_CONTENT } from './ingest.ts';
 import { readLines } from './lines.ts';

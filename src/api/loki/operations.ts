@@ -3,8 +3,9 @@ import { JSON_TYPE } from '../../contract/index.ts';
 import { INGEST_ERRORS } from '../ingest/routes.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
 import { CODING_PARAMETER } from '../request/append-fields.ts';
+import { TENANT } from '../request/parameters.ts';
 import * as answers from './answers.ts';
-import { FORM, TENANT, TENANT_PARAMETER } from './parameters.ts';
+import { FORM, TENANT_PARAMETER } from './parameters.ts';
 
 const TEXT = { type: 'string' };
 const COMMON = { tags: ['log'], limitedBy: { topicHeader: TENANT } } as const;

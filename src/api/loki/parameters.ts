@@ -6,7 +6,7 @@ import { type LogQuery, parseLogql, type Steps, UNITS } from '../../search/index
 import { parameter } from '../openapi.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { hasBody, receiveBody } from '../request/body.ts';
-import { choiceOf, contentType, wholeNumber } from '../request/parameters.ts';
+import { choiceOf, contentType, TENANT, wholeNumber } from '../request/parameters.ts';
 
 export const LOKI_MAX = {
   entries: 5000,
@@ -16,11 +16,10 @@ export const LOKI_MAX = {
   labels: 32,
   formBytes: 64 * 1024,
 } as const;
-export const TENANT = 'x-scope-orgid';
 export const TENANT_PARAMETER = parameter(
   'header',
   'X-Scope-OrgID',
-  'The topic; without it, the default one. A query may also have a prefix with `*`, and several with `|` between them',
+  'The topic; without it, the default one. A query may also have a prefix with `*`, and several with `|` between them. A query without this header may have them in the URL, as `topic`',
   { type: 'string' },
 );
 export const FORM = 'application/x-www-form-urlencoded';

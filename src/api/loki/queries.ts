@@ -4,9 +4,10 @@ import { LoggerError } from '../../errors.ts';
 import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
+import { queryTenantOf } from '../request/parameters.ts';
 import { SearchRun } from '../search/run.ts';
 import { type Scope, scopeOfTenant } from '../search/scope.ts';
-import { msOf, NANOS_PER_MS, type Span, TENANT } from './parameters.ts';
+import { msOf, NANOS_PER_MS, type Span } from './parameters.ts';
 
 export type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 
@@ -19,7 +20,7 @@ export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> 
 });
 
 export const tenantScopeOf = (request: FastifyRequest, { service }: ApiContext): Promise<Scope> =>
-  scopeOfTenant(request.headers[TENANT]?.toString() ?? service.topics.default.name, request, service);
+  scopeOfTenant(queryTenantOf(request) ?? service.topics.default.name, request, service);
 
 /** The JSON of a list of streams. Each has its entries in the order of the hits. */
 export function streamsJsonOf(hits: readonly Pick<Hit, 'members'>[]): string {

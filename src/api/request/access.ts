@@ -16,6 +16,7 @@ import {
 } from '../../security/index.ts';
 import type { LoggerService } from '../../service/index.ts';
 import { READS } from './head.ts';
+import { queryTenantOf } from './parameters.ts';
 
 export interface Access extends Authorities {
   /** If true, /metrics needs the role `read`. The probes never need a token. */
@@ -194,16 +195,16 @@ interface Target {
 export const BY_NAMESPACE = '.{namespace}';
 
 /** The topics that a request names, or concerns by default. */
-export function targetOf(
-  { routeOptions, params, query, headers }: FastifyRequest,
-  service: LoggerService,
-): Target {
+export function targetOf(request: FastifyRequest, service: LoggerService): Target {
+  const { routeOptions, params, query, headers } = request;
   const { tags = [], roles = [], limitedBy } = routeOptions.config.operation ?? {};
   if (tags[0] !== 'log')
     return { topics: routeOptions.url === METRICS ? [METRICS] : [], isLeftToHandler: false };
   const named =
     typeof limitedBy === 'object'
-      ? headers[limitedBy.topicHeader]?.toString()
+      ? roles[0] === 'read'
+        ? queryTenantOf(request)
+        : headers[limitedBy.topicHeader]?.toString()
       : (params as { readonly topic?: string }).topic;
   const { topic: listed } = query as { readonly topic?: string | string[] };
   const selects = limitedBy === 'handler' || (limitedBy === 'handler-with-topic' && listed !== undefined);

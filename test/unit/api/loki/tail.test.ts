@@ -73,8 +73,12 @@ test('a token is the password, and its topics hold for each call and for a runni
   for (const path of reads.map((one) => one.replace('{name}', 'app'))) {
     const given = { query: path === 'query' ? 'vector(1)' : '{app="web"}' };
     assert.equal((await call(url, path, given, as('read:er', 'a'))).status, 200, path);
-    for (const topic of ['b', 'missing', 'a|b', undefined])
-      assertProblem(await call(url, path, given, as('read:er', topic)), 'forbidden');
+    assert.equal((await call(url, path, { ...given, topic: 'a' }, as('read:er'))).status, 200, path);
+    // The header wins over the URL.
+    for (const topic of ['b', 'missing', 'a|b'])
+      assertProblem(await call(url, path, { ...given, topic: 'a' }, as('read:er', topic)), 'forbidden');
+    for (const named of [{}, { topic: 'b' }, { topic: 'a,b' }])
+      assertProblem(await call(url, path, { ...given, ...named }, as('read:er')), 'forbidden');
     for (const headers of [as('wrong', 'a'), as('', 'a'), {}])
       assertProblem(await call(url, path, given, headers), 'unauthorized');
   }
@@ -105,6 +109,10 @@ test('a tenant may be a list or a prefix, which covers the readable topics, also
   for (const name of ['pods', 'pods.a', 'pods.b', 'pods.secret']) await create(name);
   for (const tenant of ['pods*', 'pods.a|pods.b', '*|pods.a'])
     assert.deepEqual(await found(tenant), ['pods.a', 'pods.b']);
+  for (const topic of ['pods*', 'pods.a,pods.b']) {
+    const { text } = await call(url, 'query_range', { query: '{app="web"}', topic }, basic('team'));
+    assert.deepEqual(linesOf(JSON.parse(text).data.result).sort(), ['pods.a', 'pods.b']);
+  }
   assertProblem(await ask('pods.a|pods.secret'), 'forbidden');
   assertProblem(await ask('pods.a|pods.new'), 'unknown-topic');
   for (const tenant of ['pods.a|', 'p*s']) assertProblem(await ask(tenant), 'invalid-request');
