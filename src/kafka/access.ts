@@ -8,7 +8,7 @@ import {
   ROLES,
 } from '../security/index.ts';
 import type { LoggerService } from '../service/index.ts';
-import { type Session, undecided } from './sasl.ts';
+import { OPEN_APIS, type Session, undecided } from './sasl.ts';
 import type { ApiName } from './wire/schema.ts';
 
 /** Other APIs need the role read, and are audited only if they are refused. */
@@ -52,7 +52,8 @@ export function prepareAccess(
   service: LoggerService,
 ): Promise<void> | null {
   const { identity } = session;
-  if (identity?.prepare === undefined) return null;
+  // A renewal must not depend on the token that it replaces.
+  if (identity?.prepare === undefined || OPEN_APIS.includes(api)) return null;
   const topics = topicsIn(request, service);
   const review = () => identity.prepare?.(MEANINGS[api]?.[0] ?? ['read'], topics) ?? undefined;
   // The list of all topics waits for those that this logger does not have yet. Its handler reports a failure of that.

@@ -134,7 +134,9 @@ export class Connection {
   }
 
   closeIfOverdue(timeouts: ConnectionTimeouts): void {
-    if (this.#options.session.isRevoked) this.close('unauthenticated', 'its token was removed');
+    const { isRevoked, hasExpired } = this.#options.session;
+    // Java's client renews a token only when it has a request to send.
+    if (isRevoked) this.close(hasExpired ? 'idle' : 'unauthenticated', 'its token was removed');
     const nowMs = performance.now();
     if (this.#sendingSinceMs !== null && nowMs - this.#sendingSinceMs > timeouts['slow-reader'])
       this.close('slow-reader', `a response was not taken within ${timeouts['slow-reader']} ms`);
@@ -308,8 +310,7 @@ export class Connection {
     if (this.#socket.writableNeedDrain) this.#sendingSinceMs ??= performance.now();
     else this.#responder.release();
     if (this.#answers.length === 0 && this.#isEnding) this.close('shutdown', 'the logger stops');
-    else if (this.#options.session.isRefused)
-      this.close('unauthenticated', 'its password is not a valid token');
+    else if (this.#options.session.isRefused) this.close('unauthenticated', 'its token is not valid');
     else this.#advance();
   }
 }

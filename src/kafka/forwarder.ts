@@ -92,7 +92,7 @@ export class KafkaForwarder {
 
   async *#rewriting(chunks: AsyncIterable<Buffer>, unanswered: Unanswered): AsyncGenerator<Buffer> {
     for await (const frame of framesIn(chunks)) {
-      const correlationId = frame.readInt32BE(0);
+      const correlationId = frame.length === 0 ? -1 : frame.readInt32BE(0);
       const request = unanswered.get(correlationId);
       unanswered.delete(correlationId);
       const response = request && decodeResponse(request.api, request.version, frame).response;
@@ -140,7 +140,9 @@ async function* noting(chunks: AsyncIterable<Buffer>, unanswered: Unanswered): A
 async function* framesIn(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const frames = new FrameReader();
   for await (const chunk of chunks) {
-    frames.push(chunk);
+    // After version 0 of SaslHandshake, the answer to a login is an empty frame. It comes alone, and FrameReader would refuse it.
+    if (!frames.isWithinFrame && chunk.length === 4 && chunk.readInt32BE(0) === 0) yield Buffer.alloc(0);
+    else frames.push(chunk);
     for (let head = frames.head(); head !== null; head = frames.head()) {
       if (head.sizeBytes > FRAME_MAX_BYTES) throw new MalformedMessage(`a frame of ${head.sizeBytes} bytes`);
       const frame = frames.take();

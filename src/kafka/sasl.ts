@@ -1,5 +1,5 @@
-// Authenticates connections. Clients log in with SASL/PLAIN: any user name, and as password a bearer token of
-// the HTTP API, with the same permissions.
+// Authenticates connections. Clients log in with a bearer token of the HTTP API, and get the same permissions. With OAUTHBEARER they
+// learn when it expires, and log in again on the same connection with the next one (KIP-368). Only the token's reviews end its access.
 import { setTimeout as delay } from 'node:timers/promises';
 import { LoggerError } from '../errors.ts';
 import {
@@ -11,14 +11,16 @@ import {
   Permissions,
   ROLES,
 } from '../security/index.ts';
+import { expiryMsOf, MECHANISMS, type Mechanism, tokenIn } from './credentials.ts';
 import { KAFKA_ERRORS, Refusal } from './errors.ts';
 import type { ApiName, RequestOf, ResponseOf } from './wire/schema.ts';
 
-const MECHANISM = 'PLAIN';
+/** Kubernetes accepts a token for a minute after its expiry, and 0 would mean no end. Java's client fails on a lifetime of centuries. */
+const LIFETIME_MS = { min: 1_000, max: 24 * 60 * 60_000 };
 /** Clients try a wrong password again at once: librdkafka did so 18 times a second, each time with a new TLS handshake. */
 const FAILURE_DELAY_MS = 1_000;
 /** The APIs that a client can use before it has logged in. */
-const OPEN_APIS: readonly ApiName[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'];
+export const OPEN_APIS: readonly ApiName[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'];
 
 export class Session {
   /** Null if no tokens are required. They may change while the connection is open. */
@@ -26,6 +28,9 @@ export class Session {
   readonly #address: string;
   readonly #audit: Audit | undefined;
   #identity: Identity | null = null;
+  #mechanism: Mechanism = 'PLAIN';
+  /** Of the token, if the client can renew it. */
+  #expiryMs: number | null = null;
   /** After a failed login: the connection is closed once the client has its answer. */
   isRefused = false;
   /** After version 0 of the handshake, the next frame is the bare message of the mechanism, and no request. */
@@ -52,6 +57,10 @@ export class Session {
     return this.#identity !== null && !this.isOpen;
   }
 
+  get hasExpired(): boolean {
+    return this.#expiryMs !== null && this.#expiryMs <= Date.now();
+  }
+
   mayCall(name: ApiName): boolean {
     return this.isOpen || OPEN_APIS.includes(name);
   }
@@ -61,35 +70,46 @@ export class Session {
   }
 
   handshake({ mechanism }: RequestOf<'SaslHandshake'>, version: number): ResponseOf<'SaslHandshake'> {
-    const isKnown = mechanism === MECHANISM;
-    this.awaitsBareLogin = isKnown && version === 0;
+    const known = MECHANISMS.find((one) => one === mechanism);
+    this.#mechanism = known ?? this.#mechanism;
+    this.awaitsBareLogin = known !== undefined && version === 0;
     return {
-      errorCode: isKnown ? KAFKA_ERRORS.NONE : KAFKA_ERRORS.UNSUPPORTED_SASL_MECHANISM,
-      mechanisms: [MECHANISM],
+      errorCode: known ? KAFKA_ERRORS.NONE : KAFKA_ERRORS.UNSUPPORTED_SASL_MECHANISM,
+      mechanisms: [...MECHANISMS],
     };
   }
 
+  /** A failure skips the challenge of RFC 7628, 3.2.2: the response has a field for the reason, and kafkajs takes a challenge for success. */
   async authenticate({ authBytes }: RequestOf<'SaslAuthenticate'>): Promise<ResponseOf<'SaslAuthenticate'>> {
     this.awaitsBareLogin = false;
-    if (this.#authorities !== null) await this.#logIn(this.#authorities, passwordIn(authBytes) ?? '');
-    if (this.isOpen) return { errorCode: KAFKA_ERRORS.NONE, errorMessage: null, authBytes: Buffer.alloc(0) };
+    const isRenewal = this.#identity !== null;
+    if (this.#authorities !== null)
+      await this.#logIn(this.#authorities, tokenIn(this.#mechanism, authBytes) ?? '');
+    const response = { errorMessage: null, authBytes: Buffer.alloc(0) };
+    if (this.isOpen)
+      return { ...response, errorCode: KAFKA_ERRORS.NONE, sessionLifetimeMs: this.#lifetimeMs };
     this.isRefused = true;
     await delay(FAILURE_DELAY_MS);
-    return {
-      errorCode: KAFKA_ERRORS.SASL_AUTHENTICATION_FAILED,
-      errorMessage: 'The password is not a valid token of this cluster',
-      authBytes: Buffer.alloc(0),
-    };
+    const secret = this.#mechanism === 'PLAIN' ? 'password' : 'bearer token';
+    const errorMessage = `The ${secret} is not a valid token of ${isRenewal ? "this connection's user" : 'this cluster'}`;
+    return { ...response, errorCode: KAFKA_ERRORS.SASL_AUTHENTICATION_FAILED, errorMessage };
   }
 
-  async #logIn(authorities: Authorities, password: string): Promise<void> {
-    const found = identify(authorities, password, this.#address);
+  get #lifetimeMs(): number {
+    if (this.#expiryMs === null) return 0;
+    return Math.round(Math.min(Math.max(this.#expiryMs - Date.now(), LIFETIME_MS.min), LIFETIME_MS.max));
+  }
+
+  async #logIn(authorities: Authorities, token: string): Promise<void> {
+    const found = identify(authorities, token, this.#address);
     const identity = found instanceof LoggerError ? null : found;
     // `current` reports a failure too.
     await inOrder(this, identity?.prepare?.(ROLES, []) ?? null)?.catch(() => {});
     const result = identity?.current() ?? found;
-    const outcome = result instanceof LoggerError ? result.code : 'ok';
+    const isOtherUser = this.#identity !== null && this.#identity.name !== identity?.name;
+    const outcome = result instanceof LoggerError ? result.code : isOtherUser ? 'unauthorized' : 'ok';
     this.#identity = outcome === 'ok' ? identity : null;
+    this.#expiryMs = this.#mechanism === 'OAUTHBEARER' ? expiryMsOf(token) : null;
     const kind = outcome === 'ok' ? 'login' : 'refusal';
     this.#audit?.record({
       kind,
@@ -111,12 +131,3 @@ export class Session {
 /** Clients give up after an error of authentication or authorization, but connect again after a closed connection. */
 export const undecided = (): Refusal =>
   new Refusal('refused', 'the API server of Kubernetes has not decided about its access');
-
-/**
- * RFC 4616: an identity to act for, a user name and the password, separated by NUL. Null if the message has
- * another format.
- */
-function passwordIn(message: Buffer): string | null {
-  const parts = message.toString('utf8').split('\0');
-  return parts.length === 3 ? (parts[2] ?? null) : null;
-}

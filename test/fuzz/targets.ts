@@ -16,6 +16,7 @@ import { columns, merged } from './targets/merged.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
 import { proxy } from './targets/proxy.ts';
+import { sasl } from './targets/sasl.ts';
 import { fields, search } from './targets/search.ts';
 import { settings } from './targets/settings.ts';
 import { subscriptions } from './targets/subscriptions.ts';
@@ -39,6 +40,7 @@ export const TARGETS: readonly AnyTarget[] = [
   settings,
   proxy,
   kafka,
+  sasl,
   subscriptions,
   peers,
   beats,

@@ -81,6 +81,12 @@ export const ACCESS_MUTANTS = mutantsOf({
     'false',
     unit('search/many-topics'),
   ],
+  'a Kafka connection changes its user': [
+    'src/kafka/sasl.ts',
+    'this.#identity.name !== identity?.name',
+    'false',
+    unit('kafka/renewal'),
+  ],
   'a proxy names a group of the system': [IDENTIFY, '!group.startsWith(RESERVED)', 'true', reviews],
   "dlog sends the kubeconfig's token to any pod with a logger's labels": [
     'src/cli/kube/login.ts',

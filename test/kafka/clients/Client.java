@@ -1,4 +1,5 @@
 // Kafka's own client in Java. README.md describes the arguments and the output.
+import java.io.FileReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
@@ -15,6 +16,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 public class Client {
   public static void main(String[] args) throws Exception {
     var settings = new Properties();
+    if (System.getenv("SETTINGS") != null) settings.load(new FileReader(System.getenv("SETTINGS")));
     settings.put("bootstrap.servers", args[1]);
     if (args[0].equals("produce")) produce(settings, args);
     else if (args[0].equals("group")) group(settings, args);

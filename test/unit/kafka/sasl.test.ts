@@ -25,7 +25,7 @@ describe('SASL/PLAIN', () => {
     const { port } = await kafkaServer(t, { tokens: () => tokens });
     const client = await KafkaClient.connect(port);
     const { errorCode, mechanisms } = await client.ask('SaslHandshake', 1, { mechanism: 'PLAIN' });
-    assert.deepEqual([errorCode, mechanisms], [0, ['PLAIN']]);
+    assert.deepEqual([errorCode, mechanisms], [0, ['PLAIN', 'OAUTHBEARER']]);
     assert.equal((await login(client, READER)).errorCode, 0);
     assert.equal((await client.ask('Metadata', 12, allTopics)).topics.length, 1);
   });
@@ -55,11 +55,11 @@ describe('SASL/PLAIN', () => {
     assert.deepEqual([client.hasMore, closed], [false, ['unauthenticated']]);
   });
 
-  test('other mechanisms are refused, with the one that there is', async (t) => {
+  test('other mechanisms are refused, with those that there are', async (t) => {
     const { port } = await kafkaServer(t, { tokens: () => tokens });
     const client = await KafkaClient.connect(port);
     const answer = await client.ask('SaslHandshake', 1, { mechanism: 'SCRAM-SHA-256' });
-    assert.deepEqual(answer, { errorCode: 33, mechanisms: ['PLAIN'] });
+    assert.deepEqual(answer, { errorCode: 33, mechanisms: ['PLAIN', 'OAUTHBEARER'] });
   });
 
   test('after a wrong password the client is told so late, and the connection is closed', async (t) => {
