@@ -119,7 +119,7 @@ secrets:
 api:
   # Accept Kubernetes' tokens, with the rights that RBAC gives them: `get pods/log` in a namespace opens the topic pods.NAMESPACE. Needs secrets.generate or api.tokens.
   kubernetesAccess: false
-  # Log a line for each search, refusal and change.
+  # Log each search, refusal and change, and store that in the topic __audit.
   audit: false
   tls:
     # Existing Secret of the type kubernetes.io/tls with ca.crt, as cert-manager makes it: turns on HTTPS for the API. docs/how-to/secure.md lists the names for the certificate. Empty: HTTP.

@@ -9,6 +9,11 @@ export const PODS_TOPIC = 'pods';
 export const POD_TOPICS: readonly string[] = [PODS_TOPIC, `${PODS_TOPIC}.*`];
 export const isPodTopic = (name: string): boolean => name === PODS_TOPIC || name.startsWith(`${PODS_TOPIC}.`);
 
+/** Loggers store the audit here, if it is declared with `managed.by=logger`. Otherwise it is an ordinary name. */
+export const AUDIT_TOPIC = '__audit';
+/** Each has the topic's `retention.bytes`, so the entries of one cannot push out those of another. */
+export const AUDIT_PARTITIONS = ['changes', 'uses', 'refusals', 'strangers'] as const;
+
 /** A user or ServiceAccount, in the fields of a SubjectAccessReview. */
 export interface Subject {
   readonly user: string;

@@ -142,6 +142,7 @@ const STANDS_FOR: Partial<Record<ErrorCode, KafkaError>> = {
   'unknown-partition': 'UNKNOWN_TOPIC_OR_PARTITION',
   'invalid-partitions': 'INVALID_PARTITIONS',
   'invalid-setting': 'INVALID_CONFIG',
+  forbidden: 'TOPIC_AUTHORIZATION_FAILED',
   'default-topic': 'POLICY_VIOLATION',
   'too-many-topics': 'POLICY_VIOLATION',
   // Clients repeat the request, and the upgrade of the loggers ends.

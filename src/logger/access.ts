@@ -7,7 +7,7 @@ import { connectReviewer } from '../kubernetes/index.ts';
 import { isLoopback } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
-import { Audit, followSetting, Reviews, readTokens, Tokens } from '../security/index.ts';
+import { followSetting, Reviews, readTokens, Tokens } from '../security/index.ts';
 import type { Service } from '../service/index.ts';
 import type { LoggerContext } from './cluster.ts';
 import { kubernetesHooks } from './metrics/metrics.ts';
@@ -26,10 +26,6 @@ export async function accessOf(
     metricsNeedToken: metricsNeedToken || kubernetesAccess,
   };
 }
-
-/** DLOG_LOG_LEVEL does not silence it. */
-export const auditOf = ({ config, out }: LoggerContext): Audit =>
-  new Audit(out.child({}, { level: 'info' }), config.audit, realClock.now);
 
 async function tokensOf({ config, out }: LoggerContext, stack: AsyncDisposableStack): Promise<() => Tokens> {
   const none = new Tokens([]);

@@ -6,7 +6,7 @@ import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/inde
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
-import { isPodTopic } from '../contract/rbac.ts';
+import { AUDIT_TOPIC, isPodTopic } from '../contract/rbac.ts';
 import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
@@ -30,9 +30,10 @@ import type { Searches } from '../search/index.ts';
 import type { Audit } from '../security/index.ts';
 import { Operator, randomTopicId, Service } from '../service/index.ts';
 import { VERSION } from '../version.ts';
-import { accessOf, auditOf, openingsOf } from './access.ts';
+import { accessOf, openingsOf } from './access.ts';
 import { type Agreements, agree } from './agreements/index.ts';
 import { keepSettingsOf } from './agreements/member-settings.ts';
+import { auditOf, auditTopicIn } from './audit.ts';
 import { Backups } from './backups.ts';
 import { connectBucket, keepBucket } from './bucket.ts';
 import { type Cluster, contextOf, type Die, joinCluster, type LoggerContext } from './cluster.ts';
@@ -271,7 +272,9 @@ function serviceOf(
       out,
       stdout,
       linesPerSecond: config.printRate,
-      ...(config.kubernetesAccess && { hides: (topic) => isPodTopic(topic ?? defaultTopic.name) }),
+      hides: (topic = defaultTopic.name) =>
+        (config.kubernetesAccess && isPodTopic(topic)) ||
+        (topic === AUDIT_TOPIC && auditTopicIn(opened.log) !== undefined),
       recordBytes: config.recordLimitBytes,
       now: realClock.now,
       after: realClock.after,
@@ -330,7 +333,7 @@ async function serve(
   const { config, out, opened, metrics, material } = context;
   const { election, transport, replicated } = cluster;
   const access = await accessOf(context, service, stack);
-  const audit = auditOf(context);
+  const audit = auditOf(context, cluster, storage.appends, stack);
   const searches = startSearches(
     { dataDir: config.dataDir, log: opened.log, service, transport, instruments, out },
     stack,

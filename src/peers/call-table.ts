@@ -33,6 +33,8 @@ export interface CallTypes {
   'await-commit': { request: { readonly commit: LogOffset }; reply: boolean };
   /** A follower keeps the group of an event stream from expiring. */
   'renew-group': { request: { readonly group: string }; reply: Empty };
+  /** A follower passes on entries of the audit. The reply says why the leader has not stored them; null if it has. */
+  audit: { request: { readonly partition: number; readonly lines: readonly string[] }; reply: string | null };
   /** The ids of the topics that get lines, which every logger indexes. */
   'lines-topics': { request: { readonly ids: readonly string[] }; reply: Empty };
   /** A stopping logger asks whether the bucket has the log below this offset. Null if no backup can be expected. */
@@ -72,6 +74,7 @@ export const CALL_SHAPES: Readonly<Record<CallKind, { readonly request: Check; r
   },
   'await-commit': { request: object({ commit: whole }), reply: flag },
   'renew-group': { request: object({ group: text }), reply: anyObject },
+  audit: { request: object({ partition: whole, lines: list(string) }), reply: nullable(string) },
   'lines-topics': { request: object({ ids: list(text) }), reply: anyObject },
   'last-backup': { request: object({ below: whole }), reply: nullable(flag) },
   'read-copy': {

@@ -1,4 +1,5 @@
 // The audit lines: who did what to which topics, and with which outcome. They go to the logger's own output, and never contain a token.
+import { AUDIT_TOPIC } from '../contract/rbac.ts';
 import type { Identity } from './permissions.ts';
 
 /** A `deletion` is a change that can delete records. A `use` reads or writes records by offset, which clients do all the time. */
@@ -13,6 +14,8 @@ export interface AuditEntry {
   readonly topics: readonly string[];
   /** The query, or what is changed. */
   readonly detail?: string | undefined;
+  /** The parameters of an HTTP request that say what it reads. */
+  readonly asked?: URLSearchParams;
   /** `ok`, or the code of the error. */
   readonly outcome: string;
 }
@@ -23,11 +26,16 @@ const DETAIL_CHARS_MAX = 4096;
 /** Anybody can cause refusals. The next line counts those that were left out. */
 export const REFUSALS_PER_SECOND = 100;
 /** The same use by the same client is logged once in this time. */
-const USE_PERIOD_MS = 10 * 60_000;
+export const USE_PERIOD_MS = 10 * 60_000;
 const USES_MAX = 4096;
 
 interface AuditLog {
   info(fields: object, text: string): void;
+}
+
+export interface AuditStore {
+  /** `line` has the fields to store, or is null if the entry is only counted. Returns false if the log has no topic for the audit. */
+  add(entry: AuditEntry, line: object | null): boolean;
 }
 
 export class Audit {
@@ -35,25 +43,29 @@ export class Audit {
   readonly isOn: boolean;
   readonly #log: AuditLog;
   readonly #now: () => number;
+  readonly #store: AuditStore | undefined;
   readonly #uses = new Set<string>();
   #usesSinceMs = 0;
   /** Those without a user are counted apart, so that strangers cannot hide the refusals of users. */
   readonly #refusals = { known: { second: 0, count: 0 }, unknown: { second: 0, count: 0 } };
   #refusalsLeftOut = 0;
 
-  constructor(log: AuditLog, isOn: boolean, now: () => number) {
+  constructor(log: AuditLog, isOn: boolean, now: () => number, store?: AuditStore) {
     this.isOn = isOn;
     this.#log = log;
     this.#now = now;
+    this.#store = store;
   }
 
-  record({ kind, identity, address, action, topics: all, detail, outcome }: AuditEntry): void {
+  record(entry: AuditEntry): void {
+    const { kind, identity, address, action, topics: all, detail, outcome } = entry;
     if (!this.isOn && kind !== 'deletion') return;
     const user = identity?.name ?? null;
     const isNew = (topic: string): boolean =>
       this.#isNewUse(`${user} ${address} ${action} ${outcome} ${topic.slice(0, NAME_CHARS_MAX)}`);
     const topics = kind === 'use' ? all.filter(isNew) : all;
-    if ((kind === 'use' && topics.length === 0) || (kind === 'refusal' && !this.#admitsRefusal(user))) return;
+    if (kind === 'use' && topics.length === 0) return;
+    if (kind === 'refusal' && !this.#admitsRefusal(user)) return void this.#store?.add(entry, null);
     const fields = {
       event: 'audit',
       kind,
@@ -65,10 +77,12 @@ export class Audit {
       moreTopics: topics.length > TOPICS_MAX ? topics.length - TOPICS_MAX : undefined,
       detail: detail?.slice(0, DETAIL_CHARS_MAX),
       outcome,
-      refusalsLeftOut: this.#refusalsLeftOut || undefined,
     };
+    const msg = `${action} by ${user ?? address}: ${outcome}`;
+    // The chart's collector leaves out the lines that have this field.
+    const storedIn = this.#store?.add(entry, { ...fields, msg }) ? AUDIT_TOPIC : undefined;
+    this.#log.info({ ...fields, refusalsLeftOut: this.#refusalsLeftOut || undefined, storedIn }, msg);
     this.#refusalsLeftOut = 0;
-    this.#log.info(fields, `${action} by ${user ?? address}: ${outcome}`);
   }
 
   #isNewUse(key: string): boolean {

@@ -1,5 +1,6 @@
 // Who a client is, what it may do, and the audit of that; certificates and secrets in files, which may change while a program runs.
 export { Audit, type AuditEntry, type AuditKind } from './audit.ts';
+export { AuditTrail } from './audit-trail.ts';
 export { type Certificate, readAuthorities, readCertificate } from './certificates.ts';
 export {
   type ConsulTrust,

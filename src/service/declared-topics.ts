@@ -2,6 +2,7 @@
 // since to take either away could delete records.
 //
 // A pattern (patterns.ts) also has the topics that it generated deleted if too many are empty, unless they are declared by name.
+import { AUDIT_PARTITIONS } from '../contract/rbac.ts';
 import { LoggerError, messageOf } from '../errors.ts';
 import { isObject } from '../lib/shapes.ts';
 import { withoutUnit } from '../lib/units.ts';
@@ -104,8 +105,10 @@ async function apply(
   onChange: OnChange,
 ): Promise<void> {
   const topic = service.topics.find({ name });
+  const source = { pattern, isDeclared: pattern === undefined };
   if (topic === undefined) {
-    await service.topics.create(name, { partitions: partitions ?? 1, settings, pattern });
+    const usual = settings['managed.by'] === 'logger' ? AUDIT_PARTITIONS.length : 1;
+    await service.topics.create(name, { partitions: partitions ?? usual, settings, ...source });
     return onChange(name, `Created the declared topic ${name}, which was missing`);
   }
   const { given } = topic.settings;
@@ -113,7 +116,7 @@ async function apply(
     ([key, value]) => (given[key] ?? null) !== value,
   );
   if (changes.length > 0) {
-    await service.topics.configure(name, Object.fromEntries(changes), { pattern });
+    await service.topics.configure(name, Object.fromEntries(changes), source);
     onChange(
       name,
       `Gave the topic ${name} its declared ${changes.map(([key, value]) => `${key}=${value}`).join(', ')}`,

@@ -1,5 +1,6 @@
-// Who decides about a topic: a pattern, or a user. The setting `managed.by` records it, because a name proves nothing. A setting needs
-// no format level: loggers of 0.5.0 keep it unread.
+// Who decides about a topic: a pattern, a user, or the loggers. The setting `managed.by` records it, because a name proves nothing. A
+// setting needs no format level: loggers of 0.5.0 keep it unread.
+import { LoggerError } from '../errors.ts';
 import {
   ALLOWANCES,
   type SettingChanges,
@@ -24,6 +25,12 @@ const OURS = [
   'pattern.retention.ms',
   ALLOWANCES,
 ];
+
+/** Call it before any append, deletion or change that a client asks for. No right allows those in the audit's topic. */
+export function refuseIfAudit({ name, settings }: Pick<ServedTopic, 'name' | 'settings'>): void {
+  if (settings.isAudit)
+    throw new LoggerError('forbidden', `only loggers write ${name}, and only its declaration changes it`);
+}
 
 /**
  * False for a user's topic that only has the name: its readers and its retention were not chosen for these lines. Without a pattern,

@@ -18,6 +18,7 @@ import {
 } from '../log/index.ts';
 import type { Appends } from './appends.ts';
 import { caughtUp, reachedOrRuledOut } from './certainty.ts';
+import { refuseIfAudit } from './ownership.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 import { TimeSearch } from './time-search.ts';
 import type {
@@ -159,6 +160,7 @@ export class PartitionAccess implements PartitionLog {
 
   async deleteBelow(offset: TopicOffset): Promise<TopicOffset> {
     const { replicated, appends } = this.#parts;
+    refuseIfAudit(this);
     // A new leader may not know the commit yet, and a replaced one never will.
     if (offset > this.offsets.commit) await replicated.confirmLeadership();
     await this.requireReached(offset);
@@ -170,11 +172,13 @@ export class PartitionAccess implements PartitionLog {
   }
 
   appendBatch(batch: OfferedBatch): Promise<AppendResult> {
+    refuseIfAudit(this);
     this.#requireNotReplaced();
     return this.#parts.appends.appendBatch(batch, this.#place.number, this.settings);
   }
 
   address(batch: OfferedBatch): AddressedBatch {
+    refuseIfAudit(this);
     this.#requireNotReplaced();
     return { batch, number: this.#place.number, settings: this.settings };
   }

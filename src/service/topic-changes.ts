@@ -1,6 +1,7 @@
 // Creates, extends, configures and deletes topics. A change is a command in the log (src/log/tables/topic-table.ts), so it is made by
 // the leader, and holds once it is committed. A command does nothing if another one took its name or a number first, and a
 // truncation may remove it: only the committed topics show the result.
+import { AUDIT_TOPIC } from '../contract/rbac.ts';
 import { LoggerError } from '../errors.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import {
@@ -18,7 +19,7 @@ import {
   type Topic,
   withChanges,
 } from '../log/index.ts';
-import { withOwner } from './ownership.ts';
+import { refuseIfAudit, withOwner } from './ownership.ts';
 import type { TopicParts } from './partition-access.ts';
 import type { CommittedTopics } from './topics.ts';
 import type { ByPattern, CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
@@ -100,17 +101,18 @@ async function requireLinePattern(pattern: string): Promise<void> {
     });
 }
 
+const settingRefusal = (name: string, setting: string, reason: string): LoggerError =>
+  new LoggerError('invalid-setting', `${name} cannot have this ${setting}: ${reason}`, {
+    extra: { setting },
+  });
+
 /** A budget deletes records, so the right to configure one topic must not be enough to take a share from unrelated ones. */
 function requireOwnBudget(name: string, changes: SettingChanges, isDefault: boolean): void {
-  const refusal = (setting: string, reason: string): LoggerError =>
-    new LoggerError('invalid-setting', `${name} cannot have this ${setting}: ${reason}`, {
-      extra: { setting },
-    });
   const setting = ['budget.bytes', 'budget.topic'].find((one) => changes[one]);
-  if (isDefault && setting) throw refusal(setting, 'it is the default topic');
+  if (isDefault && setting) throw settingRefusal(name, setting, 'it is the default topic');
   const parent = changes['budget.topic'];
   if (parent && !name.startsWith(`${parent}.`))
-    throw refusal('budget.topic', `its name does not begin with "${parent}."`);
+    throw settingRefusal(name, 'budget.topic', `its name does not begin with "${parent}."`);
 }
 
 export class TopicChanges {
@@ -198,6 +200,7 @@ export class TopicChanges {
     const { log, topics, appends, waiters, replicated } = this.#parts;
     requirePartitions(total);
     const topic = await this.#existing(name);
+    refuseIfAudit(topic);
     if (topic === topics.default && total > 1)
       throw new LoggerError('invalid-partitions', `${name} is the default topic, which has one partition`);
     const id = topic.topicId;
@@ -230,12 +233,14 @@ export class TopicChanges {
   async configure(
     name: string,
     changes: SettingChanges,
-    { replace = false, validateOnly, pattern }: Validation & ByPattern & { readonly replace?: boolean },
+    options: Validation & ByPattern & { readonly replace?: boolean },
   ): Promise<void> {
+    const { replace = false, validateOnly, pattern, isDeclared } = options;
     const { log, topics, appends, replicated } = this.#parts;
     const checked = this.#checked(name, changes, { pattern });
     if (checked['search.pattern']) await requireLinePattern(checked['search.pattern']);
     const topic = await this.#existing(name);
+    if (!isDeclared) refuseIfAudit(topic);
     // The end of the log decides: a user's change may be on its way.
     const former = log.tables.atEnd.withId(topic.topicId)?.settings ?? topic.settings;
     if (pattern === 'member' && !former.isGenerated) return;
@@ -258,6 +263,7 @@ export class TopicChanges {
   async delete(name: string): Promise<void> {
     const { log, appends, topics, formatObstacle } = this.#parts;
     const topic = topics.find({ name }) ?? (await this.#existing(name));
+    refuseIfAudit(topic);
     if (topic === topics.default)
       throw new LoggerError('default-topic', `${name} is the default topic, which cannot be deleted`);
     // Only packs free its space. They raise the format level, so a log begins them only if that gains something.
@@ -275,13 +281,23 @@ export class TopicChanges {
     return topics.named(name);
   }
 
-  #checked(name: string, changes: SettingChanges, { pattern }: ByPattern): SettingChanges {
+  #checked(name: string, changes: SettingChanges, { pattern, isDeclared }: ByPattern): SettingChanges {
     if (Object.keys(changes).length === 0) return changes;
     const checked = checkSettings(changes, this.#parts.settingBounds());
     requireOwnBudget(name, checked, name === this.#parts.topics.default.name);
+    if (checked['managed.by'] === 'logger') this.#requireAuditCreation(name, isDeclared);
     // A pattern's keys would get no topics without its budget.
     if (pattern !== 'parent') this.#requireRoomForBudget(name, checked);
     return checked;
+  }
+
+  /** `isDeclared` is true only for a creation. A topic that clients could write must never pass for the audit. */
+  #requireAuditCreation(name: string, isDeclared = false): void {
+    const reason = `it is for the declaration of ${AUDIT_TOPIC}, while no user's topic has that name`;
+    if (name !== AUDIT_TOPIC || !isDeclared) throw settingRefusal(name, 'managed.by', reason);
+    // Members that read this level protect the topic. The level itself does not rise.
+    const obstacle = this.#parts.formatObstacle(FORMAT.namespaces);
+    if (obstacle !== null) throw new LoggerError('topics-unsupported', obstacle);
   }
 
   /** A budget must not grow at the cost of others. The only one is cut to the room, which harms nobody else. */
@@ -293,9 +309,6 @@ export class TopicChanges {
     const others = atEnd.list().filter((one) => one.name !== name && one.settings.budgetBytes !== null);
     const settings = settingsOf({ 'budget.bytes': wanted }, 'LogAppendTime');
     const problem = others.length > 0 ? this.#parts.budgetProblem([{ name, settings }, ...others]) : null;
-    if (problem !== null)
-      throw new LoggerError('invalid-setting', `${name} cannot have this budget.bytes: ${problem}`, {
-        extra: { setting: 'budget.bytes' },
-      });
+    if (problem !== null) throw settingRefusal(name, 'budget.bytes', problem);
   }
 }

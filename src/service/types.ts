@@ -136,6 +136,8 @@ export interface Validation {
 export interface ByPattern {
   /** Set if a declared pattern asks for the change: of the topic with its budget, or of one that it generated. */
   readonly pattern?: 'parent' | 'member' | undefined;
+  /** Set if a declaration of this very topic asks for the change. */
+  readonly isDeclared?: boolean;
 }
 
 export interface NewTopic extends Validation, ByPattern {

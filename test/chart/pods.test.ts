@@ -133,3 +133,23 @@ test('values that cannot work are refused', async () => {
   await assert.rejects(masking('a*'), /matches the empty text/);
   await assert.rejects(rendered({ secrets: { generate: false } }), /needs secrets\.generate or/);
 });
+
+test('the audit has a topic beside the budget, unless that would raise the format level or the name is taken', async () => {
+  const settingsIn = (objects) =>
+    JSON.parse(get(objects, 'ConfigMap', `${NAME}-topics`).data['topics.json']).find(
+      ({ name }) => name === '__audit',
+    )?.settings;
+  const usual = { 'managed.by': 'logger', 'retention.ms': '90d', 'retention.bytes': '53687091' };
+  assert.deepEqual(settingsIn(await rendered()), usual);
+  const longer = [{ name: '__audit', settings: { 'retention.ms': '365d' } }];
+  assert.deepEqual(settingsIn(await rendered({ logger: { topics: longer, retentionBytes: '2GB' } })), {
+    ...usual,
+    'retention.ms': '365d',
+    'retention.bytes': '10000000',
+  });
+  const taken = { name: '__audit', settings: { 'managed.by': 'user' } };
+  assert.deepEqual(settingsIn(await rendered({ logger: { topics: [taken] } })), taken.settings);
+  const plain = (topics) => render({ values: { api: { audit: true }, logger: { topics } } });
+  assert.equal(settingsIn(await plain(['orders'])), undefined);
+  assert.deepEqual(settingsIn(await plain(['__audit'])), usual);
+});

@@ -3,6 +3,7 @@
 // the others.
 
 import { ACCESS_MUTANTS } from './access.ts';
+import { AUDIT_MUTANTS } from './audit.ts';
 import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
@@ -392,6 +393,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...SEVERAL_TOPICS_MUTANTS,
   ...WIRING_MUTANTS,
   ...ACCESS_MUTANTS,
+  ...AUDIT_MUTANTS,
   ...CLEANER_MUTANTS,
   ...MERGING_MUTANTS,
 };

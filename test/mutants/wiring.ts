@@ -39,7 +39,7 @@ export const WIRING_MUTANTS = mutantsOf({
   "Kafka's port does not ask Kubernetes": [START, 'reviews: access?.reviews,', '', logger],
   "Kafka's port writes no audit lines": [START, '      audit,\n      tls', '      tls', logger],
   'the log level silences audit lines': [
-    'src/logger/access.ts',
+    'src/logger/audit.ts',
     "out.child({}, { level: 'info' })",
     'out',
     logger,

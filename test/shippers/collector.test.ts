@@ -69,7 +69,7 @@ test('namespaces are included, excluded, or sent to a topic that may not exist y
   assert.deepEqual(await node.stored('pods', 1), ['team-a']);
 });
 
-test('a logger’s own lines are collected, but no record that it prints', async (t) => {
+test('a logger’s own lines are collected, but no record that it prints or audit line that it stores', async (t) => {
   const node = await setUp(t, consul().urls);
   const append = (path: string, body: string | Buffer) =>
     fetch(`${node.logger.api}/api/v1/${path}`, {
@@ -84,13 +84,21 @@ test('a logger’s own lines are collected, but no record that it prints', async
   await eventually('the rest is summarized', async () => lines.some((line) => line.includes('not-printed')));
   const own = lines.filter((line) => !/"msg":"Received |not-printed/.test(line));
   assert.ok(own.length > 0 && lines.length >= own.length + 4);
+  const auditLine = (more) =>
+    JSON.stringify({ level: 30, time: 1, id: 'a', event: 'audit', kind: 'search', ...more, msg: 'ok' });
+  const [storedAudit, onlyPrinted] = [{ storedIn: '__audit' }, { detail: ',"storedIn":"' }].map(auditLine);
   await node.write(
     'default_distributed-logger-0',
-    [...lines.flatMap((line) => written(line)), ...written('crash', 'stderr')],
+    [...[...lines, storedAudit, onlyPrinted].flatMap((line) => written(line)), ...written('crash', 'stderr')],
     'logger',
   );
-  await node.write('shop_web-0', written('another logger'), 'logger');
-  const expected = [...own, 'crash', 'another logger'];
+  // A pod of another namespace cannot hide a line by looking like a logger.
+  await node.write(
+    'shop_distributed-logger-0',
+    ['another logger', storedAudit].flatMap((line) => written(line)),
+    'logger',
+  );
+  const expected = [...own, onlyPrinted, 'crash', 'another logger', storedAudit];
   node.start();
   const stored = await eventually('the last lines are stored', async () => {
     const rows = await node.search('pods', 'k8s.container.name:logger');

@@ -1,5 +1,5 @@
 // The audit lines of the HTTP API. What a request is follows from its route's operation, so a new route is covered without any change here.
-// Successful appends have no line: the collector appends these lines too.
+// Successful appends have no line: there are too many.
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Audit, AuditKind } from '../../security/index.ts';
 import type { LoggerService } from '../../service/index.ts';
@@ -26,6 +26,8 @@ const PARAMETERS = [
   'empty',
   'offsets',
 ];
+/** These tell two reads with one query apart. */
+const RANGE = ['topic', 'since', 'until', 'start', 'end', 'offset', 'by', 'cursor'];
 
 /** What only a handler finds out. */
 interface Notes {
@@ -66,8 +68,8 @@ export function auditRequests(app: FastifyInstance, audit: Audit, service: Logge
       const kind = isUndecided || REFUSALS.includes(outcome) ? 'refusal' : usual;
       if (kind === null || outcome === 'redirected') return;
       const topics = noted.topics?.map(({ name }) => name) ?? targetOf(request, service).topics;
-      const [identity, detail] = [identityOf(request.raw.headers), detailOf(request, noted)];
-      audit.record({ kind, identity, address, action: operation.operationId, topics, detail, outcome });
+      const [identity, action] = [identityOf(request.raw.headers), operation.operationId];
+      audit.record({ kind, identity, address, action, topics, ...detailOf(request, noted), outcome });
     };
     if (usual !== null) notes.set(request, noted);
     const timer = usual === null ? undefined : setTimeout(record, OPEN_AFTER_MS, 'open');
@@ -86,11 +88,14 @@ function outcomeOf({ sample }: FastifyRequest, { raw }: FastifyReply): string {
   return raw.statusCode < 400 ? 'ok' : String(raw.statusCode);
 }
 
-function detailOf({ query, params }: FastifyRequest, { form, command }: Notes): string | undefined {
+function detailOf({ query, params }: FastifyRequest, { form, command }: Notes) {
   const given: Record<string, unknown> = { ...(query as object), ...(params as object) };
-  const words = PARAMETERS.flatMap((name) => {
-    const value = form?.has(name) ? form.getAll(name) : given[name];
-    return value === undefined ? [] : `${name}=${value}`;
-  });
-  return [...words, ...(command ? [command] : [])].join(' ') || undefined;
+  const pairsOf = (names: readonly string[]): [string, string][] =>
+    names.flatMap((name) => {
+      const value = form?.has(name) ? form.getAll(name) : given[name];
+      return value === undefined ? [] : [[name, String(value)]];
+    });
+  const words = pairsOf(PARAMETERS).map((pair) => pair.join('='));
+  const detail = [...words, ...(command ? [command] : [])].join(' ') || undefined;
+  return { detail, asked: new URLSearchParams(pairsOf([...PARAMETERS, ...RANGE])) };
 }

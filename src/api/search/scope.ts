@@ -115,7 +115,8 @@ function selectedBy(patterns: readonly string[], request: FastifyRequest, servic
   const isSelected = (name: string): boolean =>
     !named.includes(name) && prefixes.some((prefix) => name.startsWith(prefix));
   const selected = (prefixes.length > 0 ? service.topics.all : []).filter(
-    ({ name }) => isSelected(name) && permissions.onTopic(READ, name),
+    // Only its name selects the audit, or each search would find its own entry.
+    ({ name, settings }) => isSelected(name) && !settings.isAudit && permissions.onTopic(READ, name),
   );
   const topics = [...named.map((name) => namedTopic(name, request, service)), ...selected];
   noteForAudit(request, { topics });

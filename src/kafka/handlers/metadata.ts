@@ -114,10 +114,13 @@ export function brokersOf({ nodes, leader }: KafkaContext): readonly KafkaNode[]
 interface Found extends Pick<ServedTopic, 'topicId' | 'partitions'> {
   readonly errorCode: number;
   readonly name: string | null;
+  /** Clients leave such topics out of patterns and mirrors. */
+  readonly isInternal?: boolean;
 }
 
-const present = ({ name, topicId, partitions }: ServedTopic): Found => ({
+const present = ({ name, topicId, partitions, settings }: ServedTopic): Found => ({
   errorCode: KAFKA_ERRORS.NONE,
+  isInternal: settings.isAudit,
   name,
   topicId,
   partitions,

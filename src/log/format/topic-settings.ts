@@ -25,6 +25,8 @@ export interface TopicSettings {
   readonly budgetTopic: string | null;
   /** Whether the topic was made for a key, such as a namespace. Only then may a pattern change or delete it. */
   readonly isGenerated: boolean;
+  /** Whether it holds the audit. Only loggers append to it, and only its declaration changes it. */
+  readonly isAudit: boolean;
   /** `cleanup.policy` has `delete`. Otherwise the limits above do not apply. */
   readonly deletes: boolean;
   /** `cleanup.policy` has `compact`. */
@@ -185,7 +187,7 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     'search.pattern': honoured(PATTERN, ''),
     'search.timezone': honoured(TIME_ZONE, ''),
     // Nor do these, which only the leader's patterns read.
-    'managed.by': honoured(oneOf('user', 'pattern'), 'user'),
+    'managed.by': honoured(oneOf('user', 'pattern', 'logger'), 'user'),
     'pattern.retention.bytes': honoured(long(-1n), '-1'),
     'pattern.retention.ms': honoured(long(-1n), '-1'),
 
@@ -278,6 +280,7 @@ export function settingsOf(
     budgetBytes: numberOf('budget.bytes'),
     budgetTopic: given['budget.topic'] || null,
     isGenerated: isGenerated(given, defaultTimestampType),
+    isAudit: given['managed.by'] === 'logger',
     deletes: policies.includes('delete'),
     compacts: policies.includes('compact'),
     merges: compression === undefined ? otlpFormat === 'line' || null : CODECS.includes(compression),

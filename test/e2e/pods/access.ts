@@ -111,13 +111,21 @@ async function asCanI({ stack: { namespace: logs }, shop, noisy }: Installed): P
 async function withKubeconfigs({ stack: { namespace: logs }, shop, noisy }: Installed): Promise<void> {
   await using ends = new AsyncDisposableStack();
   const kube = ['--kube', '--namespace', logs.name];
-  // The administrator has a certificate, and finds the audit line of a refusal among the collected lines.
-  const query = `event:audit kind:refusal user:*team "pods.${noisy.name}"`;
-  await eventually('the refusal is found', async () => {
-    const { code, output, errors } = await runCli(['search', ...kube, query]);
-    assert.equal(code, 0, errors);
-    return output.includes('forbidden');
-  });
+  // The administrator has a certificate, and finds a refusal in the audit's topic.
+  const inAudit = (query: string, text: string): Promise<unknown> =>
+    eventually(`the audit has ${query}`, async () => {
+      const { code, output, errors } = await runCli([
+        'search',
+        ...kube,
+        '--topic',
+        '__audit',
+        '--json',
+        query,
+      ]);
+      assert.equal(code, 0, errors);
+      return output.includes(text);
+    });
+  await inAudit(`kind:refusal user:*team "pods.${noisy.name}"`, 'forbidden');
 
   await logs.kubectl([
     'create',
@@ -165,13 +173,14 @@ async function revoked({ stack: { namespace: logs }, shop }: Installed): Promise
   assert.match((await chunks).join(''), /event: problem\ndata: .*"forbidden"/);
 }
 
-async function cutOff({ stack: { namespace: logs } }: Installed): Promise<void> {
+async function cutOff({ stack: { namespace: logs }, shop }: Installed): Promise<void> {
   await using leader = await reachLeader(logs);
   const { items } = await logs.get<{ items: { data?: Record<string, string> }[] }>('secrets');
   const [collector = ''] = atob(
     items.flatMap(({ data }) => data?.['produce.chart-collector'] ?? [])[0] ?? '',
   ).split(/\s/);
-  const topic = `${leader.url}/api/v1/topics/pods.${logs.name}`;
+  // Its pod prints twice a second.
+  const topic = `${leader.url}/api/v1/topics/pods.${shop.name}`;
   const commit = async (): Promise<number> => JSON.parse((await send(topic, bearer(collector))).text).commit;
   const admin = bearer(await tokenOf(logs, `${NAME}-admin`));
   const lab = Lab.fromEnvironment() as Lab;
@@ -182,7 +191,6 @@ async function cutOff({ stack: { namespace: logs } }: Installed): Promise<void> 
   try {
     assertProblem(await send(topic, admin), 'access-unavailable');
     const before = await commit();
-    // Its audit line is a new line of a pod.
     assertProblem(await send(topic), 'unauthorized');
     await eventually('the collector appends', async () => (await commit()) > before);
   } finally {

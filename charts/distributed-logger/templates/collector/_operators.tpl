@@ -41,14 +41,15 @@ Takes (list $ isFirstLines): the receiver keeps either the first lines of each f
   expr: >-
     resource["k8s.container.name"] == "logger" &&
     body matches `^\{"level":30,"time":\d+,"id":"[^"]*",("event":"not-printed",|("topic":"[^"]*",)?("partition":\d+,)?"offset":\d+,"epoch":\d+,("base64":|"msg":"Received ))`
-# The same for the later parts of a long one. A logger writes only JSON to stdout.
+# The same for the later parts of a long one: a logger writes only JSON to stdout. It stores an audit line with `storedIn` itself.
 - id: drop-parts-of-printed-records
   type: filter
   expr: >-
     resource["k8s.container.name"] == "logger" &&
     resource["k8s.namespace.name"] == {{ $root.Release.Namespace | quote }} &&
     resource["k8s.pod.name"] matches "^{{ include "distributed-logger.fullname" $root }}-[0-9]+$" &&
-    attributes["log.iostream"] == "stdout" && !(body startsWith `{"level":`)
+    attributes["log.iostream"] == "stdout" &&
+    (!(body startsWith `{"level":`) || body matches `^\{"level":30,"time":\d+,"id":"[^"]*","event":"audit",.*,"storedIn":"`)
 {{- if $root.Values.collector.multiline }}
 {{ include "distributed-logger.collectorTraceOperators" . }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{/* The declared topics as JSON: the user's, and the collector's with their retention unless the user has set it. */}}
+{{/* The declared topics as JSON: the user's, and the collector's and the audit's with their retention unless the user has set it. */}}
 {{- define "distributed-logger.topics" -}}
 {{- $collected := dict -}}
 {{- if .Values.collector.enabled -}}
@@ -21,9 +21,11 @@ the pattern's limit is a default, which a larger one from before the pattern rep
 {{- $_ := set $collected .Values.collector.topic $main -}}
 {{- end -}}
 {{- end -}}
+{{- if .Values.api.audit }}{{ $_ := set $collected "__audit" (include "distributed-logger.auditTopicSettings" . | fromJson) }}{{ end -}}
 {{- $topics := list -}}
 {{- range .Values.logger.topics -}}
 {{- $topic := ternary . (dict "name" .) (kindIs "map" .) | deepCopy -}}
+{{- if and (eq $topic.name "__audit") (eq (dig "settings" "managed.by" "" $topic) "user") }}{{ $_ := unset $collected "__audit" }}{{ end -}}
 {{- if hasKey $collected $topic.name -}}
 {{- include "distributed-logger.addMissing" (list $topic (dict "settings" (get $collected $topic.name))) -}}
 {{- $_ := unset $collected $topic.name -}}
@@ -32,8 +34,23 @@ the pattern's limit is a default, which a larger one from before the pattern rep
 {{- $topics = append $topics . -}}
 {{- end -}}
 {{- end -}}
+{{- /* A retention needs format level 5, and an upgrade must not raise the level. So only a log that has it anyway gets the audit's topic unasked. */ -}}
+{{- $hasRetention := regexMatch `"(retention\.(ms|bytes)|budget\.bytes)":[^n]` (list $topics (omit $collected "__audit") | toJson) -}}
+{{- if not (or $hasRetention (ne (include "distributed-logger.bucketUrl" . | default "off") "off")) }}{{ $_ := unset $collected "__audit" }}{{ end -}}
 {{- range $name, $settings := $collected }}{{ $topics = append $topics (dict "name" $name "settings" $settings) }}{{ end -}}
 {{- toJson $topics -}}
+{{- end -}}
+
+{{/*
+As JSON. Its four partitions together get a fortieth of a volume, beside the collector's half. Without a bucket, they get at most a fiftieth
+of logger.retentionBytes: with the collector's two fifths, that stays below the warning about what topics keep.
+*/}}
+{{- define "distributed-logger.auditTopicSettings" -}}
+{{- $bytes := divf (include "distributed-logger.bytes" .Values.logger.persistence.size) 160 | int64 -}}
+{{- if include "distributed-logger.collectorTopicSettings" . | fromJson -}}
+{{- with include "distributed-logger.number" (list . "logger.retentionBytes") | int64 }}{{ $bytes = min $bytes (div . 200) }}{{ end -}}
+{{- end -}}
+{{- dict "managed.by" "logger" "retention.ms" "90d" "retention.bytes" (toString $bytes) | toJson -}}
 {{- end -}}
 
 {{- define "distributed-logger.defaultTopic" -}}

@@ -1,0 +1,120 @@
+// Only loggers write the audit's topic, and only its declaration changes it. Here every client has all rights.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorNameOf } from '../../../src/kafka/errors.ts';
+import { produceHandlers } from '../../../src/kafka/handlers/produce.ts';
+import { FORMAT } from '../../../src/log/index.ts';
+import { keepTopics } from '../../../src/service/index.ts';
+import { send, startApi } from '../../support/api.ts';
+import { collectedRequest } from '../../support/ingest.ts';
+import { alter, TOPIC_RESOURCE } from '../../support/kafka-admin.ts';
+import { batchOf } from '../../support/kafka-batches.ts';
+import { KafkaClient } from '../../support/kafka-client.ts';
+import { kafkaServer } from '../../support/kafka-server.ts';
+import { loneLogger } from '../../support/test-logger.ts';
+
+const DECLARED = { name: '__audit', settings: { 'managed.by': 'logger', 'retention.ms': '1000000' } };
+const JSON_BODY = { 'content-type': 'application/json' };
+
+const declare = ({ service }, ...topics) =>
+  keepTopics(
+    async () => topics,
+    service,
+    () => {},
+  );
+
+async function withAuditTopic(t) {
+  const logger = await loneLogger(t);
+  assert.deepEqual(await declare(logger, DECLARED), []);
+  return logger;
+}
+
+test('no route appends to it, trims, changes or deletes it', async (t) => {
+  const logger = await withAuditTopic(t);
+  const { url } = await startApi(t, { logger });
+  const topic = '/api/v1/topics/__audit';
+  const resource = { 'k8s.namespace.name': 'shop' };
+  const otlp = collectedRequest([{ resource, nanos: 1n, line: 'forged' }]);
+  const push = JSON.stringify({ streams: [{ stream: { app: 'web' }, values: [['1', 'forged']] }] });
+  const { end } = logger.log;
+  for (const [method, path, body, headers] of [
+    ['POST', `${topic}/log`, 'forged', { 'content-type': 'text/plain' }],
+    ['POST', `${topic}/lines`, 'forged'],
+    ['POST', '/v1/logs', otlp, { ...JSON_BODY, 'dlog-topic': '__audit' }],
+    ['POST', '/v1/logs', otlp, { ...JSON_BODY, 'dlog-topic': '__audit.{namespace}' }],
+    ['POST', '/loki/api/v1/push', push, { ...JSON_BODY, 'x-scope-orgid': '__audit' }],
+    ['DELETE', `${topic}/records?below=0`],
+    ['PATCH', topic, '{"settings":{"retention.ms":"1"}}', JSON_BODY],
+    ['PATCH', topic, '{"settings":{"managed.by":"user"}}', JSON_BODY],
+    ['PATCH', topic, '{"partitions":5}', JSON_BODY],
+    ['DELETE', topic],
+  ]) {
+    const { status, text } = await send(url + path, { method, body, headers });
+    assert.deepEqual([status, /only loggers write/.test(text)], [403, true], `${method} ${path}: ${text}`);
+  }
+  const partition = logger.service.topics.named('__audit').partition(0);
+  assert.throws(() => partition.address({ bytes: batchOf(['forged']), count: 1 }), { code: 'forbidden' });
+  assert.equal(logger.log.end, end);
+});
+
+test("nor does Kafka's port, which calls it internal", async (t) => {
+  const logger = await withAuditTopic(t);
+  const { port } = await kafkaServer(t, {
+    service: logger.service,
+    leader: () => ({ id: 'logger-0', epoch: 1 }),
+    handlers: produceHandlers,
+  });
+  const client = await KafkaClient.connect(port);
+  t.after(() => client.socket.destroy());
+  const { end } = logger.log;
+  const [name, timeoutMs] = ['__audit', 1000];
+  const topicData = [{ name, partitionData: [{ index: 0, records: [batchOf(['forged'])] }] }];
+  const trim = [{ name, partitions: [{ partitionIndex: 0, offset: -1 }] }];
+  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: name, configs: [] }];
+  const answers = [
+    (await client.ask('Produce', 9, { acks: -1, timeoutMs, topicData })).responses[0].partitionResponses[0],
+    (await client.ask('DeleteRecords', 2, { topics: trim, timeoutMs })).topics[0].partitions[0],
+    (await client.ask('AlterConfigs', 2, { resources, validateOnly: false })).responses[0],
+    (await client.ask('DeleteTopics', 5, { topics: [], topicNames: [name], timeoutMs })).responses[0],
+  ];
+  assert.deepEqual(
+    [
+      ...answers.map(({ errorCode }) => errorNameOf(errorCode)),
+      await alter(client, name, ['retention.ms', 0, '1']),
+    ],
+    Array(5).fill('TOPIC_AUTHORIZATION_FAILED'),
+  );
+  assert.equal(logger.log.end, end);
+  assert.equal((await client.ask('Metadata', 12, { topics: [{ name }] })).topics[0].isInternal, true);
+});
+
+test('its declaration changes it or releases it, and a pattern does not', async (t) => {
+  const logger = await withAuditTopic(t);
+  const topic = logger.service.topics.named('__audit');
+  assert.deepEqual([topic.partitions.length, logger.log.format], [4, FORMAT.packs]);
+  const [obstacle] = await declare(logger, { name: '__audit.*', settings: { 'budget.bytes': '1' } });
+  assert.match(obstacle, /only its declaration/);
+  await declare(logger, { ...DECLARED, settings: { ...DECLARED.settings, 'retention.ms': '5' } });
+  assert.deepEqual(topic.settings.given, { 'managed.by': 'logger', 'retention.ms': '5' });
+  await declare(logger, { name: '__audit', settings: { 'managed.by': 'user' } });
+  await logger.service.topics.delete('__audit');
+});
+
+test("a user's topic of that name stays the user's, and no client can pass a topic off as the audit", async (t) => {
+  const logger = await loneLogger(t);
+  const { topics } = logger.service;
+  await assert.rejects(topics.create('__audit', DECLARED), { code: 'invalid-setting' });
+  await topics.create('__audit');
+  await assert.rejects(topics.configure('__audit', DECLARED.settings), { code: 'invalid-setting' });
+  assert.equal((await declare(logger, DECLARED, { ...DECLARED, name: 'other' })).length, 2);
+  assert.deepEqual(topics.named('__audit').settings.given, {});
+  const { url } = await startApi(t, { logger });
+  await send(`${url}/api/v1/topics/__audit/lines`, { body: 'mine' });
+  assert.match((await send(`${url}/api/v1/search?topic=*`)).text, /mine/);
+});
+
+test('it is created only when no member is too old to protect it', async (t) => {
+  const logger = await loneLogger(t);
+  Object.assign(logger, { agreedFormat: FORMAT.pods, formatObstacle: 'upgrade logger-2' });
+  assert.deepEqual(await declare(logger, DECLARED), ['__audit: upgrade logger-2']);
+});
