@@ -38,7 +38,7 @@ jobs:
       CHROMIUM: /usr/bin/google-chrome
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends zsh fish
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends zsh fish prometheus-alertmanager
       - run: npm ci
       - run: npm run test:browser
       - run: npm run test:shells

@@ -24,7 +24,7 @@ jobs:
             packages: kcat
           - command: npm run test:engines
           - command: npm run test:shippers
-            packages: syslog-ng-core syslog-ng-mod-http
+            packages: syslog-ng-core syslog-ng-mod-http prometheus-alertmanager
     name: ${{ matrix.command }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180

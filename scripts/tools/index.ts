@@ -18,12 +18,14 @@ export {
   streamsJars,
 } from './kafka.ts';
 export {
+  findAlertmanager,
   findHelm,
   findKubeconform,
   findKubectl,
   findPrometheus,
   findPromtool,
   findSyslogNg,
+  findVmalert,
 } from './programs.ts';
 export { composeSchema, kubernetesSchemas, skaffoldSchema } from './schemas.ts';
 export { findSeaweedfs } from './seaweedfs.ts';

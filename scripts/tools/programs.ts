@@ -23,6 +23,8 @@ export const findKubectl = (): Promise<string> => findTool(kubectl);
 export const findKubeconform = (): Promise<string> => findTool(kubeconform);
 export const findPrometheus = (): Promise<string> => findTool(prometheus);
 export const findPromtool = (): Promise<string> => findTool(promtool);
+export const findAlertmanager = (): Promise<string> => findTool(alertmanager);
+export const findVmalert = (): Promise<string> => findTool(vmalert);
 export const findSyslogNg = (): Promise<string> => findTool(syslogNg);
 
 const npmLayer: Source = {
@@ -95,6 +97,21 @@ const prometheus: Tool = {
 };
 
 const promtool: Tool = { ...prometheus, command: 'promtool', variable: 'PROMTOOL_BIN' };
+
+/** Must be installed, since Debian's 0.25 reads its templates from /usr/share. */
+const alertmanager: Tool = {
+  command: 'prometheus-alertmanager',
+  variable: 'ALERTMANAGER_BIN',
+  install: 'Alertmanager (Debian: apt-get install prometheus-alertmanager)',
+  sources: [],
+};
+
+const vmalert: Tool = {
+  command: 'vmalert',
+  variable: 'VMALERT_BIN',
+  install: 'vmalert (Debian: apt-get install victoria-metrics)',
+  sources: [debianSource('bookworm', 'victoria-metrics', ['vmalert'])],
+};
 
 const syslogNg: Tool = {
   command: 'syslog-ng',

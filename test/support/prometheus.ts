@@ -44,10 +44,15 @@ export class Prometheus {
    * Starts Prometheus. It scrapes the targets and evaluates the rules twice a second; each target's `job`
    * becomes its job label.
    */
-  static async start(owner: Owner, targets: readonly Target[], rules: string): Promise<Prometheus> {
+  static async start(
+    owner: Owner,
+    targets: readonly Target[],
+    rules: string,
+    alertmanager?: string,
+  ): Promise<Prometheus> {
     const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-prometheus-'));
     await writeFile(join(directory, 'rules.yaml'), rules);
-    await writeFile(join(directory, 'prometheus.yaml'), stringify(configOf(targets)));
+    await writeFile(join(directory, 'prometheus.yaml'), stringify(configOf(targets, alertmanager)));
     const [port] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
     const child = spawn(
@@ -106,11 +111,12 @@ export class Prometheus {
   }
 }
 
-function configOf(targets: readonly Target[]): object {
+function configOf(targets: readonly Target[], alertmanager?: string): object {
   const jobs = Map.groupBy(targets, ({ labels }) => labels.job ?? '');
   return {
     global: { scrape_interval: INTERVAL, scrape_timeout: INTERVAL, evaluation_interval: INTERVAL },
     rule_files: ['rules.yaml'],
+    ...(alertmanager && { alerting: { alertmanagers: [{ static_configs: [{ targets: [alertmanager] }] }] } }),
     scrape_configs: [...jobs].map(([job_name, members]) => ({
       job_name,
       static_configs: members.map(({ address, labels }) => ({ targets: [address], labels })),
