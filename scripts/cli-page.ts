@@ -7,6 +7,10 @@ import { ERRORS } from '../src/errors.ts';
 /** Details that are too long for the help. */
 const MORE: Readonly<Record<string, string>> = {
   produce: 'The command stops at the first record that is rejected.',
+  logs: `It takes \`rs/NAME\` too, but no Service. \`--previous\` needs the chart's collector, and covers 25 containers.
+\`--tail\` takes up to 100,000 lines. \`-l\` sees the labels that a pod had when it wrote the line, and none with an empty value.
+New lines are printed as they arrive, so those of different nodes may be seconds out of order.
+For \`kubectl dlog\`, install the package globally: it has the program \`kubectl-dlog\`. On Windows, write \`kubectl dlog logs\`.`,
   bench: `Latency includes the wait behind the other \`--in-flight\` records.`,
 };
 
@@ -64,7 +68,12 @@ must also be able to reach the leader's own URL (\`DLOG_API_URL\`), to which the
 **Through Consul** (\`--consul URL\`, \`--cluster NAME\`): dlog reads there who leads.
 
 **On Kubernetes** (\`--kube\`): dlog uses your kubeconfig and HTTP proxy as kubectl does, and connects through port-forwards
-to the pods. With TLS, use \`--ca-file\` for the certificate authority. You need these permissions in the namespace:
+to the pods. With TLS, use \`--ca-file\` for the certificate authority. It looks in the namespace of \`-n\` or of your context. If a
+search's \`-n\` or the context has no loggers, it takes the release with \`api.kubernetesAccess\`, whose ClusterRole every user can see and no
+tenant can create. \`dlog logs\` looks there first. \`--release NAMESPACE/NAME\` names any other release.
+
+A credential plugin may prompt, and must end within \`--timeout\`. Of a user's entry, \`tokenFile\` and \`as-groups\` are not read.
+You need these permissions in the loggers' namespace, which the Role \`distributed-logger-connect\` has:
 
 \`\`\`yaml
 rules:
@@ -78,7 +87,7 @@ Prefer \`--token-file\` or \`$DLOG_TOKEN\`: \`--token\` is visible in the proces
 [roles](api.md#access) \`produce\` and \`read\`.
 
 Where [Kubernetes decides](api.md#access), \`--kube\` sends your kubeconfig's token, but only to a release that has its ClusterRole. Otherwise,
-as with a certificate, it requests a token of the release's ServiceAccount for administrators.
+as with a certificate, an impersonation, or a token that only a proxy such as Rancher knows, it requests a token of the release's ServiceAccount for administrators.
 
 ### In a pod
 
@@ -115,7 +124,7 @@ go to stderr. With \`--json\`, each line is one object:
 | \`transfer\` | \`{"epoch", "leader"}\`, once the new leader leads |
 | \`produce\` | \`{"offset", "count", "epoch"}\` for each acknowledged record |
 | \`tail\` | rows as in the API: \`{"offset", "timestamp", "epoch", "key"?, "value", "headers"?}\` |
-| \`search\` | [rows](search.md#rows) as in the API |
+| \`search\`, \`logs\` | [rows](search.md#rows) as in the API |
 | \`bench\` | \`{"records", "recordBytes", "producers", "ratePerSecond", "inFlight", "seconds", "recordsPerSecond", "bytesPerSecond", "latencyMs": {"min", "mean", "p50", "p90", "p99", "p999", "max"}, "offsets": {"first", "last"}, "epochs": {"first", "last"}, "retries", "check": {"records", "lost", "repeated", "misplaced"}}\` |
 | \`load\` | the history, unless \`--history\` names a file; then only its last line, the summary |
 | \`verify\` | \`{"verdict", "anomalies", "counts", "summary", "notes"}\`, see [verify.md](verify.md#the-report) |

@@ -13,6 +13,7 @@ import type { Behaviour, Invocation } from './context.ts';
 import { behaviourOf, type Parent } from './definition.ts';
 import { CliError } from './failures.ts';
 import type { GlobalOptions } from './global-options.ts';
+import type { KubeOptions } from './kube/index.ts';
 import { jsonLine } from './output.ts';
 import { commandFirst } from './word-order.ts';
 
@@ -33,10 +34,20 @@ export interface Information {
 
 const COMMON_OPTIONS = '\nFor --url, --kube, --json and other options of every command, see dlog --help';
 
+/** For the flags that a command lacks. */
+const ADVICE: Readonly<Record<string, string>> = {
+  search: 'To exclude a term, write NOT in place of -.',
+  logs: 'Times, pods and all containers are the default. For --since-time write --since, for --include and --exclude a query, for --output --plain or --json, and for --as a --context.',
+};
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Throws UsageError. */
-export function parseArguments(args: readonly string[], environment: Environment): Invocation | Information {
+/** Throws UsageError. `isPlugin`: dlog runs as `kubectl dlog`. */
+export function parseArguments(
+  args: readonly string[],
+  environment: Environment,
+  isPlugin = false,
+): Invocation | Information {
   const dlog = defineCommands();
   let text = '';
   let parsed: Parent = dlog;
@@ -55,13 +66,22 @@ export function parseArguments(args: readonly string[], environment: Environment
       });
   }
   try {
-    dlog.parse(commandFirst(withLast(args, dlog), dlog), { from: 'user' });
+    const words = commandFirst(withLast(args, dlog), dlog);
+    dlog.parse(isPlugin ? asPlugin(words, dlog) : words, { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     const asJson = error.code === 'commander.version' && args.includes('--json');
     return { text: asJson ? jsonLine({ version: VERSION }) : text };
   }
-  return invocationOf(parsed, dlog.opts(), environment);
+  const afterC = args.find((_, at) => args[at - 1] === '-c');
+  return { ...invocationOf(parsed, dlog.opts(), environment), afterC };
+}
+
+/** `kubectl dlog` implies --kube, and without a command it is dlog logs. */
+function asPlugin(words: readonly string[], dlog: Parent): readonly string[] {
+  const hasCommand = words[0] === 'help' || dlog.commands.some((each) => each.name() === words[0]);
+  const hasUrl = words.some((word) => /^--(url|consul)\b/.test(word));
+  return [...(hasUrl ? [] : ['--kube']), ...(hasCommand ? [] : ['logs']), ...words];
 }
 
 /** `dlog tail -n 20` is about records, as with the tail of Unix. For other commands, and with a name, -n is the namespace. */
@@ -99,14 +119,20 @@ function usageErrorOf({ code, message }: CommanderError, command: Parent): Usage
       `For a topic, write --topic ${word}.`,
     );
   const [problem = '', suggestion = ''] = message.replace(/^error: /, '').split(/\n(?=\(Did you mean .*\)$)/);
-  if (command.name() === 'search' && /^unknown option '-[^-]/.test(problem))
-    return new UsageError(withoutUserInfo(problem), 'search', 'To exclude a term, write NOT in place of -.');
-  return new UsageError(withoutUserInfo(problem), nameOf(command), suggestion.replace(/^\(|\)$/g, ''));
+  const lacksFlag = (command.name() === 'logs' ? /^unknown option/ : /^unknown option '-[^-]/).test(problem);
+  const advice = (lacksFlag && ADVICE[command.name()]) || suggestion.replace(/^\(|\)$/g, '');
+  return new UsageError(withoutUserInfo(problem), nameOf(command), advice);
 }
 
-function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environment): Invocation {
+function invocationOf(
+  parsed: Parent,
+  typed: GlobalOptions,
+  environment: Environment,
+): Omit<Invocation, 'afterC'> {
   const command = nameOf(parsed) as string;
   const behaviour = behaviourOf(parsed) as Behaviour;
+  const hasUrl = typed.url || typed.consul || URL_VARIABLES.some((name) => environment[name]);
+  const given = behaviour.followsKubectl && !hasUrl ? { ...typed, kube: true as const } : typed;
   const options = parsed.opts();
   const operands = parsed.args;
   const problem =
@@ -139,8 +165,9 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
       },
       local: given.kube || targets.target || targets.consul ? [] : LOCAL_URLS,
       tokensDir: (!namesLoggers && !namesToken && environment.DLOG_API_TOKENS_DIR) || null,
-      kube: given.kube ? given : null,
-      podNamespace: (behaviour.searches && !given.kube && given.namespace) || null,
+      kube: given.kube ? kubeOptionsOf(given, behaviour) : null,
+      podNamespaces: behaviour.searches ? [...new Set(given.namespace)] : [],
+      podSelector: behaviour.followsKubectl && given.selector,
       cluster: given.cluster,
       json: given.json === true,
       timeoutMs: given.timeout,
@@ -150,9 +177,25 @@ function invocationOf(parsed: Parent, given: GlobalOptions, environment: Environ
   }
 }
 
+function kubeOptionsOf(given: GlobalOptions, { searches, followsKubectl }: Behaviour): KubeOptions {
+  const [release, ofRelease] = given.release?.split('/').reverse() ?? [];
+  const namesOne = !followsKubectl && !(searches && new Set(given.namespace).size > 1);
+  return {
+    ...given,
+    release,
+    namespace: ofRelease ?? (namesOne ? given.namespace?.at(-1) : undefined),
+    selector: followsKubectl ? undefined : given.selector,
+    mayNamePods: searches && ofRelease === undefined,
+    prefersTrusted: followsKubectl,
+  };
+}
+
 /** Conflicts that commander cannot express. */
 function conflictIn(command: Parent, given: GlobalOptions): string | null {
-  const { consul, kube } = given;
+  const { consul, kube, release } = given;
+  const selector = behaviourOf(command)?.followsKubectl ? undefined : given.selector;
+  if (selector && release)
+    return "option '-l, --selector <labels>' cannot be used with option '--release <name>'";
   if (kube) return null;
   if (given.cluster !== undefined && !consul && !behaviourOf(command)?.choosesCluster)
     return '--cluster needs --consul';
@@ -160,7 +203,9 @@ function conflictIn(command: Parent, given: GlobalOptions): string | null {
     return takes(command, '--last')
       ? '-n takes a number of records or, with --kube, a namespace'
       : '--namespace needs --kube';
-  const detail = (['context', 'release', 'selector'] as const).find((each) => given[each] !== undefined);
+  const { kubeconfig, context } = given;
+  const [detail] =
+    Object.entries({ kubeconfig, context, release, selector }).find(([, value]) => value) ?? [];
   return detail === undefined ? null : `--${detail} needs --kube`;
 }
 

@@ -9,6 +9,7 @@ import { addCompletionCommand } from './commands/completion.ts';
 import { addGroupCommands } from './commands/groups.ts';
 import { addHealthCommands } from './commands/health.ts';
 import { addKafkaCommands } from './commands/kafka.ts';
+import { addLogsCommand } from './commands/logs.ts';
 import { addPageCommand } from './commands/page.ts';
 import { addPatternsCommand } from './commands/patterns.ts';
 import { addProduceCommand } from './commands/produce.ts';
@@ -20,30 +21,24 @@ import { addStatusCommands } from './commands/status.ts';
 import { addTailCommand } from './commands/tail.ts';
 import { addTopicCommands } from './commands/topics.ts';
 import { addVerifyCommands } from './commands/verify.ts';
-import { example, type Parent } from './definition.ts';
+import { examples, type Parent } from './definition.ts';
 import { withGlobalOptions } from './global-options.ts';
 
-/** In the order of the help. */
-const FAMILIES = [
-  addStatusCommands,
-  addHealthCommands,
-  addClusterCommands,
-  addTopicCommands,
-  addGroupCommands,
-  addProduceCommand,
-  addTailCommand,
-  addSearchCommands,
-  addPatternsCommand,
-  addStatsCommands,
-  addPageCommand,
-  addKafkaCommands,
-  addBucketCommands,
-  addRestoreCommands,
-  addBenchCommand,
-  addVerifyCommands,
-  addServerCommands,
-  addCompletionCommand,
-];
+/** By task, in the order of the help. */
+const FAMILIES = {
+  'Find logs:': [addLogsCommand, addSearchCommands, addPatternsCommand, addStatsCommands, addPageCommand],
+  'Write and read topics:': [
+    addProduceCommand,
+    addTailCommand,
+    addTopicCommands,
+    addGroupCommands,
+    addKafkaCommands,
+  ],
+  'Operate the loggers:': [addStatusCommands, addHealthCommands, addClusterCommands, addServerCommands],
+  'Back up and restore:': [addBucketCommands, addRestoreCommands],
+  'Test a cluster:': [addBenchCommand, addVerifyCommands],
+  'Other commands:': [addCompletionCommand],
+};
 
 const HELP_COLUMNS = 100;
 
@@ -54,11 +49,17 @@ export function defineCommands() {
       .description('Reads, writes and operates the log of a distributed-logger cluster.')
       .configureHelp({ helpWidth: HELP_COLUMNS })
       .helpOption('-h, --help', 'show this help')
-      .helpCommand('help [command]', 'show the help of a command')
       .version(`dlog ${VERSION}`, '--version', 'show the version of dlog'),
   );
-  for (const addFamily of FAMILIES) addFamily(dlog);
-  return dlog.addHelpText('after', example('dlog status --url http://127.0.0.1:8080'));
+  for (const [task, families] of Object.entries(FAMILIES)) {
+    dlog.commandsGroup(task);
+    for (const addFamily of families) addFamily(dlog);
+  }
+  dlog.helpCommand('help [command]', 'show the help of a command');
+  return dlog.addHelpText(
+    'after',
+    examples('dlog logs -n shop deploy/checkout -f', 'dlog status --url http://127.0.0.1:8080'),
+  );
 }
 
 /** Every command below `parent`, parents first. */

@@ -25,6 +25,8 @@ export interface Behaviour<Options = unknown, Values extends unknown[] = unknown
   readonly writes?: true;
   /** Searches lines, so -n may name the namespace of their pods. */
   readonly searches?: true;
+  /** -n and -l always select pods, and --kube is the default. */
+  readonly followsKubectl?: true;
   /** Takes --cluster without --consul. */
   readonly choosesCluster?: true;
   /** Returns a usage error that commander cannot express, or null. */
@@ -38,6 +40,8 @@ export interface Invocation<Options = unknown> {
   readonly behaviour: Behaviour;
   /** Arguments of the command: ids, texts or files. */
   readonly operands: readonly string[];
+  /** The word after -c, which is a container to kubectl's users, and the query to dlog search. */
+  readonly afterC: string | undefined;
   /** The operands as the action gets them: one value for each argument of the definition. */
   readonly values: readonly unknown[];
   /** The command's own options. */
@@ -49,8 +53,10 @@ export interface Invocation<Options = unknown> {
   readonly tokensDir: string | null;
   /** How to find the loggers on Kubernetes; null without `--kube`. */
   readonly kube: KubeOptions | null;
-  /** A search covers only the lines of this namespace. With `--kube`, `run` decides whether -n means that. */
-  readonly podNamespace: string | null;
+  /** A search covers only the lines of these namespaces, if there are any. With `--kube`, `run` decides whether -n means that. */
+  readonly podNamespaces: readonly string[];
+  /** -l, where it selects the pods of the lines. */
+  readonly podSelector: string | undefined;
   readonly cluster: string | undefined;
   readonly json: boolean;
   readonly timeoutMs: number;

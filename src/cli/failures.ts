@@ -215,10 +215,10 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'kube-config': 'select a kubeconfig with $KUBECONFIG, and one of its contexts with --context',
   'kube-unreachable': 'check that kubectl get pods works, or select another cluster with --context',
   'kube-refused':
-    'the user of the kubeconfig needs permission to list pods, and to get and create pods/portforward in the namespace',
+    "you need to list pods, and to get and create pods/portforward, in the loggers' namespace. An administrator grants both there: kubectl create rolebinding NAME --role distributed-logger-connect --user YOU",
   'kube-no-loggers':
-    'select the place with --namespace and --context, or other labels with --selector; kubectl get pods -A -l app.kubernetes.io/name=distributed-logger finds loggers',
-  'kube-several-releases': 'select one with --release',
+    'select the place with --release NAMESPACE/NAME and --context, or other labels with --selector; kubectl get pods -A -l app.kubernetes.io/name=distributed-logger finds loggers',
+  'kube-several-releases': 'select one with --release NAMESPACE/NAME',
   failed: 'see dlog COMMAND --help',
 };
 

@@ -1,8 +1,9 @@
-// How dlog search prints a match: as a line for people, as it was written, as a row of JSON, or by the template of --format.
+// How dlog search and dlog logs print a match: as a line for people, as it was written, as a row of JSON, or by the template of --format.
 import { styleText } from 'node:util';
 import type { FoundRecord } from '../client/index.ts';
 import type { Level } from '../contract/search.ts';
 import { oneLine, type TextOrBytes } from '../lib/text.ts';
+import { isPlainLine, otherFields, shortMessage, writtenName } from '../page/line.js';
 import { jsonLine } from './output.ts';
 import { type PrintOptions, printerOf, rowOf } from './record-text.ts';
 
@@ -39,7 +40,9 @@ export type LineRole = 'match' | 'context';
 
 export interface FoundPrintOptions extends PrintOptions {
   /** Only the line as it was written. */
-  readonly isPlain: boolean;
+  readonly isPlain?: boolean;
+  /** Message and fields as on the page, also in a pipe. */
+  readonly showsFields?: boolean;
   /** False if all lines are from one namespace. */
   readonly namesNamespace: boolean;
 }
@@ -50,12 +53,14 @@ export function foundPrinterOf(
 ): (records: readonly FoundRecord[], role?: LineRole) => TextOrBytes[] {
   if (options.template !== null) return (records) => records.map(printerOf(options));
   if (options.isPlain) return (records) => records.map((record) => plainOf(record, options.isScreen));
-  if (options.json || !options.isScreen)
+  if (options.json || !(options.isScreen || options.showsFields))
     return (records, role) => records.map((record) => foundJson(record, role));
   const [topicColumn, writerColumn] = [columnOf(NAME_COLUMNS_MAX), columnOf(POD_COLUMNS_MAX)];
   const colourOf = podColours();
   return (records, role) => {
-    const topics = topicColumn(records.map(({ topic, source }) => (source?.pod ? '' : (topic ?? ''))));
+    const topics = topicColumn(
+      records.map(({ topic, source }) => (source?.pod || options.showsFields ? '' : (topic ?? ''))),
+    );
     const writers = writerColumn(records.map((record) => writerOf(record, options.namesNamespace)));
     return records.map((record, at) => {
       const pod = record.source?.pod;
@@ -63,7 +68,7 @@ export function foundPrinterOf(
         ...(topics[at] ? [styleText('blue', topics[at])] : []),
         ...(writers[at] ? [styleText(pod === undefined ? 'cyan' : colourOf(pod), writers[at])] : []),
       ];
-      return screenLineOf(record, names, role);
+      return screenLineOf(record, names, (options.showsFields ? shortLinesOf : wholeLinesOf)(record), role);
     });
   };
 }
@@ -91,7 +96,7 @@ function podColours(): (pod: string) => (typeof POD_COLOURS)[number] {
 
 /** The pod, with its container unless the pod is named after it; or else the service. */
 function writerOf({ source = {}, service }: FoundRecord, namesNamespace: boolean): string {
-  const { namespace, pod, container } = source;
+  const { namespace, workload, pod = workload, container } = source;
   if (pod === undefined) return service ?? '';
   const named = namesNamespace && namespace !== undefined ? `${namespace}/${pod}` : pod;
   return container === undefined || pod.startsWith(container) ? named : `${named} ${container}`;
@@ -115,14 +120,40 @@ const screenLinesOf = (line: TextOrBytes): string[] =>
     .split(/\r?\n/)
     .map(oneLine);
 
+const wholeLinesOf = (record: FoundRecord): string[] =>
+  record.source?.pod !== undefined || record.message === ''
+    ? screenLinesOf(writtenOf(record))
+    : [oneLine(record.message.replaceAll('\t', '    '))];
+
+/** A terminal cannot open a row, so nothing is folded, and a value with several lines, such as a stack trace, comes last. */
+function shortLinesOf(record: FoundRecord): string[] {
+  const { timeMs: time, level, service, source, fields } = record;
+  const line = Buffer.from(writtenOf(record)).toString().replace(COLOUR_CODES, '');
+  const isPlain = isPlainLine(line);
+  const message = isPlain ? line : record.message;
+  const row = {
+    time,
+    level: level ?? undefined,
+    service: service ?? undefined,
+    source,
+    fields,
+    message,
+    isPlain,
+  };
+  const pairs = otherFields(row, [])
+    .map(({ name, value }) => `${writtenName(name)}=${value}`)
+    .sort((one, other) => Number(one.includes('\n')) - Number(other.includes('\n')));
+  return screenLinesOf([shortMessage(row).text || [], pairs].flat().join('  ') || line);
+}
+
 /** As bytes, because a terminal's `out` removes the escape sequences of texts. */
-function screenLineOf(record: FoundRecord, names: readonly string[], role?: LineRole): Buffer {
-  const { timeMs, level, message, source } = record;
+function screenLineOf(
+  { timeMs, level }: FoundRecord,
+  names: readonly string[],
+  [first = '', ...trace]: readonly string[],
+  role?: LineRole,
+): Buffer {
   const word = (level ?? '').toUpperCase().padEnd(LEVEL_COLUMNS);
-  const [first = '', ...trace] =
-    source?.pod !== undefined || message === ''
-      ? screenLinesOf(writtenOf(record))
-      : [oneLine(message.replaceAll('\t', '    '))];
   const columns = [
     (role === undefined ? '' : role === 'match' ? '> ' : '  ') + styleText('dim', localTime(timeMs)),
     // A later version may know more levels.

@@ -1,7 +1,7 @@
 // The options that every command takes.
 import { type Command, Option } from '@commander-js/extra-typings';
 import { baseUrl, notEmpty } from '../lib/option-values.ts';
-import { all, id, name, timeout } from './option-values.ts';
+import { all, id, listOf, name, release, timeout } from './option-values.ts';
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 
@@ -34,22 +34,28 @@ export const withGlobalOptions = (dlog: Command) =>
     .addOption(
       new Option(
         '-n, --namespace <name>',
-        "with --kube, the namespace of the loggers (default: that of the context). In a search, any other namespace selects its pods' lines",
-      ).argParser(name),
+        "with --kube, the namespace of the loggers (default: that of the context, or else where an administrator installed them). In a search, any other namespace selects its pods' lines, and so do several",
+      ).argParser(listOf(name)),
+    )
+    .addOption(
+      new Option('--kubeconfig <file>', 'kubeconfig to use (default: $KUBECONFIG, or ~/.kube/config)'),
     )
     .addOption(
       new Option('--context <name>', 'context of the kubeconfig (default: the current one)').argParser(
         notEmpty,
       ),
     )
-    .addOption(new Option('--release <name>', 'Helm release, if the namespace has several').argParser(name))
+    .addOption(
+      new Option(
+        '--release <name>',
+        'Helm release, as NAME or NAMESPACE/NAME, if there are several',
+      ).argParser(release),
+    )
     .addOption(
       new Option(
         '-l, --selector <labels>',
         "label selector of the loggers' pods, instead of the chart's labels",
-      )
-        .argParser(notEmpty)
-        .conflicts('release'),
+      ).argParser(notEmpty),
     )
     .addOption(
       new Option(

@@ -41,7 +41,7 @@ async function main(): Promise<number> {
   });
   process.stderr.on('error', () => {}); // there is no other place to report it
   try {
-    const parsed = parseArguments(args, process.env);
+    const parsed = parseArguments(args, process.env, process.argv[1]?.endsWith('kubectl-dlog'));
     if ('text' in parsed) process.stdout.write(parsed.text);
     else {
       invocation = parsed;

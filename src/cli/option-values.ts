@@ -108,6 +108,10 @@ export const bucketUrl = matching(BUCKET_URL, 'Expected a URL such as s3://my-bu
 
 /** Of a Kubernetes object or a label value. */
 export const name = matching(/^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/, 'Expected a name such as logs-1.');
+export const release = matching(
+  /^(?:[a-z0-9-]{1,63}\/)?[a-z0-9][a-z0-9.-]{0,62}$/,
+  'Expected a name such as demo or logs/demo.',
+);
 /** Node.js has already replaced invalid UTF-8 by U+FFFD. */
 export function utf8(text: string): string {
   if (!text.includes('\ufffd')) return text;
@@ -136,3 +140,11 @@ export const delimiter = (text: string): string => unescaped(notEmpty(text));
 export const all =
   <T>(parse: (text: string) => T) =>
   (text: string, previous: readonly T[] = []): readonly T[] => [...previous, parse(text)];
+
+/** For an option that may be repeated, and may have commas. */
+export const listOf =
+  <Value>(parse: (text: string) => Value) =>
+  (text: string, previous: readonly Value[] = []): readonly Value[] => [
+    ...previous,
+    ...text.split(',').map(parse),
+  ];

@@ -1,6 +1,7 @@
 // Runs one command with its own client, and closes the client however the command ends.
 
-import { LogClient } from '../client/index.ts';
+import { ClientError, type ClientOptions, LogClient } from '../client/index.ts';
+import { PODS_TOPIC } from '../contract/rbac.ts';
 import { deadlineSignal } from '../lib/deadline.ts';
 import { type AccessRole, tokenWith } from '../security/index.ts';
 import type { Invocation, Terminal } from './context.ts';
@@ -28,13 +29,9 @@ export async function run(
   const located = await withToken(await withLocalLogger(asked), roles);
   const hopeless = new AbortController();
   const terminal = { ...given, signal: AbortSignal.any([given.signal, hopeless.signal]) };
-  const { invocation, kube } = await withKube(located, terminal, (error) => hopeless.abort(error));
-  const found = kube && {
-    target: kube.targets,
-    dial: kube.dial,
-    ...(kube.token && { token: kube.token }),
-    ...KUBE_LIMITS,
-  };
+  const kube = await openKube(located, terminal, (error) => hopeless.abort(error));
+  const invocation = { ...located, podNamespaces: podNamespacesOf(located, kube) };
+  const found = kube && accessTo(kube, kube.token);
   const options = retryLog.watch({ ...invocation.client, ...found }, (error) => hopeless.abort(error));
   const client = new LogClient(options);
   const explaining = setTimeout(() => explainWait(invocation, terminal, retryLog), EXPLAIN_AFTER_MS);
@@ -80,39 +77,44 @@ async function withToken(invocation: Invocation, roles: readonly AccessRole[]): 
   return token === null ? invocation : { ...invocation, client: { ...client, token } };
 }
 
-/** If a search names a namespace without loggers, it means the pods there, and the loggers are in the context's namespace. */
-async function withKube(
-  invocation: Invocation,
-  terminal: Terminal,
-  onHopeless: (error: CliError) => void,
-): Promise<{ readonly invocation: Invocation; readonly kube: KubeLoggers | null }> {
-  try {
-    return { invocation, kube: await openKube(invocation, terminal, onHopeless) };
-  } catch (error) {
-    const { namespace, ...elsewhere } = invocation.kube ?? {};
-    const hasNoLoggers = error instanceof CliError && error.code === 'kube-no-loggers';
-    if (!hasNoLoggers || !invocation.behaviour.searches || namespace === undefined) throw error;
-    const ofPods = { ...invocation, kube: elsewhere, podNamespace: namespace };
-    const kube = await openKube(ofPods, terminal, onHopeless).catch((cause: unknown) => {
-      const hint = `give the loggers' namespace with -n, and write namespace:${namespace} in the query`;
-      throw cause instanceof CliError ? new CliError(error.code, error.message, { hint, cause }) : cause;
-    });
-    return { invocation: ofPods, kube };
-  }
+/** In a search, -n selects pods unless it names the loggers' namespace. For dlog logs, the default is the context's. */
+function podNamespacesOf(invocation: Invocation, loggers: KubeLoggers | null): readonly string[] {
+  const { podNamespaces, kube, behaviour, options } = invocation;
+  if ((options as { allNamespaces?: true }).allNamespaces) return [];
+  if (kube?.mayNamePods && kube.namespace === loggers?.namespaces.loggers) return [];
+  const isDefault = loggers !== null && behaviour.followsKubectl && podNamespaces.length === 0;
+  return isDefault ? [loggers.namespaces.context] : podNamespaces;
 }
 
-async function openKube(
-  { kube, timeoutMs, client, behaviour }: Invocation,
-  { signal }: Terminal,
-  onHopeless: (error: CliError) => void,
-): Promise<KubeLoggers | null> {
+function accessTo({ targets, dial }: KubeLoggers, token: (() => string) | null): ClientOptions {
+  return { target: targets, dial, ...(token && { token }), ...KUBE_LIMITS };
+}
+
+/** Asks for what the command needs anyway, since the status may take a review of every namespace. The command reports other failures. */
+async function refusesToken(options: ClientOptions, [namespace]: readonly string[], until: AbortSignal) {
+  const client = new LogClient(options);
+  const signal = AbortSignal.any([until, deadlineSignal(KUBE_LIMITS.requestTimeoutMs)]);
+  const call = namespace ? client.topic(`${PODS_TOPIC}.${namespace}`, { signal }) : client.status({ signal });
+  const outcome = await call.catch((error: unknown) => error).finally(() => client.close());
+  return outcome instanceof ClientError && outcome.code === 'unauthorized';
+}
+
+async function openKube(invocation: Invocation, { signal }: Terminal, onHopeless: (error: CliError) => void) {
+  const { kube, timeoutMs, client, behaviour } = invocation;
   if (kube === null) return null;
   const deadline = deadlineSignal(timeoutMs);
   try {
     const either = AbortSignal.any([signal, deadline]);
     const loggers = await KubeLoggers.open(kube, either);
-    if (client.token === undefined && behaviour.roles.length > 0) await loggers.logIn(either);
     loggers.onRefused = onHopeless;
+    if (client.token === undefined && behaviour.roles.length > 0)
+      await loggers.logIn(either, (token) =>
+        refusesToken(
+          { ...client, ...accessTo(loggers, () => token) },
+          podNamespacesOf(invocation, loggers),
+          either,
+        ),
+      );
     return loggers;
   } catch (cause) {
     if (cause !== deadline.reason) throw cause;

@@ -5,17 +5,19 @@ import type { Parent } from './definition.ts';
 
 /** Moves the name of the command, such as `members add`, in front of all options. `help members add` becomes `members add --help`. */
 export function commandFirst(args: readonly string[], dlog: Parent): readonly string[] {
-  const takeValue = new Set(
-    [dlog, ...commandsOf(dlog)]
-      .flatMap(({ options }) => options)
-      .flatMap(({ required, short, long }) => (required ? [short, long] : [])),
-  );
+  const commands = [dlog, ...commandsOf(dlog)];
+  const has = ({ options }: Parent, flag: string, withValue: boolean): boolean =>
+    options.some(({ required, short, long }) => required === withValue && (flag === short || flag === long));
+  // -c and -A take a value in one command, and none in another.
+  const takesValue = (flag: string, next = ''): boolean =>
+    commands.some((each) => has(each, flag, true)) &&
+    !commands.some((each) => has(each, flag, false) && (next.startsWith('-') || next === each.name()));
   const places: number[] = [];
   let helpAt = -1;
   let command: Parent | undefined = dlog;
   for (let at = 0; command !== undefined && at < args.length && args[at] !== '--'; at++) {
     const word = args[at] as string;
-    if (takeValue.has(word)) at++;
+    if (takesValue(word, args[at + 1])) at++;
     else if (word === 'help' && command === dlog && helpAt === -1) helpAt = at;
     else if (!word.startsWith('-')) {
       command = command.commands.find((each) => each.name() === word);

@@ -8,5 +8,4 @@ export {
   Observable,
   PatchStrategy,
   PortForward,
-  RbacAuthorizationV1Api,
 } from '@kubernetes/client-node';

@@ -101,7 +101,7 @@ export class ApiClient {
   readonly #options: ClientOptions;
   #loading: Promise<Loaded> | null = null;
   #connections: Dispatcher | null = null;
-  #authorization: { readonly value?: string | undefined; readonly untilMs: number } = { untilMs: 0 };
+  #credentials = { headers: {} as Readonly<Record<string, string>>, untilMs: 0 };
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -117,6 +117,10 @@ export class ApiClient {
       });
     }
     return this.#loading;
+  }
+
+  useNamespace(namespace: string): void {
+    this.#loading = this.loaded().then((loaded) => ({ ...loaded, namespace }));
   }
 
   /** The pods that the selector matches. */
@@ -222,7 +226,7 @@ export class ApiClient {
             dispatcher,
             signal: deadline,
             method: object ? 'POST' : 'GET',
-            headers: { 'content-type': 'application/json', authorization: await this.authorization() },
+            headers: { 'content-type': 'application/json', ...(await this.credentials()) },
             body: object && JSON.stringify(object),
           },
         );
@@ -233,17 +237,16 @@ export class ApiClient {
     );
   }
 
-  /** The header field with the kubeconfig's token, from its file or credential plugin. Undefined for a certificate. */
-  async authorization(): Promise<string | undefined> {
-    if (performance.now() >= this.#authorization.untilMs) {
-      const options: { headers: { Authorization?: string } } = { headers: {} };
+  /** The header fields of the kubeconfig's user: `Authorization` unless it has a certificate, and those of an impersonation. */
+  async credentials(): Promise<Readonly<Record<string, string>>> {
+    if (performance.now() >= this.#credentials.untilMs) {
+      const options: { headers: Record<string, string> } = { headers: {} };
       await (await this.loaded()).kubeConfig.applyToHTTPSOptions(options);
-      this.#authorization = {
-        value: options.headers.Authorization?.trim(),
-        untilMs: performance.now() + TOKEN_REREAD_MS,
-      };
+      // A token's file may end with a line feed.
+      for (const [name, value] of Object.entries(options.headers)) options.headers[name] = value.trim();
+      this.#credentials = { headers: options.headers, untilMs: performance.now() + TOKEN_REREAD_MS };
     }
-    return this.#authorization.value;
+    return this.#credentials.headers;
   }
 
   /** Makes one call of the package with the deadline and on the connections of this client. */

@@ -1,6 +1,12 @@
 // What a row shows of a record: its message without the time and level that have columns, and its other fields.
+// dlog logs uses this file too, so it needs no browser.
 
-/** @import { Field, Row } from './search.js' */
+/** @import { SearchRow } from '../contract/search.ts' */
+/** @typedef {NonNullable<SearchRow['fields']>[number]} Field */
+/**
+ * @typedef {Pick<SearchRow, 'time' | 'message'> & { isPlain: boolean, fields?: readonly Field[] | undefined }
+ *   & { [Name in 'level' | 'service' | 'source' | 'highlights']?: SearchRow[Name] | undefined }} Row
+ */
 /** @typedef {{ text: string, highlights: readonly (readonly number[])[] }} Marked A text, and the ranges that the query matches. */
 
 const MONTH = '(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)';
@@ -35,6 +41,9 @@ const TIME_NAMES =
 const LEVEL_NAMES = /^(?:@?level|level_?name|log[._]?level|lvl|severity\w*|@l)$/i;
 /** These say little. */
 const NOT_IN_ROW = ['pid', 'v'];
+
+/** Neither JSON nor logfmt with a message. @param {string} line */
+export const isPlainLine = (line) => !/^\s*\{|\b(?:msg|message)=/.test(line.split('\n', 1).join());
 
 /** Not `time=35ms`. @param {string} name @param {string} value */
 export const isTime = (name, value) => TIME_NAMES.test(name) && /\d{9}|\d\d:\d\d/.test(value);

@@ -1,6 +1,7 @@
 // The search routes of the API (docs/reference/search.md).
 import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
+import { isPlainLine } from './line.js';
 
 /** @import { ContextEnd, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
 /** @import { Place } from './api.js' */
@@ -80,7 +81,7 @@ export const lineOf = ({ line, value, base64 }) => line ?? value ?? base64 ?? ''
 export function slim(row) {
   const { topic = '', partition, offset, time, message, level, service, source, highlights, fields } = row;
   const line = withoutColours(lineOf(row)).slice(0, LINE_CHARACTERS_MAX + 1);
-  const isPlain = !/^\s*\{|\b(?:msg|message)=/.test(line.split('\n', 1).join());
+  const isPlain = isPlainLine(line);
   return {
     ...{ topic, partition, offset, time, level, service, source, highlights, line, isPlain },
     // The API cuts a long message, but the cause of an error is at the end of its stack trace.

@@ -88,6 +88,18 @@ export const ACCESS_MUTANTS = mutantsOf({
     unit('kafka/renewal'),
   ],
   'a proxy names a group of the system': [IDENTIFY, '!group.startsWith(RESERVED)', 'true', reviews],
+  "a tenant's RoleBinding publishes loggers": [
+    'src/cli/kube/login.ts',
+    "namespace: '_'",
+    "namespace: 'default'",
+    unit('cli/kube/kube-loggers'),
+  ],
+  'an impersonation has the rights of its token': [
+    'src/cli/kube/login.ts',
+    "other ? '' :",
+    "false ? '' :",
+    unit('cli/kube/login'),
+  ],
   "dlog sends the kubeconfig's token to any pod with a logger's labels": [
     'src/cli/kube/login.ts',
     '(await isTrusted(api, account, signal))',

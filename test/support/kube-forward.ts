@@ -1,9 +1,13 @@
 // A fake of the part of the Kubernetes API that `dlog --kube` uses: lists the pods of a namespace and
 // forwards ports over real WebSockets to local ports. Tests set the faults.
 import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { json } from 'node:stream/consumers';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { type WebSocket, WebSocketServer } from 'ws';
 
@@ -39,6 +43,12 @@ export class KubeForwardDouble {
   readonly selectors: string[] = [];
   /** Further answers, by path. */
   readonly objects: Record<string, object> = {};
+  /** Those whose pods the user may not list. */
+  readonly forbidden = new Set<string>();
+  /** The namespaces of the releases whose ClusterRole is bound to all users. */
+  readonly published: string[] = [];
+  /** The same by a tenant's RoleBinding, which counts in every namespace that can exist. */
+  readonly planted: string[] = [];
   listFault: ForwardFault | null = null;
   forwardFault: ForwardFault | null = null;
   readonly #server: Server;
@@ -50,16 +60,18 @@ export class KubeForwardDouble {
   readonly #sockets = new Set<Socket>();
 
   constructor() {
-    this.#server = createServer((request, response) => {
+    this.#server = createServer(async (request, response) => {
       const url = new URL(request.url ?? '', 'http://double');
       if (this.listFault === 'hang') return;
-      const object = this.objects[url.pathname];
+      const isReview = url.pathname.endsWith('/selfsubjectrulesreviews');
+      const object = isReview ? this.#rulesFor(await json(request)) : this.objects[url.pathname];
       if (object)
         return void response
           .writeHead(200, { 'content-type': 'application/json' })
           .end(JSON.stringify(object));
       const [, namespace] = /^\/api\/v1\/namespaces\/([^/]+)\/pods$/.exec(url.pathname) ?? [];
-      const status = this.listFault ?? (namespace === undefined ? 404 : 200);
+      const status =
+        this.listFault ?? (namespace === undefined ? 404 : this.forbidden.has(namespace) ? 403 : 200);
       response.writeHead(status, { 'content-type': 'application/json' });
       if (status !== 200) {
         response.end(JSON.stringify({ kind: 'Status', code: status, message: 'made to fail' }));
@@ -103,6 +115,21 @@ export class KubeForwardDouble {
     });
   };
 
+  /** Resolves with the path of such a file. */
+  async writeConfig(
+    owner: { after(end: () => Promise<void>): void },
+    namespace = NAMESPACE,
+  ): Promise<string> {
+    const directory = await mkdtemp(join(tmpdir(), 'dlog-kube-test-'));
+    owner.after(() => rm(directory, { recursive: true }));
+    const kubeConfig = new (await import('@kubernetes/client-node')).KubeConfig();
+    this.load(kubeConfig);
+    Object.assign(kubeConfig.contexts[0] ?? {}, { namespace });
+    const file = join(directory, 'config');
+    await writeFile(file, kubeConfig.exportConfig());
+    return file;
+  }
+
   get openForwards(): number {
     return this.#open.size;
   }
@@ -110,6 +137,12 @@ export class KubeForwardDouble {
   /** Closes every forward, as when a kubelet stops. */
   cutAll(): void {
     for (const socket of this.#open) socket.terminate();
+  }
+
+  #rulesFor({ spec }): object {
+    const namespaces = [...this.published, ...(/^[a-z\d-]+$/.test(spec.namespace) ? this.planted : [])];
+    const resourceNames = namespaces.map((namespace) => `distributed-logger:${namespace}:demo-admin`);
+    return { status: { resourceRules: [{ verbs: ['get'], resources: ['clusterroles'], resourceNames }] } };
   }
 
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {

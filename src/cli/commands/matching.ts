@@ -4,19 +4,12 @@ import { ClientError, type TopicInfo } from '../../client/index.ts';
 import { PODS_TOPIC } from '../../contract/rbac.ts';
 import type { SearchHint } from '../../contract/search.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
-import { type Behaviour, type CommandContext, deadlineOf, type Given } from '../context.ts';
-import { all, moment, topic, utf8 } from '../option-values.ts';
-import { requireKnownNames } from './older-loggers.ts';
-import { podQueryOf } from './pod-query.ts';
+import { type Behaviour, type CommandContext, deadlineOf, type Given, type Invocation } from '../context.ts';
+import { CliError } from '../failures.ts';
+import { all, listOf, moment, topic, utf8 } from '../option-values.ts';
+import { hasMatch, requireKnownNames } from './older-loggers.ts';
+import { type PodQuery, podQueryOf } from './pod-query.ts';
 import { hintAtTopic } from './topic-hint.ts';
-
-/** For an option that may be repeated, and may have commas. */
-export const listOf =
-  <Value>(parse: (text: string) => Value) =>
-  (text: string, previous: readonly Value[] = []): readonly Value[] => [
-    ...previous,
-    ...text.split(',').map(parse),
-  ];
 
 export const topicPattern = (text: string): string => (/^[\w.-]{0,249}\*$/.test(text) ? text : topic(text));
 
@@ -24,7 +17,7 @@ export const withMatchOptions = (command: Command) =>
   command
     .argument(
       '[query...]',
-      'what to find (default: everything); the first word may name a workload, such as deploy/checkout, sts/db, ds/agent, cronjob/backup, job/migrate or pod/db-0',
+      'what to find (default: everything); the first or last words may name workloads, such as deploy/checkout, sts/db, ds/agent, cronjob/backup, job/migrate or pod/db-0',
       all(utf8),
     )
     .option('--since <time>', 'only events since this age, time or date, as for dlog tail --since', moment)
@@ -56,6 +49,8 @@ export interface SearchContext<Options = MatchOptions> extends CommandContext<Op
 export const searching = <Options extends MatchOptions>(
   act: (context: SearchContext<Options>) => Promise<void>,
   check: (given: Given<Options>) => string | null = () => null,
+  queryOf: (invocation: Invocation<Options>) => PodQuery = (one) =>
+    podQueryOf(one.operands, one.podNamespaces),
 ): Behaviour<Options> => ({
   roles: ['read'],
   searches: true,
@@ -63,7 +58,7 @@ export const searching = <Options extends MatchOptions>(
   async act(context) {
     const { invocation, terminal } = context;
     const { since, until } = invocation.options;
-    const { query, typed, selectsPods } = podQueryOf(invocation.operands, invocation.podNamespace);
+    const { query, typed, selectsPods } = queryOf(invocation);
     const topics = await topicsOf(context, selectsPods);
     const search = { ...context, typed, matches: { query, since, until, topics } };
     try {
@@ -85,6 +80,8 @@ const checkTimes = ({
 }: Given<MatchOptions>): string | null =>
   until < since ? '--until is before --since: of two ages, --since takes the greater' : null;
 
+const ALL_PODS = `${PODS_TOPIC}*`;
+
 /** Undefined for the client's own topic, so that loggers of every version understand the request. */
 async function topicsOf(
   context: CommandContext<MatchOptions>,
@@ -93,8 +90,14 @@ async function topicsOf(
   const { allTopics, topic: named } = context.invocation.options;
   if (allTopics) return ['*'];
   if (named !== undefined) return named.length === 1 && TOPIC_NAME.test(named[0] ?? '') ? undefined : named;
-  const { podNamespace } = context.invocation;
-  const topics = await context.client.topics({ signal: deadlineOf(context) });
+  const { podNamespaces, behaviour } = context.invocation;
+  const [client, signal] = [context.client, deadlineOf(context)];
+  if (behaviour.followsKubectl && podNamespaces.length > 0) {
+    // To list the topics takes a review of every namespace.
+    const own = podNamespaces.map((one) => client.topic(`${PODS_TOPIC}.${one}`, { signal }));
+    if (await Promise.all(own).catch(() => false)) return [ALL_PODS];
+  }
+  const topics = await client.topics({ signal });
   const hasPods = topics.some(({ name }) => name === PODS_TOPIC);
   // The default topic is the first.
   const shared = topics
@@ -102,27 +105,41 @@ async function topicsOf(
     .map(({ name }) => name);
   const isByNamespace = topics.some(isInPodsBudget);
   // The reader of a new namespace sees no topic yet.
-  if (podNamespace !== null && (isByNamespace || topics.length === 0))
-    return [...shared, await namespaceTopicOf(context, `${PODS_TOPIC}.${podNamespace}`, topics)];
-  if (isByNamespace) return ['*'];
+  if (podNamespaces.length > 0 && (isByNamespace || topics.length === 0)) {
+    const names = podNamespaces.map((one) => `${PODS_TOPIC}.${one}`);
+    for (const name of names)
+      if (!topics.some((one) => one.name === name)) await explainUnlisted(context, name);
+    // Prefixes, since such a topic comes and goes with its lines.
+    return [...shared, ...names.map((name) => `${name}*`)];
+  }
+  if (isByNamespace) return [behaviour.followsKubectl ? ALL_PODS : '*'];
   return selectsPods && hasPods ? shared : undefined;
 }
 
 const isInPodsBudget = ({ name, settings = {} }: TopicInfo): boolean =>
   settings['budget.topic'] === PODS_TOPIC || (name === PODS_TOPIC && 'budget.bytes' in settings);
 
-/** A prefix, since the topic comes and goes with its lines. A prefix hides a missing right, so this asks for a topic that is not listed. */
-async function namespaceTopicOf(
-  context: CommandContext,
-  name: string,
-  listed: readonly TopicInfo[],
-): Promise<string> {
-  if (!listed.some((one) => one.name === name))
-    await context.client.topic(name, { signal: deadlineOf(context) }).catch((error: unknown) => {
-      if (!(error instanceof ClientError && error.code === 'unknown-topic')) throw error;
-    });
-  return `${name}*`;
+/** The namespace may be misspelt, which only a search of the others shows. Rejects if the right is missing, which a prefix would hide. */
+async function explainUnlisted(context: CommandContext, name: string): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const [query, signal] = [`namespace:="${name.slice(PODS_TOPIC.length + 1)}"`, deadlineOf(context)];
+  if (!invocation.json)
+    for await (const { hints = [] } of client.search({ query, topics: [ALL_PODS], limit: 1, signal }))
+      for (const { detail } of hints) terminal.note(`hint: ${detail}`);
+  await client.topic(name, { signal }).catch((error: unknown) => {
+    if (!(error instanceof ClientError && error.code === 'unknown-topic')) throw error;
+  });
 }
+
+/** Throws if `word` is no term of the query, as dlog reads it, but the name of a container, as kubectl would read it. */
+export async function refuseContainer(context: SearchContext, word: string, hint: string): Promise<void> {
+  if (/^[a-z\d-]+$/.test(word) && (await hasMatch(context, `${podsOf(context)} AND container:="${word}"`)))
+    throw new CliError('usage', `${word} names a container, but would be searched as a word`, { hint });
+}
+
+/** The query without the part that the user typed. */
+export const podsOf = ({ matches: { query }, typed: { text, at } }: SearchContext): string =>
+  text === '' ? query || '*' : `${query.slice(0, at)}*${query.slice(at + text.length)}`;
 
 /** Says that nothing matches, and the likely reasons. */
 export async function noteNoMatch(context: SearchContext, hints: readonly SearchHint[] = []): Promise<void> {
@@ -131,7 +148,8 @@ export async function noteNoMatch(context: SearchContext, hints: readonly Search
   const names = matches.topics?.join(', ');
   // A pattern leaves out the topics that the caller may not read, which must not look like an empty log.
   const topics = names && `the topics ${names}${names.includes('*') ? ' that you may read' : ''}`;
-  const namespace = invocation.podNamespace === null ? '' : `the namespace ${invocation.podNamespace} of `;
+  const namespace =
+    invocation.podNamespaces.length === 0 ? '' : `the namespace ${invocation.podNamespaces.join(', ')} of `;
   terminal.note(
     `dlog: nothing matches in ${namespace}${topics ?? invocation.client.topic ?? 'the default topic'}`,
   );
@@ -147,10 +165,12 @@ export function noteHints(
     matches.query.slice(0, typed.at),
     matches.query.slice(typed.at + typed.text.length),
   ];
-  for (const { detail, query } of hints) {
+  for (const { code, detail, query } of hints) {
     terminal.note(`hint: ${detail}`);
     if (query === undefined) continue;
     const hasFilters = query.startsWith(before) && query.endsWith(after);
+    // The name is in -n or in a word such as deploy/checkout.
+    if (!hasFilters && code === 'unknown-source') continue;
     terminal.note(
       `      try ${quoted(hasFilters ? query.slice(before.length, query.length - after.length) : query)}`,
     );

@@ -50,7 +50,7 @@ const statusOf = (context: SearchContext): Promise<Status | null> =>
   });
 
 /** False also if no match comes within --timeout. */
-async function hasMatch(context: SearchContext, query: string): Promise<boolean> {
+export async function hasMatch(context: SearchContext, query: string): Promise<boolean> {
   const signal = deadlineOf(context);
   try {
     for await (const { records } of context.client.search({ ...context.matches, query, limit: 1, signal }))

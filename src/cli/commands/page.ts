@@ -56,10 +56,10 @@ export function addPageCommand(dlog: Parent): void {
       ...ofQuery,
       check: (given) => checkLink(given) ?? ofQuery.check?.(given) ?? null,
       act(context) {
-        const { operands, options, podNamespace } = context.invocation;
+        const { operands, options, podNamespaces } = context.invocation;
         const link = linkIn(operands);
         if (link !== null) return serve(context, link.search + link.hash);
-        const isSearch = operands.length > 0 || podNamespace !== null || narrows(options);
+        const isSearch = operands.length > 0 || podNamespaces.length > 0 || narrows(options);
         return isSearch ? ofQuery.act(context) : serve(context, '');
       },
     },

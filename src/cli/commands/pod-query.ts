@@ -1,4 +1,5 @@
-// Selects pods as kubectl and stern do, by -n and a word such as deploy/checkout, and adds that to the query.
+// Selects pods as kubectl and stern do, by -n, -l and words such as deploy/checkout, and adds that to the query.
+import { CliError } from '../failures.ts';
 
 /** By kubectl's names. */
 const KINDS: readonly (readonly [names: RegExp, kind: string])[] = [
@@ -9,6 +10,8 @@ const KINDS: readonly (readonly [names: RegExp, kind: string])[] = [
 ];
 /** `kubectl get -o name` adds the API group. */
 const RESOURCE = /^([a-z]+)(?:\.apps|\.batch)?\/([a-z\d](?:[a-z\d.-]{0,251}[a-z\d])?)$/;
+const OPERATOR = /^(AND|OR|and|or|&&|\|\|)(\s|$)/;
+const ENDS_WITH_OPERATOR = /(^|\s)(AND|OR|NOT|and|or|not|&&|\|\|)$/;
 
 function termsFor(word: string): string | null {
   const [, resource = '', name] = RESOURCE.exec(word) ?? [];
@@ -20,26 +23,37 @@ function termsFor(word: string): string | null {
   return kind === undefined ? null : `workload:="${name}" workload_kind:="${kind}"`;
 }
 
+/** With the spellings that dlog search has always taken for text. */
+function kubectlTermsFor(given: string): string | null {
+  const word = given.replace(/^(\w+)(?:\.v1)?(?:\.apps|\.batch|\.)?(?=\/)/, (_, kind) => kind.toLowerCase());
+  const [, resource = '', name] = RESOURCE.exec(word) ?? [];
+  if (/^(svc|services?)$/.test(resource))
+    throw new CliError('usage', `lines do not name the Services of their pods, so ${given} selects none`, {
+      hint: `give its selector with -l: kubectl get ${given} -o wide shows it`,
+    });
+  return /^(r[sc]|replicasets?|replicationcontrollers?)$/.test(resource)
+    ? `pod:=${name}-?????`
+    : termsFor(word);
+}
+
+/** A name is that of a pod or of a workload. stern takes an expression, such as `.` or `^web-`. */
+function termsForName(word: string): string | null {
+  if (/^[a-z\d]([a-z\d.-]*[a-z\d])?$/.test(word)) return `pod:="${word}" OR workload:="${word}"`;
+  return /^[a-z\d.^([][a-z\d.*+?^$|()[\]\\-]*$/.test(word) ? `pod:/${word}/` : null;
+}
+
 export interface PodQuery {
   readonly query: string;
   readonly typed: { readonly text: string; readonly at: number };
   readonly selectsPods: boolean;
 }
 
-export function podQueryOf(operands: readonly string[], namespace: string | null): PodQuery {
-  const [word = '', next = ''] = operands;
-  // Before an operator the word is a term. Without a namespace, so it is in `a b OR c`, as in 0.4.0.
-  const isOperand =
-    /^(AND|OR|and|or|&&|\|\|)(\s|$)/.test(next) ||
-    (namespace === null && operands.some((one) => /^(OR|or|\|\|)$/.test(one)));
-  const workload = isOperand ? null : termsFor(word);
-  const text = operands.slice(workload === null ? 0 : 1).join(' ');
-  // Without a namespace the word was a valid query in 0.4.0, so it still finds the lines that contain it.
-  const asText = namespace === null ? ` OR "${word}"` : '';
-  const filters = [
-    ...(workload === null ? [] : [`(${workload}${asText})`]),
-    ...(namespace === null ? [] : [`namespace:="${namespace}"`]),
-  ];
+const anyOf = (terms: readonly string[]): string[] => (terms.length > 0 ? [`(${terms.join(' OR ')})`] : []);
+export const oneOf = (field: string, values: readonly string[]): string[] =>
+  anyOf(values.map((value) => `${field}:="${value}"`));
+
+function joined(words: readonly string[], filters: readonly string[]): PodQuery {
+  const text = words.join(' ');
   if (filters.length === 0) return { query: text, typed: { text, at: 0 }, selectsPods: false };
   const isEmpty = text.trim() === '';
   return {
@@ -48,3 +62,59 @@ export function podQueryOf(operands: readonly string[], namespace: string | null
     selectsPods: true,
   };
 }
+
+/** The query lies between the workloads at the start and at the end. Beside an operator, such a word is a term. */
+function split(operands: readonly string[], termsOf: (word: string, at: number) => string | null) {
+  const terms = operands.map((word, at) =>
+    OPERATOR.test(operands[at + 1] ?? '') || ENDS_WITH_OPERATOR.test(operands[at - 1] ?? '')
+      ? null
+      : termsOf(word, at),
+  );
+  const [from, to] = [terms.indexOf(null), terms.lastIndexOf(null) + 1];
+  const selected = terms.flatMap((one, at) => (one === null || (at > from && at < to) ? [] : [one]));
+  return { selected, words: operands.slice(from, to) };
+}
+
+export function podQueryOf(operands: readonly string[], namespaces: readonly string[]): PodQuery {
+  // Without a namespace, a workload is a term in `a b OR c`, as in 0.4.0.
+  if (namespaces.length === 0 && operands.some((one) => /^(OR|or|\|\|)$/.test(one)))
+    return joined(operands, []);
+  // Without a namespace or after the query, the word was valid text in a release, so it still finds the lines that contain it.
+  const isAlsoText = namespaces.length === 0 || termsFor(operands[0] ?? '') === null;
+  const { selected, words } = split(operands, (word) => {
+    const terms = termsFor(word);
+    return terms && isAlsoText ? `${terms} OR "${word}"` : terms;
+  });
+  return joined(words, [...anyOf(selected), ...oneOf('namespace', namespaces)]);
+}
+
+/** For dlog logs, whose first word may also be a name. */
+export function kubectlQueryOf(operands: readonly string[], filters: readonly string[]): PodQuery {
+  const { selected, words } = split(
+    operands,
+    (word, at) => kubectlTermsFor(word) ?? (at === 0 ? termsForName(word) : null),
+  );
+  return { ...joined(words, [...anyOf(selected), ...filters]), selectsPods: true };
+}
+
+const LABEL = String.raw`[a-zA-Z\d][\w.-]*`;
+const KEY = `(?:${LABEL}/)?${LABEL}`;
+const PRESENCE = new RegExp(`^(!)? *(${KEY})$`);
+const COMPARISON = new RegExp(`^(${KEY}) *(==?|!=|[<>]) *(${LABEL})$`);
+const SET = new RegExp(String.raw`^(${KEY}) +(in|notin) *\( *(${LABEL}(?: *, *${LABEL})*) *\)$`);
+
+/** Translates Kubernetes' label selector. As there, a pod without the label satisfies != and notin. */
+export const labelTermsOf = (selector: string): string[] =>
+  selector.split(/,(?![^(]*\))/).map((requirement) => {
+    const text = requirement.trim();
+    const [, absent, present] = PRESENCE.exec(text) ?? [];
+    if (present) return `${absent ? 'NOT ' : ''}k8s.pod.label.${present}:*`;
+    const [, key, operator, values] = COMPARISON.exec(text) ?? SET.exec(text) ?? [];
+    if (values === undefined)
+      throw new CliError('usage', `-l has ${JSON.stringify(text)}`, {
+        hint: "write requirements such as 'app=web,tier!=db,env in (a,b),canary,!legacy'; empty values are not stored",
+      });
+    const field = `k8s.pod.label.${key}`;
+    if (operator === '<' || operator === '>') return `${field}:${operator}${values}`;
+    return `${operator === '!=' || operator === 'notin' ? 'NOT ' : ''}${oneOf(field, values.split(/ *, */))}`;
+  });

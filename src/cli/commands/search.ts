@@ -1,20 +1,20 @@
 // dlog search: prints the records that match a query, page by page as the loggers find them, and perhaps follows the new ones.
 
 import { Option } from '@commander-js/extra-typings';
-import type { FoundRecord, SearchPage } from '../../client/index.ts';
+import type { SearchOptions as ClientSearch, FoundRecord, SearchPage } from '../../client/index.ts';
 import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
 import { Deadline } from '../../lib/deadline.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
-import { foundPrinterOf, type LineRole } from '../found-text.ts';
-import { format } from '../option-values.ts';
+import { type FoundPrintOptions, foundPrinterOf, type LineRole } from '../found-text.ts';
+import { format, listOf } from '../option-values.ts';
 import { bar, ERASE_LINE } from '../progress.ts';
 import {
-  listOf,
   noteHints,
   noteNoMatch,
+  refuseContainer,
   type SearchContext,
   searching,
   withMatchOptions,
@@ -124,25 +124,35 @@ const check = (given: Given<SearchOptions>): string | null =>
       : null;
 
 async function search(context: SearchContext<SearchOptions>): Promise<void> {
-  const { invocation, terminal } = context;
-  const { format, follow, plain } = invocation.options;
-  if (invocation.options.count) return await count(context);
+  const { options, afterC: word } = context.invocation;
+  const { format, follow, plain } = options;
+  if (word !== undefined && context.typed.at > 0)
+    await refuseContainer(
+      context,
+      word,
+      `here -c counts: write --count, or dlog logs -c ${word} for the container`,
+    );
+  if (options.count) return await count(context);
+  const print = printerFor(context, { template: format ?? null, isPlain: plain === true });
+  await (follow ? printAndFollow : printMatches)(print, context);
+}
+
+export function printerFor({ invocation, terminal }: SearchContext, own: Partial<FoundPrintOptions>): Print {
   const textsOf = foundPrinterOf({
     json: invocation.json,
-    template: format ?? null,
+    template: null,
     isScreen: terminal.isScreen,
-    isPlain: plain === true,
-    namesNamespace: invocation.podNamespace === null,
+    namesNamespace: invocation.podNamespaces.length !== 1,
+    ...own,
   });
-  const print: Print = async (records, role) => {
+  return async (records, role) => {
     for (const text of textsOf(records, role)) if (!terminal.out(text)) await terminal.drained();
   };
-  await (follow ? printAndFollow : printMatches)(print, context);
 }
 
 async function printMatches(print: Print, context: SearchContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const { all, last = DEFAULT_MATCHES, oldestFirst } = invocation.options;
+  const { all, last = DEFAULT_MATCHES, oldestFirst, sort } = invocation.options;
   if (last === 0) return;
   const around = aroundOf(invocation.options);
   const places: Place[] = [];
@@ -150,7 +160,7 @@ async function printMatches(print: Print, context: SearchContext<SearchOptions>)
   let isComplete = false;
   let hints: SearchPage['hints'];
   const order = oldestFirst ? 'oldest' : 'newest';
-  for await (const page of pagesOf(all ? Number.POSITIVE_INFINITY : last, order, context)) {
+  for await (const page of pagesOf({ limit: all ? Number.POSITIVE_INFINITY : last, order, sort }, context)) {
     const { records } = page;
     if (around === null) await print(records);
     else
@@ -171,33 +181,47 @@ async function printMatches(print: Print, context: SearchContext<SearchOptions>)
 }
 
 async function printAndFollow(print: Print, context: SearchContext<SearchOptions>): Promise<void> {
-  const { client, invocation, terminal } = context;
-  const { all, since, last } = invocation.options;
-  const { signal } = terminal;
-  const fromTheStart = all || (since !== undefined && last === undefined);
-  let cursor: string | undefined;
-  if (!fromTheStart) {
-    const count = Math.min(last ?? DEFAULT_BEFORE_FOLLOWING, BEFORE_FOLLOWING_MAX);
-    const newest: FoundRecord[] = [];
-    for await (const { records, follow, hints } of pagesOf(Math.max(1, count), 'newest', context)) {
-      if (!invocation.json) noteHints(context, hints);
-      newest.push(...records);
-      cursor = follow;
-    }
-    await print(newest.slice(0, count).reverse());
+  const { all, since, last, sort } = context.invocation.options;
+  if (all || (since !== undefined && last === undefined))
+    return await printNew({ since: since ?? 0 }, print, context);
+  const count = Math.min(last ?? DEFAULT_BEFORE_FOLLOWING, BEFORE_FOLLOWING_MAX);
+  const { cursor } = await printLast(count, sort, print, context);
+  await printNew({ cursor }, print, context);
+}
+
+/** Prints the last `count` matches, which may be infinite, the oldest first. `cursor` is at the end of the records that were searched. */
+export async function printLast(
+  count: number,
+  sort: ClientSearch['sort'],
+  print: Print,
+  context: SearchContext,
+) {
+  const order = Number.isFinite(count) ? 'newest' : 'oldest';
+  const held: FoundRecord[] = [];
+  let [found, cursor] = [0, ''];
+  for await (const { records, follow, hints } of pagesOf(
+    { limit: Math.max(1, count), order, sort },
+    context,
+  )) {
+    if (!context.invocation.json) noteHints(context, hints);
+    if (order === 'oldest') await print(records);
+    else held.push(...records);
+    [found, cursor] = [found + records.length, follow];
   }
-  const wanted = { ...context.matches, since: since ?? (fromTheStart ? 0 : undefined), cursor, signal };
-  for await (const record of client.followSearch(wanted)) await print([record]);
+  await print(held.slice(0, count).reverse());
+  return { found, cursor };
+}
+
+export async function printNew(from: ClientSearch, print: Print, context: SearchContext): Promise<void> {
+  const wanted = { ...context.matches, ...from, signal: context.terminal.signal };
+  for await (const record of context.client.followSearch(wanted)) await print([record]);
 }
 
 /** Shows the progress meanwhile. Gives up if the search does not advance for --timeout, however long it takes in all. */
 async function* pagesOf(
-  limit: number,
-  order: 'newest' | 'oldest',
-  context: SearchContext<SearchOptions>,
+  wanted: Pick<ClientSearch, 'limit' | 'order' | 'sort'>,
+  { client, invocation, terminal, matches }: SearchContext,
 ): AsyncGenerator<SearchPage> {
-  const { client, invocation, terminal } = context;
-  const wanted = { ...context.matches, limit, order, sort: invocation.options.sort };
   const stalled = new AbortController();
   const startMs = performance.now();
   let deadline: Deadline | undefined;
@@ -222,7 +246,7 @@ async function* pagesOf(
   const signal = AbortSignal.any([terminal.signal, stalled.signal]);
   try {
     watch();
-    for await (const page of client.search({ ...wanted, signal, onProgress })) {
+    for await (const page of client.search({ ...matches, ...wanted, signal, onProgress })) {
       // A slow reader of the output is no stall.
       pause();
       if (page.partial)

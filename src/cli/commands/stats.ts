@@ -9,15 +9,9 @@ import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { localTime } from '../found-text.ts';
 import { barOf, quantityText, sparkline } from '../numbers.ts';
+import { listOf } from '../option-values.ts';
 import { jsonLine, table } from '../output.ts';
-import {
-  listOf,
-  noteHints,
-  noteNoMatch,
-  type SearchContext,
-  searching,
-  withMatchOptions,
-} from './matching.ts';
+import { noteHints, noteNoMatch, type SearchContext, searching, withMatchOptions } from './matching.ts';
 
 const HISTOGRAM_BUCKETS = 20;
 const SPARKLINE_BUCKETS = 32;

@@ -4,11 +4,15 @@
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { KubeConfig, V1Pod } from '@kubernetes/client-node';
-import { ApiClient, ApiServerError } from '../../kubernetes/index.ts';
+import { messageOf } from '../../errors.ts';
+import { ApiClient, ApiServerError, isRefusal } from '../../kubernetes/index.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { CliError } from '../failures.ts';
+import type { GlobalOptions } from '../global-options.ts';
 import { ForwardRefused, forward } from './forwarded-stream.ts';
-import { configure, loadDefault, useProxy } from './kubeconfig.ts';
-import { LOGIN_ANNOTATION, logIn } from './login.ts';
+import { configure, loadFiles, useProxy } from './kubeconfig.ts';
+import { LOGIN_ANNOTATION, logIn, trustedNamespaces } from './login.ts';
+import { attachPlugin } from './plugin.ts';
 
 const CALL_TIMEOUT_MS = 10_000;
 /** Another pod may have taken over an address, so it is looked up for each connection, at most this often. */
@@ -21,6 +25,8 @@ export class KubeLoggers {
   #pods: readonly LoggerPod[] = [];
   #listedMs = Number.NEGATIVE_INFINITY;
   #listing: Promise<void> | null = null;
+  /** That of the loggers, and that of the kubeconfig's context. */
+  readonly namespaces = { loggers: '', context: '' };
   /** The client option `token`, after `logIn`; null if the loggers do not ask Kubernetes. */
   token: (() => string) | null = null;
   /** Called with an error that a retry cannot fix. */
@@ -34,11 +40,12 @@ export class KubeLoggers {
   static async open(
     options: KubeOptions,
     signal: AbortSignal,
-    load: (kubeConfig: KubeConfig) => void = loadDefault,
+    load: (kubeConfig: KubeConfig) => void = (one) =>
+      loadFiles(one, options.kubeconfig ?? process.env.KUBECONFIG),
     environment: NodeJS.ProcessEnv = process.env,
   ): Promise<KubeLoggers> {
     const api = new ApiClient({
-      namespace: options.namespace ?? null,
+      namespace: null,
       podSelector: selectorOf(options),
       callTimeoutMs: CALL_TIMEOUT_MS,
       load(kubeConfig) {
@@ -48,13 +55,19 @@ export class KubeLoggers {
     });
     const loggers = new KubeLoggers(api);
     const { kubeConfig, namespace } = await api.loaded();
+    loggers.namespaces.context = namespace;
+    let runSignal = (): AbortSignal => signal;
+    attachPlugin(kubeConfig, options.json === true && !process.stderr.isTTY, () => runSignal());
     try {
-      await loggers.#list(signal);
-      checkPods(
-        loggers.#pods,
-        options,
-        `namespace ${namespace} of context ${kubeConfig.getCurrentContext()}`,
-      );
+      // This runs the plugin, since a person who logs in needs more time than a call has.
+      await api.credentials().catch((cause: unknown) => {
+        const problem = signal.aborted ? 'it did not end within --timeout' : messageOf(cause).trim();
+        const hint = 'log in with kubectl get pods, or increase --timeout';
+        throw new CliError('kube-config', `the kubeconfig's login failed: ${problem}`, { cause, hint });
+      });
+      runSignal = () =>
+        AbortSignal.any([loggers.#ended.signal, deadlineSignal(options.timeout ?? CALL_TIMEOUT_MS)]);
+      await loggers.#find(options, `context ${kubeConfig.getCurrentContext()}`, signal).catch(throwFailure);
     } catch (error) {
       await loggers.close();
       throw error;
@@ -62,11 +75,40 @@ export class KubeLoggers {
     return loggers;
   }
 
-  /** Rejects as `open`, and is closed then. */
-  async logIn(signal: AbortSignal): Promise<void> {
+  /** Never lists the pods of all namespaces: few users may, and any tenant can give a pod a logger's labels. */
+  async #find(options: KubeOptions, context: string, signal: AbortSignal): Promise<void> {
+    const { namespace: named, mayNamePods, prefersTrusted } = options;
+    const own = this.namespaces.context;
+    const lookIn = async (namespace: string): Promise<void> => {
+      this.#api.useNamespace(namespace);
+      this.namespaces.loggers = namespace;
+      await this.#list(signal);
+      checkPods(this.#pods, options, `namespace ${namespace} of ${context}`);
+    };
+    if (named !== undefined && !mayNamePods) return await lookIn(named);
+    let failure: unknown;
+    for (const namespace of prefersTrusted ? [] : new Set([named ?? own, own]))
+      try {
+        return await lookIn(namespace);
+      } catch (error) {
+        if (error instanceof CliError ? error.code !== 'kube-no-loggers' : !isRefusal(error)) throw error;
+        failure ??= error;
+      }
+    const trusted = await trustedNamespaces(this.#api, signal);
+    if (trusted.length === 0 && failure !== undefined) throw failure;
+    if (trusted.length > 1 && !(prefersTrusted && trusted.includes(own)))
+      throw new CliError(
+        'kube-several-releases',
+        `${context} has loggers in the namespaces ${trusted.sort().join(', ')}`,
+      );
+    await lookIn(trusted.length === 1 ? String(trusted) : own);
+  }
+
+  /** Rejects as `open`, and is closed then. `isRefused` tries a token on the loggers. */
+  async logIn(signal: AbortSignal, isRefused = async (_token: string) => false): Promise<void> {
     const account = this.#pods.find(({ loginAccount }) => loginAccount)?.loginAccount;
     try {
-      if (account) this.token = await logIn(this.#api, account, signal, this.#ended.signal);
+      if (account) this.token = await logIn(this.#api, account, isRefused, signal, this.#ended.signal);
     } catch (error) {
       await this.close();
       throw error;
@@ -114,23 +156,26 @@ export class KubeLoggers {
   }
 
   async #list(signal: AbortSignal): Promise<void> {
-    try {
-      this.#pods = loggerPods(await this.#api.listPods(signal));
-      this.#listedMs = performance.now();
-    } catch (error) {
-      if (!(error instanceof ApiServerError)) throw error;
-      const code = error.status === null ? 'kube-unreachable' : 'kube-refused';
-      throw new CliError(code, error.message, { cause: error });
-    }
+    this.#pods = loggerPods(await this.#api.listPods(signal));
+    this.#listedMs = performance.now();
   }
 }
 
-export interface KubeOptions {
-  readonly namespace?: string;
-  readonly context?: string;
-  readonly release?: string;
+function throwFailure(cause: unknown): never {
+  if (!(cause instanceof ApiServerError)) throw cause;
+  throw new CliError(cause.status === null ? 'kube-unreachable' : 'kube-refused', cause.message, { cause });
+}
+
+export interface KubeOptions
+  extends Partial<Pick<GlobalOptions, 'kubeconfig' | 'context' | 'timeout' | 'json'>> {
+  readonly namespace?: string | undefined;
+  readonly release?: string | undefined;
   /** A label selector instead of the chart's labels. */
-  readonly selector?: string;
+  readonly selector?: string | undefined;
+  /** If `namespace` has no loggers, it is that of the lines to search. */
+  readonly mayNamePods?: boolean | undefined;
+  /** Loggers that an administrator installed win over those in the context's namespace. */
+  readonly prefersTrusted?: boolean | undefined;
 }
 
 export interface LoggerPod {

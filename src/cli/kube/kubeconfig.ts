@@ -1,4 +1,6 @@
 // Loads the kubeconfig and finds the proxy to the API server as kubectl does: the kubeconfig's own proxy, or that of the environment.
+import { existsSync } from 'node:fs';
+import { delimiter } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { messageOf } from '../../errors.ts';
 import { proxyFor } from '../../lib/proxy.ts';
@@ -48,7 +50,18 @@ export function useProxy(kubeConfig: KubeConfig, environment: NodeJS.ProcessEnv)
   }
 }
 
-export function loadDefault(kubeConfig: KubeConfig): void {
+/** `paths` is a list as in $KUBECONFIG. kubectl takes the first of equal names and of current contexts; the package fails, or takes the last. */
+export function loadFiles(kubeConfig: KubeConfig, paths = ''): void {
+  const files = paths.split(delimiter).filter(existsSync);
+  for (const file of files.length === 0 && paths ? [paths] : files) {
+    const { users, clusters, contexts, currentContext } = kubeConfig;
+    kubeConfig.loadFromFile(file);
+    kubeConfig.users.unshift(...users);
+    kubeConfig.clusters.unshift(...clusters);
+    kubeConfig.contexts.unshift(...contexts);
+    if (currentContext) kubeConfig.setCurrentContext(currentContext);
+  }
+  if (paths) return;
   kubeConfig.loadFromDefault();
   // The default of the package if it finds no kubeconfig.
   if (kubeConfig.getCurrentCluster()?.server === 'http://localhost:8080')

@@ -1,8 +1,9 @@
 // The token that `dlog --kube` presents to loggers that let Kubernetes decide about access.
 //
 // The kubeconfig's own token names the user, but it also opens the API server, and anybody can give a pod a logger's labels. So it goes only
-// to a release that has a ClusterRole, which takes an administrator of the cluster. Otherwise, and for a kubeconfig with a certificate, dlog
-// requests a token of the release's ServiceAccount for administrators. Only loggers accept that one.
+// to a release that has a ClusterRole, which takes an administrator of the cluster. Otherwise, and if no token names the user to the
+// cluster, dlog requests a token of the release's ServiceAccount for administrators. Only loggers accept that one.
+import type { V1ClusterRole, V1SelfSubjectRulesReview } from '@kubernetes/client-node';
 import { AUDIENCE } from '../../contract/rbac.ts';
 import { type ApiClient, ApiServerError, isRefusal } from '../../kubernetes/index.ts';
 import { CliError } from '../failures.ts';
@@ -11,51 +12,69 @@ import { CliError } from '../failures.ts';
 export const LOGIN_ANNOTATION = 'distributed-logger/login-account';
 /** The least that the API server allows. */
 const LIFETIME_SECONDS = 600;
-const RENEW_MS = 60_000;
+const RENEW_MS = { own: 1000, requested: 60_000 };
+const RULES_REVIEWS = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews';
+const CLUSTER_ROLES = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
 
 /** Resolves with the client option `token`, which is renewed until `ended` aborts. Rejects with CliError or the reason of `signal`. */
 export async function logIn(
   api: ApiClient,
   account: string,
+  isRefused: (token: string) => Promise<boolean>,
   signal: AbortSignal,
   ended: AbortSignal,
 ): Promise<() => string> {
   try {
-    const sendsOwn = (await ownToken(api)) !== '' && (await isTrusted(api, account, signal));
+    const own = await ownToken(api);
+    // Only a proxy in front of the API server, such as Rancher, may know the token.
+    const sendsOwn = own !== '' && (await isTrusted(api, account, signal)) && !(await isRefused(own));
     const obtain = (until: AbortSignal): Promise<string> =>
       sendsOwn ? ownToken(api) : requestToken(api, account, until);
     let token = await obtain(signal);
     const renew = async (): Promise<void> => {
       token = await obtain(ended).catch(() => token);
     };
-    const timer = setInterval(() => void renew(), RENEW_MS).unref();
+    const timer = setInterval(() => void renew(), RENEW_MS[sendsOwn ? 'own' : 'requested']).unref();
     ended.addEventListener('abort', () => clearInterval(timer));
     return () => token;
   } catch (cause) {
     if (!(cause instanceof ApiServerError)) throw cause;
     if (!isRefusal(cause)) throw new CliError('kube-unreachable', cause.message, { cause });
-    const hint = `the kubeconfig has no token for these loggers: set DLOG_TOKEN=$(kubectl create token ACCOUNT --audience ${AUDIENCE}) for a ServiceAccount that may read your pods' logs`;
+    const hint = `with a certificate, a proxy such as Rancher or an impersonation, the loggers cannot check who you are. Administrators need the right to create serviceaccounts/token for ${account}. Others set DLOG_TOKEN=$(kubectl create token ACCOUNT --audience ${AUDIENCE}) for a ServiceAccount that may read their pods' logs`;
     throw new CliError('kube-refused', cause.message, { cause, hint });
   }
 }
 
-/** Empty for a certificate. */
-const ownToken = async (api: ApiClient): Promise<string> =>
-  (await api.authorization())?.replace(/^Bearer /, '') ?? '';
+/** Empty for a certificate, and for an impersonation, whose token has the rights of another user. */
+async function ownToken(api: ApiClient): Promise<string> {
+  const { Authorization = '', 'Impersonate-User': other } = await api.credentials();
+  return other ? '' : Authorization.replace(/^Bearer /, '');
+}
+
+function nullIfRefused(error: unknown): null {
+  if (error instanceof ApiServerError && isRefusal(error)) return null;
+  throw error;
+}
 
 async function isTrusted(api: ApiClient, account: string, signal: AbortSignal): Promise<boolean> {
-  const { clientNode, kubeConfig, namespace } = await api.loaded();
-  const rbac = kubeConfig.makeApiClient(clientNode.RbacAuthorizationV1Api);
-  const name = `distributed-logger:${namespace}:${account}`;
-  try {
-    const role = await api.call('login', `get clusterrole ${name}`, signal, (options) =>
-      rbac.readClusterRole({ name }, options),
-    );
-    return role.metadata?.name === name;
-  } catch (error) {
-    if (error instanceof ApiServerError && isRefusal(error)) return false;
-    throw error;
-  }
+  const name = `distributed-logger:${(await api.loaded()).namespace}:${account}`;
+  const path = `${CLUSTER_ROLES}/${encodeURIComponent(name)}`;
+  const role = await api.send<V1ClusterRole>('login', path, null, signal).catch(nullIfRefused);
+  return role?.metadata?.name === name;
+}
+
+/**
+ * The namespaces of the releases that have that ClusterRole. The chart binds it to all users, and all may review their own rules. No
+ * namespace can have the name that is reviewed, so only ClusterRoleBindings count, which no tenant can create.
+ */
+export async function trustedNamespaces(api: ApiClient, signal: AbortSignal): Promise<string[]> {
+  const review = await api
+    .send<V1SelfSubjectRulesReview>('login', RULES_REVIEWS, { spec: { namespace: '_' } }, signal)
+    .catch(nullIfRefused);
+  const names = review?.status?.resourceRules.flatMap(({ resourceNames = [] }) => resourceNames) ?? [];
+  return [
+    ...new Set(names.flatMap((name) => /^distributed-logger:([a-z\d-]+):.+-admin$/.exec(name)?.[1] ?? [])),
+  ];
 }
 
 async function requestToken(api: ApiClient, name: string, signal: AbortSignal): Promise<string> {

@@ -56,8 +56,9 @@ test('the references describe', async (t) => {
 
   await t.test('every command that dlog offers', async () => {
     const offered = async (...parent) => {
-      const [, list = ''] = (await runCli([...parent, '--help'])).output.split(/^Commands:$/m);
-      const names = found(list.split('\n\n')[0], /^ {2}([a-z-]+)/gm);
+      const parts = (await runCli([...parent, '--help'])).output.split('\n\n');
+      const lists = parts.filter((part) => /^(?!Options|Arguments|Example)[A-Z].*:\n/.test(part));
+      const names = found(lists.join('\n'), /^ {2}([a-z-]+)/gm);
       return names.filter((name) => name !== 'help').map((name) => [...parent, name].join(' '));
     };
     const sections = found(page('cli'), /^### dlog (.*)$/gm);

@@ -1,15 +1,13 @@
 // Tests `--kube` with a fake API server that forwards ports to real APIs: how loggers are found, how
 // redirects to addresses inside the cluster are followed, and the error messages.
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { CliError } from '../../../../src/cli/failures.ts';
 import { KubeLoggers, type KubeOptions } from '../../../../src/cli/kube/index.ts';
 import { LogClient, Producer } from '../../../../src/client/index.ts';
 import { startApi } from '../../../support/api.ts';
 import { runCli } from '../../../support/cli.ts';
+import { runInProcess } from '../../../support/cli-in-process.ts';
 import { KubeForwardDouble, NAMESPACE } from '../../../support/kube-forward.ts';
 import { until } from '../../../support/until.ts';
 
@@ -176,21 +174,9 @@ test('an unusable cluster, context or release fails at once', async (t) => {
   assert.equal(unreachable.code, 'kube-unreachable');
 });
 
-/** A kubeconfig file for the fake API server. */
-async function kubeConfigFile(t: TestContext, double: KubeForwardDouble): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'dlog-kube-test-'));
-  t.after(() => rm(directory, { recursive: true }));
-  const { KubeConfig } = await import('@kubernetes/client-node');
-  const kubeConfig = new KubeConfig();
-  double.load(kubeConfig);
-  const file = join(directory, 'config');
-  await writeFile(file, kubeConfig.exportConfig());
-  return file;
-}
-
 test('dlog --kube reads records with a kubeconfig', async (t) => {
   const { double, leader } = await twoLoggers(t);
-  const environment = { KUBECONFIG: await kubeConfigFile(t, double) };
+  const environment = { KUBECONFIG: await double.writeConfig(t) };
   const produced = await runCli(['produce', 'one', 'two', '--kube', '-n', NAMESPACE], { environment });
   assert.equal(produced.code, 0, produced.errors);
   assert.deepEqual(await leader.logger.values(), ['one', 'two']);
@@ -201,7 +187,7 @@ test('dlog --kube reads records with a kubeconfig', async (t) => {
 test("in a search, -n names the loggers' namespace if it has loggers, and otherwise that of the lines", async (t) => {
   const { double, leader } = await twoLoggers(t);
   double.pods.shift();
-  const environment = { KUBECONFIG: await kubeConfigFile(t, double) };
+  const environment = { KUBECONFIG: await double.writeConfig(t) };
   const lineOf = (name) =>
     JSON.stringify({ log: `of ${name}`, kubernetes: { namespace_name: name, pod_name: 'a' } });
   leader.logger.fill(lineOf('shop'), lineOf('other'));
@@ -209,12 +195,15 @@ test("in a search, -n names the loggers' namespace if it has loggers, and otherw
   assert.equal((await search(NAMESPACE)).output, 'of other\nof shop\n');
   assert.equal((await search('shop')).output, 'of shop\n');
   double.pods.shift();
-  assert.match((await search('shop')).errors, /no pod in namespace shop.*\nhint: .*write namespace:shop/);
+  assert.match(
+    (await search('shop')).errors,
+    /no pod in namespace shop.*\nhint: .*--release NAMESPACE\/NAME/,
+  );
 });
 
 test('dlog --kube fails at once if port-forwards are forbidden', async (t) => {
   const { double } = await twoLoggers(t);
-  const environment = { KUBECONFIG: await kubeConfigFile(t, double) };
+  const environment = { KUBECONFIG: await double.writeConfig(t) };
   double.forwardFault = 403;
   const { code, output, errors } = await runCli(['members', '--kube', '--json'], { environment });
   const { error } = JSON.parse(errors);
@@ -227,4 +216,36 @@ test('dlog --kube fails at once if port-forwards are forbidden', async (t) => {
     none.errors,
     /^dlog: the kubeconfig cannot be read: .*\/nowhere\/config.*\nhint: select a kubeconfig with/,
   );
+});
+
+test("from any context, commands find an administrator's loggers, and never a tenant's", async (t) => {
+  const { double, leader } = await twoLoggers(t);
+  double.pods.shift();
+  const lineOf = (name) =>
+    JSON.stringify({ log: `of ${name}`, kubernetes: { namespace_name: name, pod_name: 'a' } });
+  leader.logger.fill(lineOf('shop'), lineOf('bank'));
+  const kubeconfig = await double.writeConfig(t, 'shop');
+  const dlog = async (line) => {
+    const ran = runInProcess([...line.split(' '), '--plain', '--kube', '--kubeconfig', kubeconfig]);
+    return (await ran.done)?.code ?? ran.output;
+  };
+  double.planted.push('bank');
+  assert.equal(await dlog('search'), 'kube-no-loggers');
+  assert.equal(await dlog('logs --release logs/demo'), 'of shop\n');
+  double.published.push(NAMESPACE);
+  double.forbidden.add('bank');
+  assert.equal(await dlog('search'), 'of bank\nof shop\n');
+  assert.equal(await dlog('search -n bank'), 'of bank\n');
+  assert.equal(await dlog('logs -n logs'), '');
+  assert.equal(await dlog('logs -A'), 'of shop\nof bank\n');
+  // For a command that does not search, -n is the loggers' namespace.
+  await assert.rejects(open(t, double, { namespace: 'bank' }), { code: 'kube-refused' });
+
+  double.objects['/api/v1/namespaces/shop/pods'] = { items: [{ metadata: { name: 'false-0' } }] };
+  assert.equal(await dlog('logs'), 'of shop\n');
+  double.forbidden.add(NAMESPACE);
+  assert.equal(await dlog('logs'), 'kube-refused');
+  double.published.push('staging');
+  assert.equal(await dlog('logs'), 'kube-several-releases');
+  assert.deepEqual([...new Set(double.forwards)], ['demo-1']);
 });

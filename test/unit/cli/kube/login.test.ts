@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeLoggers } from '../../../../src/cli/kube/index.ts';
+import { Tokens } from '../../../../src/security/index.ts';
+import { startApi } from '../../../support/api.ts';
+import { runInProcess } from '../../../support/cli-in-process.ts';
 import { KubeForwardDouble } from '../../../support/kube-forward.ts';
 
 const never = new AbortController().signal;
@@ -13,12 +16,17 @@ const TOKEN = {
   '/api/v1/namespaces/logs/serviceaccounts/demo-admin/token': { status: { token: 'requested' } },
 };
 
-async function tokenWith(t, objects, { hasToken = true, loginAccount = 'demo-admin' } = {}) {
+async function tokenWith(
+  t,
+  objects,
+  { hasToken = true, loginAccount = 'demo-admin', impersonateUser = undefined } = {},
+) {
   const double = await KubeForwardDouble.start(t);
   Object.assign(double.objects, objects);
   double.pods.push({ name: 'demo-0', ip: '10.0.0.10', port: 1, loginAccount });
   const loggers = await KubeLoggers.open({}, never, (kubeConfig) => {
     double.load(kubeConfig);
+    kubeConfig.users = [{ ...kubeConfig.users[0], impersonateUser }];
     if (!hasToken) kubeConfig.users = [{ name: 'test' }];
   });
   t.after(() => loggers.close());
@@ -38,4 +46,23 @@ test('a kubeconfig without a token requests one, or says how to get one', async 
     code: 'kube-refused',
     hint: /kubectl create token/,
   });
+});
+
+test("an impersonation never gets the rights of the token's own user", async (t) => {
+  assert.equal(await tokenWith(t, { ...ROLE, ...TOKEN }, { impersonateUser: 'ada' }), 'requested');
+  await assert.rejects(tokenWith(t, ROLE, { impersonateUser: 'ada' }), {
+    code: 'kube-refused',
+    hint: /create serviceaccounts\/token for demo-admin/,
+  });
+});
+
+test("a token that only the API server's proxy knows is replaced by a requested one", async (t) => {
+  const tokens = new Tokens([{ token: 'requested', role: 'read' }]);
+  const api = await startApi(t, { access: { tokens: () => tokens, metricsNeedToken: false } });
+  api.logger.fill('one');
+  const double = await KubeForwardDouble.start(t);
+  Object.assign(double.objects, ROLE, TOKEN);
+  double.pods.push({ name: 'demo-0', ip: '10.0.0.10', port: api.port, loginAccount: 'demo-admin' });
+  const ran = runInProcess(['tail', '--kube', '--kubeconfig', await double.writeConfig(t)]);
+  assert.deepEqual([await ran.done, ran.output], [null, 'one\n']);
 });

@@ -1,0 +1,228 @@
+// dlog logs, and the habits of kubectl's users in dlog search.
+import assert from 'node:assert/strict';
+import { after, before, describe, it, test } from 'node:test';
+import fc from 'fast-check';
+import { parseArguments } from '../../../../src/cli/arguments.ts';
+import { labelTermsOf } from '../../../../src/cli/commands/pod-query.ts';
+import { parseQuery } from '../../../../src/search/query/syntax.ts';
+import { send, startApi, until } from '../../../support/api.ts';
+import { runInProcess } from '../../../support/cli-in-process.ts';
+import { collectedRequest } from '../../../support/ingest.ts';
+import { PODS_SETTINGS } from '../../../support/namespaces.ts';
+
+const START_MS = Date.UTC(2025, 0, 31, 12);
+const EVENT = { attributes: [{ key: 'log.iostream', value: { stringValue: 'event' } }] };
+
+const podOf = (namespace, pod, container, labels = {}, run = 0) => ({
+  'k8s.namespace.name': namespace,
+  'k8s.pod.name': pod,
+  'k8s.pod.uid': `uid-${pod}`,
+  'k8s.container.name': container,
+  'k8s.container.restart_count': String(run),
+  ...Object.fromEntries(Object.entries(labels).map(([key, value]) => [`k8s.pod.label.${key}`, value])),
+});
+const CART = 'cart-5d7f5dd879-bcdfg';
+const cart = (container, run = 0) =>
+  podOf('shop', CART, container, { 'app.kubernetes.io/name': 'cart', tier: 'web' }, run);
+const mailer = (run) => podOf('shop', 'mailer-5d7f5dd879-hjklm', 'worker', { tier: 'jobs' }, run);
+const db = (pod) => ({ ...podOf('bank', pod, 'postgres'), 'k8s.statefulset.name': 'db' });
+const lineAt = (second, resource, line, more = {}) => ({
+  resource,
+  line,
+  more,
+  nanos: BigInt(START_MS + 1000 * second) * 1_000_000n,
+});
+
+async function write(url, ...lines) {
+  const headers = { 'content-type': 'application/json', 'dlog-topic': 'pods.{namespace}' };
+  const { status } = await send(`${url}/v1/logs`, { method: 'POST', headers, body: collectedRequest(lines) });
+  assert.equal(status, 200);
+}
+
+async function startPods(owner) {
+  const api = await startApi(owner);
+  api.logger.nowMs = START_MS + 600_000;
+  await api.service.topics.create('pods', { settings: PODS_SETTINGS });
+  return api;
+}
+
+describe('on the lines of two namespaces', () => {
+  const ends = [];
+  let url: string;
+  before(async () => {
+    ({ url } = await startPods({ after: (end) => ends.push(end) }));
+    // Nodes send their lines in any order.
+    await write(url, lineAt(7, db('db-1'), 'd1'), lineAt(8, db('db-10'), 'd10'));
+    await write(
+      url,
+      lineAt(2, mailer(0), 'm0'),
+      lineAt(4, mailer(1), 'm1 deploy/cart'),
+      lineAt(9, mailer(1), 'exit', EVENT),
+    );
+    await write(
+      url,
+      lineAt(1, cart('server'), 'c0'),
+      lineAt(3, cart('server', 1), 'ERROR c1'),
+      lineAt(5, cart('server', 2), 'c2'),
+      lineAt(6, cart('proxy'), 'p0'),
+    );
+  });
+  after(() => Promise.all(ends.map((end) => end())));
+
+  async function dlog(...args) {
+    const ran = runInProcess([...args, '--url', url]);
+    const error = await ran.done;
+    return error ?? ran.output.match(/\b(?:[a-z]\d+|exit)\b/g)?.join(' ') ?? '';
+  }
+  const logs = (line) => dlog('logs', '--plain', ...line.split(' '));
+  const ofCart = 'c0 c1 c2 p0';
+
+  it("selects pods by kubectl's and stern's words, in the order of time", async () => {
+    for (const [line, lines] of Object.entries({
+      '-A': 'c0 m0 c1 m1 c2 p0 d1 d10 exit',
+      '-n shop -A sts/db': 'd1 d10',
+      '-n shop -n bank --tail 3': 'd1 d10 exit',
+      '-n shop,bank --tail=-1 sts/db deploy/cart': `${ofCart} d1 d10`,
+      [`-n shop ${CART}`]: ofCart,
+      '-n shop cart': ofCart,
+      '-n shop Deployments.v1.apps/cart': ofCart,
+      '-n shop rs/cart-5d7f5dd879': ofCart,
+      '-n bank db-1': 'd1',
+      '-n bank po/db-1': 'd1',
+      '-n bank ^db-1.+': 'd10',
+      '-n shop . c2': 'c2',
+      '-n shop deploy/cart -c proxy': 'p0',
+      '-n shop -c proxy -c worker': 'm0 m1 p0 exit',
+      '-n shop level:error': 'c1',
+      '-n shop NOT level:error deploy/cart': 'c0 c2 p0',
+      [`-n shop --since ${START_MS + 4000} --until ${START_MS + 6000}`]: 'm1 c2',
+      '-n shop --tail 0': '',
+    }))
+      assert.equal(await logs(line), lines, line);
+  });
+
+  it('-l selects as Kubernetes does', async () => {
+    for (const [selector, lines] of Object.entries({
+      'app.kubernetes.io/name=cart': ofCart,
+      'tier==we': '',
+      'tier!=web': 'm0 m1 d1 d10 exit',
+      'tier in (web, jobs),!app.kubernetes.io/name': 'm0 m1 exit',
+      'tier notin (jobs),tier': ofCart,
+    }))
+      assert.equal(await dlog('logs', '--plain', '-A', '-l', selector), lines, selector);
+  });
+
+  it('--previous gives the last run that has ended, whether or not another has begun', async () => {
+    assert.equal(await logs('-n shop deploy/cart -p'), 'c1');
+    assert.equal(await logs('-n shop --previous'), 'c1 m1 exit');
+    assert.equal(await logs('-n shop -p deploy/cart c0'), '');
+    assert.match((await logs('-n bank -p')).message, /no container of these pods has restarted/);
+  });
+
+  it('refuses what it would answer otherwise than kubectl', async () => {
+    for (const [line, hint] of Object.entries({
+      [`-n shop ${CART} server`]: /-c server/,
+      '-n shop svc/cart': /-l/,
+      '-n shop -l tier=': /empty values/,
+    }))
+      assert.partialDeepStrictEqual(
+        [(await logs(line)).code, hint.test((await logs(line)).hint)],
+        ['usage', true],
+        line,
+      );
+  });
+
+  it('dlog search takes several namespaces and workloads, and does not count for a container', async () => {
+    const search = (line) =>
+      dlog('search', '--plain', '--sort', 'time', '--oldest-first', ...line.split(' '));
+    assert.equal(await search('-n shop -n bank sts/db deploy/mailer'), 'm0 m1 d1 d10 exit');
+    assert.equal(await search('-n shop level:error deploy/cart'), 'c1');
+    // After a query, the word was text in 0.5.0.
+    assert.equal(await search('-n shop m1 deploy/cart'), 'm1');
+    assert.equal(await search('-n shop deploy/mailer NOT deploy/cart'), 'm0 exit');
+    assert.equal((await dlog('search', '-n', 'shop', 'deploy/cart', '-c', 'server')).code, 'usage');
+    const counted = runInProcess(['-c', 'search', '-n', 'shop', 'deploy/cart', '-c', 'c2', '--url', url]);
+    assert.deepEqual([await counted.done, counted.output], [null, '1\n']);
+  });
+});
+
+test('JSON and Events are formatted as on the page, and no text controls the terminal', async (t) => {
+  const { url } = await startPods(t);
+  const json = {
+    level: 'error',
+    time: START_MS,
+    msg: 'declined',
+    stack: 'Error: x\n  at pay',
+    user: 'b\u001b]0;ob\u202e',
+  };
+  await write(
+    url,
+    lineAt(0, cart('server'), JSON.stringify(json)),
+    lineAt(1, cart('server'), '{"level":"warn","reason":"BackOff","msg":"BackOff: restarting"}', EVENT),
+    lineAt(2, cart('server'), '{"cut":'),
+    lineAt(3, cart('server'), '\u001b[31mINFO\u001b[0m ready\rforged'),
+  );
+  const ran = runInProcess(['logs', '-n', 'shop', '--url', url]);
+  assert.equal(await ran.done, null);
+  assert.deepEqual(ran.output.replace(/^\d\S+ \S+ {2}/gm, '').split('\n'), [
+    `ERROR  ${CART} server  declined  user=b·]0;ob·  stack=Error: x`,
+    '    │   at pay',
+    `WARN   ${CART} server  BackOff: restarting  reason=BackOff`,
+    `       ${CART} server  {"cut":`,
+    `INFO   ${CART} server  ready·forged`,
+    '',
+  ]);
+});
+
+test('-f continues after several pages without a gap or a repeat, also with late lines', async (t) => {
+  const { url } = await startPods(t);
+  const many = Array.from({ length: 1100 }, (_, at) => `line ${at}`);
+  for (let at = 0; at < many.length; at += 50)
+    await write(
+      url,
+      ...many.slice(at, at + 50).map((line, step) => lineAt(((at + step) / 10) | 0, db('db-1'), line)),
+    );
+  const runs = ['-1', '1050'].map((tail) =>
+    runInProcess(['logs', '-n', 'bank', '-f', '--plain', '--tail', tail, '--url', url]),
+  );
+  t.after(() => runs.map(({ ending }) => ending.abort()));
+  await until('the first page is printed', () => runs[0].output !== '');
+  await until('the history is printed', () => runs[1].output !== '');
+  await write(url, lineAt(-5, db('db-2'), 'late'), lineAt(500, db('db-2'), 'new'));
+  await until('all follow', () => runs.every(({ output }) => output.endsWith('new\n')));
+  assert.deepEqual(
+    runs.map(({ output }) => output.trimEnd().split('\n')),
+    [0, 50].map((from) => [...many.slice(from), 'late', 'new']),
+  );
+});
+
+test('kubectl dlog is dlog logs unless it names a command, and always uses the kubeconfig', () => {
+  const parse = (line) => parseArguments(line.split(' '), { DLOG_URL: 'http://a' }, true);
+  for (const [line, command] of Object.entries({
+    'deploy/cart -f': 'logs',
+    '-n logs -c kafka --context a --kubeconfig b': 'logs',
+    '-A logs': 'logs',
+    '-n shop patterns': 'patterns',
+  }))
+    assert.deepEqual([parse(line).command, parse(line).kube !== null], [command, true], line);
+  assert.equal(parseArguments(['logs'], {}).kube.prefersTrusted, true);
+  assert.equal(parse('-l app=web --release logs/demo').kube.selector, undefined);
+  for (const line of ['web --since-time 1h', 'web -o json', '--as ada', '--cluster prod', '-f -p'])
+    assert.throws(() => parse(line), { code: 'usage' }, line);
+});
+
+test('a selector is refused, or becomes a valid query', () => {
+  const parts = fc.constantFrom(...'a|b.c/d-e|1|OR|=|==|!=|!|,| in | notin |(|)| |>|"|*|\\|:'.split('|'));
+  fc.assert(
+    fc.property(fc.array(parts, { maxLength: 8 }), (words) => {
+      let terms: string[];
+      try {
+        terms = labelTermsOf(words.join(''));
+      } catch (error) {
+        return assert.equal(error.code, 'usage');
+      }
+      parseQuery(terms.join(' AND '));
+    }),
+    { seed: Number(process.env.SEED ?? 1), numRuns: 2000 },
+  );
+});
