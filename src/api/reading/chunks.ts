@@ -2,7 +2,9 @@
 //
 // A reader holds one chunk at a time, and chunks become small when many are unsent. Batches are held only while a chunk is written, by a
 // few readers at a time, and in a cache for those that take several chunks.
+
 import type { ServerResponse } from 'node:http';
+import { LRUCache } from 'lru-cache';
 import { baseOffsetOf, countRecords } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
@@ -41,8 +43,8 @@ export class Chunks {
   readonly #reads = { memory: queueOf('read'), volume: queueOf('read'), bucket: queueOf('read') };
   /** For topics whose batches may be larger than usual. */
   readonly #largeReads = { local: queueOf('readLarge'), bucket: queueOf('readLarge') };
-  /** By position and partition, the oldest first. */
-  readonly #live = new Map<string, Promise<Chunk>>();
+  /** By position and partition. */
+  readonly #live = new LRUCache<string, Promise<Chunk>>({ max: LIVE_CHUNKS_MAX });
   /** Spans in which a chunk has ended, with the timers that drop them. The least recently used comes first. */
   readonly #begun = new Map<Span, NodeJS.Timeout>();
   readonly #begunMemory: Account;
@@ -94,10 +96,6 @@ export class Chunks {
     );
     this.#live.set(key, chunk);
     chunk.catch(() => this.#live.delete(key));
-    for (const oldest of this.#live.keys()) {
-      if (this.#live.size <= LIVE_CHUNKS_MAX) break;
-      this.#live.delete(oldest);
-    }
     return chunk;
   }
 

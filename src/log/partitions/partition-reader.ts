@@ -1,5 +1,6 @@
 // Reads a partition wherever its records are: the older ones in packs or in the bucket, the others where they were appended (unpacked-reader.ts).
 
+import { LRUCache } from 'lru-cache';
 import { batchesOf } from '../../batch/batch.ts';
 import { isMerged, offsetSince } from '../../batch/merged.ts';
 import { LoggerError } from '../../errors.ts';
@@ -23,8 +24,7 @@ export class PartitionReader {
   readonly #content: Content;
   readonly #reader: LogReader;
   readonly #unpacked: UnpackedReader;
-  /** Oldest first. */
-  readonly #cache = new Map<Pack, Buffer>();
+  readonly #cache = new LRUCache<Pack, Buffer>({ max: CACHED_PACKS_MAX });
 
   bucket: OldRecords | null = null;
 
@@ -146,10 +146,6 @@ export class PartitionReader {
   async #batchesIn(pack: Pack): Promise<Buffer> {
     const batches = this.#cache.get(pack) ?? (await this.#reader.attempt(() => this.#load(pack)));
     if (batches.length <= CACHED_PACK_MAX_BYTES) this.#cache.set(pack, batches);
-    for (const oldest of this.#cache.keys()) {
-      if (this.#cache.size <= CACHED_PACKS_MAX) break;
-      this.#cache.delete(oldest);
-    }
     return batches;
   }
 

@@ -1,6 +1,7 @@
 // Reads the batches of a partition where they were appended. Its offsets at the start of each segment lead to a segment, and its runs (topic-runs.ts)
 // to the batches. Little else is read, so a partition costs its own volume, not that of the log.
 
+import { LRUCache } from 'lru-cache';
 import {
   baseOffsetOf,
   batchSizeAt,
@@ -39,8 +40,7 @@ export class UnpackedReader {
   readonly #directory: string;
   readonly #content: Content;
   readonly #reader: LogReader;
-  /** Least recently used first. */
-  readonly #cache = new Map<Segment, TopicRuns>();
+  readonly #cache = new LRUCache<Segment, TopicRuns>({ max: RUNS_CACHE_MAX });
   /** The version of the content that the cache belongs to: a truncated segment gets other runs. */
   #version = 0;
 
@@ -146,14 +146,9 @@ export class UnpackedReader {
     if (version !== this.#version) this.#cache.clear();
     this.#version = version;
     const known = this.#cache.get(segment);
-    this.#cache.delete(segment);
     const log = { disk: this.#disk, directory: this.#directory, segments: segments.list, epochs };
     const runs = known ?? (await this.#load(segment)) ?? (await rebuildRuns(log, segment));
     if (runs !== null && version === this.#content.version) this.#cache.set(segment, runs);
-    for (const oldest of this.#cache.keys()) {
-      if (this.#cache.size <= RUNS_CACHE_MAX) break;
-      this.#cache.delete(oldest);
-    }
     return runs;
   }
 

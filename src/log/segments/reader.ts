@@ -2,6 +2,7 @@
 // deletions need not wait for readers. A read that overlaps with a removal starts over. The index is only a hint: the
 // bytes it points to are checked, and a wrong index only costs a walk through the segment.
 
+import { LRUCache } from 'lru-cache';
 import {
   batchProblem,
   batchSizeAt,
@@ -49,8 +50,7 @@ export class LogReader {
   readonly #sources = new WeakMap<object, LogOffset>();
   /** A reset removes the files before it changes the content. What a read misses meanwhile is no damage. */
   isResetting = false;
-  /** Least recently used first. */
-  readonly #indexes = new Map<Segment, OffsetIndex>();
+  readonly #indexes = new LRUCache<Segment, OffsetIndex>({ max: INDEX_CACHE_MAX });
   /** Least recently used first. */
   readonly #idleFiles: { readonly segment: Segment; readonly file: DiskFile }[] = [];
   #isClosed = false;
@@ -129,14 +129,9 @@ export class LogReader {
    */
   async #indexOf(segment: Segment): Promise<OffsetIndex> {
     if (segment.index) return segment.index;
-    const cached = this.#indexes.get(segment);
-    this.#indexes.delete(segment);
-    const index = cached ?? (await this.loadIndex(segment)) ?? new OffsetIndex(segment.base);
+    const index =
+      this.#indexes.get(segment) ?? (await this.loadIndex(segment)) ?? new OffsetIndex(segment.base);
     this.#indexes.set(segment, index);
-    for (const oldest of this.#indexes.keys()) {
-      if (this.#indexes.size <= INDEX_CACHE_MAX) break;
-      this.#indexes.delete(oldest);
-    }
     return index;
   }
 

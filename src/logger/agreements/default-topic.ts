@@ -3,6 +3,7 @@
 //
 // While the log holds nothing but the default topic, the name is not in the log, which keeps its format level. Later, a rename
 // is a command: it must be ordered with the creation of tables, and it takes the groups' offsets along.
+import { LRUCache } from 'lru-cache';
 import { messageOf } from '../../errors.ts';
 import { MEMBERS_MAX } from '../../limits.ts';
 import { FORMAT, type LogTables } from '../../log/index.ts';
@@ -34,7 +35,7 @@ export interface DefaultTopicParts {
 export class DefaultTopic {
   readonly #parts: DefaultTopicParts;
   /** The last profile of each logger, by id, oldest first. */
-  readonly #profiles = new Map<string, Profile>();
+  readonly #profiles = new LRUCache<string, Profile>({ max: PROFILES_MAX });
   #known = { name: '', id: '' };
   #isRenaming = false;
   #failure: string | null = null;
@@ -59,10 +60,7 @@ export class DefaultTopic {
   }
 
   heard(id: string, profile: Profile): void {
-    this.#profiles.delete(id);
     this.#profiles.set(id, profile);
-    const [oldest = ''] = this.#profiles.keys();
-    if (this.#profiles.size > PROFILES_MAX) this.#profiles.delete(oldest);
     if (this.#parts.notes.value.defaultName === null && profile.defaultName) this.#adopt(profile.defaultName);
     this.update();
   }
