@@ -9,7 +9,7 @@ import type { FastifyInstance } from 'fastify';
 import { INT64, JSON_TYPE, PROBLEM, PROBLEM_DOCUMENT, REDIRECT, SCHEMAS } from '../contract/index.ts';
 import { SEARCH_SCHEMAS } from '../contract/search.ts';
 import { ERRORS, type ErrorCode } from '../errors.ts';
-import type { AccessRole } from '../security/index.ts';
+import type { Rule } from './request/rules.ts';
 
 /** An operation of OpenAPI 3.1, with what all operations have in common left out. */
 export interface Operation {
@@ -17,14 +17,7 @@ export interface Operation {
   readonly summary: string;
   readonly description?: string;
   readonly tags: readonly ['log' | 'cluster' | 'platform'];
-  /** A token needs one of these roles, the usual one first. Empty if no token is needed. */
-  readonly roles: readonly AccessRole[];
-  /**
-   * What a token that is limited to topics needs. By default, a call with the tag `log` concerns the topic in its path, or the default
-   * one. `handler`: the handler checks, or leaves out what the token does not cover. `handler-with-topic`: it does so if the
-   * query has the parameter `topic`.
-   */
-  readonly limitedBy?: 'handler' | 'handler-with-topic' | { readonly topicHeader: string };
+  readonly rule: Rule;
   /** Only the leader answers, at least with some parameters. Other loggers redirect. */
   readonly mayRedirect?: true;
   /** Left out of the document, because OpenAPI cannot describe it. */
@@ -173,8 +166,7 @@ const COMMON_CODES: readonly ErrorCode[] = [
 ];
 
 function described({
-  roles,
-  limitedBy: _,
+  rule: { roles },
   mayRedirect,
   responses,
   errors = [],

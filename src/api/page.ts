@@ -1,5 +1,6 @@
 // The status page: `/` and its files below /page/. They contain no data of this logger and need no token; the page reads its data from the
 // API. File names have no hash, so browsers check each time whether their copy is current.
+
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -7,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import files, { type FastifyStaticOptions } from '@fastify/static';
 import type { FastifyInstance } from 'fastify';
 import type { Operation } from './openapi.ts';
+import { OPEN } from './request/rules.ts';
 
 const PAGE = fileURLToPath(new URL('../page/', import.meta.url));
 /** The page's libraries come from their packages. The import map in index.html has their addresses. */
@@ -79,7 +81,7 @@ const HOME: Operation = {
   operationId: 'home',
   summary: 'The status page',
   tags: ['platform'],
-  roles: [],
+  rule: OPEN,
   responses: {
     '200': { description: 'For browsers', content: { 'text/html': { schema: { type: 'string' } } } },
   },

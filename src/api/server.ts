@@ -92,14 +92,13 @@ export function createApi(options: ApiOptions): Api {
     done(closing.signal.aborted ? new LoggerError('shutting-down') : undefined);
   });
   if (options.audit) auditRequests(app, options.audit, context.service);
-  if (options.access)
-    guard(app, options.access, {
-      service: context.service,
-      onChange() {
-        for (const readers of allReaders) readers.endRevoked();
-      },
-      checkMs: context.bounds.timeoutCheckMs,
-    });
+  guard(app, options.access ?? null, {
+    service: context.service,
+    onChange() {
+      for (const readers of allReaders) readers.endRevoked();
+    },
+    checkMs: context.bounds.timeoutCheckMs,
+  });
   routes(app, context);
   streamRoute(app, {
     ...context,

@@ -1,15 +1,16 @@
 // Searches, in pages of a few seconds each. A page that fails is asked for again at the same cursor, of any logger, so no match is
 // missed or repeated.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type {
-  ContextEnd,
-  Level,
-  SearchEnd,
-  SearchHint,
-  SearchOrder,
-  SearchProgress,
-  SearchRow,
-  SearchSort,
+import {
+  type ContextEnd,
+  gapIn,
+  type Level,
+  type SearchEnd,
+  type SearchHint,
+  type SearchOrder,
+  type SearchProgress,
+  type SearchRow,
+  type SearchSort,
 } from '../contract/search.ts';
 import { linesIn } from '../lib/lines.ts';
 import { badField, flag, isObject, nullable, whole } from '../lib/shapes.ts';
@@ -90,9 +91,9 @@ export interface SearchPage {
   readonly cursor: string | null;
   /** Lets `followSearch` begin with the records that are newer than this search. */
   readonly follow: string;
-  /** By time only: the logger ran out of time, so matches may be missing before and between these. */
+  /** Matches may be missing before and between these: a hint says which topics are, or a search by time ran out of time. */
   readonly partial?: true;
-  /** The likely reasons if the whole search has no match and the query looks mistaken. `shared-topic` also comes with matches. */
+  /** The likely reasons if the whole search has no match and the query looks mistaken. Those about missing topics also come with matches. */
   readonly hints?: readonly SearchHint[];
 }
 
@@ -265,6 +266,7 @@ export async function* searchPages(
   let before = 0;
   let firstFollow: string | null = null;
   let hints: SearchPage['hints'];
+  let gap: SearchHint | undefined;
   const report = ({ searched, total }: SearchProgress): void =>
     options.onProgress?.({ searched: before + searched, total: before + total });
   do {
@@ -281,6 +283,9 @@ export async function* searchPages(
     left -= records.length;
     // Only the first page explains why nothing matches, and a later one may still find a match.
     hints = records.length > 0 ? end.hints : (hints ?? end.hints);
+    // A topic that joins later has no place in the cursor, so the gap stays.
+    gap ??= gapIn(end.hints);
+    if (gap && !gapIn(hints)) hints = [gap, ...(hints ?? [])];
     // Going backward, later pages do not cover what was committed after the first. Going forward, both cursors are the same.
     if (end.follow !== end.cursor) firstFollow ??= end.follow;
     yield {
@@ -288,11 +293,11 @@ export async function* searchPages(
       complete: end.complete,
       cursor: end.cursor,
       follow: firstFollow ?? end.follow,
-      ...(end.partial && { partial: true }),
-      ...((end.complete || records.length > 0) && hints && { hints }),
+      ...((end.partial || gap) && { partial: true }),
+      ...((end.complete || records.length > 0 || gap) && hints && { hints }),
     };
     // Its cursor has not moved.
-    if (end.partial && records.length === 0) return;
+    if (end.partial && records.length === 0 && options.sort === 'time' && end.searched < end.total) return;
     cursor = end.cursor ?? undefined;
   } while (cursor !== undefined && left > 0);
 }

@@ -178,9 +178,12 @@ export const TOPIC_CHANGE = object(
 export interface TopicChange extends ValueOf<typeof TOPIC_CHANGE> {}
 export interface TopicInfo extends ValueOf<typeof TOPIC> {}
 
-export const TOPICS = object({
-  topics: { type: 'array', items: TOPIC, description: 'The default topic comes first' },
-});
+const partial = { ...flag, description: 'True while Kubernetes has not decided about some topics' };
+
+export const TOPICS = object(
+  { topics: { type: 'array', items: TOPIC, description: 'The default topic comes first' }, partial },
+  ['partial'],
+);
 
 // Consumer groups
 
@@ -222,8 +225,9 @@ export const GROUPS = object(
   {
     groups: { type: 'array', items: GROUP },
     total: { ...count, description: 'With `limit`: the number of all groups' },
+    partial,
   },
-  ['total'],
+  ['total', 'partial'],
 );
 export const GROUP_OFFSET = object({ offset: count });
 

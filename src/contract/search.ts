@@ -116,7 +116,7 @@ export const SEARCH_HINT = object(
   {
     code: {
       ...text,
-      description: '`unknown-field`, `hidden-field`, `foreign-syntax`, `incomparable-unit` or `shared-topic`',
+      description: 'Such as `unknown-field`. With `shared-topic` or `access-unavailable`, topics are missing',
     },
     detail: { ...text, description: 'A sentence for people. It may quote the query and the records' },
     query: { ...text, description: 'A corrected query to try' },
@@ -125,10 +125,13 @@ export const SEARCH_HINT = object(
 );
 export interface SearchHint extends ValueOf<typeof SEARCH_HINT> {}
 
+/** The hint that says why an answer lacks topics. */
+export const gapIn = (hints: readonly SearchHint[] = []): SearchHint | undefined =>
+  hints.find(({ code }) => code === 'shared-topic' || code === 'access-unavailable');
+
 const hints = {
   type: 'array',
-  description:
-    'The likely reasons if nothing matches and the query looks mistaken. `shared-topic` also comes with matches',
+  description: 'Why topics are missing, or the likely reasons if nothing matches a mistaken query',
   items: SEARCH_HINT,
 } as const;
 
@@ -149,7 +152,7 @@ export const SEARCH_END = object(
     },
     partial: {
       ...flag,
-      description: 'With `sort=time`: true if time ran out, so that matches may be missing before the cursor',
+      description: 'Matches may be missing before the cursor: a hint says why, or `sort=time` took too long',
     },
     error: FAILURE,
     hints,
@@ -191,7 +194,7 @@ const exact = {
 };
 const summary = {
   matches: { ...count, description: 'Records that match' },
-  complete: { ...flag, description: 'False if time ran out: the numbers then cover only the newest records' },
+  complete: { ...flag, description: 'False if topics are missing, or time sufficed only for the newest' },
   hints,
   ...SEARCH_PROGRESS.properties,
 } as const;

@@ -151,7 +151,7 @@ export class Responder {
     const handler = handlers[name] as Handler<ApiName>;
     if (name === 'ApiVersions') this.#clientSoftware = softwareIn(request as RequestOf<'ApiVersions'>);
     if (!isSmall && loopShare.spent()) await loopShare.turn();
-    const preparing = prepareAccess(session, name, request, context.service);
+    const preparing = prepareAccess(session, { name, version }, request, context.service);
     if (preparing !== null) await preparing;
     const audited = audit && auditEntryOf(name, request, context.service, audit.isOn);
     const { permissions, identity } = session;
@@ -164,6 +164,7 @@ export class Responder {
       signal: this.#leaving.signal,
       order: this.#order,
       permissions,
+      review: session.review,
       hold: (sizeBytes, source) => this.#memory.hold(sizeBytes, source),
     });
     // It may have waited for records that the token may no longer read. The client repeats it on a new connection.

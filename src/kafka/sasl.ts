@@ -8,8 +8,8 @@ import {
   type Identity,
   identify,
   inOrder,
+  type Need,
   Permissions,
-  ROLES,
 } from '../security/index.ts';
 import { expiryMsOf, MECHANISMS, type Mechanism, tokenIn } from './credentials.ts';
 import { KAFKA_ERRORS, Refusal } from './errors.ts';
@@ -69,6 +69,13 @@ export class Session {
     return this.#authorities === null ? Permissions.ALL : (this.#current() ?? Permissions.NONE);
   }
 
+  /** The permissions, once Kubernetes has decided about all of `need`. Rejects with Refusal. */
+  readonly review = async (need: Need): Promise<Permissions> => {
+    await this.#identity?.prepare?.(need);
+    if (this.#identity?.undecided?.(need)) throw undecided();
+    return this.permissions;
+  };
+
   handshake({ mechanism }: RequestOf<'SaslHandshake'>, version: number): ResponseOf<'SaslHandshake'> {
     const known = MECHANISMS.find((one) => one === mechanism);
     this.#mechanism = known ?? this.#mechanism;
@@ -103,8 +110,7 @@ export class Session {
   async #logIn(authorities: Authorities, token: string): Promise<void> {
     const found = identify(authorities, token, this.#address);
     const identity = found instanceof LoggerError ? null : found;
-    // `current` reports a failure too.
-    await inOrder(this, identity?.prepare?.(ROLES, []) ?? null)?.catch(() => {});
+    await inOrder(this, identity?.prepare?.() ?? null);
     const result = identity?.current() ?? found;
     const isOtherUser = this.#identity !== null && this.#identity.name !== identity?.name;
     const outcome = result instanceof LoggerError ? result.code : isOtherUser ? 'unauthorized' : 'ok';
@@ -129,5 +135,5 @@ export class Session {
 }
 
 /** Clients give up after an error of authentication or authorization, but connect again after a closed connection. */
-export const undecided = (): Refusal =>
+const undecided = (): Refusal =>
   new Refusal('refused', 'the API server of Kubernetes has not decided about its access');

@@ -5,7 +5,7 @@ import type { OfferedLimits } from '../batch/index.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { WorkQueue } from '../lib/turns.ts';
 import type { Change } from '../peers/index.ts';
-import type { Permissions } from '../security/index.ts';
+import type { Need, Permissions } from '../security/index.ts';
 import type { LoggerService, LogOffset, RecordSource } from '../service/index.ts';
 import type { ProduceOrder } from './produce-order.ts';
 import type { ReadAhead } from './read-ahead.ts';
@@ -77,6 +77,8 @@ export interface KafkaContext {
   warn(about: string, fields: object, text: string): void;
   /** What the client's token allows; everything if no tokens are required. */
   readonly permissions: Permissions;
+  /** `Session.review`, for topics that the request itself does not name. */
+  readonly review?: (need: Need) => Promise<Permissions>;
   /**
    * Waits until this response may hold `sizeBytes` of log data in memory. It counts until the response is
    * sent, or until the next call, which replaces the size. Resolves with false at the deadline, or if the

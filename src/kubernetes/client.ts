@@ -27,7 +27,8 @@ const CALL_TIMEOUT_MS = 2000;
 const CONNECT_TIMEOUT_MS = 1000;
 const KEEP_ALIVE_MS = 60_000;
 const TOKEN_REREAD_MS = 10_000;
-const CONNECTIONS_MAX = 8;
+/** More than the queues of reviews use. A connection is opened only while all others are busy. */
+const CONNECTIONS_MAX = 100;
 const MESSAGE_CHARS_MAX = 300;
 
 const HTTP_NOT_FOUND = 404;
@@ -296,7 +297,9 @@ export class ApiClient {
         throw new ApiServerError(`${what}: HTTP ${code}, ${statusMessage(body)}`, code, error);
       }
       ended('error');
-      if (connections !== null && connections === this.#connections) await this.close();
+      // The other connections may be dead too. Their calls may still end: one review that hangs must not fail the others.
+      if (connections === this.#connections) this.#connections = null;
+      connections?.close().catch(() => {});
       const reason = deadline.aborted ? `no answer within ${callTimeoutMs} ms` : rootMessage(error);
       throw new ApiServerError(`${what}: ${reason}`, null, error);
     }

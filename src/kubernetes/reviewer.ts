@@ -18,6 +18,9 @@ const ACCESS_REVIEWS = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 const NAMESPACES = '/api/v1/namespaces';
 const HTTP_FORBIDDEN = 403;
 const HTTP_NOT_FOUND = 404;
+/** A TokenReview has an `error` for a bad token too. Only its text shows that an authenticator, such as a cloud's webhook, has failed. */
+const NOT_CHECKED =
+  /deadline exceeded|time(d )?out|context canceled|dial tcp|connection (refused|reset)|\bEOF\b|error on the server|internal (server )?error|unable to handle|unavailable|too many requests|not initialized|fetching keys/i;
 const NO_RIGHT =
   "the loggers' ServiceAccount needs the RBAC rule {apiGroups: [''], resources: [namespaces], verbs: [get, list]}, to hide the lines of a namespace's predecessor";
 
@@ -58,7 +61,10 @@ export async function connectReviewer(
       const body = { spec: { token, ...(audience && { audiences: [audience] }) } };
       const { status } = await api.send<V1TokenReview>('token_review', TOKEN_REVIEWS, body, closed.signal);
       const { username, groups = [], uid = '', extra = {} } = status?.user ?? {};
-      return status?.authenticated === true && username ? { user: username, groups, uid, extra } : null;
+      if (status?.authenticated === true && username) return { user: username, groups, uid, extra };
+      if (NOT_CHECKED.test(status?.error ?? ''))
+        throw new Error(`an authenticator has failed: ${status?.error}`);
+      return null;
     },
     async reviewAccess(subject, attributes) {
       const body = { spec: { ...subject, ...attributes } };
@@ -68,6 +74,8 @@ export async function connectReviewer(
         body,
         closed.signal,
       );
+      if (!status?.allowed && status?.evaluationError)
+        throw new Error(`an authorizer has failed: ${status.evaluationError}`);
       return status?.allowed === true;
     },
     async createdMs(name) {

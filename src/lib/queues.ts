@@ -82,9 +82,10 @@ const QUEUES = {
   timeSearch: { atOnce: 1, deadline: OF_READS },
   /** Kafka's responses that take several times their size until they are encoded. */
   longResponse: { atOnce: 3, deadline: OF_READS },
-  /** Calls to Kubernetes' API server about tokens that it has not accepted yet, and about known identities. */
-  reviewUnknown: { atOnce: 2, deadline: [5 * seconds, 'access-unavailable'] },
-  reviewKnown: { atOnce: 6, deadline: [5 * seconds, 'access-unavailable'] },
+  /** Calls to Kubernetes' API server about tokens that it has not accepted yet, about known identities, and about the many topics of a prefix. */
+  reviewUnknown: { atOnce: 16, deadline: [5 * seconds, 'access-unavailable'] },
+  reviewKnown: { atOnce: 32, deadline: [5 * seconds, 'access-unavailable'] },
+  reviewBacklog: { atOnce: 48, deadline: null },
   /** Downloads from the bucket. */
   download: { atOnce: 12, deadline: [30 * seconds, 'bucket-unavailable'] },
 } as const satisfies Record<string, QueueSize>;

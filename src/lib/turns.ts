@@ -39,12 +39,13 @@ export interface Deadline {
   readonly error: () => Error;
 }
 
-/** Runs a limited number of jobs at a time, in the order of their arrival. Its users bound how many wait. queues.ts has the sizes. */
+/** Runs a limited number of jobs at a time, in the order of their arrival; their owners take turns. Its users bound how many wait. queues.ts has the sizes. */
 export class WorkQueue {
   readonly #share: Share;
   readonly #deadline: Deadline | undefined;
   #free: number;
-  readonly #waiting = new Set<() => void>();
+  /** By owner, in the order of their turns. */
+  readonly #waiting = new Map<string, Set<() => void>>();
 
   /** A job that has not begun by the `deadline` is rejected. */
   constructor(concurrency: number, share: Share = loopShare, deadline?: Deadline) {
@@ -54,26 +55,29 @@ export class WorkQueue {
   }
 
   /** Returns a promise only if the job has to wait, or returns one itself. A job must not wait for a client. */
-  run<Result>(job: () => Result | Promise<Result>): Result | Promise<Result> {
-    if (this.#free === 0) return this.#wait().then(() => this.#inTurn(job));
+  run<Result>(job: () => Result | Promise<Result>, owner = ''): Result | Promise<Result> {
+    if (this.#free === 0) return this.#wait(owner).then(() => this.#inTurn(job));
     this.#free -= 1;
     return this.#inTurn(job);
   }
 
-  #wait(): Promise<void> {
+  #wait(owner: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      const deadline = this.#deadline;
+      const [deadline, own] = [this.#deadline, this.#waiting.get(owner) ?? new Set<() => void>()];
       const expire = (): void => {
-        this.#waiting.delete(begin);
+        own.delete(begin);
+        if (own.size === 0) this.#waiting.delete(owner);
         reject(deadline?.error());
       };
       const timer = deadline && setTimeout(expire, deadline.waitMs).unref();
       const begin = (): void => {
-        this.#waiting.delete(begin);
+        own.delete(begin);
+        this.#waiting.delete(owner);
+        if (own.size > 0) this.#waiting.set(owner, own);
         clearTimeout(timer);
         resolve();
       };
-      this.#waiting.add(begin);
+      this.#waiting.set(owner, own.add(begin));
     });
   }
 
@@ -92,7 +96,7 @@ export class WorkQueue {
   }
 
   readonly #leave = (): void => {
-    const [next] = this.#waiting;
+    const [[next] = []] = this.#waiting.values();
     if (next === undefined) this.#free += 1;
     else next();
   };

@@ -55,6 +55,7 @@ async function reviewsOf(
     now: realClock.now,
     onFailure: (reason) =>
       warnings.warn('', { event: 'review-failed', reason }, 'Kubernetes cannot be asked about access'),
+    lastWriteMs: (name) => topics.find({ name })?.partitions[0]?.lastLogMs ?? 0,
     topics() {
       const list = opened.log.tables.committed.list();
       if (list !== listed || names[0] !== topics.default.name) names = topics.all.map(({ name }) => name);

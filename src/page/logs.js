@@ -32,6 +32,7 @@ import { ALL_PODS, hasNamespaceTopics, PODS_TOPIC } from './view.js';
 const PAGE_ROWS = 100;
 const MAX_ROWS = 1000;
 const RETRY_MS = 2000;
+const GAPS = ['shared-topic', 'access-unavailable'];
 const SUMMARY_MS = 5000;
 /** A change of only these properties of the view keeps the rows. */
 const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by', 'zone'];
@@ -51,6 +52,8 @@ let summarizing = new AbortController();
 let firstRows = PAGE_ROWS;
 /** Where further matches continue. @type {string | null} */
 let cursor = null;
+/** Why the rows lack some topics. @type {string | undefined} */
+let gap;
 
 /** With the name of the topic that an empty one stands for. */
 const named = () => ({ ...currentView(), topic: currentView().topic || (topics[0]?.name ?? '') });
@@ -194,10 +197,13 @@ const isFinal = (error) => error instanceof Refused && error.status < 500 && err
 
 /** @param {SearchEnd} end */
 function showEnd({ reason, cursor: next, searched, total, error, partial = false, hints = [] }) {
-  cursor = next;
-  const isIncomplete = partial || reason === 'timeout' || reason === 'error';
+  // Topics that join later have no place in the cursor, so only a new search closes the gap.
+  gap = hints.find(({ code }) => GAPS.includes(code))?.detail ?? (cursor === null ? undefined : gap);
+  cursor = gap !== undefined && searched === total ? null : next;
+  const isIncomplete = partial || gap !== undefined || reason === 'timeout' || reason === 'error';
   const why =
     error?.detail ??
+    gap?.replace(/\.$/, '') ??
     `time ran out after ${Math.floor((100 * searched) / Math.max(1, total))} % of the records`;
   const gaps = partial ? ' Matches may be missing between these.' : '';
   say(byId('log-incomplete'), isIncomplete ? `This search is incomplete: ${why}.${gaps}` : '');
@@ -205,10 +211,10 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
     further,
     isIncomplete ? 'Search further' : currentView().order === 'newest' ? 'Older records' : 'Newer records',
   );
-  further.hidden = next === null;
+  further.hidden = cursor === null;
   further.disabled = false;
   showEmpty(rowCount() === 0 && !isIncomplete ? chosenTopics() : null);
-  showHints(hints.filter(({ code }) => rowCount() === 0 || code === 'shared-topic'));
+  showHints(hints.filter(({ code }) => rowCount() === 0 && !GAPS.includes(code)));
   state('');
 }
 

@@ -58,7 +58,7 @@ export function showPatterns(answer) {
 
 /** @param {SearchPatterns} answer @param {number} changes */
 function titleOf({ compared, complete }, changes) {
-  if (!complete) return 'Time ran out: only the newest records were counted, and nothing was compared';
+  if (!complete) return 'Time ran out, or topics are missing: counts are too low, and nothing was compared';
   if (compared === undefined) return 'Choose a time range to see what is new in it';
   const period = `from ${moment(compared.since)} to ${moment(compared.until)}`;
   if (compared.matches === 0)

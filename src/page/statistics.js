@@ -171,7 +171,7 @@ function noteOn({ groups, groupCount, exact, percentileError, complete, matches 
     matches === 0 && 'No record matches.',
     groupCount > groups.length && `These are the first ${groups.length} of ${count(groupCount)} groups.`,
     !exact && 'There were too many groups, so counts may be too low.',
-    !complete && 'Time ran out, so only the newest records were counted.',
+    !complete && 'Some records were not counted: time ran out, or topics are missing.',
     percentileError > 0 && `Percentiles are exact to ${(100 * percentileError).toPrecision(1)} %.`,
   ]
     .filter(Boolean)

@@ -1,6 +1,7 @@
 // Finds records by their content. docs/internals/search.md explains the design. Only these files are loaded outside of the search thread.
 
 export { type OpenSearch, Searches, stateOf } from './host/searches.ts';
+export { namespacesInLogql } from './logql/namespaces.ts';
 export { parseLabels, parseLogql } from './logql/parse.ts';
 export { UNITS } from './logql/units.ts';
 export {
@@ -32,3 +33,7 @@ export {
   type SearchRequest,
   type Slice,
 } from './protocol/types.ts';
+
+/** Loads the parser on first use: most loggers need it only in the search thread. */
+export const namespacesInQuery = async (query: string) =>
+  query.includes('namespace') ? (await import('./query/namespaces.ts')).namespacesIn(query) : undefined;

@@ -44,7 +44,8 @@ export function identify(
     name: subject.user,
     proxy: { name, headers: proxy.groups === undefined ? [proxy.user] : [proxy.user, proxy.groups] },
     current: () => (entryNow()?.proxy ? rights.current() : invalidToken()),
-    prepare: (roles, topics) => rights.prepare(roles, topics),
+    prepare: (need) => rights.prepare(need),
+    undecided: (need) => rights.undecided(need),
     ruleFor: reviews.ruleFor,
   };
 }

@@ -10,8 +10,18 @@ export {
   followSetting,
 } from './followed.ts';
 export { type Authorities, identify } from './identify.ts';
-export { type AccessRole, type Identity, Permissions, REALM, ROLES } from './permissions.ts';
+export {
+  type AccessRole,
+  ALL_TOPICS,
+  type Identity,
+  isPrefix,
+  METRICS,
+  type Need,
+  Permissions,
+  REALM,
+  ROLES,
+  selects,
+} from './permissions.ts';
 export { inOrder } from './preparing.ts';
-export { ALL_TOPICS, METRICS } from './rbac.ts';
 export { Reviews } from './reviews.ts';
 export { readToken, readTokens, Tokens, tokenWith } from './tokens.ts';

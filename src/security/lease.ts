@@ -1,24 +1,27 @@
-// How long an answer of the API server is used. It is renewed only while requests or open streams use it, so idle identities cost nothing.
-import { LoggerError } from '../errors.ts';
+// An answer of the API server, and how long it is used. It is renewed only while requests or open streams use it, so idle identities cost nothing.
+import { messageOf } from '../errors.ts';
 
 /** After this, the next use renews the answer in the background. */
 export const RENEW_MS = 10_000;
 /** After this, it is not used any more. The API server caches tokens for 10 s itself, so a removed right ends within a minute. */
 export const VALID_MS = 40_000;
-/** A failure is the answer for this long. */
-const RETRY_MS = 1000;
+/** The pause after a failure. */
+export const RETRY_MS = 1000;
 
-export class Lease {
+export class Lease<Answer> {
+  /** The latest one, however old. A failure is no answer, and leaves it as it is. */
+  answer: Answer | undefined;
+  /** Null unless the latest renewal has failed. */
+  failure: { readonly reason: string; readonly atMs: number } | null = null;
   readonly #now: () => number;
   #renewedMs = Number.NEGATIVE_INFINITY;
-  #failure: { readonly error: unknown; readonly untilMs: number } | null = null;
-  #lastJob: Promise<void> = Promise.resolve();
-  #jobs = 0;
+  #renewing: Promise<void> | null = null;
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
+  /** Counts from the start of the call that gave the answer. */
   get ageMs(): number {
     return this.#now() - this.#renewedMs;
   }
@@ -27,42 +30,22 @@ export class Lease {
     return this.ageMs < VALID_MS;
   }
 
-  get isDue(): boolean {
-    return this.ageMs >= RENEW_MS;
-  }
-
-  /** Runs `job` after all earlier ones. If it is called with true and succeeds, the lease counts from its start. */
-  run(job: (isDue: boolean) => Promise<void>): Promise<void> {
-    this.#jobs += 1;
-    const result = this.#lastJob
-      .then(() => this.#attempt(job))
-      .finally(() => {
-        this.#jobs -= 1;
+  /** Asks if that is due, or joins the call that is under way. Does not reject. */
+  renew(ask: () => Promise<Answer>, dueMs = RENEW_MS, retryMs = RETRY_MS): Promise<void> | null {
+    const isPaused = this.failure !== null && this.#now() < this.failure.atMs + retryMs;
+    if (this.ageMs >= dueMs && !isPaused)
+      this.#renewing ??= this.#attempt(ask).finally(() => {
+        this.#renewing = null;
       });
-    this.#lastJob = result.catch(() => {});
-    return result;
+    return this.#renewing;
   }
 
-  /** As `run`, unless a job is under way. After a failure the lease runs out. */
-  runInBackground(job: (isDue: boolean) => Promise<void>): void {
-    if (this.#jobs === 0) this.run(job).catch(() => {});
-  }
-
-  async #attempt(job: (isDue: boolean) => Promise<void>): Promise<void> {
-    const [startMs, isDue] = [this.#now(), this.isDue];
-    if (this.#failure !== null && startMs < this.#failure.untilMs) throw this.#failure.error;
+  async #attempt(ask: () => Promise<Answer>): Promise<void> {
+    const startMs = this.#now();
     try {
-      await job(isDue);
-      if (isDue) this.#renewedMs = startMs;
+      [this.answer, this.#renewedMs, this.failure] = [await ask(), startMs, null];
     } catch (error) {
-      this.#failure = { error, untilMs: this.#now() + RETRY_MS };
-      throw error;
+      this.failure = { reason: messageOf(error), atMs: this.#now() };
     }
   }
 }
-
-export const leaseExpired = (): LoggerError =>
-  new LoggerError(
-    'access-unavailable',
-    `the API server has not confirmed this identity for ${VALID_MS / 1000} s`,
-  );

@@ -13,42 +13,45 @@ export interface LivingParts {
   readonly now: () => number;
 }
 
+interface Listed {
+  /** Only topics from before the list can be among them, so a new one is reviewed at once. */
+  readonly gone: ReadonlySet<string>;
+  /** The topics that the listed namespaces have or would have. A team must learn if its namespace has got none. */
+  readonly expected: readonly string[];
+  made?: { readonly from: readonly string[]; readonly names: readonly string[] };
+}
+
 export class LivingTopics {
   readonly #parts: LivingParts;
-  readonly #lease: Lease;
-  /** Only topics from before the last list can be among them, so a new one is reviewed at once. */
-  #gone: ReadonlySet<string> = new Set();
-  /** The topics that the listed namespaces have or would have. A team must learn if its namespace has got none. */
-  #expected: readonly string[] = [];
-  #made: { readonly from: readonly string[]; readonly names: readonly string[] } | null = null;
+  readonly #lease: Lease<Listed>;
 
   constructor(parts: LivingParts) {
     this.#parts = parts;
     this.#lease = new Lease(parts.now);
   }
 
-  /** The same array until they change, or the namespaces are listed again. */
-  readonly names = (): readonly string[] => {
-    const from = this.#parts.topics();
-    if (from.length <= UNFILTERED_MAX) return from;
-    if (this.#made?.from !== from)
-      this.#made = {
+  /** Without a valid list, any namespace may have returned. */
+  get names(): readonly string[] {
+    const [from, listed] = [this.#parts.topics(), this.#lease.answer];
+    if (from.length <= UNFILTERED_MAX || listed === undefined || !this.#lease.isValid) return from;
+    if (listed.made?.from !== from)
+      listed.made = {
         from,
-        names: [...new Set([...from.filter((one) => !this.#gone.has(one)), ...this.#expected])],
+        names: [...new Set([...from.filter((one) => !listed.gone.has(one)), ...listed.expected])],
       };
-    return this.#made.names;
-  };
+    return listed.made.names;
+  }
 
-  /** Lists the namespaces if that is due. Rejects with access-unavailable. */
-  readonly refresh = async (): Promise<void> => {
-    if (this.#parts.topics().length <= UNFILTERED_MAX) return;
-    await this.#lease.run(async (isDue) => {
-      if (!isDue) return;
-      const topics = this.#parts.topics();
+  /** Lists the namespaces if that is due. */
+  refresh(): Promise<void> | null {
+    const topics = this.#parts.topics();
+    if (topics.length <= UNFILTERED_MAX) return null;
+    return this.#lease.renew(async () => {
       const living = new Set(await this.#parts.namespaces());
-      this.#gone = new Set(topics.filter((one) => namespaceOf(one) !== '' && !living.has(namespaceOf(one))));
-      this.#expected = Array.from(living, (namespace) => `${PODS_TOPIC}.${namespace}`);
-      this.#made = null;
+      return {
+        gone: new Set(topics.filter((one) => namespaceOf(one) !== '' && !living.has(namespaceOf(one)))),
+        expected: Array.from(living, (namespace) => `${PODS_TOPIC}.${namespace}`),
+      };
     });
-  };
+  }
 }

@@ -5,6 +5,10 @@ import { TOPIC_NAME } from '../lib/text.ts';
 export const ROLES = ['produce', 'read', 'operate'] as const;
 export type AccessRole = (typeof ROLES)[number];
 
+/** Stand in the place of a topic's name, which they cannot be. */
+export const ALL_TOPICS = '*';
+export const METRICS = '/metrics';
+
 /** Names, and prefixes that end with `*`. Without a list, all are allowed. */
 export interface Limits {
   readonly topics?: readonly string[];
@@ -20,6 +24,16 @@ export interface Grant extends Limits {
   readonly sinceMs?: ReadonlyMap<string, number>;
 }
 
+/** What a request needs: one of `roles`, the usual one first, for each of `names`, or else for any topic. */
+export interface Need {
+  readonly roles: readonly AccessRole[];
+  readonly names: readonly string[];
+  /** Names and prefixes with `*`. The request leaves out those of their topics that are not allowed. */
+  readonly patterns: readonly string[];
+  /** False for a namespace whose lines the request's query rules out. */
+  readonly admits?: ((namespace: string) => boolean) | undefined;
+}
+
 /** Who makes a request. Only identities about which Kubernetes decides have the optional methods. */
 export interface Identity {
   /** Null until the token has been accepted. */
@@ -28,11 +42,10 @@ export interface Identity {
   readonly proxy?: { readonly name: string; readonly headers: readonly string[] };
   /** What it may do now, or unauthorized, or access-unavailable. An open stream must call this every few seconds to keep it valid. */
   current(): Permissions | LoggerError;
-  /**
-   * Makes `current` complete for a request with these names and patterns of topics; for all topics if there is none. Returns null if
-   * it is complete already. Rejects with access-unavailable.
-   */
-  prepare?(roles: readonly AccessRole[], topics: readonly string[]): Promise<void> | null;
+  /** Has Kubernetes decide about the token, and about `need`. Returns null if there is nothing to wait for. It does not reject, and some topics may stay undecided. */
+  prepare?(need?: Need): Promise<unknown> | null;
+  /** The error access-unavailable if `current` lacks a topic of `need` that Kubernetes has not denied. */
+  undecided?(need: Need): LoggerError | null;
   /** The RBAC rule that would give it the role. */
   ruleFor?(role: AccessRole, topic: string): string;
 }
@@ -80,6 +93,12 @@ export class Permissions {
     return this.#grants.some((grant) => roles.includes(grant.role) && covers(grant, name));
   }
 
+  /** As `onTopic`, for one of `Need.names`. */
+  allows(roles: readonly AccessRole[], name: string): boolean {
+    if (name === METRICS) return this.readsMetrics;
+    return name === ALL_TOPICS ? this.everywhere(roles) : this.onTopic(roles, name);
+  }
+
   /** The topics that it has by their names, which need not exist. */
   namesOn(role: AccessRole): string[] {
     return this.#grants
@@ -101,7 +120,7 @@ export class Permissions {
    * a limited token can use groups of its own without naming them, but cannot see, join, move or delete those of other topics.
    */
   onGroup(roles: readonly AccessRole[], id: string, topics: Iterable<string> = []): boolean {
-    const granting = this.#grants.filter(({ role, groups }) => roles.includes(role) && allows(groups, id));
+    const granting = this.#grants.filter(({ role, groups }) => roles.includes(role) && selects(groups, id));
     for (const name of topics) if (!granting.some((grant) => covers(grant, name))) return false;
     return granting.length > 0;
   }
@@ -124,16 +143,18 @@ export class Permissions {
 
 /** A prefix is not covered if it includes an exception. */
 const covers = (grant: Grant, name: string): boolean =>
-  lists(grant, name) && !grant.except?.some((one) => allows([one], name) || allows([name], one));
+  lists(grant, name) && !grant.except?.some((one) => selects([one], name) || selects([name], one));
 
 const lists = ({ topics, sinceMs }: Grant, name: string): boolean =>
-  sinceMs?.has(name) ?? allows(topics, name);
+  sinceMs?.has(name) ?? selects(topics, name);
 
-const allows = (patterns: readonly string[] | undefined, name: string): boolean =>
-  patterns?.some((one) => (one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : name === one)) ?? true;
+export const isPrefix = (pattern: string): boolean => pattern.endsWith('*');
+
+export const selects = (patterns: readonly string[] | undefined, name: string): boolean =>
+  patterns?.some((one) => (isPrefix(one) ? name.startsWith(one.slice(0, -1)) : name === one)) ?? true;
 
 const allowsAll = (patterns: readonly string[] | undefined, others: readonly string[] = ['*']): boolean =>
-  others.every((other) => allows(patterns, other));
+  others.every((other) => selects(patterns, other));
 
 /**
  * The words after a token, such as `topics=orders,billing.*`. Returns the problem instead if they are wrong. It quotes nothing, since a

@@ -1,15 +1,12 @@
-// Lets a request wait for `Identity.prepare`: not for ever, and without being overtaken. Appends on one connection must keep their order.
-import { LoggerError } from '../errors.ts';
+// Lets a request wait for `Identity.prepare` without being overtaken. Appends on one connection must keep their order.
 
-const WAIT_MS = 10_000;
-const lastWaits = new WeakMap<object, Promise<void>>();
+const lastWaits = new WeakMap<object, Promise<unknown>>();
 
 /** Settles like `preparing`, but after the earlier waits of `connection`. Null if there is nothing to wait for. */
-export function inOrder(connection: object, preparing: Promise<void> | null): Promise<void> | null {
+export function inOrder(connection: object, preparing: Promise<unknown> | null): Promise<unknown> | null {
   const earlier = lastWaits.get(connection);
   if (preparing === null && earlier === undefined) return null;
-  const own = preparing === null ? undefined : withDeadline(preparing);
-  const wait = Promise.allSettled([earlier, own]).then(() => own);
+  const wait = Promise.allSettled([earlier, preparing]).then(() => preparing);
   const forget = (): void => {
     if (lastWaits.get(connection) === wait) lastWaits.delete(connection);
   };
@@ -17,12 +14,3 @@ export function inOrder(connection: object, preparing: Promise<void> | null): Pr
   wait.then(forget, forget);
   return wait;
 }
-
-/** The reviews go on, so a repeated request finds them done. */
-const withDeadline = (preparing: Promise<void>): Promise<void> =>
-  new Promise((resolve, reject) => {
-    const giveUp = (): void =>
-      reject(new LoggerError('access-unavailable', `the reviews take more than ${WAIT_MS / 1000} s`));
-    const timer = setTimeout(giveUp, WAIT_MS);
-    preparing.then(resolve, reject).finally(() => clearTimeout(timer));
-  });

@@ -1,14 +1,57 @@
 // Which RBAC rule gives a role on a topic. Pods' lines need the rule of `kubectl logs`, and no other rule opens them.
-import { API_GROUP, type Attributes, isPodTopic, PODS_TOPIC } from '../contract/rbac.ts';
-import type { AccessRole } from './permissions.ts';
+import { API_GROUP, type Attributes, isPodTopic, POD_TOPICS, PODS_TOPIC } from '../contract/rbac.ts';
+import { TOPIC_NAME } from '../lib/text.ts';
+import { type AccessRole, ALL_TOPICS, type Grant, METRICS, Permissions, ROLES } from './permissions.ts';
 
-/** Stand in the place of a topic's name, which they cannot be. */
-export const ALL_TOPICS = '*';
-export const METRICS = '/metrics';
+/** The subject of one review. */
+export type Question = readonly [role: AccessRole, topic: string];
+
+/** A topic that a request needs, and that is not allowed so far. */
+export interface Lack {
+  readonly roles: readonly AccessRole[];
+  readonly topic: string;
+  readonly isNamed: boolean;
+  /** Multiplies the times for which its denials count. */
+  readonly periods: number;
+}
 
 /** The namespace whose lines a topic holds. Empty for any other topic. */
 export const namespaceOf = (topic: string): string =>
   isPodTopic(topic) ? topic.slice(PODS_TOPIC.length + 1) : '';
+
+/** Stands for the rule that gives the role on all topics of this kind. */
+const wideOf = (role: AccessRole, topic: string): string =>
+  role === 'read' && isPodTopic(topic) ? PODS_TOPIC : ALL_TOPICS;
+
+export const isWide = (role: AccessRole, topic: string): boolean =>
+  topic === METRICS || topic === wideOf(role, topic);
+
+/** The rules that may allow a topic, the widest first. Those to produce to or operate one namespace's topic are rare, and count only if it is named. */
+export function questionsOf({ roles, topic, isNamed }: Lack): Question[] {
+  return roles.flatMap((role) => {
+    const topics =
+      topic === METRICS ? [METRICS, PODS_TOPIC] : topic === ALL_TOPICS ? [wideOf(role, PODS_TOPIC)] : [];
+    topics.push(wideOf(role, topic));
+    if (TOPIC_NAME.test(topic) && (isNamed || role === 'read' || !isPodTopic(topic))) topics.push(topic);
+    return topics.map((one) => [role, one] as const);
+  });
+}
+
+/** `allowed` has the questions that Kubernetes has answered with yes, each with the time of its first lines. */
+export function permissionsFrom(allowed: Record<AccessRole, ReadonlyMap<string, number>>): Permissions {
+  const grants = ROLES.flatMap((role): Grant[] => {
+    const [hasPods, hasOthers] = [allowed[role].has(wideOf(role, PODS_TOPIC)), allowed[role].has(ALL_TOPICS)];
+    if (hasPods && hasOthers) return [{ role }];
+    const sinceMs = new Map([...allowed[role]].filter(([topic]) => !isWide(role, topic)));
+    return [
+      ...(hasOthers ? [{ role, except: POD_TOPICS }] : []),
+      ...(hasPods ? [{ role, topics: POD_TOPICS }] : []),
+      ...(sinceMs.size > 0 ? [{ role, topics: [...sinceMs.keys()], sinceMs }] : []),
+    ];
+  });
+  const seesTotals = allowed.read.has(PODS_TOPIC) || allowed.operate.has(ALL_TOPICS);
+  return new Permissions(grants, { readsMetrics: allowed.read.has(METRICS), seesTotals });
+}
 
 /** `ownNamespace` is that of the loggers. */
 export function attributesOf(role: AccessRole, topic: string, ownNamespace: string): Attributes {

@@ -1,24 +1,24 @@
 // The identities that Kubernetes knows: tokens by TokenReview, their rights by SubjectAccessReviews (rights.ts). Anybody can send a token,
 // so unknown ones have their own queue and cache, and cannot delay or evict the identities that are in use.
+import { LRUCache } from 'lru-cache';
 import { AUDIENCE, type Reviewer, type Subject } from '../contract/rbac.ts';
 import { LoggerError, messageOf } from '../errors.ts';
 import { queueOf } from '../lib/queues.ts';
-import type { WorkQueue } from '../lib/turns.ts';
-import { Lease, leaseExpired } from './lease.ts';
+import { Lease } from './lease.ts';
 import { type LivingParts, LivingTopics } from './living-topics.ts';
-import { type AccessRole, type Identity, invalidToken, type Permissions } from './permissions.ts';
+import { type AccessRole, type Identity, invalidToken, type Need, type Permissions } from './permissions.ts';
 import { attributesOf, namespaceOf, ruleOf } from './rbac.ts';
 import { Rights, type RightsParts } from './rights.ts';
 
 /** The size of each cache. An open stream keeps its identity after an eviction. */
 export const CACHED_MAX = 512;
-/** Unknown tokens that wait for their review, in total and from one address. */
+/** Unknown tokens that wait for their review, in total and from one address. All port-forwards have the same address. */
 const WAITING_MAX = 256;
-export const WAITING_PER_ADDRESS_MAX = 16;
+export const WAITING_PER_ADDRESS_MAX = 64;
 /** These differ between the tokens and pods of one ServiceAccount, and RBAC ignores them. */
 const EXTRA_OF_TOKEN = /^authentication\.kubernetes\.io\/(credential-id|(pod|node)-(name|uid))$/;
 
-export interface ReviewsParts extends Omit<LivingParts, 'namespaces'> {
+export interface ReviewsParts extends Omit<LivingParts, 'namespaces'>, Pick<RightsParts, 'lastWriteMs'> {
   readonly reviewer: Reviewer;
   /** That of the loggers. */
   readonly namespace: string;
@@ -30,56 +30,66 @@ export class Reviews {
   readonly #parts: ReviewsParts;
   readonly #living: LivingTopics;
   /** By the digest of the token. */
-  readonly #accepted = new Map<string, Login>();
-  readonly #unknown = new Map<string, Login>();
-  readonly #rights = new Map<string, Rights>();
+  readonly #accepted = new LRUCache<string, Login>({ max: CACHED_MAX });
+  readonly #unknown = new LRUCache<string, Login>({ max: CACHED_MAX });
+  readonly #rights = new LRUCache<string, Rights>({ max: CACHED_MAX });
   readonly #ofUnknown = queueOf('reviewUnknown');
   readonly #ofKnown = queueOf('reviewKnown');
+  readonly #ofBacklogs = queueOf('reviewBacklog');
   /** One address for each review in `#ofUnknown`. */
   readonly #waiting: string[] = [];
 
   constructor(parts: ReviewsParts) {
     this.#parts = parts;
-    const namespaces = () => this.#call(this.#ofKnown, () => parts.reviewer.namespaces());
+    const namespaces = () => this.#call(() => parts.reviewer.namespaces());
     this.#living = new LivingTopics({ ...parts, namespaces });
   }
 
   identityOf(token: string, digest: string, address: string): Identity {
     const cached = this.#accepted.get(digest) ?? this.#unknown.get(digest);
     if (cached !== undefined) return cached;
-    const login: Login = new Login(this, new Lease(this.#parts.now), async (isKnown) => {
-      const subject = await (isKnown
-        ? this.#subjectOf(token, this.#ofKnown)
-        : this.#firstReview(token, address));
+    const login: Login = new Login(this, this.#parts.now, async (isKnown) => {
+      const review = () => this.#subjectOf(token);
+      const subject = await this.#call(() =>
+        isKnown ? this.#ofKnown.run(review, digest) : this.#firstReview(review, address),
+      );
       (subject === null ? this.#accepted : this.#unknown).delete(digest);
-      remember(subject === null ? this.#unknown : this.#accepted, digest, login);
+      (subject === null ? this.#unknown : this.#accepted).set(digest, login);
       return subject;
     });
-    return remember(this.#unknown, digest, login);
+    this.#unknown.set(digest, login);
+    return login;
   }
 
   /** All tokens of a subject share them. */
   rightsOf({ extra = {}, ...rest }: Subject): Rights {
-    const { reviewer, namespace, now } = this.#parts;
+    const { reviewer, namespace, now, lastWriteMs } = this.#parts;
     const shared = Object.entries(extra).filter(([name]) => !EXTRA_OF_TOKEN.test(name));
     const subject = { ...rest, extra: Object.fromEntries(shared) };
     const key = JSON.stringify(subject);
     const review: RightsParts['review'] = (role, topic) =>
-      this.#call(this.#ofKnown, async () => {
+      this.#call(async () => {
         if (!(await reviewer.reviewAccess(subject, attributesOf(role, topic, namespace)))) return null;
         // After the review, and never from a cache: a binding in a new namespace must not meet the time of the old one.
         return role === 'read' && namespaceOf(topic) !== ''
           ? await reviewer.createdMs(namespaceOf(topic))
           : 0;
       });
-    const parts = { now, review, topics: this.#living.names, refreshTopics: this.#living.refresh };
-    return remember(this.#rights, key, this.#rights.get(key) ?? new Rights(parts));
+    const inTurn: RightsParts['inTurn'] = async (job, isBacklog) =>
+      await this.#call(() => (isBacklog ? this.#ofBacklogs : this.#ofKnown).run(job, key)).catch(() => {});
+    const names = [subject.user, ...subject.groups].join(' ').toLowerCase();
+    const mentions = (name: string): boolean => name !== '' && names.includes(name);
+    const rights =
+      this.#rights.get(key) ??
+      new Rights({ review, inTurn, mentions, lastWriteMs, living: this.#living, now });
+    this.#rights.set(key, rights);
+    return rights;
   }
 
   readonly ruleFor = (role: AccessRole, topic: string): string =>
     ruleOf(attributesOf(role, topic, this.#parts.namespace));
 
-  async #firstReview(token: string, address: string): Promise<Subject | null> {
+  async #firstReview(review: () => Promise<Subject | null>, address: string): Promise<Subject | null> {
     const waiting = this.#waiting;
     if (
       waiting.length >= WAITING_MAX ||
@@ -87,23 +97,21 @@ export class Reviews {
     )
       throw new LoggerError('access-unavailable', 'too many unknown tokens wait for their review');
     waiting.push(address);
-    return await this.#subjectOf(token, this.#ofUnknown).finally(() =>
+    return await Promise.resolve(this.#ofUnknown.run(review, address)).finally(() =>
       waiting.splice(waiting.indexOf(address), 1),
     );
   }
 
-  /** People's tokens, as those of OIDC, cannot have our audience. */
-  #subjectOf(token: string, queue: WorkQueue): Promise<Subject | null> {
+  /** People's tokens, as those of OIDC, cannot have our audience. A token is refused only if both reviews refuse it. */
+  async #subjectOf(token: string): Promise<Subject | null> {
     const { reviewer } = this.#parts;
-    return this.#call(
-      queue,
-      async () => (await reviewer.reviewToken(token, AUDIENCE)) ?? reviewer.reviewToken(token),
-    );
+    const ours = reviewer.reviewToken(token, AUDIENCE);
+    return (await ours.catch(() => null)) ?? (await reviewer.reviewToken(token)) ?? ours;
   }
 
-  async #call<Answer>(queue: WorkQueue, call: () => Promise<Answer>): Promise<Answer> {
+  async #call<Answer>(call: () => Answer | Promise<Answer>): Promise<Answer> {
     try {
-      return await queue.run(call);
+      return await call();
     } catch (cause) {
       this.#parts.onFailure(messageOf(cause));
       throw cause instanceof LoggerError
@@ -113,45 +121,45 @@ export class Reviews {
   }
 }
 
-/** Evicts the entry that was remembered longest ago. */
-function remember<Value>(cache: Map<string, Value>, key: string, value: Value): Value {
-  cache.delete(key);
-  cache.set(key, value);
-  if (cache.size > CACHED_MAX) cache.delete(cache.keys().next().value as string);
-  return value;
-}
-
 /** One token. It is reviewed again and again, because it may expire or lose its ServiceAccount. */
 class Login implements Identity {
   name: string | null = null;
   readonly ruleFor: Reviews['ruleFor'];
-  readonly #lease: Lease;
-  readonly #renew: (isDue: boolean) => Promise<void>;
-  /** Null unless the token was valid at its last review. */
-  #rights: Rights | null = null;
+  readonly #lease: Lease<Rights | null>;
+  /** Resolves with null for a token that is not valid. */
+  readonly #review: () => Promise<Rights | null>;
 
-  constructor(reviews: Reviews, lease: Lease, review: (isKnown: boolean) => Promise<Subject | null>) {
+  constructor(reviews: Reviews, now: () => number, review: (isKnown: boolean) => Promise<Subject | null>) {
     this.ruleFor = reviews.ruleFor;
-    this.#lease = lease;
+    this.#lease = new Lease(now);
     let last = '';
-    this.#renew = async (isDue) => {
-      if (!isDue) return;
-      const subject = await review(this.#rights !== null);
-      // Rights that were evicted from the cache stay in use: new ones would have no answers for an open stream.
-      if (JSON.stringify(subject) !== last) this.#rights = subject && reviews.rightsOf(subject);
+    this.#review = async () => {
+      const [subject, former] = [await review(Boolean(this.#lease.answer)), last];
       last = JSON.stringify(subject);
       this.name = subject?.user ?? this.name;
+      // Rights that were evicted from the cache stay in use: new ones would have no answers for an open stream.
+      return (last === former && this.#lease.answer) || (subject && reviews.rightsOf(subject));
     };
   }
 
   current(): Permissions | LoggerError {
-    if (this.#lease.isDue) this.#lease.runInBackground(this.#renew);
-    if (!this.#lease.isValid) return leaseExpired();
-    return this.#rights?.current() ?? invalidToken();
+    void this.#lease.renew(this.#review);
+    return this.#unconfirmed() ?? this.#lease.answer?.current() ?? invalidToken();
   }
 
-  prepare(roles: readonly AccessRole[], topics: readonly string[]): Promise<void> | null {
-    if (this.#rights !== null && this.#lease.isValid) return this.#rights.prepare(roles, topics);
-    return this.#lease.run(this.#renew).then(() => this.#rights?.prepare(roles, topics) ?? undefined);
+  prepare(need?: Need): Promise<unknown> | null {
+    const lease = this.#lease;
+    if (lease.answer && lease.isValid) return lease.answer.prepare(need);
+    return lease.renew(this.#review)?.then(() => lease.isValid && lease.answer?.prepare(need)) ?? null;
+  }
+
+  undecided(need: Need): LoggerError | null {
+    return this.#unconfirmed() ?? this.#lease.answer?.undecided(need) ?? null;
+  }
+
+  #unconfirmed(): LoggerError | null {
+    const { isValid, failure } = this.#lease;
+    const reason = failure?.reason ?? 'its review is still running';
+    return isValid ? null : new LoggerError('access-unavailable', `the token was not checked: ${reason}`);
   }
 }

@@ -7,21 +7,35 @@ const WALK = 'src/search/scan/walk.ts';
 const SINCE = 'src/batch/since.ts';
 const reviews = unit('security/reviews');
 const limited = unit('search/limited');
+const undecided = unit('api/request/undecided');
 const recreated = unit('api/request/new-namespace');
 
 export const ACCESS_MUTANTS = mutantsOf({
-  "a rule for all topics opens pods' lines": [RIGHTS, '{ role, except: POD_TOPICS }', '{ role }', reviews],
-  'a right waits for its review behind the denials': [
-    RIGHTS,
-    'isAllowed || denials-- > 0',
-    'denials-- > 0',
+  "a rule for all topics opens pods' lines": [
+    'src/security/rbac.ts',
+    '{ role, except: POD_TOPICS }',
+    '{ role }',
     reviews,
   ],
-  'rights outlive a silent API server': [
+  'a right is never renewed': [RIGHTS, 'mayRenew && ageMs >= RENEW_MS', 'false', reviews],
+  'rights outlive a silent API server': [RIGHTS, "!== 'number' || !isValid", "!== 'number'", reviews],
+  'a failed review counts as a denial': [
     RIGHTS,
-    'this.#lease.isValid ? this.#permissions : leaseExpired()',
-    'this.#permissions',
+    'lease?.answer === null && lease.ageMs <',
+    'lease?.failure || lease?.ageMs <',
     reviews,
+  ],
+  'an alert counts without an undecided namespace': [
+    'src/api/loki/answers.ts',
+    'if (!mayBePartial) queries',
+    'if (false) queries',
+    undecided,
+  ],
+  'one side of OR pins the namespace': [
+    'src/search/query/namespaces.ts',
+    "? 'every' : 'some'",
+    "? 'every' : 'every'",
+    undecided,
   ],
   "a new team's search finds late lines of the old one": [
     WALK,
@@ -65,8 +79,8 @@ export const ACCESS_MUTANTS = mutantsOf({
   ],
   'a namespace that returns is never reviewed': [
     'src/security/living-topics.ts',
-    'this.#made = null;',
-    '',
+    'this.#lease.renew(async',
+    'this.#lease.answer ? null : this.#lease.renew(async',
     reviews,
   ],
   'a cursor skips a topic that its logger does not have yet': [

@@ -30,6 +30,9 @@ export class RbacDouble implements Reviewer {
   showsNamespaces = true;
   /** Reviews of tokens wait for it. */
   gate: (token: string) => Promise<void> | void = () => {};
+  /** Reviews of access wait for it. If it throws, they fail; over HTTP with the error's `answer`, if it has one. */
+  authorizer: (rule: string, user: string) => Promise<void> | void = () => {};
+  readonly lastWritesMs = new Map<string, number>();
   /** The clock of `reviews`. */
   nowMs = 0;
 
@@ -53,6 +56,7 @@ export class RbacDouble implements Reviewer {
   async reviewAccess({ user, groups }: Subject, attributes: Attributes): Promise<boolean> {
     const wanted = ruleIn(attributes);
     this.asked.push(wanted);
+    await this.authorizer(wanted, user);
     if (this.isDown) throw new Error('no answer');
     return [user, ...groups].some((name) =>
       this.rules.get(name)?.some((rule) => `${wanted} `.startsWith(`${rule} `)),
@@ -75,7 +79,15 @@ export class RbacDouble implements Reviewer {
       if (`${names()}` !== `${last}`) last = [...names()];
       return last;
     };
-    return new Reviews({ reviewer: this, namespace: 'logs', topics, now: () => this.nowMs, onFailure() {} });
+    const lastWriteMs = (topic: string): number => this.lastWritesMs.get(topic) ?? 0;
+    return new Reviews({
+      reviewer: this,
+      namespace: 'logs',
+      topics,
+      lastWriteMs,
+      now: () => this.nowMs,
+      onFailure() {},
+    });
   }
 
   /** Serves real loggers over HTTP, and writes the kubeconfig for them. */
@@ -97,6 +109,7 @@ export class RbacDouble implements Reviewer {
     };
     const server = createServer((request, response) => {
       answerOf(request)
+        .catch((error) => error.answer ?? Promise.reject(error))
         .then(([status, body]) =>
           response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body)),
         )

@@ -1,23 +1,16 @@
 // The routes for log shippers: lines, and OTLP/HTTP (https://opentelemetry.io/docs/specs/otlp/#otlphttp). Any logger takes them.
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
-import { TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
+import { PUSHING, TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
-import { BY_NAMESPACE } from '../request/access.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
-import {
-  contentType,
-  essence,
-  readQuery,
-  stampAfter,
-  stampOf,
-  TENANT,
-  wholeNumber,
-} from '../request/parameters.ts';
+import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
+import { inPath, named, type Rule } from '../request/rules.ts';
 import { withTopics } from '../request/topics.ts';
 import { answerShipper, ingest, NO_CONTENT } from './ingest.ts';
 import { readLines } from './lines.ts';
@@ -107,6 +100,15 @@ async function postLogs(
   });
 }
 
+/** After a topic's name: each namespace's lines go to a topic of their own, or else to that one. */
+const BY_NAMESPACE = '.{namespace}';
+
+const inTopicHeader: Rule['topics'] = ({ headers }, defaultTopic) => {
+  const topic = headers['dlog-topic']?.toString() ?? defaultTopic;
+  const parent = topic.slice(0, -BY_NAMESPACE.length);
+  return topic.endsWith(BY_NAMESPACE) ? named(`${parent}.*`, parent) : named(topic);
+};
+
 /** Refusals that say nothing against the body: they end once a token is accepted, a topic exists, or a fault is over. */
 const CURABLE_STATUSES: readonly number[] = [401, 403, 404, 408, 500];
 
@@ -152,7 +154,7 @@ const LINES: Operation = {
   description:
     'Each line, or each element of a JSON array, becomes one record, byte for byte. Blank lines are skipped, and one above the size limit is cut. Any logger takes this request, with any content type.',
   tags: ['log'],
-  roles: ['produce'],
+  rule: { roles: ['produce'], topics: inPath },
   parameters: [
     parameter('query', 'partition', 'The partition; 0 by default', whole(0, PARTITION_MAX)),
     ...PRODUCER_PARAMETERS,
@@ -180,8 +182,7 @@ const OTLP: Operation = {
   description:
     'Each log record becomes one record: JSON, or its line if the topic has `otlp.format=line`. Any logger takes this request.',
   tags: ['log'],
-  roles: ['produce'],
-  limitedBy: { topicHeader: 'dlog-topic' },
+  rule: { roles: ['produce'], topics: inTopicHeader },
   parameters: [
     parameter(
       'header',
@@ -214,7 +215,7 @@ const LOKI_OTLP: Operation = {
   ...OTLP,
   operationId: 'lokiExportLogs',
   summary: "Append OpenTelemetry logs (Loki's API)",
-  limitedBy: { topicHeader: TENANT },
+  rule: PUSHING,
   parameters: [TENANT_PARAMETER, ...(OTLP.parameters ?? []).slice(1)],
   responses: { ...OTLP.responses, '204': { description: 'Committed' } },
 };

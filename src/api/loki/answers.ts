@@ -62,6 +62,7 @@ async function samples(call: Call, metric: Metric, steps: Steps, isInstant: bool
     untilMs: Number.POSITIVE_INFINITY,
   };
   const { queries, isDrilldown: mayBePartial } = call;
+  if (!mayBePartial) queries.requireAllTopics();
   const answer = await queries.answer<'samples'>(
     { kind: 'samples', metric, steps, isInstant, mayBePartial },
     period,

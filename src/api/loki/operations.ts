@@ -3,19 +3,18 @@ import { JSON_TYPE } from '../../contract/index.ts';
 import { INGEST_ERRORS } from '../ingest/routes.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
 import { CODING_PARAMETER } from '../request/append-fields.ts';
-import { TENANT } from '../request/parameters.ts';
 import * as answers from './answers.ts';
-import { FORM, TENANT_PARAMETER } from './parameters.ts';
+import { FORM, PUSHING, QUERYING, TENANT_PARAMETER } from './parameters.ts';
 
 const TEXT = { type: 'string' };
-const COMMON = { tags: ['log'], limitedBy: { topicHeader: TENANT } } as const;
+const COMMON = { tags: ['log'], rule: QUERYING } as const;
 
 export const PUSH: Operation = {
   ...COMMON,
   operationId: 'lokiPush',
   summary: "Append entries (Loki's API)",
   description: 'Each entry becomes one record, with its labels in headers. Any logger takes this request.',
-  roles: ['produce'],
+  rule: PUSHING,
   parameters: [TENANT_PARAMETER, CODING_PARAMETER],
   requestBody: {
     content: {
@@ -34,7 +33,6 @@ export const TAIL: Operation = {
   ...COMMON,
   operationId: 'lokiTail',
   summary: "Follow a query over a WebSocket (Loki's API)",
-  roles: ['read'],
   isHidden: true,
   responses: {},
 };
@@ -88,7 +86,6 @@ export const READS = TABLE.flatMap(([path, summary, names, answer, form]) =>
       ...COMMON,
       operationId: `loki${id}${method === 'POST' ? 'ByForm' : ''}`,
       summary: `${summary} (Loki's API)`,
-      roles: ['read'],
       parameters: [
         TENANT_PARAMETER,
         ...(path.includes(':name') ? [parameter('path', 'name', 'The label or field', TEXT)] : []),

@@ -1,12 +1,14 @@
 // The parameters of Loki's requests, from the URL and from a form. Unknown ones are ignored, since Grafana sends more with each version.
+
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
 import { dateMs } from '../../lib/moments.ts';
-import { type LogQuery, parseLogql, type Steps, UNITS } from '../../search/index.ts';
+import { type LogQuery, namespacesInLogql, parseLogql, type Steps, UNITS } from '../../search/index.ts';
 import { parameter } from '../openapi.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { hasBody, receiveBody } from '../request/body.ts';
-import { choiceOf, contentType, TENANT, wholeNumber } from '../request/parameters.ts';
+import { choiceOf, contentType, wholeNumber } from '../request/parameters.ts';
+import { listed, named, type Rule } from '../request/rules.ts';
 
 export const LOKI_MAX = {
   entries: 5000,
@@ -16,6 +18,7 @@ export const LOKI_MAX = {
   labels: 32,
   formBytes: 64 * 1024,
 } as const;
+const TENANT = 'x-scope-orgid';
 export const TENANT_PARAMETER = parameter(
   'header',
   'X-Scope-OrgID',
@@ -44,6 +47,27 @@ export function tenantOf({ headers }: FastifyRequest): string | undefined {
   if (tenant?.includes('|')) throw invalid('X-Scope-OrgID of a push must name one topic');
   return tenant;
 }
+
+export const PUSHING: Rule = {
+  roles: ['produce'],
+  topics: ({ headers }, defaultTopic) => named(headers[TENANT]?.toString() ?? defaultTopic),
+};
+
+/** The tenant of a query is a name, a prefix with `*`, or several with `|` between them. */
+export const QUERYING: Rule = {
+  roles: ['read'],
+  topics({ headers, method, query, routeOptions }, defaultTopic) {
+    const given = query as Readonly<Record<string, string | string[]>>;
+    // Debian's vmalert 1.79 cannot send a header, so `topic` in the URL can replace it.
+    const tenant =
+      headers[TENANT]?.toString() ?? given.topic?.toString().replaceAll(',', '|') ?? defaultTopic;
+    if (!/[|*]/.test(tenant)) return named(tenant);
+    const names = routeOptions.url?.endsWith('/series') ? ['match[]', 'match'] : ['query'];
+    // A form overrides the URL, and is read only after the check.
+    const selectors = method === 'POST' ? [] : names.flatMap((name) => given[name] ?? []);
+    return { ...listed(tenant.split('|')), parse: async () => namespacesInLogql(selectors) };
+  },
+};
 
 /** Seconds have up to ten digits or a point. */
 function nanosIn(text: string): bigint | null {

@@ -1,12 +1,10 @@
 // Puts the questions of one request to the search thread, within the limits of a search.
-import type { FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
 import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
-import { queryTenantOf } from '../request/parameters.ts';
 import { SearchRun } from '../search/run.ts';
-import { type Scope, scopeOfTenant } from '../search/scope.ts';
+import type { Scope } from '../search/scope.ts';
 import { msOf, NANOS_PER_MS, type Span } from './parameters.ts';
 
 export type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
@@ -18,9 +16,6 @@ export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> 
   sinceMs: msOf(startNs),
   untilMs: endNs === null ? Number.POSITIVE_INFINITY : msOf(endNs + NANOS_PER_MS - 1n),
 });
-
-export const tenantScopeOf = (request: FastifyRequest, { service }: ApiContext): Promise<Scope> =>
-  scopeOfTenant(queryTenantOf(request) ?? service.topics.default.name, request, service);
 
 /** The JSON of a list of streams. Each has its entries in the order of the hits. */
 export function streamsJsonOf(hits: readonly Pick<Hit, 'members'>[]): string {
@@ -44,7 +39,7 @@ export class LokiQueries {
     this.#context = context;
     this.#scope = scope;
     this.#left = left;
-    if (scope.notice !== undefined) this.warnings.push(scope.notice);
+    if (scope.gap !== null) this.warnings.push(scope.gap.message);
     this.#endMs = startMs + context.bounds.searchMs;
   }
 
@@ -72,6 +67,11 @@ export class LokiQueries {
     // If the client has left instead, nobody reads this.
     if (this.#left.aborted) throw new LoggerError('shutting-down');
     return hits;
+  }
+
+  /** Grafana's alerts ignore warnings, and a tail has no place for one. */
+  requireAllTopics(): void {
+    if (this.#scope.gap !== null) throw this.#scope.gap;
   }
 
   get #isLate(): boolean {

@@ -1,5 +1,6 @@
 // Loki's HTTP API (https://grafana.com/docs/loki/latest/reference/loki-http-api/), for Grafana and for Loki's senders. The tenant is the
 // topic. Any logger answers, and never with a redirect.
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf } from '../../contract/index.ts';
 import { otlpBodyBytes } from '../bounds.ts';
@@ -7,13 +8,14 @@ import { type ApiContext, LOKI_PUSH_ROUTE } from '../context.ts';
 import { answerShipper, ingest, NO_CONTENT } from '../ingest/ingest.ts';
 import { hasBody } from '../request/body.ts';
 import { essence } from '../request/parameters.ts';
+import { scopeOfTenant } from '../search/scope.ts';
 import { handshakeOf, TAIL_ROUTE } from '../stream/route.ts';
 import { type Answerer, CATEGORIZE } from './answers.ts';
 import { PUSH, READS, TAIL } from './operations.ts';
 import { Parameters, tenantOf } from './parameters.ts';
 import { PushWriter } from './push.ts';
 import { readJsonPush } from './push-json.ts';
-import { LokiQueries, tenantScopeOf } from './queries.ts';
+import { LokiQueries } from './queries.ts';
 
 const DRILLDOWN_TAG = /(?:^|,) *source=grafana-lokiexplore-app *(?:,|$)/i;
 
@@ -54,7 +56,7 @@ async function read(
   const startMs = performance.now();
   if (hasBody(request.raw)) await context.lokiForms.enter(reply.raw);
   const given = await Parameters.of(request, reply);
-  const scope = await tenantScopeOf(request, context);
+  const scope = await scopeOfTenant(request, context.service);
   const { name = '' } = request.params as { readonly name?: string };
   const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
   const isDrilldown = DRILLDOWN_TAG.test(String(request.headers['x-query-tags']));

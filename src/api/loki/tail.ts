@@ -7,9 +7,9 @@ import type { Hit, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf } from '../problems.ts';
 import { nowOf, withJoined } from '../search/extents.ts';
-import { type Scope, scopeNow, stateOf } from '../search/scope.ts';
+import { type Scope, scopeNow, scopeOfTenant, stateOf } from '../search/scope.ts';
 import { Parameters } from './parameters.ts';
-import { type Entries, LokiQueries, periodOf, streamsJsonOf, tenantScopeOf } from './queries.ts';
+import { type Entries, LokiQueries, periodOf, streamsJsonOf } from './queries.ts';
 
 const DEFAULT_LIMIT = 100;
 /** There may be four times as many tails as searches, and all their clients may stall. */
@@ -52,9 +52,10 @@ export async function tail(
     endNs: null,
     isCategorized: false,
   } as const;
-  const scope = await tenantScopeOf(request, context);
+  const scope = await scopeOfTenant(request, context.service);
   const left = await context.searchFollowers.enter(reply.raw);
   const queries = new LokiQueries(context, scope, left);
+  queries.requireAllTopics();
   const positions = nowOf(scope);
   const limit = given.count('limit', DEFAULT_LIMIT);
   const newest = await context.lokiQueries.during(reply.raw, () =>

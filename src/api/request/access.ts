@@ -1,7 +1,7 @@
-// Decides before a handler runs whether a request may proceed: its identity must have the role that the call needs, for its topic. Every
-// logger checks this alike, so a stranger does not even learn who leads.
+// Decides before a handler runs whether a request may proceed, by the rule of its route (rules.ts). Every logger checks this alike, so a
+// stranger does not even learn who leads.
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import type { FastifyContextConfig, FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { LoggerError } from '../../errors.ts';
 import {
   type AccessRole,
@@ -10,13 +10,18 @@ import {
   type Identity,
   identify,
   inOrder,
+  isPrefix,
   METRICS,
+  type Need,
   Permissions,
   REALM,
+  selects,
 } from '../../security/index.ts';
 import type { LoggerService } from '../../service/index.ts';
-import { READS } from './head.ts';
-import { queryTenantOf } from './parameters.ts';
+import { OPEN, type Target } from './rules.ts';
+
+/** Plugins serve these static files. */
+const FILES = /^\/(docs|page)(\/|$)/;
 
 export interface Access extends Authorities {
   /** If true, /metrics needs the role `read`. The probes never need a token. */
@@ -35,63 +40,101 @@ function tokenIn(authorization: string): string | undefined {
 /** A request with a token. */
 interface Caller {
   readonly identity: Identity;
-  /** None until the request is admitted. They can grow while it lasts. */
-  permissions: Permissions;
-  /** The check for its admission, with the permissions of the moment. */
-  readonly check: () => Permissions | LoggerError;
-  /** Its handler has decided by `permissions`, which `check` cannot repeat. */
-  isDecidedByHandler: boolean;
-  /** From `sinceMsOf`. The request ends when its caller may no longer read that far back. */
-  read?: { readonly topic: string; readonly sinceMs: number };
+  readonly request: FastifyRequest;
+  need: Need & Target;
+  /** Absent until the request is admitted. They can grow while it lasts. */
+  permissions?: Permissions;
+  /** Why `permissions` may lack some topics of its patterns. */
+  undecided?: LoggerError | null;
+  /** Its handler has used `permissions` for more than its names, so the request ends when its caller loses any of them. */
+  isDecidedByHandler?: true;
 }
 
 /** By the header fields of the request, which the forwarder has too. */
 const callers = new WeakMap<IncomingHttpHeaders, Caller>();
+
+/** The servers whose access control is off. On the others, a request without an identity has no rights. */
+const unguarded = new WeakSet<object>();
 
 export const identityOf = (headers: IncomingHttpHeaders): Identity | null =>
   callers.get(headers)?.identity ?? null;
 
 /** Whether `guard` has let the request through to its handler. */
 export const isAdmitted = ({ raw }: FastifyRequest): boolean =>
-  (callers.get(raw.headers)?.permissions ?? Permissions.NONE) !== Permissions.NONE;
+  Boolean(callers.get(raw.headers)?.permissions);
 
-/** What the token of a request allows; everything where none is needed. */
-export function permissionsOf({ raw }: FastifyRequest): Permissions {
-  const caller = callers.get(raw.headers);
-  if (caller === undefined) return Permissions.ALL;
-  caller.isDecidedByHandler = true;
-  return caller.permissions;
+const ruleOf = ({ routeOptions }: FastifyRequest) => routeOptions.config.operation?.rule ?? OPEN;
+
+/** What a request needs, by the rule of its route. */
+export function targetOf(request: FastifyRequest, { topics }: LoggerService): Need & Target {
+  const { roles, topics: topicsOf } = ruleOf(request);
+  return callers.get(request.raw.headers)?.need ?? { roles, ...topicsOf(request, topics.default.name) };
+}
+
+const grantedTo = ({ raw, server }: FastifyRequest): Permissions =>
+  callers.get(raw.headers)?.permissions ?? Permissions[unguarded.has(server.server) ? 'ALL' : 'NONE'];
+
+/** What the token of a request allows, as far as its rule needs. */
+export function permissionsOf(request: FastifyRequest): Permissions {
+  const caller = callers.get(request.raw.headers);
+  if (caller !== undefined) caller.isDecidedByHandler = true;
+  return grantedTo(request);
+}
+
+/** The topics that the patterns of a request select and its caller may use, and why some may be missing. */
+export function selectionOf(request: FastifyRequest, service: LoggerService) {
+  const [{ roles, patterns }, permissions] = [targetOf(request, service), permissionsOf(request)];
+  const all = patterns.length > 0 ? service.topics.all : [];
+  const topics = all.filter(({ name }) => selects(patterns, name) && permissions.onTopic(roles, name));
+  return { topics, undecided: callers.get(request.raw.headers)?.undecided ?? null };
 }
 
 /** The time of the first lines that the caller may read in the one topic of its request. */
-export function sinceMsOf(request: FastifyRequest, topic: string): number {
-  const caller = callers.get(request.raw.headers);
-  const sinceMs = caller?.permissions.sinceMsOf(topic) ?? 0;
-  if (caller !== undefined) caller.read = { topic, sinceMs };
-  return sinceMs;
+export const sinceMsOf = (request: FastifyRequest, topic: string) => grantedTo(request).sinceMsOf(topic);
+
+/** For a handler that has waited for new topics, or has found more. Rejects as the guard does. */
+export async function reviewAgain({ raw }: FastifyRequest, need: Need): Promise<void> {
+  await identityOf(raw.headers)?.prepare?.(need);
+  const revocation = revocationOf(raw);
+  if (revocation !== null) throw revocation;
 }
 
-/** For a handler that has waited for new topics. Rejects as the guard does. */
-export async function reviewAgain(request: FastifyRequest, service: LoggerService): Promise<void> {
-  const { roles = [] } = request.routeOptions.config.operation ?? {};
-  await identityOf(request.raw.headers)?.prepare?.(roles, targetOf(request, service).topics);
-  const revocation = revocationOf(request.raw);
-  if (revocation !== null) throw revocation;
+/** Rejects with forbidden or access-unavailable unless the token covers a group and its topics, which only a handler can look up. */
+export async function requireGroup(
+  request: FastifyRequest,
+  group: string,
+  topicsOf: (group: string) => Promise<Iterable<string>>,
+): Promise<void> {
+  const { roles } = ruleOf(request);
+  if (permissionsOf(request).everywhere(roles)) return;
+  const { names = [] } = callers.get(request.raw.headers)?.need ?? {};
+  const need = { roles, names: [...names, ...(await topicsOf(group))], patterns: [] };
+  await reviewAgain(request, need);
+  if (permissionsOf(request).onGroup(roles, group, need.names)) return;
+  const scope = `for the group ${JSON.stringify(group)} or one of its topics`;
+  throw identityOf(request.raw.headers)?.undecided?.(need) ?? forbidden(roles, scope);
 }
 
 /** For a request in progress: the error if its token has been removed or limited since, and may no longer cover it. Otherwise null. */
 export function revocationOf(request: IncomingMessage): LoggerError | null {
   const caller = callers.get(request.headers);
   if (caller === undefined) return null;
-  const now = caller.check();
+  const { identity, need, isDecidedByHandler, permissions } = caller;
+  const now = identity.current();
   if (now instanceof LoggerError) return now;
-  const { isDecidedByHandler, permissions, read } = caller;
-  if (
-    (isDecidedByHandler && !now.includes(permissions)) ||
-    (read && now.sinceMsOf(read.topic) > read.sinceMs)
-  )
+  const refusal = refusalOf(caller, now);
+  if (refusal !== null) return refusal;
+  const former = permissions ?? now;
+  // A namespace that is created again gives a later time.
+  const hasLostLines =
+    need.roles[0] === 'read' && need.names.some((name) => now.sinceMsOf(name) > former.sinceMsOf(name));
+  if (hasLostLines || (isDecidedByHandler && !now.includes(former)))
     return new LoggerError('not-ready', 'the limits of the token have changed: repeat the call');
   caller.permissions = now;
+  if (need.patterns.length === 0) return null;
+  caller.undecided = identity.undecided?.(need) ?? null;
+  // A live search gains the topics that are created meanwhile.
+  if (permissions !== undefined) void identity.prepare?.(need);
   return null;
 }
 
@@ -102,8 +145,18 @@ export interface Guarded {
   readonly checkMs: number;
 }
 
-/** Checks the tokens of all routes that are added after this call, by what their operations declare. */
-export function guard(app: FastifyInstance, access: Access, { service, onChange, checkMs }: Guarded): void {
+/** Checks all routes that are added after this call. `access` is null if access control is off. */
+export function guard(
+  app: FastifyInstance,
+  access: Access | null,
+  { service, onChange, checkMs }: Guarded,
+): void {
+  app.addHook('onRoute', ({ url, method, config }) => {
+    const rule = config?.operation?.rule;
+    if (url.startsWith('/api/') ? !rule?.roles.length : !rule && !FILES.test(url))
+      throw new Error(`${method} ${url} declares no rule`);
+  });
+  if (!access) return void unguarded.add(app.server);
   let known = access.tokens();
   const noticeChange = (): void => {
     if (known === access.tokens()) return;
@@ -113,28 +166,18 @@ export function guard(app: FastifyInstance, access: Access, { service, onChange,
   // Kubernetes announces no change. These checks also make the identities of open streams renew themselves.
   const timer = setInterval(access.reviews ? onChange : noticeChange, checkMs).unref();
   app.addHook('onClose', async () => clearInterval(timer));
-  app.addHook('onRoute', ({ url, method, config }) => {
-    if (url.startsWith('/api/') && rolesFor(url, config, access).length === 0)
-      throw new Error(`${method} ${url} declares no role`);
-  });
   app.addHook('onRequest', (request, _reply, done) => {
-    const { url = '', config } = request.routeOptions;
-    const roles = rolesFor(url, config, access);
-    if (roles.length === 0) return done();
+    const { roles } = ruleOf(request);
+    if (roles.length === 0 || (request.routeOptions.url === METRICS && !access.metricsNeedToken))
+      return done();
     noticeChange();
     const { headers, socket } = request.raw;
     const identity = authenticate(request.raw, roles, access);
     if (identity instanceof LoggerError) return done(identity);
-    let passed: Permissions | LoggerError | undefined;
-    const check = (): Permissions | LoggerError => {
-      const found = identity.current();
-      if (found === passed || found instanceof LoggerError || found.everywhere(roles)) return found;
-      passed = limitRefusal(request, roles, found, service) ?? found;
-      return passed;
-    };
-    callers.set(headers, { identity, permissions: Permissions.NONE, check, isDecidedByHandler: false });
+    const caller = { identity, request, need: targetOf(request, service) };
+    callers.set(headers, caller);
     const admit = (): void => done(revocationOf(request.raw) ?? undefined);
-    const wait = identity.prepare && inOrder(socket, prepare(identity, request, roles, service));
+    const wait = identity.prepare && inOrder(socket, prepare(caller, service));
     if (!wait) return admit();
     // A handler would wait for the events of a closed connection in vain.
     wait.then(
@@ -143,14 +186,6 @@ export function guard(app: FastifyInstance, access: Access, { service, onChange,
       done,
     );
   });
-}
-
-function rolesFor(
-  url: string,
-  config: FastifyContextConfig | undefined,
-  { metricsNeedToken }: Access,
-): readonly AccessRole[] {
-  return url === METRICS && !metricsNeedToken ? [] : (config?.operation?.roles ?? []);
 }
 
 function authenticate(
@@ -168,76 +203,35 @@ function authenticate(
   });
 }
 
-function prepare(
-  identity: Identity,
-  request: FastifyRequest,
-  roles: readonly AccessRole[],
-  service: LoggerService,
-): Promise<void> | null {
-  const { topics, isLeftToHandler } = targetOf(request, service);
-  const review = (): Promise<void> | null => identity.prepare?.(roles, topics) ?? null;
-  if (!isLeftToHandler || !service.topics.mayMiss({ name: ALL_TOPICS })) return review();
-  // The handler will select among topics that this logger does not have yet. A stranger must not wait for those.
-  return Promise.resolve(review()).then(async () => {
+function prepare(caller: Caller, service: LoggerService): Promise<unknown> | null {
+  const { identity, need } = caller;
+  if (!need.patterns.some(isPrefix)) return identity.prepare?.(need) ?? null;
+  // A stranger must neither have a query parsed, nor wait for topics that this logger does not have yet.
+  return Promise.resolve(identity.prepare?.()).then(async () => {
     if (identity.current() instanceof LoggerError) return;
-    await service.cluster.caughtUp();
-    await review();
+    caller.need = { ...need, admits: await need.parse?.() };
+    if (service.topics.mayMiss({ name: ALL_TOPICS })) await service.cluster.caughtUp();
+    await identity.prepare?.(caller.need);
   });
 }
 
-interface Target {
-  /** Names and prefixes with `*`, as the client has sent them. */
-  readonly topics: readonly string[];
-  readonly isLeftToHandler: boolean;
-}
-
-/** After a topic's name: each namespace's lines go to a topic of their own, or else to that one. */
-export const BY_NAMESPACE = '.{namespace}';
-
-/** The topics that a request names, or concerns by default. */
-export function targetOf(request: FastifyRequest, service: LoggerService): Target {
-  const { routeOptions, params, query, headers } = request;
-  const { tags = [], roles = [], limitedBy } = routeOptions.config.operation ?? {};
-  if (tags[0] !== 'log')
-    return { topics: routeOptions.url === METRICS ? [METRICS] : [], isLeftToHandler: false };
-  const named =
-    typeof limitedBy === 'object'
-      ? roles[0] === 'read'
-        ? queryTenantOf(request)
-        : headers[limitedBy.topicHeader]?.toString()
-      : (params as { readonly topic?: string }).topic;
-  const { topic: listed } = query as { readonly topic?: string | string[] };
-  const selects = limitedBy === 'handler' || (limitedBy === 'handler-with-topic' && listed !== undefined);
-  if (named === undefined && selects)
-    return { topics: listed?.toString().split(',') ?? [], isLeftToHandler: true };
-  // A query's tenant may select several topics, which `scopeOfTenant` checks.
-  if (typeof limitedBy === 'object' && roles[0] === 'read' && named !== undefined && /[|*]/.test(named))
-    return { topics: named.split('|'), isLeftToHandler: true };
-  const topic = named ?? service.topics.default.name;
-  const parent = topic.slice(0, -BY_NAMESPACE.length);
-  return { topics: topic.endsWith(BY_NAMESPACE) ? [`${parent}.*`, parent] : [topic], isLeftToHandler: false };
-}
-
-/** For an identity with limits. It may look at the cluster, as its clients must, but not change it or read the metrics of all topics. */
-function limitRefusal(
-  request: FastifyRequest,
-  roles: readonly AccessRole[],
-  permissions: Permissions,
-  service: LoggerService,
-): LoggerError | null {
-  const { url, config } = request.routeOptions;
+/** Null if the permissions admit the request. A topic about which Kubernetes has not decided is not forbidden. */
+function refusalOf({ identity, request, need }: Caller, permissions: Permissions): LoggerError | null {
+  const { roles } = ruleOf(request);
   const hasRole = permissions.somewhere(roles);
-  const refusal = (topic: string, scope = 'without limits'): LoggerError =>
-    forbiddenTopic(request, roles, topic, hasRole ? scope : '');
-  if (url === METRICS) return permissions.readsMetrics ? null : refusal(METRICS);
-  if (config.operation?.tags[0] !== 'log' && !READS.includes(request.method)) return refusal(ALL_TOPICS);
-  const { topics, isLeftToHandler } = targetOf(request, service);
-  if (!hasRole) {
-    const [topic = ALL_TOPICS] = topics;
-    return refusal(roles[0] === 'read' && /^(pods\.?)?\*$/.test(topic) ? 'pods.NAMESPACE' : topic);
-  }
-  const hidden = isLeftToHandler ? undefined : topics.find((topic) => !permissions.onTopic(roles, topic));
-  return hidden === undefined ? null : forbiddenTopic(request, roles, hidden);
+  const hidden = need.names.find((name) => !permissions.allows(roles, name));
+  if (hidden === undefined && (hasRole || request.routeOptions.url === METRICS)) return null;
+  const undecided = identity.undecided?.(
+    hidden === undefined ? need : { roles, names: [hidden], patterns: [] },
+  );
+  if (undecided) return undecided;
+  const [role = 'read', topic] = [roles[0], hidden ?? need.patterns.find(isPrefix) ?? ALL_TOPICS];
+  const scope =
+    topic === ALL_TOPICS || topic === METRICS ? 'without limits' : `for the topic ${JSON.stringify(topic)}`;
+  if (identity.ruleFor === undefined) return forbidden(roles, hasRole ? scope : '');
+  const isAnyNamespace = role === 'read' && /^(pods\.?)?\*$/.test(topic);
+  const rule = identity.ruleFor(role, isAnyNamespace ? 'pods.NAMESPACE' : topic);
+  return new LoggerError('forbidden', `${identity.name} needs the RBAC rule ${rule}`, challengeOf(role));
 }
 
 const challengeOf = (role: AccessRole | undefined) => ({
@@ -245,21 +239,5 @@ const challengeOf = (role: AccessRole | undefined) => ({
 });
 
 /** `scope` continues the sentence, such as "for the group billing". */
-export const forbidden = ([role]: readonly AccessRole[], scope = ''): LoggerError =>
+const forbidden = ([role]: readonly AccessRole[], scope: string): LoggerError =>
   new LoggerError('forbidden', `the token lacks the role ${role} ${scope}`.trimEnd(), challengeOf(role));
-
-/** Names the RBAC rule that is missing, if Kubernetes has decided. */
-export function forbiddenTopic(
-  { raw }: FastifyRequest,
-  roles: readonly AccessRole[],
-  topic: string,
-  scope = `for the topic ${JSON.stringify(topic)}`,
-): LoggerError {
-  const [identity, [role = 'read']] = [identityOf(raw.headers), roles];
-  if (identity?.ruleFor === undefined) return forbidden(roles, scope);
-  return new LoggerError(
-    'forbidden',
-    `${identity.name} needs the RBAC rule ${identity.ruleFor(role, topic)}`,
-    challengeOf(role),
-  );
-}

@@ -45,7 +45,7 @@ export function noteForAudit(request: FastifyRequest, more: Notes): void {
 }
 
 /** Null if only a refusal is logged. */
-function kindOf({ operationId, roles, tags }: Operation, method: string): AuditKind | null {
+function kindOf({ operationId, rule: { roles }, tags }: Operation, method: string): AuditKind | null {
   if (roles[0] === 'produce') return null;
   if (SEARCHING.test(operationId)) return 'search';
   if (READS.includes(method)) return tags[0] === 'log' ? 'use' : null;
@@ -56,7 +56,7 @@ function kindOf({ operationId, roles, tags }: Operation, method: string): AuditK
 export function auditRequests(app: FastifyInstance, audit: Audit, service: LoggerService): void {
   app.addHook('onRequest', (request, reply, done) => {
     const { operation } = request.routeOptions.config;
-    if (operation === undefined || operation.roles.length === 0) return done();
+    if (operation === undefined || operation.rule.roles.length === 0) return done();
     const usual = kindOf(operation, request.method);
     if (!audit.isOn && usual !== 'deletion') return done();
     const address = request.raw.socket.remoteAddress ?? '';
@@ -67,7 +67,8 @@ export function auditRequests(app: FastifyInstance, audit: Audit, service: Logge
       if (isUndecided && outcome === 'open') return void timer?.refresh();
       const kind = isUndecided || REFUSALS.includes(outcome) ? 'refusal' : usual;
       if (kind === null || outcome === 'redirected') return;
-      const topics = noted.topics?.map(({ name }) => name) ?? targetOf(request, service).topics;
+      const { names, patterns, isImplied } = targetOf(request, service);
+      const topics = noted.topics?.map(({ name }) => name) ?? (isImplied ? [] : [...names, ...patterns]);
       const [identity, action] = [identityOf(request.raw.headers), operation.operationId];
       audit.record({ kind, identity, address, action, topics, ...detailOf(request, noted), outcome });
     };

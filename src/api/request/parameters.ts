@@ -3,7 +3,6 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
-import type { FastifyRequest } from 'fastify';
 import type { ProducerStamp } from '../../batch/index.ts';
 import { PRODUCER_EPOCH_MAX, PRODUCER_ID_MAX, SEQUENCE_MAX } from '../../batch/index.ts';
 import { EVENTS, NDJSON } from '../../contract/index.ts';
@@ -229,11 +228,3 @@ const memberCountOf = (value: unknown, depth: number): number =>
 const memberCountIn = (json: string): number => json.replace(/"(?:[^"\\]|\\.)*"/g, '').split(':').length - 1;
 
 export const isLoggerId = (value: unknown): value is string => typeof value === 'string' && ID.test(value);
-
-/** Loki's header for the topics. */
-export const TENANT = 'x-scope-orgid';
-
-/** The topics of Loki's query; undefined for the default one. Debian's vmalert 1.79 cannot send a header, so `topic` in the URL can replace it. */
-export const queryTenantOf = ({ headers, query }: FastifyRequest): string | undefined =>
-  headers[TENANT]?.toString() ??
-  (query as { readonly topic?: string | string[] }).topic?.toString().replaceAll(',', '|');

@@ -1,4 +1,5 @@
 // Appends, step by step: leader check, header fields, admission, body, records, commit, answer.
+
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { judgeOffered } from '../../batch/index.ts';
@@ -30,6 +31,7 @@ import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../reque
 import { type BodyLimit, receiveBody, refuseDeclaredSize, tooLarge } from '../request/body.ts';
 import { contentType, readQuery, requireSequences, stampAfter, stampOf } from '../request/parameters.ts';
 import { batchOfElements, batchOfRaw, type RecordLimits } from '../request/records.ts';
+import { inPath } from '../request/rules.ts';
 import { partitionIn, partitionIndexOf, topicToWrite, withPartitions } from '../request/topics.ts';
 
 const APPEND_TYPES = [...RAW_TYPES, NDJSON, JSON_TYPE, BATCH_TYPE] as const;
@@ -197,7 +199,7 @@ const APPEND: Operation = {
   description:
     'Answered once the records are committed. A repeated request with the same producer header fields is stored once, and answered with the same offset.',
   tags: ['log'],
-  roles: ['produce'],
+  rule: { roles: ['produce'], topics: inPath },
   mayRedirect: true,
   parameters: [...PRODUCER_PARAMETERS, CODING_PARAMETER],
   requestBody: {

@@ -8,6 +8,7 @@ import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import { refuseBody } from '../request/body.ts';
 import { readQuery, wholeNumber } from '../request/parameters.ts';
+import { inPath } from '../request/rules.ts';
 import { partitionOf, withPartitions } from '../request/topics.ts';
 
 export function deleteRecordsRoutes(app: FastifyInstance, { service }: ApiContext): void {
@@ -33,7 +34,7 @@ const DELETE_RECORDS: Operation = {
   operationId: 'deleteRecords',
   summary: 'Delete the records below an offset',
   tags: ['log'],
-  roles: ['operate'],
+  rule: { roles: ['operate'], topics: inPath },
   mayRedirect: true,
   parameters: [
     {

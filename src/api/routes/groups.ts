@@ -5,14 +5,14 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { GROUP_OFFSET, GROUPS, type GroupInfo, JSON_TYPE } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import type { LoggerService } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
 import { FORWARD_PARAMETER, forwardIfAsked } from '../leader/forward.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
-import { forbidden, permissionsOf } from '../request/access.ts';
+import { permissionsOf, requireGroup, selectionOf } from '../request/access.ts';
 import { refuseBody } from '../request/body.ts';
 import { fieldOf, readQuery, wholeNumber } from '../request/parameters.ts';
+import { eachTopic, inPath, named } from '../request/rules.ts';
 import { TOPIC_NAME_PARAMETER } from '../request/topics.ts';
 import { commandOf } from './operate.ts';
 
@@ -32,11 +32,12 @@ interface OffsetPath {
 
 export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service } = context;
+  const topicsOf = (group: string) => service.groups.topicsOf(group);
   app.get('/api/v1/groups', { config: { operation: GET_GROUPS } }, async (request, reply) => {
     if (await forwardIfAsked(request, reply, context)) return reply;
     refuseUnlessLeading(service);
     const { limit } = readQuery(request.query, ['limit', 'forward']);
-    const permissions = permissionsOf(request);
+    const [permissions, { undecided }] = [permissionsOf(request), selectionOf(request, service)];
     const isShown = ({ id, topics }: GroupInfo): boolean =>
       permissions.onGroup(
         GROUP_ROLES,
@@ -47,7 +48,8 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
       limit === undefined
         ? { groups: await service.groups.list(isShown) }
         : await service.groups.mostLagging(wholeNumber('limit', limit, LIMITS), isShown);
-    const body = Readable.from(groupsAsJson(groups, more), { objectMode: false });
+    const chunks = groupsAsJson(groups, { ...more, ...(undecided && { partial: true }) });
+    const body = Readable.from(chunks, { objectMode: false });
     return reply.header('cache-control', 'no-store').type(`${JSON_TYPE}; charset=utf-8`).send(body);
   });
   app.delete<GroupPath>(
@@ -57,7 +59,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
       refuseUnlessLeading(service);
       readQuery(request.query, []);
       refuseBody(request.raw);
-      await requireGroup(request, service);
+      await requireGroup(request, request.params.group, topicsOf);
       await service.groups.deleteGroup(request.params.group);
       return reply.code(204).send();
     },
@@ -67,7 +69,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
     const offset = fieldOf(await commandOf(request, reply, context, ['partition']), 'offset');
     if (typeof offset !== 'number' || !Number.isSafeInteger(offset) || offset < 0)
       throw new LoggerError('invalid-offset', 'the body is not an object with an offset from 0');
-    await requireGroup(request, service);
+    await requireGroup(request, request.params.group, topicsOf);
     await service.groups.commit(group, topic, offset, partitionIn(request));
     return reply.code(204).send();
   });
@@ -75,20 +77,10 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
     refuseUnlessLeading(service);
     const partition = partitionIn(request);
     refuseBody(request.raw);
-    await requireGroup(request, service);
+    await requireGroup(request, request.params.group, topicsOf);
     await service.groups.delete(request.params.group, request.params.topic, partition);
     return reply.code(204).send();
   });
-}
-
-/** Rejects with forbidden unless the token covers the group and all its topics. */
-async function requireGroup(request: FastifyRequest<GroupPath>, { groups }: LoggerService): Promise<void> {
-  const { group, topic } = request.params as Partial<OffsetPath['Params']> & GroupPath['Params'];
-  const permissions = permissionsOf(request);
-  if (permissions.everywhere(GROUP_ROLES)) return;
-  const topics = [...(await groups.topicsOf(group)), ...(topic === undefined ? [] : [topic])];
-  if (!permissions.onGroup(GROUP_ROLES, group, topics))
-    throw forbidden(GROUP_ROLES, `for the group ${JSON.stringify(group)} or one of its topics`);
 }
 
 function partitionIn({ query }: FastifyRequest): number | undefined {
@@ -99,7 +91,7 @@ function partitionIn({ query }: FastifyRequest): number | undefined {
 /** In chunks, as the client takes them: all groups together can be tens of megabytes. */
 async function* groupsAsJson(
   groups: Iterable<GroupInfo> | AsyncIterable<GroupInfo>,
-  more: { readonly total?: number },
+  more: { readonly total?: number; readonly partial?: boolean },
 ): AsyncGenerator<string> {
   let chunk = '{"groups":[';
   let comma = '';
@@ -111,15 +103,14 @@ async function* groupsAsJson(
     chunk = '';
     if (loopShare.spent()) await loopShare.turn();
   }
-  yield `${chunk}]${more.total === undefined ? '' : `,"total":${more.total}`}}\n`;
+  yield `${chunk}]${JSON.stringify(more).slice(1).replace(/^"/, ',"')}\n`;
 }
 
 const GET_GROUPS: Operation = {
   operationId: 'groups',
   summary: 'The consumer groups and how far they are',
   tags: ['log'],
-  roles: GROUP_ROLES,
-  limitedBy: 'handler',
+  rule: { roles: GROUP_ROLES, topics: eachTopic },
   mayRedirect: true,
   parameters: [
     parameter('query', 'limit', 'Only this many groups with the highest lag, highest first', {
@@ -152,8 +143,7 @@ const DELETE_GROUP: Operation = {
   operationId: 'deleteGroup',
   summary: 'Delete a consumer group with all its offsets',
   tags: ['log'],
-  roles: GROUP_ROLES,
-  limitedBy: 'handler',
+  rule: { roles: GROUP_ROLES, topics: () => named() },
   mayRedirect: true,
   parameters: [GROUP_PARAMETER],
   responses: { '204': { description: 'It is deleted' } },
@@ -165,8 +155,7 @@ const PUT_OFFSET: Operation = {
   summary: 'Set the next offset that a group reads',
   description: 'Acknowledges the records before it. Creates the group if there is none.',
   tags: ['log'],
-  roles: GROUP_ROLES,
-  limitedBy: 'handler',
+  rule: { roles: GROUP_ROLES, topics: inPath },
   mayRedirect: true,
   parameters: offsetParameters('By default 0'),
   requestBody: { required: true, content: { [JSON_TYPE]: { schema: GROUP_OFFSET } } },
@@ -189,8 +178,7 @@ const DELETE_OFFSET: Operation = {
   summary: 'Forget how far a group is in a topic',
   description: 'With its last offset, the group is deleted.',
   tags: ['log'],
-  roles: GROUP_ROLES,
-  limitedBy: 'handler',
+  rule: { roles: GROUP_ROLES, topics: inPath },
   mayRedirect: true,
   parameters: offsetParameters('Only in this partition; by default in all'),
   responses: { '204': { description: 'It has no offset there' } },

@@ -19,6 +19,7 @@ import { permissionsOf } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { type BodyLimit, receiveBody, refuseBody, refuseDeclaredSize } from '../request/body.ts';
 import { choiceOf, contentType, fieldOf, isLoggerId, readQuery } from '../request/parameters.ts';
+import { anyTopic, OPERATE_CLUSTER } from '../request/rules.ts';
 import { redactedMembers } from './redaction.ts';
 
 export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -118,7 +119,7 @@ const POST_TRANSFER: Operation = {
   summary: 'Hand leadership over',
   description: 'To the logger named in `to`, or to the most caught-up follower.',
   tags: ['cluster'],
-  roles: ['operate'],
+  rule: OPERATE_CLUSTER,
   mayRedirect: true,
   requestBody: { required: false, content: { [JSON_TYPE]: { schema: TRANSFER } } },
   responses: { '202': json('The handover has begun', TRANSFER_BEGUN) },
@@ -129,7 +130,7 @@ const GET_MEMBERS: Operation = {
   operationId: 'members',
   summary: 'The present and the wanted members',
   tags: ['cluster'],
-  roles: ['read', 'operate'],
+  rule: { roles: ['read', 'operate'], topics: anyTopic },
   mayRedirect: true,
   responses: { '200': json('The members in the register, as the leader knows them', MEMBERSHIP) },
 };
@@ -140,7 +141,7 @@ const PUT_MEMBERS: Operation = {
   description:
     'The leader then changes one member at a time. Refused on Kubernetes, where the StatefulSet decides.',
   tags: ['cluster'],
-  roles: ['operate'],
+  rule: OPERATE_CLUSTER,
   mayRedirect: true,
   requestBody: { required: true, content: { [JSON_TYPE]: { schema: WANTED_MEMBERS } } },
   responses: { '202': json('The change has begun', MEMBERSHIP) },
@@ -153,7 +154,7 @@ const POST_REBUILD: Operation = {
   description:
     'With the members that are connected to it. Records that only missing members have are lost. The answer may take 3 s, and 5 s more with a bucket.',
   tags: ['cluster'],
-  roles: ['operate'],
+  rule: OPERATE_CLUSTER,
   parameters: [
     parameter(
       'query',
@@ -177,7 +178,7 @@ const POST_GIVE_UP: Operation = {
   summary: 'Allow an election without the offsets in doubt',
   description: 'For 3 s. Records at these offsets are lost, also if a missing member has them.',
   tags: ['cluster'],
-  roles: ['operate'],
+  rule: OPERATE_CLUSTER,
   parameters: [
     {
       ...parameter('query', 'offsets', 'As the obstacle in the status names them', {

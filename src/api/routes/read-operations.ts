@@ -1,6 +1,7 @@
 import { EVENTS, INT64, linesOf, NDJSON, OFFSET_AT, ROW } from '../../contract/index.ts';
 import { BOUNDS } from '../bounds.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
+import { inPath } from '../request/rules.ts';
 
 export const CONSISTENCY = ['committed', 'linearizable'] as const;
 export const CONSISTENCY_PARAMETER = parameter(
@@ -15,7 +16,7 @@ export const READ: Operation = {
   summary: 'Read or follow committed records',
   description: 'From any logger. `Accept: text/event-stream` follows the log live.',
   tags: ['log'],
-  roles: ['read'],
+  rule: { roles: ['read'], topics: inPath },
   mayRedirect: true,
   parameters: [
     parameter('query', 'offset', 'Where to begin: an offset, `earliest` or `latest`', {
@@ -89,7 +90,7 @@ export const OFFSETS: Operation = {
   description:
     'The offset of the first committed record with this timestamp or a later one. If there is none, that of the next record to be committed.',
   tags: ['log'],
-  roles: ['read'],
+  rule: { roles: ['read'], topics: inPath },
   parameters: [
     parameter(
       'query',

@@ -17,7 +17,7 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import type { Progress } from '../reading/catch-up.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import type { Chunk, Position } from '../reading/rows.ts';
-import { forbidden, permissionsOf, sinceMsOf } from '../request/access.ts';
+import { requireGroup, sinceMsOf } from '../request/access.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from '../request/parameters.ts';
 import { partitionIn, partitionIndexOf, topicOf, withPartitions } from '../request/topics.ts';
 import { CONSISTENCY, OFFSETS, READ } from './read-operations.ts';
@@ -69,12 +69,9 @@ async function read(
   const { service, topic } = context;
   if (wanted.linearizable) await confirmLeadership(service);
   const { group } = wanted;
-  if (group !== null && !permissionsOf(request).everywhere(['read'])) {
-    // A resumed stream may be on a follower, and learns nothing of its group.
-    const others = wanted.isResumed ? [] : await service.groups.topicsOf(group);
-    if (!permissionsOf(request).onGroup(['read'], group, [topic.name, ...others]))
-      throw forbidden(['read'], `for the group ${JSON.stringify(group)} or one of its topics`);
-  }
+  // A resumed stream may be on a follower, and learns nothing of its group.
+  if (group !== null)
+    await requireGroup(request, group, async () => (wanted.isResumed ? [] : service.groups.topicsOf(group)));
   const committed =
     group === null || wanted.isResumed ? null : await service.groups.offset(group, topic.name, topic.index);
   if (group !== null) service.groups.renew(group);

@@ -1,4 +1,5 @@
 // What a logger knows: status, statistics, leadership history, producers; and the probes and metrics for the platform.
+
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { ALIVE, HISTORY, PROBE, PRODUCER, STATS, STATUS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
@@ -10,6 +11,7 @@ import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
 import { permissionsOf } from '../request/access.ts';
 import { duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
+import { anyTopic, inPath, named, OPEN } from '../request/rules.ts';
 import { partitionOf, withPartitions } from '../request/topics.ts';
 import { redactedStatus } from './redaction.ts';
 
@@ -130,7 +132,7 @@ const LIVEZ: Operation = {
   operationId: 'livez',
   summary: 'Liveness: the event loop runs',
   tags: ['platform'],
-  roles: [],
+  rule: OPEN,
   responses: { '200': json('Alive', ALIVE) },
   errors: ['not-ready'],
 };
@@ -139,7 +141,7 @@ const READYZ: Operation = {
   operationId: 'readyz',
   summary: 'Readiness: this logger serves reads and takes part in replication',
   tags: ['platform'],
-  roles: [],
+  rule: OPEN,
   responses: { '200': json('Ready', PROBE) },
   errors: ['not-ready'],
 };
@@ -154,7 +156,7 @@ const LEADERZ: Operation = {
   operationId: 'leaderz',
   summary: 'Whether this logger leads, for load balancers that send appends to the leader',
   tags: ['platform'],
-  roles: [],
+  rule: OPEN,
   responses: { '200': json('It leads', PROBE) },
   errors: ['not-ready'],
 };
@@ -163,7 +165,7 @@ const METRICS: Operation = {
   operationId: 'metrics',
   summary: 'Metrics for Prometheus',
   tags: ['platform'],
-  roles: ['read'],
+  rule: { roles: ['read'], topics: () => named('/metrics') },
   responses: {
     '200': { description: 'Metrics', content: { 'text/plain': { schema: { type: 'string' } } } },
   },
@@ -173,7 +175,7 @@ const GET_STATUS: Operation = {
   operationId: 'status',
   summary: 'Role, leader, offsets, members, Consul and pod label',
   tags: ['cluster'],
-  roles: ['read', 'operate'],
+  rule: { roles: ['read', 'operate'], topics: anyTopic },
   parameters: [
     parameter(
       'query',
@@ -196,7 +198,7 @@ const GET_STATS: Operation = {
   operationId: 'stats',
   summary: 'Throughput, latency and lag of the last ten minutes',
   tags: ['cluster'],
-  roles: ['read'],
+  rule: { roles: ['read'], topics: anyTopic },
   parameters: [
     parameter('query', 'since', 'Only samples after this time, in milliseconds since 1970', {
       ...whole(0, Number.MAX_SAFE_INTEGER),
@@ -210,7 +212,7 @@ const GET_HISTORY: Operation = {
   operationId: 'history',
   summary: 'The last epochs and their leaders',
   tags: ['cluster'],
-  roles: ['read'],
+  rule: { roles: ['read'], topics: anyTopic },
   responses: { '200': json('As far as this logger knows', HISTORY) },
 };
 
@@ -219,7 +221,7 @@ const GET_PRODUCER: Operation = {
   summary: 'Where a restarted producer continues',
   description: 'Answered once its last record is committed and a majority has confirmed the leader.',
   tags: ['log'],
-  roles: ['read'],
+  rule: { roles: ['read'], topics: inPath },
   mayRedirect: true,
   parameters: [parameter('path', 'id', 'The producer id', { type: 'string', pattern: '^[1-9][0-9]{0,18}$' })],
   responses: { '200': json('The last record of this producer', PRODUCER) },

@@ -2,14 +2,14 @@
 
 import type { FastifyInstance } from 'fastify';
 import { JSON_TYPE, TOPIC, TOPIC_CHANGE, TOPICS, type TopicUsage } from '../../contract/index.ts';
-import { ROLES } from '../../security/index.ts';
 import { infoOf, type ServedTopic } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
-import { permissionsOf } from '../request/access.ts';
+import { permissionsOf, selectionOf } from '../request/access.ts';
 import { hasBody, refuseBody } from '../request/body.ts';
 import { choiceOf, readQuery } from '../request/parameters.ts';
+import { eachTopic, inPath } from '../request/rules.ts';
 import { topicChangeOf } from '../request/topic-change.ts';
 import { TOPIC_NAME_PARAMETER, TOPIC_ROUTE, topicOf } from '../request/topics.ts';
 import { commandOf } from './operate.ts';
@@ -23,13 +23,14 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
     await service.cluster.caughtUp();
     const figures = wantsUsage ? await service.topics.usage() : undefined;
     const permissions = permissionsOf(request);
-    const shown = service.topics.all.filter(({ name }) => permissions.onTopic(ROLES, name));
+    const { topics: shown, undecided } = selectionOf(request, service);
     const usageOf = (topic: ServedTopic): TopicUsage | undefined => {
       const [usage, sinceMs] = [figures?.get(topic), permissions.sinceMsOf(topic.name)];
       const isHidden = Number.isFinite(sinceMs) && (usage?.oldestTime ?? sinceMs) < sinceMs;
       return usage && isHidden ? { ...usage, oldestTime: sinceMs } : usage;
     };
-    return { topics: shown.map((topic) => ({ ...infoOf(topic), usage: usageOf(topic) })) };
+    const topics = shown.map((topic) => ({ ...infoOf(topic), usage: usageOf(topic) }));
+    return { topics, ...(undecided && { partial: true }) };
   });
   app.get(TOPIC_ROUTE, { config: { operation: GET_TOPIC } }, async (request, reply) => {
     readQuery(request.query, []);
@@ -77,12 +78,13 @@ export function topicRoutes(app: FastifyInstance, context: ApiContext): void {
   );
 }
 
+const SHOWING = ['read', 'produce', 'operate'] as const;
+
 const GET_TOPICS: Operation = {
   operationId: 'topics',
   summary: 'The topics, as far as this logger knows',
   tags: ['log'],
-  roles: ['read', 'produce'],
-  limitedBy: 'handler',
+  rule: { roles: ['read', 'produce'], topics: () => ({ ...eachTopic(), roles: SHOWING }) },
   parameters: [
     parameter('query', 'usage', 'Adds how much each topic gets and keeps, as of a few seconds ago', {
       type: 'boolean',
@@ -97,7 +99,7 @@ const GET_TOPIC: Operation = {
   operationId: 'topic',
   summary: 'The partitions, offsets and settings of a topic',
   tags: ['log'],
-  roles: ['read', 'produce'],
+  rule: { roles: ['read', 'produce'], topics: inPath },
   mayRedirect: true,
   parameters: [TOPIC_NAME_PARAMETER],
   responses: { '200': json('The topic', TOPIC) },
@@ -120,7 +122,7 @@ const PUT_TOPIC: Operation = {
   operationId: 'createTopic',
   summary: 'Create a topic, or do nothing if it exists',
   tags: ['log'],
-  roles: ['operate'],
+  rule: { roles: ['operate'], topics: inPath },
   mayRedirect: true,
   parameters: [TOPIC_NAME_PARAMETER],
   requestBody: { required: false, content: { [JSON_TYPE]: { schema: TOPIC_CHANGE } } },
@@ -133,7 +135,7 @@ const PATCH_TOPIC: Operation = {
   summary: 'Add partitions to a topic, or change its settings',
   description: 'Settings that are not named stay as they are.',
   tags: ['log'],
-  roles: ['operate'],
+  rule: { roles: ['operate'], topics: inPath },
   mayRedirect: true,
   parameters: [TOPIC_NAME_PARAMETER],
   requestBody: { required: true, content: { [JSON_TYPE]: { schema: TOPIC_CHANGE } } },
@@ -145,7 +147,7 @@ const DELETE_TOPIC: Operation = {
   operationId: 'deleteTopic',
   summary: 'Delete a topic with its records',
   tags: ['log'],
-  roles: ['operate'],
+  rule: { roles: ['operate'], topics: inPath },
   mayRedirect: true,
   parameters: [TOPIC_NAME_PARAMETER],
   responses: {

@@ -1,4 +1,5 @@
 // The search routes in the OpenAPI document. request.ts accepts exactly the parameters that are listed here.
+
 import { EVENTS, linesOf, NDJSON } from '../../contract/index.ts';
 import {
   CONTEXT_LINE,
@@ -14,6 +15,7 @@ import {
 } from '../../contract/search.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 import { CONSISTENCY_PARAMETER } from '../routes/read-operations.ts';
+import { searched } from './scope.ts';
 
 const TEXT = { type: 'string' };
 const FLAG = { type: 'boolean', default: false };
@@ -27,8 +29,7 @@ const ANY_OFFSET = whole(0, Number.MAX_SAFE_INTEGER);
 
 const READING = {
   tags: ['log'],
-  roles: ['read'],
-  limitedBy: 'handler-with-topic',
+  rule: { roles: ['read'], topics: searched },
   mayRedirect: true,
 } as const;
 

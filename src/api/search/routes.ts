@@ -77,16 +77,17 @@ async function aggregation(
   const isEmpty = 'matches' in answer && answer.matches === 0;
   const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, inTime)) : {};
   throwIfRevoked(inTime);
-  return { ...answer, ...withNotice(hints, scope), complete, ...progress };
+  return { ...answer, ...withGap(hints, scope), complete: complete && scope.gap === null, ...progress };
 }
 
 type Hints = Awaited<ReturnType<typeof hintsOf>>;
 
-/** An answer with matches needs the notice too, since it lacks a namespace. */
-const withNotice = (found: Hints, { notice }: Scope): Hints =>
-  notice === undefined
-    ? found
-    : { hints: [{ code: 'shared-topic', detail: notice }, ...(found.hints ?? [])] };
+/** An answer with matches needs this hint too, since it lacks a namespace. */
+function withGap(found: Hints, { gap }: Scope): Hints {
+  if (gap === null) return found;
+  const code = gap.code === 'too-many-topics' ? 'shared-topic' : gap.code;
+  return { hints: [{ code, detail: gap.message }, ...(found.hints ?? [])] };
+}
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
 function begin(reply: FastifyReply, type: string): ServerResponse {
@@ -169,16 +170,19 @@ async function sendRows(
   }
   const isEmpty = failure === null && !run.hasHits;
   const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, left)) : {};
-  response.end(jsonOf({ end: { ...endOf(run, isLate, failure), ...withNotice(hints, scope) } }));
+  // Clients follow cursors until an answer is complete, so a gap that lasts must let the next answer end.
+  const end = endOf(run, isLate, failure, scope.gap !== null && wanted.positions === null);
+  response.end(jsonOf({ end: { ...end, ...(scope.gap && { partial: true }), ...withGap(hints, scope) } }));
 }
 
 const errorOf = (failure: LoggerError | null) =>
   failure && { error: { code: failure.code, detail: failure.message } };
 
-function endOf(run: SearchRun, isLate: boolean, failure: LoggerError | null): SearchEnd {
-  const { progress, isComplete: complete, isDone, cursor, follow } = run;
+function endOf(run: SearchRun, isLate: boolean, failure: LoggerError | null, hasGap: boolean): SearchEnd {
+  const { progress, isComplete, isDone, cursor, follow } = run;
+  const complete = isComplete && !hasGap;
   if (complete) return { complete, reason: 'complete', cursor: null, follow, ...progress };
-  const reason = failure !== null ? 'error' : isDone && !isLate ? 'limit' : 'timeout';
+  const reason = failure !== null ? 'error' : isDone && !isLate && !isComplete ? 'limit' : 'timeout';
   return {
     complete,
     reason,

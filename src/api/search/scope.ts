@@ -1,23 +1,26 @@
 // The topics that a search covers: that of its path, the default one, or those that the parameter `topic` selects. The token must be
 // allowed to read each topic that is named. A pattern leaves out the others, so it does not reveal that they exist.
+
 import type { FastifyRequest } from 'fastify';
 import { PODS_TOPIC } from '../../contract/rbac.ts';
 import { LoggerError } from '../../errors.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
-import { type CursorScope, type Positions, topicTagOf } from '../../search/index.ts';
+import { type CursorScope, namespacesInQuery, type Positions, topicTagOf } from '../../search/index.ts';
+import { selects } from '../../security/index.ts';
 import { type LoggerService, type ServedTopic, takesRoutedLines } from '../../service/index.ts';
 import { confirmLeadership } from '../leader/redirect.ts';
-import { forbiddenTopic, permissionsOf, reviewAgain, sinceMsOf } from '../request/access.ts';
+import { permissionsOf, reviewAgain, selectionOf, sinceMsOf, targetOf } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { choiceOf } from '../request/parameters.ts';
+import { inPath, listed, type Rule, type Target } from '../request/rules.ts';
 import { CONSISTENCY } from '../routes/read-operations.ts';
 
 export type Scope = CursorScope & {
   readonly topics: readonly ServedTopic[];
   /** The time of the first lines that the caller may read in a topic. */
   readonly sinceMsOf: (topic: string) => number;
-  /** Why lines that the caller expects are not in these topics. */
-  readonly notice?: string | undefined;
+  /** Why lines that the caller expects are not in these topics: access-unavailable or too-many-topics. */
+  readonly gap: LoggerError | null;
 };
 
 /** Of names and prefixes. A prefix selects any number of topics. */
@@ -25,22 +28,21 @@ const TOPICS_MAX = 512;
 const READ = ['read'] as const;
 
 const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
-const isPrefix = (pattern: string): boolean => pattern.endsWith('*');
 
 /** The values of a parameter that may repeat, and may have several with commas between them. */
 export const listOf = (given: string | readonly string[]): string[] =>
   [given].flat().flatMap((one) => one.split(','));
 
-function patternsOf({ query, params }: FastifyRequest): string[] | null {
-  const { topic } = query as { readonly topic?: string | string[] };
-  if (topic === undefined) return null;
-  if ('topic' in (params as object)) throw invalid('the path names a topic: use `topic` with /api/v1/search');
-  return checkedPatterns('topic', listOf(topic));
-}
+/** The topics of a search, for the rule of its route. */
+export const searched: Rule['topics'] = (request, defaultTopic) => {
+  const { topic, q = '' } = request.query as Readonly<Record<string, string | string[]>>;
+  if (topic === undefined || 'topic' in (request.params as object)) return inPath(request, defaultTopic);
+  return { ...listed(listOf(topic)), parse: () => namespacesInQuery(String(q)) };
+};
 
 /** `field` is where the request has them. */
-function checkedPatterns(field: string, given: readonly string[]): string[] {
-  const patterns = [...new Set(given)].sort();
+function checkedPatterns(field: string, target: Target): string[] {
+  const patterns = [...new Set([...target.names, ...target.patterns])].sort();
   const wrong = patterns.find((one) => !TOPIC_NAME.test(one) && !/^[\w.-]{0,249}\*$/.test(one));
   if (wrong !== undefined)
     throw invalid(
@@ -50,32 +52,23 @@ function checkedPatterns(field: string, given: readonly string[]): string[] {
   return patterns;
 }
 
-/** The patterns that are names. Throws forbidden, whether or not the topic exists. */
-function readableNamesOf(patterns: readonly string[], request: FastifyRequest): string[] {
-  const names = patterns.filter((one) => !isPrefix(one));
-  const hidden = names.find((name) => !permissionsOf(request).onTopic(READ, name));
-  if (hidden !== undefined) throw forbiddenTopic(request, READ, hidden);
-  return names;
-}
-
-/** Rejects with invalid-request, forbidden, unknown-topic, and as `confirmLeadership`. */
+/** Rejects with invalid-request, unknown-topic, and as `confirmLeadership`. */
 export async function scopeOf(request: FastifyRequest, service: LoggerService): Promise<Scope> {
-  const patterns = patternsOf(request);
-  const { consistency = 'committed' } = request.query as { readonly consistency?: unknown };
+  const { topic, consistency = 'committed' } = request.query as Readonly<Record<string, unknown>>;
+  if (topic !== undefined && 'topic' in (request.params as object))
+    throw invalid('the path names a topic: use `topic` with /api/v1/search');
+  const target = targetOf(request, service);
+  const patterns = topic === undefined ? null : checkedPatterns('topic', target);
   if (choiceOf('consistency', String(consistency), CONSISTENCY) === 'linearizable')
     await confirmLeadership(service);
-  if (patterns === null) {
-    const { topic: name } = request.params as { readonly topic?: string };
-    if (name !== undefined && service.topics.find({ name }) === undefined) await confirmLeadership(service);
-    const topic = name === undefined ? service.topics.default : namedTopic(name, request, service);
-    // An answer says that it is complete, or that an event stream begins now.
-    await service.cluster.caughtUp();
-    return scopeOfTopic(topic, request, service);
-  }
-  const names = readableNamesOf(patterns, request);
+  if (patterns !== null) await service.cluster.caughtUp();
+  if (target.names.some((name) => service.topics.find({ name }) === undefined))
+    await confirmLeadership(service);
+  if (patterns !== null) return selectedBy(patterns, request, service);
+  const one = namedTopic(target.names[0] as string, request, service);
+  // An answer says that it is complete, or that an event stream begins now.
   await service.cluster.caughtUp();
-  if (names.some((name) => service.topics.find({ name }) === undefined)) await confirmLeadership(service);
-  return selectedBy(patterns, request, service);
+  return scopeOfTopic(one, request, service);
 }
 
 function scopeOfTopic(topic: ServedTopic, request: FastifyRequest, service: LoggerService): Scope {
@@ -83,25 +76,19 @@ function scopeOfTopic(topic: ServedTopic, request: FastifyRequest, service: Logg
   return {
     topicId: topic.topicId,
     topics: [topic],
-    notice: diversionOf(topic.name, request, service),
+    gap: diversionOf(topic.name, request, service),
     sinceMsOf: () => sinceMs,
   };
 }
 
-/**
- * For Loki's API, whose tenant is a name, a prefix with `*`, or several with `|` between them. Rejects with invalid-request, forbidden,
- * not-ready, and unknown-topic: an empty answer would hide the mistake, and silence alerts.
- */
-export async function scopeOfTenant(
-  tenant: string,
-  request: FastifyRequest,
-  service: LoggerService,
-): Promise<Scope> {
-  const patterns = /[|*]/.test(tenant) ? checkedPatterns('X-Scope-OrgID', tenant.split('|')) : null;
-  readableNamesOf(patterns ?? [tenant], request);
+/** For Loki's API. Rejects with invalid-request, not-ready, and unknown-topic: an empty answer would hide the mistake, and silence alerts. */
+export async function scopeOfTenant(request: FastifyRequest, service: LoggerService): Promise<Scope> {
+  const target = targetOf(request, service);
+  const isOne = target.names.length === 1 && target.patterns.length === 0;
+  const patterns = isOne ? null : checkedPatterns('X-Scope-OrgID', target);
   await service.cluster.caughtUp();
   if (patterns !== null) return selectedBy(patterns, request, service);
-  return scopeOfTopic(namedTopic(tenant, request, service), request, service);
+  return scopeOfTopic(namedTopic(target.names[0] as string, request, service), request, service);
 }
 
 /** With the topics that its patterns select by now. Throws unknown-topic. */
@@ -110,40 +97,39 @@ export const scopeNow = (scope: Scope, request: FastifyRequest, service: LoggerS
 
 function selectedBy(patterns: readonly string[], request: FastifyRequest, service: LoggerService): Scope {
   const permissions = permissionsOf(request);
-  const prefixes = patterns.filter(isPrefix).map((one) => one.slice(0, -1));
-  const named = patterns.filter((one) => !isPrefix(one));
-  const isSelected = (name: string): boolean =>
-    !named.includes(name) && prefixes.some((prefix) => name.startsWith(prefix));
-  const selected = (prefixes.length > 0 ? service.topics.all : []).filter(
-    // Only its name selects the audit, or each search would find its own entry.
-    ({ name, settings }) => isSelected(name) && !settings.isAudit && permissions.onTopic(READ, name),
-  );
-  const topics = [...named.map((name) => namedTopic(name, request, service)), ...selected];
+  const { names, admits } = targetOf(request, service);
+  const { topics: all, undecided } = selectionOf(request, service);
+  // Only its name selects the audit, or each search would find its own entry.
+  const selected = all.filter(({ settings }) => !settings.isAudit);
+  const topics = [...new Set([...names.map((name) => namedTopic(name, request, service)), ...selected])];
   noteForAudit(request, { topics });
-  const wanted = [...named, ...permissions.namesOn('read').filter(isSelected)];
-  const notice = wanted.map((name) => diversionOf(name, request, service)).find(Boolean);
-  if (notice !== undefined && topics.length === 0) throw new LoggerError('too-many-topics', notice);
-  return { patterns, topics, notice, sinceMsOf: (name) => permissions.sinceMsOf(name) };
+  const isWanted = (name: string): boolean =>
+    selects(patterns, name) && admits?.(name.slice(PODS_TOPIC.length + 1)) !== false;
+  const wanted = [...names, ...permissions.namesOn('read').filter(isWanted)];
+  const gap = undecided ?? wanted.map((name) => diversionOf(name, request, service)).find(Boolean) ?? null;
+  if (gap !== null && topics.length === 0) throw gap;
+  return { patterns, topics, gap, sinceMsOf: (name) => permissions.sinceMsOf(name) };
 }
 
 /** Throws unknown-topic. */
 function namedTopic(name: string, request: FastifyRequest, service: LoggerService): ServedTopic {
-  const notice = service.topics.find({ name }) ? undefined : diversionOf(name, request, service);
-  if (notice !== undefined) throw new LoggerError('unknown-topic', notice);
+  const gap = service.topics.find({ name }) ? null : diversionOf(name, request, service);
+  if (gap !== null) throw new LoggerError('unknown-topic', gap.message);
   return service.topics.named(name);
 }
 
-/** Says why a namespace's lines go to the shared topic. Undefined if they do not, or if the caller may read them there. */
-function diversionOf(name: string, request: FastifyRequest, { topics }: LoggerService): string | undefined {
+/** Says why a namespace's lines go to the shared topic. Null if they do not, or if the caller may read them there. */
+function diversionOf(name: string, request: FastifyRequest, { topics }: LoggerService): LoggerError | null {
   const parent = name.startsWith(`${PODS_TOPIC}.`) ? topics.find({ name: PODS_TOPIC }) : undefined;
-  if (parent === undefined) return undefined;
+  if (parent === undefined) return null;
   const topic = topics.find({ name });
   const isTaken = topic !== undefined && !takesRoutedLines(topic.settings, parent);
   const reason = topic ? isTaken && `the topic ${name} is a user's` : topics.shortage;
-  if (!reason || permissionsOf(request).onTopic(READ, PODS_TOPIC)) return undefined;
+  if (!reason || permissionsOf(request).onTopic(READ, PODS_TOPIC)) return null;
   // Only a right in a namespace has a time. Another caller reads the user's topic for its own records.
-  if (isTaken && permissionsOf(request).sinceMsOf(name) === 0) return undefined;
-  return `The lines for ${name} go to the topic ${PODS_TOPIC}, which needs the right to all namespaces, because ${reason}.`;
+  if (isTaken && permissionsOf(request).sinceMsOf(name) === 0) return null;
+  const detail = `The lines for ${name} go to the topic ${PODS_TOPIC}, which needs the right to all namespaces, because ${reason}.`;
+  return new LoggerError('too-many-topics', detail);
 }
 
 const tags = new WeakMap<ServedTopic, number>();
@@ -181,7 +167,7 @@ export async function scopeAt(
     return unknown.size === 0 && (markMs === undefined || newestMsIn(topics.all) >= markMs - 1);
   });
   if (topics.all === before) return scope;
-  await reviewAgain(request, service);
+  await reviewAgain(request, targetOf(request, service));
   return scopeNow(scope, request, service);
 }
 

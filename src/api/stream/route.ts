@@ -1,5 +1,6 @@
 // The append stream, a WebSocket that is kept for programs that were written for it. Its handshake passes the same hooks as every
 // request. The stream itself, and `ws`, are loaded when the first client asks for one.
+
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyInstance } from 'fastify';
@@ -9,6 +10,7 @@ import type { Connections } from '../connections/connections.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import type { Operation } from '../openapi.ts';
 import { crossSiteProblem } from '../request/head.ts';
+import { inPath } from '../request/rules.ts';
 import type { StreamContext } from './append-stream.ts';
 
 const STREAM_ROUTE = '/api/v1/log/stream';
@@ -69,7 +71,7 @@ const STREAM: Operation = {
   operationId: 'appendStream',
   summary: 'Append record batches over a WebSocket',
   tags: ['log'],
-  roles: ['produce'],
+  rule: { roles: ['produce'], topics: inPath },
   isHidden: true,
   responses: {},
 };

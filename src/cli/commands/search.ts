@@ -2,7 +2,7 @@
 
 import { Option } from '@commander-js/extra-typings';
 import type { SearchOptions as ClientSearch, FoundRecord, SearchPage } from '../../client/index.ts';
-import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
+import { gapIn, SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
 import { Deadline } from '../../lib/deadline.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
@@ -225,7 +225,7 @@ async function* pagesOf(
   const stalled = new AbortController();
   const startMs = performance.now();
   let deadline: Deadline | undefined;
-  let isDrawn = false;
+  let [isDrawn, hasGap] = [false, false];
   const watch = (): void => {
     deadline?.clear();
     deadline = new Deadline(invocation.timeoutMs, () => stalled.abort());
@@ -249,7 +249,10 @@ async function* pagesOf(
     for await (const page of client.search({ ...matches, ...wanted, signal, onProgress })) {
       // A slow reader of the output is no stall.
       pause();
-      if (page.partial)
+      const gap = gapIn(page.hints);
+      if (gap && !hasGap) terminal.note(`dlog: this search is incomplete: ${gap.detail}`);
+      hasGap = gap !== undefined;
+      if (page.partial && !hasGap)
         terminal.note(
           'dlog: time ran out before all records were read, so matches may be missing; --since narrows the search',
         );

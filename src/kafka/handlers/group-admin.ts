@@ -50,9 +50,11 @@ export const groupAdminHandlers = {
       { groupId: null, roles: DESCRIBING },
       async (coordinator) => {
         const groups: ResponseOf<'ListGroups'>['groups'][number][] = [];
+        // All topics were reviewed for this request.
+        const reviewed = { permissions: context.permissions };
         for (const groupId of coordinator.ids()) {
           if (loopShare.spent()) await loopShare.turn();
-          if (!(await mayUseGroup(context, coordinator, { groupId, roles: DESCRIBING }))) continue;
+          if (!(await mayUseGroup(reviewed, coordinator, { groupId, roles: DESCRIBING }))) continue;
           const group = coordinator.summary(groupId);
           if (group === null) continue;
           const { status: groupState, kind: groupType, protocolType } = group;

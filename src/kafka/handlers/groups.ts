@@ -48,12 +48,13 @@ export interface Concerned {
 
 /** Whether the client's token covers the group and all its topics. */
 export async function mayUseGroup(
-  { permissions }: KafkaContext,
+  { permissions, review }: Pick<KafkaContext, 'permissions' | 'review'>,
   coordinator: Coordinator,
   { groupId, roles = ['read'], asMember }: Concerned,
 ): Promise<boolean> {
   if (groupId === null || permissions.everywhere(roles)) return true;
-  return permissions.onGroup(roles, groupId, asMember ? [] : await coordinator.topicsOf(groupId));
+  const names = asMember ? [] : [...(await coordinator.topicsOf(groupId))];
+  return ((await review?.({ roles, names, patterns: [] })) ?? permissions).onGroup(roles, groupId, names);
 }
 
 /** Asks the coordinator. If it refuses, or the client may not ask, `refused` makes the response. */

@@ -22,7 +22,7 @@ export const proxy = target({
     const reviews = new RbacDouble({ 'system:masters': ['get pods/log'] }).reviews(() => ['pods']);
     const identity = identify({ tokens: () => tokens, reviews }, 'proxy', '', headers);
     if (identity instanceof LoggerError) return assert.equal(identity.code, 'unauthorized');
-    await identity.prepare?.(['read'], []);
+    await identity.prepare?.({ roles: ['read'], names: [], patterns: ['*'] });
     const permissions = identity.current();
     assert.ok(!(permissions instanceof LoggerError || permissions.somewhere(['read'])));
   }),

@@ -99,12 +99,12 @@ test("a team's answer says that its lines go to the shared topic", async (t) => 
   assert.doesNotMatch((await get('search?topic=pods.late*')).text, notice);
 
   const counts = JSON.parse((await get('search/counts?topic=pods*', 'team')).text);
-  assert.equal(counts.matches, 1);
+  assert.deepEqual([counts.matches, counts.complete], [1, false]);
   assert.match(counts.hints[0].detail, notice);
   const client = new LogClient({ target: url, token: 'team' });
   t.after(() => client.close());
   const [page] = await Array.fromAsync(client.search({ topics: ['pods*'] }));
-  assert.equal(page.records.length, 1);
+  assert.deepEqual([page.records.length, page.complete, page.partial], [1, false, true]);
   assert.match(page.hints[0].detail, notice);
 });
 

@@ -48,6 +48,15 @@ test('a job that fails gives its place back', async () => {
   );
 });
 
+test('the owners of waiting jobs take turns', async () => {
+  const [queue, gate, begun] = [new WorkQueue(1, idle), Promise.withResolvers<void>(), [] as string[]];
+  void queue.run(() => gate.promise);
+  const jobs = [...'aaabbc'].map((owner) => queue.run(() => begun.push(owner), owner));
+  gate.resolve();
+  await Promise.all(jobs);
+  assert.equal(begun.join(''), 'abcaba');
+});
+
 test('a job that has not begun by the deadline is rejected, and takes no place', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const queue = new WorkQueue(1, idle, { waitMs: 10, error: () => new Error('too late') });

@@ -4,13 +4,19 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { LoggerError } from '../../../src/errors.ts';
 import { identify, inOrder, Tokens } from '../../../src/security/index.ts';
-import { RENEW_MS, VALID_MS } from '../../../src/security/lease.ts';
+import { RENEW_MS, RETRY_MS, VALID_MS } from '../../../src/security/lease.ts';
 import { CACHED_MAX, WAITING_PER_ADDRESS_MAX } from '../../../src/security/reviews.ts';
-import { DENIALS_PER_SECOND, NAMED_MAX } from '../../../src/security/rights.ts';
+import { DENIALS_PER_PERIOD, NAMED_MAX } from '../../../src/security/rights.ts';
 import { RbacDouble } from '../../support/rbac.ts';
 
-const WIDE_REVIEWS = 5;
 const namespaces = (count) => Array.from({ length: count }, (_, at) => `pods.n${at}`);
+
+async function settled({ asked }) {
+  for (let quiet = 0, count = -1; quiet < 20; count = asked.length) {
+    await turn();
+    quiet = asked.length === count ? quiet + 1 : 0;
+  }
+}
 
 function start(rules, topics = ['log', 'orders', 'pods', 'pods.shop', 'pods.bank']) {
   const rbac = new RbacDouble(rules);
@@ -25,24 +31,36 @@ function start(rules, topics = ['log', 'orders', 'pods', 'pods.shop', 'pods.bank
   const authorities = { tokens: () => files.tokens, reviews: rbac.reviews(() => topics) };
   const identityOf = (token, headers = {}, address = '10.0.0.1') =>
     identify(authorities, token, address, headers);
-  const permissionsOf = async (token, { named = [], role = 'read', headers, address } = {}) => {
+  /** As the guard: all topics, unless the request names some. `gap` is the error for those that stay undecided. */
+  const ask = async (
+    token,
+    { named = [], patterns = named.length > 0 ? [] : ['*'], role = 'read', admits, headers, address } = {},
+  ) => {
     const identity = identityOf(token, headers, address);
     if (identity instanceof LoggerError) throw identity;
-    await identity.prepare?.([role], named);
-    const found = identity.current();
-    if (found instanceof LoggerError) throw found;
-    return found;
+    const need = { roles: [role].flat(), names: named, patterns, admits };
+    await identity.prepare?.(need);
+    const permissions = identity.current();
+    if (permissions instanceof LoggerError) throw permissions;
+    return { permissions, gap: identity.undecided?.(need) ?? null };
+  };
+  const permissionsOf = async (token, options) => {
+    const { permissions, gap } = await ask(token, options);
+    if (gap !== null) throw gap;
+    return permissions;
   };
   const readable = async (token, options) => {
     const permissions = await permissionsOf(token, options);
     return topics.filter((topic) => permissions.onTopic(['read'], topic));
   };
-  /** A request that lacks a role waits for the renewal, which otherwise runs in the background. */
-  const renew = (token) => {
+  /** Lets time pass, and waits for the renewals that the next request starts in the background. */
+  const renew = async (token, options) => {
     rbac.nowMs += RENEW_MS;
-    return permissionsOf(token, { role: 'operate' });
+    await ask(token, options);
+    await settled(rbac);
+    return permissionsOf(token, options);
   };
-  return { rbac, files, topics, identityOf, permissionsOf, readable, renew };
+  return { rbac, files, topics, identityOf, ask, permissionsOf, readable, renew };
 }
 
 test("pods' lines need the rule of kubectl logs, and other topics a rule on topics", async () => {
@@ -53,7 +71,7 @@ test("pods' lines need the rule of kubectl logs, and other topics a rule on topi
     mirror: ['read topics logs'],
     both: ['read topics logs', 'get pods/log'],
   });
-  assert.deepEqual(await readable('team', { named: ['pods', 'pods.'] }), ['pods.shop']);
+  assert.deepEqual(await readable('team', { named: ['pods', 'pods.'], patterns: ['*'] }), ['pods.shop']);
   assert.deepEqual(await readable('platform'), ['pods', 'pods.shop', 'pods.bank']);
   assert.deepEqual(await readable('app'), ['orders']);
   assert.deepEqual(await readable('mirror'), ['log', 'orders']);
@@ -66,7 +84,8 @@ test("pods' lines need the rule of kubectl logs, and other topics a rule on topi
   ];
   assert.deepEqual([reach(mirror), reach(both)], [Array(4).fill(false), Array(4).fill(true)]);
   assert.deepEqual([both.includes(mirror), mirror.includes(both)], [true, false]);
-  assert.equal(both.somewhere(['produce', 'operate']), false);
+  const changing = await permissionsOf('both', { role: ['produce', 'operate'] });
+  assert.equal(changing.somewhere(['produce', 'operate']), false);
 });
 
 test('a rule by name counts before its topic exists', async () => {
@@ -80,28 +99,106 @@ test('a namespace costs one review, shared by requests and tokens; with the clus
     namespaces(500),
   );
   await readable('platform');
-  assert.equal(rbac.asked.splice(0).length, WIDE_REVIEWS);
+  assert.deepEqual(rbac.asked.splice(0), ['get pods/log']);
   await Promise.all(['team.1', 'team.1', 'team.2'].map((token) => readable(token)));
-  assert.deepEqual([rbac.asked.splice(0).length, rbac.tokenReviews], [WIDE_REVIEWS + 500, 3]);
+  assert.deepEqual([rbac.asked.splice(0).length, rbac.tokenReviews], [1 + 500, 3]);
   topics.push('pods.new');
   assert.deepEqual(await readable('team.1'), ['pods.n7', 'pods.new']);
   assert.equal((await readable('platform')).length, 501);
   assert.deepEqual(rbac.asked, ['get pods/log new']);
 });
 
-test('a renewal repeats all rights and a few denials, so that each denial has its turn', async () => {
+test('a renewal repeats all rights, and the more denials there are, the less often each', async () => {
   const { rbac, readable, renew } = start(
     { team: ['get pods/log n498', 'get pods/log n499'] },
-    namespaces(500),
+    namespaces(502),
   );
   await readable('team');
   rbac.rules.set('team', ['get pods/log n400', 'get pods/log n499']);
   rbac.asked.length = 0;
   await renew('team');
-  assert.equal(rbac.asked.length, WIDE_REVIEWS + 2 + (DENIALS_PER_SECOND * RENEW_MS) / 1000);
+  assert.deepEqual(rbac.asked.sort(), ['get pods/log', 'get pods/log n498', 'get pods/log n499']);
   assert.deepEqual(await readable('team'), ['pods.n499']);
-  for (let round = 0; round < 9; round += 1) await renew('team');
+  for (let round = 0; round <= 500 / DENIALS_PER_PERIOD; round += 1) await renew('team');
   assert.deepEqual(await readable('team'), ['pods.n400', 'pods.n499']);
+});
+
+test('only what a request names is reviewed, and our own verbs only if no other rule allows it', async () => {
+  const { rbac, permissionsOf } = start({ team: ['get pods/log n7'], other: ['get pods/log n70'] }, [
+    'log',
+    ...namespaces(500),
+  ]);
+  await permissionsOf('team', { named: ['pods.n7'], role: ['read', 'produce', 'operate'] });
+  assert.deepEqual(rbac.asked.splice(0), ['get pods/log', 'get pods/log n7']);
+  await permissionsOf('other', { patterns: ['pods*'], admits: (namespace) => namespace === 'n70' });
+  assert.deepEqual(rbac.asked.splice(0), ['get pods/log', 'get pods/log n70']);
+  await permissionsOf('team', { patterns: [] });
+  await permissionsOf('team', { patterns: ['pods.n7*'] });
+  assert.equal(rbac.asked.length, 10);
+});
+
+test('likely namespaces come first: those allowed before, those in the name, and then the most recently written', async () => {
+  const { rbac, readable } = start({ 'of-n123': ['get pods/log n400'] }, namespaces(500));
+  await readable('of-n123', { named: ['pods.n400'] });
+  rbac.nowMs += VALID_MS;
+  rbac.lastWritesMs.set('pods.n300', 2).set('pods.n200', 1);
+  rbac.asked.length = 0;
+  await readable('of-n123');
+  assert.deepEqual(
+    rbac.asked.slice(1, 7).map((rule) => rule.split(' ')[2]),
+    ['n1', 'n12', 'n123', 'n400', 'n300', 'n200'],
+  );
+});
+
+test("one subject's backlog delays neither a name nor another backlog, and a request goes on without it", async () => {
+  const { rbac, ask, readable } = start(
+    { busy: ['get pods/log n0'], single: ['get pods/log n999'], late: ['get pods/log n0'] },
+    namespaces(1000),
+  );
+  const held = [];
+  rbac.authorizer = (rule, user) =>
+    user === 'single' || !/n\d/.test(rule)
+      ? undefined
+      : new Promise((resolve) => held.push({ user, resolve }));
+  const requests = [ask('busy')];
+  await settled(rbac);
+  requests.push(ask('late'));
+  assert.deepEqual(await readable('single', { named: ['pods.n999'] }), ['pods.n999']);
+  await settled(rbac);
+  for (const { resolve } of held.splice(0)) resolve();
+  await settled(rbac);
+  assert.ok(held.filter(({ user }) => user === 'late').length >= held.length / 2);
+  held.find(({ user }) => user === 'late').resolve();
+  // The product's timers do not keep a process alive.
+  const alive = setInterval(() => {}, 1000);
+  const answers = await Promise.all(requests).finally(() => clearInterval(alive));
+  for (const { permissions, gap } of answers) {
+    assert.deepEqual(permissions.namesOn('read'), ['pods.n0']);
+    assert.match(gap.message, /still running/);
+  }
+});
+
+test('a review that fails is neither a right nor a denial, and is repeated', async () => {
+  const { rbac, ask, readable } = start({ team: ['get pods/log shop', 'get pods/log bank'] });
+  rbac.authorizer = (rule) => assert.doesNotMatch(rule, /bank|topics/);
+  for (const options of [{ patterns: ['pods*'] }, { named: ['pods.shop', 'pods.bank'] }]) {
+    const { permissions, gap } = await ask('team', options);
+    assert.deepEqual([permissions.namesOn('read'), gap.code], [['pods.shop'], 'access-unavailable']);
+  }
+  assert.deepEqual(await readable('team', { named: ['pods.shop'] }), ['pods.shop']);
+  rbac.authorizer = (rule) => assert.doesNotMatch(rule, /topics/);
+  rbac.nowMs += RETRY_MS;
+  assert.deepEqual(await readable('team', { patterns: ['pods*'] }), ['pods.shop', 'pods.bank']);
+});
+
+test('a token is refused only if both of its reviews refuse it', async (t) => {
+  const { rbac, readable } = start({ team: ['get pods/log shop'] });
+  const reviewToken = rbac.reviewToken.bind(rbac);
+  t.mock.method(rbac, 'reviewToken', async (token, audience) =>
+    audience ? assert.fail('no answer') : reviewToken(token),
+  );
+  assert.deepEqual(await readable('team'), ['pods.shop']);
+  await assert.rejects(readable('unheard-of'), { code: 'access-unavailable' });
 });
 
 test('namespaces that are gone cost no review until they return, and one without a topic has one', async () => {
@@ -112,7 +209,7 @@ test('namespaces that are gone cost no review until they return, and one without
   for (let at = 1100; at < 2000; at += 1) rbac.living.delete(`n${at}`);
   rbac.living.add('late');
   assert.deepEqual(await readable('team'), ['pods.n7']);
-  assert.equal(rbac.asked.length, WIDE_REVIEWS + 1101);
+  assert.equal(rbac.asked.length, 1 + 1101);
   assert.deepEqual((await permissionsOf('team')).namesOn('read'), ['pods.n7', 'pods.late']);
   rbac.living.add('n1999');
   await renew('team');
@@ -121,14 +218,15 @@ test('namespaces that are gone cost no review until they return, and one without
   assert.ok((await readable('team', { named: ['pods.n1000'] })).includes('pods.n1000'));
 });
 
-test('a request that names a denied topic has it reviewed, within a bound', async () => {
-  const { rbac, readable } = start({ team: [] });
+test('a request that names a denied topic has it reviewed again soon, and only so many at a time', async () => {
+  const { rbac, ask, readable } = start({ team: [] }, namespaces(500));
   await readable('team');
-  rbac.rules.set('team', ['get pods/log bank']);
+  rbac.rules.set('team', ['get pods/log n7']);
+  rbac.nowMs += RENEW_MS;
+  assert.deepEqual(await readable('team', { named: ['pods.n7'] }), ['pods.n7']);
   rbac.asked.length = 0;
-  assert.deepEqual(await readable('team', { named: ['pods.bank'] }), ['pods.bank']);
-  for (const topic of namespaces(200)) await readable('team', { named: [topic, 'pods.shop'] });
-  assert.equal(rbac.asked.length, NAMED_MAX);
+  const { gap } = await ask('team', { named: namespaces(2 * NAMED_MAX) });
+  assert.deepEqual([rbac.asked.length, gap.code], [NAMED_MAX, 'access-unavailable']);
 });
 
 test('who loses the cluster-wide right keeps their own namespace, also beyond its topic', async () => {
@@ -150,8 +248,9 @@ test('without the API server an identity lasts for a while, and tokens from file
   assert.deepEqual(await readable('team'), ['pods.shop']);
   await assert.rejects(readable('team.new'), { code: 'access-unavailable' });
   rbac.nowMs = VALID_MS;
-  for (const identity of [identityOf('team'), identityOf('proxy', proxied)])
-    assert.equal(identity.current().code, 'access-unavailable');
+  assert.equal(identityOf('team').current().code, 'access-unavailable');
+  assert.equal(identityOf('proxy', proxied).current().somewhere(['read']), false);
+  await assert.rejects(readable('proxy', { headers: proxied }), { code: 'access-unavailable' });
   await assert.rejects(readable('team'), { code: 'access-unavailable' });
   const { tokenReviews } = rbac;
   await assert.rejects(readable('team'), { code: 'access-unavailable' });

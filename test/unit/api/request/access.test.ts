@@ -1,8 +1,11 @@
 // Tokens and roles: every call of the table with every token.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fastify } from 'fastify';
 import { type Access, knownHosts } from '../../../../src/api/index.ts';
-import { type AccessRole, ROLES, Tokens } from '../../../../src/security/index.ts';
+import { guard, permissionsOf } from '../../../../src/api/request/access.ts';
+import { OPEN } from '../../../../src/api/request/rules.ts';
+import { type AccessRole, Permissions, ROLES, Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, post, RawClient, send, startApi, until } from '../../../support/api.ts';
 
 const tokenOf = (role: string): string => `${role}-`.padEnd(32, 'x');
@@ -66,6 +69,26 @@ test('the list of calls is complete', async (t) => {
     .filter((path) => path.startsWith('/api/'))
     .flatMap((path) => Object.keys(paths[path]).map((method) => `${method.toUpperCase()} ${path}`));
   assert.deepEqual(calls.toSorted(), Object.keys(ALLOWED).toSorted());
+});
+
+test('a route without a rule cannot be added, and a request without an identity has no rights', async () => {
+  const guarded = { service: null, onChange() {}, checkMs: 60_000 };
+  for (const [given, expected] of [
+    [access, Permissions.NONE],
+    [null, Permissions.ALL],
+  ]) {
+    const app = fastify();
+    guard(app, given, guarded);
+    for (const [url, operation] of [['/loki/new'], ['/new', {}], ['/api/v1/new', { rule: OPEN }]])
+      assert.throws(() => app.get(url, { config: { operation } }, () => ''), /declares no rule/);
+    app.get(
+      '/open',
+      { config: { operation: { rule: OPEN } } },
+      (request) => `${permissionsOf(request) === expected}`,
+    );
+    assert.equal((await app.inject('/open')).body, 'true');
+    await app.close();
+  }
 });
 
 for (const [call, allowed] of Object.entries(ALLOWED))

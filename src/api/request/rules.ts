@@ -1,0 +1,45 @@
+// Who may call a route. Each operation declares one rule: its roles, and a function that names the topics of a request. access.ts has
+// only those topics reviewed, and gives the handler the same result.
+import type { FastifyRequest } from 'fastify';
+import { PODS_TOPIC } from '../../contract/rbac.ts';
+import { TOPIC_NAME } from '../../lib/text.ts';
+import { type AccessRole, ALL_TOPICS, type Need } from '../../security/index.ts';
+
+export interface Rule {
+  /** A token needs one of these, the usual one first. Empty if no token is needed. */
+  readonly roles: readonly AccessRole[];
+  /** Must not throw: the handler checks the parameters. */
+  readonly topics: (request: FastifyRequest, defaultTopic: string) => Target;
+}
+
+/** It may have `roles` too, if its patterns select for more than the rule's. */
+export interface Target extends Omit<Need, 'roles'> {
+  /** Gives `admits`. It is called once Kubernetes has accepted the token. */
+  readonly parse?: () => Promise<Need['admits']>;
+  /** The request itself mentions none of these topics. */
+  readonly isImplied?: true;
+}
+
+export const named = (...names: string[]): Target => ({ names, patterns: [] });
+
+/** Names, of which the caller needs each, and prefixes with `*`. */
+export const listed = (given: readonly string[]): Target => ({
+  names: given.filter((one) => TOPIC_NAME.test(one)),
+  patterns: given.filter((one) => !TOPIC_NAME.test(one)),
+});
+
+/** The topic in the path, or else the default one. */
+export const inPath: Rule['topics'] = ({ params }, defaultTopic) =>
+  named((params as { readonly topic?: string }).topic ?? defaultTopic);
+
+/** The handler leaves out what the caller may not see. */
+export const eachTopic = (): Target => ({ names: [], patterns: [ALL_TOPICS], isImplied: true });
+
+/** Any topic is enough to look at the cluster, as its clients must. These two decide how much the answer shows. */
+export const anyTopic: Rule['topics'] = (_, topic) => ({ ...eachTopic(), patterns: [PODS_TOPIC, topic] });
+
+/** Needs a token without limits. */
+const WHOLE_CLUSTER: Target = { ...named(ALL_TOPICS), isImplied: true };
+
+export const OPEN: Rule = { roles: [], topics: () => named() };
+export const OPERATE_CLUSTER: Rule = { roles: ['operate'], topics: () => WHOLE_CLUSTER };
