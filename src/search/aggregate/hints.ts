@@ -1,4 +1,4 @@
-// Explains an empty answer: a foreign syntax, an unknown field, a field that the source hides, or a range that no value can be compared with.
+// Explains an empty answer: a foreign syntax, an unknown field or source, a field that the source hides, or a range that no value can be compared with.
 //
 // Each suspicion is tested by a small search for a record that would refute it, without the period and the other terms. So a correct
 // query gets no hint just because nothing has happened. These searches are bounded, and never read from a bucket.
@@ -28,6 +28,7 @@ const SAMPLE_CHARS_MAX = 40;
 const PROSE_WORDS_MIN = 3;
 const PLAIN_WORDS = /(?<!\S)(?!(?:AND|OR|NOT|TO)\s)\(?\p{L}+[:,.)]?(?!\S)/gu;
 const ZERO = { value: '0', isIncluded: true };
+const NAMED_SOURCES = ['namespace', 'workload', 'container'];
 const ALWAYS_KNOWN = ['level', 'service', 'message', PATTERN_FIELD];
 
 /** Yields between two steps. */
@@ -149,6 +150,7 @@ class Diagnosis {
     for (const term of named.slice(0, TERMS_MAX)) {
       if (unknown.has(term.field) || this.hints.length >= HINTS_MAX) continue;
       const found = yield* this.#find(presenceOf(term.field));
+      if (term.kind === 'text' && NAMED_SOURCES.includes(term.field)) yield* this.#explainSource(term);
       if (found !== 'some') {
         unknown.add(term.field);
         yield* this.#explainField(term, found, words.length >= PROSE_WORDS_MIN);
@@ -192,6 +194,24 @@ class Diagnosis {
         .join(' '),
       query: this.#text.replace(written, `$&${EXTRACTED}`),
     });
+  }
+
+  /** Searches for names that differ in one eighth, so it finds a quiet workload among loud ones. It sees only lines that the caller may read. */
+  async *#explainSource(term: Extract<FieldTerm, { kind: 'text' }>): Steps<void> {
+    const { field, text, position } = term;
+    if (!/^[a-z\d-]{3,63}$/i.test(text) || (yield* this.#find(term)) === 'some') return;
+    const [name, step] = [text.toLowerCase(), Math.ceil(text.length / 8)];
+    const slipAt = (at: number): string => `${name.slice(0, at)}.{0,${step + 2}}${name.slice(at + step + 1)}`;
+    const slips = Array.from({ length: Math.ceil(name.length / step) }, (_, at) => slipAt(at * step));
+    const near: Term = { kind: 'expression', field, position, source: `^(${slips.join('|')}|${name}.+)$` };
+    const names = new Set<string>();
+    const take = (entry: Entry): boolean => Boolean(names.add(copyOf(readerOf(field)(entry)[0] ?? '')));
+    yield* this.#walk(near, { take }, () => nearestOf(text, names) !== null, BUDGETS.proof);
+    const nearest = nearestOf(text, names);
+    const detail = `No line of the ${field} ${text} was found. Did you mean ${nearest}?`;
+    // A query that is also read as pasted text has the term twice.
+    if (nearest === null || this.hints.some((one) => one.detail === detail)) return;
+    this.#add({ code: 'unknown-source', detail, query: this.#replaced(this.#text, term, text, nearest) });
   }
 
   async *#explainField(term: FieldTerm, found: Found, isProse: boolean): Steps<void> {

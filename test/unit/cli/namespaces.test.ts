@@ -28,6 +28,19 @@ test('searches and follows all that the team may read, without naming topics', a
   for (const namespace of ['shop', 'bank']) await write(namespace);
   assert.equal(await dlog('search', '--plain'), 'from shop\n');
   assert.match(await dlog('search', '-n', 'bank'), /pods\.bank/);
+  for (const [args, hints] of [
+    ['logs -n shpo', ['hint: No line of the namespace shpo was found. Did you mean shop?']],
+    ['logs -n shop -c mian', ['hint: No line of the container mian was found. Did you mean main?']],
+    ['search -n bnak', []],
+  ]) {
+    const ran = start(...args.split(' '));
+    await ran.done;
+    assert.deepEqual(
+      ran.notes.filter((note) => !note.startsWith('dlog:')),
+      hints,
+      args,
+    );
+  }
   assert.match(
     await dlog('topics', 'usage'),
     /^TOPIC +SIZE +RECORDS\/S +HISTORY\npods.shop +\d+B +0.02 +\S+\n$/,

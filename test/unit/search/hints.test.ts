@@ -8,7 +8,12 @@ import { loggerOf } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
 
 const json = JSON.stringify;
+const LONG = 'kube-prometheus-stack-prometheus-node-exporter';
 const LINES = [
+  json({
+    log: 'up',
+    kubernetes: { namespace_name: 'ops', pod_name: `${LONG}-5d7f5dd879-bcdfg`, container_name: 'postgres' },
+  }),
   json({ msg: 'old', rare: 'x', class: '2xx' }),
   json({ msg: 'idle', latency: 0 }),
   json({
@@ -50,6 +55,14 @@ const MISTAKEN = {
     'severity:error': 'level:error',
     '(ns:shop) AND pod:="cart-0"': '(namespace:shop) AND pod:="cart-0"',
     'colour:red': null,
+  },
+  'unknown-source': {
+    'namespace:shpo': 'namespace:shop',
+    '(paid) AND (namespace:="sho")': '(paid) AND (namespace:="shop")',
+    'namespace:=Shopp': 'namespace:=shop',
+    [`pod:="${LONG}x" OR workload:="${LONG}x"`]: `pod:="${LONG}x" OR workload:="${LONG}"`,
+    [`workload:=${LONG.replace('ex', 'xe')}`]: `workload:=${LONG}`,
+    'container:=postgers': 'container:=postgres',
   },
   'hidden-field': {
     'cluster:pg-main': 'cluster_extracted:pg-main',
@@ -95,6 +108,8 @@ const CORRECT = [
   'status:>600 level:fatal service:none',
   'rare:y',
   'cluster:us',
+  'namespace:shop nothing',
+  'namespace:billing',
   'pod:cart-0 nothing',
   'pod:cart-0',
   'res:* nothing',
