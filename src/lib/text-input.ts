@@ -25,10 +25,28 @@ const CHECKED_BYTES = 4096;
 const LF = 0x0a;
 const MAX_CODE_POINT = 0x10ffff;
 
-/** Throws `refuse(problem)` for UTF-32. `problem` continues a sentence that begins with the name of the input. */
+/** Files that people take for logs, by their first bytes in hex. */
+const BINARY_KINDS: Readonly<Record<string, RegExp>> = {
+  'compressed with gzip': /^1f8b08/,
+  'compressed with zstd': /^(28b52ffd|5.2a4d18)/,
+  'compressed with bzip2, xz, lz4 or Snappy': /^(425a683.314159|fd377a585a00|04224d18|ff060000734e61)/,
+  'a zip, 7z or tar archive': /^(504b0304|377abcaf271c|.{512}007573746172(00|2020))/,
+  'a binary log of systemd or Windows': /^(4c504b5348485248|456c6646696c6500)/,
+  'Parquet, SQLite, PDF or an image': /^(5041523115|53514c697465.{18}00|255044462d3.2e|89504e47|ffd8ffe)/,
+  'UTF-16 without a byte order mark': /^(00)?([2-7].00){8}/,
+};
+
+/** Continues "the file is". Undefined for text, and for bytes of an unknown kind. */
+export function binaryKindOf(bytes: Buffer): string | undefined {
+  const head = bytes.toString('hex', 0, 264);
+  return Object.entries(BINARY_KINDS).find(([, start]) => start.test(head))?.[0];
+}
+
+/** Throws `refuse(problem)` for UTF-32, and for known binary files unless `mayBeBinary`. `problem` continues a sentence that begins with the name of the input. */
 export async function* textIn(
   input: AsyncIterable<Buffer | string>,
   refuse: (problem: string) => Error,
+  mayBeBinary = false,
 ): AsyncGenerator<Buffer> {
   let head = Buffer.alloc(0);
   let decode: Decode | null = null;
@@ -39,6 +57,8 @@ export async function* textIn(
       continue;
     }
     head = Buffer.concat([head, chunk]);
+    const kind = mayBeBinary ? undefined : binaryKindOf(head);
+    if (kind) throw refuse(`is ${kind}: pipe its text in, such as from zcat, or keep its bytes with --whole`);
     const mark = markOf(head, true);
     if (mark === null) continue;
     decode = decoderFor(mark, head, refuse);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import * as fc from 'fast-check';
-import { JsonScanner } from '../../src/api/ingest/json-scanner.ts';
 import { recordOfLine } from '../../src/contract/elements.ts';
 import { HalfSurrogate, JsonReader, NotJson, TOKEN } from '../../src/contract/json-reader.ts';
+import { JsonScanner } from '../../src/contract/json-scanner.ts';
 import { atOnce } from '../../src/lib/turns.ts';
 
 const space = fc.constantFrom('', '', '', ' ', '\t', '\r\n ');

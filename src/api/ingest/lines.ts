@@ -1,12 +1,11 @@
-// Splits a body into records: its lines, or the elements of a JSON array. No content is refused, because a shipper drops a whole chunk
+// Splits a body into records: its lines, or the elements of a JSON array. No text is refused, because a shipper drops a whole chunk
 // after a refusal.
 import { HeaderWriter } from '../../batch/index.ts';
 import { NDJSON } from '../../contract/index.ts';
-import { NotJson, TOKEN } from '../../contract/json-reader.ts';
+import { isJson, splitJson } from '../../contract/json-scanner.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { essence, FORM_TYPE } from '../request/parameters.ts';
 import type { RecordSink } from './batches.ts';
-import { JsonScanner } from './json-scanner.ts';
 import { pythonRecordOf } from './python-form.ts';
 import { textOf } from './text.ts';
 
@@ -84,35 +83,4 @@ function* splitLines(text: Buffer, add: Add): Steps<void> {
 function isBlank(text: Buffer, from: number, end: number): boolean {
   for (let at = from; at < end; at += 1) if (text[at] !== SPACE && text[at] !== TAB) return false;
   return true;
-}
-
-/** Whether the whole text is an array, an object that has several lines, or objects with nothing between them (Fluent Bit's json_stream). */
-function* isJson(text: Buffer): Steps<boolean> {
-  const json = new JsonScanner(text);
-  const first = json.peek();
-  const from = json.position;
-  if (first !== TOKEN.array && first !== TOKEN.object) return false;
-  try {
-    yield* json.passValue();
-    if (first === TOKEN.object) {
-      if (text[json.position] !== TOKEN.object && !text.subarray(from, json.position).includes(LF))
-        return false;
-      while (text[json.position] === TOKEN.object) yield* json.passValue();
-    }
-    return json.take(TOKEN.end);
-  } catch (error) {
-    if (error instanceof NotJson) return false;
-    throw error;
-  }
-}
-
-function* splitJson(text: Buffer, add: Add): Steps<void> {
-  const json = new JsonScanner(text);
-  const end = json.take(TOKEN.array) ? TOKEN.arrayEnd : TOKEN.end;
-  while (json.peek() !== end) {
-    const from = json.position;
-    yield* json.passValue();
-    add(text.subarray(from, json.position));
-    json.take(TOKEN.comma);
-  }
 }

@@ -1,16 +1,20 @@
 // The text of a body of lines. UTF-16, which programs on Windows write, becomes UTF-8. All other bytes stay as they are.
 import { LoggerError } from '../../errors.ts';
+import { binaryKindOf } from '../../lib/text-input.ts';
 import type { Steps } from '../../lib/turns.ts';
 
 const STEP_BYTES = 64 * 1024;
+const SEND_TEXT = 'send its text, or name gzip or zstd in the header field Content-Encoding';
 
-/** Without a byte order mark. Throws unsupported-media-type for UTF-32. */
+/** Without a byte order mark. Throws unsupported-media-type for UTF-32 and for known binary files. */
 export function* textOf(body: Buffer, contentType: string): Steps<Buffer> {
   const head = body.toString('hex', 0, 4);
   if (head === 'fffe0000' || head === '0000feff')
     throw new LoggerError('unsupported-media-type', 'the body is UTF-32: send UTF-8 or UTF-16');
   if (head.startsWith('efbbbf')) return body.subarray(3);
   const encoding = body.length % 2 === 0 ? utf16Of(head, body, contentType) : null;
+  const kind = encoding === null && binaryKindOf(body);
+  if (kind) throw new LoggerError('unsupported-media-type', `the body is ${kind}: ${SEND_TEXT}`);
   if (encoding === null) return body;
   const decoder = new TextDecoder(encoding);
   const pieces: Buffer[] = [];

@@ -3,13 +3,17 @@
 
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type Sendable } from '../../client/index.ts';
 import { recordOfLine } from '../../contract/elements.ts';
+import { isJson, splitJson } from '../../contract/json-scanner.ts';
 import { LoggerError } from '../../errors.ts';
 import { linesIn } from '../../lib/lines.ts';
 import { textIn } from '../../lib/text-input.ts';
+import { atOnce } from '../../lib/turns.ts';
 import { BODY_MAX_BYTES } from '../../limits.ts';
 import type { CommandContext } from '../context.ts';
 import { examples, type OptionsOf, type Parent, partitionOption, topicOption } from '../definition.ts';
@@ -20,6 +24,7 @@ const MAX_JSON_BYTES = 2 * BODY_MAX_BYTES;
 /** These fields are ignored, so that rows of dlog tail can be sent. */
 const SET_BY_LEADER = ['partition', 'offset', 'timestamp', 'epoch'];
 const CR = 0x0d;
+const HEAD_BYTES = 1023;
 
 export const produceCommand = (dlog: Parent) =>
   dlog
@@ -28,7 +33,7 @@ export const produceCommand = (dlog: Parent) =>
     .description(
       `Appends each text as a record. Without texts, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Gives up when none is acknowledged for --timeout.
 
-Lines end with LF or CR LF, which is not part of the record. A byte order mark is dropped, and valid UTF-16 that begins with one becomes UTF-8. All other bytes are sent unchanged, UTF-8 or not. A record of more than 64 MiB is rejected as record-too-large.
+Lines end with LF or CR LF, which is not part of the record. A byte order mark is dropped, and valid UTF-16 that begins with one becomes UTF-8. A --file that is one JSON array gives its elements, and a compressed file or an archive is rejected, unless --whole or --delimiter is given. All other bytes are sent unchanged, UTF-8 or not. A record of more than 64 MiB is rejected as record-too-large.
 
 With --non-blocking, dlog never ends or stops reading before its input ends, so the program that writes to it lives on. It cuts long lines, skips blank ones, keeps 16 MiB through an outage, and drops and reports the rest.`,
     )
@@ -85,6 +90,20 @@ export interface Part {
   readonly bytes: number;
 }
 
+/** The records of a file that is JSON as a whole, as the route for lines finds them. None for other files, most of which it does not load. */
+async function jsonValuesIn(file: string, refuse: (problem: string) => Error): Promise<Buffer[]> {
+  const read = (end: number): Promise<Buffer> => buffer(textIn(createReadStream(file, { end }), refuse));
+  // A pipe has no size, and can be read only once.
+  const { size } = await stat(file);
+  const head = size > 0 ? (await read(HEAD_BYTES)).toString() : '';
+  if (size > BODY_MAX_BYTES && /^\s*\[\s*\n/.test(head))
+    throw refuse("is too large an array: use jq -c '.[]'");
+  if (size > BODY_MAX_BYTES || !/^\s*(\[\s*([[{"]|[\d.-]+\s*,)|\{\s*\n)/.test(head)) return [];
+  const [text, values] = [await read(size), [] as Buffer[]];
+  if (atOnce(isJson(text))) atOnce(splitJson(text, (value) => values.push(value)));
+  return values;
+}
+
 export class ProduceInput {
   readonly #options: ProduceOptions;
   readonly #texts: readonly string[];
@@ -119,9 +138,14 @@ export class ProduceInput {
       return;
     }
     const { file, whole, jsonInput, delimiter } = this.#options;
+    const refuse = (problem: string): Error => this.#invalid(`${file ?? 'stdin'} ${problem}`);
+    const values = file && !whole && !delimiter && !jsonInput ? await jsonValuesIn(file, refuse) : [];
+    for (const [at, value] of values.entries())
+      yield { record: this.#recordOf(value, at + 1), number: at + 1, bytes: value.length };
+    if (values.length > 0) return;
     // The signal also ends a wait for input.
     const input = addAbortSignal(over, file === undefined ? this.#stdin : createReadStream(file));
-    const text = textIn(input, (problem) => this.#invalid(`${file ?? 'stdin'} ${problem}`));
+    const text = textIn(input, refuse, delimiter !== undefined);
     if (whole) yield await this.#wholeOf(input);
     else if (jsonInput) yield* this.#jsonIn(text);
     // Records between zero bytes may be anything but text.

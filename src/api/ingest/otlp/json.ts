@@ -2,10 +2,10 @@
 // what the specification forbids to send, such as names in snake case and severities by name. JSON.parse gets only parts whose size and
 // depth the scanner has measured.
 import { NotJson, TOKEN } from '../../../contract/json-reader.ts';
+import { JsonScanner } from '../../../contract/json-scanner.ts';
 import { isObject } from '../../../lib/shapes.ts';
 import type { Steps } from '../../../lib/turns.ts';
 import { withoutMark } from '../../request/records.ts';
-import { JsonScanner } from '../json-scanner.ts';
 import { type Encoded, FIELDS_MAX, LISTS, Malformed, type OtlpEncoding } from './encoding.ts';
 import {
   type Decoded,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { BINARY_FILES } from '../../../support/binary-files.ts';
 import { linesIn } from '../../../support/ingest.ts';
 
 const SEEDED = { seed: 35, numRuns: 300 };
@@ -105,6 +106,20 @@ test('byte order marks are dropped and UTF-16 becomes UTF-8', () => {
 
 test('UTF-32 is refused by its name', () => {
   assert.throws(() => linesIn(Buffer.from('fffe000061000000', 'hex')), /UTF-32/);
+});
+
+test('compressed files and archives are refused by their kind, and text that resembles them is not', () => {
+  for (const [body, kind] of BINARY_FILES)
+    assert.throws(() => linesIn(body), { code: 'unsupported-media-type', message: kind });
+  for (const text of [
+    'PK is missing',
+    'BZh9 done',
+    'PAR1 ok',
+    'SQLite format 3 opened',
+    '%PDF export',
+    'a\0b',
+  ])
+    assert.deepEqual(texts(text), [text]);
 });
 
 test('a line above the limit is cut between characters, and costs no other line', () => {

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { parseArguments } from '../../../../src/cli/arguments.ts';
 import { ProduceInput } from '../../../../src/cli/commands/produce-input.ts';
 import type { CommandContext } from '../../../../src/cli/context.ts';
+import { BINARY_FILES } from '../../../support/binary-files.ts';
 
 const bytes = (value: unknown): unknown =>
   value instanceof Uint8Array ? Buffer.from(value).toString() : value;
@@ -101,6 +102,29 @@ test('an invalid row is named by its line and file', async (t) => {
       outcome: 'refused',
       message: `line 3 of ${file} ${problem}`,
     });
+  }
+});
+
+test('a file is read as the route for lines reads it, or refused by its kind', async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), 'dlog-test-'));
+  t.after(() => rm(dir, { recursive: true }));
+  const file = join(dir, 'logs');
+  const read = async (content, ...args) => {
+    await writeFile(file, content);
+    return recordsOf(['--file', file, ...args]);
+  };
+  const array = '[\r\n  {"id": 12345678901234567890},\r\n  "a\\nb"\r\n]\r\n';
+  for (const content of [array, Buffer.from(`\ufeff${array}`, 'utf16le')])
+    assert.deepEqual(await read(content), ['{"id": 12345678901234567890}', '"a\\nb"']);
+  assert.deepEqual(await read('{\n "a": 1\n}\n'), ['{\n "a": 1\n}']);
+  assert.deepEqual(await read('[1,2]', '--delimiter', '\\n'), ['[1,2]']);
+  for (const lines of [['[1,2]', '[3,4]'], ['["main"] started'], ['{"a":1}', '{"a":2}']])
+    assert.deepEqual(await read(lines.join('\n')), lines);
+  for (const [content, kind] of BINARY_FILES) {
+    await assert.rejects(read(content), { code: 'invalid-record', message: kind });
+    await assert.rejects(recordsOf([], content), { code: 'invalid-record', message: kind });
+    assert.equal((await read(content, '--whole')).length, 1);
+    assert.equal((await read(content, '--delimiter', '-----')).length, 1);
   }
 });
 

@@ -1,7 +1,8 @@
 // Finds where JSON values (RFC 8259) begin and end, and checks their syntax, without building them. It works in steps and without
 // recursion, so neither size nor depth holds the event loop. Bytes of strings that are not UTF-8 are passed like any other.
-import { JsonReader, NotJson, TOKEN } from '../../contract/json-reader.ts';
-import type { Steps } from '../../lib/turns.ts';
+
+import type { Steps } from '../lib/turns.ts';
+import { JsonReader, NotJson, TOKEN } from './json-reader.ts';
 
 const STEP_BYTES = 8 * 1024;
 const EXACT_DIGITS = 15;
@@ -147,5 +148,36 @@ export class JsonScanner extends JsonReader {
 
   #noValue(): NotJson {
     return new NotJson(`unexpected input at byte ${this.position}`);
+  }
+}
+
+/** Whether the whole text is an array, an object that has several lines, or objects with nothing between them (Fluent Bit's json_stream). */
+export function* isJson(text: Buffer): Steps<boolean> {
+  const json = new JsonScanner(text);
+  const first = json.peek();
+  const from = json.position;
+  if (first !== TOKEN.array && first !== TOKEN.object) return false;
+  try {
+    yield* json.passValue();
+    if (first === TOKEN.object) {
+      if (text[json.position] !== TOKEN.object && !text.subarray(from, json.position).includes('\n'))
+        return false;
+      while (text[json.position] === TOKEN.object) yield* json.passValue();
+    }
+    return json.take(TOKEN.end);
+  } catch (error) {
+    if (error instanceof NotJson) return false;
+    throw error;
+  }
+}
+
+export function* splitJson(text: Buffer, add: (value: Buffer) => void): Steps<void> {
+  const json = new JsonScanner(text);
+  const end = json.take(TOKEN.array) ? TOKEN.arrayEnd : TOKEN.end;
+  while (json.peek() !== end) {
+    const from = json.position;
+    yield* json.passValue();
+    add(text.subarray(from, json.position));
+    json.take(TOKEN.comma);
   }
 }
