@@ -124,15 +124,14 @@ function usageErrorOf({ code, message }: CommanderError, command: Parent): Usage
   return new UsageError(withoutUserInfo(problem), nameOf(command), advice);
 }
 
-function invocationOf(
-  parsed: Parent,
-  typed: GlobalOptions,
-  environment: Environment,
-): Omit<Invocation, 'afterC'> {
+function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environment): Invocation {
   const command = nameOf(parsed) as string;
   const behaviour = behaviourOf(parsed) as Behaviour;
   const hasUrl = typed.url || typed.consul || URL_VARIABLES.some((name) => environment[name]);
-  const given = behaviour.followsKubectl && !hasUrl ? { ...typed, kube: true as const } : typed;
+  const { selector, ...others } = typed;
+  const given: GlobalOptions = behaviour.followsKubectl
+    ? { ...others, ...(!hasUrl && { kube: true }) }
+    : typed;
   const options = parsed.opts();
   const operands = parsed.args;
   const problem =
@@ -167,7 +166,7 @@ function invocationOf(
       tokensDir: (!namesLoggers && !namesToken && environment.DLOG_API_TOKENS_DIR) || null,
       kube: given.kube ? kubeOptionsOf(given, behaviour) : null,
       podNamespaces: behaviour.searches ? [...new Set(given.namespace)] : [],
-      podSelector: behaviour.followsKubectl && given.selector,
+      podSelector: behaviour.followsKubectl && selector,
       cluster: given.cluster,
       json: given.json === true,
       timeoutMs: given.timeout,
@@ -184,7 +183,6 @@ function kubeOptionsOf(given: GlobalOptions, { searches, followsKubectl }: Behav
     ...given,
     release,
     namespace: ofRelease ?? (namesOne ? given.namespace?.at(-1) : undefined),
-    selector: followsKubectl ? undefined : given.selector,
     mayNamePods: searches && ofRelease === undefined,
     prefersTrusted: followsKubectl,
   };
@@ -192,9 +190,8 @@ function kubeOptionsOf(given: GlobalOptions, { searches, followsKubectl }: Behav
 
 /** Conflicts that commander cannot express. */
 function conflictIn(command: Parent, given: GlobalOptions): string | null {
-  const { consul, kube, release } = given;
-  const selector = behaviourOf(command)?.followsKubectl ? undefined : given.selector;
-  if (selector && release)
+  const { consul, kube } = given;
+  if (given.selector && given.release)
     return "option '-l, --selector <labels>' cannot be used with option '--release <name>'";
   if (kube) return null;
   if (given.cluster !== undefined && !consul && !behaviourOf(command)?.choosesCluster)
@@ -203,9 +200,7 @@ function conflictIn(command: Parent, given: GlobalOptions): string | null {
     return takes(command, '--last')
       ? '-n takes a number of records or, with --kube, a namespace'
       : '--namespace needs --kube';
-  const { kubeconfig, context } = given;
-  const [detail] =
-    Object.entries({ kubeconfig, context, release, selector }).find(([, value]) => value) ?? [];
+  const detail = (['kubeconfig', 'context', 'release', 'selector'] as const).find((each) => given[each]);
   return detail === undefined ? null : `--${detail} needs --kube`;
 }
 

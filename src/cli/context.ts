@@ -41,7 +41,7 @@ export interface Invocation<Options = unknown> {
   /** Arguments of the command: ids, texts or files. */
   readonly operands: readonly string[];
   /** The word after -c, which is a container to kubectl's users, and the query to dlog search. */
-  readonly afterC: string | undefined;
+  readonly afterC?: string | undefined;
   /** The operands as the action gets them: one value for each argument of the definition. */
   readonly values: readonly unknown[];
   /** The command's own options. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
+import { runCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
 import { BUCKET_SECRET, S3_HOST } from '../support/kube-bucket.ts';
 import { loadCollectorImage, loadReleaseImage } from '../support/kube-images.ts';
@@ -173,6 +174,16 @@ describe('values-pods.yaml', () => {
     assert.deepEqual([killed.level, backOff.level], ['error', 'warn']);
     assert.ok(line.time < killed.time && line.time < backOff.time);
     await shop.kubectl(['delete', 'pod', 'hungry']);
+  });
+
+  step('dlog logs finds the loggers by itself, and prints the run that ran out of memory', async () => {
+    await eventually('the run is printed with its end', RECOVERY_MS, async () => {
+      const { code, output, errors } = await runCli(['logs', '-n', shop.name, 'hungry', '--previous']);
+      assert.equal(code, 0, errors);
+      assert.equal(output.match(/ hungry .*loading$/gm)?.length, 1, output);
+      assert.match(output, /loading\n.* ERROR +hungry .*OOMKilled/s);
+      return true;
+    });
   });
 
   step('nothing is stored of a pod that opted out', async () => {

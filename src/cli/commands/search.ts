@@ -127,11 +127,7 @@ async function search(context: SearchContext<SearchOptions>): Promise<void> {
   const { options, afterC: word } = context.invocation;
   const { format, follow, plain } = options;
   if (word !== undefined && context.typed.at > 0)
-    await refuseContainer(
-      context,
-      word,
-      `here -c counts: write --count, or dlog logs -c ${word} for the container`,
-    );
+    await refuseContainer(context, word, `here -c counts: write --count, or dlog logs -c ${word}`);
   if (options.count) return await count(context);
   const print = printerFor(context, { template: format ?? null, isPlain: plain === true });
   await (follow ? printAndFollow : printMatches)(print, context);
@@ -199,10 +195,8 @@ export async function printLast(
   const order = Number.isFinite(count) ? 'newest' : 'oldest';
   const held: FoundRecord[] = [];
   let [found, cursor] = [0, ''];
-  for await (const { records, follow, hints } of pagesOf(
-    { limit: Math.max(1, count), order, sort },
-    context,
-  )) {
+  const pages = pagesOf({ limit: Math.max(1, count), order, sort }, context);
+  for await (const { records, follow, hints } of pages) {
     if (!context.invocation.json) noteHints(context, hints);
     if (order === 'oldest') await print(records);
     else held.push(...records);

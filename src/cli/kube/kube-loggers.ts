@@ -171,7 +171,7 @@ export interface KubeOptions
   readonly namespace?: string | undefined;
   readonly release?: string | undefined;
   /** A label selector instead of the chart's labels. */
-  readonly selector?: string | undefined;
+  readonly selector?: string;
   /** If `namespace` has no loggers, it is that of the lines to search. */
   readonly mayNamePods?: boolean | undefined;
   /** Loggers that an administrator installed win over those in the context's namespace. */

@@ -101,6 +101,12 @@ describe('on the lines of two namespaces', () => {
       assert.equal(await logs(line), lines, line);
   });
 
+  it('says that a first word was taken for a name', async () => {
+    const ran = runInProcess(['logs', '-n', 'shop', 'c2', '--url', url]);
+    assert.deepEqual([await ran.done, ran.output], [null, '']);
+    assert.match(ran.notes.at(-1), /first word names a pod/);
+  });
+
   it('-l selects as Kubernetes does', async () => {
     for (const [selector, lines] of Object.entries({
       'app.kubernetes.io/name=cart': ofCart,
