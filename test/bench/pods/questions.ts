@@ -6,8 +6,8 @@ import type { Terms } from './terms.ts';
 type Query = Record<string, string>;
 export type Asks = Record<string, Ask>;
 
-/** The two products name fields and labels differently, so these counts differ. */
-const UNCOMPARED = ['the list of fields', 'the labels'];
+/** The two products name fields and labels, find patterns and cut steps differently, so these counts differ. */
+const UNCOMPARED = ['the list of fields', 'the labels', 'patterns', 'a quantile with `unwrap`'];
 
 const stepSeconds = ({ sinceMs, untilMs }: Terms): number => (untilMs - sinceMs > 3 * 3_600_000 ? 60 : 10);
 
@@ -36,6 +36,15 @@ function loggerAt(api: string, topics: string, terms: Terms) {
       const query = `sum by (level, detected_level) (count_over_time(${selection} | drop __error__ [${step}]))`;
       return sum((await values({ query, step })).map(([, count]) => Number(count)));
     },
+    patterns: async () => JSON.parse(await search('/patterns', { limit: '50' })).patterns.length,
+    total: (by: string, selection: string) => async () => {
+      const query = `sum by (${by}) (count_over_time(${selection} [${step}]))`;
+      return sum((await values({ query, step })).map(([, count]) => Number(count)));
+    },
+    p99: (selection: string) => async () => {
+      const query = `quantile_over_time(0.99, ${selection} [${step}]) by (namespace)`;
+      return (await values({ query, step })).length;
+    },
     list: (route: string) => async () => (await loki(route)).length,
   };
 }
@@ -49,13 +58,18 @@ function peerAt(url: string, terms: Terms) {
       (filter: string, limit = 100) =>
       async () =>
         (await rows(`${filter} | sort by (_time desc) limit ${limit}`)).length,
-    counts: (filter: string) => async () =>
-      sum(
-        (await rows(`${filter} | stats by (_time:${stepSeconds(terms)}s, severity_text) count() n`)).map(
-          (row) => Number(JSON.parse(row).n),
+    counts:
+      (filter: string, by = 'severity_text') =>
+      async () =>
+        sum(
+          (await rows(`${filter} | stats by (_time:${stepSeconds(terms)}s, ${by}) count() n`)).map((row) =>
+            Number(JSON.parse(row).n),
+          ),
         ),
-      ),
     fields: async () => (await rows('* | limit 5000 | facets 5')).length,
+    patterns: async () => (await rows('* | collapse_nums prettify | top 50 by (_msg)')).length,
+    p99: (filter: string, field: string) => async () =>
+      (await rows(`${filter} | stats by (_time:${stepSeconds(terms)}s) quantile(0.99, ${field})`)).length,
     list:
       (route: string, query: Query = {}) =>
       async () =>
@@ -65,9 +79,14 @@ function peerAt(url: string, terms: Terms) {
 
 function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own: Ask, peer: Ask]> {
   const [own, peer] = [loggerAt(url, topics, terms), peerAt(url, terms)];
-  const { busyPod, quietPod, namespace, jsonNamespace, word, phrase, address, commonText, text, traceId } =
-    terms;
-  const [ours, theirs] = [`{namespace="${namespace}"}`, `{k8s.namespace.name="${namespace}"}`];
+  const { busyPod, quietPod, word, phrase, address, commonText, text, traceId, uuid } = terms;
+  const selectors = (name: string): string[] => [`{namespace="${name}"}`, `{k8s.namespace.name="${name}"}`];
+  const [ours, theirs] = selectors(terms.namespace);
+  const [json, logfmt, access] = [terms.jsonNamespace, terms.logfmtNamespace, terms.accessNamespace].map(
+    selectors,
+  );
+  const expression = ` ${word} [a-z]+ [0-9]+`;
+  const idStart = traceId.slice(0, 8);
   return {
     'the newest 100': [own.rows(''), peer.newest('*')],
     "the page's histogram": [own.counts(''), peer.counts('*')],
@@ -79,9 +98,17 @@ function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own
     'a quiet pod on the page': [own.rows(`pod:${quietPod}`), peer.newest(`{k8s.pod.name="${quietPod}"}`)],
     'a rare word': [own.rows(RARE_WORD), peer.newest(RARE_WORD)],
     'a trace id': [own.rows(traceId), peer.newest(traceId)],
+    'a UUID': [own.rows(uuid), peer.newest(`"${uuid}"`)],
+    'the start of an id': [own.rows(`${idStart}*`), peer.newest(`${idStart}*`)],
     'counts of a word': [own.counts(word), peer.counts(`i(${word})`)],
     'counts of a phrase with a number': [own.counts(`"${phrase}"`), peer.counts(`"${phrase}"`)],
     'counts of an address': [own.counts(address), peer.counts(`"${address}"`)],
+    'counts of an expression': [own.counts(`/${expression}/`), peer.counts(`~"${expression}"`)],
+    patterns: [own.patterns, peer.patterns],
+    "Grafana's link from a trace": [
+      own.entries(`{namespace=~".+"} |= "${traceId}"`),
+      peer.newest(traceId, 1000),
+    ],
     'a quiet pod in Grafana': [
       own.entries(`{pod="${quietPod}"}`),
       peer.newest(`{k8s.pod.name="${quietPod}"}`, 1000),
@@ -100,8 +127,20 @@ function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own
       peer.counts(`${theirs} !~"${commonText}"`),
     ],
     'volume by a field of JSON': [
-      own.volume(`{namespace="${jsonNamespace}"} | json | status="500"`),
-      peer.counts(`{k8s.namespace.name="${jsonNamespace}"} | unpack_json fields (status) | status:=500`),
+      own.volume(`${json[0]} | json | status="500"`),
+      peer.counts(`${json[1]} | unpack_json fields (status) | status:=500`),
+    ],
+    'volume by a field of logfmt': [
+      own.volume(`${logfmt[0]} | logfmt | status="500"`),
+      peer.counts(`${logfmt[1]} | unpack_logfmt fields (status) | status:=500`),
+    ],
+    'counts by a part of a `pattern`': [
+      own.total('code', `${access[0]} | pattern \`<_> "<method> <path> <_>" <code> <_>\``),
+      peer.counts(`${access[1]} | extract '"<method> <path> <_>" <code> '`, 'code'),
+    ],
+    'a quantile with `unwrap`': [
+      own.p99(`${json[0]} | json | unwrap ms | __error__=""`),
+      peer.p99(`${json[1]} | unpack_json fields (ms)`, 'ms'),
     ],
     "a label's values": [
       own.list('label/pod/values'),

@@ -6,7 +6,7 @@ import { Pool } from 'undici';
 import type { Pod, Poll } from './workload.ts';
 
 /** One for each node. */
-const SENDERS = 6;
+const SENDERS = 4;
 
 const delimited = (field: number): number => (field << 3) | 2;
 const fixed = (field: number): number => (field << 3) | 1;

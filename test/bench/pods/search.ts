@@ -6,7 +6,7 @@ import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import type { Report } from '../reports.ts';
 import { appendsBeside } from '../search/loggers.ts';
 import { startVictoriaLogs } from '../search/victoria-logs.ts';
-import { allTimed } from '../search/work.ts';
+import { allTimed, sum } from '../search/work.ts';
 import { type Row, shown } from '../table.ts';
 import { peakMiB } from '../usage.ts';
 import { differing, loggerAsks, peerAsks } from './questions.ts';
@@ -75,6 +75,9 @@ export function searchReport({
     ratio: theirs && ours / theirs,
     'ratio of processor time': processorRatio,
   });
+  const ratios = Object.entries(own.works).map(
+    ([name, one]) => one.processorMs / peer.works[name].processorMs,
+  );
   return {
     title: "Search in pods' logs",
     rows: [
@@ -89,6 +92,10 @@ export function searchReport({
       ...Object.entries(own.works).map(([name, { ms, processorMs }]) =>
         row(`${name}, ms`, ms, peer.works[name].ms, processorMs / peer.works[name].processorMs),
       ),
+      {
+        figure: 'the geometric mean of these questions',
+        'ratio of processor time': Math.exp(sum(ratios.map(Math.log)) / ratios.length),
+      },
       row('p99 of 1,000 appends a second, ms', own.p99Ms.alone),
       row('the same beside four searches, ms', own.p99Ms.beside),
       row('peak memory, MiB', own.peakMiB, peer.peakMiB),

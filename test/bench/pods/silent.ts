@@ -60,9 +60,13 @@ function* previewsOf({ pods, startMs }: Workload, count: number, isFew: boolean)
 }
 
 function* livingOf(workload: Workload, megabytes: number, isFew: boolean): Generator<Poll> {
-  const pods = new Map(workload.pods.map((pod, rank) => [pod, placed(pod, rank, isFew)]));
+  const pods = new Map<Pod, Pod>();
+  const placedOnce = (pod: Pod): Pod => {
+    if (!pods.has(pod)) pods.set(pod, placed(pod, pod.slot, isFew));
+    return pods.get(pod) as Pod;
+  };
   for (const poll of workload.polls(megabytes))
-    yield { ...poll, pods: poll.pods.map(({ pod, lines }) => ({ pod: pods.get(pod) as Pod, lines })) };
+    yield { ...poll, pods: poll.pods.map(({ pod, lines }) => ({ pod: placedOnce(pod), lines })) };
 }
 
 /** The median time without an acknowledgement after the leader is killed. */

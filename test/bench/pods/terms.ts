@@ -1,12 +1,15 @@
 // Chooses what to search for by how often it occurs, so that any text gets questions of the same difficulty.
-import { type TextOptions, Workload } from './workload.ts';
+import type { Format } from './formats.ts';
+import { type Pod, type TextOptions, Workload } from './workload.ts';
 
 export interface Terms {
   readonly busyPod: string;
   readonly quietPod: string;
-  /** The largest, and the largest with JSON. */
+  /** The largest, and the largest with each format. */
   readonly namespace: string;
   readonly jsonNamespace: string;
+  readonly logfmtNamespace: string;
+  readonly accessNamespace: string;
   readonly word: string;
   readonly phrase: string;
   readonly address: string;
@@ -14,6 +17,7 @@ export interface Terms {
   readonly commonText: string;
   readonly text: string;
   readonly traceId: string;
+  readonly uuid: string;
   readonly sinceMs: number;
   readonly untilMs: number;
 }
@@ -52,22 +56,27 @@ export function termsOf(workload: Workload, options: TextOptions): Terms {
     textsOf(sample),
     textsOf(sample.filter(({ pod }) => pod.namespace === namespace)),
   ];
-  const labels = `${JSON.stringify(pods[0].attributes).toLowerCase()} stdout deployment level status`;
-  const [json] = pods.filter(({ isJson }) => isJson);
+  const labels = `${JSON.stringify(pods[0].attributes).toLowerCase()} stdout deployment level status duration request user`;
+  const lasting = pods.filter(({ slot }) => slot % 2 === 0);
+  const busiestWith = (wanted: Format): Pod => lasting.find(({ format }) => format === wanted) as Pod;
+  const json = busiestWith('json');
   const hasErrors = new Set(
     sample.filter(({ lines }) => lines.some(({ level }) => level === 'error')).map(({ pod }) => pod.name),
   );
   return {
-    busyPod: (pods.find(({ name }) => hasErrors.has(name)) ?? json).name,
-    quietPod: pods[Math.floor(0.75 * pods.length)].name,
+    busyPod: (lasting.find(({ name }) => hasErrors.has(name)) ?? json).name,
+    quietPod: lasting[Math.floor(0.75 * lasting.length)].name,
     namespace,
     jsonNamespace: json.namespace,
+    logfmtNamespace: busiestWith('logfmt').namespace,
+    accessNamespace: busiestWith('access').namespace,
     word: nearest(all, WORD, 0.01, labels),
     phrase: nearest(all, PHRASE, 0.005, labels),
     address: nearest(all, ADDRESS, 0.0004, labels),
     commonText: nearest(inNamespace, WORD, 0.1, labels),
     text: nearest(inNamespace, WORD, 0.01, labels),
-    traceId: json.traceId,
+    traceId: json.request.traceId,
+    uuid: busiestWith('logfmt').request.id,
     sinceMs: workload.startMs - 60_000,
     untilMs: workload.nowMs + 60_000,
   };
