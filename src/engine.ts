@@ -16,8 +16,7 @@ const MiB = 1024 * 1024;
 const USUAL_GROWTH_PERCENT = 100;
 const CROWDED_GROWTH_PERCENT = 20;
 const CROWDED_BUFFERS_BYTES = 64 * MiB;
-/** Parts of the planned memory, above which idle threads shrink, garbage is collected earlier, and it is collected at once. */
-const SHORT_PART = 0.5;
+/** Parts of the planned memory, above which garbage is collected earlier, and at once. */
 const CROWDED_PART = 0.6;
 const TIGHT_PART = 0.7;
 /** Less is not worth a pause. */
@@ -78,8 +77,8 @@ export function limitGarbage(memoryBytes: number): void {
   new PerformanceObserver(adapt).observe({ type: 'gc' });
 }
 
-/** Whether idle threads should `shrinkHeap`. */
-export const isMemoryShort = (): boolean => residentPart() >= SHORT_PART;
+/** Whether idle threads should `shrinkHeap`. That also discards their compiled code, so it must not happen under a usual load. */
+export const isMemoryShort = (): boolean => residentPart() >= TIGHT_PART;
 
 let shrunkBytes = 0;
 

@@ -11,6 +11,7 @@ import {
   type TopicOffset,
 } from '../log/index.ts';
 import { backupsIn } from './find.ts';
+import { IndexObjects } from './index-objects.ts';
 import { folderOf } from './keys.ts';
 import type { BucketParts } from './parts.ts';
 import { type OwnBackup, Probe } from './probe.ts';
@@ -40,6 +41,7 @@ export class Bucket implements OldRecords {
   #problem = (): string | null => null;
   readonly #repair: Repair;
   readonly #probe: Probe;
+  readonly index: IndexObjects;
   /** When everything was last seen to be saved, in log time. */
   #savedMs = 0;
   #unrivalledEpoch = 0;
@@ -57,6 +59,12 @@ export class Bucket implements OldRecords {
     this.#repair = new Repair(parts, this.#reader);
     this.#saver = new Saver(parts, this.#reader, ending, (damage) => this.#repair.note(damage));
     this.#probe = new Probe(parts);
+    const last = () => {
+      const state = parts.log.tables.committed.bucket;
+      const isWriter = this.#leads && this.#ownBackup?.url === parts.settings.url;
+      return state?.backup ? { ...state, backup: state.backup, isWriter } : null;
+    };
+    this.index = new IndexObjects(parts.stores, last, (pointer) => this.#reader.backup(pointer));
   }
 
   start(runner: Runner): void {

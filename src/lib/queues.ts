@@ -88,6 +88,8 @@ const QUEUES = {
   reviewBacklog: { atOnce: 48, deadline: null },
   /** Downloads from the bucket. */
   download: { atOnce: 12, deadline: [30 * seconds, 'bucket-unavailable'] },
+  /** Those of the search index, most of which have a few KiB. */
+  downloadIndex: { atOnce: 16, deadline: [30 * seconds, 'bucket-unavailable'] },
 } as const satisfies Record<string, QueueSize>;
 
 export type QueueName = keyof typeof QUEUES;

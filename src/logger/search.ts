@@ -5,7 +5,7 @@ import type { Instruments } from '../lib/metrics.ts';
 import { RESERVE_BYTES } from '../limits.ts';
 import type { SharedLog } from '../log/index.ts';
 import type { WireTransport } from '../peers/index.ts';
-import { Searches } from '../search/index.ts';
+import { Searches, type SearchesOptions } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 
 /** Repeated for loggers that have started since, or did not have the topic yet. */
@@ -18,6 +18,7 @@ export interface SearchParts {
   readonly transport: Pick<WireTransport, 'calls' | 'connectedIds'>;
   readonly instruments: Instruments;
   readonly out: PinoLogger;
+  readonly archive?: SearchesOptions['archive'];
 }
 
 export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): Searches {
@@ -40,6 +41,7 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
     directory: `${dataDir}/search`,
     log: out,
     reservedBytes: () => RESERVE_BYTES + log.headroomBytes,
+    archive: parts.archive,
     onLinesTopic,
   });
   transport.calls.serve('lines-topics', async (request) => {

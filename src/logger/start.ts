@@ -335,7 +335,15 @@ async function serve(
   const access = await accessOf(context, service, stack);
   const audit = auditOf(context, cluster, storage.appends, stack);
   const searches = startSearches(
-    { dataDir: config.dataDir, log: opened.log, service, transport, instruments, out },
+    {
+      dataDir: config.dataDir,
+      log: opened.log,
+      service,
+      transport,
+      instruments,
+      out,
+      archive: storage.archive,
+    },
     stack,
   );
   storage.getsLines = (id) => searches.getsLines(id ?? service.topics.default.topicId);

@@ -54,6 +54,8 @@ export class Storage {
   readonly cleaner: Cleaner;
   /** Set once searching has started, which keeps track of that. */
   getsLines: MergeOrder['getsLines'] = () => false;
+  /** Set if there is a bucket. */
+  archive: Bucket['index'] | undefined;
   #explained = '';
   #appendedBytes = 0;
 
@@ -109,6 +111,7 @@ export class Storage {
   }
 
   useBucket(bucket: Bucket): void {
+    this.archive = bucket.index;
     this.#parts.log.useBucket(bucket);
     bucket.start(this.runner);
   }

@@ -1,6 +1,6 @@
 // Finds records by their content. docs/internals/search.md explains the design. Only these files are loaded outside of the search thread.
 
-export { type OpenSearch, Searches, stateOf } from './host/searches.ts';
+export { type OpenSearch, Searches, type SearchesOptions, stateOf } from './host/searches.ts';
 export { namespacesInLogql } from './logql/namespaces.ts';
 export { parseLabels, parseLogql } from './logql/parse.ts';
 export { UNITS } from './logql/units.ts';

@@ -126,6 +126,22 @@ export interface Word {
   readonly hasDigit: boolean;
 }
 
+/** The length of a trace id. */
+const ID_CHARS = 32;
+
+/** Stands for a line in which so many letters and digits may be no word of a value: a longer word, one beside an escape, or a name in JSON. */
+export const LONG_WORD: Word = { kind: 'word', text: '', hash: hashStep(FNV_BASIS, 1), hasDigit: true };
+const LONG_RUN = new RegExp(
+  String.raw`[a-z\d]{${ID_CHARS}}(?:[a-z\d\x80-\uffff]|\\+u|(?<=[\\\x80-\uffff].{${ID_CHARS}}))`,
+  'i',
+);
+
+export const ID = new RegExp(`[a-z\\d]{${ID_CHARS}}`, 'i');
+
+/** `names` are those of the line's fields. */
+export const hasLongWord = (line: string, names: readonly string[]): boolean =>
+  ID.test(line) && (LONG_RUN.test(line) || names.some((name) => name.length >= ID_CHARS && ID.test(name)));
+
 /** The different words of a text. */
 export function wordsOf(text: string): Word[] {
   const bytes = Buffer.from(fold(text));

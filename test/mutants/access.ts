@@ -4,6 +4,7 @@ import { mutantsOf, unit } from './faults.ts';
 const RIGHTS = 'src/security/rights.ts';
 const IDENTIFY = 'src/security/identify.ts';
 const WALK = 'src/search/scan/walk.ts';
+const PLAN = 'src/search/scan/block-plan.ts';
 const SINCE = 'src/batch/since.ts';
 const reviews = unit('security/reviews');
 const limited = unit('search/limited');
@@ -50,12 +51,12 @@ export const ACCESS_MUTANTS = mutantsOf({
     recreated,
   ],
   'the index counts old lines with a later time': [
-    WALK,
-    'Math.min(firstLogMs, minMs) < this.#firstLogMs',
+    PLAN,
+    'Math.min(firstLogMs, minMs) < sinceMs',
     'false',
     limited,
   ],
-  'a hint names a field of a late line': [WALK, 'Math.min(firstLogMs, minMs)', 'firstLogMs', limited],
+  'a hint names a field of a late line': [PLAN, 'Math.min(firstLogMs, minMs)', 'firstLogMs', limited],
   'a new team reads late lines of the old one': [SINCE, 'timeMs < sinceMs', 'false', recreated],
   'a new team reads old lines with a later time': [SINCE, 'maxTimestampMs < sinceMs', 'false', recreated],
   "a team's stream shares its chunks": ['src/api/reading/chunks.ts', 'topic.sinceMs', "''", recreated],

@@ -3,6 +3,7 @@
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { mock } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { Script } from 'node:vm';
 import fc from 'fast-check';
 import { BOUNDS } from '../../src/api/bounds.ts';
@@ -26,15 +27,54 @@ const GiB = 2 ** 30;
 export const NEVER = new AbortController().signal;
 export const ALWAYS = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };
 
+/** The objects of the index in a bucket, by `FOLDER KEY`. `origins` are the folders of earlier logs, each with the time of its backup. */
+function modelArchive() {
+  const objects = new Map<string, Buffer>();
+  const keysIn = (folder) =>
+    [...objects.keys()].flatMap((one) => (one.startsWith(`${folder} `) ? one.split(' ')[1] : [])).sort();
+  const archive = {
+    objects,
+    place: { folder: 'own', untilMs: Number.MAX_SAFE_INTEGER, isWriter: true },
+    origins: [],
+    reads: { count: 0, bytes: 0, now: 0, most: 0 },
+    listArchive: async () =>
+      [archive.place, ...archive.origins].map(({ folder, untilMs }) => ({
+        folder,
+        untilMs,
+        keys: keysIn(folder),
+        isComplete: true,
+      })),
+    async readArchive(folder, key, at, size) {
+      const { reads } = archive;
+      const bytes = objects.get(`${folder} ${key}`)?.subarray(at, at + size) ?? null;
+      Object.assign(reads, {
+        count: reads.count + 1,
+        bytes: reads.bytes + size,
+        most: Math.max(reads.most, ++reads.now),
+      });
+      await setImmediate();
+      reads.now -= 1;
+      return bytes;
+    },
+    async writeArchive(folder, key, bytes) {
+      if (bytes === null) objects.delete(`${folder} ${key}`);
+      else objects.set(`${folder} ${key}`, Buffer.from(bytes));
+    },
+  };
+  return archive;
+}
+
 /** The engines of one logger, with blocks of a few records. It searches one topic, or a list as the parameter `topic` does. */
 export function loggerOf(given, options = {}) {
   const topics = [given].flat();
   const read = (id, ...place) => topics.find(({ topicId }) => topicId === id).read(id, ...place);
   const directory = mkdtempSync(`${tmpdir()}/dlog-search-`);
   const volume = { sizeBytes: 100 * GiB, freeBytes: 50 * GiB, reservedBytes: 0 };
+  const archive = modelArchive();
   const start = () =>
     new Engine(read, {
       directory,
+      archive,
       sizes: { blockBytes: 2000, tailBytes: 1, partBytes: 200 },
       volume: () => volume,
       ...options,
@@ -42,10 +82,12 @@ export function loggerOf(given, options = {}) {
   let lastId = 0;
   const logger = {
     volume,
+    archive,
     scope: {
       ...(Array.isArray(given) ? { patterns: ['*'] } : { topicId: given.topicId }),
       topics,
       sinceMsOf: () => 0,
+      gap: null,
     },
     engine: start(),
     restart: () => Object.assign(logger, { engine: start() }),
@@ -56,6 +98,19 @@ export function loggerOf(given, options = {}) {
         wanted: topics.map(({ topicId }) => topicId),
         reservedBytes: volume.reservedBytes,
       }),
+    /** Brings the index in the bucket up to date. */
+    upload: (more = {}) =>
+      logger.engine.archiver.update({
+        partitions: topics.flatMap((topic) => topic.partitions).map(stateOf),
+        wanted: topics.map(({ topicId }) => topicId),
+        archive: archive.place,
+        ...more,
+      }),
+    /** A logger with a new volume. */
+    wipe() {
+      for (const path of globSync(`${directory}/*`)) rmSync(path, { recursive: true });
+      return logger.restart();
+    },
     async open(request) {
       const [{ engine }, id] = [logger, ++lastId];
       await engine.open(id, request);
@@ -136,12 +191,18 @@ export const searched = fc.record({
 });
 export const searches = fc.array(searched, { minLength: 8, maxLength: 8 });
 
-/** Some records lose their index and move to a bucket, and a search reads a part of them. */
+/** Some records move to a bucket with their index, one of whose objects may be damaged or of another version. The volume loses blocks. */
 async function tier(partition, at, logger) {
   damage(logger.files(), 'delete', at);
   partition.bucketBelow = at % (partition.offsets.commit + 1);
-  await logger.restart().search({ query: '', output: rows(1 + (at % 90)), isBackward: at % 2 === 0 });
-  await logger.index();
+  await logger.restart().index();
+  await logger.upload();
+  const { objects } = logger.archive;
+  const [key, bytes] = [...objects][at % objects.size] ?? [];
+  if (key !== undefined && at % 5 === 0) bytes[at % bytes.length] ^= 1;
+  if (key !== undefined && at % 5 === 1 && objects.delete(key))
+    objects.set(key.replace(/\.\d+\//, '.0/'), bytes);
+  await (at % 3 === 0 ? logger.restart() : logger.wipe()).index();
 }
 
 export async function live({ batches: all, events }, topic, logger) {

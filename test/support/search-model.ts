@@ -101,7 +101,6 @@ export const sizes = fc.record({
   blockBytes: fc.constantFrom(1500, 6000, 1e6),
   tailBytes: fc.constantFrom(1, 500, 1500),
   firstRows: fc.constantFrom(3, 1024),
-  sharedBlocks: fc.constantFrom(2, 16),
   partBytes: fc.constantFrom(1, 200),
   pageBytes: fc.constantFrom(1, 30, 1000),
   budgetBytesMin: fc.constantFrom(0, 1000, 3000, 1e6, 1e6),

@@ -2,7 +2,7 @@
 
 import { binarySearch } from '../../lib/binary-search.ts';
 import type { Aggregation, Collector } from '../protocol/types.ts';
-import { type Sink, Walk, type WalkParts } from '../scan/walk.ts';
+import { ARCHIVED_AT_ONCE, type Sink, Walk, type WalkParts } from '../scan/walk.ts';
 
 export interface Aggregator extends Sink {
   /** About how much of the heap it holds. */
@@ -20,9 +20,27 @@ export function newestFirst(
   aggregator: Aggregator,
   roomBytes: () => number,
 ): Collector {
-  const walks = partitions.map((parts) => new Walk(parts));
-  /** Those that are not done, the newest last. */
-  const queue = walks.filter(({ isDone }) => !isDone);
+  /** The walks that are not done, the newest last, each with the place of its partition. */
+  const queue = partitions
+    .map((parts, at) => ({ walk: new Walk(parts), at }))
+    .filter(({ walk }) => !walk.isDone);
+  const add = (one: (typeof queue)[number]): void => {
+    const isLater = (at: number): boolean => (queue[at] as typeof one).walk.frontierMs > one.walk.frontierMs;
+    if (!one.walk.isDone) queue.splice(binarySearch(queue.length, isLater), 0, one);
+  };
+  /** The next walk. Those in the bucket mostly wait, so several blocks take their step at once. */
+  const takeNext = (): typeof queue => {
+    const taken: typeof queue = [];
+    // A sample must have the newest matches.
+    const most = aggregator.isFull === undefined ? ARCHIVED_AT_ONCE : 0;
+    while (taken.length < most && queue.at(-1)?.walk.isInBucket) {
+      const one = queue.pop() as (typeof queue)[number];
+      const rest = one.walk.split();
+      taken.push(one);
+      if (rest !== null) add({ walk: rest, at: one.at });
+    }
+    return taken.length > 0 ? taken : queue.splice(-1);
+  };
   const isDone = (): boolean => queue.length === 0 || aggregator.isFull === true;
   let maxBytes = 0;
   const bounded = <Answer>(answer: Answer): Answer => {
@@ -39,13 +57,15 @@ export function newestFirst(
     async next(isOver) {
       maxBytes = roomBytes();
       while (!isDone()) {
-        const walk = queue.pop() as Walk;
-        await walk.step(sink);
-        const place = binarySearch(queue.length, (at) => (queue[at] as Walk).frontierMs > walk.frontierMs);
-        if (!walk.isDone) queue.splice(place, 0, walk);
+        const taken = takeNext();
+        await Promise.all(taken.map(({ walk }) => walk.step(sink)));
+        taken.forEach(add);
         if (isOver()) break;
       }
-      return { hits: [], positions: walks.map(({ position }) => position), isDone: isDone() };
+      // They only show the progress.
+      const positions = partitions.map(({ range }) => Math.min(range.low, range.high));
+      for (const { walk, at } of queue) (positions[at] as number) += walk.offsetsLeft;
+      return { hits: [], positions, isDone: isDone() };
     },
     aggregation: () => aggregator.result(),
   };

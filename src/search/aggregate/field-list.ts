@@ -34,7 +34,7 @@ const RECOGNIZED = ['level', 'message', 'service'];
 /** The newest matches of each block are parsed, for the values that its columns mask. Each may need a page, so partitions share the number. */
 const PARSED_ROWS = { all: 32, min: 4 } as const;
 /** Fewer rows of a block are parsed faster than its columns are read. */
-const COUNTED_ROWS_MIN = 256;
+const COUNTED_ROWS_MIN = 16;
 
 /** The values of one field in some rows. */
 interface Counted {

@@ -2,26 +2,28 @@
 // counted from the block's first.
 
 import { CRITICAL_FIELD, namesFor } from '../fields/entry.ts';
-import { EXTRACTED, isSourceField, isSourceName } from '../fields/source.ts';
+import { isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
 import { readPlanes } from './codes.ts';
 import { Column, DictionaryPage } from './column.ts';
 import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
-import { readSharedBucket, type SharedWords } from './shared-words.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { mapped } from './vectors.ts';
-import { endOfBuckets, type KeysLayout, type Places, placesOf, readBucket } from './word-table.ts';
+import { endOfBuckets, type KeysLayout, type Places, placesOf } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 13;
+export const INDEX_VERSION = 14;
 
 /** Stands for a line of this size or more. */
 export const LINE_BYTES_MAX = 0xffff;
 
-const HEAD = [
+/** In the names of archived blocks. It must rise if records get other times, or if HEAD changes. Until then, old blocks still bound a period. */
+export const TIMES_VERSION = 1;
+
+export const HEAD = [
   // The offsets [from, to). Those beyond the rows have no records.
   'from',
   'to',
@@ -42,8 +44,6 @@ const HEAD = [
   'fill',
   // 1 if no later block will take it in.
   'isFinal',
-  // Random. A shared table of words names its blocks by it.
-  'id',
   'wordsAt',
   'wordsRange',
   'buckets',
@@ -56,9 +56,9 @@ export type Head = Readonly<Record<(typeof HEAD)[number], number>>;
 
 export interface Block extends Head {
   readonly path: string;
-  /** These two change once, when its table of words moves. A search that holds the block then finds the table there. */
-  sizeBytes: number;
-  shared: SharedWords | null;
+  /** Set for a block of the archive, whose file has only what was fetched. */
+  readonly key?: string;
+  readonly sizeBytes: number;
 }
 
 /** The last section before the table of words, as JSON. */
@@ -89,22 +89,18 @@ export function encodeHead(head: Head): Buffer {
   return sealed(bytes, 0);
 }
 
-export const blockOf = (path: string, head: Head, shared: SharedWords | null = null): Block => ({
+export const blockOf = (path: string, head: Head): Block => ({
   ...head,
   path,
-  shared,
-  sizeBytes:
-    shared === null && head.buckets > 0
-      ? endOfBuckets(head)
-      : head.contentsAt + CRC_BYTES + head.contentsStoredBytes,
+  sizeBytes: head.buckets > 0 ? endOfBuckets(head) : head.contentsAt + CRC_BYTES + head.contentsStoredBytes,
 });
 
 /** Throws DamagedBlock, also if the file is cut off. Other damage shows when its section is read. */
-export function readBlock(path: string, sharedById?: ReadonlyMap<number, SharedWords>): Block {
+export function readBlock(path: string): Block {
   using file = new SectionReader(path);
   const bytes = file.read([0, HEAD_BYTES - CRC_BYTES, HEAD_BYTES - CRC_BYTES]);
   const head = Object.fromEntries(HEAD.map((name, at) => [name, bytes.readDoubleLE(NUMBER_BYTES * at)]));
-  const block = blockOf(path, head as Head, sharedById?.get(head.id as number));
+  const block = blockOf(path, head as Head);
   file.unchecked(block.sizeBytes - 1, 1);
   return block;
 }
@@ -147,13 +143,8 @@ export class OpenBlock implements Disposable {
     return this.#file.read(section);
   }
 
-  readBucket(bucket: number): Buffer {
-    const { shared, id, wordsAt } = this.head;
-    return shared === null ? readBucket(this.#file, wordsAt, bucket) : readSharedBucket(shared, id, bucket);
-  }
-
   placesOf(hash: number): Places {
-    const places = this.#places.get(hash) ?? placesOf(hash, this.head, (bucket) => this.readBucket(bucket));
+    const places = this.#places.get(hash) ?? placesOf(hash, this.head, this.#file);
     this.#places.set(hash, places);
     return places;
   }
@@ -220,11 +211,7 @@ export class OpenBlock implements Disposable {
     const own = this.sourceColumns.filter(({ layout }) => layout.name === field);
     // Of a source, only labels can be in the rest.
     if (!isSourceName(field)) own.push(...this.#restWith([field]));
-    const all = [...own, ...remainderOf(inLines, own)];
-    if (field !== 'service') return all;
-    // Blocks of 0.5.0 have no service for a pod whose source lacks one, so the records decide.
-    const unrecognized = remainderOf(this.#named([field + EXTRACTED]), all);
-    return [...all, ...unrecognized.map((column) => column.asUnknown())];
+    return [...own, ...remainderOf(inLines, own)];
   }
 
   #columnsInLines(field: string): Column[] {

@@ -1,7 +1,7 @@
 // A column of a block, read as far as a search needs it.
 
 import { binarySearch } from '../../lib/binary-search.ts';
-import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MISSING, UNKNOWN } from './layout.ts';
+import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MISSING } from './layout.ts';
 import { type Numbers, readNumbers } from './numbers.ts';
 import type { Section } from './sections.ts';
 import { mapped } from './vectors.ts';
@@ -119,14 +119,6 @@ export class Column {
         values.push(this.layout.isMasked && page.isMasked(entry) ? undefined : page.textOf(entry));
     }
     return values;
-  }
-
-  /** This column as a `rest`: it marks its rows, and only the records have the values. */
-  asUnknown(): Column {
-    const layout = { ...this.layout, role: 'rest', isMasked: false, hasUnknown: true, pages: [] } as const;
-    const readCodes: ReadCodes = (rows) =>
-      (rows === undefined ? this.codes : this.codesAt(rows)).map((code) => Math.min(code, UNKNOWN));
-    return new Column({ ...layout, codes: { planes: [] }, numbers: undefined }, this.#block, readCodes);
   }
 
   /** This column, but missing where one of the others has a value. */

@@ -2,10 +2,15 @@
 import { withoutColours } from '../fields/colours.ts';
 import type { Entry } from '../fields/entry.ts';
 
-/** For `| json`: one object without arrays, whose members are the line's own fields, or a line that is no object at all. */
-export function formOf({ line, syntax }: Entry): 'json' | 'text' | null {
+/**
+ * For `| json` and `| logfmt`: one object without arrays or only pairs, which are then the line's own fields, or any other line that is no
+ * object.
+ */
+export function formOf({ line, syntax, values }: Entry): 'json' | 'logfmt' | 'text' | null {
   if (syntax === 'json') return line[0] !== '{' || (line.includes('[') && ARRAY.test(line)) ? null : 'json';
-  return MAY_BE_OBJECT.test(line) && /^\s*\{/.test(withoutColours(line)) ? null : 'text';
+  if (MAY_BE_OBJECT.test(line) && /^\s*\{/.test(withoutColours(line))) return null;
+  // LogQL drops a quotation that was cut.
+  return syntax === 'logfmt' && !values.some((value) => value[0] === '"') ? 'logfmt' : 'text';
 }
 
 const ARRAY = /"[\0- ]*:[\0- ]*\[/;

@@ -28,9 +28,10 @@ const SHARE_MAX = 0.3;
 const ROOM_MIN_BYTES = 256 * MiB;
 /** The same on a small volume. */
 const ROOM_MIN_SHARE = 1 / 32;
+const CACHE_BYTES_MAX = 128 * MiB;
 
 /** With other settings, lines have other levels and times. So the name changes, and the former index is deleted. */
-function nameOf({ topicId, index, reading }: PartitionState): string {
+export function nameOf({ topicId, index, reading }: PartitionState): string {
   const settings = reading === null ? '' : `.${hash('sha256', JSON.stringify(reading)).slice(0, 16)}`;
   return `${encodeURIComponent(topicId)}.${index}${settings}`;
 }
@@ -42,6 +43,7 @@ export class Indexes {
   readonly #opened = new Map<string, PartitionIndex>();
   /** As of the last call of `makeRoom`. */
   #countedBytes = 0;
+  hasRoom = true;
 
   constructor(options: IndexOptions) {
     this.#options = options;
@@ -54,6 +56,23 @@ export class Indexes {
     return sum;
   }
 
+  directoryOf(name: string): string {
+    return `${this.#root}/${name}`;
+  }
+
+  opened(name: string): PartitionIndex | undefined {
+    return this.#opened.get(name);
+  }
+
+  /** For what searches fetch from the archive. */
+  get cacheBytes(): number {
+    return Math.floor(Math.min(CACHE_BYTES_MAX, (ROOM_MIN_SHARE / 2) * this.#volume.sizeBytes));
+  }
+
+  get #volume(): Volume {
+    return this.#options.volume?.() ?? volumeOf(dirname(this.#options.directory));
+  }
+
   of(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
     const name = nameOf(partition);
     const opening = this.#opening.get(name) ?? this.#open(partition, reader);
@@ -64,17 +83,17 @@ export class Indexes {
   /** Empty while the index cannot be checked because its last record is in a bucket that fails. A search may not need that bucket. */
   async forSearch(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
     try {
-      return await this.of(partition, reader);
+      return Object.assign(await this.of(partition, reader), { searchedMs: performance.now() });
     } catch (error) {
       if (!(error instanceof LoggerError) || !['bucket-unavailable', 'bucket-damaged'].includes(error.code))
         throw error;
-      return new PartitionIndex(`${this.#root}/${nameOf(partition)}`);
+      return new PartitionIndex(this.directoryOf(nameOf(partition)));
     }
   }
 
   async #open(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
     const name = nameOf(partition);
-    const index = new PartitionIndex(`${this.#root}/${name}`);
+    const index = new PartitionIndex(this.directoryOf(name));
     await index.load();
     for (const block of index.blocks)
       if (block.to > partition.commit || block.to <= partition.first) index.remove(block);
@@ -107,9 +126,7 @@ export class Indexes {
    * are those since the last call, and spare it a pass over all partitions.
    */
   makeRoom(reservedBytes = 0, addedBytes = Number.POSITIVE_INFINITY): boolean {
-    const { sizeBytes, freeBytes } = (
-      this.#options.volume ?? (() => volumeOf(dirname(this.#options.directory)))
-    )();
+    const { sizeBytes, freeBytes } = this.#volume;
     const roomBytes = freeBytes - reservedBytes;
     const roomMinBytes = Math.min(ROOM_MIN_BYTES, ROOM_MIN_SHARE * sizeBytes);
     this.#countedBytes += addedBytes;
@@ -126,7 +143,8 @@ export class Indexes {
       index.floor = block.to;
       excessBytes -= beforeBytes - index.sizeBytes;
     }
-    return roomBytes >= 2 * roomMinBytes;
+    this.hasRoom = roomBytes >= 2 * roomMinBytes;
+    return this.hasRoom;
   }
 }
 

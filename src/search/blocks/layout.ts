@@ -1,6 +1,5 @@
 // The sizes of a block, and how a column is stored: a dictionary of values in pages, and a code for each record.
 import type { Section } from './sections.ts';
-import { SHARED_BLOCKS_MAX } from './shared-words.ts';
 import { PARTS } from './word-table.ts';
 
 /** The codes that stand for no entry of the dictionary. Of an unknown value, the index has only the words and trigrams. */
@@ -113,8 +112,6 @@ export const SIZES = {
   tailBytes: 64 * KiB,
   /** An index begins with so many of the newest records. */
   firstRows: 1024,
-  /** So many blocks share a file for their tables of words. */
-  sharedBlocks: SHARED_BLOCKS_MAX,
   /** A smaller block may spend as much as one of this size. */
   budgetBytesMin: 128 * KiB,
   pageBytes: 64 * KiB,

@@ -26,7 +26,17 @@ const compressed = (plain: Uint8Array, params: Readonly<Record<number, number>>)
   zstdIfSmall(plain, params) ?? zstdCompressSync(plain, { params, pledgedSrcSize: plain.length });
 
 /** The file is missing, cut off or changed. */
-export class DamagedBlock extends Error {}
+export class DamagedBlock extends Error {
+  /** The bytes that were wanted. */
+  readonly at: number;
+  readonly sizeBytes: number;
+
+  constructor(message: string, at: number, sizeBytes: number, cause?: unknown) {
+    super(message, { cause });
+    this.at = at;
+    this.sizeBytes = sizeBytes;
+  }
+}
 
 /** With the position in it, the CRC also shows a section that was looked for in the wrong place. */
 const crcOf = (bytes: Uint8Array, at: number): number => crc32c(bytes, at + 1);
@@ -93,15 +103,16 @@ export class SectionReader implements Disposable {
       this.#latest = { at, bytes: bytes.subarray(0, readSync(this.#descriptor, bytes, 0, bytes.length, at)) };
       if (this.#latest.bytes.length >= sizeBytes) return bytes.subarray(0, sizeBytes);
     } catch (cause) {
-      throw new DamagedBlock(`${this.#path} cannot be read`, { cause });
+      throw new DamagedBlock(`${this.#path} cannot be read`, at, sizeBytes, cause);
     }
-    throw new DamagedBlock(`${this.#path} is cut off`);
+    throw new DamagedBlock(`${this.#path} is cut off`, at, sizeBytes);
   }
 
   read([at, storedBytes, plainBytes]: Section): Buffer {
     const whole = this.unchecked(at, CRC_BYTES + storedBytes);
     const stored = whole.subarray(CRC_BYTES);
-    if (crcOf(stored, at) !== whole.readUInt32LE(0)) throw new DamagedBlock(`${this.#path} has a wrong CRC`);
+    if (crcOf(stored, at) !== whole.readUInt32LE(0))
+      throw new DamagedBlock(`${this.#path} has a wrong CRC`, at, whole.length);
     if (storedBytes === plainBytes) return stored;
     return unzstd(stored, plainBytes, plainBytes);
   }

@@ -1,4 +1,5 @@
-// Some ranges of offsets. Those that touch are joined.
+// Ranges of offsets, such as the blocks of a partition, in order.
+import { binarySearch } from '../../lib/binary-search.ts';
 
 /** The offsets [from, to). */
 export interface Span {
@@ -6,28 +7,49 @@ export interface Span {
   readonly to: number;
 }
 
-/** With more, the one that was added first is forgotten. */
-const SPANS_MAX = 64;
+/** Its spans may overlap, but none contains another. */
+export class SpanList<Item extends Span> {
+  items: readonly Item[] = [];
 
-export class Spans {
-  #spans: Span[] = [];
-
-  get isEmpty(): boolean {
-    return this.#spans.length === 0;
+  /** The place of the first span that ends above `offset`. */
+  #placeOf(offset: number): number {
+    return binarySearch(this.items.length, (at) => (this.items[at] as Item).to > offset);
   }
 
-  /** Removes the one that grew last. */
-  take(): Span | null {
-    return this.#spans.pop() ?? null;
+  at(offset: number): Item | null {
+    const item = this.items[this.#placeOf(offset)];
+    return item !== undefined && item.from <= offset ? item : null;
   }
 
-  add(from: number, to: number): void {
-    if (from >= to) return;
-    const touched = this.#spans.filter((span) => span.from <= to && span.to >= from);
-    const joined = {
-      from: Math.min(from, ...touched.map((span) => span.from)),
-      to: Math.max(to, ...touched.map((span) => span.to)),
-    };
-    this.#spans = [...this.#spans.filter((span) => !touched.includes(span)), joined].slice(-SPANS_MAX);
+  /** The offsets without spans around one that has none. */
+  gapAt(offset: number): Span {
+    const place = this.#placeOf(offset);
+    return { from: this.items[place - 1]?.to ?? 0, to: this.items[place]?.from ?? Number.POSITIVE_INFINITY };
+  }
+
+  covers({ from, to }: Span): boolean {
+    let offset = from;
+    for (let item = this.at(offset); item !== null && offset < to; item = this.at(offset)) offset = item.to;
+    return offset >= to;
+  }
+
+  /** Returns the spans that it contains, which leave the list; or itself, if another contains it. */
+  add(item: Item): Item[] {
+    const end = this.#placeOf(item.to);
+    const holder = this.items[this.#placeOf(item.to - 1)];
+    if (holder !== undefined && holder.from <= item.from) return [item];
+    let start = end;
+    while ((this.items[start - 1]?.from ?? -1) >= item.from) start -= 1;
+    const contained = this.items.slice(start, end);
+    this.items = this.items.toSpliced(start, end - start, item);
+    return contained;
+  }
+
+  /** False if the list lacks this very object. */
+  remove(item: Item): boolean {
+    const place = this.#placeOf(item.to - 1);
+    if (this.items[place] !== item) return false;
+    this.items = this.items.toSpliced(place, 1);
+    return true;
   }
 }

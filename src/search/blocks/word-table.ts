@@ -212,17 +212,12 @@ export class WordTableWriter {
   }
 
   /** It lists fewer parts to stay below `wantedBytes`. Above `maxBytes`, as for random text, there is no table. */
-  finish(
-    sections: SectionWriter,
-    wantedBytes: number,
-    maxBytes: number,
-    fixedBuckets: number | null,
-  ): WordTable {
+  finish(sections: SectionWriter, wantedBytes: number, maxBytes: number): WordTable {
     const keys = this.#sorted;
     let words = 1;
     for (let at = 1, { length } = keys; at < length; at += 1)
       if (((keys[at] as number) ^ (keys[at - 1] as number)) >>> PLACE_BITS !== 0) words += 1;
-    const count = fixedBuckets ?? Math.ceil(words / BUCKET_WORDS);
+    const count = Math.ceil(words / BUCKET_WORDS);
     const bucketRange = Math.ceil(Math.min(HASHES, words * 2 ** STEP_BITS) / count);
     const wordsRange = count * bucketRange;
     let buckets: Uint8Array[] = [];
@@ -241,7 +236,7 @@ export class WordTableWriter {
 }
 
 /** Returns where their positions are. */
-export function writeBuckets(buckets: readonly Uint8Array[], sections: SectionWriter): number {
+function writeBuckets(buckets: readonly Uint8Array[], sections: SectionWriter): number {
   const positions = Buffer.alloc(POSITION_BYTES * (buckets.length + 1));
   for (const [at, bucket] of buckets.entries())
     positions.writeUInt32LE(sections.add(bucket, 'plain')[0], POSITION_BYTES * at);
@@ -249,27 +244,29 @@ export function writeBuckets(buckets: readonly Uint8Array[], sections: SectionWr
   return sections.add(positions, 'plain')[0] + CRC_BYTES;
 }
 
-export const endOfBuckets = ({ wordsAt, buckets }: Pick<WordTable, 'wordsAt' | 'buckets'>): number =>
+export const endOfBuckets = ({ wordsAt, buckets }: WordTable): number =>
   wordsAt + POSITION_BYTES * (buckets + 1);
 
 /** Throws DamagedBlock. */
-export function readBucket(file: SectionReader, wordsAt: number, bucket: number): Buffer {
-  const positions = file.unchecked(wordsAt + POSITION_BYTES * bucket, 2 * POSITION_BYTES);
+function readBucket(file: SectionReader, wordsAt: number, bucket: number): Buffer {
+  const positionsAt = wordsAt + POSITION_BYTES * bucket;
+  const positions = file.unchecked(positionsAt, 2 * POSITION_BYTES);
   const at = positions.readUInt32LE(0);
   const sizeBytes = positions.readUInt32LE(POSITION_BYTES) - at - CRC_BYTES;
-  if (sizeBytes < 0 || sizeBytes > BUCKET_BYTES_MAX) throw new DamagedBlock('a bucket has a wrong position');
+  if (at === 0 || sizeBytes < 0 || sizeBytes > BUCKET_BYTES_MAX)
+    throw new DamagedBlock('a bucket has a wrong position', positionsAt, positions.length);
   return file.read([at, sizeBytes, sizeBytes]);
 }
 
 export function placesOf(
   hash: number,
-  { wordsRange, buckets }: WordTable,
-  read: (bucket: number) => Buffer,
+  { wordsAt, wordsRange, buckets }: WordTable,
+  file: SectionReader,
 ): Places {
   if (wordsRange === 0) return EVERYWHERE;
   const word = scaled(mix(hash) << PLACE_BITS, wordsRange);
   const bucketRange = wordsRange / buckets;
-  return placesIn(read(Math.floor(word / bucketRange)), word % bucketRange);
+  return placesIn(readBucket(file, wordsAt, Math.floor(word / bucketRange)), word % bucketRange);
 }
 
 /** The eight bits from this one on. */

@@ -12,10 +12,10 @@ export interface Entry extends Fields {
   timeMs: number;
   /** The time of an entry that was pushed through Loki's API, in nanoseconds. */
   nanos: string | null;
-  /** The record's value as it was written. Empty in a skimmed entry. */
+  /** The record's value as it was written. */
   text: string;
   source: Source | null;
-  /** The line as its program wrote it, without a shipper's wrapping or prefix. A skimmed entry may have a character for each byte. */
+  /** The line as its program wrote it, without a shipper's wrapping or prefix. */
   line: string;
   /** Set if the fields from `lineFrom` to `lineTo` are exactly the members or the pairs of `line`. */
   syntax: 'json' | 'logfmt' | null;

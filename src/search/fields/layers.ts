@@ -30,7 +30,6 @@ interface Context extends Surroundings {
   isTimeFixed: boolean;
   /** The next layer may be the container runtime's, which the shipper has not parsed. */
   expectsRuntime: boolean;
-  hasLine: boolean;
   /** The layers from here on are data in the application's message. */
   isQuoted: boolean;
 }
@@ -66,7 +65,6 @@ export const contextOf = (recordMs: number, reading: Reading, headers: Headers |
   hasExactTime: false,
   isTimeFixed: false,
   expectsRuntime: false,
-  hasLine: false,
   isQuoted: false,
 });
 
@@ -204,7 +202,6 @@ export function takeLine(line: string | undefined, wrapping: Wrapping, context: 
   entry.lineFrom = entry.names.length;
   if (line === undefined) return;
   entry.line = line.endsWith('\n') ? line.slice(0, line.endsWith('\r\n') ? -2 : -1) : line;
-  context.hasLine = true;
 }
 
 function takeEnvelope(
@@ -233,7 +230,7 @@ const mayWrap = ({ entry, isQuoted, expectsRuntime }: Context): boolean =>
   !isQuoted && (entry.source === null || expectsRuntime);
 
 /** The same as `recognize`, for fields that may be a shipper's wrapping. */
-export function recognizeJson(from: number, context: Context, shipped: Shipped | null): Layer {
+function recognizeJson(from: number, context: Context, shipped: Shipped | null): Layer {
   const { entry } = context;
   const roles = rolesOf(entry, from, context);
   const envelope = mayWrap(context) ? envelopeOf(entry, from, shipped) : null;

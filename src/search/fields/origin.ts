@@ -14,6 +14,8 @@ export interface Origin extends Fields {
   readonly source: Source;
   /** The severity that the sender gave. */
   readonly level: Level | null;
+  /** Its values together have no more. */
+  readonly chars: number;
 }
 
 const CACHE_BYTES_MAX = 8 * 1024 * 1024;
@@ -41,7 +43,12 @@ export function originOf(labels: LineLabels): Origin | null {
   const shipped = addWrappingFields(`{${members.slice(1)}}`, fields);
   const envelope = shipped === false ? null : envelopeOf(fields, 0, shipped);
   const source = envelope?.isOtlp ? envelope.source : null;
-  const origin = source && { ...fields, source, level: rolesOf(fields, 0, WITHOUT_TIME).level };
+  const origin = source && {
+    ...fields,
+    source,
+    level: rolesOf(fields, 0, WITHOUT_TIME).level,
+    chars: members.length,
+  };
   cache.set(
     key,
     { fields: new Uint8Array(labels.fields), resource: new Uint8Array(labels.resource), origin },

@@ -2,36 +2,11 @@
 import { withoutColours } from './colours.ts';
 import type { Entry } from './entry.ts';
 import { type Headers, isPushedName } from './labels.ts';
-import { addLayer, addMessage, contextOf, recognize, recognizeJson, takeLine } from './layers.ts';
+import { addLayer, addMessage, contextOf, recognize, takeLine } from './layers.ts';
 import type { Origin } from './origin.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK } from './roles.ts';
-import { type Skimmed, skimJson } from './skim.ts';
 import { EXTRACTED, firstName, isExtracted, isSourceField, valueIn } from './source.ts';
-
-/** For the index. It is the entry of `entryOf`, but without the fields that go to `skimmed`, and without the line itself in `jsonLines`. */
-export function skimmedEntryOf(
-  bytes: Buffer,
-  from: number,
-  to: number,
-  recordMs: number,
-  skimmed: Skimmed,
-  reading = USUAL_READING,
-  headers: Headers | null = null,
-): Entry {
-  const context = contextOf(recordMs, reading, headers);
-  if (!skimJson(bytes, from, to, context.entry, skimmed)) {
-    const entry = entryOf(bytes.toString('utf8', from, to), recordMs, reading, headers);
-    skimmed.lineBytes = Buffer.byteLength(entry.line);
-    return entry;
-  }
-  context.layers = 1;
-  context.entry.line = context.entry.message;
-  context.entry.syntax = 'json';
-  recognizeJson(0, context, skimmed.shipped);
-  skimmed.lineBytes = context.hasLine ? Buffer.byteLength(context.entry.line) : to - from;
-  return finished(context.entry, headers);
-}
 
 /** `recordMs` is the time of the record, for lines without one. */
 export function entryOf(

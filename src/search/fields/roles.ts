@@ -84,9 +84,6 @@ for (const name of ['v', 'err']) know(name, {});
 for (const role of Object.keys(NAMES) as Role[])
   for (const [rank, name] of NAMES[role].split(/\s+/).entries()) know(name, { role, rank });
 
-/** All names that `rolesOf` looks at. */
-export const ROLE_NAMES: readonly string[] = [...KNOWN.keys()];
-
 /** Most names are ruled out by their length and first character, which is cheaper than their hash. */
 export const sketchOf = (name: string): number => ((name.length & 0x3f) << 7) | (name.charCodeAt(0) & 0x7f);
 export const SKETCHES_MAX = 2 ** 13;

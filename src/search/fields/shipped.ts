@@ -10,8 +10,6 @@ export interface Shipped extends Fields {
   readonly isOfKubernetes: boolean;
   /** The object as JSON. Empty if the fields were found one by one. */
   readonly text: string;
-  /** Its names, if some have no value and so are in no field. */
-  readonly frame: string | null;
   /** The sources that were made of it, by what else their wrapping said. */
   readonly sources: Map<string, Source>;
 }
@@ -23,14 +21,14 @@ const CACHE_BYTES_MAX = 8 * 1024 * 1024;
 /** What each takes of V8's heap, roughly. The first includes two sources. */
 const BYTES = { object: 4000, field: 200, character: 2 } as const;
 
-/** The indexer has a character for each byte, which is the text only in ASCII. For the escape, see indexer/frames.ts. */
-const UNUSUAL = /[^ -~]|\\u005c/i;
+/** Its text is copied with a character for each byte. */
+const UNUSUAL = /[^ -~]/;
 
 const cache = new Map<string, Shipped>();
 let cacheBytes = 0;
 let latest: Shipped | null = null;
 
-export const isShipped = (name: string): boolean =>
+const isShipped = (name: string): boolean =>
   name.length > KUBERNETES.length && (name.startsWith(RESOURCE) || name.startsWith(KUBERNETES));
 
 /** After the brace that closes the one at `open`, unless strings have braces too. -1 if there is none. */
@@ -54,8 +52,7 @@ function parsed(name: string, given: string): Shipped | null {
     copiesOf(fields.names),
     copiesOf(fields.values),
   ];
-  const frame = /[{[] *[}\]]/.test(text) ? `${name} ${text.match(/"[^"]*" *:/g)?.join('')}` : null;
-  const shipped = { names, values, isOfKubernetes: name === 'kubernetes', text, frame, sources: new Map() };
+  const shipped = { names, values, isOfKubernetes: name === 'kubernetes', text, sources: new Map() };
   const chars = names.reduce((sum, { length }) => sum + length, text.length);
   const sizeBytes = BYTES.object + BYTES.field * names.length + BYTES.character * chars;
   if (cacheBytes + sizeBytes > CACHE_BYTES_MAX) {
@@ -68,7 +65,7 @@ function parsed(name: string, given: string): Shipped | null {
 }
 
 /** The value at `open` of the member `name` at the top of a line. Null if it is no shipper's object, or must be read field by field. */
-export function shippedAt(text: string, open: number, name: string): Shipped | null {
+function shippedAt(text: string, open: number, name: string): Shipped | null {
   const isOfKubernetes = name === 'kubernetes';
   if (isOfKubernetes ? text[open] !== '{' : name !== 'resource' || !text.startsWith('{"attributes":', open))
     return null;
@@ -90,7 +87,7 @@ export function shippedAmong({ names, values }: Fields, from: number): Shipped |
   }
   if (found === null) return null;
   const isOfKubernetes = found.names.some((name) => name.startsWith(KUBERNETES));
-  return { ...found, isOfKubernetes, text: '', frame: null, sources: new Map() };
+  return { ...found, isOfKubernetes, text: '', sources: new Map() };
 }
 
 const OBJECTS: ReadonlySet<string> = new Set(['kubernetes', 'resource']);

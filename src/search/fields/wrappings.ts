@@ -72,11 +72,6 @@ const OTLP_STREAMS = [...STREAMS, 'event'];
 const BESIDE_RESOURCE = ['stream', 'service'];
 const BESIDE_KUBERNETES = ['stream', 'cluster', 'container'];
 
-/** All names that `envelopeOf` looks for in an entry, besides those of a source. */
-export const WRAPPING_NAMES: readonly string[] = [...SHIPPERS, OTLP]
-  .flatMap(({ marks, line, times, container }) => [...marks, line, ...times, container ?? line])
-  .concat(OTLP_STREAM, FILEBEAT_CLUSTER);
-
 /** By name of the source: OpenTelemetry's attribute, and the members of `kubernetes` of Fluent Bit, Vector and Filebeat. */
 const PLACES = {
   namespace: ['k8s.namespace.name', 'namespace_name', 'pod_namespace', 'namespace'],

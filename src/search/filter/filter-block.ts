@@ -10,7 +10,7 @@ import { pageBit } from '../blocks/word-table.ts';
 import { ASCII_LETTERS, fold, hasPhrase, type Word, wordsOf } from '../words.ts';
 import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
 import { addFitting, type Literal, type Occurrence } from './literal.ts';
-import { both, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
+import { both, either, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from './pace.ts';
 import type { ValueTest } from './values.ts';
 
@@ -56,10 +56,10 @@ export const hasWords = (block: OpenBlock, words: readonly Word[]): boolean =>
   });
 
 /** For records with all these words, if one is in no dictionary and in few parts, as an id is. Otherwise null. */
-export function filterRare(block: OpenBlock, words: readonly Word[]): MatchMask | null {
+export function filterRare(block: OpenBlock, words: readonly Word[], partsMax = FEW_PARTS): MatchMask | null {
   const hidden = words.filter(({ hash }) => block.placesOf(hash).pages === 0);
   const parts = hiddenIn(block, hidden);
-  if (parts === null || parts.length > FEW_PARTS) return null;
+  if (parts === null || parts.length > partsMax) return null;
   if (parts.length === 0) return NO;
   // Only an unknown value hides a word without a digit. Otherwise the table has taken it for another word.
   const hasUnknown = block.contents.columns.some((layout) => layout.hasUnknown && layout.role !== 'time');
@@ -165,16 +165,22 @@ function filterPage(
   table: Uint8Array,
 ): void {
   const { isMasked } = column.layout;
-  const candidates = byLeaves(probe.indexTerms, (leaf) => {
-    if (isMasked && mayBeMasked(block, leaf)) return YES;
+  const isHidden = (leaf: Leaf): boolean => isMasked && mayBeMasked(block, leaf);
+  const showing = (leaf: Leaf): MatchMask => {
     if ((pagesWith(block, column, leaf) & pageBit(layout.number)) === 0) return NO;
     return isOver() ? YES : entriesWith(leaf, block.page(layout), layout.entries);
-  });
+  };
+  // YES for the entries that show all terms, and UNSURE for those whose masks may hide some.
+  const candidates = byLeaves(probe.indexTerms, (leaf) =>
+    either(showing(leaf), isHidden(leaf) ? UNSURE : NO),
+  );
   if (candidates === NO) return;
   if (isOver()) return void table.fill(UNSURE);
   const page = block.page(layout);
   const { test, cost, holdsIfMasked } = probe;
   const marks = spread(candidates, layout.entries);
+  for (let entry = marks.indexOf(UNSURE); entry >= 0; entry = marks.indexOf(UNSURE, entry + 1))
+    if (page.isMasked(entry)) table[entry] = IF_MASKED;
   for (let entry = marks.indexOf(YES), steps = 0; entry >= 0; entry = marks.indexOf(YES, entry + 1)) {
     const hasMask = isMasked && page.isMasked(entry);
     table[entry] = hasMask ? IF_MASKED : UNSURE;

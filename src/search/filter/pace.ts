@@ -7,6 +7,7 @@ import { LoggerError } from '../../errors.ts';
 import { queueOf } from '../../lib/queues.ts';
 import { dropPrograms } from '../expression.ts';
 import type { Entry } from '../fields/entry.ts';
+import { LazyEntry } from '../fields/lazy-entry.ts';
 
 /** Characters times instructions. Setting a limit starts a thread, so less work runs without one. */
 export const UNLIMITED_STEPS_MAX = 1_000_000;
@@ -84,6 +85,7 @@ class Postponed extends Error {
 export function limited(matches: (entry: Entry) => boolean, cost: number): (entry: Entry) => boolean {
   const pace = { isInSlowLane: false };
   return (entry) => {
+    if (entry instanceof LazyEntry && entry.charsMax * cost <= UNLIMITED_STEPS_MAX) return matches(entry);
     let chars = 0;
     for (const value of entry.values) chars += value.length;
     for (const line of entry.jsonLines) chars += line.length;

@@ -11,6 +11,8 @@ import type { LoggerService, PartitionLog } from '../../service/index.ts';
 import { Calls } from '../protocol/calls.ts';
 import {
   type Aggregation,
+  type ArchiveCalls,
+  type ArchivePlace,
   type EngineCalls,
   type IndexState,
   type IndexUpdate,
@@ -28,6 +30,8 @@ export interface SearchesOptions {
   readonly log: Logger;
   /** See `IndexUpdate`. */
   readonly reservedBytes?: () => number;
+  /** Missing without a bucket. */
+  readonly archive?: (ArchiveCalls & { place(): ArchivePlace | undefined }) | undefined;
   /** Called when `linesTopics` has grown. */
   readonly onLinesTopic?: () => void;
   /** For tests only. */
@@ -160,20 +164,21 @@ export class Searches {
   }
 
   #start(): Thread {
+    const { directory, archive } = this.#options;
     const { port1, port2: port } = new MessageChannel();
     // Node runs either the TypeScript sources or the built JavaScript.
     const file = import.meta.url.endsWith('.ts')
       ? '../thread/search-thread.ts'
       : '../search/thread/search-thread.js';
     const worker = new Worker(new URL(file, import.meta.url), {
-      workerData: { port, directory: this.#options.directory },
+      workerData: { port, directory, hasBucket: archive !== undefined },
       transferList: [port],
       resourceLimits: RESOURCE_LIMITS,
       name: 'search',
     });
     const thread = {
       worker,
-      calls: new Calls<EngineCalls>(port1, { read: this.#read }),
+      calls: new Calls<EngineCalls>(port1, { ...archive, read: this.#read }),
       hasStarted: false,
       unansweredTicks: 0,
       partialUpdates: 0,
@@ -270,6 +275,7 @@ export class Searches {
       isPartial,
       wanted: service.cluster.isFarBehind ? [] : wanted,
       reservedBytes: reservedBytes?.(),
+      archive: this.#options.archive?.place(),
     };
   }
 

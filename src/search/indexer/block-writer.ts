@@ -1,6 +1,5 @@
 // Makes a block of smaller blocks and of records.
 
-import { randomInt } from 'node:crypto';
 import type { Steps } from '../../lib/turns.ts';
 import {
   type Contents,
@@ -16,8 +15,10 @@ import { SectionWriter } from '../blocks/sections.ts';
 import { writeSummary } from '../blocks/summary-layout.ts';
 import { writeTimes } from '../blocks/times.ts';
 import { PARTS } from '../blocks/word-table.ts';
+import { withoutColours } from '../fields/colours.ts';
 import { CRITICAL_FIELD, isCritical } from '../fields/entry.ts';
 import type { Records } from '../records/records.ts';
+import { hasLongWord, LONG_WORD } from '../words.ts';
 import { BlockTerms } from './block-terms.ts';
 import { FieldsWriter } from './fields-writer.ts';
 import { SourceWriter } from './source-writer.ts';
@@ -25,9 +26,6 @@ import { SourceWriter } from './source-writer.ts';
 const CELLS_MAX = 2 ** 21;
 /** Of the size of the records. That of the vocabulary is before compression. */
 const SHARES = { vocabulary: 1 / 100, words: 1 / 48, wordsMax: 1 / 8 } as const;
-/** A final block has a bucket of words for so many bytes of a full one. */
-const BYTES_PER_BUCKET = 80 * 1024;
-const IDS = 2 ** 48;
 
 /** What only the reader of the log knows of a block. */
 export type BlockStats = Record<
@@ -119,9 +117,9 @@ export class BlockWriter {
   add(records: Records, place: number): void {
     const fields = this.#fields;
     const origin = records.originAt(place);
-    const entry = origin === null ? records.entryAt(place, fields.skimmed) : records.lineEntryAt(place);
+    const entry = origin === null ? records.entryAt(place) : records.lineEntryAt(place);
     const row = records.offsetAt(place) - this.#from;
-    const lineBytes = origin === null ? fields.skimmed.lineBytes : Buffer.byteLength(entry.line);
+    const lineBytes = Buffer.byteLength(entry.line);
     // Without its labels, which take room only until its batch is merged.
     const sizeBytes = origin === null ? records.plainBytesAt(place) : lineBytes + 1;
     while (this.#timesMs.length <= row) this.#timesMs.push(entry.timeMs);
@@ -132,9 +130,11 @@ export class BlockWriter {
     this.#minMs = Math.min(this.#minMs, entry.timeMs);
     this.#maxMs = Math.max(this.#maxMs, entry.timeMs);
     this.#lineBytes[row] = Math.min(lineBytes, LINE_BYTES_MAX);
+    if (hasLongWord(withoutColours(entry.line), entry.names))
+      this.#terms.words.add(LONG_WORD.hash, this.#terms.parts[row] as number);
     const known = origin && this.#sources.addOrigin(origin, row);
     if (origin && known) fields.addLine(entry, origin, known.others, row);
-    else fields.addSkimmed(entry, row);
+    else fields.add(entry, row);
     if (entry.level === 'fatal' && isCritical(records.entryAt(place)))
       fields.addRecognized(CRITICAL_FIELD, 'critical');
     if (entry.source === null) return;
@@ -147,7 +147,7 @@ export class BlockWriter {
     const plainBytes = this.#plainBytes;
     const terms = this.#terms;
     const rows = this.#row + 1;
-    const { budgetBytesMin, blockBytes } = this.#sizes;
+    const { budgetBytesMin } = this.#sizes;
     const fill = this.#fillUpTo(known.to);
     const isFinal = known.isFinal === 1 || fill >= FINAL_FILL;
     // That of a full block: what a small one gives up is lost to the block that takes it in.
@@ -177,19 +177,12 @@ export class BlockWriter {
       Buffer.from(JSON.stringify(contents)),
       'text',
     );
-    const buckets = isFinal ? Math.ceil(blockBytes / BYTES_PER_BUCKET) : null;
-    const table = terms.words.finish(
-      sections,
-      SHARES.words * budgetBytes,
-      SHARES.wordsMax * budgetBytes,
-      buckets,
-    );
+    const table = terms.words.finish(sections, SHARES.words * budgetBytes, SHARES.wordsMax * budgetBytes);
     const head = {
       ...known,
       ...table,
       fill,
       isFinal: Number(isFinal),
-      id: randomInt(1, IDS),
       from: this.#from,
       rows,
       records: this.#records,

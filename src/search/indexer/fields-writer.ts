@@ -9,7 +9,6 @@ import { type Entry, isEnvelope } from '../fields/entry.ts';
 import type { Fields } from '../fields/json.ts';
 import type { Origin } from '../fields/origin.ts';
 import { mayBeTime } from '../fields/roles.ts';
-import { type Name, Skimmed } from '../fields/skim.ts';
 import { isOfShipper, type Wrapping } from '../fields/wrappings.ts';
 import type { BlockTerms } from './block-terms.ts';
 import { ColumnWriter } from './column-writer.ts';
@@ -40,7 +39,6 @@ function envelopeAt(entry: Entry, field: number, isMessage: boolean): Envelope {
 export class FieldsWriter {
   readonly #sizes: Sizes;
   readonly #terms: BlockTerms;
-  readonly skimmed = new Skimmed<ColumnWriter>();
   readonly #columns: ColumnWriter[] = [];
   /** The first column of each name. */
   readonly #named: Record<Role, Map<string, ColumnWriter>> = {
@@ -81,29 +79,9 @@ export class FieldsWriter {
     this.#addEntry(entry, messageField, messageField < 0 && origin.values.includes(entry.message));
   }
 
-  /** The entry lacks the fields of `skimmed`. */
-  addSkimmed(entry: Entry, row: number): void {
-    const { message, wrapping } = entry;
-    const { source, shipped, count, names, starts, ends } = this.skimmed;
-    const messageField = entry.values.indexOf(message);
+  add(entry: Entry, row: number): void {
     this.#row = row;
-    this.cells += count;
-    let isMessageLost = messageField < 0 && shipped?.values.includes(message) === true;
-    if (shipped !== null) this.#addShared(shipped, wrapping);
-    for (let at = 0; at < count; at += 1) {
-      const name = names[at] as Name<ColumnWriter>;
-      const from = starts[at] as number;
-      const to = ends[at] as number;
-      const column =
-        name.note !== null && name.note.lastRow !== row ? name.note : this.#columnOf(name.text, 'field');
-      if (column !== null) column.add(source, from, to, row);
-      else this.addToRest(name.text, source.bytes.subarray(from, to));
-      column?.noteEnvelope(envelopeIn(wrapping, name.text));
-      name.note ??= this.#named.field.get(name.text) ?? null;
-      // This field may be a copy of a line that gave way to its fields, and would then be the message.
-      isMessageLost ||= messageField < 0 && to - from === message.length;
-    }
-    this.#addEntry(entry, messageField, isMessageLost);
+    this.#addEntry(entry, entry.values.indexOf(entry.message), false);
   }
 
   /** False if a column finds no room. Throws DamagedBlock. */

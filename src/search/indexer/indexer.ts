@@ -1,24 +1,19 @@
 // Writes the blocks that plan.ts asks for, one at a time and between the steps of searches.
-import { batchesOf } from '../../batch/index.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
-import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import { inTurns, type Steps } from '../../lib/turns.ts';
-import { type Block, OpenBlock } from '../blocks/block.ts';
 import type { Indexes } from '../blocks/indexes.ts';
 import { SIZES, type Sizes } from '../blocks/layout.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
-import { DamagedBlock } from '../blocks/sections.ts';
-import { readingOf } from '../fields/reading.ts';
 import type { IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
-import { Records } from '../records/records.ts';
-import { type BlockStats, BlockWriter } from './block-writer.ts';
-import { fetchedOf, type Indexed, lagOf, newestOf, olderOf, type Plan } from './plan.ts';
+import { buildBlock } from './build.ts';
+import { type Indexed, lagOf, newestOf, olderOf, type Plan } from './plan.ts';
 
-const READ_BYTES = 128 * 1024;
 /** A few new records get their block after so many updates, which come once a second. */
 const WAITED_UPDATES = 5;
+/** Each small block is encoded again when it is joined. So while records arrive and nobody searches them, they wait and grow this much more. */
+const UNSEARCHED_FACTOR = 12;
+const SEARCHED_MS = 5 * 60_000;
 /** For each update. Even the smallest block takes milliseconds, and hundreds of partitions may have a few new records. */
 const SHORT_BLOCKS_MAX = 4;
 /** Retention and deletions are known at the next update, and a bucket reports its own trouble. */
@@ -37,7 +32,7 @@ interface Pass {
   problem: string | null;
 }
 
-const needsBlocks = (indexed: Indexed): boolean => lagOf(indexed) > 0 || !indexed.index.fetched.isEmpty;
+const needsBlocks = (indexed: Indexed): boolean => lagOf(indexed) > 0;
 
 function noteFailure(pass: Pass, partition: PartitionState, error: unknown): void {
   pass.failed.add(partition);
@@ -50,6 +45,8 @@ export class Indexer {
   readonly #sizes: Sizes;
   /** For how many updates a few new records have waited. */
   readonly #waited = new WeakMap<PartitionIndex, number>();
+  /** The updates since the last one with new records. */
+  #quietUpdates = 0;
   #latest: IndexUpdate | null = null;
   /** The updates that wait for a pass, from the last whole one on. */
   #waiting: IndexUpdate[] = [];
@@ -87,12 +84,12 @@ export class Indexer {
       update = this.#latest as IndexUpdate;
       const pass = await this.#begin(this.#waiting.splice(0));
       const lag = (): number => pass.served.reduce((sum, one) => sum + lagOf(one), 0);
+      this.#quietUpdates = lag() > this.#state.lag ? 1 : this.#quietUpdates + 1;
       this.#state = { ...this.#state, lag: lag() };
       await this.#writeShort(pass);
       do {
         const written = [await this.#writeNewest(pass), await this.#writeOlder(pass)];
-        // Last, so that no other record waits for a bucket.
-        const isIndexing = written.includes(true) || (await this.#writeFetched(pass));
+        const isIndexing = written.includes(true);
         this.#served = pass.served = pass.served.filter(needsBlocks);
         this.#state = { lag: lag(), isIndexing, problem: pass.problem };
       } while (this.#state.isIndexing && update === this.#latest);
@@ -129,13 +126,24 @@ export class Indexer {
     }
   }
 
+  #patienceOf({ index }: Indexed): number {
+    const isSearched = performance.now() < index.searchedMs + SEARCHED_MS;
+    return isSearched || this.#quietUpdates >= WAITED_UPDATES ? 1 : UNSEARCHED_FACTOR;
+  }
+
+  #isShort(served: Indexed, { sizeBytes }: { sizeBytes: number }): boolean {
+    return sizeBytes < this.#patienceOf(served) * this.#sizes.tailBytes;
+  }
+
   /** Each search parses the records without a block, so those go first that have cost the most. */
   async #writeShort(pass: Pass): Promise<void> {
     const due = pass.served.flatMap((served) => {
       const plan = newestOf(served, this.#sizes);
-      const waited = plan?.isShort ? (this.#waited.get(served.index) ?? 0) + 1 : 0;
+      const waited = plan && this.#isShort(served, plan) ? (this.#waited.get(served.index) ?? 0) + 1 : 0;
       this.#waited.set(served.index, waited);
-      return plan === null || waited < WAITED_UPDATES ? [] : { served, cost: waited * (plan.to - plan.from) };
+      return plan === null || waited < this.#patienceOf(served) * WAITED_UPDATES
+        ? []
+        : { served, cost: waited * (plan.to - plan.from) };
     });
     for (const { served } of due.sort((a, b) => b.cost - a.cost).slice(0, SHORT_BLOCKS_MAX)) {
       this.#waited.delete(served.index);
@@ -149,7 +157,7 @@ export class Indexer {
     let hasWritten = false;
     for (const served of pass.served) {
       const plan = newestOf(served, this.#sizes);
-      if (plan?.isShort === false && (await this.#write(pass, served, plan))) hasWritten = true;
+      if (plan && !this.#isShort(served, plan) && (await this.#write(pass, served, plan))) hasWritten = true;
     }
     return hasWritten;
   }
@@ -165,27 +173,12 @@ export class Indexer {
     return newest !== undefined;
   }
 
-  async #writeFetched(pass: Pass): Promise<boolean> {
-    for (const served of pass.served) {
-      // It is put back only after a success, so a bucket that is away is not asked again before the next search.
-      const span = pass.failed.has(served.partition) ? null : served.index.fetched.take();
-      if (span === null) continue;
-      if (await this.#write(pass, served, fetchedOf(served, span)))
-        served.index.fetched.add(span.from, span.to);
-      return true;
-    }
-    return false;
-  }
-
   async #write(pass: Pass, served: IndexedPartition, plan: Plan | null): Promise<boolean> {
     if (plan === null || pass.failed.has(served.partition)) return false;
     const beforeBytes = served.index.sizeBytes;
     try {
-      const { writer, known } = await inTurns(begun(plan, this.#sizes));
-      await addBatches(served, plan.to, writer, known);
-      const { head, bytes } = await inTurns(writer.finish(known));
+      const { head, bytes } = await buildBlock(served.partition, served.reader, plan, this.#sizes);
       served.index.add(head, bytes);
-      if (head.isFinal) await inTurns(served.index.shareWords(this.#sizes.sharedBlocks));
     } catch (error) {
       noteFailure(pass, served.partition, error);
       return false;
@@ -193,82 +186,4 @@ export class Indexer {
     this.#makeRoom(pass, served.index.sizeBytes - beforeBytes);
     return true;
   }
-}
-
-/** A writer with the blocks that the plan joins. If one is damaged, or they have too many columns, it begins with their records instead. */
-function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: BlockStats }> {
-  const from = plan.joined[0]?.from ?? plan.from;
-  const writer = new BlockWriter(from, sizes, plan.to);
-  const known = {
-    to: from,
-    firstLogMs: Number.MAX_SAFE_INTEGER,
-    lastLogMs: 0,
-    storedBytes: 0,
-    batchBytesMax: 0,
-    isFinal: Number(plan.isFinal),
-  };
-  for (const block of plan.joined) {
-    if (!(yield* takesIn(writer, block))) return yield* begun({ ...plan, from, joined: [] }, sizes);
-    extend(known, block);
-  }
-  return { writer, known };
-}
-
-function* takesIn(writer: BlockWriter, head: Block): Steps<boolean> {
-  using block = new OpenBlock(head);
-  try {
-    return yield* writer.addBlock(block);
-  } catch (error) {
-    if (error instanceof DamagedBlock) return false;
-    throw error;
-  }
-}
-
-function extend(known: BlockStats, next: Omit<BlockStats, 'isFinal'>): void {
-  known.to = next.to;
-  known.firstLogMs = Math.min(known.firstLogMs, next.firstLogMs);
-  known.lastLogMs = next.lastLogMs;
-  known.storedBytes += next.storedBytes;
-  known.batchBytesMax = Math.max(known.batchBytesMax, next.batchBytesMax);
-}
-
-/** Adds the records from `known.to` up to `end`, or until the block is full. */
-async function addBatches(
-  { partition, reader }: IndexedPartition,
-  end: number,
-  writer: BlockWriter,
-  known: BlockStats,
-): Promise<void> {
-  while (known.to < end) {
-    const read = await reader.read(known.to, READ_BYTES);
-    using _ = { [Symbol.dispose]: () => release(read) };
-    for (const { header, bytes } of batchesOf(read)) {
-      using records = await Records.of(bytes, header, readingOf(partition.reading));
-      const batchEnd = Math.min(end, header.baseOffset + header.lastOffsetDelta + 1);
-      const to = await addRecords(records, known.to, batchEnd, writer);
-      const offsets = Math.max(0, to - Math.max(known.to, header.baseOffset));
-      if (to > known.to)
-        extend(known, {
-          to,
-          firstLogMs: records.logMsFrom(known.to),
-          lastLogMs: records.logMsFrom(to - 1),
-          storedBytes: (bytes.length * offsets) / (header.lastOffsetDelta + 1),
-          batchBytesMax: bytes.length,
-        });
-      if (to < batchEnd || to === end) return;
-    }
-  }
-}
-
-/** Between two looks at the clock. */
-const RECORDS_IN_A_ROW = 16;
-
-/** Adds the records in [from, to). Returns the offset of the first one that does not fit, or else `to`. */
-async function addRecords(records: Records, from: number, to: number, writer: BlockWriter): Promise<number> {
-  for (let place = records.placeOf(from), end = records.placeOf(to); place < end; place += 1) {
-    if (!writer.hasRoomFor(records.offsetAt(place))) return records.offsetAt(place);
-    writer.add(records, place);
-    if (place % RECORDS_IN_A_ROW === 0 && loopShare.spent()) await loopShare.turn();
-  }
-  return to;
 }

@@ -30,7 +30,7 @@ const BACKLOG_ROWS_MAX = 16 * ROWS_MAX;
 const ESTIMATED_FILL = 0.97;
 const HOUR_MS = 3_600_000;
 
-/** Records below it are indexed only if a search has fetched them. */
+/** Records below it are left to archiver.ts. */
 const lowOf = ({ partition, index }: Indexed): number =>
   Math.max(partition.first, partition.localFirst, index.floor);
 
@@ -49,7 +49,7 @@ const capacityOf = ({ from, to, fill }: Block): number => (to - from) / fill;
 function runBefore(indexed: Indexed, offset: number): Block[] {
   const run: Block[] = [];
   for (let fill = 0; ; ) {
-    const block = indexed.index.blockAt((run[0]?.from ?? offset) - 1);
+    const block = indexed.index.list.at((run[0]?.from ?? offset) - 1);
     fill += block?.fill ?? 0;
     if (block === null || block.isFinal || block.from < lowOf(indexed) || fill > 1) return run;
     run.unshift(block);
@@ -65,18 +65,24 @@ function isWorthJoining(run: readonly Block[], newRows: number, { tailBytes }: S
   );
 }
 
-/** For the records after the last block. With `isShort`, they may wait for more. */
-export function newestOf(indexed: Indexed, sizes: Sizes): (Plan & { readonly isShort: boolean }) | null {
+/** For the records after the last block. `sizeBytes` estimates them; it is infinite if they should not wait for more. */
+export function newestOf(indexed: Indexed, sizes: Sizes): (Plan & { readonly sizeBytes: number }) | null {
   const last = indexed.index.blocks.at(-1);
   const from = Math.max(lowOf(indexed), last?.to ?? 0);
   const to = indexed.partition.commit;
   if (from >= to) return null;
   if (last === undefined || to - from > BACKLOG_ROWS_MAX)
-    return { from: Math.max(from, to - sizes.firstRows), to, joined: [], isFinal: false, isShort: false };
+    return {
+      from: Math.max(from, to - sizes.firstRows),
+      to,
+      joined: [],
+      isFinal: false,
+      sizeBytes: Infinity,
+    };
   const joined = runBefore(indexed, from);
   while (joined.length > 0 && !isWorthJoining(joined, to - from, sizes)) joined.shift();
-  const isShort = (to - from) * last.plainBytes < sizes.tailBytes * last.records;
-  return { from, to, joined, isFinal: false, isShort };
+  const sizeBytes = ((to - from) * last.plainBytes) / last.records || Infinity;
+  return { from, to, joined, isFinal: false, sizeBytes };
 }
 
 /** For the end of the newest gap, which is at the log time `logMs`. */
@@ -86,7 +92,7 @@ export function olderOf(indexed: Indexed): (Plan & { readonly logMs: number }) |
   const above = blocks.findLast(({ from }, at) => from > Math.max(low, blocks[at - 1]?.to ?? 0));
   if (above === undefined) return null;
   const { from: to, firstLogMs: logMs } = above;
-  const start = Math.max(low, indexed.index.gapAt(to - 1).from);
+  const start = Math.max(low, indexed.index.list.gapAt(to - 1).from);
   // A full block of a quiet partition reaches back for days, and would delay the last hour of the others.
   const growth = Math.max(GROWTH, HOUR_MS / Math.max(1, above.lastLogMs - logMs));
   const rows = Math.min(capacityOf(above), growth * (above.to - to));
@@ -94,12 +100,4 @@ export function olderOf(indexed: Indexed): (Plan & { readonly logMs: number }) |
   const isAll = to - start <= rows || to <= indexed.partition.gapsBelow;
   const from = isAll ? start : to - Math.ceil(ESTIMATED_FILL * rows);
   return { from, to, joined: runBefore(indexed, from), isFinal: true, logMs };
-}
-
-/** For the first gap in offsets that a search has fetched from a bucket. */
-export function fetchedOf({ partition, index }: Indexed, span: Span): Plan | null {
-  let from = Math.max(span.from, partition.first, index.floor);
-  for (const block of index.blocks) if (block.from <= from) from = Math.max(from, block.to);
-  const to = Math.min(index.gapAt(from).to, span.to, partition.commit);
-  return from < to ? { from, to, joined: [], isFinal: true } : null;
 }

@@ -9,8 +9,8 @@ import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell, BucketOf } from '../summaries/tally.ts';
-import { memberOf } from './json-columns.ts';
 import type { LabelFields } from './labels.ts';
+import { memberOf } from './parser-columns.ts';
 import { any } from './terms.ts';
 
 /** A summary is taken whole, so its streams times the labels must be few enough for the memory. */
@@ -69,7 +69,7 @@ export class BlockCounter {
     const selection = new Selection(block, mask);
     const columns = this.#labels.map(({ fields, member }) => [
       ...fields.map((field) => selection.field(field)),
-      ...(member === undefined ? [] : [selection.known(memberOf(block, member, selection.rows))]),
+      ...(member === undefined ? [] : [selection.known(memberOf(block, ...member, selection.rows))]),
     ]);
     const keys = keysOf(selection.mask, columns.flat());
     selection.count(keys, (place) => seriesOf(this.#valuesAt(columns, place)), this.#bucketOf, sizes);

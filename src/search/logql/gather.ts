@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { copyOf } from '../aggregate/aggregator.ts';
 import type { OpenBlock } from '../blocks/block.ts';
-import type { Grouping, Labels } from '../protocol/logql.ts';
+import type { Grouping, Labels, Unit } from '../protocol/logql.ts';
 import type { Period } from '../protocol/types.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell } from '../summaries/tally.ts';
@@ -11,6 +11,7 @@ import type { LabelFields } from './labels.ts';
 import type { Plan } from './plan.ts';
 import { type Row, sorted } from './row.ts';
 import { type Collector, labelBytesOf, refuseToShrink, type Scans } from './scans.ts';
+import { quantityIn } from './units.ts';
 
 /** The rows of one series in one bucket. It has only what is measured. */
 export interface Cell {
@@ -36,6 +37,8 @@ export interface Gathering {
   readonly kept: Grouping | null;
   /** The same labels by name, if fields give them. */
   readonly indexed: readonly (readonly [string, LabelFields | null])[] | null;
+  /** The same for the label of `unwrap`. */
+  readonly unwrapped?: { readonly fields: LabelFields | null; readonly unit: Unit } | undefined;
   /** The size of the line, the unwrapped value, or that and how often each value occurs. */
   readonly measure: 'bytes' | 'value' | 'values' | null;
 }
@@ -86,9 +89,13 @@ class Series implements Collector {
     this.#plan = plan;
     this.#gathering = gathering;
     this.#from = from;
-    const { indexed, measure, bucketOf } = gathering;
-    const labels = indexed?.flatMap(([, fields]) => fields ?? []) ?? [];
-    const isCounted = labels.length === indexed?.length && (measure === null || measure === 'bytes');
+    const { indexed, unwrapped, measure, bucketOf } = gathering;
+    // The unwrapped value counts as one more label, the last.
+    const labels = [
+      ...(indexed?.map(([, fields]) => fields) ?? [null]),
+      ...(unwrapped ? [unwrapped.fields] : []),
+    ];
+    const isCounted = labels.every((fields) => fields !== null);
     this.#counter = isCounted ? new BlockCounter(labels, bucketOf, measure === 'bytes') : null;
     this.to = to;
   }
@@ -152,44 +159,43 @@ class Series implements Collector {
     const labels = labelsOf(row);
     const series = labels && this.#seriesOf(labels);
     if (series === null) return true;
-    const cell = this.#cellOf(series, bucketOf(entry.timeMs));
-    cell.count += 1;
-    if (measure === 'bytes') cell.sum = (cell.sum ?? 0) + Buffer.byteLength(row.line);
-    if (measure === null || measure === 'bytes') return true;
-    const [{ value }, keepsValues] = [row, measure === 'values'];
-    if (cell.count === 1) this.#grow(series, BYTES.measures + (keepsValues ? BYTES.values : 0));
-    cell.sum = (cell.sum ?? 0) + value;
-    cell.min = least(cell.min ?? value, value);
-    cell.max = greatest(cell.max ?? value, value);
-    if (!keepsValues) return true;
-    cell.values ??= new Map();
-    if (!cell.values.has(value)) this.#grow(series, BYTES.value);
-    cell.values.set(value, (cell.values.get(value) ?? 0) + 1);
+    const bytes = measure === 'bytes' ? Buffer.byteLength(row.line) : 0;
+    this.#add(series, bucketOf(entry.timeMs), 1, bytes, row.value);
     return true;
   };
+
+  /** Adds `count` rows, which have `bytes` together and each this unwrapped value. */
+  #add(series: Sized, bucket: number, count: number, bytes: number, value: number): void {
+    const { measure } = this.#gathering;
+    const cell = this.#cellOf(series, bucket);
+    cell.count += count;
+    if (measure === 'bytes') cell.sum = (cell.sum ?? 0) + bytes;
+    if (measure === null || measure === 'bytes') return;
+    const keepsValues = measure === 'values';
+    if (cell.count === count) this.#grow(series, BYTES.measures + (keepsValues ? BYTES.values : 0));
+    cell.sum = (cell.sum ?? 0) + count * value;
+    cell.min = least(cell.min ?? value, value);
+    cell.max = greatest(cell.max ?? value, value);
+    if (!keepsValues) return;
+    cell.values ??= new Map();
+    if (!cell.values.has(value)) this.#grow(series, BYTES.value);
+    cell.values.set(value, (cell.values.get(value) ?? 0) + count);
+  }
 
   readonly #adderOf = (values: readonly string[]): AddCell => {
     const key = values.length === 1 ? (values[0] as string) : JSON.stringify(values);
     const known = this.#adders.get(key);
     if (known !== undefined) return known;
-    const names = this.#gathering.indexed ?? [];
-    const add = this.#adderTo(
-      this.#seriesOf(sorted(names.map(([name], at) => [name, values[at] as string]))),
-    );
+    const { indexed, unwrapped, bucketOf } = this.#gathering;
+    const series = this.#seriesOf(sorted(indexed?.map(([name], at) => [name, values[at] as string]) ?? []));
+    const value = (unwrapped && quantityIn(values.at(-1) as string, unwrapped.unit)) ?? 0;
+    const add: AddCell = (timeMs, count, bytes) => {
+      if (series !== null) this.#add(series, bucketOf(timeMs), count, bytes, value);
+    };
     this.#addersBytes += BYTES.cell + 2 * key.length;
     if (this.#addersBytes < ADDERS_BYTES_MAX) this.#adders.set(copyOf(key), add);
     return add;
   };
-
-  #adderTo(series: Sized | null): AddCell {
-    const { bucketOf, measure } = this.#gathering;
-    return (timeMs, count, bytes) => {
-      if (series === null) return;
-      const cell = this.#cellOf(series, bucketOf(timeMs));
-      cell.count += count;
-      if (measure === 'bytes') cell.sum = (cell.sum ?? 0) + bytes;
-    };
-  }
 
   takeStreams(summary: Summary, mask: Uint8Array, period: Period): boolean {
     return this.#counter?.takeStreams(summary, mask, period, this.#adderOf) ?? false;

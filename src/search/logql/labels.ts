@@ -17,8 +17,8 @@ export const [SERVICE, LEVEL, ERROR, ERROR_DETAILS] = [
 /** The value of a label is that of the first of these fields that is not empty. */
 export interface LabelFields {
   readonly fields: readonly string[];
-  /** After the fields, the label of this name from `| json`. */
-  readonly member?: string;
+  /** After the fields, the label of this name from a parser. */
+  readonly member?: readonly [parser: 'json' | 'logfmt', name: string];
   readonly fallback: string;
   /** Matches the records for which that may be untrue. Only their rows tell. */
   readonly exception?: Syntax;

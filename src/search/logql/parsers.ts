@@ -111,7 +111,7 @@ export function jsonParser(picks: Picks, required: readonly string[] | null): Pa
       picks.length > 0
         ? pickJson(row, line, picks)
         : visitJsonLabels(line, (name, value) => row.extract(name, value));
-    if (!isJson && !required?.every((name) => row.labels.get(name)?.origin === 'parsed'))
+    if (!isJson && !required?.every((name) => row.label(name)?.origin === 'parsed'))
       row.fail(JSON_ERROR, 'the line is not a JSON object');
   };
 }

@@ -5,14 +5,15 @@ import { has } from '../blocks/vectors.ts';
 import type { Entry } from '../fields/entry.ts';
 import { labelField } from '../fields/source.ts';
 import { timeOf } from '../fields/times.ts';
-import { both, NO, spread, UNSURE } from '../filter/match-mask.ts';
+import { idFilterOf } from '../filter/filter-id.ts';
+import { both, joined, NO, spread, UNSURE } from '../filter/match-mask.ts';
 import { compileAll, type Query } from '../filter/query.ts';
 import type { LabelFilter, LogQuery, Matcher, Stage, Unit } from '../protocol/logql.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
-import type { WalkQuery } from '../scan/walk.ts';
-import { jsonFilterOf } from './json-columns.ts';
+import type { WalkQuery } from '../scan/block-plan.ts';
 import { fieldsOfLabel, isRecognized, type LabelFields, LEVEL, mayGive, streamFieldsOf } from './labels.ts';
 import { LineFilters, type LineStage, lineTerm } from './line-filters.ts';
+import { type Parsed, parserFilterOf } from './parser-columns.ts';
 import { Row } from './row.ts';
 import { COMPARISONS, Compiler, isAboutErrors, literalsOf, mayFail, type Step } from './stages.ts';
 import {
@@ -32,8 +33,8 @@ import { quantityIn } from './units.ts';
 
 export interface Plan {
   readonly query: WalkQuery;
-  /** Rows may have labels from `| json`. */
-  readonly parsesJson: boolean;
+  /** Rows that the index accepts may have labels from this parser. */
+  readonly parser: Parsed | undefined;
   /** For an entry that matches. */
   rowOf(entry: Entry): Row;
 }
@@ -176,14 +177,14 @@ function settledOf(
   like: Syntax,
 ): Partial<WalkQuery> | null {
   const others = stages.filter(({ kind }) => kind !== 'line');
-  const filterJson = jsonFilterOf(others);
-  if (others.length > 0 && filterJson === null) return null;
+  const filterParsed = parserFilterOf(others);
+  if (others.length > 0 && filterParsed === null) return null;
   const lines = new LineFilters(stages.filter((stage): stage is LineStage => stage.kind === 'line'));
   const [selector, hints] = [compileAll(all(terms), ''), compileAll(like, '')];
   const filterOthers: Query['filterBlock'] = (filter) => {
     const selected = selector.filterBlock(filter);
-    if (selected === NO || filterJson === null) return selected;
-    const mask = spread(both(selected, filterJson(filter)), filter.block.head.rows);
+    if (selected === NO || filterParsed === null) return selected;
+    const mask = spread(both(selected, filterParsed(filter)), filter.block.head.rows);
     if (!has(mask, UNSURE)) return mask;
     // The table of words knows where a masked value, such as an id, can be.
     const possible = spread(hints.filterBlock(filter), mask.length);
@@ -199,6 +200,15 @@ function settledOf(
       lines: { filterOthers, verdictAt: (records, place) => lines.verdictAt(records, place) },
     }),
   };
+}
+
+/** An id rules out most blocks before any column is read. */
+function narrowedByIds(query: WalkQuery, text: string): WalkQuery {
+  const filterId = idFilterOf(text);
+  if (filterId === null) return query;
+  const filterBlock: Query['filterBlock'] = (filter) =>
+    joined(true, [() => filterId(filter.block), () => query.filterBlock(filter)], (next) => next());
+  return { ...query, filterBlock };
 }
 
 interface Options {
@@ -218,6 +228,8 @@ export function planOf(
   const steps = first === null ? [] : [first];
   const labelHints: Syntax[] = [];
   const lineHints: Syntax[] = [];
+  /** Each matching line has them. */
+  const texts: string[] = [];
   const run: Stage[] = [];
   let change: Change = CHANGES.none;
   for (const stage of stages) {
@@ -229,8 +241,10 @@ export function planOf(
     run.push(stage);
     steps.push(compiler.stage(stage));
     if (stage.kind === 'filter') labelHints.push(filterTerm(stage.filter, change, compiler));
-    if (stage.kind === 'line' && !stage.isNegated && change < CHANGES.rewritten)
+    if (stage.kind === 'line' && !stage.isNegated && change < CHANGES.rewritten) {
       lineHints.push(lineTerm(stage));
+      if (stage.syntax === 'text' && stage.texts.length === 1) texts.push(...stage.texts);
+    }
     change = Math.max(change, changeBy(stage)) as Change;
   }
   let last: Row | null = null;
@@ -253,8 +267,8 @@ export function planOf(
     query = queryWith(EVERYTHING);
   }
   return {
-    query,
-    parsesJson: run.some(({ kind }) => kind === 'json'),
+    query: texts.reduce(narrowedByIds, query),
+    parser: run.map(({ kind }) => kind).find((kind) => kind === 'json' || kind === 'logfmt'),
     rowOf(entry) {
       if (last?.entry !== entry) matches(entry);
       return last as Row;

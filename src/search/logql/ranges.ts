@@ -142,7 +142,8 @@ export async function* rangeSeries(
 ): Sliced<void> {
   const { name, log } = query;
   const windows = new Windows(query, steps);
-  const unwrapped = log.stages.find((stage) => stage.kind === 'unwrap')?.name;
+  const unwrap = log.stages.find((stage) => stage.kind === 'unwrap');
+  const unwrapped = unwrap?.name;
   const [isAbsence, isOfBytes] = [name === 'absent_over_time', name.startsWith('bytes')];
   const merged = outer?.merges ? outer.grouping : null;
   const grouping = isAbsence ? { isWithout: false, names: [] } : (query.grouping ?? merged);
@@ -152,7 +153,9 @@ export async function* rangeSeries(
   const plan = planOf({ ...log, stages }, { required });
   const fieldsOf = (label: string): LabelFields | null => {
     const own = fieldsOfLabel(label);
-    return own !== null && plan.parsesJson && !isRecognized(label) ? { ...own, member: label } : own;
+    return own !== null && plan.parser && !isRecognized(label)
+      ? { ...own, member: [plan.parser, label] }
+      : own;
   };
   const gathering: Gathering = {
     period: windows.period,
@@ -166,6 +169,7 @@ export async function* rangeSeries(
     },
     kept: outer === null || outer.merges ? null : outer.grouping,
     indexed: by?.map((label) => [label, fieldsOf(label)]) ?? null,
+    unwrapped: unwrap && { fields: fieldsOf(unwrap.name), unit: unwrap.unit },
     measure: isOfBytes ? 'bytes' : name === 'quantile_over_time' ? 'values' : unwrapped ? 'value' : null,
   };
   let present: Series | undefined;

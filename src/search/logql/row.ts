@@ -2,8 +2,11 @@
 // the same in terms of fields.
 import { labelNameOf } from '../../contract/loki.ts';
 import type { Entry } from '../fields/entry.ts';
+import type { Fields } from '../fields/json.ts';
 import { isPushedName, PUSHED_METADATA } from '../fields/labels.ts';
+import { LazyEntry } from '../fields/lazy-entry.ts';
 import { nanosInMs } from '../fields/nanos.ts';
+import type { Origin as LineOrigin } from '../fields/origin.ts';
 import { streamLabelsOf } from '../fields/source.ts';
 import type { Labels } from '../protocol/logql.ts';
 import {
@@ -24,7 +27,54 @@ export type LabelMap = Map<string, { readonly value: string; readonly origin: Or
 export const sorted = (labels: Iterable<Labels[number]>): Labels =>
   [...labels].filter(([, value]) => value !== '').sort(([one], [other]) => (one < other ? -1 : 1));
 
-/** The labels are made on first use, since many queries need none or only those of the stream. */
+type Label = NonNullable<ReturnType<LabelMap['get']>>;
+
+/** Adds a label without replacing one: where another origin has the name, it gets a suffix. */
+function addTo(
+  labels: LabelMap,
+  name: string,
+  label: Label,
+  known: (name: string) => Label | undefined,
+): void {
+  const origin = known(name)?.origin;
+  if (origin === undefined) labels.set(name, label);
+  else if (origin !== label.origin && known(`${name}_extracted`)?.origin !== label.origin)
+    labels.set(`${name}_extracted`, label);
+}
+
+/** The labels of the stream and the structured metadata. The first `wrapped` fields are those of OTLP's wrapping. */
+function givenLabelsOf({ names, values, source }: Fields & Pick<Entry, 'source'>, wrapped: number): LabelMap {
+  const labels: LabelMap = new Map();
+  const stream = streamLabelsOf({ source });
+  for (const [name, value] of stream) labels.set(name, { value, origin: 'stream' });
+  const add = (name: string, value = ''): void => {
+    if (value !== '' && !isRecognized(name))
+      addTo(labels, name, { value, origin: 'structuredMetadata' }, (one) => labels.get(one));
+  };
+  for (const [at, field] of names.entries())
+    if (field.startsWith(PUSHED_METADATA)) add(labelNameOf(field.slice(PUSHED_METADATA.length)), values[at]);
+  // A record's attributes are stored before those of its resource, and so win over them.
+  for (const [at, field] of names.slice(0, wrapped).entries()) {
+    const name = otlpLabelOf(field);
+    if (name !== undefined && !(stream.has(name) && field.startsWith('resource.'))) add(name, values[at]);
+  }
+  return labels;
+}
+
+const ofOrigins = new WeakMap<LineOrigin, ReadonlyMap<string, Label>>();
+
+/** The lines of one origin share their labels, which take longer to make than a line takes to parse. */
+function sharedLabelsOf(entry: Entry): ReadonlyMap<string, Label> {
+  // A field of the line may pass for pushed metadata.
+  if (!(entry instanceof LazyEntry) || entry.line.includes('loki'))
+    return givenLabelsOf(entry, entry.wrapping === 'otlp' ? entry.lineFrom : 0);
+  const { origin } = entry;
+  const labels = ofOrigins.get(origin) ?? givenLabelsOf(origin, origin.names.length);
+  ofOrigins.set(origin, labels);
+  return labels;
+}
+
+/** Many queries need no label, or only a few. So all are put into one map only when `labels` is read. */
 export class Row {
   readonly entry: Entry;
   /** What `unwrap` has read. */
@@ -32,7 +82,10 @@ export class Row {
   /** The work that is left for templates. */
   meter: Meter | undefined;
   line: string;
+  #given: ReadonlyMap<string, Label> | undefined;
+  /** Those that stages have added, or all once `#hasAll`. */
   #labels: LabelMap | undefined;
+  #hasAll = false;
 
   constructor(entry: Entry) {
     this.entry = entry;
@@ -51,21 +104,30 @@ export class Row {
   }
 
   get labels(): LabelMap {
-    this.#labels ??= this.#ownLabels();
-    return this.#labels;
+    if (!this.#hasAll) {
+      const recognized = [SERVICE, LEVEL].map((name) => [name, this.#own(name) as Label] as const);
+      this.#given ??= sharedLabelsOf(this.entry);
+      this.#labels = new Map([...recognized, ...this.#given, ...(this.#labels ?? [])]);
+      this.#hasAll = true;
+    }
+    return this.#labels as LabelMap;
   }
+
+  #own(name: string): Label | undefined {
+    if (name === SERVICE)
+      return { value: this.entry.service ?? streamFieldsOf(SERVICE).fallback, origin: 'stream' };
+    if (name === LEVEL) return { value: detectedLevelOf(this.entry), origin: 'structuredMetadata' };
+    this.#given ??= sharedLabelsOf(this.entry);
+    return this.#given.get(name);
+  }
+
+  readonly label = (name: string): Label | undefined =>
+    this.#labels?.get(name) ?? (this.#hasAll ? undefined : this.#own(name));
 
   /** Empty if it is absent. */
   get(name: string): string {
-    const known = this.#labels === undefined ? this.#early(name) : undefined;
-    return known ?? this.labels.get(name)?.value ?? '';
-  }
-
-  /** The labels that are known without making all of them. */
-  #early(name: string): string | undefined {
-    if (name === SERVICE) return this.entry.service ?? streamFieldsOf(SERVICE).fallback;
-    if (name === LEVEL) return detectedLevelOf(this.entry);
-    return streamLabelsOf(this.entry).get(name) ?? (name === ERROR ? '' : undefined);
+    if (this.#labels !== undefined) return this.label(name)?.value ?? '';
+    return streamLabelsOf(this.entry).get(name) ?? (name === ERROR ? '' : (this.#own(name)?.value ?? ''));
   }
 
   get allLabels(): Labels {
@@ -73,42 +135,17 @@ export class Row {
   }
 
   /** Adds what a parser has found. It replaces no label. */
-  extract(name: string, value: string, origin: Origin = 'parsed'): void {
-    const known = this.labels.get(name);
-    if (known === undefined) this.labels.set(name, { value, origin });
-    else if (known.origin !== origin && this.labels.get(`${name}_extracted`)?.origin !== origin)
-      this.labels.set(`${name}_extracted`, { value, origin });
+  extract(name: string, value: string): void {
+    this.#labels ??= new Map();
+    addTo(this.#labels, name, { value, origin: 'parsed' }, this.label);
   }
 
   /** The line goes on, with the first error as a label. */
   fail(error: string, details: string): void {
     if (this.get(ERROR) !== '') return;
-    this.labels.set(ERROR, { value: error, origin: 'parsed' });
-    this.labels.set(ERROR_DETAILS, { value: details, origin: 'parsed' });
-  }
-
-  #ownLabels(): LabelMap {
-    const { entry } = this;
-    const labels: LabelMap = new Map();
-    this.#labels = labels;
-    const stream = streamLabelsOf(entry);
-    labels.set(SERVICE, { value: this.#early(SERVICE) as string, origin: 'stream' });
-    labels.set(LEVEL, { value: detectedLevelOf(entry), origin: 'structuredMetadata' });
-    for (const [name, value] of stream) labels.set(name, { value, origin: 'stream' });
-    const add = (name: string, value = ''): void => {
-      if (value !== '' && !isRecognized(name)) this.extract(name, value, 'structuredMetadata');
-    };
-    for (const [at, field] of entry.names.entries())
-      if (field.startsWith(PUSHED_METADATA))
-        add(labelNameOf(field.slice(PUSHED_METADATA.length)), entry.values[at]);
-    // A record's attributes are stored before those of its resource, and so win over them.
-    for (let at = 0; entry.wrapping === 'otlp' && at < entry.lineFrom; at += 1) {
-      const field = entry.names[at] as string;
-      const name = otlpLabelOf(field);
-      if (name !== undefined && !(stream.has(name) && field.startsWith('resource.')))
-        add(name, entry.values[at]);
-    }
-    return labels;
+    this.#labels ??= new Map();
+    this.#labels.set(ERROR, { value: error, origin: 'parsed' });
+    this.#labels.set(ERROR_DETAILS, { value: details, origin: 'parsed' });
   }
 }
 

@@ -28,7 +28,7 @@ export interface PartitionState {
   readonly topicId: string;
   readonly index: number;
   readonly first: number;
-  /** Records below it are in a bucket. They keep their index, and get one if a search has had to read them. */
+  /** Records below it are in a bucket, and so is their index. */
   readonly localFirst: number;
   readonly commit: number;
   /** Below it, records may be gone since they were indexed. */
@@ -200,7 +200,23 @@ export interface Collector {
   aggregation?(): Aggregation;
 }
 
+/** The log's folder in its bucket, and the log time of its last backup. Only one logger at a time is the writer. */
+export interface ArchivePlace {
+  readonly folder: string;
+  readonly untilMs: number;
+  readonly isWriter: boolean;
+}
+
+/** The objects of the index in the bucket: see bucket/index-objects.ts. All reject with bucket-unavailable. */
+export interface ArchiveCalls {
+  listArchive(): Promise<{ folder: string; untilMs: number; keys: string[]; isComplete: boolean }[]>;
+  readArchive(folder: string, key: string, at: number, size: number): Promise<Uint8Array | null>;
+  writeArchive(folder: string, key: string, bytes: Uint8Array | null): Promise<void>;
+}
+
 export interface IndexUpdate {
+  /** Undefined while the log has no backup. */
+  readonly archive?: ArchivePlace | undefined;
   /** All that exist. The indexes of others are deleted. */
   readonly partitions: readonly PartitionState[];
   /** Set if `partitions` and `wanted` have only those with new records. The others stay as they were. */
@@ -209,6 +225,8 @@ export interface IndexUpdate {
   readonly wanted: readonly string[];
   /** The log refuses records when less of the volume is free. */
   readonly reservedBytes?: number | undefined;
+  /** The id of the last erasure that `partitions` reflect. */
+  readonly erasure?: number | undefined;
 }
 
 export interface IndexState {

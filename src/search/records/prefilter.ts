@@ -28,8 +28,7 @@ const implies = (one: Prefilter, other: Prefilter): boolean =>
   isNeedle(one) &&
   isNeedle(other) &&
   one.text.length > other.text.length &&
-  one.text.endsWith(other.text) &&
-  (one.endsWord || !other.endsWord);
+  (other.endsWord ? one.endsWord && one.text.endsWith(other.text) : one.text.includes(other.text));
 
 export function anyOf(prefilters: readonly Prefilter[]): Prefilter {
   if (prefilters.includes(true)) return true;

@@ -6,10 +6,10 @@ import { type LineLabels, labelBytesOf, OWN } from '../../batch/lines.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import { free } from '../../lib/buffers.ts';
 import type { Entry } from '../fields/entry.ts';
+import { LazyEntry } from '../fields/lazy-entry.ts';
 import { jsonFormOf, type Origin, originOf, timeTextOf } from '../fields/origin.ts';
-import { compactEntryOf, entryOf, skimmedEntryOf } from '../fields/parse.ts';
+import { compactEntryOf, entryOf } from '../fields/parse.ts';
 import type { Reading } from '../fields/reading.ts';
-import type { Skimmed } from '../fields/skim.ts';
 import { AHEAD_MS_MAX } from '../protocol/types.ts';
 import { ColumnTable } from './column-table.ts';
 import { patternOf, SEARCHED_BYTES_MAX } from './page.ts';
@@ -146,26 +146,31 @@ export class Records implements Disposable {
     return this.pageAt(place)[this.valueTo(place) - 1] !== LINE_FEED && !this.contains(place, COLOUR);
   }
 
-  #searchedTo(place: number, from: number): number {
-    return Math.min(this.valueTo(place), from + SEARCHED_BYTES_MAX);
-  }
-
   #textAt(place: number): string {
     const from = this.valueFrom(place);
-    return this.pageAt(place).toString('utf8', from, this.#searchedTo(place, from));
+    return this.pageAt(place).toString(
+      'utf8',
+      from,
+      Math.min(this.valueTo(place), from + SEARCHED_BYTES_MAX),
+    );
   }
 
-  /** With `skimmed`, the entry is good for the index only: see `skimmedEntryOf`. */
-  entryAt(place: number, skimmed?: Skimmed): Entry {
+  entryAt(place: number): Entry {
     const labels = this.#table.labelsAt(place);
-    const entry = labels === null ? this.#recordEntryAt(place, skimmed) : this.#compactEntryAt(place, labels);
+    const entry =
+      labels === null
+        ? entryOf(this.#textAt(place), this.recordMsAt(place), this.#reading, this.#table.headersAt(place))
+        : this.#compactEntryAt(place, labels);
     if (!this.#isPlausible(place, entry.timeMs)) entry.timeMs = this.recordMsAt(place);
-    if (labels !== null && skimmed !== undefined) {
-      skimmed.count = 0;
-      skimmed.shipped = null;
-      skimmed.lineBytes = Buffer.byteLength(entry.line);
-    }
     return entry;
+  }
+
+  /** The same as `entryAt`. A usual line of a pod is parsed only when a field, its level or its message is read. */
+  lazyEntryAt(place: number): Entry {
+    const origin = this.isLineAt(place) ? this.originAt(place) : null;
+    const timeMs = origin === null ? 0 : this.#table.timeMsAt(place);
+    if (origin === null || !this.#isPlausible(place, timeMs)) return this.entryAt(place);
+    return LazyEntry.of(this.#textAt(place), origin, timeMs, this.#table.nanosAt(place), this.#reading);
   }
 
   /** For a record with an origin: its entry without the origin's fields and the field `time`. */
@@ -176,22 +181,6 @@ export class Records implements Disposable {
       this.timeMsAt(place),
       null,
       this.#reading,
-    );
-  }
-
-  #recordEntryAt(place: number, skimmed?: Skimmed): Entry {
-    const recordMs = this.recordMsAt(place);
-    const headers = this.#table.headersAt(place);
-    if (skimmed === undefined) return entryOf(this.#textAt(place), recordMs, this.#reading, headers);
-    const from = this.valueFrom(place);
-    return skimmedEntryOf(
-      this.pageAt(place),
-      from,
-      this.#searchedTo(place, from),
-      recordMs,
-      skimmed,
-      this.#reading,
-      headers,
     );
   }
 

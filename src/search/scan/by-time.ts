@@ -16,9 +16,10 @@ import {
   type Slice,
   type SortKey,
 } from '../protocol/types.ts';
+import { isOutside } from './candidates.ts';
 import { CUTOFF_ROWS_MAX, Cutoff } from './cutoff.ts';
 import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
-import { type Sink, Walk, type WalkParts } from './walk.ts';
+import { ARCHIVED_AT_ONCE, type Sink, Walk, type WalkParts } from './walk.ts';
 
 /** The unread offsets [from, to) of a partition: a block of the index, or a gap without index. */
 interface Piece {
@@ -147,32 +148,32 @@ export class TimeSearch implements Collector {
 
   /** The blocks of a partition whose times reach into the window, and the gaps around all its blocks. */
   #piecesOf(parts: WalkParts): Piece[] {
-    const { isBackward, sinceMs, untilMs } = this.#window;
+    const { isBackward, sinceMs } = this.#window;
     const { low, high, latestMs = Number.POSITIVE_INFINITY } = parts.range;
     const pieces: Piece[] = [];
-    let from = low;
-    const addGap = (to: number, lastLogMs: number): void => {
-      const boundMs = isBackward ? Math.min(lastLogMs + AHEAD_MS_MAX, latestMs) : 0;
-      if (from < to && latestMs < sinceMs) this.#note(parts, latestMs);
-      else if (from < to) pieces.push({ kind: 'gap', parts, from, to, boundMs });
-    };
-    for (const block of parts.index.blocks) {
-      if (block.to <= low || block.from >= high) continue;
-      addGap(block.from, block.firstLogMs);
-      from = block.to;
-      this.#note(parts, block.maxMs);
-      if (block.maxMs < sinceMs || block.minMs >= untilMs) continue;
-      const boundMs = isBackward ? block.maxMs : block.minMs;
-      pieces.push({
-        kind: 'block',
-        parts,
-        from: Math.max(block.from, low),
-        to: Math.min(block.to, high),
-        boundMs,
-      });
+    let lastLogMs = parts.range.frontierMs ?? Number.MAX_SAFE_INTEGER;
+    for (const { from, to, block } of parts.index.piecesOf({ from: low, to: high })) {
+      if (block !== null) {
+        lastLogMs = block.firstLogMs;
+        this.#note(parts, block.maxMs);
+        if (!isOutside(block, this.#window))
+          pieces.push({ kind: 'block', parts, from, to, boundMs: isBackward ? block.maxMs : block.minMs });
+      } else if (latestMs < sinceMs) this.#note(parts, latestMs);
+      else
+        pieces.push({
+          kind: 'gap',
+          parts,
+          from,
+          to,
+          boundMs: isBackward ? Math.min(lastLogMs + AHEAD_MS_MAX, latestMs) : 0,
+        });
+      // The archive may have thousands of older blocks.
+      if (block?.key !== undefined && lastLogMs + AHEAD_MS_MAX < sinceMs) {
+        this.#note(parts, lastLogMs + AHEAD_MS_MAX);
+        break;
+      }
     }
-    addGap(high, parts.range.frontierMs ?? Number.MAX_SAFE_INTEGER);
-    return pieces;
+    return pieces.reverse();
   }
 
   #add(piece: Piece): void {
@@ -193,15 +194,12 @@ export class TimeSearch implements Collector {
   }
 
   /** Before a block is read, filters it and the blocks that overlap its matches in time, which may narrow the window. */
-  #filterAhead(cutoff: Cutoff, isOver: () => boolean): void {
+  #filterAhead(isOver: () => boolean): void {
     const next = this.#pieces.findLastIndex(({ kind }) => kind === 'block');
     let reachMs: number | undefined;
     const takeRows = (block: OpenBlock, mask: Uint8Array): void => {
-      const lastMs = cutoff.add(block, mask);
+      const lastMs = this.#count(block, mask);
       reachMs ??= lastMs;
-      if (cutoff.timeMs === null) return;
-      const end: SortKey = [cutoff.timeMs, this.#sign * Number.MAX_SAFE_INTEGER, 0, 0, 0, 0];
-      if (this.#dropped === null || this.#precedes(end, this.#dropped)) this.#dropFrom(end);
     };
     for (let at = next; at >= Math.max(0, next - AHEAD_BLOCKS_MAX); at -= 1) {
       const piece = this.#pieces[at] as Piece;
@@ -209,6 +207,27 @@ export class TimeSearch implements Collector {
       if (piece.kind === 'block' && piece.walk === undefined) this.#walkOf(piece).filter({ takeRows });
       if (reachMs === undefined || isOver()) return;
     }
+  }
+
+  /** If the next block is in the bucket, filters it together with those after it. */
+  async #prepareAhead(): Promise<void> {
+    const isDue = ({ kind, parts, to, walk }: Piece): boolean =>
+      kind === 'block' && walk === undefined && to <= parts.range.partition.localFirst;
+    const next = this.#pieces.slice(-ARCHIVED_AT_ONCE);
+    if (next.length === 0 || !isDue(next.at(-1) as Piece)) return;
+    const sink = { takeRows: (block: OpenBlock, mask: Uint8Array) => void this.#count(block, mask) };
+    const due = next.filter((piece) => isDue(piece) && !this.#isBeyond(piece, this.#dropped?.[0]));
+    await Promise.all(due.reverse().map((piece) => this.#walkOf(piece).prepare(sink)));
+  }
+
+  /** Gives the cutoff the sure matches of a block, which may narrow the window. Returns what `Cutoff.add` does. */
+  #count(block: OpenBlock, mask: Uint8Array): number | undefined {
+    const lastMs = this.#cutoff?.add(block, mask);
+    const timeMs = this.#cutoff?.timeMs ?? null;
+    const end: SortKey = [timeMs ?? 0, this.#sign * Number.MAX_SAFE_INTEGER, 0, 0, 0, 0];
+    if (timeMs !== null && (this.#dropped === null || this.#precedes(end, this.#dropped)))
+      this.#dropFrom(end);
+    return lastMs;
   }
 
   #dropFrom(sortKey: SortKey): void {
@@ -224,7 +243,8 @@ export class TimeSearch implements Collector {
     const isPassOver =
       this.#dropped !== null && (next === undefined || this.#isBeyond(next, this.#dropped[0]));
     if (this.#kept.length === 0 && isPassOver) this.#beginPass();
-    if (this.#cutoff !== null) this.#filterAhead(this.#cutoff, isOver);
+    await this.#prepareAhead();
+    if (this.#cutoff !== null) this.#filterAhead(isOver);
     const piece = this.#pieces.pop();
     if (piece === undefined) return;
     const { kind, parts, from } = piece;

@@ -70,7 +70,9 @@ export function newestCutoffMs(partitions: readonly WalkParts[], needed: number)
   };
   const isOver = allowanceOf(FILTERING_MS);
   const blocks = partitions.flatMap((parts) =>
-    parts.index.blocks.filter((block) => !isOutside(block, parts.request)).map((block) => ({ parts, block })),
+    parts.index.local.blocks
+      .filter((block) => !isOutside(block, parts.request))
+      .map((block) => ({ parts, block })),
   );
   for (const { parts, block } of blocks.sort((one, other) => other.block.maxMs - one.block.maxMs)) {
     if (block.maxMs < (cutoff.timeMs ?? 0) || isOver()) break;

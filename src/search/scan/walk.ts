@@ -1,91 +1,37 @@
-// Goes through the offsets of one partition, forward or backward. In a block it reads only the batches with a record that the index
-// leaves, and elsewhere all. Each record that is read is tested again.
+// Goes through the offsets of one partition, forward or backward. In a block it carries out the plan of block-plan.ts, and elsewhere it
+// reads all records. Each record that is read is tested again.
 
-import { isMerged } from '../../batch/index.ts';
-import { LoggerError } from '../../errors.ts';
-import { queueOf } from '../../lib/queues.ts';
 import { type Block, OpenBlock } from '../blocks/block.ts';
-import type { PartitionIndex } from '../blocks/partition-index.ts';
+import type { SearchedIndex } from '../blocks/searched-index.ts';
 import { DamagedBlock } from '../blocks/sections.ts';
 import type { Span } from '../blocks/spans.ts';
 import { has } from '../blocks/vectors.ts';
 import type { Entry } from '../fields/entry.ts';
-import { readingOf } from '../fields/reading.ts';
-import { both, forRows, NO, spread, UNSURE, YES } from '../filter/match-mask.ts';
-import { allowanceOf, paced } from '../filter/pace.ts';
-import type { Query } from '../filter/query.ts';
-import { AHEAD_MS_MAX, type Period, type Range, type SearchRequest } from '../protocol/types.ts';
-import type { Syntax } from '../query/syntax.ts';
+import { UNSURE, YES } from '../filter/match-mask.ts';
+import { AHEAD_MS_MAX, type Range } from '../protocol/types.ts';
 import type { PartitionReader } from '../records/reader.ts';
-import { Records } from '../records/records.ts';
-import { streamFilterOf } from '../summaries/filter-streams.ts';
-import { Summary } from '../summaries/summary.ts';
-import { Candidates, dropOutside, isOutside, isWithin, placesIn } from './candidates.ts';
-import { endOf, HELD_BYTES_MAX, type Read, readSpan, releaseAll } from './reads.ts';
+import type { Records } from '../records/records.ts';
+import { type BlockPlan, hasNarrowed, type IndexSink, planBlock, type Searched } from './block-plan.ts';
+import { Candidates, isOutside, isWithin } from './candidates.ts';
+import { Scanner, STEP_MS } from './scanner.ts';
 
-export interface Sink {
+export interface Sink extends IndexSink {
   /** Takes a match. Returns false if the step should end after it. */
   take(entry: Entry, records: Records, place: number, range: Range): boolean;
-  /**
-   * Takes those of the rows with YES that it can answer from the columns, and sets their verdicts to NO. The others come to `take`.
-   * If it throws DamagedBlock, it must have taken none.
-   */
-  takeRows?(block: OpenBlock, mask: Uint8Array): void;
-  /** `takeRows` takes most rows, so it pays to test the unsure lines first. */
-  readonly countsRows?: boolean;
-  /** Takes all lines in the period of the streams with YES, or none of them and returns false. No stream is unsure. */
-  takeStreams?(summary: Summary, mask: Uint8Array, period: Period): boolean;
 }
 
-type IndexSink = Omit<Sink, 'take'>;
-
-export interface WalkQuery extends Query {
-  /** For the summaries. */
-  readonly syntax?: Syntax;
-  /** The query's conditions on the text of a line, which cost far less than `matches`. */
-  readonly lines?: {
-    verdictAt(records: Records, place: number): number;
-    /** For all other conditions. */
-    readonly filterOthers: Query['filterBlock'];
-  };
-}
-
-/** The rows of a block whose lines are being tested, before the sink takes the matches from the columns. */
-interface LineTest {
-  readonly block: Block;
-  readonly mask: Uint8Array;
-  readonly walk: Walk;
-}
-
-export interface WalkParts {
-  /** The period may narrow during a walk. */
-  readonly request: Pick<SearchRequest, 'sinceMs' | 'untilMs' | 'isBackward'>;
-  readonly query: WalkQuery;
-  readonly range: Range;
-  readonly index: PartitionIndex;
+export interface WalkParts extends Searched {
+  readonly index: SearchedIndex;
   readonly reader: PartitionReader;
 }
 
-const KiB = 1024;
-const READ_BYTES = 256 * KiB;
-/** In a block, a step covers records of about this size, times its stride. Candidates this near are read together. */
-const STRIDE_BYTES = 128 * KiB;
-const STRIDE_MAX = 16;
-/** A step ends after this long in its batches. */
-const STEP_MS = 100;
-/** To scan a block instead takes about as long. */
-const FILTER_MS = 300;
 /** Of lines, between two looks at the clock. */
 const TESTS_IN_A_ROW = 16;
-
-/** Bounds the batches in memory. Steps that wait for the bucket do not delay those on the volume. */
-const STEPS = {
-  volume: { usual: queueOf('searchStep'), large: queueOf('searchStepLarge') },
-  bucket: { usual: queueOf('searchStep'), large: queueOf('searchStepLarge') },
-};
+/** So many blocks of the archive are asked at once. */
+export const ARCHIVED_AT_ONCE = 32;
 
 /** It follows `request`, whose period may narrow. */
-const notBefore = (request: WalkParts['request'], firstMs: number): WalkParts['request'] => ({
+const notBefore = (request: Searched['request'], firstMs: number): Searched['request'] => ({
   isBackward: request.isBackward,
   get sinceMs() {
     return Math.max(request.sinceMs, firstMs);
@@ -100,67 +46,70 @@ export class Walk {
   readonly #isBackward: boolean;
   /** Every output gets its records from walks, so they alone hide the lines that the reader may not see. */
   readonly #firstLogMs: number;
-  /** The offsets [low, high) are left. */
-  #low: number;
-  #high: number;
-  /** Of the block that the walk is in. */
-  #wanted: Candidates | null = null;
-  #lineTest: LineTest | null = null;
-  /** The test that this walk belongs to. Its mask gets the verdicts, and the sink nothing. */
-  #serves: LineTest | null = null;
-  /** How many reads a step in a block starts at once. It doubles while the sink takes all. */
-  #stride = 1;
-  /** How far to go back for one read, where there is no index. */
-  #spanOffsets = 256;
-  /** No record that is left comes before this log time in the direction of the walk. */
-  frontierMs: number;
+  readonly #left: Scanner;
+  /** For the block that the walk is in. */
+  #plan: BlockPlan | null = null;
+  /** For a plan that tests lines. The walk itself stays where it is meanwhile. */
+  #untested: Scanner | null = null;
+  /** Fetches what the last `filter` lacked of an archived block. */
+  #fetch: (() => Promise<void>) | null = null;
   /** No event that the walk has passed has a later time, whether it matches or not. */
   latestMs = 0;
 
   constructor(parts: WalkParts) {
-    this.#firstLogMs = parts.range.sinceMs ?? 0;
-    this.#parts =
-      this.#firstLogMs > 0 ? { ...parts, request: notBefore(parts.request, this.#firstLogMs) } : parts;
+    const { low: from, high: to, sinceMs = 0, frontierMs } = parts.range;
+    this.#firstLogMs = sinceMs;
+    this.#parts = sinceMs > 0 ? { ...parts, request: notBefore(parts.request, sinceMs) } : parts;
     this.#isBackward = parts.request.isBackward;
-    this.#low = parts.range.low;
-    this.#high = parts.range.high;
-    this.frontierMs = parts.range.frontierMs ?? (this.#isBackward ? Number.MAX_SAFE_INTEGER : 0);
+    this.#left = this.#scannerOf({ from, to });
+    this.#left.frontierMs = frontierMs ?? this.#left.frontierMs;
+  }
+
+  #scannerOf(span: Span): Scanner {
+    return new Scanner(this.#parts.reader, this.#parts.range.partition, this.#isBackward, span);
   }
 
   get isDone(): boolean {
-    return this.#low >= this.#high;
+    return this.offsetsLeft === 0;
+  }
+
+  get offsetsLeft(): number {
+    return Math.max(0, this.#left.to - this.#left.from);
   }
 
   get position(): number {
     const { low, high } = this.#parts.range;
     if (this.isDone) return this.#isBackward ? Math.min(low, high) : Math.max(low, high);
-    return this.#isBackward ? this.#high : this.#low;
+    return this.#isBackward ? this.#left.to : this.#left.from;
   }
 
-  get #offset(): number {
-    return this.#isBackward ? this.#high - 1 : this.#low;
+  /** No record that is left comes before this log time in the direction of the walk. */
+  get frontierMs(): number {
+    return this.#left.frontierMs;
   }
 
   /** The part of a step that reads no record. Returns the offsets to scan next, or null if it has advanced. */
   filter(sink: IndexSink): Span | null {
     const { request, index } = this.#parts;
-    if (this.#isBackward && this.frontierMs < Math.max(request.sinceMs - AHEAD_MS_MAX, this.#firstLogMs)) {
-      this.#high = this.#low;
-      this.#note(this.frontierMs + AHEAD_MS_MAX);
+    const left = this.#left;
+    this.#fetch = null;
+    if (this.#isBackward && left.frontierMs < Math.max(request.sinceMs - AHEAD_MS_MAX, this.#firstLogMs)) {
+      left.to = left.from;
+      this.#note(left.frontierMs + AHEAD_MS_MAX);
       return null;
     }
-    const offset = this.#offset;
-    if (this.#wanted !== null && (offset < this.#wanted.block.from || offset >= this.#wanted.block.to))
-      this.#wanted = null;
-    const block = this.#wanted?.block ?? index.blockAt(offset);
-    if (block === null) return index.gapAt(offset);
+    const planned = this.#plan?.candidates.block;
+    if (planned && (left.offset < planned.from || left.offset >= planned.to)) this.#plan = null;
+    const block = this.#plan?.candidates.block ?? index.blockAt(left.offset);
+    if (block === null) return index.gapAt(left.offset);
     this.#note(block.maxMs);
-    if (!this.#filterBlock(block, sink)) return block;
-    if (this.#lineTest !== null) return null;
-    if (!this.#leaves(block)) return block;
+    if (isOutside(block, request)) this.#plan = null;
+    else if (!this.#withBlock(block, (open) => this.#updatePlan(open, sink)) && this.#plan === null)
+      return block;
+    if (this.#plan?.kind === 'test' || !this.#leaves(block)) return block;
     // In one go, so that a short period costs little in a long log.
     while (!this.isDone) {
-      const next = index.blockAt(this.#offset);
+      const next = index.blockAt(left.offset);
       if (next === null || !isOutside(next, request)) break;
       this.#note(next.maxMs);
       this.#leaves(next);
@@ -168,267 +117,134 @@ export class Walk {
     return null;
   }
 
+  /** Whether its next record has left the volume. */
+  get isInBucket(): boolean {
+    return this.#left.offset < this.#parts.range.partition.localFirst;
+  }
+
+  /** Ends a backward walk with its present block, and returns a walk for the rest. So a caller can step both at once. */
+  split(): Walk | null {
+    const block = this.#parts.index.blockAt(this.#left.offset);
+    const { from: low } = this.#left;
+    if (block === null || block.from <= low || isOutside(block, this.#parts.request)) return null;
+    this.#left.from = block.from;
+    return this.#walkOf({ from: low, to: block.from }, block.firstLogMs);
+  }
+
+  #walkOf({ from: low, to: high }: Span, frontierMs?: number): Walk {
+    return new Walk({ ...this.#parts, range: { ...this.#parts.range, low, high, frontierMs } });
+  }
+
+  /** Filters the next block, and fetches what that needs. It reads no record. */
+  async prepare(sink: IndexSink = {}): Promise<void> {
+    while (!this.isDone && this.filter(sink) !== null && this.#fetch !== null) await this.#fetch();
+  }
+
+  /** The blocks after this one will probably lack the same bytes. */
+  async #prepareNext(): Promise<void> {
+    const { index } = this.#parts;
+    const [ahead, walks] = [this.#scannerOf(this.#left), [] as Walk[]];
+    while (ahead.from < ahead.to && walks.length < ARCHIVED_AT_ONCE) {
+      const block = index.blockAt(ahead.offset);
+      if (block?.key === undefined) break;
+      if (ahead.offset !== this.#left.offset) walks.push(this.#walkOf(ahead.clipped(block)));
+      ahead.pass(block.from, block.to);
+    }
+    await Promise.all(walks.map((walk) => walk.prepare()));
+  }
+
+  /** Always advances, or fetches more of an archived block. */
+  async step(sink: Sink): Promise<void> {
+    // Now, since the indexer may fill a gap while the scan waits for its turn.
+    const span = this.#untested ?? this.filter(sink);
+    if (span === null) return;
+    if (this.#fetch !== null && this.#plan === null)
+      return void (await Promise.all([this.#fetch(), this.#prepareNext()]));
+    const plan = this.#plan;
+    if (plan?.kind === 'test') return await this.#testLines(plan, sink);
+    await this.#left.step(span, plan?.candidates ?? null, (records, places) =>
+      this.#take(records, places, sink),
+    );
+    if (plan !== null) this.#leaves(plan.candidates.block);
+  }
+
   #note(timeMs: number): void {
     this.latestMs = Math.max(this.latestMs, timeMs);
   }
 
-  /** Always advances. */
-  async step(sink: Sink): Promise<void> {
-    if (this.#lineTest !== null) return await this.#testLines(this.#lineTest, sink);
-    // Now, since the indexer may fill a gap while the scan waits for its turn.
-    const span = this.filter(sink);
-    if (span === null) return;
-    const wanted = this.#wanted;
-    const scan =
-      wanted === null ? () => this.#scanGap(this.#clipped(span), sink) : () => this.#scanBlock(wanted, sink);
-    const { localFirst, hasLargeBatches } = this.#parts.range.partition;
-    const steps = STEPS[this.#offset < localFirst ? 'bucket' : 'volume'][hasLargeBatches ? 'large' : 'usual'];
-    try {
-      await paced(() => steps.run(scan));
-    } catch (error) {
-      const first =
-        error instanceof LoggerError && error.code === 'offset-gone' ? Number(error.extra.first) : 0;
-      if (!(first > this.#low)) throw error;
-      this.#low = first;
-    }
-  }
-
-  #clipped({ from, to }: Span): Span {
-    return { from: Math.max(from, this.#low), to: Math.min(to, this.#high) };
-  }
-
-  #pass(from: number, to: number): void {
-    if (this.#isBackward) this.#high = Math.min(this.#high, from);
-    else this.#low = Math.max(this.#low, to);
-  }
-
-  /** Passes the block if nothing more of it is wanted. */
+  /** Passes the block if it has no more candidates. */
   #leaves({ from, to, firstLogMs, lastLogMs }: Block): boolean {
-    if ((this.#wanted?.firstIn(this.#low, this.#high, this.#isBackward) ?? null) !== null) return false;
-    this.#wanted = null;
-    this.#pass(from, to);
-    this.frontierMs = this.#isBackward ? firstLogMs : lastLogMs;
+    if (this.#plan !== null && this.#left.hasLeft(this.#plan.candidates)) return false;
+    this.#plan = null;
+    this.#left.pass(from, to);
+    this.#left.frontierMs = this.#isBackward ? firstLogMs : lastLogMs;
     return true;
   }
 
-  /** Brings `#wanted` up to date, which stays null if nothing is. False if the block turns out to be damaged before that. */
-  #filterBlock(head: Block, sink: IndexSink): boolean {
-    const { request, index } = this.#parts;
-    const wanted = this.#wanted;
-    if (isOutside(head, request)) {
-      this.#wanted = null;
-      return true;
-    }
+  /** False if the block turns out to be damaged or incomplete, or has been replaced. */
+  #withBlock(head: Block, work: (block: OpenBlock) => void): boolean {
+    if (!this.#parts.index.isReadable(head)) return false;
     using block = new OpenBlock(head);
     try {
-      if (wanted === null) this.#wanted = this.#wantedOf(block, sink);
-      else if (!isWithin(head, request) && this.#hasNarrowed(wanted.period)) wanted.narrow(block, request);
+      work(block);
       return true;
     } catch (error) {
       if (!(error instanceof DamagedBlock)) throw error;
-      index.remove(head);
-      return wanted !== null;
+      this.#fetch = this.#parts.index.mend(head, error);
+      return false;
     }
   }
 
-  /** At the end that the walk goes to. The other end moves with each row that is sent, and rules out little. */
-  #hasNarrowed({ sinceMs, untilMs }: Period): boolean {
+  #updatePlan(block: OpenBlock, sink: IndexSink): void {
     const { request } = this.#parts;
-    return this.#isBackward ? request.sinceMs !== sinceMs : request.untilMs !== untilMs;
+    if (this.#plan === null) this.#plan = planBlock(block, this.#parts, this.#left, sink);
+    else if (!isWithin(block.head, request) && hasNarrowed(request, this.#plan.candidates.period))
+      this.#plan.candidates.narrow(block, request);
   }
 
-  /** Whether the summary rules out the block, or gives the sink all its matches. */
-  #isSettledBySummary(block: OpenBlock, sink: IndexSink): boolean {
-    const { query, request, range } = this.#parts;
-    const { from, rows, records } = block.head;
-    const { filter, selects, mayDecide } = streamFilterOf(query.syntax);
-    const summary = selects || (mayDecide && sink.takeStreams !== undefined) ? Summary.of(block) : null;
-    if (summary === null) return false;
-    const filtered = filter(summary);
-    if (filtered === NO) return true;
-    const mask = spread(filtered, summary.size);
-    if (has(mask, UNSURE)) return false;
-    if (!has(mask, YES)) return true;
-    // A summary still counts the records that retention or compaction has removed.
-    const isWhole =
-      records === rows && Math.max(this.#low, range.partition.gapsBelow) <= from && from + rows <= this.#high;
-    return isWhole && !this.#hasHidden(block.head) && sink.takeStreams?.(summary, mask, request) === true;
-  }
-
-  /** No sink may see such a block: the index has no log times of single records, and hidden lines have named some of its columns. */
-  #hasHidden({ firstLogMs, minMs }: Block): boolean {
-    return this.#firstLogMs > 0 && Math.min(firstLogMs, minMs) < this.#firstLogMs;
-  }
-
-  #wantedOf(block: OpenBlock, sink: IndexSink): Candidates | null {
-    const { query, request, range } = this.#parts;
-    const { from, rows, records } = block.head;
-    if (this.#isSettledBySummary(block, sink)) return null;
-    const filtered = query.filterBlock({ block, isOver: allowanceOf(FILTER_MS) });
-    if (filtered === NO) return null;
-    const mask = spread(filtered, rows)
-      .fill(NO, 0, Math.max(0, this.#low - from))
-      .fill(NO, this.#high - from);
-    const period = { sinceMs: request.sinceMs, untilMs: request.untilMs };
-    const drop = (low: number, high: number): unknown => mask.fill(NO, low, high);
-    if (!isWithin(block.head, period)) dropOutside(block, period, drop);
-    // Only the log knows which of these records still exist.
-    const doubtful = records < rows || this.#hasHidden(block.head) ? rows : range.partition.gapsBelow - from;
-    if (doubtful > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, doubtful));
-    else if (sink.countsRows && has(mask, UNSURE)) this.#lineTest = this.#lineTestOf(block, mask);
-    if (this.#lineTest !== null) return null;
-    if (has(mask, YES)) sink.takeRows?.(block, mask);
-    if (this.#hasNarrowed(period)) dropOutside(block, request, drop);
-    return has(mask, YES) || has(mask, UNSURE) ? new Candidates(block.head, mask, request) : null;
-  }
-
-  /** For the unsure rows that only their lines keep from being sure. Null if there are none. */
-  #lineTestOf(block: OpenBlock, mask: Uint8Array): LineTest | null {
-    const { query, request, range } = this.#parts;
-    if (query.lines === undefined) return null;
-    const tested = spread(query.lines.filterOthers({ block, isOver: allowanceOf(FILTER_MS) }), mask.length);
-    for (let row = 0, { length } = mask; row < length; row += 1)
-      if (tested[row] !== YES || mask[row] !== UNSURE) tested[row] = NO;
-    if (!has(tested, YES)) return null;
-    const { from: low, to: high } = this.#clipped(block.head);
-    const walk = new Walk({ ...this.#parts, range: { ...range, low, high } });
-    walk.#wanted = new Candidates(block.head, tested, request);
-    walk.#serves = { block: block.head, mask, walk };
-    walk.#stride = STRIDE_MAX;
-    return walk.#serves;
-  }
-
-  async #testLines({ block: head, mask, walk }: LineTest, sink: Sink): Promise<void> {
-    await walk.step(sink);
-    if (!walk.isDone) return;
-    using block = new OpenBlock(head);
-    try {
-      if (has(mask, YES)) sink.takeRows?.(block, mask);
-    } catch (error) {
-      // The block may have been replaced meanwhile. Its matches are then read again.
-      if (!(error instanceof DamagedBlock)) throw error;
-      this.#parts.index.remove(head);
-    }
-    this.#lineTest = null;
-    this.#wanted = new Candidates(head, mask, this.#parts.request);
-  }
-
-  async #scanBlock(wanted: Candidates, sink: Sink): Promise<void> {
-    const { block } = wanted;
-    const stride = this.#stride;
-    const near = Math.ceil((STRIDE_BYTES * block.rows) / block.plainBytes);
-    // A bucket is asked for one range at a time.
-    const isLocal = block.from >= this.#parts.range.partition.localFirst;
-    const most = isLocal
-      ? Math.max(1, Math.min(stride, Math.floor(HELD_BYTES_MAX / block.batchBytesMax)))
-      : 1;
-    const runs = wanted.runs(
-      this.#clipped(block),
-      this.#isBackward,
-      most,
-      stride * near,
-      isLocal ? near : stride * near,
-    );
-    const reads = await Promise.all(
-      runs.map((run) =>
-        readSpan(
-          this.#parts.reader,
-          this.#isBackward,
-          run,
-          Math.ceil(((run.to - run.from) * block.storedBytes) / block.rows),
-          runs.length,
-        ),
-      ),
-    );
-    const endMs = performance.now() + STEP_MS;
-    this.#stride = 1;
-    for (const read of reads) if (!(await this.#scan(read, block, wanted, sink, endMs)) || read.isCut) return;
-    this.#stride = Math.min(STRIDE_MAX, 2 * stride);
-    this.#leaves(block);
-  }
-
-  async #scanGap(gap: Span, sink: Sink): Promise<void> {
-    const { index, range } = this.#parts;
-    const { from, to } = gap;
-    const { localFirst } = range.partition;
-    // The volume alone first: its matches may be enough, and a bucket may fail.
-    const asked = this.#isBackward
-      ? { from: Math.max(from, to - this.#spanOffsets, to > localFirst ? localFirst : 0), to }
-      : { from, to: from + 1 };
-    const read = await readSpan(this.#parts.reader, this.#isBackward, asked, READ_BYTES, 1);
-    const covered = to - Math.min(read.from, read.batches.at(-1)?.header.baseOffset ?? to);
-    this.#spanOffsets = Math.ceil(covered * Math.min(8, READ_BYTES / (read.sizeBytes + 1)));
-    await this.#scan(read, gap, null, sink, performance.now() + STEP_MS);
-    const [low, high] = this.#isBackward ? [this.#high, to] : [from, this.#low];
-    index.fetched.add(low, Math.min(high, localFirst));
-  }
-
-  /** Goes through the batches as far as they lie in `within`. False if it ended early. */
-  async #scan(
-    read: Read,
-    within: Span,
-    wanted: Candidates | null,
-    sink: Sink,
-    endMs: number,
-  ): Promise<boolean> {
-    using _ = { [Symbol.dispose]: () => releaseAll(read.batches) };
-    for (const { header, bytes } of read.batches) {
-      const low = Math.max(within.from, this.#low, header.baseOffset);
-      const high = Math.min(within.to, this.#high, endOf(header));
-      if (low >= high) continue;
-      // The base timestamp of a merged batch is its first log time.
-      this.frontierMs = !this.#isBackward && isMerged(bytes) ? header.baseTimestampMs : header.maxTimestampMs;
-      if (wanted?.firstIn(low, high, false) !== null) {
-        using records = await Records.of(bytes, header, readingOf(this.#parts.range.partition.reading));
-        const places = placesIn(records, { from: low, to: high }, wanted);
-        if (wanted === null) for (const place of places) this.#note(records.latestMsAt(place));
-        if (this.#isBackward) places.reverse();
-        const isWhole =
-          this.#serves === null
-            ? this.#scanRecords(records, places, wanted, sink)
-            : this.#testRecords(records, places, this.#serves);
-        if (!isWhole) return false;
-      }
-      this.#pass(low, high);
-      if (performance.now() > endMs) return false;
-    }
-    // Compaction leaves offsets without batches.
-    this.#pass(read.from, read.to);
-    return true;
-  }
-
-  /** False if it ended early. */
-  #testRecords(records: Records, places: readonly number[], { block, mask }: LineTest): boolean {
-    const endMs = performance.now() + STEP_MS;
-    return places.every((place, done) => {
-      const offset = records.offsetAt(place);
-      mask[offset - block.from] = this.#parts.query.lines?.verdictAt(records, place) ?? UNSURE;
-      this.#pass(offset, offset + 1);
-      return done % TESTS_IN_A_ROW !== 0 || performance.now() <= endMs;
+  async #testLines({ candidates, mask }: Extract<BlockPlan, { kind: 'test' }>, sink: Sink): Promise<void> {
+    const { query, request } = this.#parts;
+    const { block } = candidates;
+    this.#untested ??= this.#scannerOf(this.#left.clipped(block));
+    const untested = this.#untested;
+    await untested.step(block, candidates, (records, places) => {
+      const endMs = performance.now() + STEP_MS;
+      return places.every((place, done) => {
+        const offset = records.offsetAt(place);
+        mask[offset - block.from] = query.lines?.verdictAt(records, place) ?? UNSURE;
+        untested.pass(offset, offset + 1);
+        return done % TESTS_IN_A_ROW !== 0 || performance.now() <= endMs;
+      });
     });
+    if (untested.hasLeft(candidates)) return;
+    // If that fails, the matches are read again.
+    if (has(mask, YES)) this.#withBlock(block, (open) => sink.takeRows?.(open, mask));
+    this.#untested = null;
+    this.#plan = { kind: 'read', candidates: new Candidates(block, mask, request) };
   }
 
   /** A compact line shows its time without being parsed. */
   #isRuledOut(records: Records, place: number): boolean {
     const { sinceMs, untilMs } = this.#parts.request;
     if (this.#firstLogMs > 0 && records.logMsAt(place) < this.#firstLogMs) return true;
-    if (this.#wanted !== null || records.originAt(place) === null) return false;
+    if (this.#plan !== null || records.originAt(place) === null) return false;
     return records.timeMsAt(place) < sinceMs || records.timeMsAt(place) >= untilMs;
   }
 
   /** False if it ended early. */
-  #scanRecords(records: Records, places: readonly number[], wanted: Candidates | null, sink: Sink): boolean {
+  #take(records: Records, places: readonly number[], sink: Sink): boolean {
     const { query, request, range } = this.#parts;
-    const prefilter = wanted?.hasUnsure === false || query.prefilter;
+    const prefilter = this.#plan?.candidates.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;
+    if (this.#plan === null) for (const place of places) this.#note(records.latestMsAt(place));
     for (const place of places) {
-      const offset = records.offsetAt(place);
       if (!records.mayMatch(place, prefilter) || this.#isRuledOut(records, place)) continue;
-      const entry = records.entryAt(place);
+      const offset = records.offsetAt(place);
+      const entry = records.lazyEntryAt(place);
       const isMatch =
         entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs && query.matches(entry);
       // At once, since a scan that is postponed begins again with the first record that is left.
-      this.#pass(offset, offset + 1);
+      this.#left.pass(offset, offset + 1);
       if ((isMatch && !sink.take(entry, records, place, range)) || performance.now() > endMs) return false;
     }
     return true;

@@ -9,13 +9,18 @@ import { FrequentValues } from '../aggregate/frequent.ts';
 import { hintsCollector } from '../aggregate/hints.ts';
 import { patternsCollector } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
+import { Archive } from '../blocks/archive.ts';
 import { trimBlockCaches } from '../blocks/block-cache.ts';
-import { Indexes, type IndexOptions } from '../blocks/indexes.ts';
+import { Indexes, type IndexOptions, nameOf } from '../blocks/indexes.ts';
+import { SIZES } from '../blocks/layout.ts';
+import { SearchedIndex } from '../blocks/searched-index.ts';
 import { queryOf } from '../filter/query.ts';
+import { Archiver } from '../indexer/archiver.ts';
 import { Indexer } from '../indexer/indexer.ts';
 import { logqlCollector } from '../logql/collector.ts';
 import type {
   Aggregation,
+  ArchiveCalls,
   Collector,
   EngineCalls,
   IndexState,
@@ -46,31 +51,51 @@ export class Engine implements EngineCalls {
   readonly #indexes: Indexes;
   readonly #searches = new Map<number, Search>();
   readonly #sliceMs: number;
+  readonly #archive: Archive | undefined;
   readonly indexer: Indexer;
+  readonly archiver: Archiver | undefined;
 
   /** `sliceMs` is for tests. */
-  constructor(read: ReadBatches, options: IndexOptions & { readonly sliceMs?: number }) {
+  constructor(
+    read: ReadBatches,
+    options: IndexOptions & { readonly archive?: ArchiveCalls; readonly sliceMs?: number },
+  ) {
     this.#sliceMs = options.sliceMs ?? SLICE_MS;
     this.#read = read;
     this.#indexes = new Indexes(options);
     this.indexer = new Indexer(this.#indexes, read, options.sizes);
+    const { archive: calls, sizes } = options;
+    if (calls === undefined) return;
+    const archive = new Archive(calls, this.#indexes);
+    this.#archive = archive;
+    this.archiver = new Archiver({
+      archive,
+      calls,
+      indexes: this.#indexes,
+      read,
+      sizes: { ...SIZES, ...sizes },
+    });
   }
 
   async open(id: number, request: SearchRequest): Promise<void> {
     const query = queryOf(request.query);
     const partitions: WalkParts[] = [];
+    if (request.ranges.some(({ low, partition }) => low < partition.localFirst))
+      await this.#archive?.listed();
     for (const range of request.ranges) {
       const reader = new PartitionReader(
         range.mayVanish ? this.#readUnlessDeleted : this.#read,
         range.partition,
       );
-      partitions.push({
-        request,
-        query,
-        range,
-        reader,
-        index: await this.#indexes.forSearch(range.partition, reader),
-      });
+      const { partition } = range;
+      const local = await this.#indexes.forSearch(partition, reader);
+      const index = new SearchedIndex(
+        local,
+        partition.localFirst,
+        this.#archive,
+        this.#archive?.lists.get(nameOf(partition)),
+      );
+      partitions.push({ request, query, range, reader, index });
     }
     const readers = partitions.map(({ reader }) => reader);
     this.#searches.set(id, { collector: await this.#collectorOf(request, partitions), readers });
@@ -151,6 +176,7 @@ export class Engine implements EngineCalls {
 
   async updateIndex(update: IndexUpdate): Promise<IndexState> {
     void this.indexer.updateIndex(update);
+    void this.archiver?.update(update);
     return this.indexer.state;
   }
 }

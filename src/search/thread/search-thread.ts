@@ -2,10 +2,14 @@
 import { setPriority } from 'node:os';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import { Calls } from '../protocol/calls.ts';
-import type { ReadBatches } from '../protocol/types.ts';
+import type { ArchiveCalls, ReadBatches } from '../protocol/types.ts';
 import { Engine } from './engine.ts';
 
-const { port, directory } = workerData as { port: MessagePort; directory: string };
+const { port, directory, hasBucket } = workerData as {
+  port: MessagePort;
+  directory: string;
+  hasBucket: boolean;
+};
 
 /** Two fifths of another thread's share. Outside a container all programs compete with it, and with less, searches time out on a busy machine. */
 const NICENESS = 4;
@@ -18,5 +22,13 @@ if (process.platform === 'linux')
     // The logger was started with a lower one.
   }
 
-const engine = new Engine((...parameters) => calls.call('read', ...parameters), { directory });
-const calls: Calls<{ read: ReadBatches }> = new Calls(port, engine);
+const archive: ArchiveCalls = {
+  listArchive: () => calls.call('listArchive'),
+  readArchive: (...parameters) => calls.call('readArchive', ...parameters),
+  writeArchive: (...parameters) => calls.call('writeArchive', ...parameters),
+};
+const engine = new Engine((...parameters) => calls.call('read', ...parameters), {
+  directory,
+  ...(hasBucket && { archive }),
+});
+const calls: Calls<ArchiveCalls & { read: ReadBatches }> = new Calls(port, engine);

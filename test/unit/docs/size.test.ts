@@ -13,11 +13,11 @@ function assertWords(texts: readonly string[], max: number): void {
   assert.ok(length > 0 && length <= max, `${length} words, but at most ${max} are allowed`);
 }
 
-test('there are at most 13 guides, with 13,000 words', () => {
+test('there are at most 14 guides, with 13,000 words', () => {
   const guides = globSync(['docs/*.md', 'docs/{tutorial,how-to}/*.md'], { exclude: ['docs/README.md'] })
     .map(read)
     .filter((text) => !isMoved(text));
-  assert.ok(guides.length <= 13, `${guides.length} guides`);
+  assert.ok(guides.length <= 14, `${guides.length} guides`);
   assertWords(guides, 13_000);
 });
 

@@ -9,7 +9,6 @@ import { recordsOf } from '../../../src/batch/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { Indexes } from '../../../src/search/blocks/indexes.ts';
 import { PartitionIndex } from '../../../src/search/blocks/partition-index.ts';
-import { SectionReader } from '../../../src/search/blocks/sections.ts';
 import { readerOf } from '../../../src/search/fields/entry.ts';
 import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { Records } from '../../../src/search/records/records.ts';
@@ -306,18 +305,6 @@ describe('the index', () => {
     assert.ok(Math.max(...files) <= 6, String(files));
   });
 
-  it('has a few new records after some updates, in one block', async () => {
-    const topic = new ModelTopic(1);
-    using logger = loggerOf(topic, { sizes: {} });
-    const lags = [];
-    for (let update = 0; update < 11; update += 1) {
-      topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: 'service=cart' }] }]);
-      await logger.index();
-      lags.push(logger.engine.indexer.state.lag);
-    }
-    assert.deepEqual([lags, logger.files().length], [[0, 1, 2, 3, 4, 0, 1, 2, 3, 4, 0], 1]);
-  });
-
   it('is rebuilt from the newest records of all topics to the oldest', async (t) => {
     const topics = [new ModelTopic(1, 'early'), new ModelTopic(1, 'late')];
     topics[1].logMs += 50_000;
@@ -333,27 +320,13 @@ describe('the index', () => {
       assert.ok(lastLogMs <= older[at].lastLogMs + 1000);
   });
 
-  it('finds an id without opening each block, and mends a lost table of words', async (t) => {
+  it('counts the bytes of its files, also after a restart', async () => {
     using logger = loggerOf(hundredBatches());
     await logger.index();
-    const { mock } = t.mock.method(SectionReader.prototype, 'read');
-    for (const round of [0, 1]) {
-      await logger.restart().index();
-      mock.resetCalls();
-      assert.equal((await logger.search({ query: 'id500', output: rows(9) })).hits.length, 1);
-      const opened = new Set(mock.calls.map((call) => call.this)).size;
-      assert.ok(opened < logger.files().length / 2, `${opened} files in round ${round}`);
-      const sizes = logger.files().map((path) => readFileSync(path).length);
-      assert.equal(
-        logger.engine.indexer.state.sizeBytes,
-        sizes.reduce((sum, one) => sum + one),
-      );
-      damage(
-        logger.files().filter((path) => path.endsWith('.words')),
-        'delete',
-        0,
-      );
-    }
+    const sizeBytes = logger.files().reduce((sum, path) => sum + readFileSync(path).length, 0);
+    assert.equal(logger.engine.indexer.state.sizeBytes, sizeBytes);
+    await logger.restart().index();
+    assert.equal(logger.engine.indexer.state.sizeBytes, sizeBytes);
   });
 
   it('spans a batch with more records than a block has rows', async () => {
@@ -536,28 +509,12 @@ describe('records that are only in a bucket', () => {
     return topic;
   }
 
-  it('are not fetched for the index unless a search has read them', async () => {
+  it('are not fetched for the index on the volume', async () => {
     const topic = tiered(hundredBatches(), 900);
     using logger = loggerOf(topic);
+    await logger.search({ query: 'id955', output: rows(1) });
     await logger.index();
     assert.equal(topic.lowest, 900);
-    await logger.search({ query: 'id855', output: rows(1) });
-    const { lowest } = topic;
-    await logger.index();
-    assert.equal(topic.lowest, lowest);
-    assert.match(logger.files()[0], /0855-\d+\.block$/);
-  });
-
-  it('are not asked for again and again while the bucket is away', async (t) => {
-    const topic = tiered(hundredBatches(), 1000);
-    using logger = loggerOf(topic);
-    await logger.search({ query: 'id555', output: rows(1) });
-    const { mock } = t.mock.method(topic.partition(0), 'read', () =>
-      Promise.reject(new LoggerError('bucket-unavailable')),
-    );
-    await logger.index();
-    await logger.index();
-    assert.deepEqual([mock.callCount(), logger.engine.indexer.state.problem], [1, null]);
   });
 
   for (const code of ['bucket-unavailable', 'bucket-damaged'])
@@ -588,11 +545,11 @@ describe('records that are only in a bucket', () => {
     });
 
   for (const isBackward of [true, false])
-    it(`are read once by searches ${isBackward ? 'backward' : 'forward'}`, async () => {
+    it(`are read once for the archive, which then serves searches ${isBackward ? 'backward' : 'forward'}`, async () => {
       using logger = loggerOf(tiered(hundredBatches(), 900));
       const request = { query: 'id555', output: rows(100), isBackward };
-      await logger.search(request);
       await logger.index();
+      await logger.upload();
       const { hits, readBytes } = await logger.search(request);
       assert.equal(hits.length, 1);
       assert.ok(readBytes < 7 * 900, `${readBytes} bytes`);

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { addJsonFields } from '../../../src/search/fields/json.ts';
-import { entryOf, skimmedEntryOf } from '../../../src/search/fields/parse.ts';
-import { Skimmed } from '../../../src/search/fields/skim.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 
 const NOON_MS = Date.UTC(2026, 0, 31, 12);
 const STORED_MS = NOON_MS + 5 * 86_400_000;
@@ -145,18 +144,6 @@ describe('the time of a text in a wrapping', () => {
   it("is the container runtime's", () => {
     for (const line of [`${LATER} stdout F ${text}`, json({ log: text, time: LATER })])
       assert.equal(recognized(line).timeMs, Date.parse(LATER));
-  });
-});
-
-describe('a line that is skimmed for the index', () => {
-  it('makes texts of the fields with a role only', () => {
-    const bytes = Buffer.from(PINO);
-    assert.deepEqual(skimmedEntryOf(bytes, 0, bytes.length, 0, new Skimmed()).names, [
-      'level',
-      'time',
-      'name',
-      'msg',
-    ]);
   });
 });
 

@@ -1,9 +1,8 @@
 // The level, time and fields that lines of common formats get.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { entryOf, skimmedEntryOf } from '../../../src/search/fields/parse.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { readingOf } from '../../../src/search/fields/reading.ts';
-import { Skimmed } from '../../../src/search/fields/skim.ts';
 import { FORMAT_LINES, NOON, NOON_MS } from '../../support/format-lines.ts';
 
 const DAY_MS = 86_400_000;
@@ -13,12 +12,6 @@ const json = JSON.stringify;
 function read(line, { storedMs = STORED_MS, pattern = null, zone = null } = {}) {
   const reading = readingOf({ pattern, zone });
   const { names, values, level, service, message, timeMs } = entryOf(line, storedMs, reading);
-  const bytes = Buffer.from(line);
-  assert.partialDeepStrictEqual(skimmedEntryOf(bytes, 0, bytes.length, storedMs, new Skimmed(), reading), {
-    level,
-    service,
-    timeMs,
-  });
   return {
     ...Object.fromEntries(names.map((name, at) => [name, values[at]])),
     level,

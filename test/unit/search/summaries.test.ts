@@ -169,7 +169,7 @@ test('a sample of the fields covers all topics, and comes from the columns', asy
 });
 
 test('the newest rows are the only ones that are parsed', async ({ mock }) => {
-  const parsed = mock.method(Records.prototype, 'entryAt');
+  const parsed = mock.method(Records.prototype, 'lazyEntryAt');
   const { hits } = await logger.search({
     query: '',
     output: { kind: 'rows-by-time', limit: 5, after: null },

@@ -1,5 +1,5 @@
-// Answers `| json`, and the filters on its labels, from the columns of the index. A row stays unsure unless the index knows that its
-// line is no JSON at all, or that its fields are exactly the members of one object.
+// Answers `| json` and `| logfmt`, and the filters and `unwrap` on their labels, from the columns of the index. A row stays unsure unless the
+// index knows that its fields are exactly what the parser finds, or that its line is no JSON at all.
 import { labelNameOf } from '../../contract/loki.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
@@ -17,9 +17,12 @@ import { NOTHING } from './terms.ts';
 import { quantityIn } from './units.ts';
 
 type Filter = Query['filterBlock'];
+type Unwrap = Extract<Stage, { kind: 'unwrap' }>;
 type Leaf = Exclude<LabelFilter, { operands: unknown }>;
 
-/** By row: `json`, `text`, or no value. */
+export type Parsed = 'json' | 'logfmt';
+
+/** By row: see blocks/forms.ts. */
 const formOf = (block: OpenBlock, rows?: Uint16Array): Coded =>
   codedIn(
     block.columns.filter(({ layout }) => layout.role === 'recognized' && layout.name === 'form'),
@@ -34,13 +37,8 @@ function filterCoded({ codes, values }: Coded, verdictOf: (value: string) => num
   );
 }
 
-function keepJson(codes: Uint16Array, forms: Uint16Array, json: number, text: number): void {
-  for (let row = 0, { length } = codes; row < length; row += 1)
-    if (forms[row] !== json) codes[row] = forms[row] === text ? MISSING : UNKNOWN;
-}
-
-/** The value that `| json` gives this label, unless the row has the label already. For some rows, or for all. Throws DamagedBlock. */
-export function memberOf(block: OpenBlock, label: string, rows?: Uint16Array): Coded {
+/** The value that the parser gives this label, unless the row has the label already. For some rows, or for all. Throws DamagedBlock. */
+export function memberOf(block: OpenBlock, parser: Parsed, label: string, rows?: Uint16Array): Coded {
   const isMember = ({ layout }: Column): boolean =>
     isField(layout) && layout.envelope === 'none' && labelNameOf(layout.name) === label;
   // A source renames the members that have the name of one of its fields.
@@ -58,21 +56,25 @@ export function memberOf(block: OpenBlock, label: string, rows?: Uint16Array): C
       if (other[row] !== MISSING) codes[row] = UNKNOWN;
   }
   const form = formOf(block, rows);
-  const [json, text] = [form.values.indexOf('json'), form.values.indexOf('text')];
-  if (form.codes === null) codes.fill(UNKNOWN);
-  else keepJson(codes, form.codes, json, text);
+  // By form, the code of a row that the parser does not read as the index does.
+  const others = form.values.map((one) =>
+    one === parser ? null : one && parser === 'json' ? MISSING : UNKNOWN,
+  );
+  for (let row = 0, { length } = codes; row < length; row += 1)
+    codes[row] = others[form.codes?.[row] ?? MISSING] ?? (codes[row] as number);
   // The index does not tell null, which gives no label, from "null".
   const entries = member.values.slice(UNKNOWN + 1).map((value) => (value === 'null' ? undefined : value));
   return { codes, values: [null, undefined, ...entries], isComplete: false };
 }
 
 /** A value that is no number passes a comparison with an error, which only its row can carry. */
-function verdictMakerOf(leaf: Leaf): (filter: BlockFilter) => (value: string) => number {
+function verdictMakerOf(leaf: Leaf | Unwrap): (filter: BlockFilter) => (value: string) => number {
   if (leaf.kind !== 'text')
     return () => (value) => {
       if (value === '') return NO;
-      const number = quantityIn(value, leaf.kind);
-      return number === null ? UNSURE : COMPARISONS[leaf.operator](number, leaf.value) ? YES : NO;
+      const number = quantityIn(value, leaf.kind === 'unwrap' ? leaf.unit : leaf.kind);
+      if (number === null) return UNSURE;
+      return leaf.kind === 'unwrap' || COMPARISONS[leaf.operator](number, leaf.value) ? YES : NO;
     };
   const compiler = new Compiler();
   const test = compiler.matcher(leaf);
@@ -90,14 +92,14 @@ function doubted(mask: MatchMask, doubt: () => MatchMask): MatchMask {
   return first === NO ? mask : both(either(mask, first), opposite(both(doubt(), UNSURE)));
 }
 
-function leafFilterOf(leaf: Leaf): Filter | null {
+function leafFilterOf(leaf: Leaf | Unwrap, parser: Parsed): Filter | null {
   const label = fieldsOfLabel(leaf.name);
   if (label === null || isRecognized(leaf.name)) return null;
   const exception = compileAll(label.exception ?? NOTHING, '');
   const verdictsFor = verdictMakerOf(leaf);
   return (filter) => {
     const verdictOf = verdictsFor(filter);
-    let mask = filterCoded(memberOf(filter.block, leaf.name), verdictOf);
+    let mask = filterCoded(memberOf(filter.block, parser, leaf.name), verdictOf);
     for (const own of label.fields.toReversed().map((field) => codedOf(filter.block, field))) {
       const absent = filterCoded(own, (value) => (value === '' ? YES : NO));
       mask = either(
@@ -110,29 +112,30 @@ function leafFilterOf(leaf: Leaf): Filter | null {
 }
 
 /** Null for `or` over a comparison, which may leave an error on a row that passes by the other operand. */
-function labelFilterOf(given: LabelFilter): Filter | null {
-  if (!('operands' in given)) return leafFilterOf(given);
-  const operands = given.operands.flatMap((operand) => labelFilterOf(operand) ?? []);
+function labelFilterOf(given: LabelFilter | Unwrap, parser: Parsed): Filter | null {
+  if (!('operands' in given)) return leafFilterOf(given, parser);
+  const operands = given.operands.flatMap((operand) => labelFilterOf(operand, parser) ?? []);
   if (operands.length < given.operands.length || (given.kind === 'or' && mayFail(given))) return null;
   return (filter) => joined(given.kind === 'and', operands, (operand) => operand(filter));
 }
 
 /**
- * For `| json` and the stages after it. YES means that a row passes without an error, and that `memberOf` gives its new labels.
+ * For a parser and the stages after it. YES means that a row passes without an error, and that `memberOf` gives its new labels.
  * Null if a stage needs the record.
  */
-export function jsonFilterOf([first, ...stages]: readonly Stage[]): Filter | null {
-  if (first?.kind !== 'json' || first.picks.length > 0) return null;
+export function parserFilterOf([first, ...stages]: readonly Stage[]): Filter | null {
+  if ((first?.kind !== 'json' && first?.kind !== 'logfmt') || first.picks.length > 0) return null;
+  const parser = first.kind;
   const filters: Filter[] = [];
-  /** The verdict of a line that is no JSON. UNSURE while it has its error. */
+  /** The verdict of a line that is no JSON, for `| json`. UNSURE while it has its error. */
   let ofText = UNSURE;
   for (const stage of stages) {
     if (stage.kind === 'drop' && stage.labels.every(isAboutErrors)) {
       if (ofText === UNSURE && stage.labels.includes(ERROR)) ofText = YES;
-    } else if (stage.kind !== 'filter') return null;
-    else if (skipsErrors(stage.filter)) ofText = ofText === UNSURE ? NO : ofText;
+    } else if (stage.kind !== 'filter' && stage.kind !== 'unwrap') return null;
+    else if (stage.kind === 'filter' && skipsErrors(stage.filter)) ofText = ofText === UNSURE ? NO : ofText;
     else {
-      const filter = labelFilterOf(stage.filter);
+      const filter = labelFilterOf(stage.kind === 'filter' ? stage.filter : stage, parser);
       if (filter === null) return null;
       filters.push(filter);
     }
@@ -142,7 +145,7 @@ export function jsonFilterOf([first, ...stages]: readonly Stage[]): Filter | nul
     if (block.columns.some(({ layout }) => labelNameOf(layout.name) === ERROR)) return UNSURE;
     const rest = codedIn(block.columns.filter(({ layout }) => layout.role === 'rest'));
     const mask = filterCoded(formOf(block), (form) =>
-      form === 'json' ? YES : form === 'text' ? ofText : UNSURE,
+      form === parser ? YES : form !== '' && parser === 'json' ? ofText : UNSURE,
     );
     return both(
       mask,

@@ -1,0 +1,151 @@
+// The archive: copies of blocks in the log's bucket, for the records that have left the volumes. indexer/archiver.ts writes them.
+//
+// An object's name is the head of its block, so one listing gives the offsets and times of a thousand blocks. A search reads a block from a
+// sparse file on the volume. A section that was never fetched has a wrong CRC there, and is then fetched.
+import { closeSync, constants, mkdirSync, openSync, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LRUCache } from 'lru-cache';
+import type { ArchiveCalls } from '../protocol/types.ts';
+import { type Block, blockOf, HEAD, type Head, INDEX_VERSION, TIMES_VERSION } from './block.ts';
+import type { Indexes } from './indexes.ts';
+import { attempt, removeFile } from './partition-index.ts';
+import { type Span, SpanList } from './spans.ts';
+
+export interface Archived extends Span {
+  /** Of the log that wrote it. */
+  readonly folder: string;
+  readonly key: string;
+}
+
+/** The objects of one partition. Those of another version of the index only give the times of their records. */
+export interface ArchivedLists {
+  readonly current: SpanList<Archived>;
+  readonly other: SpanList<Archived>;
+}
+
+const VERSIONS = `${TIMES_VERSION}.${INDEX_VERSION}`;
+const KEY = /^((\d+)\.\d+)\/([^/]+)\/([\d._-]+)$/;
+/** Heads that are kept as objects. */
+const HEADS_MAX = 4096;
+const PAGE_BYTES = 4096;
+const FIRST_LISTING_MS = 5000;
+/** So the words of expired records leave the volume too. */
+const CACHED_MS = 60 * 60_000;
+
+/** `name` is that of the partition's index on the volume. */
+export function keyOf(name: string, head: Head): string {
+  const rounded = { ...head, fill: 1, storedBytes: Math.ceil(head.storedBytes) };
+  return `${VERSIONS}/${name}/${HEAD.map((field) => rounded[field]).join('_')}`;
+}
+
+function headIn(key: string): Head {
+  const numbers = key.slice(key.lastIndexOf('/') + 1).split('_');
+  return Object.fromEntries(HEAD.map((field, at) => [field, Number(numbers[at])])) as Head;
+}
+
+export class Archive {
+  readonly #calls: ArchiveCalls;
+  readonly #indexes: Indexes;
+  readonly #blocks = new LRUCache<string, Block>({ max: HEADS_MAX });
+  /** By path, the bytes that were fetched. */
+  #files: LRUCache<string, { sizeBytes: number }> | undefined;
+  #listing: Promise<void> = Promise.resolve();
+  #first: Promise<unknown> | undefined;
+  /** By the name of an index. */
+  lists = new Map<string, ArchivedLists>();
+  /** Objects that no search needs. */
+  needless: Archived[] = [];
+  /** About how many objects there are. */
+  size = 0;
+  /** False if the bucket has more objects than a listing may have. */
+  isComplete = true;
+
+  constructor(calls: ArchiveCalls, indexes: Indexes) {
+    this.#calls = calls;
+    this.#indexes = indexes;
+  }
+
+  /** Waits for the first listing, but not for long: a search may not need a bucket that is away. */
+  listed(): Promise<unknown> {
+    this.#first ??= Promise.race([
+      this.refresh().catch(() => {}),
+      sleep(FIRST_LISTING_MS, null, { ref: false }),
+    ]);
+    return this.#first;
+  }
+
+  /** One listing at a time, so that an older one never replaces a newer. */
+  refresh(): Promise<void> {
+    const listing = this.#listing.then(() => this.#list());
+    this.#listing = listing.catch(() => {});
+    return listing;
+  }
+
+  async #list(): Promise<void> {
+    const listings = await this.#calls.listArchive();
+    [this.lists, this.needless, this.size] = [new Map(), [], 0];
+    this.#first = Promise.resolve();
+    this.isComplete = listings.every(({ isComplete }) => isComplete);
+    for (const { folder, untilMs, keys } of listings)
+      for (const key of keys) if (!(headIn(key).lastLogMs >= untilMs)) this.add(folder, key);
+  }
+
+  /** Ignores an object that no logger has written. */
+  add(folder: string, key: string): void {
+    const [, versions, times, name] = KEY.exec(key) ?? [];
+    const { from, to, maxMs } = headIn(key);
+    if (name === undefined || !(from < to && maxMs >= 0)) return;
+    const lists = this.lists.get(name) ?? { current: new SpanList(), other: new SpanList() };
+    this.lists.set(name, lists);
+    const object = { from, to, folder, key };
+    this.size += 1;
+    if (Number(times) !== TIMES_VERSION) this.needless.push(object);
+    else this.needless.push(...lists[versions === VERSIONS ? 'current' : 'other'].add(object));
+  }
+
+  /** Its file is beside the blocks of its partition, and so is deleted with them. */
+  blockOf({ key }: Archived): Block {
+    const [, , , name = '', head] = KEY.exec(key) ?? [];
+    const block = this.#blocks.get(key) ?? {
+      ...blockOf(`${this.#indexes.directoryOf(name)}/${head}.part`, headIn(key)),
+      key,
+    };
+    this.#blocks.set(key, block);
+    return block;
+  }
+
+  /** Fetches these bytes of its file. False if the object is missing, or the volume has no room. Rejects with bucket-unavailable. */
+  async fetch(object: Archived, from: number, to: number): Promise<boolean> {
+    const { path, sizeBytes: fileBytes } = this.blockOf(object);
+    this.#files ??= new LRUCache({
+      maxSize: this.#indexes.cacheBytes,
+      sizeCalculation: ({ sizeBytes }) => sizeBytes,
+      dispose: (_, evicted) => removeFile(evicted),
+      noDisposeOnSet: true,
+      ttl: CACHED_MS,
+      ttlAutopurge: true,
+    });
+    if (!this.#indexes.hasRoom || fileBytes > this.#files.maxSize) {
+      this.#files.clear();
+      return false;
+    }
+    const at = Math.max(0, from - (from % PAGE_BYTES));
+    const end = Math.min(fileBytes, PAGE_BYTES * Math.ceil(to / PAGE_BYTES));
+    const bytes = at < end ? await this.#calls.readArchive(object.folder, object.key, at, end - at) : null;
+    if (bytes === null) return false;
+    const sizeBytes = Math.min(fileBytes, (this.#files.get(path)?.sizeBytes ?? 0) + end - at);
+    this.#files.set(path, { sizeBytes });
+    return attempt(() => writeAt(path, bytes, at)) !== null;
+  }
+}
+
+function writeAt(path: string, bytes: Uint8Array, at: number): void {
+  mkdirSync(dirname(path), { recursive: true });
+  const descriptor = openSync(path, constants.O_WRONLY | constants.O_CREAT);
+  try {
+    writeSync(descriptor, bytes, 0, bytes.length, at);
+  } finally {
+    closeSync(descriptor);
+  }
+}

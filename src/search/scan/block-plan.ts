@@ -1,0 +1,120 @@
+// Decides what a search needs of one block. It asks the cheapest source first: the summary, then the columns. What those answer goes to
+// the sink at once, and the plan names the records that are left to read.
+import type { Block, OpenBlock } from '../blocks/block.ts';
+import type { Span } from '../blocks/spans.ts';
+import { has } from '../blocks/vectors.ts';
+import { both, forRows, NO, spread, UNSURE, YES } from '../filter/match-mask.ts';
+import { allowanceOf } from '../filter/pace.ts';
+import type { Query } from '../filter/query.ts';
+import type { Period, Range, SearchRequest } from '../protocol/types.ts';
+import type { Syntax } from '../query/syntax.ts';
+import type { Records } from '../records/records.ts';
+import { streamFilterOf } from '../summaries/filter-streams.ts';
+import { Summary } from '../summaries/summary.ts';
+import { Candidates, dropOutside, isWithin } from './candidates.ts';
+
+/** Takes matches from the index. If a method throws DamagedBlock, it must have taken none. */
+export interface IndexSink {
+  /** Takes those of the rows with YES that it can answer from the columns, and sets their verdicts to NO. The others are read. */
+  takeRows?(block: OpenBlock, mask: Uint8Array): void;
+  /** `takeRows` takes most rows, so it pays to test the unsure lines first. */
+  readonly countsRows?: boolean;
+  /** Takes all lines in the period of the streams with YES, or none of them and returns false. No stream is unsure. */
+  takeStreams?(summary: Summary, mask: Uint8Array, period: Period): boolean;
+}
+
+export interface WalkQuery extends Query {
+  /** For the summaries. */
+  readonly syntax?: Syntax;
+  /** The query's conditions on the text of a line, which cost far less than `matches`. */
+  readonly lines?: {
+    verdictAt(records: Records, place: number): number;
+    /** For all other conditions. */
+    readonly filterOthers: Query['filterBlock'];
+  };
+}
+
+/** One search in one partition. */
+export interface Searched {
+  /** The period may narrow during a search. */
+  readonly request: Pick<SearchRequest, 'sinceMs' | 'untilMs' | 'isBackward'>;
+  readonly query: WalkQuery;
+  readonly range: Range;
+}
+
+export type BlockPlan =
+  /** The candidates are parsed and tested, and their matches go to the sink one by one. */
+  | { readonly kind: 'read'; readonly candidates: Candidates }
+  /** The lines of the candidates are tested as bytes. `mask` gets the verdicts, and then goes to `takeRows`. */
+  | { readonly kind: 'test'; readonly candidates: Candidates; readonly mask: Uint8Array };
+
+/** To scan a block instead takes about as long. */
+const FILTER_MS = 300;
+
+/** Whether a period has narrowed at the end that the search goes to. The other end moves with each row that is sent, and rules out little. */
+export const hasNarrowed = (request: Searched['request'], { sinceMs, untilMs }: Period): boolean =>
+  request.isBackward ? request.sinceMs !== sinceMs : request.untilMs !== untilMs;
+
+/** No sink may see such a block: the index has no log times of single records, and hidden lines have named some of its columns. */
+const hasHidden = ({ firstLogMs, minMs }: Block, { sinceMs = 0 }: Range): boolean =>
+  sinceMs > 0 && Math.min(firstLogMs, minMs) < sinceMs;
+
+/** For the offsets `left`. Null if no record must be read. Throws DamagedBlock. */
+export function planBlock(
+  block: OpenBlock,
+  searched: Searched,
+  left: Span,
+  sink: IndexSink,
+): BlockPlan | null {
+  const { query, request, range } = searched;
+  const { from, rows, records } = block.head;
+  if (isSettledBySummary(block, searched, left, sink)) return null;
+  const filtered = query.filterBlock({ block, isOver: allowanceOf(FILTER_MS) });
+  if (filtered === NO) return null;
+  const mask = spread(filtered, rows)
+    .fill(NO, 0, Math.max(0, left.from - from))
+    .fill(NO, left.to - from);
+  const period = { sinceMs: request.sinceMs, untilMs: request.untilMs };
+  const drop = (low: number, high: number): unknown => mask.fill(NO, low, high);
+  if (!isWithin(block.head, period)) dropOutside(block, period, drop);
+  // Only the log knows which of these records still exist.
+  const doubtful = records < rows || hasHidden(block.head, range) ? rows : range.partition.gapsBelow - from;
+  if (doubtful > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, doubtful));
+  const tested = doubtful <= 0 && sink.countsRows ? linesToTest(block, query, mask) : null;
+  if (tested !== null) return { kind: 'test', candidates: new Candidates(block.head, tested, request), mask };
+  if (has(mask, YES)) sink.takeRows?.(block, mask);
+  if (hasNarrowed(request, period)) dropOutside(block, request, drop);
+  if (!has(mask, YES) && !has(mask, UNSURE)) return null;
+  return { kind: 'read', candidates: new Candidates(block.head, mask, request) };
+}
+
+/** Whether the summary rules out the block, or gives the sink all its matches. */
+function isSettledBySummary(
+  block: OpenBlock,
+  { query, request, range }: Searched,
+  left: Span,
+  sink: IndexSink,
+): boolean {
+  const { from, rows, records } = block.head;
+  const { filter, selects, mayDecide } = streamFilterOf(query.syntax);
+  const summary = selects || (mayDecide && sink.takeStreams !== undefined) ? Summary.of(block) : null;
+  if (summary === null) return false;
+  const filtered = filter(summary);
+  if (filtered === NO) return true;
+  const mask = spread(filtered, summary.size);
+  if (has(mask, UNSURE)) return false;
+  if (!has(mask, YES)) return true;
+  // A summary still counts the records that retention or compaction has removed.
+  const isWhole =
+    records === rows && Math.max(left.from, range.partition.gapsBelow) <= from && from + rows <= left.to;
+  return isWhole && !hasHidden(block.head, range) && sink.takeStreams?.(summary, mask, request) === true;
+}
+
+/** The unsure rows that only their lines keep from being sure. Null if there are none. */
+function linesToTest(block: OpenBlock, { lines }: WalkQuery, mask: Uint8Array): Uint8Array | null {
+  if (lines === undefined || !has(mask, UNSURE)) return null;
+  const tested = spread(lines.filterOthers({ block, isOver: allowanceOf(FILTER_MS) }), mask.length);
+  for (let row = 0, { length } = mask; row < length; row += 1)
+    if (tested[row] !== YES || mask[row] !== UNSURE) tested[row] = NO;
+  return has(tested, YES) ? tested : null;
+}

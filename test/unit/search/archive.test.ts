@@ -1,0 +1,215 @@
+// The index in the bucket: what it spares a new volume, and that it never gives another answer than the records.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { queryRange } from '../../../src/api/loki/answers.ts';
+import { LoggerError } from '../../../src/errors.ts';
+import { SpanList } from '../../../src/search/blocks/spans.ts';
+import { SEED } from '../../support/random.ts';
+import { askerOf, loggerOf, rows } from '../../support/search-engine.ts';
+import { ModelTopic, START_MS } from '../../support/search-model.ts';
+
+const LINES = 2000;
+const HOUR_MS = 3_600_000;
+const COUNTS = { query: '', output: { kind: 'counts', buckets: 7, span: [] } };
+const BY_TIME = { kind: 'rows-by-time', limit: 100, after: null };
+const idOf = (n) => n.toString(16).padStart(32, 'e');
+
+/** A batch of ten lines an hour. */
+function append(topic, from, to, word = 'paid') {
+  for (let first = from; first < to; first += 10) {
+    const lineOf = (n) => JSON.stringify({ time: topic.logMs + HOUR_MS, msg: word, trace_id: idOf(n) });
+    const records = Array.from({ length: 10 }, (_, at) => ({ value: lineOf(first + at) }));
+    topic.append([{ partition: 0, laterMs: HOUR_MS, codec: 'none', records }]);
+  }
+  return topic;
+}
+
+/** All lines have left the volume before it had an index, and the leader has indexed them. Then the volume is replaced. */
+async function archived(topic = append(new ModelTopic(1), 0, LINES)) {
+  topic.partition(0).bucketBelow = topic.partition(0).offsets.commit;
+  const logger = loggerOf(topic, { sizes: { blockBytes: 5000, tailBytes: 1, partBytes: 500 } });
+  await logger.index();
+  await logger.upload();
+  logger.wipe();
+  const reads = [];
+  const partition = topic.partition(0);
+  const read = partition.read.bind(partition);
+  partition.read = (offset, maxBytes) => reads.push(offset) && read(offset, maxBytes);
+  return Object.assign(logger, { topic, reads });
+}
+
+const offsetsOf = ({ hits }) => hits.map(({ offset }) => offset);
+
+test('a new volume finds an id by reading its batch, and asks many blocks at once', async () => {
+  for (const output of [rows(9), BY_TIME]) {
+    using logger = await archived();
+    assert.ok(logger.archive.objects.size > 30);
+    assert.deepEqual(offsetsOf(await logger.search({ query: idOf(77), output })), [77]);
+    assert.ok(logger.reads.length <= 4, `${logger.reads} for ${output.kind}`);
+    assert.ok(logger.archive.reads.most > 8);
+    const { count } = logger.archive.reads;
+    await logger.search({ query: idOf(77), output });
+    assert.equal(logger.archive.reads.count, count, 'the volume keeps what was fetched');
+  }
+});
+
+test("so does Grafana's link from a trace", async () => {
+  using logger = await archived();
+  const period = { start: `${START_MS}000000`, end: `${START_MS + 300 * HOUR_MS}000000` };
+  const { data } = await askerOf(logger)(queryRange, {
+    ...period,
+    query: `{service_name=~".+"} |= "${idOf(77)}"`,
+  });
+  assert.equal(data.result.flatMap(({ values }) => values).length, 1);
+  assert.ok(logger.reads.length <= 4, `${logger.reads}`);
+});
+
+test('a histogram reads no record, and an old hour only its own', async () => {
+  using logger = await archived();
+  assert.partialDeepStrictEqual(await logger.search(COUNTS), {
+    matches: LINES,
+    readBytes: 0,
+    isComplete: true,
+  });
+  assert.ok(logger.archive.reads.most > 8);
+  logger.wipe().archive.reads.count = 0;
+  const hour = { sinceMs: START_MS + 5 * HOUR_MS, untilMs: START_MS + 6 * HOUR_MS };
+  assert.equal((await logger.search({ query: '', output: BY_TIME, ...hour })).hits.length, 10);
+  assert.deepEqual(logger.reads, [40]);
+  assert.ok(logger.archive.reads.count <= 2);
+});
+
+test('a line that arrived days late is found in its period', async () => {
+  const topic = append(new ModelTopic(1), 0, LINES);
+  const late = JSON.stringify({ time: START_MS + 5 * HOUR_MS, msg: 'late' });
+  topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: late }] }]);
+  using logger = await archived(topic);
+  const hour = { sinceMs: START_MS + 5 * HOUR_MS, untilMs: START_MS + 6 * HOUR_MS };
+  assert.equal((await logger.search({ ...COUNTS, ...hour })).matches, 11);
+});
+
+const renamed = (version) => (objects) => {
+  for (const [key, bytes] of [...objects])
+    objects.delete(key) && objects.set(key.replace(/ [\d.]+/, ` ${version}`), bytes);
+};
+const FAULTS = {
+  missing: (objects) => objects.clear(),
+  damaged: (objects) => objects.forEach((bytes) => void bytes.fill(7)),
+  'cut off': (objects) => objects.forEach((bytes, key) => void objects.set(key, bytes.subarray(0, 200))),
+  'of another version': renamed('1.0'),
+  'of a version with other times': renamed('0.0'),
+};
+for (const [name, spoil] of Object.entries(FAULTS))
+  test(`an index that is ${name} gives the right answer, and the leader writes it again`, async () => {
+    using logger = await archived();
+    const { size } = logger.archive.objects;
+    await logger.index();
+    await logger.upload();
+    spoil(logger.archive.objects);
+    if (!['damaged', 'cut off'].includes(name)) await logger.restart().index();
+    assert.equal((await logger.search({ ...COUNTS, query: 'paid' })).matches, LINES);
+    // The second pass deletes what the first has replaced.
+    await logger.upload();
+    await logger.upload();
+    assert.equal(logger.archive.objects.size, size);
+    assert.partialDeepStrictEqual(await logger.wipe().search({ ...COUNTS, query: 'paid' }), {
+      matches: LINES,
+      readBytes: 0,
+    });
+  });
+
+test('an index of another version still bounds a period', async () => {
+  using logger = await archived();
+  renamed('1.0')(logger.archive.objects);
+  const hour = { sinceMs: START_MS + 5 * HOUR_MS, untilMs: START_MS + 6 * HOUR_MS };
+  assert.equal((await logger.search({ ...COUNTS, ...hour })).matches, 10);
+  assert.ok(Math.max(...logger.reads) < 200, `${logger.reads}`);
+});
+
+test('a full volume caches nothing, and the records answer', async () => {
+  using logger = await archived();
+  logger.volume.freeBytes = 0;
+  await logger.index();
+  assert.equal((await logger.search(COUNTS)).matches, LINES);
+  assert.deepEqual(logger.files(), []);
+});
+
+test("a restored log uses its origin's blocks only up to its backup, and changes none of them", async () => {
+  using original = await archived();
+  const topic = append(append(new ModelTopic(1), 0, 1000), 1000, LINES, 'refunded');
+  topic.partition(0).bucketBelow = LINES;
+  using restored = loggerOf(topic, { sizes: { blockBytes: 5000, tailBytes: 1, partBytes: 500 } });
+  for (const [key, bytes] of original.archive.objects)
+    restored.archive.objects.set(key.replace('own', 'origin'), bytes);
+  restored.archive.origins.push({ folder: 'origin', untilMs: START_MS + 100 * HOUR_MS + 1 });
+  assert.equal((await restored.search({ ...COUNTS, query: 'refunded' })).matches, 1000);
+  const early = { ...COUNTS, query: 'paid', untilMs: START_MS + 50 * HOUR_MS };
+  topic.partition(0).offsets.first = 200;
+  await restored.index();
+  await restored.upload();
+  assert.partialDeepStrictEqual(await restored.wipe().search(early), { matches: 290, readBytes: 0 });
+  const kept = [...restored.archive.objects.keys()].filter((key) => key.startsWith('origin'));
+  assert.equal(kept.length, original.archive.objects.size);
+});
+
+test('only the leader uploads, and only blocks whose records are in a backup', async () => {
+  const topic = append(new ModelTopic(1), 0, LINES);
+  using logger = loggerOf(topic);
+  await logger.index();
+  const { place, objects } = logger.archive;
+  place.isWriter = false;
+  await logger.upload();
+  assert.equal(objects.size, 0);
+  Object.assign(place, { isWriter: true, untilMs: START_MS + 100 * HOUR_MS + 1 });
+  await logger.upload();
+  const ends = [...objects.keys()].map((key) => Number(key.split('/').at(-1).split('_')[1]));
+  assert.ok(Math.max(...ends) > 900 && Math.max(...ends) <= 1000, `${ends}`);
+});
+
+test('expired records and deleted topics leave the archive, and foreign objects stay', async () => {
+  using logger = await archived();
+  const { objects } = logger.archive;
+  const { size } = objects;
+  objects.set('own notes.txt', Buffer.from('mine'));
+  logger.topic.partition(0).offsets.first = LINES / 2;
+  await logger.index();
+  await logger.upload();
+  assert.ok(Math.abs(objects.size - size / 2) <= 2, `${objects.size} of ${size}`);
+  assert.equal((await logger.search(COUNTS)).matches, LINES / 2);
+  await logger.upload({ partitions: [] });
+  assert.deepEqual([...objects.keys()], ['own notes.txt']);
+});
+
+test('a bucket that is away is not asked again and again, and hides no record of the volume', async (t) => {
+  using logger = await archived();
+  append(logger.topic, LINES, LINES + 10, 'fresh');
+  const { mock } = t.mock.method(logger.archive, 'listArchive', () =>
+    Promise.reject(new LoggerError('bucket-unavailable')),
+  );
+  await logger.upload();
+  await logger.upload();
+  assert.equal(mock.callCount(), 1);
+  assert.equal((await logger.search({ query: 'fresh', output: rows(10) })).hits.length, 10);
+});
+
+test('a list of spans covers the offsets of all that were added', () => {
+  const span = fc.tuple(fc.nat(30), fc.nat(8)).map(([from, more]) => ({ from, to: from + 1 + more }));
+  const has = ({ from, to }, offset) => from <= offset && offset < to;
+  fc.assert(
+    fc.property(fc.array(span, { maxLength: 12 }), (spans) => {
+      const list = new SpanList();
+      const dropped = spans.flatMap((one) => list.add(one));
+      assert.equal(dropped.length + list.items.length, spans.length);
+      for (let offset = 0; offset < 40; offset += 1) {
+        const found = list.at(offset);
+        assert.equal(
+          found !== null,
+          spans.some((one) => has(one, offset)),
+        );
+        assert.ok(has(found ?? list.gapAt(offset), offset));
+      }
+    }),
+    { seed: SEED },
+  );
+});
