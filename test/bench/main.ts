@@ -26,6 +26,7 @@ import { partitions } from './partitions.ts';
 import { capacity } from './pods/capacity.ts';
 import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
+import { history } from './pods/history.ts';
 import { namespaces } from './pods/namespaces.ts';
 import { search } from './pods/search.ts';
 import { silent } from './pods/silent.ts';
@@ -227,6 +228,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       seconds: whole('seconds', SECONDS, '20'),
     }),
   capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),
+  history: () => history(podsText('5000')),
   growth: () => growth(podsText('1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),
   'worst-case': () =>

@@ -16,6 +16,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
   search      [--megabytes N] [--logs FOLDER] [--seconds N]  pods' logs from the collector, beside VictoriaLogs
   capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  how much of them three loggers store and index
+  history     [--megabytes N] [--logs FOLDER]                a month in a bucket, searched from a new volume
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
   namespaces  [--megabytes N] [--logs FOLDER]                a topic for each of 100 namespaces, against one topic
   silent      [--megabytes N] [--topics N] [--runs N]        1,000 living namespaces and N silent ones, against 40

@@ -17,6 +17,7 @@ import type { PartitionsResult } from './partitions.ts';
 import { capacityReport } from './pods/capacity.ts';
 import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
+import { historyReport } from './pods/history.ts';
 import { namespacesReport } from './pods/namespaces.ts';
 import { searchReport } from './pods/search.ts';
 import { silentReport } from './pods/silent.ts';
@@ -314,6 +315,7 @@ const REPORTS = {
   export: exportReport,
   capacity: capacityReport,
   growth: growthReport,
+  history: historyReport,
   arrival: arrivalReport,
   'worst-case': worstCases,
   compare,

@@ -9,6 +9,8 @@ export interface TextOptions {
   readonly megabytes: number;
   /** A folder of real logs. */
   readonly logs?: string;
+  /** Spreads the text over so many days, in fewer and larger requests. Otherwise it is 10 GB a day. */
+  readonly days?: number;
 }
 
 export interface Pod {
@@ -35,6 +37,7 @@ export interface Poll {
 
 const NODES = 4;
 const POLL_MS = 500;
+const SLOW_POLL_MS = 1_800_000;
 export const REQUESTS_PER_SECOND = (1000 * NODES) / POLL_MS;
 export const BYTES_PER_MS = 10e9 / 86_400_000;
 const NAMESPACES = 40;
@@ -55,17 +58,21 @@ export class Workload {
   readonly #random = new Random(SEED);
   readonly #programs: readonly Program[];
   readonly #namespaces: number;
+  readonly #bytesPerMs: number;
+  readonly #pollMs: number;
   /** By deployment. */
   readonly #hashes: readonly string[];
 
   /** The last line of `megabytes` is a few minutes old. */
-  constructor({ megabytes, logs }: TextOptions, namespaces = NAMESPACES, pods = PODS) {
+  constructor({ megabytes, logs, days }: TextOptions, namespaces = NAMESPACES, pods = PODS) {
     const random = this.#random;
     this.#programs = logs === undefined ? generatedPrograms(random) : replayedPrograms(logs, random);
     this.#namespaces = namespaces;
+    this.#bytesPerMs = days === undefined ? BYTES_PER_MS : (1e6 * megabytes) / (days * 86_400_000);
+    this.#pollMs = days === undefined ? POLL_MS : SLOW_POLL_MS;
     this.#hashes = Array.from({ length: Math.max(DEPLOYMENTS, namespaces) }, () => random.hex());
     this.pods = Array.from({ length: pods }, (_, slot) => this.#newPod(slot, pods));
-    this.startMs = 60_000 * Math.floor((Date.now() - (1.02e6 * megabytes) / BYTES_PER_MS) / 60_000 - 2);
+    this.startMs = 60_000 * Math.floor((Date.now() - (1.02e6 * megabytes) / this.#bytesPerMs) / 60_000 - 2);
     this.nowMs = this.startMs;
   }
 
@@ -105,20 +112,21 @@ export class Workload {
   *polls(megabytes: number): Generator<Poll> {
     const random = this.#random;
     const weights = this.pods.reduce((sum, { weight }) => sum + weight, 0);
-    for (; this.textBytes < megabytes * 1e6; this.nowMs += POLL_MS) {
+    for (; this.textBytes < megabytes * 1e6; this.nowMs += this.#pollMs) {
       if (this.nowMs % REPLACEMENT_MS === 0) {
         const slot = 2 * random.below(this.pods.length >> 1) + 1;
         this.pods[slot] = this.#newPod(slot, this.pods.length);
       }
       const nodes = Map.groupBy(this.pods, ({ node }) => node);
-      const linesPerWeight = (BYTES_PER_MS * POLL_MS) / (this.textBytes / this.lines || 200) / weights;
+      const linesPerWeight =
+        (this.#bytesPerMs * this.#pollMs) / (this.textBytes / this.lines || 200) / weights;
       for (const local of nodes.values()) {
         const pods = local.flatMap((pod) => {
           const length = Math.floor(2 * random.next() * linesPerWeight * pod.weight + random.next());
-          const times = Float64Array.from({ length }, () => random.below(POLL_MS * 1e6)).sort();
+          const times = Float64Array.from({ length }, () => random.below(this.#pollMs * 1e6)).sort();
           return length === 0 ? [] : [{ pod, lines: Array.from(times, (nanos) => this.#line(pod, nanos)) }];
         });
-        if (pods.length > 0) yield { atMs: this.nowMs + POLL_MS, pods };
+        if (pods.length > 0) yield { atMs: this.nowMs + this.#pollMs, pods };
       }
     }
   }
