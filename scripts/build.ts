@@ -23,6 +23,7 @@ const { metafile } = await build({
     'src/logger/main.ts',
     'src/producer/main.ts',
     'src/secrets/main.ts',
+    'src/events/main.ts',
     'src/cli/main.ts',
     'src/stack/main.ts',
     'src/peers/heartbeat-thread.ts',

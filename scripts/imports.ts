@@ -9,7 +9,7 @@ import { posix } from 'node:path';
 export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { cli: [] },
   { stack: [] },
-  { logger: [], producer: [], secrets: [] },
+  { logger: [], producer: [], secrets: [], events: [] },
   { api: ['index.ts'], kafka: ['index.ts', 'client.ts', 'forwarder.ts'], export: ['index.ts'] },
   { search: ['index.ts', 'entries.ts'] },
   { service: ['index.ts'] },

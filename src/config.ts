@@ -227,6 +227,13 @@ export const loggerSettings = {
     /^[\x21-\x7e]*$/,
     'a label selector or nothing',
   ),
+  collectedNodes: text(
+    'DLOG_COLLECTED_NODES',
+    '',
+    'Label selector of the nodes whose lines must arrive',
+    /^[ -~]*$/,
+    'a label selector or nothing',
+  ),
   statefulSet: text(
     'DLOG_STATEFULSET',
     '',

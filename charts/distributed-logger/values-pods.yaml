@@ -17,5 +17,7 @@ collector:
   topicPerNamespace: true
   multiline: true
   events: true
+  # The highest below Kubernetes' own classes.
+  priority: 1000000000
   mask:
     presets: [passwords, tokens]

@@ -303,7 +303,7 @@ collector:
   clusterName: ""
   # Join a stack trace of Java, Python, Go, Node or .NET with the line before it. A pod's newest line then waits a second in memory, unless it is JSON.
   multiline: false
-  # Store Kubernetes' Events, and each OOMKilled, among the lines of their namespace and pod. This adds one pod, to which extraConfig does not apply.
+  # Store Kubernetes' Events, and each container that fails, among the lines of their namespace and pod. This adds one pod, to which extraConfig does not apply.
   events: false
   mask:
     # Kinds of secrets to replace by *** before a line leaves its node: passwords, tokens.
@@ -314,8 +314,10 @@ collector:
     expressions: []
   # Unacknowledged lines that wait on a node's disk, for each topic, in bytes or as in 1Gi. When the queue is full, reading pauses.
   queueBytes: 256Mi
-  # Directory of the node for the queue and the positions in the log files.
+  # Directory of the node for the queue and the positions in the log files. Empty: they are lost with the pod, whose successor stores the files' lines again.
   hostPath: /var/lib/distributed-logger
+  # Directory of the node to which Docker's runtime links the log files, such as /var/lib/docker/containers. Empty: no node has that runtime.
+  dockerPath: ""
   tokenSecret:
     # Secret in the collector's namespace with a token of the role produce. Empty: api.tokens.clientSecret.
     name: ""
@@ -348,9 +350,11 @@ collector:
   # Tolerations of the collectors' pods. The default tolerates every taint.
   tolerations:
     - operator: Exists
-  # Affinity of the collectors' pods.
+  # Affinity of the collectors' pods. Empty: no Fargate or other virtual nodes.
   affinity: {}
-  # PriorityClass of the collectors' pods, such as system-node-critical. Empty: the cluster's default.
+  # Value of a PriorityClass that the chart creates, so that a collector gets onto a full node. 0: none.
+  priority: 0
+  # Existing PriorityClass of the collectors' pods, in place of that one.
   priorityClassName: ""
   # More annotations of the collectors' pods.
   podAnnotations: {}
@@ -546,4 +550,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 12
+valuesRevision: 13

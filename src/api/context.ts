@@ -24,7 +24,7 @@ export interface ApiMetrics {
   /** `route` is the pattern of the route or `none`; `method` may be `other`; `status` is 0 if the client left before the answer. */
   onRequest(sample: { route: string; method: string; status: number; seconds: number }): void;
   /** Every append, including refused ones. `records` and `bytes` are 0 if the body was not read. */
-  onAppend(sample: { code: AppendCode; seconds: number; records: number; bytes: number }): void;
+  onAppend(sample: Sample & { seconds: number }): void;
   /** Lines were cut, or OTLP's log records rejected, because of their size. */
   onOversized?(format: IngestFormat, count: number): void;
   /** A connection was closed because its TLS handshake failed or took too long. */
@@ -76,6 +76,8 @@ export interface Sample {
   code: AppendCode;
   records: number;
   bytes: number;
+  /** The node whose collector has sent the request. */
+  node?: string;
 }
 
 declare module 'fastify' {

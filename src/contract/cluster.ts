@@ -51,6 +51,7 @@ export const WARNING_CODES = [
   'backup-old',
   'backup-ignored',
   'restore-blocked',
+  'node-silent',
 ] as const;
 export type WarningCode = (typeof WARNING_CODES)[number];
 

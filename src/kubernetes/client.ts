@@ -45,6 +45,7 @@ export type KubernetesOperation =
   | 'token_review'
   | 'access_review'
   | 'namespace_get'
+  | 'list'
   | 'login';
 
 /** One call. `refused`: the API server answered with an error; `error`: there was no answer. */
@@ -214,6 +215,7 @@ export class ApiClient {
     path: string,
     object: object | null,
     signal: AbortSignal,
+    isStream = false,
   ): Promise<T> {
     return this.#attempt(
       operation,
@@ -233,7 +235,7 @@ export class ApiClient {
         );
         if (statusCode >= 300)
           throw new clientNode.ApiException(statusCode, 'refused', await body.text(), {});
-        return (await body.json()) as T;
+        return (isStream ? body : await body.json()) as T;
       },
     );
   }

@@ -5,3 +5,4 @@ export { EventRecorder, type LoggerChange, type MemberChange } from './events.ts
 export { EPOCH_ANNOTATION, type Pod, type PodPatch, type PodRole, ROLE_LABEL } from './pods.ts';
 export { connectReviewer } from './reviewer.ts';
 export type { WantedMembers } from './wanted-members.ts';
+export { type Change, changesOf, pagesOf, WATCH_DEADLINE_MS } from './watch.ts';

@@ -40,6 +40,7 @@ import { type Cluster, contextOf, type Die, joinCluster, type LoggerContext } fr
 import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import { isDeclared } from './declared-topics.ts';
 import { budgetsCheck, keptCheck } from './health/checks.ts';
+import { nodesCheck } from './health/nodes.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, kafkaWarnings, serveKafka } from './kafka.ts';
 import { materialOf } from './material.ts';
@@ -347,7 +348,10 @@ async function serve(
     stack,
   );
   storage.getsLines = (id) => searches.getsLines(id ?? service.topics.default.topicId);
-  const api = apiOf(context, { service, searches, backups, audit }, access);
+  const leads = (): boolean => replicated.role.kind === 'leader';
+  const nodes = nodesCheck(kubernetes.api, config.collectedNodes, leads, realClock.now);
+  context.health.add(nodes);
+  const api = apiOf(context, { service, searches, backups, audit }, access, nodes.hear);
   createGauges(instruments, {
     log: opened.log,
     replicated,
@@ -383,11 +387,12 @@ async function serve(
 }
 
 /** For appends over either protocol. */
-function onAppend({ metrics, recent }: LoggerContext): ApiMetrics['onAppend'] {
+function onAppend({ metrics, recent }: LoggerContext, hear?: (node: string) => void): ApiMetrics['onAppend'] {
   const { onAppend: count } = apiMetrics(metrics);
   return (sample) => {
     count(sample);
     if (sample.code === 'ok') recent.appended(sample.seconds);
+    if (sample.code === 'ok' && sample.node) hear?.(sample.node);
   };
 }
 
@@ -400,6 +405,7 @@ function apiOf(
     readonly audit: Audit;
   },
   access: Access | null,
+  hear: (node: string) => void,
 ): ReturnType<typeof createApi> {
   const { config, out, metrics, material, apiUrl } = context;
   const { registry } = metrics;
@@ -422,7 +428,7 @@ function apiOf(
       readers: config.maxReaders,
     },
     log: out,
-    metrics: { ...apiMetrics(metrics), onAppend: onAppend(context) },
+    metrics: { ...apiMetrics(metrics), onAppend: onAppend(context, hear) },
     metricsText: async () => ({ contentType: registry.contentType, body: await registry.metrics() }),
     version: VERSION,
   });

@@ -24,6 +24,7 @@ import { overload } from './overload.ts';
 import { PAGE, withSections } from './page.ts';
 import { partitions } from './partitions.ts';
 import { capacity } from './pods/capacity.ts';
+import { events } from './pods/events.ts';
 import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
 import { history } from './pods/history.ts';
@@ -220,6 +221,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       silent: whole('topics', [0, 14_000], '9000'),
       runs: whole('runs', [0, 100], '3'),
     }),
+  events: () => events(whole('pods', [1, 100_000], '20000')),
   export: () => tableExport(podsText('1000')),
   bulk: () =>
     bulk({

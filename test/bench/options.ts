@@ -20,6 +20,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
   namespaces  [--megabytes N] [--logs FOLDER]                a topic for each of 100 namespaces, against one topic
   silent      [--megabytes N] [--topics N] [--runs N]        1,000 living namespaces and N silent ones, against 40
+  events      [--pods N]                                     memory of the pod for Events in a large cluster
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
   bulk        [--megabytes N] [--seconds N] [--only pino,pods]   JSON lines in large bodies, beside VictoriaLogs
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
@@ -85,6 +86,7 @@ const OPTIONS = {
   records: { type: 'string', default: '1000000' },
   megabytes: { type: 'string' },
   mebibytes: { type: 'string', default: '1024' },
+  pods: { type: 'string' },
   keys: { type: 'string' },
   pending: { type: 'string', default: '1000' },
   stalled: { type: 'string', default: '1000' },

@@ -15,6 +15,7 @@ import { median, type Quantiles, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
 import { capacityReport } from './pods/capacity.ts';
+import { eventsReport } from './pods/events.ts';
 import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
 import { historyReport } from './pods/history.ts';
@@ -312,6 +313,7 @@ const REPORTS = {
   bulk: bulkReport,
   namespaces: namespacesReport,
   silent: silentReport,
+  events: eventsReport,
   export: exportReport,
   capacity: capacityReport,
   growth: growthReport,

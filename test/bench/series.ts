@@ -58,6 +58,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     bucket: five('bucket --mebibytes 200'),
     bulk: ['bulk --seconds 4'],
     namespaces: ['namespaces --megabytes 50'],
+    events: ['events'],
     identity: ['identity --runs 20'],
     export: ['export --megabytes 100'],
     groups: ['compare --only groups'],

@@ -10,6 +10,7 @@ import { merged, type Values } from '../support/values.ts';
 
 const NAME = 'distributed-logger';
 const GiB = 2 ** 30;
+const HEARTBEAT = ['file_log/heartbeat:print', 'file_log/heartbeat:read'];
 const secure = parse(await readFile(`${chartDirectory}/values-secure.yaml`, 'utf8')) as Values;
 
 const collected = (values: Values = {}) =>
@@ -52,6 +53,39 @@ describe('the collector in the chart', () => {
     ]);
   });
 
+  it('expects lines from the nodes that get a collector', async () => {
+    const expected = async (collector: Values) =>
+      get(await collected({ collector }), 'ConfigMap', NAME).data.DLOG_COLLECTED_NODES;
+    const affinityOf = (...nodeSelectorTerms: object[]) => ({
+      nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
+    });
+    const matchExpressions = [
+      { key: 'pool', operator: 'In', values: ['a', 'b'] },
+      { key: 'gpu', operator: 'DoesNotExist' },
+    ];
+    const linux = 'kubernetes.io/os=linux';
+    assert.equal(
+      await expected({}),
+      `${linux},eks.amazonaws.com/compute-type notin (fargate),type notin (virtual-kubelet)`,
+    );
+    assert.equal(
+      await expected({ affinity: affinityOf({ matchExpressions }) }),
+      `${linux},pool in (a,b),!gpu`,
+    );
+    assert.equal(await expected({ affinity: affinityOf({ matchExpressions }, { matchExpressions }) }), '');
+  });
+
+  it('writes to no directory of the node without a hostPath, and keeps a named PriorityClass', async () => {
+    const objects = await collected({ collector: { hostPath: '', priority: 5, priorityClassName: 'mine' } });
+    const { volumes, priorityClassName } = podOf(objects).spec;
+    assert.deepEqual(
+      volumes.flatMap(({ hostPath }) => hostPath?.path ?? []),
+      ['/var/log/pods'],
+    );
+    assert.equal(priorityClassName, 'mine');
+    assert.ok(!objects.some(({ kind }) => kind === 'PriorityClass'));
+  });
+
   it('applies extraConfig to both readers of a topic', async () => {
     const extraConfig = {
       receivers: {
@@ -66,6 +100,7 @@ describe('the collector in the chart', () => {
     assert.deepEqual(
       Object.values(service.pipelines).map((pipeline) => pipeline.receivers),
       [
+        HEARTBEAT,
         ['file_log/pods', 'file_log/own', 'file_log/pods:first-lines'],
         ['file_log/sales', 'file_log/sales:first-lines'],
       ],
@@ -76,7 +111,7 @@ describe('the collector in the chart', () => {
     const operators = [{ type: 'container' }];
     const extraConfig = { receivers: { 'file_log/pods': { operators } } };
     const { receivers } = fileOf(await collected({ collector: { extraConfig } }), 'collector');
-    assert.deepEqual(Object.keys(receivers), ['file_log/pods']);
+    assert.deepEqual(Object.keys(receivers), [...HEARTBEAT, 'file_log/pods']);
     assert.deepEqual(receivers['file_log/pods'].operators, operators);
     assert.doesNotMatch(JSON.stringify(receivers), /\.gz|utf-8-raw|record_number/);
   });

@@ -403,6 +403,12 @@ export const CASES: readonly AlertCase[] = [
   behind(1, 'its queue has been over half full for 5 minutes', { [queue('size')]: since(5, 600, 10) }),
   behind(1, 'both', { [reading]: since(5, 3, 0), [queue('size')]: since(9, 1000, 10) }),
   behind(1, 'it has not answered for 5 minutes', { [collector('up')]: since(5, 0, 1) }),
+  behind(1, 'it fails to send without a queue', {
+    [collector('otelcol_exporter_send_failed_log_records')]: `0+1x${STEPS}`,
+  }),
+  behind(0, 'it failed to send long ago', {
+    [collector('otelcol_exporter_send_failed_log_records')]: always(7),
+  }),
   behind(0, 'a burst takes 3 minutes', { [reading]: since(3, 1, 0), [queue('size')]: since(3, 900, 10) }),
   behind(0, 'it is busy, but pauses', { [reading]: `${'1 1 1 0 '.repeat(STEPS / 4)}1` }),
   missing(1, 'one logger has not answered for 2 minutes', { [up(second)]: since(2, 0, 1) }),

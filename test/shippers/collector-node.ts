@@ -56,7 +56,7 @@ export async function setUp(t, consulUrls: readonly string[], values = {}) {
   config.service.telemetry.metrics.readers[0].pull.exporter.prometheus = { host: '127.0.0.1', port };
   delete config.processors.k8s_attributes;
   for (const pipeline of Object.values(config.service.pipelines))
-    pipeline.processors = pipeline.processors.filter((name) => name in config.processors);
+    pipeline.processors = pipeline.processors?.filter((name) => name in config.processors);
   await writeFile(join(directory, 'config.yaml'), JSON.stringify(config));
 
   const fileOf = (pod: string, container = 'app') => join(directory, `${pod}_0a-1b`, container, '0.log');
@@ -74,7 +74,8 @@ export async function setUp(t, consulUrls: readonly string[], values = {}) {
     pid: (): number => child.pid,
     start() {
       const flags = args.map((arg) => arg.replace('/config/', `${directory}/`));
-      child = spawn(program, flags, { env: { NODE_NAME: 'node-1' }, stdio: ['ignore', 'ignore', 'inherit'] });
+      const env = { NODE_NAME: 'node-1', POD_NAME: 'collector-x' };
+      child = spawn(program, flags, { env, stdio: ['ignore', 'ignore', 'inherit'] });
       guardChild(child);
     },
     async write(pod: string, lines: Buffer[], container = 'app') {

@@ -1,13 +1,14 @@
 // OpenTelemetry's Collector with the chart's configuration, on files as a container runtime writes them. test/e2e adds Kubernetes.
 import assert from 'node:assert/strict';
-import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { run } from '../../scripts/tools/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { PART_BYTES, setUp, TIME, written } from './collector-node.ts';
+import { directoryOf } from './shipping.ts';
 
 /** What real programs wrote. A line ===== was added between the records. */
 const TRACES = 'test/fixtures/traces';
@@ -235,4 +236,19 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
     'JSON stays apart, and a long trace is divided',
     async () => `${await counts()}` === '2,3',
   );
+});
+
+test('Docker’s lines are read through their links, joined, and lose their line break', async (t) => {
+  const node = await setUp(t, consul().urls, { dockerPath: '/var/lib/docker/containers', multiline: true });
+  const docker = (log: string, stream = 'stdout') => `${JSON.stringify({ log, stream, time: TIME })}\n`;
+  const long = 'x'.repeat(PART_BYTES);
+  const target = join(await directoryOf(t), 'id-json.log');
+  const trace = ['failed\n', '\tat Main.run(Main.java:1)\n'].map((line) => docker(line, 'stderr'));
+  await writeFile(target, [docker(long), ...trace, docker('end\n'), docker('{"msg":"paid"}\n')]);
+  await mkdir(dirname(node.fileOf('shop_web-0')), { recursive: true });
+  await symlink(target, node.fileOf('shop_web-0'));
+  await node.write('shop_other-0', written('of containerd'));
+  node.start();
+  const expected = [`${long}end`, 'failed\n\tat Main.run(Main.java:1)', '{"msg":"paid"}', 'of containerd'];
+  assert.deepEqual((await node.stored('pods', expected.length)).sort(), expected.sort());
 });

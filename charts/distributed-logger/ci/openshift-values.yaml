@@ -8,3 +8,8 @@ consul:
     runAsUser: null
     runAsGroup: null
     fsGroup: null
+# With the collector, whose ServiceAccount needs the SecurityContextConstraints privileged. SELinux would hide the nodes' log files.
+collector:
+  podSecurityContext:
+    seLinuxOptions:
+      type: spc_t

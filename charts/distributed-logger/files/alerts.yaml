@@ -420,12 +420,14 @@ groups:
           runbook_url: <runbooks>/append-errors.md
 
       - alert: DistributedLoggerCollectorBehind
-        # A collector that keeps up is idle between two polls of its files.
+        # A collector that keeps up is idle between two polls of its files. That for Events has no queue.
         expr: |-
           count by (namespace, logger_cluster, pod) (
             otelcol_fileconsumer_reading_files{<collectors>} > 0
             or
             otelcol_exporter_queue_size{<collectors>} / otelcol_exporter_queue_capacity{<collectors>} > 0.5
+            or
+            rate(otelcol_exporter_send_failed_log_records{<collectors>}[2m]) > 0
             or
             up{<collectors>} == 0
           )

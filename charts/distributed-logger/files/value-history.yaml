@@ -346,3 +346,6 @@
       presets: []
       fields: []
       expressions: []
+- collector:
+    dockerPath: ""
+    priority: 0

@@ -350,6 +350,8 @@ groups:
             or
             otelcol_exporter_queue_size{job="distributed-logger-collector",logger_cluster="distributed-logger"} / otelcol_exporter_queue_capacity{job="distributed-logger-collector",logger_cluster="distributed-logger"} > 0.5
             or
+            rate(otelcol_exporter_send_failed_log_records{job="distributed-logger-collector",logger_cluster="distributed-logger"}[2m]) > 0
+            or
             up{job="distributed-logger-collector",logger_cluster="distributed-logger"} == 0
           )
         for: 5m

@@ -83,6 +83,7 @@ async function postLogs(
   const type = contentType(headers, [PROTOBUF, JSON_TYPE], PROTOBUF);
   if (stampAfter(stampOf(headers), headers) !== null)
     throw new LoggerError('invalid-producer', 'OTLP has no producers: omit the header fields');
+  if (headers['dlog-node']) request.sample.node = String(headers['dlog-node']);
   const otlp = await loadOtlp();
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
   const topic = isLoki ? tenantOf(request) : headers['dlog-topic']?.toString();
@@ -191,6 +192,7 @@ const OTLP: Operation = {
       { type: 'string' },
     ),
     parameter('header', 'Dlog-Partition', 'The partition; 0 by default', whole(0, PARTITION_MAX)),
+    parameter('header', 'Dlog-Node', 'The node whose lines these are, for the warning', { type: 'string' }),
     parameter('header', 'Dlog-Retry-Refusals', 'Answer 503 in place of 401, 403, 404, 408 and 500', {
       type: 'boolean',
     }),

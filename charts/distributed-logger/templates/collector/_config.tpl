@@ -7,6 +7,7 @@
 {{- include "distributed-logger.addFirstLinesReceiver" (list $ . $config) -}}
 {{- end -}}
 {{- include "distributed-logger.addMask" (list . $config) -}}
+{{- include "distributed-logger.addHeartbeat" (list . $config) -}}
 {{- toYaml $config -}}
 {{- end -}}
 
@@ -68,6 +69,7 @@ exporters:
       Dlog-Topic: "{{ . }}{{ if $isPerNamespace }}.{namespace}{{ end }}"
       # The collector may start before its topic exists or its token is known.
       Dlog-Retry-Refusals: "true"
+      Dlog-Node: ${env:NODE_NAME}
     {{- if $secrets.token }}
     auth:
       authenticator: bearertokenauth

@@ -8,6 +8,10 @@ env:
     valueFrom:
       fieldRef:
         fieldPath: spec.nodeName
+  - name: POD_NAME
+    valueFrom:
+      fieldRef:
+        fieldPath: metadata.name
   {{- with (($collector.resources).limits).memory }}
   # Go does not see the container's limit.
   - name: GOMEMLIMIT

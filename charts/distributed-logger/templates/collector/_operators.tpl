@@ -26,15 +26,43 @@ Takes (list $ isFirstLines): the receiver keeps either the first lines of each f
   if: body matches "^\\S+ stderr "
   field: attributes["log.file.path"]
   value: EXPR("/stderr" + attributes["log.file.path"])
+{{- if $root.Values.collector.dockerPath }}
+# Docker writes JSON. Other nodes may have another runtime.
+- id: mark-docker
+  type: add
+  if: body startsWith "{"
+  field: attributes.docker
+  value: EXPR(attributes["log.file.path"] + string(body contains `"stream":"stderr"`))
+{{- end }}
 # A record may have 1 MiB, as JSON. A longer line becomes several records.
 - type: container
   max_log_size: 256KiB
+{{- if $root.Values.collector.dockerPath }}
+# The operator leaves Docker's parts apart. The last one has the line break.
+- id: join-docker-parts
+  type: recombine
+  if: attributes.docker != nil
+  source_identifier: attributes.docker
+  is_last_entry: body endsWith "\n"
+  combine_field: body
+  combine_with: ""
+  max_log_size: 256KiB
+- id: trim-line-break
+  type: add
+  if: body endsWith "\n"
+  field: body
+  value: EXPR(trimSuffix(body, "\n"))
+{{- end }}
 # A joined line has the number of its first part, so exactly one receiver keeps it.
 - id: leave-to-other-receiver
   type: filter
   expr: attributes["log.file.record_number"] {{ $isFirstLines | ternary ">" "<=" }} {{ $firstLines }}
 - type: sanitize_utf8
   field: body
+# Another receiver sends the heartbeats. The Collector also logs each as a new file.
+- id: drop-heartbeats
+  type: filter
+  expr: resource["k8s.container.name"] == "collector" && body contains "file_log/heartbeat:print"
 # The leader prints what it stores, so collecting those lines would never end.
 - id: drop-printed-records
   type: filter

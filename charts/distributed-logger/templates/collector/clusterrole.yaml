@@ -29,4 +29,17 @@ subjects:
   - kind: ServiceAccount
     name: {{ $account }}
     namespace: {{ include "distributed-logger.collectorNamespace" . | quote }}
+{{- $nodes := printf "%s:%s-nodes" .Release.Namespace (include "distributed-logger.fullname" .) }}
+---
+# The leader warns of nodes whose lines do not arrive.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  {{- include "distributed-logger.accessMetadata" (list . $nodes) | nindent 2 }}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+---
+{{ include "distributed-logger.clusterRoleBinding" (list . $nodes $nodes (include "distributed-logger.loggerServiceAccountName" .)) }}
 {{- end }}

@@ -3,6 +3,20 @@
 {{- $collector := .Values.collector }}
 {{- $name := printf "%s-collector" (include "distributed-logger.fullname" .) }}
 {{- $secrets := include "distributed-logger.collectorSecrets" . | fromJson }}
+{{- $placement := set (pick $collector "nodeSelector" "tolerations" "priorityClassName") "affinity" (include "distributed-logger.collectorAffinity" . | fromYaml) }}
+{{- if and $collector.priority (not $collector.priorityClassName) }}
+{{- /* Not system-node-critical, which GKE admits only with a ResourceQuota. A class cannot change its value, so the name has it. */}}
+{{- $_ := set $placement "priorityClassName" (printf "%s.%s.%d" .Release.Namespace $name (int64 $collector.priority)) }}
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: {{ $placement.priorityClassName }}
+  labels:
+    {{- include "distributed-logger.labels" (list . "collector") | nindent 4 }}
+value: {{ int64 $collector.priority }}
+description: Lets a collector displace other pods from a full node.
+---
+{{- end }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -29,7 +43,7 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      {{- include "distributed-logger.podSettings" (list . "collector" $collector $collector.podSecurityContext) | nindent 6 }}
+      {{- include "distributed-logger.podSettings" (list . "collector" $placement $collector.podSecurityContext) | nindent 6 }}
       containers:
         - name: collector
           args:
@@ -46,6 +60,11 @@ spec:
             - name: logs
               mountPath: /var/log/pods
               readOnly: true
+            {{- with $collector.dockerPath }}
+            - name: docker
+              mountPath: {{ quote . }}
+              readOnly: true
+            {{- end }}
             - name: state
               mountPath: /state
             {{- range $volume, $_ := $secrets }}
@@ -58,10 +77,19 @@ spec:
         - name: logs
           hostPath:
             path: /var/log/pods
+        {{- with $collector.dockerPath }}
+        - name: docker
+          hostPath:
+            path: {{ quote . }}
+        {{- end }}
         - name: state
+          {{- if $collector.hostPath }}
           hostPath:
             path: {{ printf "%s/%s/%s" $collector.hostPath .Release.Namespace $name | clean | quote }}
             type: DirectoryOrCreate
+          {{- else }}
+          emptyDir: {}
+          {{- end }}
         {{- range $volume, $secret := $secrets }}
         {{- include "distributed-logger.secretVolume" (list $volume $secret.name (list $secret.key)) | nindent 8 }}
         {{- end }}

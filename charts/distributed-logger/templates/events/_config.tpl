@@ -1,8 +1,16 @@
-{{/* The configuration of the Collector for Events: that of the nodes, with another receiver and without collector.extraConfig. */}}
+{{/*
+The configuration of the Collector for Events: that of the nodes, with another receiver and without collector.extraConfig. It has no
+queue, which would be lost with the pod. The watcher (src/events) repeats a request until it is stored, and only then saves its position.
+*/}}
 {{- define "distributed-logger.eventsConfig" -}}
-{{- $config := include "distributed-logger.collectorBaseConfig" . | fromYaml -}}
-{{- $_ := unset $config "receivers" -}}
-{{- $_ := unset $config.processors.k8s_attributes "filter" -}}
+{{- $config := omit (include "distributed-logger.collectorBaseConfig" . | fromYaml) "receivers" "processors" -}}
+{{- $_ := unset $config.extensions "file_storage" -}}
+{{- $_ := set $config.service "extensions" (keys $config.extensions) -}}
+{{- range $config.exporters -}}
+{{- $_ := set . "sending_queue" (dict "enabled" false) -}}
+{{- $_ := set . "retry_on_failure" (dict "enabled" false) -}}
+{{- $_ := unset .headers "Dlog-Node" -}}
+{{- end -}}
 {{- $own := include "distributed-logger.eventsPipelines" . | fromYaml -}}
 {{- with $own.Error }}{{ fail . }}{{ end -}}
 {{- $config = mergeOverwrite $config $own -}}
@@ -12,17 +20,10 @@
 
 {{- define "distributed-logger.eventsPipelines" -}}
 {{- $topics := include "distributed-logger.collectorTopics" . | fromJsonArray -}}
-extensions:
-  file_storage:
-    directory: /state
 receivers:
-  k8s_objects:
-    # A restart repeats the Events that Kubernetes still has, and so misses none.
-    include_initial_state: true
-    objects:
-      - {name: events, mode: watch, exclude_watch_type: [DELETED]}
-      # Kubernetes has no Event for OOMKilled. It is only in the pod's status.
-      - {name: pods, mode: watch, exclude_watch_type: [DELETED]}
+  otlp:
+    protocols:
+      http: {endpoint: "127.0.0.1:4318", write_timeout: 1m}
 processors:
   transform/events:
     # Most fields are optional.
@@ -33,7 +34,7 @@ processors:
   {{- $namespaces := include "distributed-logger.collectorNamespaces" (list $ .) | fromJson }}
   filter/topic:{{ . }}:
     log_conditions:
-      - not IsString(log.body)
+      - resource.attributes["dlog.collect"] == "false"
       {{- if not (has "*" $namespaces.included) }}
       - not {{ include "distributed-logger.isInNamespaces" $namespaces.included }}
       {{- end }}
@@ -45,8 +46,8 @@ service:
   pipelines:
     {{- range $topics }}
     logs/{{ . }}:
-      receivers: [k8s_objects]
-      processors: [transform/events, "filter/topic:{{ . }}", k8s_attributes, filter/opt-out]
+      receivers: [otlp]
+      processors: [transform/events, "filter/topic:{{ . }}"]
     {{- end }}
 {{- end -}}
 
@@ -54,58 +55,73 @@ service:
 IsMatch(resource.attributes["k8s.namespace.name"], "^({{ join "|" . | replace "*" ".*" }})\\z")
 {{- end -}}
 
-{{/* Turn an object into a JSON line of its pod. In the mode watch, each object has a resource of its own. */}}
+{{/*
+Turn a record of the watcher into a JSON line. It has a namespace, a pod if that is known, and an event or a failure. Each record has a
+resource of its own, which gets the attributes that the pod's own lines have.
+*/}}
 {{- define "distributed-logger.eventStatements" -}}
-{{- $object := `log.body["object"]` -}}
-{{- $about := print $object `["involvedObject"]` -}}
+{{- $pod := `log.body["pod"]` -}}
+{{- $event := `log.body["event"]` -}}
+{{- $about := print $event `["involvedObject"]` -}}
+{{- $failure := `log.body["failure"]` -}}
 {{- $rfc3339 := `"%Y-%m-%dT%H:%M:%SZ", "UTC"` -}}
-- conditions:
-    - log.attributes["k8s.resource.name"] == "events"
-  statements:
-    - set(log.time, log.observed_time)
-    {{- range list `["metadata"]["creationTimestamp"]` `["eventTime"]` `["lastTimestamp"]` `["series"]["lastObservedTime"]` }}
-    - set(log.time, Time({{ $object }}{{ . }}, {{ $rfc3339 }}))
-    {{- end }}
-    # Kubernetes keeps the Events of nodes and volumes in the namespace default, to which they do not belong.
-    - delete_key(resource.attributes, "k8s.namespace.name") where {{ $about }}["namespace"] == nil
-    - set(resource.attributes["k8s.pod.name"], {{ $about }}["name"]) where {{ $about }}["kind"] == "Pod"
-    - set(resource.attributes["k8s.container.name"], ExtractPatterns({{ $about }}["fieldPath"], "[{](?P<name>.+)[}]")["name"]) where IsMatch({{ $about }}["fieldPath"], "ontainers[{].+[}]")
-    - set(log.cache["level"], "info")
-    - set(log.cache["level"], "warn") where {{ $object }}["type"] == "Warning"
-    - set(log.cache["reason"], {{ $object }}["reason"])
-    - set(log.cache["msg"], {{ $object }}["reason"])
-    - 'set(log.cache["msg"], Concat([{{ $object }}["reason"], {{ $object }}["message"]], ": ")) where {{ $object }}["message"] != nil'
-    - set(log.cache["object"], Concat([{{ $about }}["kind"], {{ $about }}["name"]], "/"))
-    - set(log.cache["count"], {{ $object }}["count"]) where {{ $object }}["count"] > 1
-    - set(log.body, String(log.cache))
-- conditions:
-    # Each step of a deletion would repeat the line.
-    - log.attributes["k8s.resource.name"] == "pods" and {{ $object }}["metadata"]["deletionTimestamp"] == nil
-  statements:
-    # The language has no loops.
-    {{- range $list := list "initContainerStatuses" "containerStatuses" }}
-    {{- range until 8 }}
-    {{- $status := printf `%s["status"][%q][%d]` $object $list . }}
-    - set(log.attributes["killed"], {{ $status }}) where {{ $status }}["state"]["terminated"]["reason"] == "OOMKilled"
-    {{- end }}
-    {{- end }}
-- conditions:
-    - log.attributes["killed"] != nil
-  statements:
-    # The end of that second, so that it follows the container's last lines.
-    - set(log.time, Time(log.attributes["killed"]["state"]["terminated"]["finishedAt"], {{ $rfc3339 }}) + Duration("999ms"))
-    - set(resource.attributes["k8s.pod.name"], {{ $object }}["metadata"]["name"])
-    - set(resource.attributes["k8s.container.name"], log.attributes["killed"]["name"])
-    - set(log.cache["level"], "error")
-    - set(log.cache["reason"], "OOMKilled")
-    - 'set(log.cache["msg"], Format("OOMKilled: Container %s ran out of memory", [log.attributes["killed"]["name"]]))'
-    - set(log.cache["object"], Concat(["Pod", {{ $object }}["metadata"]["name"]], "/"))
-    - set(log.body, String(log.cache))
 - statements:
-    - 'set(log.attributes, {"log.iostream": "event"})'
-    - set(scope.name, "")
-    - set(scope.version, "")
+    - set(log.body, ParseJSON(log.body))
+    - set(log.observed_time, Now())
+    - set(log.time, log.observed_time)
+    - merge_maps(resource.attributes, {{ $pod }}["labels"], "upsert")
+    - flatten(resource.attributes, "k8s.pod.label")
+    {{- /* Kubernetes keeps the Events of nodes and volumes in the namespace default, but the watcher gives them none. */}}
+    - set(resource.attributes["k8s.namespace.name"], log.body["namespace"]) where log.body["namespace"] != nil
+    {{- range $attribute, $field := dict "k8s.pod.name" "name" "k8s.pod.uid" "uid" "k8s.node.name" "node" "dlog.collect" "collect" }}
+    - set(resource.attributes[{{ quote $attribute }}], {{ $pod }}[{{ quote $field }}]) where {{ $pod }}[{{ quote $field }}] != nil
+    {{- end }}
     {{- with .Values.collector.clusterName }}
     - set(resource.attributes["k8s.cluster.name"], {{ quote . }})
     {{- end }}
+    - 'set(log.attributes, {"log.iostream": "event"})'
+    # The workload is the pod's owner, or the Event's object. A ReplicaSet and a Job have the name of their owner in theirs.
+    - set(log.cache, {{ $about }}) where {{ $about }} != nil
+    - set(log.cache, {{ $pod }}["owner"]) where {{ $pod }}["owner"] != nil
+    {{- range list "Deployment" "StatefulSet" "DaemonSet" "CronJob" "Job" }}
+    - set(resource.attributes["k8s.{{ lower . }}.name"], log.cache["name"]) where log.cache["kind"] == "{{ . }}"
+    {{- end }}
+    {{- range list (list "ReplicaSet" "deployment" "[4-9bcdf]{1,10}") (list "Job" "cronjob" "(?:2[5-9]|3[0-9])[0-9]{6}") }}
+    {{- $name := printf `log.cache["name"], "^(?P<owner>.+)-%s\\z"` (last .) }}
+    - set(resource.attributes["k8s.{{ index . 1 }}.name"], ExtractPatterns({{ $name }})["owner"]) where log.cache["kind"] == "{{ first . }}" and IsMatch({{ $name }})
+    {{- end }}
+    - set(resource.attributes["k8s.replicaset.name"], log.cache["name"]) where log.cache["kind"] == "ReplicaSet" and resource.attributes["k8s.deployment.name"] == nil
+- conditions:
+    - {{ $event }} != nil
+  statements:
+    {{- range list `["metadata"]["creationTimestamp"]` `["eventTime"]` `["lastTimestamp"]` `["series"]["lastObservedTime"]` }}
+    - set(log.time, Time({{ $event }}{{ . }}, {{ $rfc3339 }}))
+    {{- end }}
+    - set(resource.attributes["k8s.pod.name"], {{ $about }}["name"]) where {{ $about }}["kind"] == "Pod"
+    - set(resource.attributes["k8s.container.name"], ExtractPatterns({{ $about }}["fieldPath"], "[{](?P<name>.+)[}]")["name"]) where IsMatch({{ $about }}["fieldPath"], "ontainers[{].+[}]")
+    - set(log.cache["level"], "info")
+    - set(log.cache["level"], "warn") where {{ $event }}["type"] == "Warning"
+    - set(log.cache["reason"], {{ $event }}["reason"])
+    - set(log.cache["msg"], {{ $event }}["reason"])
+    - 'set(log.cache["msg"], Concat([{{ $event }}["reason"], {{ $event }}["message"]], ": ")) where {{ $event }}["message"] != nil'
+    - set(log.cache["object"], Concat([{{ $about }}["kind"], {{ $about }}["name"]], "/"))
+    - set(log.cache["count"], Int({{ $event }}["count"])) where {{ $event }}["count"] > 1
+    - set(log.body, String(log.cache))
+- conditions:
+    - IsMap(log.body)
+  statements:
+    # The end of that second, so that it follows the container's last lines.
+    - set(log.time, Time({{ $failure }}["finishedAt"], {{ $rfc3339 }}) + Duration("999ms"))
+    - set(resource.attributes["k8s.container.name"], {{ $failure }}["name"])
+    - set(resource.attributes["k8s.container.restart_count"], String(Int({{ $failure }}["restarts"])))
+    - set(log.cache["level"], "error")
+    - set(log.cache["reason"], "Error")
+    - set(log.cache["reason"], {{ $failure }}["reason"]) where {{ $failure }}["reason"] != nil
+    - set(log.cache["exit_code"], Int({{ $failure }}["exitCode"]))
+    - set(log.cache["restart_count"], Int({{ $failure }}["restarts"]))
+    - set(log.cache["error"], {{ $failure }}["message"]) where {{ $failure }}["message"] != nil
+    - 'set(log.cache["msg"], Format("%s: Container %s exited with code %d", [log.cache["reason"], {{ $failure }}["name"], log.cache["exit_code"]]))'
+    - 'set(log.cache["msg"], Format("OOMKilled: Container %s ran out of memory", [{{ $failure }}["name"]])) where log.cache["reason"] == "OOMKilled"'
+    - set(log.cache["object"], Concat(["Pod", {{ $pod }}["name"]], "/"))
+    - set(log.body, String(log.cache))
 {{- end -}}

@@ -5,6 +5,7 @@
 {{- $secrets := include "distributed-logger.collectorSecrets" . | fromJson }}
 {{- $config := include "distributed-logger.eventsConfig" . }}
 {{- $metadata := set (include "distributed-logger.collectorMetadata" . | fromYaml) "name" (print $fullname "-events") }}
+{{- $position := set (deepCopy $metadata) "name" (print $fullname "-events-position") }}
 {{- /* The collectors' labels, so that their NetworkPolicy, monitor and alerts cover this pod. Controllers tell their pods by the owner. */}}
 {{- $labels := set (include "distributed-logger.selectorLabels" (list . "collector") | fromYaml) "distributed-logger/collects" "events" }}
 apiVersion: v1
@@ -14,6 +15,35 @@ metadata:
 data:
   config.yaml: |
     {{- $config | nindent 4 }}
+---
+# The watcher saves here how far it has come, so that the next pod neither repeats nor misses a line.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- toYaml $position | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- toYaml $position | nindent 2 }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ $position.name }}]
+    verbs: [get, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- toYaml $position | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $position.name }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $fullname }}-collector
+    namespace: {{ quote $position.namespace }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -51,17 +81,22 @@ spec:
             - name: config
               mountPath: /config
               readOnly: true
-            - name: state
-              mountPath: /state
             {{- range $volume, $_ := $secrets }}
             {{- include "distributed-logger.secretMount" $volume | nindent 12 }}
             {{- end }}
+        - name: watcher
+          image: {{ include "distributed-logger.image" . }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [node, dist/events/main.js]
+          args: ["http://127.0.0.1:4318/v1/logs", {{ $position.name }}]
+          resources:
+            {{- toYaml $collector.resources | nindent 12 }}
+          securityContext:
+            {{- toYaml (.Values.containerSecurityContext | default dict) | nindent 12 }}
       volumes:
         - name: config
           configMap:
             name: {{ $metadata.name }}
-        - name: state
-          emptyDir: {}
         {{- range $volume, $secret := $secrets }}
         {{- include "distributed-logger.secretVolume" (list $volume $secret.name (list $secret.key)) | nindent 8 }}
         {{- end }}

@@ -59,6 +59,9 @@ DLOG_KUBERNETES_ACCESS: "true"
 {{- if .Values.api.audit }}
 DLOG_AUDIT: "true"
 {{- end }}
+{{- if .Values.collector.enabled }}
+DLOG_COLLECTED_NODES: {{ include "distributed-logger.collectedNodes" . | quote }}
+{{- end }}
 {{- if .Values.kafka.enabled }}
 DLOG_KAFKA_PORT: "9092"
 {{- with .Values.kafka.topic }}

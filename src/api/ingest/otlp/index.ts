@@ -107,6 +107,7 @@ class Logs {
     const destination = yield* this.#router.of(origin?.namespace ?? '');
     this.#count(0);
     yield;
+    if (origin?.isHeartbeat) return;
     yield* item.each('ResourceLogs', (scope) => this.#addScope(scope, origin, destination));
   }
 

@@ -20,6 +20,8 @@ export interface Origin {
   readonly resource: Buffer;
   /** Empty if it has none. */
   readonly namespace: string;
+  /** A collector's heartbeat has done its work when the request arrives, so it is not stored. */
+  readonly isHeartbeat: boolean;
   /** The key of its compact lines, and their header `otlp.resource` if they have no scope. */
   readonly key: Buffer | null;
   readonly header: Buffer;
@@ -43,6 +45,7 @@ export function originOf({ resource, schemaUrl }: Decoded['ResourceLogs']): Orig
   return {
     ...shared,
     namespace,
+    isHeartbeat: nameOf('dlog.heartbeat') !== '',
     key: key ? unpooled(key) : null,
     header: resourceHeaderOf(shared, NO_BYTES),
   };

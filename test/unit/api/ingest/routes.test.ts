@@ -198,6 +198,24 @@ test('Dlog-Retry-Refusals turns refusals that may end into 503, also through a f
   }
 });
 
+test('a heartbeat names its node and is not stored', async (t) => {
+  const api = await startApi(t);
+  const from = (key: string) => ({
+    resource: { attributes: [{ key, value: { stringValue: 'true' } }] },
+    scopeLogs: [{ logRecords: [{ body: { stringValue: key } }] }],
+  });
+  for (const keys of [['dlog.heartbeat'], ['dlog.heartbeat', 'other']])
+    await logs(api, JSON.stringify({ resourceLogs: keys.map(from) }), { ...JSON_BODY, 'dlog-node': 'a' });
+  await until('both are counted', () => api.appends.length === 2);
+  assert.deepEqual(
+    api.appends.map(({ code, node, records }) => [code, node, records]),
+    [
+      ['ok', 'a', 0],
+      ['ok', 'a', 1],
+    ],
+  );
+});
+
 test('OTLP needs the role produce, and a follower passes the token on', async (t) => {
   const tokens = new Tokens([
     { token: 'writer', role: 'produce' },

@@ -1,0 +1,67 @@
+// The watcher in the chart's pod for Events: `main.js OTLP_URL CONFIGMAP`. It sends each Event and each failed container, with its pod, to
+// the Collector beside it. That makes lines of them, and answers when the loggers have those. The ConfigMap keeps the positions.
+import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
+import { ApiClient, changesOf, WATCH_DEADLINE_MS } from '../kubernetes/index.ts';
+import { pause } from '../lib/backoff.ts';
+import { jsonLog } from '../lib/json-log.ts';
+import { every } from '../lib/periodic.ts';
+import { runProgram } from '../lib/program.ts';
+import { knownPods, notePod } from './pods.ts';
+
+const SAVE_EVERY_MS = 10_000;
+/** For the watch of pods to catch up, and for the last answer before a stop. */
+const WAIT_MS = 500;
+const RETRY_MS = 2000;
+const RETRYABLE_STATUSES = [429, 502, 503, 504];
+
+const [url = '', name = ''] = process.argv.slice(2);
+const out = jsonLog({ id: 'events', logLevel: 'info' }, process.stdout);
+const onError = (error: unknown): void => out.warn(String(error));
+const options = { namespace: null, callTimeoutMs: WATCH_DEADLINE_MS };
+const api = new ApiClient({ ...options, load: (kubeConfig) => kubeConfig.loadFromDefault() });
+const { core, namespace } = await api.loaded();
+const { signal } = new AbortController();
+const positions = (await core.readNamespacedConfigMap({ namespace, name })).data ?? {};
+const known = knownPods();
+const patch = { namespace, name, body: [{ op: 'add', path: '/data', value: positions }] };
+const save = async (): Promise<void> => void (await core.patchNamespacedConfigMap(patch));
+
+/** A request has one namespace, and so one topic: otherwise its repeat would store the lines of another topic twice. */
+async function send(reports: { readonly namespace: string | undefined }[]): Promise<void> {
+  for (const same of Map.groupBy(reports, (report) => report.namespace).values()) {
+    const records = same.map((report) => ({ body: { stringValue: JSON.stringify(report) } }));
+    const body = JSON.stringify({
+      resourceLogs: records.map((one) => ({ scopeLogs: [{ logRecords: [one] }] })),
+    });
+    const post = () => fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+    while (RETRYABLE_STATUSES.includes((await post().catch(onError))?.status ?? 503))
+      await pause(RETRY_MS, signal);
+  }
+}
+
+async function followEvents(): Promise<void> {
+  const podOf = ({ involvedObject: about }: CoreV1Event) =>
+    about.kind === 'Pod' ? known.get(`${about.namespace}/${about.name}`)?.pod : null;
+  for await (const [changes, position] of changesOf<CoreV1Event>(api, 'events', positions.events, onError)) {
+    const events = changes.flatMap(({ type, object }) =>
+      type === 'OLD' || type === 'DELETED' ? [] : object,
+    );
+    if (events.some((event) => podOf(event) === undefined)) await pause(WAIT_MS, signal);
+    await send(
+      events.map((event) => ({ namespace: event.involvedObject.namespace, pod: podOf(event), event })),
+    );
+    if (position) positions.events = position;
+  }
+}
+
+await runProgram(async () => ({ stop: () => pause(WAIT_MS, signal).then(save) }));
+every(SAVE_EVERY_MS, save, onError, signal);
+let isListed = false;
+for await (const [changes, position] of changesOf<V1Pod>(api, 'pods', positions.pods, onError)) {
+  await send(changes.flatMap((change) => notePod(known, change)));
+  if (!position) continue;
+  positions.pods = position;
+  // Events need their pods, so they wait for the end of the list.
+  if (!isListed) void followEvents();
+  isListed = true;
+}

@@ -1,0 +1,45 @@
+// Remembers what the lines of a pod need, and finds its containers that have failed.
+import type { V1Pod } from '@kubernetes/client-node';
+import { LRUCache } from 'lru-cache';
+import type { Change } from '../kubernetes/index.ts';
+
+/** The last Events of a pod follow its deletion. */
+const DELETED_KEPT_MS = 60_000;
+/** A kubelet may omit a run for a moment, so more runs are remembered than the status shows. */
+const SPARE_IDS = 8;
+
+/** The failed runs that a pod's status shows: of each container the previous one and the present one. */
+const failuresOf = ({ metadata, status }: V1Pod) =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+    .flatMap(({ name, restartCount, state, lastState }) => [
+      // The count rises when the next run begins.
+      { ...lastState?.terminated, name, restarts: Math.max(0, restartCount - (state?.waiting ? 0 : 1)) },
+      { ...state?.terminated, name, restarts: restartCount },
+    ])
+    .filter(({ exitCode, reason }) => exitCode || reason === 'OOMKilled')
+    .map((run) => ({ ...run, id: run.containerID ?? `${metadata?.uid}/${run.name}` }));
+
+/** Kubernetes stops a deleted pod, and the sidecars of a finished one. Programs answer SIGTERM with any code, such as 1, 2 or 143. */
+const isStopped = ({ metadata, spec, status }: V1Pod, container: string): boolean =>
+  metadata?.deletionTimestamp !== undefined ||
+  (/Succeeded|Failed/.test(status?.phase ?? '') &&
+    spec?.initContainers?.find(({ name }) => name === container)?.restartPolicy === 'Always');
+
+/** By `NAMESPACE/NAME`. A pod whose deletion the watch has missed stays until Kubernetes' own limit of pods displaces it. */
+export const knownPods = () =>
+  new LRUCache<string, { pod: object; failed: string[] }>({ max: 150_000, ttlAutopurge: true });
+
+/** Remembers the pod, and returns the failures that it did not show before. */
+export function notePod(known: ReturnType<typeof knownPods>, { type, object }: Change<V1Pod>) {
+  const { namespace, name, uid, labels, annotations, ownerReferences } = object.metadata ?? {};
+  const owner = ownerReferences?.find(({ controller }) => controller);
+  const collect = annotations?.['distributed-logger/collect'];
+  const pod = { name, uid, labels, owner, collect, node: object.spec?.nodeName };
+  const [runs, before] = [failuresOf(object), known.get(`${namespace}/${name}`)?.failed ?? []];
+  const added = runs.filter(({ id }, at) => !before.includes(id) && runs[at + 1]?.id !== id);
+  const failed = [...new Set([...runs.map(({ id }) => id), ...before])].slice(0, runs.length + SPARE_IDS);
+  known.set(`${namespace}/${name}`, { pod, failed }, { ttl: type === 'DELETED' ? DELETED_KEPT_MS : 0 });
+  return added
+    .filter((run) => type !== 'OLD' && (run.reason === 'OOMKilled' || !isStopped(object, run.name)))
+    .map((failure) => ({ namespace, pod, failure }));
+}

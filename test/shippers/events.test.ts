@@ -1,0 +1,184 @@
+// The chart's pod for Events, between a fake API server and a real logger. test/e2e/failures.test.ts has a real cluster.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { LogClient } from '../../src/client/index.ts';
+import { sharedConsul } from '../support/consul.ts';
+import { eventsPod } from '../support/events-pod.ts';
+import { eventually } from '../support/eventually.ts';
+import { containerStatus, ended, event, FINISHED_AT, KubeObjects, pod } from '../support/kube-objects.ts';
+import { Loggers } from '../support/loggers.ts';
+import { directoryOf } from './shipping.ts';
+
+const WAIT_MS = 60_000;
+const consul = sharedConsul();
+
+async function setUp(t, values = {}) {
+  const loggers = await Loggers.start(t, {
+    consulUrls: consul().urls,
+    count: 1,
+    environment: { DLOG_TOPICS: 'pods' },
+  });
+  const { api } = await loggers.inSync();
+  const kube = await KubeObjects.start();
+  const events = await eventsPod({
+    directory: await directoryOf(t),
+    kubeConfig: kube.kubeConfig,
+    api,
+    values,
+  });
+  t.after(() => events.stop('SIGKILL').then(() => kube[Symbol.asyncDispose]()));
+  const search = async (topic: string) => {
+    const text = await (await fetch(`${api}/api/v1/topics/${topic}/search?order=oldest`)).text();
+    return text
+      .trim()
+      .split('\n')
+      .map((row) => JSON.parse(row))
+      .filter((row) => 'value' in row);
+  };
+  const stored = (count: number, topic = 'pods') =>
+    eventually(
+      `${count} lines are stored`,
+      () => search(topic).then((rows) => rows.length >= count && rows),
+      WAIT_MS,
+    );
+  return { api, kube, events, stored };
+}
+
+const lineOf = ({ value }) => JSON.parse(JSON.parse(value).message);
+const crashed = (path: string, more = {}) => pod(path, [containerStatus(0, ended(path, 1))], more);
+
+test('failures and Events become masked lines of their pod and workload', async (t) => {
+  const values = { clusterName: 'eu', excludeNamespaces: ['kube-*'], mask: { presets: ['passwords'] } };
+  const { kube, events, stored } = await setUp(t, values);
+  const labels = { app: 'web', 'example.com/team': 'blue' };
+  const failed = ended('a', 3, 'Error', { message: 'cannot log in with password=hunter22' });
+  const web = [containerStatus(4, ended('b', 137, 'OOMKilled'), failed)];
+  kube.put('pods', crashed('kube-system/dns'));
+  kube.put(
+    'pods',
+    crashed('shop/private', { metadata: { annotations: { 'distributed-logger/collect': 'false' } } }),
+  );
+  kube.put('pods', pod('shop/web-1', web, { owner: 'ReplicaSet/web-5f6d7c8b9', metadata: { labels } }));
+  kube.put('pods', crashed('shop/report-1', { owner: 'Job/report-29500000' }));
+  kube.put('events', event('shop/Pod/private', 'Started'));
+  const backOff = event('shop/Pod/web-1', 'BackOff', { type: 'Warning', count: 2, message: 'Back-off' });
+  kube.put('events', {
+    ...backOff,
+    involvedObject: { ...backOff.involvedObject, fieldPath: 'spec.containers{app}' },
+  });
+  const workloads = {
+    'Deployment/web': 'Deployment/web',
+    'ReplicaSet/web-5f6d7c8b9': 'Deployment/web',
+    'ReplicaSet/bare': 'ReplicaSet/bare',
+    'StatefulSet/db': 'StatefulSet/db',
+    'DaemonSet/agent': 'DaemonSet/agent',
+    'CronJob/report': 'CronJob/report',
+    'Job/report-29500000': 'CronJob/report',
+    'Job/migrate-20260131': 'Job/migrate-20260131',
+  };
+  for (const [at, about] of Object.keys(workloads).entries())
+    kube.put('events', event(`shop/${about}`, `Reason${at}`));
+  kube.put('events', event('/Node/node-1', 'Rebooted'));
+  events.start();
+
+  const rows = await stored(13);
+  const [error, killed, job, warning, ...others] = rows;
+  const common = { level: 'error', object: 'Pod/web-1' };
+  assert.deepEqual([error, killed, warning].map(lineOf), [
+    {
+      ...common,
+      reason: 'Error',
+      msg: 'Error: Container app exited with code 3',
+      exit_code: 3,
+      restart_count: 3,
+      error: 'cannot log in with password=***',
+    },
+    {
+      ...common,
+      reason: 'OOMKilled',
+      msg: 'OOMKilled: Container app ran out of memory',
+      exit_code: 137,
+      restart_count: 4,
+    },
+    { ...common, level: 'warn', reason: 'BackOff', msg: 'BackOff: Back-off', count: 2 },
+  ]);
+  assert.deepEqual([killed.time, warning.time], [Date.parse(FINISHED_AT) + 999, Date.parse(FINISHED_AT)]);
+  const source = {
+    cluster: 'eu',
+    namespace: 'shop',
+    workload: 'web',
+    workload_kind: 'Deployment',
+    pod: 'web-1',
+    container: 'app',
+    node: 'node-1',
+    stream: 'event',
+    service: 'web',
+  };
+  for (const row of [error, killed, warning]) {
+    assert.partialDeepStrictEqual(row.source, source);
+    assert.equal(JSON.parse(row.value).resource.attributes['k8s.pod.label.example.com/team'], 'blue');
+  }
+  assert.equal(JSON.parse(error.value).resource.attributes['k8s.container.restart_count'], '3');
+  assert.equal(job.source.workload, 'report');
+  assert.deepEqual(
+    others.map((row) => [
+      lineOf(row).object,
+      row.source.namespace && `${row.source.workload_kind}/${row.source.workload}`,
+    ]),
+    [...Object.entries(workloads), ['Node/node-1', undefined]],
+  );
+});
+
+test('a restart, a forgotten history and a refused topic neither repeat nor lose a line', async (t) => {
+  const { api, kube, events, stored } = await setUp(t, { namespaceTopics: { late: 'late' } });
+  const looping = (restarts: number) =>
+    pod('shop/loop', [
+      containerStatus(restarts, ended(`${restarts}`, 1), restarts ? ended(`${restarts - 1}`, 1) : {}),
+    ]);
+  for (let n = 0; n < 250; n++) kube.put('pods', pod(`shop/quiet-${n}`));
+  kube.put('pods', looping(0));
+  kube.put('events', event('shop/Pod/loop', 'First'));
+  events.start();
+  await stored(2);
+
+  await events.stop('SIGTERM');
+  kube.put('pods', looping(1));
+  kube.put('pods', crashed('shop/brief'));
+  kube.put('pods', crashed('shop/brief'), 'DELETED');
+  kube.put('events', event('shop/Pod/loop', 'Second'));
+  events.start();
+  await stored(5);
+
+  kube.compact(() => {
+    kube.put('pods', looping(2));
+    kube.put('events', event('shop/Pod/loop', 'Third'));
+  });
+  await stored(7);
+
+  kube.put('pods', crashed('late/job'));
+  const failedSends = /^otelcol_exporter_send_failed_log_records[{ ]/m;
+  await eventually('the refusal is counted', async () => failedSends.test(await events.metrics()), WAIT_MS);
+  await events.stop('SIGTERM');
+  await using client = new LogClient({ target: api });
+  await client.createTopic('late');
+  kube.put('pods', crashed('shop/last'));
+  kube.put('events', event('shop/Pod/loop', 'Last'));
+  events.start();
+
+  const lines = (await stored(9)).map(lineOf);
+  assert.deepEqual(
+    lines.map(({ object, reason, restart_count }) => `${object} ${restart_count ?? reason}`).sort(),
+    [
+      'brief 0',
+      'last 0',
+      'loop 0',
+      'loop 1',
+      'loop 2',
+      'loop First',
+      'loop Last',
+      'loop Second',
+      'loop Third',
+    ].map((one) => `Pod/${one}`),
+  );
+  assert.equal((await stored(1, 'late')).length, 1);
+});

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { nodesCheck } from '../../../../src/logger/health/nodes.ts';
+
+/** A cluster whose API server lists one node on each page. `after` lets minutes pass, in each of which these nodes are heard. */
+function cluster(names: string[], selector = 'kubernetes.io/os=linux') {
+  const state = { names, leads: true, nowMs: 0, lists: 0 };
+  async function send(_, path: string) {
+    const query = new URLSearchParams(path.split('?')[1]);
+    assert.equal(query.get('labelSelector'), selector);
+    const at = Number(query.get('continue'));
+    if (at === 0) state.lists++;
+    const metadata = { continue: at + 1 < state.names.length ? String(at + 1) : '' };
+    return { metadata, items: [{ metadata: { name: state.names[at] } }] };
+  }
+  const check = nodesCheck(
+    { send },
+    selector,
+    () => state.leads,
+    () => state.nowMs,
+  );
+  async function after(minutes: number, heard: string[] = []) {
+    for (let second = 0; second < 60 * minutes; second += 20, state.nowMs += 20_000) {
+      if (second % 60 === 0) heard.forEach(check.hear);
+      await check.find();
+    }
+    return check.find();
+  }
+  return { state, after };
+}
+
+test('a node that was never heard, or is heard no more, is named until it is heard or gone', async () => {
+  const { state, after } = cluster(['a', 'b', 'c']);
+  assert.equal(await after(5, ['a', 'b']), null);
+  assert.equal(await after(1, ['a', 'stranger']), 'No lines arrive from 1 of 3 nodes: c');
+  assert.equal(await after(5, ['a']), 'No lines arrive from 2 of 3 nodes: b, c');
+  state.names = ['a', 'b'];
+  assert.equal(await after(1, ['a', 'b']), null);
+  assert.equal(state.lists, 13);
+});
+
+test('a new node and a new leader get five minutes', async () => {
+  const { state, after } = cluster(['a']);
+  await after(10, ['a']);
+  state.names = ['a', 'new'];
+  assert.equal(await after(5, ['a']), null);
+  state.leads = false;
+  assert.equal(await after(10), null);
+  state.leads = true;
+  assert.equal(await after(4), null);
+  assert.equal(await after(2, ['a']), 'No lines arrive from 1 of 2 nodes: new');
+});
+
+test('without a selector no node is listed', async () => {
+  const { state, after } = cluster(['a'], '');
+  assert.deepEqual([await after(10), state.lists], [null, 0]);
+});
