@@ -1,5 +1,5 @@
 // Ten minutes of a small shop's logs, as the chart's collector sent them: for `--demo`, and for tests. The recording has one OTLP request
-// in JSON on each line. test/fixtures/pod-logs has the programs, and the script that records them.
+// in JSON on each line. test/fixtures/pod-logs and test/fixtures/failures have the programs, and the scripts that record them.
 import { readFile } from 'node:fs/promises';
 import { brotliDecompressSync } from 'node:zlib';
 import { LogClient } from '../client/index.ts';
@@ -46,13 +46,13 @@ function shifted(time: string, seconds: number): string {
   return `${date.toISOString().slice(0, 10).replaceAll('-', time.charAt(4))}${time.charAt(10)}${clock}`;
 }
 
-/** Creates the topic, once there is a leader, and stores the recording in it. */
-export async function sendPodLogs(api: string, endMs = Date.now(), topic = POD_LOGS_TOPIC): Promise<void> {
+/** Creates the topic, once there is a leader, and stores these requests in it. */
+export async function sendPodLogs(api: string, bodies: string[], topic = POD_LOGS_TOPIC): Promise<void> {
   const signal = AbortSignal.timeout(SEND_TIMEOUT_MS);
   await using client = new LogClient({ target: api });
   await client.createTopic(topic, { signal });
   const headers = { 'content-type': 'application/json', 'dlog-topic': topic };
-  for (const body of await podLogRequests(endMs)) {
+  for (const body of bodies) {
     const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body, signal });
     const text = await answer.text();
     if (!answer.ok) throw new Error(`the logger answered ${answer.status}: ${text}`);

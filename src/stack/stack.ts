@@ -21,7 +21,7 @@ import {
   type StackData,
 } from './layout.ts';
 import { takeoverOf } from './logger-api.ts';
-import { POD_LOGS_TOPIC, sendPodLogs } from './pod-logs.ts';
+import { POD_LOGS_TOPIC, podLogRequests, sendPodLogs } from './pod-logs.ts';
 
 const PRODUCER = 'producer';
 const RESTART_MS = 1_000;
@@ -141,7 +141,7 @@ export class Stack {
 
   async #storeDemo(api: string): Promise<void> {
     try {
-      await sendPodLogs(api);
+      await sendPodLogs(api, await podLogRequests());
       this.#note(`the shop's logs are stored: ${api}/?topic=${POD_LOGS_TOPIC}#logs`);
     } catch (error) {
       if (!this.#stopping) this.#note(`the shop's logs were not all stored: ${messageOf(error)}`);

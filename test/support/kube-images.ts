@@ -40,12 +40,12 @@ export async function loadReleaseImage({
   directory,
 }: Release): Promise<{ repository: string; tag: string }> {
   const image = { repository: 'distributed-logger', tag: basename(directory) };
-  if (!IMAGES_LOADED || name !== LAST_RELEASE) await load(`${image.repository}:${image.tag}`, directory);
+  if (!IMAGES_LOADED || name !== LAST_RELEASE) await loadImage(`${image.repository}:${image.tag}`, directory);
   return image;
 }
 
 /** Builds a Dockerfile and loads the image into the cluster: by `$LAB image`, or else by Docker and kind. */
-async function load(name: string, directory: string): Promise<void> {
+export async function loadImage(name: string, directory: string): Promise<void> {
   const options = { timeoutMs: BUILD_TIMEOUT_MS };
   if (LAB) await run(LAB, ['image', name, directory, join(directory, 'Dockerfile')], options);
   else {
@@ -57,7 +57,7 @@ async function load(name: string, directory: string): Promise<void> {
 
 if (import.meta.main) {
   // First, because the others begin with its base images and layers.
-  await load(IMAGE, '.');
+  await loadImage(IMAGE, '.');
   await Promise.all([
     release(LAST_RELEASE).then(loadReleaseImage),
     LAB && loadCollectorImage(LAB),

@@ -8,7 +8,28 @@
 //   payments/payments       StatefulSet  payments    app, team                   JSON; they name the application checkout
 //   ingress/ingress-nginx   DaemonSet    controller  app.kubernetes.io/*         nginx, in the format of ingress-nginx
 //   ops/rightsizer          Deployment   manager     app                         JSON on stderr; they name the shop's pods
-export { podLogRequests, sendPodLogs } from '../../src/stack/pod-logs.ts';
+//
+// The recording also has the namespace depot, with the ten programs of test/fixtures/failures. `--demo` stores both, and tests choose.
+import * as recording from '../../src/stack/pod-logs.ts';
+
+const isDepot = ({ resource }) =>
+  resource.attributes.some(({ key, value }) => key === 'k8s.namespace.name' && value.stringValue === 'depot');
+
+async function requestsOf(endMs: number, wantsDepot: boolean): Promise<string[]> {
+  return (await recording.podLogRequests(endMs))
+    .map((body) => JSON.parse(body).resourceLogs.filter((one) => isDepot(one) === wantsDepot))
+    .flatMap((resourceLogs) => (resourceLogs.length > 0 ? JSON.stringify({ resourceLogs }) : []));
+}
+
+export const podLogRequests = (endMs = Date.now()) => requestsOf(endMs, false);
+export const depotRequests = (endMs = Date.now()) => requestsOf(endMs, true);
+export const sendPodLogs = async (api: string, endMs = Date.now(), topic?: string) =>
+  recording.sendPodLogs(api, await podLogRequests(endMs), topic);
+export const sendDepotLogs = async (api: string, endMs = Date.now(), topic?: string) =>
+  recording.sendPodLogs(api, await depotRequests(endMs), topic);
+
+/** The rollout begins so many seconds before the end. The healthy versions have run almost as long before it. */
+export const DEPOT = { lines: 1153, rolloutSince: 111 } as const;
 
 /** Counted in the recording's text, without the search. A trace is one line. Periods are in seconds before the end, with a margin. */
 export const POD_LOGS = {

@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../../src/stack/ports.ts';
 import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
-import { POD_LOGS } from '../../support/pod-logs.ts';
+import { DEPOT, POD_LOGS } from '../../support/pod-logs.ts';
 import { assertEveryNumberOnce, recordsUpTo, runs, StackProcess, untilGone } from './stack-process.ts';
 
 const numberIn = (message: string): number => Number(message.slice('Message: '.length).split(' ', 1)[0]);
@@ -66,7 +66,7 @@ test('--demo stores the shop’s logs with present times, and leaves the default
   await eventually('all lines are found in the last 12 minutes', async () => {
     const since = new Date(Date.now() - 12 * 60_000).toISOString();
     const answer = await fetch(`${api}/api/v1/topics/pods/search/counts?since=${since}`);
-    return (await answer.json()).matches === POD_LOGS.lines;
+    return (await answer.json()).matches === POD_LOGS.lines + DEPOT.lines;
   });
   await stack.event('sent', ({ message }) => numberIn(message) >= 20);
   assertEveryNumberOnce(await recordsUpTo([api], 20));
