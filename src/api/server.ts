@@ -30,6 +30,7 @@ import type { KnownHosts } from './request/head.ts';
 import { appendRoute } from './routes/append.ts';
 import { backupRoutes } from './routes/backups.ts';
 import { deleteRecordsRoutes } from './routes/delete-records.ts';
+import { erasureRoutes } from './routes/erasure.ts';
 import { groupRoutes } from './routes/groups.ts';
 import { operateRoutes } from './routes/operate.ts';
 import { readRoutes } from './routes/read.ts';
@@ -42,6 +43,7 @@ export interface ApiOptions {
   readonly service: LoggerService;
   readonly searches: Searches;
   readonly backups?: ApiContext['backups'];
+  readonly eraser: ApiContext['eraser'];
   readonly limits: ApiLimits;
   readonly log: Logger;
   readonly metrics: ApiMetrics;
@@ -161,6 +163,7 @@ function contextOf(options: ApiOptions): ApiContext {
     }),
     plainReads: { memory: reads(), volume: reads(), bucket: reads() },
     backups: options.backups,
+    eraser: options.eraser,
     searches: options.searches,
     searchReaders: readers('searches', bounds.maxSearches, 'searches'),
     searchFollowers: readers('liveSearches', bounds.maxSearchFollowers, 'live searches', { areLive: true }),
@@ -190,6 +193,7 @@ function routes(app: FastifyInstance, context: ApiContext): void {
   statusRoutes(app, context);
   operateRoutes(app, context);
   backupRoutes(app, context);
+  erasureRoutes(app, context);
   probeRoutes(app, context);
   pageRoutes(app);
 }

@@ -20,10 +20,10 @@ import {
   originalsIn,
   requireIntact,
   restoreHeader,
-  spanAt,
   tableOf,
   withMergedHeader,
 } from './originals.ts';
+import { spanAt } from './ranges.ts';
 import { VarintReader } from './records.ts';
 
 export { isMerged };

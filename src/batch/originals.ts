@@ -14,6 +14,7 @@ import {
   writeLong,
 } from './batch.ts';
 import { MERGED } from './compression.ts';
+import { spanAt } from './ranges.ts';
 import { VARLONG_MAX_BYTES, VarintReader } from './records.ts';
 import { Encoding } from './writer.ts';
 
@@ -34,8 +35,6 @@ export const INLINE_MAX_BYTES = 8 * 1024;
 export const isMerged = (batches: Buffer, at = 0): boolean => codecAt(batches, at) === MERGED;
 
 export const countOf = (batch: Buffer): number => batch.readInt32BE(FIELD.count);
-export const spanAt = (batches: Buffer, at: number): number =>
-  batches.readInt32BE(at + FIELD.lastOffsetDelta) + 1;
 
 export function withMergedHeader(body: Buffer, plains: readonly Buffer[]): Buffer {
   const first = plains[0] as Buffer;

@@ -1,6 +1,7 @@
 // Blocks: about a megabyte of one partition's batches, with partition offsets. A block is read and checked as a whole.
 import { batchSizeAt, clearWideTopic, FIELD, logTimeAt, readLong, writeLong } from '../batch/batch.ts';
 import { isMerged } from '../batch/merged.ts';
+import { batchesBetween, spanAt } from '../batch/ranges.ts';
 
 export const BLOCK_BYTES = 1024 * 1024;
 
@@ -19,24 +20,6 @@ export interface Piece {
   end: number;
   /** Set if the batches have log offsets: the partition offset of the first one. */
   readonly offset: number | null;
-}
-
-export const spanAt = (batches: Buffer, at: number): number =>
-  batches.readInt32BE(at + FIELD.lastOffsetDelta) + 1;
-export const baseAt = (batches: Buffer, at: number): number => readLong(batches, at + FIELD.baseOffset);
-
-/** The batches that have offsets between `from` and `to`: at least one if there is one, then up to `maxBytes`. */
-export function batchesBetween(batches: Buffer, from: number, to: number, maxBytes = Infinity): Buffer {
-  let first = 0;
-  while (first < batches.length && baseAt(batches, first) + spanAt(batches, first) <= from)
-    first += batchSizeAt(batches, first);
-  let end = first;
-  while (end < batches.length && baseAt(batches, end) < to) {
-    const next = end + batchSizeAt(batches, end);
-    if (end > first && next - first > maxBytes) break;
-    end = next;
-  }
-  return batches.subarray(first, end);
 }
 
 /** Gathers batches of one partition into blocks, without copying them. */

@@ -4,8 +4,11 @@ import { SILENT_BUCKET } from '../lib/queues.ts';
 import type { Job, Runner } from '../lib/runner.ts';
 import {
   type BucketState,
+  type Erasure,
+  erasureIn,
   isSaved,
   type LogOffset,
+  noteErasure,
   type OffsetSpan,
   type OldRecords,
   type TopicOffset,
@@ -46,6 +49,8 @@ export class Bucket implements OldRecords {
   #savedMs = 0;
   #unrivalledEpoch = 0;
   #swept = { horizon: '', nextMs: 0 };
+  /** The last erasure for which this logger has made a backup. A successor makes its own. */
+  #rewrittenId = -1;
 
   constructor(parts: BucketParts, ending: AbortSignal) {
     this.#parts = parts;
@@ -179,6 +184,12 @@ export class Bucket implements OldRecords {
     return backup === null ? null : { url, backup };
   }
 
+  /** The erasure that waits for the bucket. */
+  get #erasure(): Erasure | undefined {
+    const erasure = erasureIn(this.#parts.log.tables.committed);
+    return erasure?.below === undefined || erasure.remaining ? undefined : erasure;
+  }
+
   get #leads(): boolean {
     const { role, catchUp } = this.#parts.replicated;
     return role.kind === 'leader' && catchUp === 'current';
@@ -214,7 +225,9 @@ export class Bucket implements OldRecords {
     if (state === null || !this.#saver.owns(state)) return await this.#saver.takeFolder();
     // Retention without a bucket deletes records and says nothing. The cleaner is about to record that.
     if (state.backup === null && log.partitions().some(({ start, firstHeld }) => firstHeld > start)) return;
+    const erasure = this.#erasure?.id === this.#rewrittenId ? undefined : this.#erasure;
     const isDue =
+      erasure !== undefined ||
       !this.#isOwn(state) ||
       state.progress !== undefined ||
       state.savedBelow < (this.#parts.wantedBelow?.() ?? 0) ||
@@ -232,7 +245,7 @@ export class Bucket implements OldRecords {
     if (!this.#leads || replicated.role.epoch !== epoch) return;
     if (isRivalled) return await this.#saver.takeFolder();
     this.#unrivalledEpoch = epoch;
-    await this.#backUp();
+    await this.#backUp(erasure);
   }
 
   /** True if space is short, and only a backup can free some. */
@@ -241,26 +254,28 @@ export class Bucket implements OldRecords {
     return log.full || (log.isTight && savedBelow < (log.layout.segments[0]?.end ?? 0));
   }
 
-  async #backUp(): Promise<void> {
+  async #backUp(erasure?: Erasure): Promise<void> {
     const { pending } = this.#repair;
     const pointer = this.#pointer;
     if (pending !== null && pointer !== null && (await this.#repair.lacksLocal(pointer))) this.#saver.redo();
-    await this.#saver.save();
+    await this.#saver.save(erasure);
+    if (erasure) this.#rewrittenId = erasure.id;
     if (this.#repair.pending === pending) this.#repair.pending = null;
   }
 
   async #sweep(): Promise<void> {
-    const { settings, stores, log, replicated, clock } = this.#parts;
+    const { settings, stores, log, replicated, clock, command } = this.#parts;
     const state = log.tables.committed.bucket;
     const pointer = this.#pointer;
     if (!this.#leads || !state || !pointer || !this.#isOwn(state) || pointer.url !== settings.url) return;
     const startedMs = clock.now();
-    if (startedMs < this.#swept.nextMs) return;
+    const erasure = this.#erasure?.id === this.#rewrittenId ? this.#erasure : undefined;
+    if (!erasure && startedMs < this.#swept.nextMs) return;
     const head = await this.#reader.backup(pointer);
-    const horizon = horizonOf(head, replicated.time.certainMs(), this.#parts.historyMs());
-    if (horizon === null || horizon.key === this.#swept.horizon) return;
+    const horizon = erasure ? head : horizonOf(head, replicated.time.certainMs(), this.#parts.historyMs());
+    if (horizon === null || (!erasure && horizon.key === this.#swept.horizon)) return;
     if ((await hasRival(this.#parts)) && this.#leads) return await this.#saver.takeFolder();
-    const { damage, missing } = await sweep(stores, pointer.url, head, horizon.key);
+    const { damage, missing, ...swept } = await sweep(stores, pointer.url, head, horizon.key);
     // A slow sweep may be overtaken by that of a successor.
     if ((damage !== null || missing.length > 0) && (await this.#isSwept(pointer))) return;
     const found = [
@@ -270,5 +285,7 @@ export class Bucket implements OldRecords {
     if (found.length > 0) await replicated.confirmLeadership();
     for (const one of found) this.#repair.note(one);
     this.#swept = { horizon: horizon.key, nextMs: clock.now() + (clock.now() - startedMs) * SWEEP_PAUSE };
+    const remaining = [...swept.remaining, ...(this.damage ? [this.damage] : [])];
+    if (erasure) await command(noteErasure('progress', { id: erasure.id, below: erasure.below, remaining }));
   }
 }

@@ -87,7 +87,7 @@ export const summaryOf = (
   ...(list.some(({ isPartial }) => isPartial) && { isPartial: true }),
 });
 
-const childrenOf = async (extent: Extent, readList: ReadList): Promise<Extent[]> =>
+export const childrenOf = async (extent: Extent, readList: ReadList): Promise<Extent[]> =>
   within(await readList(extent), extent.from, extent.to);
 
 /** The extents of batches that end above `offset`, in order. */

@@ -3,9 +3,9 @@
 //   - a backup: saver.ts, save.ts, uploads.ts, tidy.ts;
 //   - reading: reader.ts, extents.ts, objects.ts;
 //   - damage: probe.ts, repair.ts, stand-in.ts;
-//   - deleting: sweep.ts;
+//   - deleting: sweep.ts, erasure.ts;
 //   - a restore: find.ts, lineage.ts, restore.ts; other logs beside this one: rivals.ts, dependents.ts.
-export { type Backup, NewerBackup, readBackup, type SavedPartition } from './backup.ts';
+export { type Backup, NewerBackup, partitionIn, readBackup, type SavedPartition } from './backup.ts';
 export { Bucket } from './bucket.ts';
 export { dependentsOf } from './dependents.ts';
 export {

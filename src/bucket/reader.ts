@@ -1,12 +1,12 @@
 // Reads the partitions of a backup, through a cache. It fetches ahead for a reader that goes forward.
 import { batchSizeAt, logTimeAt } from '../batch/batch.ts';
 import { isMerged, unmerged } from '../batch/merged.ts';
+import { baseAt, batchesBetween } from '../batch/ranges.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
 import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
 import { queueOf } from '../lib/queues.ts';
 import { PARTITIONS_MAX, type OffsetSpan as Span } from '../log/index.ts';
 import { type Backup, partitionIn, readBackup, type SavedPartition } from './backup.ts';
-import { baseAt, batchesBetween } from './blocks.ts';
 import {
   blockAt,
   blocksFrom,

@@ -57,6 +57,7 @@ export function s3Stores(signal: AbortSignal, meter: Meter = NO_METER): Stores {
 
 class S3Store implements Store {
   readonly url: string;
+  isVersioned = false;
   readonly #clients: S3Clients;
   readonly #bucket: string;
   readonly #prefix: string;
@@ -101,12 +102,13 @@ class S3Store implements Store {
   }
 
   async remove(key: string): Promise<void> {
-    await this.#call('delete', key, (client, abortSignal) =>
+    const answer = await this.#call('delete', key, (client, abortSignal) =>
       client.send(new DeleteObjectCommand(this.#object(key)), { abortSignal }).catch((error: Error) => {
         // Google's answer. S3 reports success.
         if (error.name !== 'NoSuchKey') throw error;
       }),
     );
+    this.isVersioned ||= answer?.DeleteMarker === true;
   }
 
   async *list(folder: string, recursive = false): AsyncGenerator<string, void, void> {

@@ -2,12 +2,14 @@
 // each pack that the tables at the cut still name. So the bucket holds exactly what the log held at the cut, however compaction
 // continues meanwhile.
 import { batchSizeAt, topicOf } from '../batch/batch.ts';
+import { baseAt, spanAt } from '../batch/ranges.ts';
 import { free, isReleasable, release } from '../lib/buffers.ts';
 import { type Cut, type CutPartition, decodePack, type Log } from '../log/index.ts';
 import type { Backup, SavedPartition } from './backup.ts';
-import { type Block, Blocks, baseAt, spanAt } from './blocks.ts';
+import { type Block, Blocks } from './blocks.ts';
+import { rewrite } from './erasure.ts';
 import { type Extent, firstHole, withExtent, within } from './extents.ts';
-import { isUntidy, SMALL_BYTES, type TidyParts, tidy } from './tidy.ts';
+import { hasShared, isUntidy, runsOf, SMALL_BYTES, type TidyParts, tidy } from './tidy.ts';
 import type { Uploads } from './uploads.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -42,6 +44,8 @@ export interface SaveParts extends TidyParts {
   readonly stepBytes: number;
   /** Throws once the backup can no longer be committed. */
   readonly assertWanted: () => void;
+  /** Set for an erasure: whether the partition with this id has erased records. The backup then names no object with any. */
+  readonly isErased?: ((id: string) => boolean) | undefined;
 }
 
 interface Saving {
@@ -87,7 +91,7 @@ export async function savePartitions(parts: SaveParts): Promise<Pick<Backup, 'of
   }
   await upload(all, uploads);
   freeIfUploaded();
-  await tidyAll(all, parts);
+  await tidyAll(all, parts, offset < cut.offset ? undefined : parts.isErased);
   return { offset, partitions: all.map(offset < cut.offset ? soFar : savedOf) };
 }
 
@@ -112,7 +116,7 @@ function gatherer(all: readonly Saving[]): (buffer: Buffer, offset: number) => n
       const saving = byNumber.get(topicOf(buffer, at));
       const named = packs.get(base);
       const pack = named && decodePack(buffer.subarray(at, at + batchSizeAt(buffer, at)));
-      if (pack) named.gathered.addRange(pack.batches, pack.from, pack.to);
+      if (pack) named.gathered.addRange(pack.batches, Math.max(pack.from, named.partition.start), pack.to);
       if (saving === undefined) continue;
       const { partition, next } = saving;
       // An earlier partition may have had the same number.
@@ -128,7 +132,8 @@ function gatherer(all: readonly Saving[]): (buffer: Buffer, offset: number) => n
 async function upload(savings: readonly Saving[], uploads: Uploads): Promise<void> {
   const small: { readonly saving: Saving; readonly block: Block }[] = [];
   for (const saving of savings) {
-    const runs = runsOf(saving.gathered.list);
+    // Packs come in any order.
+    const runs = runsOf(saving.gathered.list.toSorted((a, b) => a.from - b.from));
     saving.gathered = new Blocks();
     for (const run of runs) {
       if (run.reduce((sum, { size }) => sum + size, 0) < SMALL_BYTES)
@@ -142,24 +147,17 @@ async function upload(savings: readonly Saving[], uploads: Uploads): Promise<voi
     saving.extents = withExtent(saving.extents, extents[at] as Extent);
 }
 
-/** Groups blocks that follow each other. Packs come in any order. */
-function runsOf(blocks: readonly Block[]): Block[][] {
-  const runs: Block[][] = [];
-  for (const block of blocks.toSorted((a, b) => a.from - b.from)) {
-    const run = runs.at(-1);
-    if (run?.at(-1)?.to === block.from) run.push(block);
-    else runs.push([block]);
-  }
-  return runs;
-}
-
-async function tidyAll(all: readonly Saving[], parts: SaveParts): Promise<void> {
-  const untidy = all.filter(({ extents }) => isUntidy(extents, parts.cut.timeMs));
+/** For an erasure every block leaves its shared object, because nothing records whose blocks lie beside it. */
+async function tidyAll(all: readonly Saving[], parts: SaveParts, isErased?: SaveParts['isErased']) {
+  const isDue = (one: Saving) => isErased && (hasShared(one.extents) || isErased(one.partition.id));
+  const untidy = all.filter((one) => isUntidy(one.extents, parts.cut.timeMs) || isDue(one));
   if (untidy.length > 0) await parts.uploads.finished();
   for (let at = 0; at < untidy.length; at += TIDIED_AT_ONCE) {
     parts.assertWanted();
     const group = untidy.slice(at, at + TIDIED_AT_ONCE).map(async (saving) => {
-      saving.extents = await tidy(saving.partition.id, saving.extents, parts, parts.cut.timeMs);
+      const { id } = saving.partition;
+      if (isErased?.(id)) saving.extents = await rewrite(id, saving.extents, parts);
+      saving.extents = await tidy(id, saving.extents, parts, parts.cut.timeMs);
     });
     await Promise.all(group);
   }

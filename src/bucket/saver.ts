@@ -2,7 +2,7 @@
 // lets the volumes drop records. A large backup is made in steps, each with a command that names its progress, so that any leader can
 // continue it. A step that fails deletes its objects, or leaves them to the sweep.
 import { LoggerError, messageOf } from '../errors.ts';
-import type { BucketState, Cut } from '../log/index.ts';
+import { type BucketState, type Cut, type Erasure, erasedBelow } from '../log/index.ts';
 import { type Backup, encodeBackup, LOST_MAX, readBackup, versionAt, writeBackup } from './backup.ts';
 import type { Extent } from './extents.ts';
 import { backupKey, folderOf, newFolder, newStamp, pinKey, progressKey } from './keys.ts';
@@ -69,7 +69,7 @@ export class Saver {
   }
 
   /** Call it only for a log that owns its folder. Rejects with `not-leader` if the leadership ends. */
-  async save(): Promise<void> {
+  async save(erasure?: Erasure): Promise<void> {
     const { settings, stores, log, replicated, command, random, defaultTopic } = this.#parts;
     const { url } = settings;
     const { epoch } = replicated.role;
@@ -82,7 +82,8 @@ export class Saver {
       const isSame = role.kind === 'leader' && role.epoch === epoch && log.tables.atEnd.bucket?.at === at;
       if (!isSame || this.#ending.aborted) throw new LoggerError('not-leader');
     };
-    for (assertWanted(); replicated.commit < cut.offset; assertWanted()) await this.#pause(COMMIT_POLL_MS);
+    for (assertWanted(); replicated.commit < cut.offset; assertWanted())
+      await new Promise<void>((resolve) => this.#parts.clock.after(COMMIT_POLL_MS, resolve));
 
     const { parent, lineage } = await this.#parentOf(state, cut);
     const objects = new Objects(stores, url, lineage);
@@ -94,7 +95,8 @@ export class Saver {
       if (!parent.partitions.some(({ extents }) => extents.some((old) => old.key === key))) throw error;
       damage = error;
     };
-    const parts = { log, cut, objects, stepBytes, assertWanted, onDamage };
+    const isErased = erasure && ((id: string) => erasedBelow(erasure, id) > 0);
+    const parts = { log, cut, objects, stepBytes, assertWanted, onDamage, isErased };
     let done =
       (await this.#progressOf(state, cut)) ??
       (this.#isRedoing ? fromTheVolume(cut, parent.partitions) : parent);
@@ -248,10 +250,6 @@ export class Saver {
 
   #owners(): string[] {
     return this.#parts.replicated.members.map(({ uid }) => uid);
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#parts.clock.after(ms, resolve));
   }
 }
 

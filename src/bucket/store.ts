@@ -12,6 +12,8 @@ export interface Range {
  */
 export interface Store {
   readonly url: string;
+  /** Set once a removal has shown that the bucket keeps the versions of deleted objects. */
+  readonly isVersioned?: boolean;
   /** Resolves once the bucket has the object and has confirmed its checksum. Nobody sees a part of it. After that, `bytes` may be reused. */
   put(key: string, bytes: Buffer): Promise<void>;
   /** Null if there is no such object. A range that ends beyond the object gives fewer bytes. */

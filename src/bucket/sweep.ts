@@ -29,6 +29,8 @@ export interface Swept {
   readonly missing: readonly string[];
   /** About an object that could not be read; null if all could. */
   readonly damage: Damage | null;
+  /** Where earlier records may remain, out of any sweep's reach. */
+  readonly remaining: readonly string[];
 }
 
 /** `head` is a committed backup, and `horizonKey` names it or one of its milestones. */
@@ -38,7 +40,7 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
   const limit = stampOf(horizonKey) as string;
   // An earlier leader may have had a shorter history.
   if (!(await backupsIn(store, folder)).includes(horizonKey))
-    return { removed: 0, missing: [], damage: null };
+    return { removed: 0, missing: [], damage: null, remaining: [] };
   const horizon = await readBackup(store, horizonKey);
   let removed = await removeIn(
     store,
@@ -47,8 +49,11 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
   );
   // Only now: a restore writes its pin and then checks that its backup is still there. One of the two sees the other.
   const kept = [horizon];
-  for await (const name of store.list(`${folder}/pins/`))
+  const remaining: string[] = [];
+  for await (const name of store.list(`${folder}/pins/`)) {
     kept.push(await readBackup(store, `${folder}/pins/${name}`));
+    remaining.push(`${url}/${folder}/pins/${name} keeps an earlier backup for a restored log`);
+  }
   const copies = new Set([...kept.map(({ key }) => key), ...(head.lost ?? [])].map(copyKeyOf));
   const objects = new Objects(stores, url, head);
   const missing: string[] = [];
@@ -105,8 +110,10 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
   for (const source of Object.keys(head.sources)) {
     const sample = roots.find(({ key, size }) => size > 0 && folderOf(key) === source);
     if (sample) await objects.read(sample).catch(noteDamage);
+    remaining.push(`${head.sources[source] ?? url}/${source} belongs to a log that this one continues`);
   }
-  return { removed, missing, damage };
+  if (store.isVersioned) remaining.push(`${url} keeps versions of deleted objects`);
+  return { removed, missing, damage, remaining };
 }
 
 /** Objects that a logger did not write stay. */

@@ -1,5 +1,6 @@
 // Keeps the roots of a partition few, and its objects large. Small blocks are first saved in an object that all partitions share.
 // When a partition has many of them, they move into one object of its own, and many roots are replaced by an index.
+import type { OffsetSpan } from '../log/index.ts';
 import { Blocks } from './blocks.ts';
 import type { Extent } from './extents.ts';
 import { isShared } from './keys.ts';
@@ -74,21 +75,23 @@ export async function tidy(
   return roots;
 }
 
-const hasShared = (extents: readonly Extent[]): boolean => extents.some(({ key }) => isShared(key));
+export const hasShared = (extents: readonly Extent[]): boolean => extents.some(({ key }) => isShared(key));
 const isSmall = ({ depth, size }: Extent): boolean => depth === 0 && size < SMALL_BYTES;
 
-/** Groups small extents that follow each other. Every other extent is a group of its own. */
-function smallRuns(extents: readonly Extent[], mayJoin = isSmall): Extent[][] {
-  const runs: Extent[][] = [];
-  for (const extent of extents) {
+/** Groups ranges that follow each other, as far as `takes` allows. */
+export function runsOf<T extends OffsetSpan>(all: readonly T[], takes?: (run: T[], next: T) => boolean) {
+  const runs: T[][] = [];
+  for (const one of all) {
     const run = runs.at(-1) ?? [];
-    const last = run.at(-1);
-    if (last?.to === extent.from && mayJoin(last) && mayJoin(extent) && run.length < ROOTS_MAX)
-      run.push(extent);
-    else runs.push([extent]);
+    if (run.at(-1)?.to === one.from && (takes?.(run, one) ?? true)) run.push(one);
+    else runs.push([one]);
   }
   return runs;
 }
+
+/** Groups small extents. Every other extent is a group of its own. */
+const smallRuns = (extents: readonly Extent[], mayJoin = isSmall): Extent[][] =>
+  runsOf(extents, (run, next) => mayJoin(run[0] as Extent) && mayJoin(next) && run.length < ROOTS_MAX);
 
 /** Where the first of the groups begins whose index would be least deep. So the depth grows with the logarithm of the size. */
 function shallowest(roots: readonly Extent[]): number {

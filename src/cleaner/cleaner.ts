@@ -8,6 +8,7 @@ import { grouped } from '../lib/text.ts';
 import { hasOwnRetention } from '../log/index.ts';
 import { budgetOwnerOf } from './budgets.ts';
 import { Compactor } from './compactor.ts';
+import { beginErasure } from './erasure.ts';
 import { Expiry } from './expiry.ts';
 import { type MergeOrder, Merger } from './merger.ts';
 import { type Pace, Pacer } from './pace.ts';
@@ -156,6 +157,11 @@ export class Cleaner {
         await this.#reclaimer.step(await this.#expiry.run(retention), retention, pace, isShort());
       while (this.#isOnDuty && (await step()));
     });
+  }
+
+  /** Takes the first step of an erasure that has been requested. */
+  erase(): Promise<void> {
+    return this.#work(() => beginErasure(this.#parts, this.#packer));
   }
 
   /** Compacts the partitions that are due. */

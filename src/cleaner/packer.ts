@@ -2,7 +2,7 @@
 
 import { batchesOf, endOffsetOf, readHeader, thinned } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
-import type { Pack, PartitionPlace, TopicOffset } from '../log/index.ts';
+import { erasureIn, type Pack, type PartitionPlace, type TopicOffset } from '../log/index.ts';
 import type { Merging } from './merging.ts';
 import { type CleanerParts, type Partition, readStored, SupersededError } from './parts.ts';
 
@@ -88,6 +88,7 @@ export class Packer {
     const { start, packs, packedBelow, configuredAt } = log.partition(place).committed;
     if (configuredAt >= settingsAsOf) throw new SupersededError();
     if (start >= order.until) return start;
+    const erasure = erasureIn(log.tables.committed);
     const replaced = packs.filter(({ to }) => to > order.from);
     const draft = await this.#draft(
       place,
@@ -105,6 +106,8 @@ export class Packer {
     // Compaction and merging free nothing by themselves, so they must not take the space with which segments are freed.
     if ((order.thin || order.merging) && sizeBytes >= log.roomToCompactBytes)
       throw new LoggerError('disk-full');
+    // What was read before an erasure began must not enter the log after it, even in a pack that the table ignores.
+    if (erasureIn(log.tables.atEnd)?.id !== erasure?.id) throw new SupersededError();
     const last = batches.at(-1);
     const maxTimestampMs = last ? readHeader(last, 0).maxTimestampMs : 0;
     const command = { ...place, asOf, from, to, sizeBytes, maxTimestampMs };

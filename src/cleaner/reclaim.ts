@@ -2,7 +2,7 @@
 
 import { LoggerError } from '../errors.ts';
 import { binarySearch } from '../lib/binary-search.ts';
-import { FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../log/index.ts';
+import { erasureIn, FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../log/index.ts';
 import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
@@ -133,7 +133,10 @@ export class Reclaimer {
     const { commit } = replicated;
     const floor = log.tables.committed.packs.floor.offset;
     const segments = log.layout.segments.filter(({ end }) => end > floor);
-    if (log.tables.committed.bucket !== null) return await this.#dropSaved(segments, due);
+    // An erasure needs the segments below this offset to go, whatever that costs.
+    const erasedBelow = erasureIn(log.tables.committed)?.below ?? 0;
+    const dueBelow = Math.max(due.bySizeBelow, due.byAgeBelow, erasedBelow);
+    if (log.tables.committed.bucket !== null) return await this.#dropSaved(segments, dueBelow);
     const wanted = await wantedIn(this.#parts, segments, this.#packer.packBytes);
     this.#packer.expect([...wanted.values()].reduce((sum, { wantedBytes }) => sum + wantedBytes, 0));
     const weighed = segments.map((segment) => ({
@@ -141,7 +144,7 @@ export class Reclaimer {
       ...(wanted.get(segment.base) ?? NOTHING_WANTED),
     }));
     this.unwantedBytes = weighed.reduce((sum, one) => sum + Math.max(0, one.sizeBytes - one.wantedBytes), 0);
-    if (!this.#pays(weighed, due, maxBytes, isShort)) return false;
+    if (floor >= erasedBelow && !this.#pays(weighed, due, maxBytes, isShort)) return false;
     // Copies that cannot be completed would free nothing, and take the last space from groups and tombstones.
     if ((weighed[0]?.wantedBytes ?? 0) > Math.max(0, log.roomForPacksBytes)) return false;
     const firstKept = weighed.find(({ wantedBytes }, at) => at > 0 && wantedBytes > 0) ?? weighed.at(-1);
@@ -175,7 +178,7 @@ export class Reclaimer {
   }
 
   /** With a bucket nothing is copied: segments go when they are due and saved, and one goes when space is short. */
-  async #dropSaved(segments: readonly SegmentSpan[], { bySizeBelow, byAgeBelow }: Due): Promise<boolean> {
+  async #dropSaved(segments: readonly SegmentSpan[], below: LogOffset): Promise<boolean> {
     const { log, appends } = this.#parts;
     const {
       bucket,
@@ -184,7 +187,7 @@ export class Reclaimer {
     const [oldest] = segments;
     // Until the last segment that was allowed to go is gone, it still counts as used.
     const isShort = log.isTight && oldest?.base === log.first;
-    const dueBelow = Math.max(bySizeBelow, byAgeBelow, isShort ? oldest.end : 0);
+    const dueBelow = Math.max(below, isShort ? oldest.end : 0);
     const firstKept = segments
       .slice(1)
       .findLast(({ base }) => base <= Math.min(dueBelow, bucket?.savedBelow ?? 0));

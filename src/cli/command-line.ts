@@ -6,6 +6,7 @@ import { addBenchCommand } from './commands/bench.ts';
 import { addBucketCommands } from './commands/bucket.ts';
 import { addClusterCommands } from './commands/cluster.ts';
 import { addCompletionCommand } from './commands/completion.ts';
+import { addEraseCommand } from './commands/erase.ts';
 import { addGroupCommands } from './commands/groups.ts';
 import { addHealthCommands } from './commands/health.ts';
 import { addKafkaCommands } from './commands/kafka.ts';
@@ -35,7 +36,7 @@ const FAMILIES = {
     addKafkaCommands,
   ],
   'Operate the loggers:': [addStatusCommands, addHealthCommands, addClusterCommands, addServerCommands],
-  'Back up and restore:': [addBucketCommands, addRestoreCommands],
+  'Back up, restore and erase:': [addBucketCommands, addRestoreCommands, addEraseCommand],
   'Test a cluster:': [addBenchCommand, addVerifyCommands],
   'Other commands:': [addCompletionCommand],
 };

@@ -19,6 +19,7 @@ export type CliCode =
   | 'file-error'
   | 'lines-dropped'
   | 'bucket-failed'
+  | 'copies-remain'
   | 'version-too-old'
   | 'kafka-no-answer'
   | 'kafka-addresses'
@@ -174,6 +175,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'backup-unfinished':
     'dlog health says what is wrong with the bucket; a large backup needs a longer --timeout',
   'no-bucket': 'set DLOG_BUCKET_URL: docs/how-to/retention.md',
+  'copies-remain': 'see docs/how-to/runbooks/leaked-secret.md',
   'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/retention.md',
   'bucket-damaged': 'see docs/how-to/runbooks/bucket-damaged.md',
   'access-unavailable':

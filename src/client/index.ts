@@ -2,6 +2,7 @@
 
 export type {
   BackupMade,
+  ErasureState,
   GroupInfo,
   LeaderAddress,
   MemberStatus,

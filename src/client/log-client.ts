@@ -9,7 +9,7 @@ import type {
   TopicChange,
   TopicInfo,
 } from '../contract/index.ts';
-import { BACKUP_WAIT_MS, type BackupMade } from '../contract/index.ts';
+import { BACKUP_WAIT_MS, type BackupMade, type ErasureState } from '../contract/index.ts';
 import type {
   SearchCounts,
   SearchFields,
@@ -437,6 +437,17 @@ export class LogClient implements AsyncDisposable {
       ...jsonCall<BackupMade>('/api/v1/backups', this.#timeoutMs + BACKUP_WAIT_MS, shape),
       method: 'POST',
     } as const;
+    return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
+  }
+
+  /** The state of the last erasure. With `begin`, it first requests one for the deleted records of that topic. */
+  async erasure({ begin, signal }: CallOptions & { begin?: string | undefined } = {}): Promise<ErasureState> {
+    // This finds the leader. A follower of an earlier version would answer 404 below, and not redirect.
+    await this.membership({ signal });
+    const path = `/api/v1/erasure${begin ? `?topic=${encodeURIComponent(begin)}` : ''}`;
+    const shape = { below: Array.isArray, pending: Array.isArray, remaining: Array.isArray };
+    const method: Call<unknown>['method'] = begin ? 'POST' : 'GET';
+    const call = { ...jsonCall<ErasureState>(path, this.#timeoutMs, shape), method };
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }
 

@@ -276,3 +276,11 @@ export const BACKUP_MADE = object({
   timestamp: { ...INT64, description: 'The log time of the backup, in milliseconds since 1970' },
 });
 export interface BackupMade extends ValueOf<typeof BACKUP_MADE> {}
+
+export const ERASURE = object({
+  topic: { ...textOrNull, description: 'Of the last request; null if there was none' },
+  below: { type: 'array', items: count, description: 'By partition; empty if the topic did not exist' },
+  pending: { type: 'array', items: text, description: 'The copies that are being erased' },
+  remaining: { type: 'array', items: text, description: 'Why other copies cannot be reached' },
+});
+export interface ErasureState extends ValueOf<typeof ERASURE> {}

@@ -4,6 +4,7 @@ import { PRODUCER_EPOCH_MAX, SEQUENCE_MAX } from '../batch/index.ts';
 import { ERRORS } from '../errors.ts';
 import {
   BACKUP_MADE,
+  ERASURE,
   GIVEN_UP,
   HISTORY,
   LEADER,
@@ -287,6 +288,7 @@ export const SCHEMAS = {
   Rebuild: REBUILD,
   GivenUp: GIVEN_UP,
   BackupMade: BACKUP_MADE,
+  ErasureState: ERASURE,
   Alive: ALIVE,
   Probe: PROBE,
   Redirect: REDIRECT,

@@ -134,6 +134,7 @@ class Run {
     const names = new Set(this.#log.backup.partitions.map(({ topic }) => topic));
     for await (const name of place.list(''))
       if (/^topic=.+\/$/.test(name)) names.add(name.slice('topic='.length, -1));
+    for (const { name } of this.#log.erased) names.add(name);
     for (const name of topics)
       if (!name.endsWith('*') && !names.has(name)) this.#problems.add(`the backup has no topic ${name}`);
     return [...names].filter((name) => topics.some((pattern) => matches(pattern, name)));
@@ -183,6 +184,10 @@ class Run {
     for (const file of own)
       if (log.isUndone(file) || (await log.isDeleted(file).catch((error) => this.#noteDamage(error))))
         unwanted.add(file);
+    for (const file of own.filter((one) => log.isErased(one))) {
+      unwanted.add(file);
+      if (!this.#ownership.owned.has(file.log)) this.#problems.add(`erasing ${file.log} needs a takeover`);
+    }
     const kept = (): Map<string, TableFile[]> =>
       Map.groupBy(
         own.filter((file) => !unwanted.has(file)),

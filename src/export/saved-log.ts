@@ -9,6 +9,7 @@ import {
   newestBackups,
   Objects,
   originsOf,
+  partitionIn,
   Reader,
   readBackup,
   type SavedPartition,
@@ -16,7 +17,7 @@ import {
 } from '../bucket/index.ts';
 import { LoggerError } from '../errors.ts';
 import { MemoryBudget } from '../lib/memory-budget.ts';
-import { DEFAULT_TOPIC, type OffsetSpan, type TopicSet, topicsIn } from '../log/index.ts';
+import { DEFAULT_TOPIC, erasureIn, type OffsetSpan, type TopicSet, topicsIn } from '../log/index.ts';
 import { type Reading, readingOf, readingSettingsOf } from '../search/entries.ts';
 import type { TableFile } from './files.ts';
 
@@ -28,9 +29,6 @@ interface Outline {
   readonly offset: number;
   readonly hasRecords: ReadonlyMap<string, boolean>;
 }
-
-const partitionIn = ({ partitions }: Backup, id: string): SavedPartition | undefined =>
-  partitions.find((partition) => partition.id === id);
 
 const lineageOf = ({ backup }: Found): string[] => [folderOf(backup.key), ...Object.keys(backup.sources)];
 
@@ -60,6 +58,7 @@ export async function currentLogs(stores: Stores, url: string, cluster?: string)
 export class SavedLog {
   readonly backup: Backup;
   readonly folder: string;
+  readonly erased;
   readonly #stores: Stores;
   readonly #url: string;
   readonly #topics: TopicSet;
@@ -76,6 +75,7 @@ export class SavedLog {
   private constructor(stores: Stores, { url, backup }: Found, topics: TopicSet, origins: readonly Backup[]) {
     this.backup = backup;
     this.folder = folderOf(backup.key);
+    this.erased = erasureIn(topics)?.topics ?? [];
     this.#stores = stores;
     this.#url = url;
     this.#topics = topics;
@@ -126,6 +126,14 @@ export class SavedLog {
     return this.#origins
       .slice(0, restores)
       .some((origin) => createdAt >= origin.offset || to > (partitionIn(origin, id)?.end ?? Infinity));
+  }
+
+  /** Whether the file may have erased records. The default topic's may be in the folder of a former name. */
+  isErased({ topic, id, createdAt, from }: TableFile): boolean {
+    const wasGone = (at: number): boolean => createdAt < at && !partitionIn(this.backup, id);
+    return this.erased.some(
+      ({ name, at, starts }) => from < (starts[id] ?? (name === topic && wasGone(at) ? Infinity : 0)),
+    );
   }
 
   /**

@@ -7,7 +7,7 @@
 //   - format/: the format level, and the commands and settings that each level knows;
 //   - disk/: the file system as an interface, file names and free space.
 export type { DirectoryLock, Disk, DiskFile, OpenMode } from './disk/disk.ts';
-export { QUARANTINE_PREFIX, RESTORE_FILE, STATE_FILE } from './disk/files.ts';
+export { isSetAside, LOG_DIRECTORY, QUARANTINE_PREFIX, RESTORE_FILE, STATE_FILE } from './disk/files.ts';
 export { NodeDisk } from './disk/node-disk.ts';
 export type { DurableLog } from './durable-log.ts';
 export { RefusedError, UnknownFormatError } from './failures.ts';
@@ -27,6 +27,7 @@ export {
   PARTITIONS_MAX,
   TOPIC_PARTITIONS_MAX,
 } from './format/commands.ts';
+export * from './format/erasure.ts';
 export { assertKnownAttributes, FORMAT, FORMAT_MAX } from './format/levels.ts';
 export { decodePack, encodePack } from './format/pack-batch.ts';
 export { BEGIN_PACKS } from './format/pack-commands.ts';
@@ -57,6 +58,7 @@ export {
   type Cut,
   type CutPartition,
   type LogPartition,
+  partitionIdIn,
   restoredTables,
   topicsIn,
 } from './partitions/cut.ts';

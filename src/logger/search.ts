@@ -3,7 +3,7 @@
 import type { Logger as PinoLogger } from 'pino';
 import type { Instruments } from '../lib/metrics.ts';
 import { RESERVE_BYTES } from '../limits.ts';
-import type { SharedLog } from '../log/index.ts';
+import { erasureIn, type SharedLog } from '../log/index.ts';
 import type { WireTransport } from '../peers/index.ts';
 import { Searches, type SearchesOptions } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
@@ -13,7 +13,7 @@ const TELL_MS = 5000;
 
 export interface SearchParts {
   readonly dataDir: string;
-  readonly log: Pick<SharedLog, 'headroomBytes'>;
+  readonly log: Pick<SharedLog, 'headroomBytes' | 'tables'>;
   readonly service: LoggerService;
   readonly transport: Pick<WireTransport, 'calls' | 'connectedIds'>;
   readonly instruments: Instruments;
@@ -42,6 +42,7 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
     log: out,
     reservedBytes: () => RESERVE_BYTES + log.headroomBytes,
     archive: parts.archive,
+    erasure: () => erasureIn(log.tables.committed)?.id,
     onLinesTopic,
   });
   transport.calls.serve('lines-topics', async (request) => {

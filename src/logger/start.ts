@@ -39,6 +39,7 @@ import { connectBucket, keepBucket } from './bucket.ts';
 import { type Cluster, contextOf, type Die, joinCluster, type LoggerContext } from './cluster.ts';
 import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import { isDeclared } from './declared-topics.ts';
+import { eraserOf } from './erasure.ts';
 import { budgetsCheck, keptCheck } from './health/checks.ts';
 import { nodesCheck } from './health/nodes.ts';
 import { HealthWatch } from './health/watch.ts';
@@ -348,10 +349,12 @@ async function serve(
     stack,
   );
   storage.getsLines = (id) => searches.getsLines(id ?? service.topics.default.topicId);
+  const eraser = eraserOf({ ...cluster, context, service, searches, appends: storage.appends });
+  storage.runner.start({ name: 'Erasure on this volume', everyMs: 1000, work: eraser.cleanVolume });
   const leads = (): boolean => replicated.role.kind === 'leader';
   const nodes = nodesCheck(kubernetes.api, config.collectedNodes, leads, realClock.now);
   context.health.add(nodes);
-  const api = apiOf(context, { service, searches, backups, audit }, access, nodes.hear);
+  const api = apiOf(context, { service, searches, backups, eraser, audit }, access, nodes.hear);
   createGauges(instruments, {
     log: opened.log,
     replicated,
@@ -402,6 +405,7 @@ function apiOf(
     readonly service: Service;
     readonly searches: Searches;
     readonly backups: Backups;
+    readonly eraser: ReturnType<typeof eraserOf>;
     readonly audit: Audit;
   },
   access: Access | null,

@@ -126,6 +126,7 @@ export class Storage {
       { name: 'Reclaiming space', everyMs, work: this.#overAll(() => cleaner.reclaim(retention())) },
       { name: 'Compaction', everyMs, work: this.#overAll(() => cleaner.compact(retention())) },
       { name: 'Merging', everyMs, work: this.#overAll(() => this.#merge()) },
+      { name: 'Erasure', everyMs, work: () => cleaner.erase() },
       { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
       { name: 'Comparing the retention', everyMs, work: async () => this.#explain() },
     ];

@@ -44,6 +44,8 @@ export interface CallTypes {
     request: Wanted & { readonly from: number };
     reply: { readonly base64: string; readonly isLast: boolean } | null;
   };
+  /** The leader asks whether a logger's volume is done with the erasure that has this id. */
+  'has-erased': { request: { readonly id: number }; reply: boolean };
   /** A follower checks that the leader lives, before it names it to a Kafka client. */
   ping: { request: Empty; reply: null };
 }
@@ -81,5 +83,6 @@ export const CALL_SHAPES: Readonly<Record<CallKind, { readonly request: Check; r
     request: object({ kind: oneOf('log', 'producers'), offset: whole, from: whole }),
     reply: nullable(object({ base64: string, isLast: flag })),
   },
+  'has-erased': { request: object({ id: whole }), reply: flag },
   ping: { request: anyObject, reply: (value) => value === null },
 };

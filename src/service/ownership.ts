@@ -3,6 +3,7 @@
 import { LoggerError } from '../errors.ts';
 import {
   ALLOWANCES,
+  ERASURE_SETTINGS,
   type SettingChanges,
   settingsOf,
   type TopicSettings,
@@ -51,7 +52,8 @@ export const takesRoutedLines = (
  */
 export function withOwner(former: TopicSettings, changes: SettingChanges, replace = false): SettingChanges {
   const { given, isGenerated, defaultTimestampType } = former;
-  const spared = replace && (isGenerated || 'managed.by' in given) ? OURS : [];
+  const ours = isGenerated || 'managed.by' in given ? OURS : [];
+  const spared = replace ? [...ours, ...ERASURE_SETTINGS.filter((name) => name in given)] : [];
   const all = { ...Object.fromEntries(spared.map((name) => [name, given[name] ?? null])), ...changes };
   const owner = changes['managed.by'];
   if (owner && owner !== given['managed.by']) return all;

@@ -6,10 +6,13 @@ import { LoggerError } from '../errors.ts';
 import {
   type ActiveProducer,
   DEFAULT_TOPIC,
+  erasedBelow,
+  erasureIn,
   type LogOffset,
   localFirstOf,
   type Partition,
   type ProducerState,
+  partitionIdIn,
   type SharedLog,
   type StoredPartition,
   type TopicOffset,
@@ -126,6 +129,11 @@ export class PartitionAccess implements PartitionLog {
 
   get origin(): TopicOffset {
     return this.#stored.committed.firstOffset ?? 0;
+  }
+
+  get erasedBelow(): TopicOffset {
+    const { committed } = this.#parts.log.tables;
+    return erasedBelow(erasureIn(committed), partitionIdIn(committed, this.#place));
   }
 
   get gapsBelow(): TopicOffset {

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { TopicInfo } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
-import { ALLOWANCES, DEFAULT_PLACE, DEFAULT_TOPIC, type Topic, type TopicSet } from '../log/index.ts';
+import { DEFAULT_PLACE, DEFAULT_TOPIC, SETTINGS, type Topic, type TopicSet } from '../log/index.ts';
 import type { TopicParts } from './partition-access.ts';
 import { TopicAccess } from './topic-access.ts';
 import type { ServedTopic, TopicKey } from './types.ts';
@@ -105,6 +105,7 @@ export function infoOf({
   }));
   const { first, commit } = each[0] as (typeof each)[number];
   const { timestampType } = settings;
-  const { [ALLOWANCES]: _, ...given } = settings.given;
+  // The others are the leader's notes.
+  const given = Object.fromEntries(Object.entries(settings.given).filter(([name]) => SETTINGS.has(name)));
   return { name, id: topicId, first, commit, partitions: each, settings: given, timestampType };
 }

@@ -223,6 +223,8 @@ export interface PartitionLog {
   readonly origin: TopicOffset;
   /** From here on, every offset has its record. 0 unless compaction has removed some. It only rises. */
   readonly gapsBelow: TopicOffset;
+  /** Nothing that is derived from the records below it may be kept. */
+  readonly erasedBelow: TopicOffset;
   /** No committed record has a later log time. It costs no read; Infinity if it is unknown. */
   readonly lastLogMs: number;
   /** Records below it are read from the bucket. Without one it is the first offset. */

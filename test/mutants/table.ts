@@ -8,6 +8,7 @@ import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
+import { ERASURE_MUTANTS } from './erasure.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
 import { MERGING_MUTANTS } from './merging.ts';
 import { PACK_MUTANTS } from './packs.ts';
@@ -395,6 +396,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...ACCESS_MUTANTS,
   ...AUDIT_MUTANTS,
   ...CLEANER_MUTANTS,
+  ...ERASURE_MUTANTS,
   ...MERGING_MUTANTS,
 };
 

@@ -107,6 +107,10 @@ export async function startApi(
   const api = createApi({
     service,
     searches,
+    eraser: {
+      begin: async () => {},
+      state: async () => ({ topic: 'test', below: [0], pending: ['logger-0'], remaining: [] }),
+    },
     limits: { ...LIMITS, ...options.limits },
     hosts: options.hosts ?? null,
     bounds: { timeoutCheckMs: 20, ...options.bounds },

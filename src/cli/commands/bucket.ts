@@ -79,7 +79,7 @@ const exportCommand = (bucket: Parent) =>
 
 type ExportOptions = OptionsOf<typeof exportCommand>;
 
-const place = (text: string): string =>
+export const place = (text: string): string =>
   /^\w{2,}:\//.test(text) ? bucketUrl(text).replace(/\/$/, '') : resolve(notEmpty(text));
 
 function retention(text: string): number {
@@ -221,7 +221,8 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
   });
 }
 
-function exportTable({ invocation, terminal }: CommandContext<ExportOptions>, source: string): Promise<void> {
+export function exportTable(context: CommandContext<ExportOptions>, source: string): Promise<void> {
+  const { invocation, terminal } = context;
   const {
     to = '',
     topic = ['*'],

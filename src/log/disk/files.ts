@@ -13,6 +13,7 @@ export const FORMAT_FILE = 'format';
 export const QUARANTINE_PREFIX = 'quarantine-';
 /** The log that made way for one from quarantine. */
 export const REPLACED_PREFIX = 'replaced-';
+export const isSetAside = (name: string): boolean => /^(quarantine|replaced)-/.test(name);
 
 /** In both (format/fences.ts): */
 export const FENCE_FILE = 'names.tmp';

@@ -3,6 +3,7 @@
 import { LRUCache } from 'lru-cache';
 import { batchesOf } from '../../batch/batch.ts';
 import { isMerged, offsetSince } from '../../batch/merged.ts';
+import { batchesBetween } from '../../batch/ranges.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
 import { releasable } from '../../lib/buffers.ts';
@@ -73,7 +74,7 @@ export class PartitionReader {
       const isPacked = pack !== undefined && pack.from <= from;
       const span = { from, to: isPacked ? pack.to : (pack?.from ?? packedBelow) };
       const found = isPacked
-        ? batchesFrom(await this.#batchesIn(pack), offset, limits.maxBytes)
+        ? batchesBetween(await this.#batchesIn(pack), offset, Infinity, limits.maxBytes)
         : await this.saved(partition, (bucket, id) => bucket.read(id, span, limits.maxBytes));
       // The bytes are shared, and a caller may change what it gets.
       if (found.length > 0) return [releasable(Buffer.from(found))];
@@ -160,15 +161,3 @@ export class PartitionReader {
 /** Readers would skip records that they are told are gone. */
 const notHere = (): LoggerError =>
   new LoggerError('not-ready', 'these records have not reached this logger yet');
-
-/** A view of the batches that end above `offset`: at least one if there is any, then up to `maxBytes`. */
-function batchesFrom(batches: Buffer, offset: TopicOffset, maxBytes: number): Buffer {
-  let from = 0;
-  let to = 0;
-  for (const { header } of batchesOf(batches)) {
-    if (to > from && to - from + header.sizeBytes > maxBytes) break;
-    to += header.sizeBytes;
-    if (header.baseOffset + header.lastOffsetDelta < offset) from = to;
-  }
-  return batches.subarray(from, to);
-}

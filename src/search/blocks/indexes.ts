@@ -30,10 +30,10 @@ const ROOM_MIN_BYTES = 256 * MiB;
 const ROOM_MIN_SHARE = 1 / 32;
 const CACHE_BYTES_MAX = 128 * MiB;
 
-/** With other settings, lines have other levels and times. So the name changes, and the former index is deleted. */
-export function nameOf({ topicId, index, reading }: PartitionState): string {
+/** With other settings, lines have other levels and times. So the name changes, as after an erasure, and the former index is deleted. */
+export function nameOf({ topicId, index, reading, erasedBelow }: PartitionState): string {
   const settings = reading === null ? '' : `.${hash('sha256', JSON.stringify(reading)).slice(0, 16)}`;
-  return `${encodeURIComponent(topicId)}.${index}${settings}`;
+  return `${encodeURIComponent(topicId)}.${index}${settings}${erasedBelow ? `.from-${erasedBelow}` : ''}`;
 }
 
 export class Indexes {

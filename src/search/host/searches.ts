@@ -32,6 +32,7 @@ export interface SearchesOptions {
   readonly reservedBytes?: () => number;
   /** Missing without a bucket. */
   readonly archive?: (ArchiveCalls & { place(): ArchivePlace | undefined }) | undefined;
+  readonly erasure?: () => number | undefined;
   /** Called when `linesTopics` has grown. */
   readonly onLinesTopic?: () => void;
   /** For tests only. */
@@ -78,6 +79,7 @@ export const stateOf = (partition: PartitionLog): PartitionState => ({
   localFirst: partition.localFirst,
   commit: partition.offsets.commit,
   gapsBelow: partition.gapsBelow,
+  erasedBelow: partition.erasedBelow,
   reading: readingSettingsOf(partition.settings.given),
   hasLargeBatches: hasLargeBatches(partition.settings),
   lastLogMs: partition.lastLogMs,
@@ -107,6 +109,10 @@ export class Searches {
   /** As of the last tick. */
   get index(): IndexState {
     return this.#index;
+  }
+
+  hasErased(id: number): boolean {
+    return this.#index.erasure === id || (this.#thread === null && !existsSync(this.#options.directory));
   }
 
   /** From now on, the records of the topic with this id are indexed as they arrive. */
@@ -276,6 +282,7 @@ export class Searches {
       wanted: service.cluster.isFarBehind ? [] : wanted,
       reservedBytes: reservedBytes?.(),
       archive: this.#options.archive?.place(),
+      erasure: this.#options.erasure?.(),
     };
   }
 

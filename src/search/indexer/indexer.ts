@@ -53,7 +53,7 @@ export class Indexer {
   /** Those of the last pass. A partial update continues with them. */
   #served: IndexedPartition[] = [];
   #working: Promise<void> | null = null;
-  #state = { lag: 0, isIndexing: false, problem: null as string | null };
+  #state: Omit<IndexState, 'sizeBytes'> = { lag: 0, isIndexing: false, problem: null };
 
   constructor(indexes: Indexes, read: ReadBatches, sizes?: Partial<Sizes>) {
     this.#indexes = indexes;
@@ -91,7 +91,7 @@ export class Indexer {
         const written = [await this.#writeNewest(pass), await this.#writeOlder(pass)];
         const isIndexing = written.includes(true);
         this.#served = pass.served = pass.served.filter(needsBlocks);
-        this.#state = { lag: lag(), isIndexing, problem: pass.problem };
+        this.#state = { ...this.#state, lag: lag(), isIndexing, problem: pass.problem };
       } while (this.#state.isIndexing && update === this.#latest);
     }
   }
@@ -99,8 +99,9 @@ export class Indexer {
   async #begin(updates: readonly IndexUpdate[]): Promise<Pass> {
     const pass: Pass = { served: [], failed: new Set(), problem: null };
     const served = new Map(updates[0]?.isPartial ? this.#served.map((one) => [one.index, one]) : []);
-    for (const { partitions, isPartial, wanted } of updates) {
+    for (const { partitions, isPartial, wanted, erasure } of updates) {
       const [kept, wantedIds] = [new Set(isPartial ? [] : this.#indexes.prune(partitions)), new Set(wanted)];
+      if (erasure && !isPartial) this.#state = { ...this.#state, erasure };
       for (const partition of partitions.filter((one) => wantedIds.has(one.topicId) || kept.has(one)))
         try {
           const reader = new PartitionReader(this.#read, partition);

@@ -36,8 +36,9 @@ export interface PartitionState {
   /** Null if the topic has none of these settings. */
   readonly reading: ReadingSettings | null;
   readonly hasLargeBatches: boolean;
-  /** See `PartitionLog`. */
+  /** See `PartitionLog` for these two. */
   readonly lastLogMs?: number;
+  readonly erasedBelow?: number;
 }
 
 /** As `PartitionLog.readBatches`, in one buffer. */
@@ -236,6 +237,8 @@ export interface IndexState {
   readonly isIndexing: boolean;
   /** Why indexing has stopped; null if it has not. */
   readonly problem: string | null;
+  /** The id of the last erasure whose records have left the index. */
+  readonly erasure?: number | undefined;
 }
 
 /** The calls that the thread answers. */

@@ -87,6 +87,8 @@ export const OTHER_CASES: readonly WorstCase[] = [
   command('transfer', 'POST /api/v1/leader/transfer'),
   command('members', 'PUT /api/v1/members'),
   command('backup', 'POST /api/v1/backups'),
+  command('erase', 'POST /api/v1/erasure'),
+  gets('erasure', ['/api/v1/erasure']),
   command('rebuild', 'POST /api/v1/register/rebuild'),
   worst(
     'http-create-delete',

@@ -18,7 +18,7 @@ async function searching(stack: AsyncDisposableStack) {
   const logger = await TestLogger.open();
   logger.fill('a line');
   const { service } = logger;
-  const [log, served, sent] = [{ headroomBytes: 0 }, new Map(), []];
+  const [log, served, sent] = [{ headroomBytes: 0, tables: logger.log.tables }, new Map(), []];
   const calls = {
     serve: (name, serve) => served.set(name, serve),
     call: async (...call) => void sent.push(call),

@@ -61,6 +61,8 @@ const ALLOWED: Readonly<Record<string, readonly [AccessRole, ...AccessRole[]]>> 
   'POST /api/v1/register/rebuild': ['operate'],
   'POST /api/v1/leader/give-up': ['operate'],
   'POST /api/v1/backups': ['operate'],
+  'GET /api/v1/erasure': ['operate'],
+  'POST /api/v1/erasure': ['operate'],
 };
 
 test('the list of calls is complete', async (t) => {

@@ -1,0 +1,272 @@
+// dlog erase with real loggers and a real S3 server. Each test first shows that its scan finds the secret in every kind of copy.
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import { cpSync, existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { after, before, type TestContext, test } from 'node:test';
+import { CreateBucketCommand, GetObjectCommand, PutBucketVersioningCommand } from '@aws-sdk/client-s3';
+import { LogClient } from '../../../src/client/index.ts';
+import { runCli } from '../../support/cli.ts';
+import { podOf } from '../../support/collected-lines.ts';
+import { sharedConsul } from '../../support/consul.ts';
+import { filesIn, holders } from '../../support/erasure.ts';
+import { eventually } from '../../support/eventually.ts';
+import { collectedRequest } from '../../support/ingest.ts';
+import { batchOf, gzipped } from '../../support/kafka-batches.ts';
+import { KafkaClient } from '../../support/kafka-client.ts';
+import type { LoggerProcess } from '../../support/logger-process.ts';
+import { Loggers } from '../../support/loggers.ts';
+import { release } from '../../support/releases.ts';
+import { BUCKET, S3Server } from '../../support/s3-server.ts';
+
+const consul = sharedConsul();
+const SECRET = 'zqxjkvbwpfhunter';
+const LINES = 3000;
+/** In the middle of a request, and so of a merged batch, a pack and a block of the index. */
+const LEAK = 1234;
+/** With the hash, the compressed lines are large enough to be merged. */
+const lineAt = (at: number): string =>
+  `level=info order=${at} state=${at === LEAK ? SECRET : 'paid'} cart=${hash('sha256', String(at))}`;
+
+let s3: S3Server;
+before(async () => {
+  s3 = await S3Server.start();
+});
+after(() => s3.close());
+
+async function start(t: TestContext, more = {}, count = 3) {
+  const environment = { ...s3.environment, DLOG_MERGE_AFTER_MS: '1000', ...more };
+  const loggers = await Loggers.start(t, { consulUrls: consul().urls, kafka: true, environment, count });
+  await loggers.inSync();
+  const client = new LogClient({ target: loggers.apis });
+  t.after(() => client.close());
+  const dlog = (...args: string[]) =>
+    runCli([...args, ...loggers.apis.flatMap((api) => ['--url', api])], { environment: s3.environment });
+  const succeeds = async (...args: string[]): Promise<string> => {
+    const { code, output, errors } = await dlog(...args);
+    assert.equal(code, 0, errors);
+    return output;
+  };
+  const leader = () => loggers.inSync(loggers.all.map(({ id }) => id));
+  return { loggers, client, dlog, succeeds, leader };
+}
+type Cluster = Awaited<ReturnType<typeof start>>;
+
+async function post({ api }: LoggerProcess, path: string, body: string | Buffer, headers = {}) {
+  const request = { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } };
+  const response = await fetch(api + path, request);
+  assert.ok(response.ok, await response.text());
+}
+
+const copiesOn = ({ dataDir }: LoggerProcess) => holders(filesIn(dataDir), SECRET);
+const placesOn = async (logger: LoggerProcess) =>
+  [...new Set((await copiesOn(logger)).map((name) => name.split(/[/-]/)[0]))].sort().join();
+
+async function copiesAt(url: string): Promise<string[]> {
+  const entries: [string, Buffer][] = [];
+  for (const Key of await s3.keys(url)) {
+    const { Body } = await s3.client.send(new GetObjectCommand({ Bucket: BUCKET, Key }));
+    entries.push([Key, Buffer.from(await Body.transformToByteArray())]);
+  }
+  return holders(entries, SECRET);
+}
+
+/** The secret is in the lines of `shop`, in a gzip batch of `orders`, and in the topic `gone`. */
+async function leak({ client, loggers, ...cluster }: Cluster): Promise<void> {
+  const leader = await cluster.leader();
+  await cluster.succeeds('topics', 'create', 'shop', 'gone', '--set', 'otlp.format=line');
+  await client.createTopic('orders');
+  const send = (topic: string, from: number, length: number) => {
+    const nanos = BigInt(Date.now()) * 1_000_000n;
+    const lines = Array.from({ length }, (_, at) => ({
+      resource: podOf('shop', 'cart'),
+      nanos,
+      line: lineAt(from + at),
+    }));
+    return post(leader, '/v1/logs', collectedRequest(lines), { 'dlog-topic': topic });
+  };
+  for (let from = 0; from < LINES; from += 100) await send('shop', from, 100);
+  await send('gone', LEAK, 1);
+  const kafka = await KafkaClient.connect(Number(leader.kafka.split(':')[1]));
+  const partitionData = [{ index: 0, records: [gzipped(batchOf([SECRET, 'living order']))] }];
+  const topicData = [{ name: 'orders', topicId: '', partitionData }];
+  const { responses } = await kafka.ask('Produce', 9, { acks: -1, timeoutMs: 30_000, topicData });
+  assert.equal(responses[0].partitionResponses[0].errorCode, 0);
+  kafka.socket.destroy();
+  await eventually('the lines are merged', async () =>
+    /^distributed_logger_merge_saved_bytes_total [1-9]/m.test(
+      await (await fetch(`${leader.api}/metrics`)).text(),
+    ),
+  );
+  for (const logger of loggers.all)
+    await eventually(`${logger.id} has indexed both topics`, async () => {
+      const indexes = (await copiesOn(logger)).filter((name) => name.startsWith('search/'));
+      return new Set(indexes.map((name) => name.split('/')[2])).size === 2;
+    });
+}
+
+async function deleteLeak({ client }: Cluster): Promise<void> {
+  await client.deleteRecords('shop', LEAK + 1);
+  await client.deleteRecords('orders', 1);
+  await client.deleteTopic('gone');
+  // `dlog erase shop` follows, and waits for these two as well.
+  for (const begin of ['gone', 'orders']) await client.erasure({ begin });
+}
+
+async function assertLiving({ api }: LoggerProcess): Promise<void> {
+  const rows = (path: string) =>
+    eventually(`${api} serves ${path}`, async () => {
+      const response = await fetch(`${api}/api/v1/topics/${path}`);
+      const text = await response.text();
+      assert.ok(response.ok || response.status === 503, text);
+      return (
+        response.ok &&
+        text
+          .split('\n')
+          .filter(Boolean)
+          .map((line) => JSON.parse(line))
+      );
+    });
+  const lines = [];
+  while (LEAK + 1 + lines.length < LINES)
+    lines.push(...(await rows(`shop/log?offset=${LEAK + 1 + lines.length}&limit=1000`)));
+  assert.deepEqual(
+    lines.map(({ offset, value }) => [offset, value]),
+    Array.from({ length: LINES - LEAK - 1 }, (_, at) => [LEAK + 1 + at, lineAt(LEAK + 1 + at)]),
+  );
+  assert.deepEqual(
+    (await rows('orders/log?offset=1')).map(({ value }) => value),
+    ['living order'],
+  );
+  const found = await rows(`shop/search?q=order=${LEAK + 1}`);
+  assert.deepEqual(
+    found.filter((row) => 'offset' in row).map(({ offset }) => offset),
+    [LEAK + 1],
+  );
+}
+
+test('an erasure outlasts a failover, a member that is down, an old copy of a volume and a wiped one', async (t) => {
+  const cluster = await start(t);
+  const { loggers, client, dlog, succeeds } = cluster;
+  await leak(cluster);
+  const leader = await cluster.leader();
+  const [down, damaged] = loggers.others(leader);
+  await damaged.kill();
+  writeFileSync(`${damaged.dataDir}/log/leader-epoch-checkpoint`, 'damaged');
+  damaged.start();
+  await eventually(
+    'a log is in quarantine, and copied again',
+    async () => (await placesOn(damaged)) === 'log,quarantine,search',
+  );
+  await eventually('the new log is a member', async () =>
+    (await leader.status()).members.some(({ uid }) => existsSync(`${damaged.dataDir}/quarantine-${uid}`)),
+  );
+  await down.kill();
+  assert.equal(await placesOn(down), 'log,search');
+  const snapshot = `${down.dataDir}-snapshot`;
+  cpSync(down.dataDir, snapshot, { recursive: true, verbatimSymlinks: true });
+  const { format } = await leader.status();
+
+  await deleteLeak(cluster);
+  await client.erasure({ begin: 'shop' });
+  await leader.kill();
+  leader.start();
+  const partly = await dlog('erase');
+  assert.equal(partly.code, 1, partly.errors);
+  assert.match(partly.errors, new RegExp(`${down.id} is down, and erases its volume when it returns`));
+  for (const logger of [leader, damaged]) assert.deepEqual(await copiesOn(logger), []);
+
+  down.start();
+  await eventually('the member has erased by itself', async () => (await copiesOn(down)).length === 0);
+  await cluster.leader();
+  assert.match(await succeeds('erase'), new RegExp(`^erased shop below offset ${LEAK + 1}\\. Not reached: `));
+  for (const logger of loggers.all) await assertLiving(logger);
+
+  for (const isRestored of [true, false]) {
+    await down.kill();
+    await down.wipe();
+    if (isRestored) {
+      cpSync(snapshot, down.dataDir, { recursive: true, verbatimSymlinks: true });
+      assert.equal((await runCli(['restore', down.dataDir])).code, 0);
+    }
+    down.start();
+    await eventually('the logger is done', async () => (await dlog('erase')).code === 0);
+    assert.deepEqual(await copiesOn(down), []);
+    await assertLiving(down);
+  }
+  assert.deepEqual((await (await cluster.leader()).status()).format, format);
+  const invalid = await fetch(`${leader.api}/api/v1/erasure?topic=a/b`, { method: 'POST' });
+  assert.equal(invalid.status, 400);
+  assert.match(leader.lines.concat(damaged.lines).join('\n'), /"action":"erase"/);
+});
+
+test('an erasure reaches the objects, the backups and the table, and a restore brings nothing back', async (t) => {
+  const url = s3.newUrl();
+  const table = s3.newUrl();
+  const folder = mkdtempSync(`${tmpdir()}/dlog-table-`);
+  t.after(() => rmSync(folder, { recursive: true }));
+  const cluster = await start(t, { DLOG_BUCKET_URL: url, DLOG_BUCKET_BACKUP_MS: '300' });
+  const { loggers, client, succeeds } = cluster;
+  const exportTo = (to: string) =>
+    runCli(['bucket', 'export', url, '--format', 'parquet', '--to', to], { environment: s3.environment });
+  await leak(cluster);
+  await client.backup();
+  await Promise.all([table, folder].map(exportTo));
+  assert.ok((await copiesAt(url)).some((key) => key.includes('/shared/')));
+  assert.equal((await copiesAt(table)).length, 3);
+  assert.equal((await holders(filesIn(folder), SECRET)).length, 3);
+
+  await deleteLeak(cluster);
+  await succeeds('erase', 'shop', '--table', table);
+  assert.deepEqual(await copiesAt(url), []);
+  assert.deepEqual(
+    (await copiesAt(table)).filter((key) => key.includes('topic=shop')),
+    [],
+  );
+  for (const logger of loggers.all) assert.deepEqual(await copiesOn(logger), []);
+  // A table that the command was not told of follows at its next export.
+  for (const { code, errors } of await Promise.all([table, folder].map(exportTo)))
+    assert.equal(code, 0, errors);
+  assert.deepEqual([...(await copiesAt(table)), ...(await holders(filesIn(folder), SECRET))], []);
+  assert.equal(globSync(`topic=shop/*/*.${LEAK + 1}-${LINES}.parquet`, { cwd: folder }).length, 1);
+  await assertLiving(loggers.all[0]);
+
+  await Promise.all(loggers.all.map((logger) => logger.kill()));
+  const restored = await start(t, { DLOG_BUCKET_URL: s3.newUrl(), DLOG_RESTORE_FROM: url }, 1);
+  await assertLiving(restored.loggers.all[0]);
+  assert.deepEqual(await copiesOn(restored.loggers.all[0]), []);
+});
+
+test('a bucket that keeps versions is named', async (t) => {
+  const Bucket = 'versioned';
+  await s3.client.send(new CreateBucketCommand({ Bucket }));
+  await s3.client.send(
+    new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }),
+  );
+  const { client, dlog } = await start(t, { DLOG_BUCKET_URL: `s3://${Bucket}/logs` }, 1);
+  await eventually('there is a backup', async () => (await client.status()).bucket?.backup);
+  const { code, errors } = await dlog('erase', 'gone');
+  assert.equal(code, 1);
+  assert.match(errors, /s3:\/\/versioned\/logs keeps versions of deleted objects/);
+});
+
+test('a member of 0.5.0 follows, loses its segments, is named, and erases the rest after its upgrade', async (t) => {
+  const older = await release('1925b556');
+  const cluster = await start(t);
+  const [member] = cluster.loggers.others(await cluster.leader());
+  await member.kill();
+  await member.wipe();
+  member.start(older.logger);
+  await cluster.leader();
+  await leak(cluster);
+  await deleteLeak(cluster);
+  const { code, errors } = await cluster.dlog('erase', 'shop');
+  assert.equal(code, 1);
+  assert.match(errors, new RegExp(`${member.id} does not answer. Before 0.6.0`));
+  await eventually('only its index is left', async () => (await placesOn(member)) === 'search');
+  await assertLiving(member);
+  await member.kill();
+  member.start();
+  await eventually('it has erased', () => existsSync(`${member.dataDir}/erased`));
+  assert.deepEqual(await copiesOn(member), []);
+});

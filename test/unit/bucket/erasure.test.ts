@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeBatch } from '../../../src/batch/index.ts';
+import { findBackup } from '../../../src/bucket/index.ts';
+import { DEFAULT_PLACE } from '../../../src/log/index.ts';
+import { URL, valuesIn } from '../../support/bucket-leader.ts';
+import { eraserFor, holders, holds } from '../../support/erasure.ts';
+import { readAll } from '../../support/log-fixture.ts';
+import { savedLog } from '../../support/saved-log.ts';
+
+const LARGE = 600_000;
+
+async function erasedLog(...given: Parameters<typeof savedLog>) {
+  const parts = await savedLog(...given);
+  parts.parts.historyMs = () => Infinity;
+  const eraser = eraserFor(parts);
+  const newest = async () =>
+    (await findBackup(parts.memory.stores, `${URL}/${parts.log.tables.committed.bucket.folder}`)).backup;
+  return {
+    ...parts,
+    async save() {
+      parts.clock.ms += 1000;
+      await parts.backUpIfDue();
+      return await newest();
+    },
+    trim: (offset: number) => parts.command({ startAt: { ...DEFAULT_PLACE, offset } }),
+    copies: () => holders(parts.memory.objects, 'hunter2'),
+    living: async (partition = 0) => valuesIn(parts.memory, await newest(), partition),
+    async erase(name = 'default') {
+      await eraser.begin(name);
+      await parts.cleaner.erase();
+      await parts.sweep();
+      assert.ok((await eraser.state()).pending.includes('the bucket'), 'a sweep waits for the backup');
+      await parts.backUpIfDue();
+      await parts.sweep();
+      // After damage, no segment goes before the next backup.
+      await parts.backUpIfDue();
+      await parts.clean();
+      const { pending, remaining } = await eraser.state();
+      assert.ok(!pending.includes('the bucket'));
+      return remaining;
+    },
+  };
+}
+
+test('a deleted topic leaves the objects that it shares with living ones, all backups and the volume', async () => {
+  const log = await erasedLog();
+  await log.command({ create: { name: 'leak', id: 'leak', number: 1 } });
+  for (const value of ['a', 'b']) {
+    log.append(value);
+    log.append('hunter2', 1);
+    await log.save();
+  }
+  await log.command({ delete: 'leak' });
+  assert.equal((await log.copies()).length, 2);
+  assert.deepEqual(await log.erase('leak'), []);
+  assert.deepEqual(await log.copies(), []);
+  assert.ok(!(await holds(await readAll(log.log), 'hunter2')));
+  assert.deepEqual(await log.living(), ['a', 'b']);
+});
+
+for (const [where, sizeBytes, backups] of [
+  ['a shared block', 1, 1],
+  ['an object with several blocks', LARGE, 1],
+  ['an object below an index', 70_000, 34],
+] as const)
+  test(`a trim inside ${where} is erased, and the rest stays`, async () => {
+    const log = await erasedLog();
+    const values = ['hunter2', ...Array.from({ length: 4 * backups - 1 }, (_, at) => `living-${at}`)];
+    for (const [at, value] of values.entries()) {
+      log.append(value.padEnd(sizeBytes));
+      if (at % 4 === 3) await log.save();
+    }
+    await log.trim(1);
+    const { partitions } = await log.save();
+    assert.equal(Math.min(partitions[0].extents[0].depth, 2), backups > 1 ? 2 : Number(sizeBytes > 1));
+    assert.equal((await log.copies()).length, 1);
+    await log.erase();
+    assert.deepEqual(await log.copies(), []);
+    assert.deepEqual(await log.living(), values.slice(1));
+  });
+
+test('a trim inside a batch that only the bucket has is erased', async () => {
+  const log = await erasedLog();
+  const records = ['hunter2', 'living'].map((value) => ({ value: Buffer.from(value) }));
+  log.appendBatch(encodeBatch(records, { timestampMs: log.clock.ms, producer: null, topic: 0 }));
+  await log.erase();
+  assert.ok(!(await holds(await readAll(log.log), 'hunter2')));
+  assert.equal((await log.copies()).length, 1, 'a living record is never erased');
+  await log.trim(1);
+  await log.erase();
+  assert.deepEqual(await log.copies(), []);
+  assert.deepEqual(await log.living(), ['living']);
+});
+
+test('an upload of all that the volume holds leaves out the erased batches of a pack', async () => {
+  const log = await erasedLog();
+  for (const value of ['hunter2', 'living']) log.append(value);
+  const batches = Buffer.concat(await log.log.partition(DEFAULT_PLACE).read(0, { maxBytes: 1e6, below: 9 }));
+  const pack = { from: 0, to: 2, sizeBytes: batches.length, maxTimestampMs: log.clock.ms };
+  await log.appends.pack({ ...DEFAULT_PLACE, asOf: log.log.end, ...pack }, batches);
+  await log.trim(1);
+  await log.save();
+  assert.deepEqual(await log.copies(), []);
+});
+
+test('a damaged object is named, and backups go on', async () => {
+  const log = await erasedLog();
+  for (const value of ['hunter2', 'a', 'b']) log.append(value.padEnd(LARGE));
+  await log.save();
+  await log.trim(1);
+  const [key] = await log.copies();
+  log.memory.objects.get(key)[2.5 * LARGE] ^= 1;
+  assert.match((await log.erase()).join(), new RegExp(`${key} is damaged`));
+});
+
+test('an original and its restored log each name the copy that the other needs', async () => {
+  const original = await erasedLog();
+  for (const value of ['hunter2', 'living']) original.append(value);
+  await original.save();
+  const { folder } = original.log.tables.committed.bucket;
+  const restored = await erasedLog({ restoreFrom: URL }, original.memory);
+  await restored.save();
+  await original.trim(1);
+  assert.match((await original.erase()).join(), /pins\/log-.* keeps an earlier backup for a restored log/);
+  assert.deepEqual(await restored.living(), ['hunter2', 'living']);
+  await restored.trim(1);
+  assert.match((await restored.erase()).join(), new RegExp(`${folder} belongs to a log that this one`));
+  assert.ok((await restored.copies()).every((key) => key.startsWith(`${URL}/${folder}/`)));
+});

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { test } from 'node:test';
+import { ERASURE_SETTINGS, erasureIn, settingsOf } from '../../../src/log/index.ts';
+import { withOwner } from '../../../src/service/ownership.ts';
+import { infoOf } from '../../../src/service/topics.ts';
+import { cleanedLog } from '../../support/cleaned-log.ts';
+import { eraserFor } from '../../support/erasure.ts';
+
+async function requested(more = {}) {
+  const parts = await cleanedLog();
+  await parts.write(3);
+  await parts.deleteBelow(2);
+  const eraser = eraserFor(parts, more);
+  await eraser.begin('default');
+  await parts.cleaner.erase();
+  return { ...parts, eraser };
+}
+
+test('a log below the level of packs is refused, and stays as it is', async () => {
+  const parts = await cleanedLog();
+  await parts.write(1);
+  await assert.rejects(eraserFor(parts).begin('gone'), { code: 'topics-unsupported' });
+  assert.equal(parts.log.end, 1);
+  assert.equal((await eraserFor(parts).state()).topic, null);
+});
+
+test('the state names each logger that is not done, and why it cannot be reached', async () => {
+  const call = async (id: string) => (id === 'down' || id === 'old' ? assert.fail() : id === 'done');
+  const members = ['self', 'done', 'down', 'old'];
+  const { eraser } = await requested({ members, connected: ['done', 'old', 'leaving'], call });
+  const { remaining, ...state } = await eraser.state();
+  assert.deepEqual(state, { topic: 'default', below: [2], pending: ['leaving', 'self'] });
+  assert.match(remaining.join('\n'), /^down is down, .*\nold does not answer. Before 0.6.0, .*$/);
+});
+
+test('a volume is done only without old segments, index and quarantine, and a later quarantine stays', async (t) => {
+  const dataDir = mkdtempSync(`${tmpdir()}/dlog-erasure-`);
+  t.after(() => rmSync(dataDir, { recursive: true }));
+  for (const name of ['log', 'quarantine-1', 'replaced-2']) mkdirSync(`${dataDir}/${name}`);
+  const world = { dataDir, catchUp: 'current', isIndexErased: true };
+  const parts = await requested(world);
+  const segment = `${dataDir}/log/00000000000000000000.log`;
+  const after = async (eraser = parts.eraser) => {
+    await eraser.cleanVolume();
+    return [(await eraser.state()).pending.length === 0, readdirSync(dataDir).sort()];
+  };
+  const untouched = [false, ['log', 'quarantine-1', 'replaced-2']];
+  writeFileSync(segment, '');
+  assert.deepEqual(await after(), untouched);
+  rmSync(segment);
+  for (const change of [{ catchUp: 'behind' }, { catchUp: 'current', isIndexErased: false }]) {
+    Object.assign(world, change);
+    assert.deepEqual(await after(), untouched);
+  }
+  world.isIndexErased = true;
+  assert.deepEqual(await after(), [true, ['erased', 'log']]);
+  mkdirSync(`${dataDir}/quarantine-3`);
+  assert.deepEqual(await after(eraserFor(parts, world)), [true, ['erased', 'log', 'quarantine-3']]);
+});
+
+test('the log remembers the last hundred topics', async () => {
+  const { eraser, log } = await requested();
+  for (let at = 0; at < 101; at += 1) await eraser.begin(`topic-${at}`);
+  const { topics } = erasureIn(log.tables.committed);
+  assert.deepEqual([topics.length, topics[0].name], [100, 'topic-1']);
+});
+
+test('clients neither see the settings of an erasure, nor replace them', () => {
+  const hidden = Object.fromEntries(ERASURE_SETTINGS.map((name) => [name, '{}']));
+  const settings = settingsOf({ ...hidden, 'retention.ms': '1' }, 'LogAppendTime');
+  assert.deepEqual(withOwner(settings, {}, true), hidden);
+  const partitions = [{ index: 0, offsets: { first: 0, commit: 0 } }];
+  assert.deepEqual(infoOf({ partitions, settings }).settings, { 'retention.ms': '1' });
+});
