@@ -13,6 +13,8 @@ export type {
 } from '../contract/index.ts';
 export type {
   Level,
+  SearchChange,
+  SearchChanges,
   SearchCounts,
   SearchFields,
   SearchHint,
@@ -44,6 +46,7 @@ export type {
 export type { Acknowledgement } from './send-queue.ts';
 export type { ClientOptions, ConsulOptions, Dial, Retry } from './settings.ts';
 export type {
+  ChangesOptions,
   CountsOptions,
   FieldsOptions,
   PatternsOptions,

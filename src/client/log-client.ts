@@ -11,6 +11,7 @@ import type {
 } from '../contract/index.ts';
 import { BACKUP_WAIT_MS, type BackupMade, type ErasureState } from '../contract/index.ts';
 import type {
+  SearchChanges,
   SearchCounts,
   SearchFields,
   SearchPatterns,
@@ -35,7 +36,9 @@ import {
 } from './search.ts';
 import { type ClientOptions, inPartition, pathOfTopic } from './settings.ts';
 import {
+  type ChangesOptions,
   type CountsOptions,
+  changesOf,
   countMatches,
   type FieldsOptions,
   fieldsOf,
@@ -225,6 +228,11 @@ export class LogClient implements AsyncDisposable {
   /** Groups the matches of a query by their message without its varying parts. */
   searchPatterns(options: PatternsOptions = {}): Promise<SearchPatterns> {
     return patternsOf(this.connection, options);
+  }
+
+  /** Finds the messages that are new, far more frequent or gone, with their workloads and causes. `since` is 1h by default. */
+  searchChanges(options: ChangesOptions = {}): Promise<SearchChanges> {
+    return changesOf(this.connection, options);
   }
 
   /** Counts the matches of a query over time, by level or another field. */

@@ -1,5 +1,6 @@
 // Numbers about the matches of a query. Each is one request, which any logger answers.
 import type {
+  SearchChanges,
   SearchCounts,
   SearchFields,
   SearchPatterns,
@@ -74,6 +75,7 @@ const LISTS = {
   stats: 'groups',
   fields: 'fields',
   patterns: 'patterns',
+  changes: 'changes',
 } as const;
 /** Fits the loggers' limit of 10,000 values, if they are all control characters. */
 const MAX_TALLY_BYTES = 20 * 1024 * 1024;
@@ -128,3 +130,8 @@ export function patternsOf(connection: Connection, options: PatternsOptions): Pr
   const { limit, buckets, compare } = options;
   return tally(connection, 'patterns', options, { limit, buckets, compare });
 }
+
+export type ChangesOptions = Omit<PatternsOptions, 'buckets'>;
+
+export const changesOf = (connection: Connection, options: ChangesOptions): Promise<SearchChanges> =>
+  tally(connection, 'changes', options, { limit: options.limit, compare: options.compare });

@@ -42,6 +42,7 @@ export const SEARCH_PARAMETERS = {
   context: { default: 10, max: 500 },
   patterns: { default: 50, max: 1_000 },
   trend: { default: 30, max: 1_000 },
+  changesSince: { default: '1h' },
 } as const;
 
 const time = { ...INT64, description: 'Milliseconds since 1970' } as const;
@@ -131,7 +132,8 @@ export const gapIn = (hints: readonly SearchHint[] = []): SearchHint | undefined
 
 const hints = {
   type: 'array',
-  description: 'Why topics are missing, or the likely reasons if nothing matches a mistaken query',
+  description:
+    'Why topics or fatal lines are missing, or the likely reasons if a mistaken query finds nothing',
   items: SEARCH_HINT,
 } as const;
 
@@ -366,6 +368,52 @@ export const SEARCH_PATTERNS = object(
 );
 export interface SearchPatterns extends ValueOf<typeof SEARCH_PATTERNS> {}
 
+const WORKLOAD = { namespace: text, workload: { ...text, description: 'Or else the service' } } as const;
+
+export const SEARCH_CHANGE = object(
+  {
+    ...SEARCH_PATTERN.properties,
+    change: { enum: ['new', 'rising', 'stopped'] },
+    workloads: { type: 'array', items: object(WORKLOAD, ['namespace', 'workload']) },
+    cause: { ...text, description: 'The exception or the error field of the example' },
+    query: {
+      ...text,
+      description: 'Selects the records with this pattern, cause and level in these workloads',
+    },
+    count,
+  },
+  ['level', 'cause'],
+);
+export interface SearchChange extends ValueOf<typeof SEARCH_CHANGE> {}
+
+const times = {
+  type: 'array',
+  description: 'The latest 100. `message` is from the last',
+  items: time,
+} as const;
+const EVENT = {
+  kind: { enum: ['crash', 'rollout'] },
+  ...WORKLOAD,
+  message: text,
+  query: text,
+  times,
+} as const;
+
+export const SEARCH_CHANGES = object(
+  {
+    changes: { type: 'array', description: 'The most severe first', items: SEARCH_CHANGE },
+    changeCount: { ...count, description: 'Changes before `limit`' },
+    events: { type: 'array', description: 'Crashes first', items: object(EVENT, ['namespace', 'workload']) },
+    startTime: SEARCH_PATTERNS.properties.startTime,
+    stepMs,
+    compared: COMPARED,
+    exact,
+    ...summary,
+  },
+  ['hints'],
+);
+export interface SearchChanges extends ValueOf<typeof SEARCH_CHANGES> {}
+
 /** The names of these schemas in the OpenAPI document. */
 export const SEARCH_SCHEMAS = {
   SearchRow: SEARCH_ROW,
@@ -378,6 +426,8 @@ export const SEARCH_SCHEMAS = {
   SearchFields: SEARCH_FIELDS,
   SearchPattern: SEARCH_PATTERN,
   SearchPatterns: SEARCH_PATTERNS,
+  SearchChange: SEARCH_CHANGE,
+  SearchChanges: SEARCH_CHANGES,
   SearchHint: SEARCH_HINT,
   ContextEnd: CONTEXT_END,
   ContextLine: CONTEXT_LINE,

@@ -91,7 +91,7 @@ describe("the README's install", () => {
   step('dlog finds the error of a pod that has ended', async () => {
     const { stack, shop, noisy, reader } = installed;
     await shop.apply(scriptPod('checkout', `console.log('level=error msg="card declined"')`));
-    const search = ['search', '--kube', '--namespace', stack.namespace.name, 'pod:=checkout level:error'];
+    const search = ['search', '--kube', '--namespace', stack.namespace.name, 'pod:=checkout level:>=error'];
     await eventually('the line is found', RECOVERY_MS, async () => {
       const { code, output, errors } = await runCli(search);
       assert.equal(code, 0, errors);

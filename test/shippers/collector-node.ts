@@ -20,12 +20,12 @@ const WAIT_MS = 240_000;
 const program = await buildCollector();
 
 /** The lines that the runtime writes for one line of a container. It counts bytes, and so may split a character. */
-export function written(line: string | Buffer, stream = 'stdout'): Buffer[] {
+export function written(line: string | Buffer, stream = 'stdout', time = TIME): Buffer[] {
   const bytes = Buffer.from(line);
   const count = Math.max(1, Math.ceil(bytes.length / PART_BYTES));
   return Array.from({ length: count }, (_, at) =>
     Buffer.concat([
-      Buffer.from(`${TIME} ${stream} ${at < count - 1 ? 'P' : 'F'} `),
+      Buffer.from(`${time} ${stream} ${at < count - 1 ? 'P' : 'F'} `),
       bytes.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
       Buffer.from('\n'),
     ]),
@@ -50,6 +50,8 @@ export async function setUp(t, consulUrls: readonly string[], values = {}) {
   const config = parse(
     get(objects, 'ConfigMap', NAME)
       .data['config.yaml'].replaceAll('/var/log/pods', directory)
+      // A busy machine would split traces.
+      .replaceAll(/(?<=force_flush_period: )\d(?=s)/g, (seconds) => String(4 * Number(seconds)))
       .replaceAll('http://distributed-logger-leader.default.svc:8080', logger.api),
   );
   config.extensions.file_storage.directory = directory;

@@ -206,8 +206,12 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
   const node = await setUp(t, consul().urls, { multiline: true });
   const expected = new Map<string, string[]>();
   for (const name of await readdir(TRACES)) {
+    // An uncaught exception ends its container's file.
     const records = (await readFile(join(TRACES, name), 'utf8')).slice(0, -1).split('\n=====\n');
-    expected.set(name.replace('.txt', ''), records);
+    for (let pod = name.replace('.txt', ''); records.length > 0; pod += '-again') {
+      const crash = records.findIndex((record) => /^(?:Traceback| +\+ Exception Group)/.test(record));
+      expected.set(pod, records.splice(0, crash < 0 ? records.length : crash + 1));
+    }
   }
   expected.set('plain', ['one', ' INFO indented', ' INFO again', 'main.run(fast)', 'Error: of its own']);
   // The other stream writes between the lines of each trace.
@@ -218,6 +222,15 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
       lines.flatMap((line) => [...written(line, 'stderr'), ...written('ok')]),
     );
   }
+  const late = [
+    'WARN slow',
+    'Traceback (most recent call last):\n  File "a.py", line 1, in f\nOSError: late',
+  ];
+  const LATER = '2026-01-31T12:00:07.000000001Z';
+  await node.write('shop_late', [
+    ...written(late[0]),
+    ...late[1].split('\n').flatMap((line) => written(line, 'stdout', LATER)),
+  ]);
   await node.write('shop_json', allWritten(['{"msg":"whole"}', '  indented']));
   await node.write('shop_endless', allWritten(['overflow', ...Array(300).fill(`\tat ${'f'.repeat(1000)}`)]));
   const recordsOf = async (pod: string, q = '') =>
@@ -231,6 +244,18 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
     assert.deepEqual(stored, records);
   }
   assert.equal((await recordsOf('python', 'level:error KeyError')).length, 3);
+  await eventually('a later trace is apart', async () => (await recordsOf('late')).length === 2);
+  assert.deepEqual(
+    (await node.search('pods', 'k8s.pod.name:=late')).map(({ message, time, level }) => [
+      message,
+      time,
+      level,
+    ]),
+    [
+      [late[0], Date.parse(TIME), 'warn'],
+      [late[1], Date.parse(LATER), 'error'],
+    ],
+  );
   const counts = async () => [(await recordsOf('json')).length, (await recordsOf('endless')).length];
   await eventually(
     'JSON stays apart, and a long trace is divided',

@@ -3,6 +3,7 @@
 import { EVENTS, linesOf, NDJSON } from '../../contract/index.ts';
 import {
   CONTEXT_LINE,
+  SEARCH_CHANGES,
   SEARCH_COUNTS,
   SEARCH_FIELDS,
   SEARCH_LINE,
@@ -50,7 +51,7 @@ const COMMON = [
   parameter(
     'query',
     'q',
-    "A query in Lucene's syntax, such as `level:error AND service:checkout`. Without it, all records match",
+    "A query in Lucene's syntax, such as `level:>=error AND service:checkout`. Without it, all records match",
     TEXT,
   ),
   parameter(
@@ -216,6 +217,14 @@ export const PATTERNS = {
   ],
   responses: { '200': json('The patterns', SEARCH_PATTERNS) },
   errors: ERRORS,
+} satisfies Operation;
+
+export const CHANGES = {
+  ...PATTERNS,
+  operationId: 'searchChanges',
+  summary: 'Find what is new, rising or stopped, with workloads and causes; by default in the last hour',
+  parameters: PATTERNS.parameters.filter(({ name }) => name !== 'buckets'),
+  responses: { '200': json('The changes, crashes and rollouts', SEARCH_CHANGES) },
 } satisfies Operation;
 
 export const CONTEXT = {

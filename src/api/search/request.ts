@@ -22,7 +22,7 @@ import {
   wholeNumber,
 } from '../request/parameters.ts';
 import { partitionIndexOf } from '../request/topics.ts';
-import { CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
+import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
 import { listOf } from './scope.ts';
 
 export interface ParsedSearch extends Period {
@@ -224,13 +224,9 @@ export function fieldsRequestOf(request: FastifyRequest, maxMs: number): ParsedS
 }
 
 /** The period that ends where the searched one begins. */
-function comparedOf(
-  { since, compare }: Query<'since' | 'compare'>,
-  { sinceMs, untilMs }: Period,
-): OutputOf<'patterns'>['compared'] {
-  if (compare === undefined) return null;
+function comparedOf(compare: string, { sinceMs, untilMs }: Period): OutputOf<'changes'>['compared'] {
   const lengthMs = Math.min(untilMs, Date.now()) - sinceMs;
-  if (since === undefined || sinceMs === 0 || lengthMs <= 0)
+  if (sinceMs === 0 || lengthMs <= 0)
     throw invalid('compare needs a period that has begun: give since, such as 15m');
   const earlierMs = Math.round((compare === 'previous' ? lengthMs : parseDurationMs(compare)) ?? 0);
   if (earlierMs <= 0)
@@ -247,12 +243,22 @@ export function patternsRequestOf(request: FastifyRequest, maxMs: number): Parse
   const usual = Math.min(SEARCH_PARAMETERS.trend.default, Math.floor(POINTS_MAX / limit));
   const timing = timingOf({ buckets: String(usual), ...query }, common);
   requireFewPoints(limit, 'buckets', timing.buckets);
-  const compared = comparedOf(query, common);
+  const compared = query.compare === undefined ? null : comparedOf(query.compare, common);
   return {
     ...common,
     sinceMs: compared?.sinceMs ?? common.sinceMs,
     output: { kind: 'patterns', limit, timing, compared },
   };
+}
+
+export function changesRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch {
+  const query = { since: SEARCH_PARAMETERS.changesSince.default, ...parametersOf(request, CHANGES) };
+  const common = commonOf(query, maxMs);
+  const compared = comparedOf(query.compare ?? 'previous', common);
+  const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.patterns);
+  const lengthMs = compared.lengthRatio * (compared.untilMs - compared.sinceMs);
+  const stepMs = Math.ceil(lengthMs / SEARCH_PARAMETERS.trend.default);
+  return { ...common, sinceMs: compared.sinceMs, output: { kind: 'changes', limit, stepMs, compared } };
 }
 
 const percentIn = (text: string): number | null =>

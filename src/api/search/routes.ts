@@ -14,8 +14,9 @@ import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
 import { nowOf, withJoined } from './extents.ts';
-import { CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
+import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, VALUES } from './operations.ts';
 import {
+  changesRequestOf,
   contextRequestOf,
   countsRequestOf,
   fieldsRequestOf,
@@ -49,6 +50,7 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
     ['/search/stats', STATS, statsRequestOf],
     ['/search/fields', FIELDS, fieldsRequestOf],
     ['/search/patterns', PATTERNS, patternsRequestOf],
+    ['/search/changes', CHANGES, changesRequestOf],
   ] as const;
   for (const [route, described, requestOf] of aggregations)
     for (const [path, operation] of withTopics(route, described))
@@ -75,7 +77,7 @@ async function aggregation(
   reply.header('cache-control', 'no-store');
   const answer = await run.aggregation();
   const isEmpty = 'matches' in answer && answer.matches === 0;
-  const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, inTime)) : {};
+  const hints = await hintsOf(context.searches, scope, wanted, isEmpty, within(HINTS_MS, inTime));
   throwIfRevoked(inTime);
   return { ...answer, ...withGap(hints, scope), complete: complete && scope.gap === null, ...progress };
 }
@@ -168,8 +170,8 @@ async function sendRows(
   } catch (error) {
     failure = failureOf(error, context);
   }
-  const isEmpty = failure === null && !run.hasHits;
-  const hints = isEmpty ? await hintsOf(context.searches, scope, wanted, within(HINTS_MS, left)) : {};
+  const inHintsTime = within(HINTS_MS, left);
+  const hints = failure ? {} : await hintsOf(context.searches, scope, wanted, !run.hasHits, inHintsTime);
   // Clients follow cursors until an answer is complete, so a gap that lasts must let the next answer end.
   const end = endOf(run, isLate, failure, scope.gap !== null && wanted.positions === null);
   response.end(jsonOf({ end: { ...end, ...(scope.gap && { partial: true }), ...withGap(hints, scope) } }));

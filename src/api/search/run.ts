@@ -294,13 +294,16 @@ export class SearchRun implements Disposable {
   }
 }
 
-/** For a search without a match. Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
+/** Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
 export async function hintsOf(
   searches: Pick<Searches, 'open'>,
   scope: Scope,
   parsed: ParsedSearch,
+  isEmpty: boolean,
   signal: AbortSignal,
 ): Promise<{ readonly hints?: readonly SearchHint[] }> {
+  // Only a search for the level error needs a hint beside its matches.
+  if (!isEmpty && !/level ?[:=] ?(?:"?error|\()/i.test(parsed.query)) return {};
   // After a cursor, earlier pages may have had matches.
   if (parsed.query === '' || parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
   const lastMsOf = (topic: Scope['topics'][number]): number => topic.partition(0).lastLogMs;
@@ -314,7 +317,7 @@ export async function hintsOf(
       { ...scope, topics },
       {
         ...parsed,
-        output: { kind: 'hints' },
+        output: { kind: 'hints', isEmpty, sinceMs: parsed.sinceMs, untilMs: parsed.untilMs },
         isBackward: true,
         sinceMs: 0,
         untilMs: Number.POSITIVE_INFINITY,

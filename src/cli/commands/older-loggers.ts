@@ -18,6 +18,7 @@ interface Addition {
 
 /** The names that a version has given a meaning, newest first. */
 const ADDITIONS: readonly Addition[] = [
+  { version: '0.6.0', names: /^_cause$/, isImpliedBy: () => false },
   {
     version: '0.5.0',
     names: /^(?:_pattern|cluster|stream|workload(?:_kind)?|k8s\.pod\.label\..+|.+_extracted)$/,

@@ -1,6 +1,12 @@
 // dlog patterns: the matches grouped by their message, so that a flood is one row and a new error stands out.
 import { Option } from '@commander-js/extra-typings';
-import { SEARCH_PARAMETERS, type SearchPattern, type SearchPatterns } from '../../contract/search.ts';
+import { ClientError } from '../../client/index.ts';
+import {
+  SEARCH_PARAMETERS,
+  type SearchChanges,
+  type SearchPattern,
+  type SearchPatterns,
+} from '../../contract/search.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
@@ -18,9 +24,12 @@ import {
 import { cut, requestOf, requireComplete } from './stats.ts';
 
 const DEFAULT_PATTERNS = 20;
+const CHANGES_SINCE = SEARCH_PARAMETERS.changesSince.default;
 const TREND_BUCKETS = 10;
 const SOURCE_COLUMNS = 32;
 const TEXT_COLUMNS = 120;
+const DETAIL_COLUMNS = 200;
+const WORKLOADS_MAX = 3;
 
 const patternsCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('patterns'))
@@ -31,7 +40,7 @@ const patternsCommand = (dlog: Parent) =>
     .addOption(
       new Option(
         '--changed',
-        'only the patterns that are new, or far more frequent than in the equally long period before --since',
+        `crashes, rollouts, and what is new, rising or stopped against the equally long period before --since (default: ${CHANGES_SINCE})`,
       ),
     )
     .option(
@@ -41,81 +50,104 @@ const patternsCommand = (dlog: Parent) =>
     )
     .addHelpText(
       'after',
-      examples(
-        'dlog patterns -n shop --since 14:02 --changed',
-        "dlog patterns deploy/checkout 'level:>=warn' --since 1h",
-      ),
+      examples('dlog patterns -n shop --changed', "dlog patterns deploy/checkout 'level:>=warn' --since 1h"),
     );
 
+type Found = SearchPatterns | SearchChanges;
 type PatternsOptions = OptionsOf<typeof patternsCommand>;
 
 export function addPatternsCommand(dlog: Parent): void {
-  runs(
-    patternsCommand(dlog),
-    searching(patterns, ({ options }) =>
-      options.changed && options.since === undefined ? '--changed needs --since' : null,
-    ),
-  );
+  runs(patternsCommand(dlog), searching(patterns));
 }
 
 async function patterns(context: SearchContext<PatternsOptions>): Promise<void> {
   const { client, invocation, terminal } = context;
   const { changed, limit = DEFAULT_PATTERNS } = invocation.options;
-  const found = await client.searchPatterns({
-    ...requestOf(context),
-    limit,
-    buckets: TREND_BUCKETS,
-    compare: changed && 'previous',
-  });
-  const shown = found.patterns.filter(({ change }) => !changed || change !== undefined);
-  if (invocation.json) terminal.out(jsonLine({ ...found, patterns: shown }));
-  else if (found.matches === 0) await noteNoMatch(context, found.hints);
+  const found = changed
+    ? await changesOf(context, limit)
+    : await client.searchPatterns({ ...requestOf(context), limit, buckets: TREND_BUCKETS });
+  if (invocation.json) terminal.out(jsonLine(found));
+  else if (found.matches + (found.compared?.matches ?? 0) === 0) await noteNoMatch(context, found.hints);
   else {
-    if (shown.length > 0) terminal.out(table(rowsOf(shown, changed === true)));
-    for (const note of notesOf(found, shown)) terminal.note(`dlog: ${note}`);
+    const tables = 'changes' in found ? changeTablesOf(found) : [rowsOf(found.patterns)];
+    const filled = tables.filter(({ length }) => length > 1);
+    terminal.out(filled.map(table).join('\n'));
+    for (const note of notesOf(found)) terminal.note(`dlog: ${note}`);
     noteHints(context, found.hints);
-    if (terminal.isScreen && shown[0] !== undefined)
+    const [first] = 'changes' in found ? found.changes : found.patterns;
+    if (terminal.isScreen && first !== undefined)
       terminal.note(
-        `hint: dlog search ${quoted(shown[0].query)} finds the first of these; NOT before it hides it`,
+        `hint: dlog search ${quoted(first.query)} finds the first of these${changed ? '' : '; NOT before it hides it'}`,
       );
   }
   requireComplete(found);
 }
 
-/** Two rows for each pattern. The second has an example and its pod, unless the example says nothing more. */
-function rowsOf(shown: readonly SearchPattern[], isCompared: boolean): string[][] {
-  const ifCompared = (...cells: string[]): string[] => (isCompared ? cells : []);
-  const heads = [...ifCompared('CHANGE', 'BEFORE'), 'COUNT', 'LEVEL', 'TREND', 'EXAMPLE FROM', 'PATTERN'];
-  const rows = shown.flatMap(({ pattern, count, level = '', trend, example, before = 0, change = '' }) => {
-    const [firstLine = ''] = example.line.split('\n');
-    const { pod, service = '' } = example.source ?? {};
-    const row = [
-      ...ifCompared(change, grouped(before)),
-      grouped(count),
-      level.toUpperCase(),
-      sparkline(
-        trend.map((one) => one || undefined),
-        Math.max(...trend),
-      ),
-      cut(pod ?? service, SOURCE_COLUMNS),
-      cut(pattern, TEXT_COLUMNS),
-    ];
-    const blanks = heads.slice(1).map(() => '');
-    return firstLine === pattern ? [row] : [row, [...blanks, `  ${cut(firstLine, TEXT_COLUMNS)}`]];
+async function changesOf(context: SearchContext<PatternsOptions>, limit: number): Promise<Found> {
+  const { client, invocation } = context;
+  const request = { ...requestOf(context), since: invocation.options.since ?? CHANGES_SINCE, limit };
+  const changes = await client.searchChanges(request).catch((error: unknown) => {
+    if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
   });
-  return [heads, ...rows];
+  if (changes && !invocation.json) return changes;
+  // Loggers of 0.5.0 can only compare patterns, and programs read those in the JSON.
+  const found = await client.searchPatterns({ ...request, buckets: TREND_BUCKETS, compare: 'previous' });
+  const patterns = found.patterns.filter(({ change }) => change !== undefined);
+  const complete = found.complete && changes?.complete !== false;
+  const older = { changes: patterns.map((one) => ({ ...one, workloads: [] })), changeCount: 0, events: [] };
+  return { ...found, patterns, complete, ...(invocation.json ? { changed: changes } : older) };
 }
 
-function notesOf(found: SearchPatterns, shown: readonly SearchPattern[]): string[] {
-  const { compared, patterns, patternCount, exact, complete } = found;
-  const earlier =
-    compared && `${localTime(compared.since).slice(0, -4)} to ${localTime(compared.until).slice(0, -4)}`;
+/** Two rows for each pattern, unless the second says nothing more. */
+function rowsWith(cells: string[], pattern: string, detail: string): string[][] {
+  const [firstLine = ''] = detail.trim().split('\n');
+  const row = [...cells, cut(pattern, TEXT_COLUMNS)];
+  return firstLine === pattern
+    ? [row]
+    : [row, [...cells.map(() => ''), `  ${cut(firstLine, DETAIL_COLUMNS)}`]];
+}
+
+function rowsOf(shown: readonly SearchPattern[]): string[][] {
+  const rows = shown.flatMap(({ pattern, count, level = '', trend, example }) => {
+    const { pod, service = '' } = example.source ?? {};
+    const line = sparkline(
+      trend.map((one) => one || undefined),
+      Math.max(...trend),
+    );
+    const cells = [grouped(count), level.toUpperCase(), line, cut(pod ?? service, SOURCE_COLUMNS)];
+    return rowsWith(cells, pattern, example.line);
+  });
+  return [['COUNT', 'LEVEL', 'TREND', 'EXAMPLE FROM', 'PATTERN'], ...rows];
+}
+
+const secondOf = (timeMs = 0): string => localTime(timeMs).slice(0, -4);
+const nameOf = ({ namespace, workload }: { namespace?: string; workload?: string }): string =>
+  [namespace, workload].filter(Boolean).join('/');
+
+function changeTablesOf({ changes, events }: SearchChanges): string[][][] {
+  const eventRows = events.map((one) => [one.kind, secondOf(one.times.at(-1)), nameOf(one), one.message]);
+  const rows = changes.flatMap(({ change, before = 0, count, level = '', workloads, ...one }) => {
+    const names =
+      workloads.slice(0, WORKLOADS_MAX).map(nameOf).join(' ') + (workloads[WORKLOADS_MAX] ? ' …' : '');
+    const cells = [change, grouped(before), grouped(count), level.toUpperCase(), names];
+    return rowsWith(cells, one.pattern, one.cause ?? one.example.line);
+  });
+  return [
+    [['EVENT', 'LATEST', 'WORKLOAD', 'MESSAGE'], ...eventRows],
+    [['CHANGE', 'BEFORE', 'COUNT', 'LEVEL', 'WORKLOAD', 'PATTERN, AND CAUSE OR EXAMPLE'], ...rows],
+  ];
+}
+
+function notesOf(found: Found): string[] {
+  const { compared, exact, complete } = found;
+  const [{ length }, all] =
+    'changes' in found ? [found.changes, found.changeCount] : [found.patterns, found.patternCount];
+  const earlier = compared && `${secondOf(compared.since)} to ${secondOf(compared.until)}`;
   return [
     compared?.matches === 0 && `nothing matches from ${earlier}, so every pattern is new`,
-    shown.length === 0 && complete && `no pattern is new, or far more frequent than from ${earlier}`,
-    shown.length === patterns.length &&
-      patternCount > shown.length &&
-      `these are ${grouped(shown.length)} of ${grouped(patternCount)}${exact ? '' : ' or more'} patterns; --limit prints more`,
+    length === 0 && complete && `no pattern is new, far more frequent or stopped, compared with ${earlier}`,
+    all > length &&
+      `these are ${grouped(length)} of ${grouped(all)}${exact ? '' : ' or more'} patterns; --limit prints more`,
     !exact && 'there are too many different patterns, so counts may be too low',
   ].filter((note) => note !== false);
 }

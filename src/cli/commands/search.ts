@@ -92,7 +92,7 @@ const searchCommand = (dlog: Parent) =>
       'after',
       examples(
         'dlog search --kube -n shop deploy/checkout --follow',
-        "dlog search 'level:error AND service:checkout' --since 10m",
+        "dlog search 'level:>=error AND service:checkout' --since 10m",
         "dlog search -C 3 -n 1 'NullPointerException'",
         'dlog search --all-topics --sort time --oldest-first 4bf92f3577b34da6',
         "dlog search --follow 'res.statusCode:>=500'",

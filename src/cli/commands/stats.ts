@@ -66,7 +66,7 @@ const statsCommand = (dlog: Parent) =>
     .addHelpText(
       'after',
       examples(
-        "dlog stats 'level:error' --by service --since 1h",
+        "dlog stats 'level:>=error' --by service --since 1h",
         "dlog stats 'service:checkout' --field duration --by route --sort p95",
         'dlog stats --by status --buckets 12 --since 1h',
       ),
@@ -84,7 +84,7 @@ const fieldsCommand = (dlog: Parent) =>
       'print this many fields (default: 100)',
       wholeNumber(1, SEARCH_PARAMETERS.fields.max),
     )
-    .addHelpText('after', examples('dlog fields --all-topics --since 1h', "dlog fields 'level:error'"));
+    .addHelpText('after', examples('dlog fields --all-topics --since 1h', "dlog fields 'level:>=error'"));
 
 type StatsOptions = OptionsOf<typeof statsCommand>;
 

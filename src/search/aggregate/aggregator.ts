@@ -11,7 +11,7 @@ export interface Aggregator extends Sink {
   readonly isFull?: boolean;
   /** Forgets a part of what it holds, and marks its result as inexact. */
   shrink(): void;
-  result(): Aggregation;
+  result(isComplete: boolean): Aggregation;
 }
 
 /** If time runs out, the aggregation is that of the newest records of all partitions. `roomBytes` falls while more searches are open. */
@@ -67,7 +67,7 @@ export function newestFirst(
       for (const { walk, at } of queue) (positions[at] as number) += walk.offsetsLeft;
       return { hits: [], positions, isDone: isDone() };
     },
-    aggregation: () => aggregator.result(),
+    aggregation: () => aggregator.result(isDone()),
   };
 }
 

@@ -6,10 +6,11 @@ import type { SearchHint } from '../../contract/search.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import { EXTRACTED, fieldsOfSource, isSourceField } from '../fields/source.ts';
+import { CAUSE_FIELD } from '../filter/causes.ts';
 import { NO } from '../filter/match-mask.ts';
 import { PATTERN_FIELD } from '../filter/patterns.ts';
 import { compileAll, queryOf } from '../filter/query.ts';
-import type { Collector } from '../protocol/types.ts';
+import type { Collector, OutputOf, Period } from '../protocol/types.ts';
 import { foreignHintOf } from '../query/foreign.ts';
 import { nearestOf } from '../query/nearest.ts';
 import { quantityOf } from '../query/quantities.ts';
@@ -27,14 +28,15 @@ const SAMPLE_CHARS_MAX = 40;
 /** With more words without a field, the query is rather a pasted message, in which `db:5432` names no field. */
 const PROSE_WORDS_MIN = 3;
 const PLAIN_WORDS = /(?<!\S)(?!(?:AND|OR|NOT|TO)\s)\(?\p{L}+[:,.)]?(?!\S)/gu;
+const ERROR_ALONE = /(?<![\w.])level ?[:=] ?(?:(?:error|"error")(?![^\s)])|(\([^()]*\berror\b))/gi;
 const ZERO = { value: '0', isIncluded: true };
 const NAMED_SOURCES = ['namespace', 'workload', 'container'];
-const ALWAYS_KNOWN = ['level', 'service', 'message', PATTERN_FIELD];
+const ALWAYS_KNOWN = ['level', 'service', 'message', PATTERN_FIELD, CAUSE_FIELD];
 
 /** Yields between two steps. */
 type Steps<Result> = AsyncGenerator<void, Result>;
 type FieldTerm = Term & { readonly field: string };
-type Budget = (typeof BUDGETS)[keyof typeof BUDGETS];
+type Budget = (typeof BUDGETS)[keyof typeof BUDGETS] & { readonly period?: Period | undefined };
 type Found = 'some' | 'none' | 'none so far';
 
 /** How other tools write a range, alternatives or a wildcard, and the same here. */
@@ -73,8 +75,9 @@ class Diagnosis {
       return compiled.matches(entry);
     };
     const query = { ...compiled, matches };
-    const parts = this.#partitions.map(({ range, ...others }) => ({
+    const parts = this.#partitions.map(({ range, request, ...others }) => ({
       ...others,
+      request: { ...request, ...budget.period },
       query,
       range: { ...range, low: Math.max(range.low, range.partition.localFirst) },
     }));
@@ -91,7 +94,7 @@ class Diagnosis {
     return false;
   }
 
-  async *#find(syntax: Syntax): Steps<Found> {
+  async *#find(syntax: Syntax, period?: Period): Steps<Found> {
     let isFound = false;
     const take = (): boolean => {
       isFound = true;
@@ -101,7 +104,10 @@ class Diagnosis {
       isFound = true;
       mask.fill(NO);
     };
-    const isComplete = yield* this.#walk(syntax, { take, takeRows }, () => isFound, BUDGETS.proof);
+    const isComplete = yield* this.#walk(syntax, { take, takeRows }, () => isFound, {
+      ...BUDGETS.proof,
+      period,
+    });
     return isFound ? 'some' : isComplete ? 'none' : 'none so far';
   }
 
@@ -139,7 +145,9 @@ class Diagnosis {
     return names;
   }
 
-  async *run(): Steps<void> {
+  async *run({ isEmpty, ...period }: OutputOf<'hints'>): Steps<void> {
+    yield* this.#explainFatal(period);
+    if (!isEmpty) return;
     const foreign = foreignHintOf(this.#text);
     if (foreign !== null) return this.#add(foreign);
     const terms = wantedTermsOf(queryOf(this.#text).syntax);
@@ -157,6 +165,20 @@ class Diagnosis {
       } else if (term.kind === 'range') yield* this.#explainRange(term);
       else if (term.kind === 'text' && !term.origin) yield* this.#explainValue(term, term.text);
     }
+  }
+
+  /** `level:error` is that level alone. This looks for a line that only `level:>=error` would find. */
+  async *#explainFatal(period: Period): Steps<void> {
+    const query = this.#text.replace(ERROR_ALONE, (all, list) =>
+      list ? `${all} OR fatal` : 'level:>=error',
+    );
+    const { syntax } = queryOf(this.#text);
+    if (query === this.#text || !wantedTermsOf(syntax).some(({ field }) => field === 'level')) return;
+    const missed: Syntax = { kind: 'not', operand: syntax };
+    const operands = [parseQuery('level:fatal'), queryOf(query).syntax, missed];
+    const detail = 'There are also fatal lines, which level:error leaves out.';
+    if ((yield* this.#find({ kind: 'and', operands }, period)) === 'some')
+      this.#add({ code: 'higher-level', detail, query });
   }
 
   /** Drops a query that is not valid or not different. */
@@ -303,10 +325,14 @@ class Diagnosis {
   }
 }
 
-/** `partitions` must be walked backward, and without a period. */
-export function hintsCollector(partitions: readonly WalkParts[], query: string): Collector {
-  const diagnosis = new Diagnosis(partitions, query);
-  const steps = diagnosis.run();
+/** `parts` must be walked backward, and without a period. */
+export function hintsCollector(
+  parts: readonly WalkParts[],
+  query: string,
+  output: OutputOf<'hints'>,
+): Collector {
+  const diagnosis = new Diagnosis(parts, query);
+  const steps = diagnosis.run(output);
   return {
     async next(isOver) {
       let isDone: boolean;

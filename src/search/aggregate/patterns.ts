@@ -1,26 +1,28 @@
 // Counts the matches by pattern and over time, and compares them with an earlier period. In a block, it reads one record of each pattern
 // as its example, and takes the others from the index. When its memory is full, it joins families for good, which keeps their counts
 // exact. Only if that does not help, it forgets the rarer half of the patterns.
-import { LEVELS, type Level, type SearchPattern } from '../../contract/search.ts';
+import { LEVELS, type Level, type SearchPattern, type SearchPatterns } from '../../contract/search.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Entry } from '../fields/entry.ts';
 import { MASK } from '../fields/mask.ts';
 import { NO, UNSURE, YES } from '../filter/match-mask.ts';
 import { ANY_WORD, fitsWords, PATTERNS, type PatternReader, patternQueryOf } from '../filter/patterns.ts';
-import type { Aggregation, Collector, OutputOf, Range } from '../protocol/types.ts';
+import type { Aggregation, OutputOf, Range } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
 import { rowSourceOf } from '../scan/hits.ts';
-import type { WalkParts } from '../scan/walk.ts';
 import { codedOf, keepKnown, valueAt } from '../summaries/coded.ts';
 import { forEachRun } from '../summaries/tally.ts';
-import { type Aggregator, compareTexts, copyOf, newestFirst } from './aggregator.ts';
+import { type Aggregator, compareTexts, copyOf } from './aggregator.ts';
 import { familiesOf, type Words } from './families.ts';
 import { stepMsOf } from './groups.ts';
 
 export type PatternsPlan = Pick<OutputOf<'patterns'>, 'limit' | 'timing' | 'compared'> & {
-  /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
+  /** In place of `timing`: buckets with fixed edges, for both periods. It never falls as the time rises. */
   readonly bucketOf?: (timeMs: number) => number;
   readonly reader?: PatternReader;
+  /** Patterns with less worth are forgotten first, however frequent they are. */
+  readonly worthOf?: (pattern: string) => number;
+  readonly causeOf?: (example: Entry) => string;
 };
 
 /** The records of one pattern or family. */
@@ -33,6 +35,7 @@ interface Tally {
   /** A record with the highest level, and the place of that level in LEVELS. Null until such a record was read. */
   example: SearchPattern['example'] | null;
   exampleRank: number;
+  cause?: string | undefined;
 }
 
 export interface RankedPattern extends Tally {
@@ -40,6 +43,7 @@ export interface RankedPattern extends Tally {
   readonly text: string;
   readonly pattern: string;
   readonly level: Level | undefined;
+  readonly example: SearchPattern['example'];
 }
 
 /** What each takes of V8's heap, roughly. */
@@ -50,22 +54,22 @@ const BLOCK_GROWTH_BYTES_MAX = 4 * 1024 * 1024;
 /** Each new pattern is compared with all families that are joined for good. */
 const JOINED_MAX = 200;
 /** A pattern is rising if it has so many times the records that its earlier rate predicts, and at least so many more. */
-const RISING = { factor: 3, more: 10 } as const;
+export const RISING = { factor: 3, more: 10 } as const;
 const CHANGES = ['new', 'rising', undefined] as const;
 
 const rankOf = (level: string | null): number => (LEVELS as readonly (string | null)[]).indexOf(level);
 const newTally = (): Tally => ({ count: 0, before: 0, cells: new Map(), example: null, exampleRank: -2 });
-const exampleBytes = ({ example }: Tally): number =>
-  example === null ? 0 : BYTES.character * JSON.stringify(example).length;
+const exampleBytes = ({ example, cause = '' }: Tally): number =>
+  example === null ? 0 : BYTES.character * (JSON.stringify(example).length + cause.length);
 
-function sumOf(tallies: readonly Tally[]): Tally {
+export function sumOf(tallies: readonly Tally[]): Tally {
   if (tallies.length === 1) return tallies[0] as Tally;
   const sum = newTally();
-  for (const { count, before, cells, example, exampleRank } of tallies) {
+  for (const { count, before, cells, example, exampleRank, cause } of tallies) {
     sum.count += count;
     sum.before += before;
     for (const [bucket, more] of cells) sum.cells.set(bucket, (sum.cells.get(bucket) ?? 0) + more);
-    if (exampleRank > sum.exampleRank) Object.assign(sum, { example, exampleRank });
+    if (exampleRank > sum.exampleRank) Object.assign(sum, { example, exampleRank, cause });
   }
   return sum;
 }
@@ -73,24 +77,24 @@ function sumOf(tallies: readonly Tally[]): Tally {
 export class Patterns implements Aggregator {
   readonly #plan: PatternsPlan;
   readonly #reader: PatternReader;
-  /** Earlier records are those of the earlier period. */
+  /** Earlier records get no bucket, and are no example. */
   readonly #sinceMs: number;
   #tallies = new Map<string, Tally>();
   readonly #joined: { readonly words: Words; readonly tally: Tally }[] = [];
   #stepMs = 1;
   #minMs = Number.POSITIVE_INFINITY;
   #maxMs = Number.NEGATIVE_INFINITY;
-  #matches = 0;
-  #matchesBefore = 0;
-  /** A pattern that was forgotten and found again may lack so many records of the earlier period. */
-  #lostBeforeMax = 0;
+  readonly #matches = { count: 0, before: 0 };
+  /** A pattern of at most this worth that was forgotten and found again may lack so many records of the earlier period. */
+  readonly #lost = { worth: 0, before: 0 };
   isExact = true;
   sizeBytes = 0;
 
   constructor(plan: PatternsPlan) {
     this.#plan = plan;
     this.#reader = plan.reader ?? PATTERNS;
-    this.#sinceMs = plan.compared?.untilMs ?? Number.NEGATIVE_INFINITY;
+    this.#sinceMs =
+      plan.compared === null || plan.bucketOf ? Number.NEGATIVE_INFINITY : plan.compared.untilMs;
     for (const timeMs of plan.timing.span) this.#cover(timeMs);
   }
 
@@ -135,17 +139,14 @@ export class Patterns implements Aggregator {
   }
 
   #count(tally: Tally, timeMs: number, count: number): void {
-    if (timeMs < this.#sinceMs) {
-      tally.before += count;
-      this.#matchesBefore += count;
-      return;
-    }
+    const period = timeMs < (this.#plan.compared?.untilMs ?? Number.NEGATIVE_INFINITY) ? 'before' : 'count';
+    tally[period] += count;
+    this.#matches[period] += count;
+    if (timeMs < this.#sinceMs) return;
     this.#cover(timeMs);
     const bucket = this.#bucketOf(timeMs);
     if (!tally.cells.has(bucket)) this.sizeBytes += BYTES.cell;
     tally.cells.set(bucket, (tally.cells.get(bucket) ?? 0) + count);
-    tally.count += count;
-    this.#matches += count;
   }
 
   take(entry: Entry, records: Records, place: number, range: Range): boolean {
@@ -154,6 +155,7 @@ export class Patterns implements Aggregator {
     if (entry.timeMs < this.#sinceMs || rankOf(entry.level) <= tally.exampleRank) return true;
     this.sizeBytes -= exampleBytes(tally);
     tally.exampleRank = rankOf(entry.level);
+    tally.cause = this.#plan.causeOf?.(entry);
     const source = rowSourceOf(entry);
     tally.example = {
       ...(range.topic !== undefined && { topic: range.topic }),
@@ -176,7 +178,10 @@ export class Patterns implements Aggregator {
     /** The highest level among the rows that are left to become examples. */
     const askedRanks = new Map<Tally, number>();
     keepKnown(mask, levels);
-    forEachRun(parts, mask, this.#bucketOf, (from, to, timeMs) => {
+    const runs: [from: number, to: number, timeMs: number][] = [];
+    forEachRun(parts, mask, this.#bucketOf, (...run) => runs.push(run));
+    // As in a scan, the newest record becomes the example.
+    for (const [from, to, timeMs] of runs.reverse()) {
       const counts = new Map<Tally, number>();
       for (let row = to - 1; row >= from; row -= 1) {
         if (mask[row] !== YES) continue;
@@ -194,7 +199,7 @@ export class Patterns implements Aggregator {
         mask[row] = NO;
       }
       for (const [tally, count] of counts) this.#count(tally, timeMs, count);
-    });
+    }
   }
 
   #families(): { words: Words; members: readonly string[]; tally: Tally }[] {
@@ -217,11 +222,16 @@ export class Patterns implements Aggregator {
     this.#weigh();
     // A small gain would only lead here again.
     if (this.sizeBytes < 0.75 * sizeBytes) return;
-    const kept = [...this.#tallies].sort(([, a], [, b]) => b.count - a.count || b.before - a.before);
+    const { worthOf = () => 0 } = this.#plan;
+    const kept = [...this.#tallies].sort(
+      ([one, a], [other, b]) => worthOf(other) - worthOf(one) || b.count - a.count || b.before - a.before,
+    );
+    const [mostWorthy] = kept[kept.length >> 1] ?? [];
+    this.#lost.worth = Math.max(this.#lost.worth, mostWorthy === undefined ? Infinity : worthOf(mostWorthy));
     const lost = kept.splice(kept.length >> 1).map(([, tally]) => tally);
     if (lost.length === 0)
       lost.push(...this.#joined.splice(this.#joined.length >> 1).map(({ tally }) => tally));
-    this.#lostBeforeMax += lost.reduce((most, { before }) => Math.max(most, before), 0);
+    this.#lost.before += lost.reduce((most, { before }) => Math.max(most, before), 0);
     this.#tallies = new Map(kept);
     this.isExact = false;
     this.#weigh();
@@ -240,16 +250,22 @@ export class Patterns implements Aggregator {
       .filter(({ tally }) => tally.example !== null)
       .map(({ words, members, tally }) => {
         const text = members.length === 1 ? (members[0] as string) : words.join(' ');
-        return { ...tally, text, pattern: text.replaceAll(ANY_WORD, MASK), level: LEVELS[tally.exampleRank] };
+        return {
+          ...tally,
+          text,
+          pattern: text.replaceAll(ANY_WORD, MASK),
+          level: LEVELS[tally.exampleRank],
+        } as RankedPattern;
       })
       .sort((a, b) => b.count - a.count || compareTexts(a.text, b.text));
   }
 
-  #changeOf({ count, before }: Tally): SearchPattern['change'] {
-    const { compared } = this.#plan;
+  protected changeOf({ text, count, before }: RankedPattern): SearchPattern['change'] {
+    const { compared, worthOf = () => 0 } = this.#plan;
     if (compared === null) return undefined;
-    const expected = (before + this.#lostBeforeMax) * compared.lengthRatio;
-    if (before + this.#lostBeforeMax === 0) return 'new';
+    const beforeMax = before + (worthOf(text) > this.#lost.worth ? 0 : this.#lost.before);
+    if (beforeMax === 0) return 'new';
+    const expected = beforeMax * compared.lengthRatio;
     return count >= RISING.factor * expected && count >= expected + RISING.more ? 'rising' : undefined;
   }
 
@@ -261,7 +277,7 @@ export class Patterns implements Aggregator {
     const first = isEmpty ? 0 : Math.floor(this.#minMs / stepMs);
     const length = isEmpty ? 0 : Math.floor(this.#maxMs / stepMs) - first + 1;
     const ranked = this.ranked()
-      .map((one) => ({ ...one, change: isComplete ? this.#changeOf(one) : undefined }))
+      .map((one) => ({ ...one, change: isComplete ? this.changeOf(one) : undefined }))
       .sort((a, b) => CHANGES.indexOf(a.change) - CHANGES.indexOf(b.change));
     const patterns = ranked
       .slice(0, limit)
@@ -271,38 +287,20 @@ export class Patterns implements Aggregator {
         count,
         ...(level && { level }),
         trend: Array.from({ length }, (_, at) => cells.get(first + at) ?? 0),
-        example: example as SearchPattern['example'],
+        example,
         ...(compared && { before }),
         ...(change && { change }),
       }));
-    return {
-      patterns,
-      patternCount: ranked.length,
-      startTime: first * stepMs,
-      stepMs,
-      ...(compared && {
-        compared: { since: compared.sinceMs, until: compared.untilMs, matches: this.#matchesBefore },
-      }),
-      exact: this.isExact,
-      matches: this.#matches,
-    };
+    return { patterns, patternCount: ranked.length, startTime: first * stepMs, stepMs, ...this.totals };
   }
-}
 
-export function patternsCollector(
-  partitions: readonly WalkParts[],
-  output: OutputOf<'patterns'>,
-  roomBytes: () => number,
-): Collector {
-  const patterns = new Patterns(output);
-  const collector = newestFirst(partitions, patterns, roomBytes);
-  let isDone = false;
-  return {
-    async next(isOver, isLate) {
-      const slice = await collector.next(isOver, isLate);
-      isDone = slice.isDone;
-      return slice;
-    },
-    aggregation: () => patterns.result(isDone),
-  };
+  protected get totals(): Pick<SearchPatterns, 'compared' | 'exact' | 'matches'> {
+    const { compared } = this.#plan;
+    const earlier = compared && {
+      since: compared.sinceMs,
+      until: compared.untilMs,
+      matches: this.#matches.before,
+    };
+    return { ...(earlier && { compared: earlier }), exact: this.isExact, matches: this.#matches.count };
+  }
 }

@@ -7,6 +7,7 @@ import type { Origin } from './origin.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
 import { NO_RANK } from './roles.ts';
 import { EXTRACTED, firstName, isExtracted, isSourceField, valueIn } from './source.ts';
+import { levelWithTrace } from './traces.ts';
 
 /** `recordMs` is the time of the record, for lines without one. */
 export function entryOf(
@@ -70,6 +71,7 @@ const NANOS_PER_MS_DIGITS = 6;
 function finished(entry: Entry, headers: Headers | null): Entry {
   const { names, values, source } = entry;
   entry.lineTo = names.length;
+  entry.level = levelWithTrace(entry.level, entry.message);
   if (source !== null && isExtracted(source, 'service'))
     entry.service = source.names.service ?? firstName(values[names.indexOf('service')]) ?? null;
   for (let field = 0; source !== null && field < names.length; field += 1) {

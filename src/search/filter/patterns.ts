@@ -13,14 +13,14 @@ export const PATTERN_FIELD = '_pattern';
 /** In a term, this word stands for any word of a pattern. No pattern has it. */
 export const ANY_WORD = '<*>';
 
-export const patternQueryOf = (pattern: string): string =>
-  `${PATTERN_FIELD}:"${pattern.replace(/["\\]/g, '\\$&')}"`;
+export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`;
+export const patternQueryOf = (pattern: string): string => `${PATTERN_FIELD}:${quoted(pattern)}`;
 
 /** Something that a pattern is made of. Of several values, the lowest counts: the index does not know their order. */
-interface Ingredient {
+export interface Ingredient {
   readonly fields: readonly string[];
   /** Null for a value that is not of this kind, and undefined if the index has masked what matters. */
-  readonly read: (value: string) => string | null | undefined;
+  readonly read: (value: string, isIndexed: boolean) => string | null | undefined;
 }
 
 const MESSAGE: Ingredient = { fields: ['message'], read: maskOf };
@@ -92,7 +92,7 @@ class IndexedIngredient {
     let best = ABSENT;
     for (const { codes, numbers, textOf } of this.#columns) {
       const code = codes[row] as number;
-      if (numbers[code] === UNREAD) numbers[code] = this.#numberOf(this.#read(textOf(code)));
+      if (numbers[code] === UNREAD) numbers[code] = this.#numberOf(this.#read(textOf(code), true));
       const number = numbers[code] as number;
       if (number === UNDECIDED) return number;
       if (number === ABSENT) continue;
@@ -140,20 +140,22 @@ function remembered<Key extends object, Result>(compute: (key: Key) => Result): 
   };
 }
 
-function patternReaderOf(ingredients: readonly Ingredient[]): PatternReader {
+/** It takes up to four ingredients. */
+export function patternReaderOf(ingredients: readonly Ingredient[], compose = composed): PatternReader {
   const readers = ingredients.map(({ fields, read }) => {
     const all = fields.map((field) => readerOf(field));
     return (entry: Entry): string | null => {
       let best: string | null = null;
       for (const valuesOf of all)
-        for (const value of valuesOf(entry)) best = lowerOf(best, read(value) ?? null);
+        for (const value of valuesOf(entry)) best = lowerOf(best, read(value, false) ?? null);
       return best;
     };
   });
   const ofEntry = (entry: Entry): string => {
     const values: (string | null)[] = [];
-    for (const read of readers) values.push(values[STATUS] === null ? null : read(entry));
-    return composed(values, () => maskOf(entry.message)) as string;
+    for (const read of readers)
+      values.push(compose === composed && values[STATUS] === null ? null : read(entry));
+    return compose(values, () => maskOf(entry.message)) as string;
   };
   const ofBlock = (block: OpenBlock): RowPatterns => {
     const indexed = ingredients.map((one) => new IndexedIngredient(block, one));
@@ -165,7 +167,7 @@ function patternReaderOf(ingredients: readonly Ingredient[]): PatternReader {
         const values = indexed.map((one) => one.values[one.numberAt(row)]);
         patterns.set(
           key,
-          composed(values, () => undefined),
+          compose(values, () => undefined),
         );
       }
       return patterns.get(key);
@@ -184,17 +186,17 @@ export const fitsWords = (wanted: readonly string[], words: readonly string[]): 
 
 const ROWS_PER_CLOCK_READ = 1024;
 
-/** The term `_pattern:"…"`. */
-export function withPattern(text: string) {
+/** The terms `_pattern:"…"` and `_cause:"…"`. */
+export function withPattern(text: string, reader = PATTERNS) {
   const wanted = text.split(' ');
   const fits = (pattern: string): boolean =>
     wanted.includes(ANY_WORD) ? fitsWords(wanted, pattern.split(' ')) : pattern === text;
   const longestWord = text.split(/[^A-Za-z]+/).reduce((best, one) => (one.length > best.length ? one : best));
   return {
-    matches: (entry: Entry): boolean => fits(PATTERNS.ofEntry(entry)),
+    matches: (entry: Entry): boolean => fits(reader.ofEntry(entry)),
     prefilter: needleOf(longestWord, false),
     filterBlock({ block, isOver }: BlockFilter): MatchMask {
-      const patternAt = PATTERNS.ofBlock(block);
+      const patternAt = reader.ofBlock(block);
       const verdicts = new Map<string | undefined, number>([[undefined, UNSURE]]);
       const mask = forRows(block.head.rows, UNSURE);
       for (let row = 0; row < mask.length && !(row % ROWS_PER_CLOCK_READ === 0 && isOver()); row += 1) {

@@ -13,6 +13,7 @@ import { rangesInFormats } from '../query/ranges.ts';
 import { invalidQuery, parseQuery, QUERY_MAX, type Syntax, type Term } from '../query/syntax.ts';
 import { allOf, anyOf, MAYBE, type Prefilter } from '../records/prefilter.ts';
 import { fold, type Word } from '../words.ts';
+import { CAUSE_FIELD, CAUSES } from './causes.ts';
 import {
   type BlockFilter,
   filterColumns,
@@ -121,6 +122,7 @@ function compile(syntax: Syntax, spent: { instructions: number }): Part {
     }
     default: {
       if (syntax.kind === 'text' && syntax.field === PATTERN_FIELD) return withPattern(syntax.text);
+      if (syntax.kind === 'text' && syntax.field === CAUSE_FIELD) return withPattern(syntax.text, CAUSES);
       const value = valueTestOf(syntax);
       spent.instructions += value.cost;
       if (spent.instructions > INSTRUCTIONS_MAX)

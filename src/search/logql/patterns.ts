@@ -18,8 +18,9 @@ function linePatternOf(pattern: string, example: string): string {
     // A filter would take <nil> for a capture.
     .split(/<[a-z_]\w*>/i)
     .map((text) => (example.includes(text) ? text : text.replace(ESCAPED, ANY)));
+  const start = example.startsWith(texts[0] as string) ? '' : ANY;
   const rest = example.endsWith(texts.at(-1) as string) ? '' : ANY;
-  return (texts.join(ANY) + rest).replace(/(?:<_>)+/g, ANY);
+  return (start + texts.join(ANY) + rest).replace(/(?:<_>)+/g, ANY);
 }
 
 export async function* patternsOf(
@@ -41,7 +42,7 @@ export async function* patternsOf(
     .filter(({ pattern }) => pattern !== '')
     .slice(0, PATTERNS_MAX)
     .map(({ pattern, level, cells, example }) => ({
-      pattern: linePatternOf(pattern, withoutColours(example?.line ?? '')),
+      pattern: linePatternOf(pattern, withoutColours(example.line)),
       level: level ?? 'unknown',
       samples: [...cells]
         .sort(([one], [other]) => one - other)

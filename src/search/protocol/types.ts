@@ -1,6 +1,7 @@
 // The data that crosses between the event loop and the search thread.
 import type {
   ContextEnd,
+  SearchChanges,
   SearchCounts,
   SearchFields,
   SearchHint,
@@ -86,6 +87,9 @@ export interface Timing {
   readonly span: readonly number[];
 }
 
+/** The earlier period, which the search covers too. `lengthRatio` is the length of the later one divided by its own. */
+type Compared = Period & { readonly lengthRatio: number };
+
 export type Output =
   | ({ readonly kind: 'rows'; readonly limit: number } & RowFormat)
   | ({ readonly kind: 'rows-by-time'; readonly limit: number; readonly after: SortKey | null } & RowFormat)
@@ -99,8 +103,8 @@ export type Output =
     } & RowFormat)
   /** Without `by`, by level. */
   | ({ readonly kind: 'counts'; readonly by?: { readonly field: string; readonly limit: number } } & Timing)
-  /** Why the query may have no match. */
-  | { readonly kind: 'hints' }
+  /** Why the query may have no match, or miss some in the period. */
+  | ({ readonly kind: 'hints'; readonly isEmpty: boolean } & Period)
   /** It brings its own queries. */
   | { readonly kind: 'logql'; readonly logqlRequest: LogqlRequest }
   | { readonly kind: 'values'; readonly field: string; readonly limit: number }
@@ -109,9 +113,9 @@ export type Output =
       readonly kind: 'patterns';
       readonly limit: number;
       readonly timing: Timing;
-      /** The earlier period, which the search covers too. `lengthRatio` is the length of the later one divided by its own. */
-      readonly compared: (Period & { readonly lengthRatio: number }) | null;
+      readonly compared: Compared | null;
     }
+  | { readonly kind: 'changes'; readonly limit: number; readonly stepMs: number; readonly compared: Compared }
   | {
       readonly kind: 'stats';
       readonly by: readonly string[];
@@ -189,6 +193,7 @@ export type Aggregation =
   | Bare<SearchStats>
   | Bare<SearchFields>
   | Bare<SearchPatterns>
+  | Bare<SearchChanges>
   | { readonly hints: readonly SearchHint[] }
   | ContextEnd
   | Answers[keyof Answers];

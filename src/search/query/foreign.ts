@@ -85,7 +85,7 @@ const LANGUAGES: readonly Language[] = [
       raw`^(?i:select\s.+\sfrom\s+${LOG_TABLE})|^(?:WHERE\s|where\s+[\w.]+\s*[=<>!])|^(?:[\w.]+\s*[=<>!]+\s*[^\s=<>!]\S*\s+(?i:and|or)\s+)*${SQL_TEST}`,
     ),
     detail:
-      'This looks like SQL. Write conditions such as level:error AND status:(500 OR 502), path:*cart*, ms:[1 TO 5] or NOT user:*.',
+      'This looks like SQL. Write conditions such as level:>=error AND status:(500 OR 502), path:*cart*, ms:[1 TO 5] or NOT user:*.',
   },
   {
     shows: /(?:^|\s)(?:_time:[\d[]|(?:earliest|latest)=(?:-\d|now|@))/,

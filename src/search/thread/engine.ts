@@ -4,10 +4,11 @@
 import { shrinkHeap } from '../../engine.ts';
 import { LoggerError } from '../../errors.ts';
 import { newestFirst } from '../aggregate/aggregator.ts';
+import { Changes } from '../aggregate/changes.ts';
 import { fieldsCollector } from '../aggregate/field-list.ts';
 import { FrequentValues } from '../aggregate/frequent.ts';
 import { hintsCollector } from '../aggregate/hints.ts';
-import { patternsCollector } from '../aggregate/patterns.ts';
+import { Patterns } from '../aggregate/patterns.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
 import { Archive } from '../blocks/archive.ts';
 import { trimBlockCaches } from '../blocks/block-cache.ts';
@@ -130,9 +131,11 @@ export class Engine implements EngineCalls {
       case 'values':
         return newestFirst(partitions, new FrequentValues(output), this.#aggregationBytes);
       case 'patterns':
-        return patternsCollector(partitions, output, this.#aggregationBytes);
+        return newestFirst(partitions, new Patterns(output), this.#aggregationBytes);
+      case 'changes':
+        return newestFirst(partitions, new Changes(output), this.#aggregationBytes);
       case 'hints':
-        return hintsCollector(partitions, request.query);
+        return hintsCollector(partitions, request.query, output);
       case 'logql':
         return logqlCollector(partitions, request, output.logqlRequest, this.#aggregationBytes);
       case 'fields':

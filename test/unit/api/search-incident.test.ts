@@ -257,3 +257,30 @@ it('an empty answer has hints on every route, and another answer has none', asyn
     assert.equal((await json(`search/counts?${other}`)).hints, undefined);
   }
 });
+
+it('an answer says so if level:error has left out fatal lines of its query and period', async () => {
+  await write(
+    'crashes',
+    lineOf(1, 'web', 'refused', { level: 'error' }),
+    lineOf(5, 'web', 'died', { level: 'fatal' }),
+  );
+  const hintsOf = async (q, more = '') => {
+    const parameters = `topic=crashes&q=${encodeURIComponent(q)}${more}`;
+    const { hints } = (await search(`search?sort=time&${parameters}`)).end;
+    assert.deepEqual((await json(`search/counts?${parameters}`)).hints, hints);
+    return hints?.map(({ code, query }) => `${code} ${query}`).join();
+  };
+  assert.equal(await hintsOf('level:error AND service:web'), 'higher-level level:>=error AND service:web');
+  assert.equal(await hintsOf('levle:error'), 'unknown-field level:error');
+  assert.equal(await hintsOf('died level:ERROR'), 'higher-level died level:>=error');
+  assert.equal(await hintsOf('level:(error OR warn)'), 'higher-level level:(error OR fatal OR warn)');
+  for (const q of [
+    'level:>=error',
+    'level:error refused',
+    'level:error OR level:fatal',
+    'NOT level:error',
+    'level:="error"',
+  ])
+    assert.equal(await hintsOf(q), undefined, q);
+  assert.equal(await hintsOf('level:error', `&until=${NOON_MS + 3000}`), undefined);
+});

@@ -101,6 +101,15 @@ describe("dlog on pods' logs", () => {
       text,
       new RegExp(`^new +0 +${POD_LOGS.rollout.errors} +ERROR .*Could not price the cart`, 'm'),
     );
+    assert.match(text, /ERROR +shop\/cart .*\n +KeyError: /);
+    const { patterns, changed } = JSON.parse(
+      (await dlog(['patterns', 'deploy/cart', '--changed', '--json', ...period])).output,
+    );
+    assert.ok(
+      [patterns, changed.changes].every((list) =>
+        list.some(({ count }) => count === POD_LOGS.rollout.errors),
+      ),
+    );
     const all = await dlog(['patterns', 'deploy/cart', ...period]);
     assert.ok(all.text.split('\n').length > text.split('\n').length);
   });

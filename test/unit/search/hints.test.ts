@@ -41,7 +41,7 @@ function topicOf(lines) {
     topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value }] }]);
   return topic;
 }
-const ask = (logger, query) => logger.search({ query, output: { kind: 'hints' } });
+const ask = (logger, query) => logger.search({ query, output: { kind: 'hints', isEmpty: true } });
 
 /** The query to try, or null if the hint has none. */
 const MISTAKEN = {

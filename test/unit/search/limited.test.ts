@@ -40,7 +40,7 @@ test('a hint names no field of an indexed line that was stored late', async () =
   assert.notDeepEqual(logger.files(), []);
   logger.scope.sinceMsOf = () => START_MS;
   const hintsFor = async (query) =>
-    JSON.stringify((await logger.search({ query, output: { kind: 'hints' } })).hints);
+    JSON.stringify((await logger.search({ query, output: { kind: 'hints', isEmpty: true } })).hints);
   assert.match(await hintsFor('present_fild:1'), /present_field/);
   assert.doesNotMatch(await hintsFor('former_fild:1'), /former_field/);
 });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { patterns as lokiPatterns } from '../../../src/api/loki/answers.ts';
 import { LEVELS } from '../../../src/contract/search.ts';
 import { familiesOf } from '../../../src/search/aggregate/families.ts';
 import { Patterns } from '../../../src/search/aggregate/patterns.ts';
@@ -9,10 +10,11 @@ import { MASK, maskOf } from '../../../src/search/fields/mask.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { fitsWords, PATTERNS, patternQueryOf, withPattern } from '../../../src/search/filter/patterns.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
+import { patternTest } from '../../../src/search/logql/parsers.ts';
 import { parseQuery } from '../../../src/search/query/syntax.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { indexed } from '../../support/search-block.ts';
-import { history, live, loggerOf, RUNS, searched } from '../../support/search-engine.ts';
+import { askerOf, history, live, loggerOf, RUNS, searched } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
 
 const seed = Number(process.env.SEARCH_SEED ?? 55);
@@ -341,4 +343,33 @@ describe('patterns that outgrow their memory', () => {
       ],
     );
   });
+});
+
+it("Loki's patterns match their lines with |>, and from their start, however those wrap the message", () => {
+  const word = fc.constantFrom(
+    ...'paid no a 7 x9 id=7 "é" /a/b/c <nil> & it\'s \\ 数 {"a":1} 10.0.0.1:80'.split(' '),
+  );
+  const message = fc.array(word, { minLength: 1, maxLength: 6 }).map((words) => `sent ${words.join(' ')}`);
+  const inGo = (text) =>
+    json(text).replace(/[<>&]|[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const wrap = fc.constantFrom(
+    (text) => text,
+    (text) => `  ${text}\n\tat a.b(C.java:1)`,
+    (msg) => json({ level: 30, msg, n: 1 }),
+    (msg) => `{"msg":${inGo(msg)}}`,
+    (text) => `level=info msg=${json(text)}`,
+  );
+  return fc.assert(
+    fc.asyncProperty(fc.array(message, { minLength: 1, maxLength: 12 }), wrap, async (messages, lineOf) => {
+      const lines = messages.map(lineOf);
+      using logger = loggerOf(topicOf(lines));
+      const period = { start: `${START_MS - 1000}000000`, end: `${START_MS + 9000}000000` };
+      const { data } = await askerOf(logger)(lokiPatterns, { query: '{}', ...period });
+      for (const line of lines) {
+        const fits = ({ pattern }) => patternTest(pattern)(line) && line.startsWith(pattern.split(MASK)[0]);
+        assert.ok(data.some(fits), `${line} in ${json(data)}`);
+      }
+    }),
+    { seed, numRuns: RUNS },
+  );
 });

@@ -91,32 +91,69 @@ The patterns end with \z, since the Collector expands dollar signs.
 */}}
 {{- define "distributed-logger.collectorTraceOperators" -}}
 {{- $isText := `!(body startsWith "{" && body endsWith "}")` -}}
-{{- $java := list `Caused by: ` `(\w+\.)+[\w\x24]*(Exception|Error|Throwable)(:| \(|\z)` -}}
-{{- $python := list `Traceback \(most recent call last\):` `During handling of the above exception` `The above exception was the direct cause` -}}
+{{- $traceback := `( +\+ Exception Group )?Traceback \(most recent call last\):` -}}
+{{- $java := list `Caused by:` `(\w+\.)+[\w\x24]*(Exception|Error|Throwable)(:| \(|\z)` -}}
+{{- $python := list `During handling of the above exception` `The above exception was the direct cause` `(future|task|handle): <` `(Current t|T)hread 0x` `Extension modules: ` -}}
 {{- $go := list `goroutine \d+ .*\]:\z` `\[signal SIG` `(panic|[\w/%-]+\.\S+)\((0x|\{|\.\.\.|\)).*\z` `created by \S+\.` `\.\.\.\d+ frames elided` -}}
-{{- $node := list `\}\z` `Node\.js v\d` -}}
+{{- $rust := list `stack backtrace:\z` `note: .*RUST_BACKTRACE` `fatal runtime error: stack overflow` -}}
+{{- $node := list `\}\z` `Node\.js v\d` `Require stack:\z` `- /\S+\.[cm]?[jt]s\z` `Emitted 'error' event` `-+ Native stack trace` `\d+: 0x[\da-f]{6}` -}}
 {{- $dotnet := list `--- End of ` -}}
+{{- $php := list `Stack trace:\z` `#\d+ (/\S+\(\d+\): |\[internal function\]|\{main\})` -}}
+{{- $stamp := `\x{fdd1}\d{1,19} ` -}}
+# Python's trace may belong to the line before it or not, and recombine sees only one line. So its first line gets a noncharacter and
+# its time, with which divide-records can undo the joining.
+- id: stamp-traces
+  type: add
+  if: body matches `^{{ $traceback }}`
+  field: body
+  value: EXPR("\ufdd1" + string(timestamp.UnixNano()) + " " + body)
 # Indented lines, empty lines and the lines above continue a record. Some loggers indent a short level.
 - id: join-traces
   type: recombine
   if: {{ quote $isText }}
   is_first_entry: >-
-    body not matches `^(\s|\z|{{ concat $java $python $go $node $dotnet | join "|" }})` ||
+    body not matches `^(\s|\z|{{ $stamp }}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})` ||
     body matches `^ +(INFO|WARN) `
   combine_field: body
   force_flush_period: 1s
   max_log_size: 128KiB
   max_batch_size: 0
   max_unmatched_batch_size: 0
-# Any text can follow Python's frames, and the file name or the marks with which Node begins a crash. A record that ends with one of
-# these takes the next record. The wait includes that of join-traces.
+# Any text can follow Python's frames, the place of Rust's panic, and the file name or the marks with which Node begins a crash. A record
+# that ends with one of these takes the next record. The wait includes that of join-traces.
 - id: join-error-names
   type: recombine
   if: {{ quote $isText }}
   is_last_entry: >-
-    body not matches `^(node:\S+|(file://)?/\S+\.[cm]?[jt]s):\d+\z` &&
-    !(body contains "\n" && body matches `(Traceback \(most recent call last\):(\n .*)+|\n\s*\^+\n+)\z`)
+    body not matches `^((node:\S+|(file://)?/\S+\.[cm]?[jt]s):\d+|thread '.*panicked at \S+:)\z` &&
+    !(body contains "\n" && body matches `({{ $stamp }}Traceback \(most recent call last\):(\n .*)+|\n\s*\^+\n+)\z`)
   combine_field: body
   force_flush_period: 3s
   max_log_size: 128KiB
+# Finds the last trace that does not continue a chain of exceptions, which an empty line would show.
+- id: find-trace
+  type: regex_parser
+  if: body contains "\n\ufdd1" && body matches `[^\n]\n{{ $stamp }}`
+  regex: '(?s)^(?P<before>.*[^\n])\n\x{fdd1}(?P<time>\d{1,19}) (?P<trace>.*)'
+# A logger writes its line and the trace at once. The trace of an uncaught exception begins in the main module.
+# The router passes the two halves on after the rest of their batch, so later lines may be stored before them.
+- id: divide-records
+  type: router
+  routes:
+    - expr: >-
+        attributes.trace != nil && (float(attributes.time) - timestamp.UnixNano() > 250e6 ||
+        attributes.trace matches `{{ $traceback }}\n.*, in (<module>|_run_module_as_main)\n` && (attributes.before contains "\ufdd1" ||
+        attributes.before not matches `^[WEF]\d{4} |(?i)^.{0,100}\b(warn|warning|error|critical|fatal)\b`))
+      output: copy-record
+  default: remove-stamps
+- {id: copy-record, type: noop, output: [keep-before, take-trace-time]}
+- {id: keep-before, type: move, from: attributes.before, to: body, output: remove-stamps}
+- {id: take-trace-time, type: time_parser, parse_from: attributes.time, layout_type: epoch, layout: ns}
+- {id: keep-trace, type: move, from: attributes.trace, to: body}
+- id: remove-stamps
+  type: regex_replace
+  if: body contains "\ufdd1"
+  field: body
+  regex: '{{ $stamp }}'
+  replace_with: ""
 {{- end -}}

@@ -367,8 +367,8 @@ describe('lists', () => {
     const { limits, pattern_ingester_enabled } = await ask(url, 'drilldown-limits');
     assert.deepEqual([limits.volume_enabled, pattern_ingester_enabled], [true, true]);
     assert.deepEqual((await ask(url, 'patterns', { query, step: '1m' })).data, [
-      { pattern: 'no stock<_>', level: 'error', samples: [[NOON + 60, 1]] },
-      { pattern: 'paid<_>', level: 'info', samples: [[NOON, 1]] },
+      { pattern: '<_>no stock<_>', level: 'error', samples: [[NOON + 60, 1]] },
+      { pattern: '<_>paid<_>', level: 'info', samples: [[NOON, 1]] },
     ]);
     assert.equal((await send(`${url}/ready`)).status, 200);
   });

@@ -1,0 +1,50 @@
+// Stack traces: which of them show a failure that nothing caught, and which exception they name. test/fixtures/traces has real ones.
+import type { Level } from '../../contract/search.ts';
+
+const { raw } = String;
+const anyOf = (patterns: Record<string, string>): string => Object.values(patterns).join('|');
+
+/** How a runtime begins to report a crash. Every line is tested, so each of these fails within a few characters. */
+const CRASH = anyOf({
+  "Go's HTTP server": raw`(?:[\d/]{10} [\d:.]{8,15} (?:INFO )?)?http2?: panic serving `,
+  Rust: raw`\n?thread '[^'\n]*' (?:\(\d+\) )?(?:panicked at|has overflowed)|fatal runtime error: `,
+  Python: raw`Fatal Python error: |Exception in thread | +\+ Exception Group Traceback`,
+  'C and C++': raw`terminate called |(?:free|malloc|realloc)\(\): |double free or |\*\*\* .* \*\*\*: terminated`,
+  'a shell': raw`(?:Segmentation fault|Aborted|Bus error|Illegal instruction)(?: \(core dumped\))?$`,
+});
+/** These need a longer look, which only lines without a level get. */
+const FAILURE = anyOf({
+  'an assertion of glibc or musl': raw`^(?:\S+: \S+:\d+: .*: Assertion .*' failed\.$|Assertion failed: )`,
+  Ruby: raw`^\S+:\d+:in .* \([A-Z][\w:]*\)(?:\n|$)`,
+  'Node.js': raw`^\S+:\d+\n.*\n[ \t]*\^`,
+  'any stack trace': raw`\n(?:Traceback \(most|goroutine \d+ \[running|[ \t]+at \S.*:\d+\)?(?:\n|$))`,
+});
+const IS_CRASH = new RegExp(`^(?:${CRASH})`);
+const IS_FAILURE = new RegExp(FAILURE);
+/** A shipper has joined this to an unrelated line. Python's trace begins where the exception was caught, so here nothing did. */
+const JOINED_CRASH = /\nTraceback \(most recent call last\):\n.*, in (?:<module>|_run_module_as_main)\n/;
+
+/** Raises the level of a crash to error. A warning has chosen to quote its trace, and keeps its level. */
+export function levelWithTrace(level: Level | null, text: string): Level | null {
+  if (level === 'warn' || level === 'error' || level === 'fatal') return level;
+  const isFailure = level === null ? IS_FAILURE.test(text) : text.includes('\n') && JOINED_CRASH.test(text);
+  return isFailure || IS_CRASH.test(text) ? 'error' : level;
+}
+
+const AFTER_PYTHON_FRAME = /^(?: +\| )? {2}.*\n(?: +\| )?(?!Traceback)(\w.*)/gm;
+const EXCEPTION = new RegExp(
+  anyOf({
+    'Java, .NET and Node.js': raw`^[ \t]*(?:---> |\[cause\]: |Exception in thread "[^"\n]*" |Unhandled exception\. )?([\w$.]*(?:Error|Exception|Rejection)(?:(?::| \[| \().*)?)$`,
+    'a cause in Java, and the message in Rust and C++': raw`^(?:Caused by: |thread '.*:\n| +what\(\): +)(.+)`,
+  }),
+  'gm',
+);
+
+/** The exception that a text of several lines names. For a chain, that is `FIRST CAUSE -> LAST EFFECT`. */
+export function exceptionIn(text: string): string | null {
+  const python = text.indexOf('Traceback (most recent call last):');
+  const found =
+    python < 0 ? [...text.matchAll(EXCEPTION)].reverse() : text.slice(python).matchAll(AFTER_PYTHON_FRAME);
+  const chain = Array.from(found, (groups) => (groups[1] ?? groups[2]) as string);
+  return chain.length === 0 ? null : [...new Set([chain[0], chain.at(-1)])].join(' -> ');
+}
