@@ -70,9 +70,7 @@ async function logs(given: matching.SearchContext<LogsOptions>): Promise<void> {
   const { found, cursor } = await printLast(count, 'time', print, context);
   if (found === 0) await matching.noteNoMatch(context);
   if (found === 0 && !invocation.json && matches.query.includes(`(pod:="${invocation.operands[0]}" OR`))
-    terminal.note(
-      'hint: the first word names a pod or workload; to search all pods for it, write . before it',
-    );
+    terminal.note('hint: the first word names a pod; to search all pods for it, write . before it');
   if (found === count && tail === undefined && !invocation.json)
     terminal.note('dlog: --since or --tail shows earlier lines');
   if (follow) await printNew({ cursor }, print, context);

@@ -5,6 +5,7 @@ import { JSON_ENCODING, PROTOBUF_ENCODING } from '../../../src/api/ingest/otlp/i
 import { HEADER_SIZE_BYTES } from '../../../src/batch/index.ts';
 import { LineReader } from '../../../src/batch/lines.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { binaryKindOf } from '../../../src/lib/text-input.ts';
 import { timeTextOf } from '../../../src/search/fields/origin.ts';
 import { field, jsonRequest, linesIn, logsIn, otlpBatches, protobufRequest } from '../../support/ingest.ts';
 import { byteDamage, damageBytes, damageJson, jsonDamage } from '../mutate.ts';
@@ -37,7 +38,7 @@ export const lines = target({
   }),
   open: pure(({ text, type, damages }) => {
     const body = damageBytes(TEXTS[text] as Buffer, damages);
-    if (/^(fffe0000|0000feff)/.test(body.toString('hex', 0, 4))) return;
+    if (/^(fffe0000|0000feff)/.test(body.toString('hex', 0, 4)) || binaryKindOf(body)) return;
     const { values } = linesIn(body, type, RECORD_BYTES);
     const isConverted = /form|utf-16/.test(type) || body.includes(0) || body[0] === 0xff || body[0] === 0xfe;
     let from = 0;
