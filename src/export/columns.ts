@@ -2,7 +2,14 @@
 import { zstdCompressSync } from 'node:zlib';
 import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from 'hyparquet-writer';
 import { SOURCE_NAMES } from '../contract/search.ts';
-import { type Entry, nanosInMs, type Origin, type Records, readerOf } from '../search/entries.ts';
+import {
+  type Entry,
+  mayBeMessage,
+  nanosInMs,
+  type Origin,
+  type Records,
+  readerOf,
+} from '../search/entries.ts';
 
 /** A row group ends at this weight, which is about its memory while it is written. */
 const GROUP_BYTES = 8 * 1024 * 1024;
@@ -122,7 +129,8 @@ function fieldsOf({ entry, origin }: Row): { key: string; value: Buffer }[] {
   const add = (name: string, value: string): unknown =>
     byName.get(name)?.push(value) ?? byName.set(name, [value]);
   for (const [name, value] of origin ? partsOf(origin).fields : []) add(name, value);
-  const messageField = values.indexOf(message);
+  // Another field may have the same text, as logrus' `error` often does.
+  const messageField = names.findIndex((name, at) => values[at] === message && mayBeMessage(name));
   for (let at = 0; at < names.length; at += 1) {
     const [name, value] = [names[at] as string, values[at] as string];
     if (at === messageField || at === timeField || value === line) continue;

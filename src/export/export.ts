@@ -1,11 +1,12 @@
 // One run of one worker. It compares the table's files with the newest backup, removes those that must go, and writes those that are
 // missing. Each step is complete in itself, so a run may be killed at any time, and the next may have another number of workers.
-import { isDamage, type SavedPartition, type Stores } from '../bucket/index.ts';
+import { isDamage, partitionIn, type SavedPartition, type Stores } from '../bucket/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
 import { ParquetFile } from './columns.ts';
 import { dateOf, duplicatesIn, fileAt, gapsIn, keyOf, owns, type TableFile, type Worker } from './files.ts';
 import type { Place } from './folder.ts';
+import { mergeDays } from './merge.ts';
 import { Rows } from './rows.ts';
 import { currentLogs, SavedLog } from './saved-log.ts';
 import { type Ownership, ownershipOf } from './takeovers.ts';
@@ -102,8 +103,30 @@ class Run {
       if (round === ROUNDS_MAX)
         throw new LoggerError('bucket-unavailable', 'another export keeps writing the same records');
     }
+    await this.#merge().catch((error) => this.#noteDamage(error));
     // A loss is reported only once. It comes last, so that no other failure hides the report.
     for (const gap of gaps) if (gap.isLost) await this.#noteLoss(gap);
+  }
+
+  async #merge(): Promise<void> {
+    const write = (partition: SavedPartition, span: Span): Promise<unknown> => this.#write(partition, span);
+    const removed = await mergeDays({
+      ...this.#options,
+      log: this.#log,
+      files: () => this.#ownFiles(),
+      write,
+    });
+    this.#counts.removed += removed;
+  }
+
+  async *#ownFiles(): AsyncGenerator<[SavedPartition, TableFile[]]> {
+    for (const topic of await this.#topics())
+      for (const [id, files] of await this.#clean(`topic=${topic}/`)) {
+        const partition = partitionIn(this.#log.backup, id);
+        const isOwn = ({ log, from }: TableFile): boolean =>
+          this.#ownership.owned.has(log) && owns(this.#options.worker, id, from);
+        if (partition?.topic === topic) yield [partition, files.filter(isOwn)];
+      }
   }
 
   /** A trial must not mix its records with the original's. A log that has files there already, as 0.5.0 allowed, goes on. */
@@ -229,7 +252,14 @@ class Run {
   }
 
   async #fill({ partition, from, to }: Gap): Promise<void> {
-    for (let next = from; next < to; ) next = await this.#write(partition, { from: next, to });
+    const offsets = this.#offsets;
+    for (let next = from; next < to; ) {
+      const { end, records } = await this.#write(partition, { from: next, to });
+      this.#counts.records += records;
+      offsets.done += end - next;
+      this.#options.onProgress(records, offsets.done / offsets.all);
+      next = end;
+    }
   }
 
   async #mark(partition: SavedPartition, span: Span): Promise<void> {
@@ -238,8 +268,8 @@ class Run {
   }
 
   /** Writes one file from the start of a span, and returns where it ends. */
-  async #write(partition: SavedPartition, { from, to }: Span): Promise<number> {
-    const [log, { place, onProgress }, offsets] = [this.#log, this.#options, this.#offsets];
+  async #write(partition: SavedPartition, { from, to }: Span): Promise<{ end: number; records: number }> {
+    const [log, { place }] = [this.#log, this.#options];
     using rows = new Rows();
     const span = { from, to: await rows.read(log, partition, { from, to }) };
     if (rows.count === 0) await this.#mark(partition, span);
@@ -248,11 +278,8 @@ class Run {
       rows.writeTo(file);
       await place.put(keyOf(log.fileOf(partition, span, rows.date, false)), file.finish());
       this.#writtenFolders.add(`topic=${partition.topic}/date=${rows.date}/`);
-      this.#counts.records += rows.count;
       this.#counts.files += 1;
     }
-    offsets.done += span.to - from;
-    onProgress(rows.count, offsets.done / offsets.all);
-    return span.to;
+    return { end: span.to, records: rows.count };
   }
 }

@@ -80,6 +80,6 @@ export class Rows implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const records of this.#open) records[Symbol.dispose]();
+    for (const records of this.#open.splice(0)) records[Symbol.dispose]();
   }
 }

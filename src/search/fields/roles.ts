@@ -93,6 +93,7 @@ for (const name of KNOWN.keys()) SKETCHES[sketchOf(name)] = 1;
 const knownOf = (name: string): Known | undefined =>
   SKETCHES[sketchOf(name)] === 1 ? KNOWN.get(name) : undefined;
 
+export const mayBeMessage = (name: string): boolean => knownOf(name)?.role === 'message';
 export const mayBeTime = (name: string): boolean => knownOf(name)?.role === 'time';
 
 /** The places of fields are -1 if there is none. */

@@ -1,0 +1,77 @@
+// Replaces the hourly files of a finished day by few large ones, which it writes from the bucket's records. A merged file is complete before
+// its parts are removed. If a run is killed in between, the next one removes them as duplicates.
+import { crc32 } from 'node:zlib';
+import type { SavedPartition } from '../bucket/index.ts';
+import type { OffsetSpan as Span } from '../log/index.ts';
+import { dateOf, keyOf, STRIPE_OFFSETS, type TableFile, type Worker } from './files.ts';
+import type { Place } from './folder.ts';
+import { Rows } from './rows.ts';
+import type { SavedLog } from './saved-log.ts';
+
+/** Has an empty file for each worker of a log, with the first day that it has not merged. */
+const PROGRESS = '_merged/';
+
+interface MergeParts {
+  readonly log: SavedLog;
+  readonly place: Place;
+  readonly worker: Worker;
+  readonly topics: readonly string[];
+  /** Yields the files that this worker may replace. */
+  readonly files: () => AsyncIterable<readonly [SavedPartition, readonly TableFile[]]>;
+  /** Writes one file for these offsets. */
+  readonly write: (partition: SavedPartition, span: Span) => Promise<unknown>;
+}
+
+/** Returns how many files it has removed. */
+export async function mergeDays(parts: MergeParts): Promise<number> {
+  const { log, place, worker, topics } = parts;
+  const prefix = `${log.folder}.${worker.index}-of-${worker.count}.${crc32(topics.join())}.`;
+  const marks: string[] = [];
+  for await (const name of place.list(PROGRESS)) if (name.startsWith(prefix)) marks.push(name);
+  const [since, until] = [marks.sort().at(-1)?.slice(prefix.length) ?? '', dateOf(log.backup.timeMs)];
+  if (since >= until) return 0;
+  let removed = 0;
+  for await (const [partition, files] of parts.files()) {
+    const isDue = ({ isMarker, date, from }: TableFile): boolean =>
+      !isMarker && date >= since && date < until && from >= partition.start;
+    for (const run of runsIn(files.filter(isDue))) removed += await merge(parts, partition, run);
+  }
+  await place.put(PROGRESS + prefix + until, Buffer.alloc(0));
+  for (const name of marks) await place.remove(PROGRESS + name);
+  return removed;
+}
+
+/** Files that follow each other within one day and stripe. */
+function runsIn(files: readonly TableFile[]): TableFile[][] {
+  const runs: TableFile[][] = [];
+  for (const file of files.toSorted((one, other) => one.from - other.from)) {
+    const last = runs.at(-1)?.at(-1);
+    if (last?.to === file.from && last.date === file.date && file.from % STRIPE_OFFSETS !== 0)
+      runs.at(-1)?.push(file);
+    else runs.push([file]);
+  }
+  return runs;
+}
+
+async function merge(
+  { log, place, write }: MergeParts,
+  partition: SavedPartition,
+  run: TableFile[],
+): Promise<number> {
+  let removed = 0;
+  for (let left = run; left.length > 1; ) {
+    const { from } = left[0] as TableFile;
+    using rows = new Rows();
+    const end = await rows.read(log, partition, { from, to: (left.at(-1) as TableFile).to });
+    // The table keeps the versions that compaction has removed from the bucket.
+    if (rows.count < end - from) break;
+    const parts = left.filter(({ to }) => to <= end);
+    left = left.slice(Math.max(1, parts.length));
+    if (parts.length < 2) continue;
+    rows[Symbol.dispose]();
+    await write(partition, { from, to: (parts.at(-1) as TableFile).to });
+    for (const file of parts) await place.remove(keyOf(file));
+    removed += parts.length;
+  }
+  return removed;
+}

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DEFAULT_PLACE } from '../../../src/log/index.ts';
+import { DAY_MS, exportedLog } from './table.ts';
+
+const HOURS = ['a', 'b', 'c', 'd'];
+
+/** A file for each of four hours, and a backup of the next day. */
+async function afterADay(lineOf = (name: string) => name) {
+  const log = await exportedLog();
+  for (const name of HOURS) {
+    log.append(lineOf(name));
+    await log.saveAndRun();
+    log.clock.ms += 3_600_000;
+  }
+  assert.equal(log.keys().length, 4);
+  log.clock.ms += DAY_MS;
+  log.append('e');
+  await log.save();
+  return log;
+}
+
+test('a finished day becomes one file with the same rows, and is not read again', async () => {
+  const log = await afterADay();
+  const before = await log.rows();
+  assert.partialDeepStrictEqual(await log.run(), { records: 1, files: 2, removed: 4, problems: [] });
+  assert.equal(log.keys().length, 2);
+  assert.deepEqual((await log.rows()).slice(0, 4), before);
+  log.append('f');
+  assert.partialDeepStrictEqual(await log.saveAndRun(), { files: 1, removed: 0 });
+});
+
+test('wherever a run is killed, no record is missing, and the next run leaves each once', async () => {
+  for (let calls = 1; calls <= 7; calls += 1) {
+    const log = await afterADay();
+    let left = calls;
+    const killing =
+      (name) =>
+      async (...given) => {
+        await log.place[name](...given);
+        if (--left === 0) throw new Error('killed');
+      };
+    const place = { list: log.place.list.bind(log.place), put: killing('put'), remove: killing('remove') };
+    await assert.rejects(log.run({ place }), /killed/);
+    assert.deepEqual([...new Set(await log.messages())], [...HOURS, 'e']);
+    await log.run();
+    assert.deepEqual([await log.messages(), log.keys().length], [[...HOURS, 'e'], 2], `call ${calls}`);
+  }
+});
+
+test('files whose records have left the bucket stay as they are', async () => {
+  const log = await afterADay();
+  await log.command({ startAt: { ...DEFAULT_PLACE, offset: 1 } });
+  assert.equal((await log.saveAndRun()).removed, 3);
+  assert.deepEqual(await log.messages(), [...HOURS, 'e']);
+});
+
+test('a field that equals the message stays in the table', async () => {
+  const log = await afterADay((name) => JSON.stringify({ error: name, level: 'error', msg: name }));
+  assert.deepEqual((await log.rows(['offset', 'fields']))[0].fields, { error: 'a', level: 'error' });
+});
