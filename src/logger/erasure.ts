@@ -54,7 +54,11 @@ export function eraserOf({ context, replicated, transport, service, appends, sea
       const remaining = [...(inBucket ?? [])];
       const connected = transport.connectedIds();
       const ask = async (peer: string): Promise<void> => {
-        const reply = peer === self ? id === cleanedId : transport.calls.call(peer, 'has-erased', { id });
+        // A new leader has cleaned its volume as a follower, but not yet the index in the bucket.
+        const reply =
+          peer === self
+            ? id === cleanedId && searches.hasErased(id)
+            : transport.calls.call(peer, 'has-erased', { id });
         const isDone = await Promise.resolve(reply).catch(() => null);
         if (isDone === null) remaining.push(`${peer} ${connected.includes(peer) ? IS_SILENT : IS_DOWN}`);
         else if (!isDone) pending.push(peer);

@@ -112,6 +112,11 @@ export class Searches {
   }
 
   hasErased(id: number): boolean {
+    if (this.#options.archive?.place()?.isWriter && this.#index.archiveErasure !== id) {
+      // Only the thread knows the archive, and none may have been started.
+      this.#keepTicking();
+      return false;
+    }
     return this.#index.erasure === id || (this.#thread === null && !existsSync(this.#options.directory));
   }
 

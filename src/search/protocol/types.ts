@@ -244,6 +244,8 @@ export interface IndexState {
   readonly problem: string | null;
   /** The id of the last erasure whose records have left the index. */
   readonly erasure?: number | undefined;
+  /** The same for the archive, if this logger has deleted them there. */
+  readonly archiveErasure?: number | undefined;
 }
 
 /** The calls that the thread answers. */

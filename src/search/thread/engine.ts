@@ -180,6 +180,6 @@ export class Engine implements EngineCalls {
   async updateIndex(update: IndexUpdate): Promise<IndexState> {
     void this.indexer.updateIndex(update);
     void this.archiver?.update(update);
-    return this.indexer.state;
+    return { ...this.indexer.state, archiveErasure: this.archiver?.erasure };
   }
 }

@@ -181,6 +181,23 @@ test('expired records and deleted topics leave the archive, and foreign objects 
   assert.deepEqual([...objects.keys()], ['own notes.txt']);
 });
 
+test('an erasure counts as done only when no object has the erased records', async (t) => {
+  using logger = await archived();
+  const { objects } = logger.archive;
+  const partition = Object.assign(logger.topic.partition(0), { erasedBelow: 15 });
+  partition.offsets.first = 15;
+  const firstOffsets = () => [...objects.keys()].map((key) => Number.parseInt(key.split('/').at(-1), 10));
+  const { mock } = t.mock.method(logger.archive, 'writeArchive', () =>
+    Promise.reject(new LoggerError('bucket-unavailable')),
+  );
+  await logger.upload({ erasure: 7 });
+  assert.equal(logger.engine.archiver.erasure, undefined);
+  mock.restore();
+  await logger.restart().index();
+  await logger.upload({ erasure: 7 });
+  assert.deepEqual([logger.engine.archiver.erasure, Math.min(...firstOffsets())], [7, 15]);
+});
+
 test('a bucket that is away is not asked again and again, and hides no record of the volume', async (t) => {
   using logger = await archived();
   append(logger.topic, LINES, LINES + 10, 'fresh');
