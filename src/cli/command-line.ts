@@ -16,7 +16,7 @@ import { addPatternsCommand } from './commands/patterns.ts';
 import { addProduceCommand } from './commands/produce.ts';
 import { addRestoreCommands } from './commands/restore.ts';
 import { addSearchCommands } from './commands/search.ts';
-import { addServerCommands } from './commands/servers.ts';
+import { addMcpCommand, addServerCommands } from './commands/servers.ts';
 import { addStatsCommands } from './commands/stats.ts';
 import { addStatusCommands } from './commands/status.ts';
 import { addTailCommand } from './commands/tail.ts';
@@ -38,7 +38,7 @@ const FAMILIES = {
   'Operate the loggers:': [addStatusCommands, addHealthCommands, addClusterCommands, addServerCommands],
   'Back up, restore and erase:': [addBucketCommands, addRestoreCommands, addEraseCommand],
   'Test a cluster:': [addBenchCommand, addVerifyCommands],
-  'Other commands:': [addCompletionCommand],
+  'Other commands:': [addMcpCommand, addCompletionCommand],
 };
 
 const HELP_COLUMNS = 100;

@@ -15,6 +15,7 @@ import { run } from './run.ts';
 
 const DEFAULT_COLUMNS = 80;
 const args = process.argv.slice(2);
+const parse = () => parseArguments(args, process.env, process.argv[1]?.endsWith('kubectl-dlog'));
 
 async function main(): Promise<number> {
   const ending = new AbortController();
@@ -41,7 +42,7 @@ async function main(): Promise<number> {
   });
   process.stderr.on('error', () => {}); // there is no other place to report it
   try {
-    const parsed = parseArguments(args, process.env, process.argv[1]?.endsWith('kubectl-dlog'));
+    const parsed = parse();
     if ('text' in parsed) process.stdout.write(parsed.text);
     else {
       invocation = parsed;
@@ -49,7 +50,9 @@ async function main(): Promise<number> {
       // With --json, stderr contains nothing but the error.
       if (!invocation.json)
         for (const warning of unknownVariables(process.env)) terminal.note(`dlog: ${warning}`);
-      await run(invocation, terminal, retryLog);
+      // Only this command loads the protocol's libraries. It runs other commands, and has no connection itself.
+      const mcp = invocation.command === 'mcp' && (await import('./mcp/server.ts'));
+      await (mcp ? mcp.serve(parse as () => Invocation, terminal) : run(invocation, terminal, retryLog));
     }
     await new Promise<unknown>((resolve) => process.stdout.write('', resolve));
     if (outputFault !== null) throw outputFault;

@@ -78,7 +78,7 @@ const checkLink = ({ operands, options }: Given<Options>): string | null =>
     : null;
 
 /** As the page's address has it. */
-function searchOf({ matches: { query, since, until, topics }, invocation }: SearchContext): string {
+export function searchOf({ matches: { query, since, until, topics }, invocation }: SearchContext): string {
   const time = (ms?: number): string | undefined => (ms === undefined ? ms : new Date(ms).toISOString());
   const parts = {
     topic: topics?.join() ?? invocation.client.topic,

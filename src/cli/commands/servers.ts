@@ -1,4 +1,4 @@
-// dlog start and dlog serve, for the help and for completion: bin/dlog.js runs these two as programs of their own.
+// dlog start, serve and mcp, for the help and for completion. bin/dlog.js runs the first two as programs of their own, and main.ts the last.
 import type { CommandContext } from '../context.ts';
 import { example, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
@@ -29,6 +29,11 @@ export function addServerCommands(dlog: Parent): void {
       ),
     { act: misplacedServer, roles: [] },
   );
+}
+
+export function addMcpCommand(dlog: Parent): void {
+  const mcp = dlog.command('mcp').summary('let a coding agent search with your rights, by MCP on stdio');
+  runs(mcp.addHelpText('after', example('dlog mcp --kube')), { act: async () => {}, roles: [] });
 }
 
 /** bin/dlog.js runs `start` and `serve` itself, unless dlog's options come with them. The image does not contain it. */

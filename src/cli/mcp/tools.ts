@@ -1,0 +1,108 @@
+// The tools of dlog mcp. Each runs dlog's own commands, so agents and people get the same answer.
+import * as z from 'zod';
+import type { FoundRecord, SearchPage } from '../../client/index.ts';
+import { noteHints, noteNoMatch, quoted, type SearchContext } from '../commands/matching.ts';
+import { searchOf } from '../commands/page.ts';
+import { deadlineOf } from '../context.ts';
+import { foundPrinterOf } from '../found-text.ts';
+import { ROWS_MAX } from './answer.ts';
+
+export interface Tool {
+  readonly description: string;
+  readonly input: z.ZodObject;
+  /** The arguments become their flags. With `print`, only those that select lines do. */
+  readonly commands: readonly string[];
+  /** Replaces the command's action, where an agent needs places and a cursor. */
+  print?(context: SearchContext, input: object): Promise<void>;
+}
+
+const text = (description: string) => z.string().max(4096).describe(description).optional();
+const count = (min: number, max: number, fallback: number) => z.int().min(min).max(max).default(fallback);
+
+const QUERY =
+  'Lucene: words, "phrases", field:value, ms:>100, /regex/, OR, NOT. Such as workload:cart level:>=warn. Lines have namespace, workload, pod and container. Events of Kubernetes have stream:event, and crashes exit_code:*';
+const SCOPE = z.strictObject({
+  query: text(QUERY),
+  namespace: text("Only this namespace's pods"),
+  since: text('An age such as 15m or 2d, or a time as in the answers').default('1h'),
+  until: text('As since'),
+  topic: text('A topic, or a prefix such as app-*; by default all'),
+  limit: count(1, ROWS_MAX, 30),
+});
+const SEARCH = SCOPE.extend({
+  order: z.enum(['newest', 'oldest']).optional(),
+  cursor: text('From the previous answer; keep the other arguments'),
+});
+const PLACE = z.string().regex(/^[\w.-]{0,249}:\d{1,6}:\d{1,15}$/);
+const CONTEXT = z.strictObject({ place: PLACE, before: count(0, 34, 10), after: count(0, 15, 5) });
+
+export const TOOLS: Readonly<Record<string, Tool>> = {
+  changes: {
+    description:
+      'Start here to learn what is broken: crashes, rollouts, and the messages that are new, rising or stopped against the equally long period before, the most severe first. Let since begin just before the trouble.',
+    input: SCOPE,
+    commands: ['patterns --changed'],
+  },
+  sources: {
+    description: 'Lists the namespaces and workloads that you may read, and the fields of their lines.',
+    input: SCOPE.extend({ limit: count(1, 200, 40) }),
+    commands: ['stats --by=namespace,workload,service', 'fields'],
+  },
+  search: {
+    description: 'Finds lines, the newest first. Each row begins with its place, for the tool context.',
+    input: SEARCH,
+    commands: ['search'],
+    print: printMatches,
+  },
+  context: {
+    description: 'Shows a line from search among those of its container, such as the last before a crash.',
+    input: CONTEXT,
+    commands: ['search'],
+    print: printContext,
+  },
+  statistics: {
+    description: 'Counts lines in groups, perhaps over time, and measures a number, duration or size.',
+    input: SCOPE.extend({
+      by: text('Fields to group by, such as workload,level'),
+      field: text('The field to measure'),
+      sort: text('count, sum, avg, min, max, or a percentile such as p95'),
+      buckets: z.int().min(1).max(60).describe('Divides the period, with a row for each part').optional(),
+    }),
+    commands: ['stats'],
+  },
+};
+
+async function printMatches(context: SearchContext, { limit, order, cursor }: z.infer<typeof SEARCH>) {
+  const { client, invocation, terminal, matches } = context;
+  const [signal, lastPageMs] = [deadlineOf(context), performance.now() + invocation.timeoutMs / 2];
+  const pages: SearchPage[] = [];
+  const wanted = { ...matches, limit, order, cursor, sort: 'time', fields: true, signal } as const;
+  for await (const page of client.search(wanted)) {
+    pages.push(page);
+    if (page.partial) terminal.note('incomplete: matches may be missing; see the hints, or narrow --since');
+    if (performance.now() > lastPageMs) break;
+  }
+  const [records, last] = [pages.flatMap((page) => page.records), pages.at(-1) as SearchPage];
+  printRows(context, records);
+  // A cursor grows with the number of topics, and a long one would be cut.
+  const next = `${last.cursor}`.length < 800 ? `--cursor ${last.cursor}` : '--namespace or a shorter period';
+  if (!last.complete) terminal.note(`incomplete: more lines may match; go on with ${next}`);
+  await (records.length === 0 && last.complete ? noteNoMatch : noteHints)(context, last.hints);
+  terminal.note(`people open this search with dlog page ${quoted(searchOf(context))}`);
+}
+
+async function printContext(context: SearchContext, { place, ...lines }: z.infer<typeof CONTEXT>) {
+  const [topic, partition, offset] = place.split(':');
+  const line = { ...(topic && { topic }), partition: Number(partition), offset: Number(offset) };
+  const wanted = { ...lines, fields: true, signal: deadlineOf(context) };
+  const found = await context.client.searchContext(line, wanted);
+  printRows(context, found.records, topic);
+  if (!found.complete) context.terminal.note('incomplete: time ran out, so lines may be missing');
+}
+
+function printRows({ invocation, terminal }: SearchContext, records: readonly FoundRecord[], of = '') {
+  const form = { json: false, template: null, isScreen: false, showsFields: true, namesNamespace: true };
+  const texts = foundPrinterOf(form)(records);
+  for (const [at, { topic = invocation.client.topic ?? of, partition, offset }] of records.entries())
+    terminal.out(`${topic}:${partition}:${offset}  ${texts[at]}`);
+}
