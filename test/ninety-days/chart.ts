@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { environment, get, onlyContainer, spec } from '../support/manifests.ts';
-import { manifests, runHelm } from '../support/tools.ts';
+import { chartDirectory, manifests, runHelm } from '../support/tools.ts';
 
 export const BUDGET_BYTES = 4 * 2 ** 20;
 export const RETENTION_DAYS = 30;
 /** The manual's example of a namespace with its own retention. */
 export const DECLARED = { namespace: 'payments', days: 45 };
+/** A day's searches or a flood of refusals fill their partitions, and the changes of these days do not. */
+export const AUDIT = { days: 20, bytes: 32 * 1024 };
 export const OWN_NAMESPACE = 'logs';
 const RELEASE = 'distributed-logger';
 /** These describe the pod and its neighbours, which the test replaces. */
@@ -28,13 +30,14 @@ export interface Rendered {
   readonly exports: readonly string[][];
 }
 
-function valuesOf(cluster: string, bucket: BucketUrls | null): Record<string, unknown> {
+function valuesOf(chart: string, cluster: string, bucket: BucketUrls | null): Record<string, unknown> {
   const declared = { name: `pods.${DECLARED.namespace}`, settings: { 'retention.ms': `${DECLARED.days}d` } };
   const budget = { name: 'pods.*', settings: { 'budget.bytes': String(BUDGET_BYTES) } };
+  const audit = { name: '__audit', settings: { 'retention.ms': `${AUDIT.days}d`, 'retention.bytes': AUDIT.bytes } };
   return {
     'logger.cluster': cluster,
     'logger.extraEnv': [{ name: 'DLOG_SEGMENT_SIZE_BYTES', value: '1Mi' }],
-    'logger.topics': bucket ? [declared] : [budget, declared],
+    'logger.topics': [...(bucket ? [] : [budget]), declared, ...(chart === chartDirectory ? [audit] : [])],
     'kafka.enabled': true,
     ...(bucket && {
       'bucket.url': bucket.log,
@@ -60,7 +63,7 @@ export async function renderChart(
       '--values',
       join(chart, 'values-pods.yaml'),
     ],
-    ...Object.entries(valuesOf(cluster, bucket)).map(
+    ...Object.entries(valuesOf(chart, cluster, bucket)).map(
       ([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`,
     ),
   ]);

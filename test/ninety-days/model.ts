@@ -1,9 +1,9 @@
 // What the manual promises: each line, when it may go, and who may read it. It uses none of the product's code.
 import assert from 'node:assert/strict';
-import { BUDGET_BYTES, DECLARED, RETENTION_DAYS } from './chart.ts';
+import { AUDIT, BUDGET_BYTES, DECLARED, RETENTION_DAYS } from './chart.ts';
 import { DAY_MS, MINUTE_MS } from './clock.ts';
 
-/** May run `kubectl logs` in all namespaces, and read all other topics. */
+/** May run `kubectl logs` in all namespaces, and read all other topics but the audit. */
 export const OPERATOR = 'operator-of-the-cluster';
 /** Records outlive their retention by up to ten minutes, and by five more in a bucket. */
 const LATE_MS = 15 * MINUTE_MS;
@@ -51,6 +51,10 @@ export class Model {
   readonly namespaces = new Map<string, Namespace>();
   readonly deletedNamespaces: Namespace[] = [];
   readonly userTopics = new Map<string, UserTopic>();
+  /** Only the last one may read the audit. */
+  readonly auditors: string[] = [];
+  /** When each topic was deleted, by its name. */
+  readonly deletionsMs = new Map<string, number>();
   readonly hasBucket: boolean;
   readonly #now: () => number;
 
@@ -71,6 +75,7 @@ export class Model {
 
   /** Kubernetes' RBAC. */
   allows(user: string, { verb, resource, subresource, namespace }): boolean {
+    if (resource === 'audit') return user === this.auditors.at(-1) && verb === 'read';
     if (resource === 'topics') return user === OPERATOR && verb === 'read';
     if (verb !== 'get' || resource !== 'pods' || subresource !== 'log') return false;
     return user === OPERATOR || user === this.namespaces.get(namespace)?.team;
@@ -89,6 +94,16 @@ export class Model {
 
   mustBeGone(line: Line): boolean {
     return line.isGone || this.#now() > line.acknowledgedMs + this.#retentionMs(line.topic) + LATE_MS;
+  }
+
+  /** The topics whose deletion the audit must have, and those whose entry must be gone. */
+  auditedDeletions(): { kept: string[]; expired: string[] } {
+    const topics = [...this.deletionsMs.keys()];
+    const leftMs = (topic: string): number => this.deletionsMs.get(topic) + AUDIT.days * DAY_MS - this.#now();
+    return {
+      kept: topics.filter((topic) => leftMs(topic) > EARLY_MS),
+      expired: topics.filter((topic) => leftMs(topic) < -LATE_MS),
+    };
   }
 
   /** Call it after each write. The largest topics may be cut to the same size, but a flood costs only its own topic. */

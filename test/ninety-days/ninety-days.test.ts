@@ -7,6 +7,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { sharedConsul } from '../support/consul.ts';
 import { Random, SEED } from '../support/random.ts';
 import { S3Server } from '../support/s3-server.ts';
+import { auditCheck } from './checks/audit.ts';
 import { cursorsCheck } from './checks/cursors.ts';
 import { groupCheck } from './checks/group.ts';
 import { retentionCheck } from './checks/retention.ts';
@@ -21,7 +22,7 @@ import { LONG, SHORT, storyOf } from './story.ts';
 import { live, type World } from './world.ts';
 
 /** In this order. */
-const CHECKS = { retentionCheck, topicsCheck, cursorsCheck, teamsCheck, groupCheck, tableCheck };
+const CHECKS = { retentionCheck, topicsCheck, cursorsCheck, teamsCheck, auditCheck, groupCheck, tableCheck };
 const IS_SHORT = process.env.NINETY_DAYS === 'short';
 
 const consul = sharedConsul();

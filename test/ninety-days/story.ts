@@ -35,6 +35,12 @@ export interface Day {
   readonly flood: Output | null;
   /** A namespace that writes its first lines while a follower is behind. */
   readonly newcomer: string;
+  /** Gets the right to the audit, which its predecessor loses. */
+  readonly auditor: string | null;
+  /** The administrator creates this topic and deletes it. */
+  readonly scratchTopic: string | null;
+  /** The number of deletions that a stranger and a team each try afterwards. */
+  readonly refusals: number;
   /** The leader gets it in the middle of the output. */
   readonly signal: 'SIGKILL' | 'SIGTERM' | null;
 }
@@ -51,6 +57,7 @@ const FLOODS = new Map([
   [66, 'load-test'],
 ]);
 const RECREATION_DAYS = [6, 24, 48];
+const AUDITOR_DAYS = [0, 36, 72];
 const LONG_LINE_BYTES = 4000;
 const SHORT_LINE_BYTES = 40;
 
@@ -101,6 +108,9 @@ export function storyOf(form: Form, random: Random): Day[] {
       output: [production, ...[...STEADY, ...writing].map(little)],
       flood: flooder === undefined ? null : { namespace: flooder, lines: 1600, lineBytes: LONG_LINE_BYTES },
       newcomer,
+      auditor: AUDITOR_DAYS.includes(number) ? `auditor-since-day-${number}` : null,
+      scratchTopic: number >= UPGRADE_DAY ? `scratch-${number}` : null,
+      refusals: flooder === undefined ? 1 : 300,
       signal: random.weighted([
         [6, null],
         [2, 'SIGKILL'],

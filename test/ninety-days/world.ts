@@ -6,7 +6,7 @@ import type { Random } from '../support/random.ts';
 import { type Clock, DAY_MS, MINUTE_MS } from './clock.ts';
 import type { Call, Installation } from './installation.ts';
 import type { Line, Model } from './model.ts';
-import type { Day, Output } from './story.ts';
+import { type Day, type Output, PRODUCTION } from './story.ts';
 
 /** Passes after the namespaces have changed. It also makes each day so long that a line must either stay or be gone. */
 const MORNING_MS = 30 * MINUTE_MS;
@@ -29,6 +29,7 @@ export async function live(world: World, day: Day, daysPassed: number): Promise<
     clock.advance(daysPassed * DAY_MS);
     for (const name of day.deleted) model.deleteNamespace(name);
     for (const name of day.created) model.createNamespace(name, day.number);
+    if (day.auditor !== null) model.auditors.push(day.auditor);
     clock.advance(MORNING_MS);
   });
   await installation.settle();
@@ -37,6 +38,7 @@ export async function live(world: World, day: Day, daysPassed: number): Promise<
     await installation.succeed(`/api/v1/topics/${name}`, { method: 'PUT', body: { partitions, settings } });
     model.userTopics.set(name, { name, partitions, settings });
   }
+  if (day.scratchTopic !== null) await deleteAmidRefusals(world, day);
   for (const topic of day.appended) await append(world, day, topic);
   await collectThroughSignal(world, day);
   model.applyBudget(null);
@@ -45,6 +47,17 @@ export async function live(world: World, day: Day, daysPassed: number): Promise<
     model.applyBudget(`pods.${day.flood.namespace}`);
   }
   await installation.settle();
+}
+
+async function deleteAmidRefusals({ clock, model, installation }: World, day: Day): Promise<void> {
+  const path = `/api/v1/topics/${day.scratchTopic}`;
+  for (const method of ['PUT', 'DELETE']) await installation.succeed(path, { method });
+  model.deletionsMs.set(day.scratchTopic, clock.now());
+  for (const token of ['', model.namespaces.get(PRODUCTION).team])
+    for (let count = 0; count < day.refusals; count += 1) {
+      const { status } = await installation.call(path, { method: 'DELETE', token });
+      assert.equal(status, token === '' ? 401 : 403);
+    }
 }
 
 async function collectThroughSignal(world: World, day: Day): Promise<void> {
