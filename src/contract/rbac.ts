@@ -3,10 +3,11 @@
 /** The API group of the resource `topics`, and the audience of tokens that only loggers accept. */
 export const API_GROUP = 'distributed-logger';
 export const AUDIENCE = 'distributed-logger';
+/** Begins a further audience of a ServiceAccount's token, which names the user who has requested it. */
+export const REQUESTER = 'distributed-logger/user:';
 
 /** Holds lines of any namespace. `pods.NAMESPACE` holds those of one. */
 export const PODS_TOPIC = 'pods';
-export const POD_TOPICS: readonly string[] = [PODS_TOPIC, `${PODS_TOPIC}.*`];
 export const isPodTopic = (name: string): boolean => name === PODS_TOPIC || name.startsWith(`${PODS_TOPIC}.`);
 
 /** Loggers store the audit here, if it is declared with `managed.by=logger`. Otherwise it is an ordinary name. */

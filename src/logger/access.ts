@@ -55,6 +55,7 @@ async function reviewsOf(
     now: realClock.now,
     onFailure: (reason) =>
       warnings.warn('', { event: 'review-failed', reason }, 'Kubernetes cannot be asked about access'),
+    isUsers: (name) => topics.find({ name })?.settings.isAudit === false,
     lastWriteMs: (name) => topics.find({ name })?.partitions[0]?.lastLogMs ?? 0,
     topics() {
       const list = opened.log.tables.committed.list();

@@ -81,7 +81,7 @@ export class AuditTrail implements AuditStore {
 
   #isNew({ identity, address, action, topics, asked, outcome }: AuditEntry): boolean {
     const result = outcome === 'open' || outcome === 'left' ? 'ok' : outcome;
-    const client = JSON.stringify([identity?.name, identity?.proxy?.name, address, result, topics]);
+    const client = JSON.stringify([identity?.name, identity?.requester, address, result, topics]);
     const keyOf = (read: string): string => hash('sha256', client + read, 'base64');
     const { name, partOf = name, parts = [] } = readOf(action, asked);
     // A page that stays open renews its summaries, which then share one entry for each period.

@@ -1,4 +1,5 @@
 // The audit lines: who did what to which topics, and with which outcome. They go to the logger's own output, and never contain a token.
+import { LRUCache } from 'lru-cache';
 import { AUDIT_TOPIC } from '../contract/rbac.ts';
 import type { Identity } from './permissions.ts';
 
@@ -44,8 +45,7 @@ export class Audit {
   readonly #log: AuditLog;
   readonly #now: () => number;
   readonly #store: AuditStore | undefined;
-  readonly #uses = new Set<string>();
-  #usesSinceMs = 0;
+  readonly #usedMs = new LRUCache<string, number>({ max: USES_MAX });
   /** Those without a user are counted apart, so that strangers cannot hide the refusals of users. */
   readonly #refusals = { known: { second: 0, count: 0 }, unknown: { second: 0, count: 0 } };
   #refusalsLeftOut = 0;
@@ -60,7 +60,7 @@ export class Audit {
   record(entry: AuditEntry): void {
     const { kind, identity, address, action, topics: all, detail, outcome } = entry;
     if (!this.isOn && kind !== 'deletion') return;
-    const user = identity?.name ?? null;
+    const user = identity?.requester ?? identity?.name ?? null;
     const isNew = (topic: string): boolean =>
       this.#isNewUse(`${user} ${address} ${action} ${outcome} ${topic.slice(0, NAME_CHARS_MAX)}`);
     const topics = kind === 'use' ? all.filter(isNew) : all;
@@ -70,7 +70,7 @@ export class Audit {
       event: 'audit',
       kind,
       user,
-      proxy: identity?.proxy?.name,
+      proxy: identity?.requester ? identity.name : identity?.proxy?.name,
       address,
       action,
       topics: topics.slice(0, TOPICS_MAX).map((topic) => topic.slice(0, NAME_CHARS_MAX)),
@@ -86,12 +86,8 @@ export class Audit {
   }
 
   #isNewUse(key: string): boolean {
-    if (this.#uses.size >= USES_MAX || this.#now() - this.#usesSinceMs >= USE_PERIOD_MS) {
-      this.#uses.clear();
-      this.#usesSinceMs = this.#now();
-    }
-    if (this.#uses.has(key)) return false;
-    this.#uses.add(key);
+    if (this.#now() - (this.#usedMs.get(key) ?? -Infinity) < USE_PERIOD_MS) return false;
+    this.#usedMs.set(key, this.#now());
     return true;
   }
 

@@ -1,4 +1,5 @@
 // What a token allows: its roles, each for everything or limited to some topics and groups.
+import { AUDIT_TOPIC } from '../contract/rbac.ts';
 import { LoggerError } from '../errors.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 
@@ -38,6 +39,8 @@ export interface Need {
 export interface Identity {
   /** Null until the token has been accepted. */
   readonly name: string | null;
+  /** The user who has requested the token of this ServiceAccount. Only the audit uses it. */
+  readonly requester?: string | undefined;
   /** The proxy that has named this user, and in which header fields. */
   readonly proxy?: { readonly name: string; readonly headers: readonly string[] };
   /** What it may do now, or unauthorized, or access-unavailable. An open stream must call this every few seconds to keep it valid. */
@@ -69,8 +72,11 @@ export class Permissions {
   readonly readsMetrics: boolean;
   /** Whether it may see sums over all topics, and messages for operators, which may name any topic. */
   readonly seesTotals: boolean;
+  /** False if the role `read` does not cover the audit's topic, even without limits. */
+  readonly #readsAudit: boolean;
 
-  constructor(grants: readonly Grant[], { readsMetrics = false, seesTotals = true } = {}) {
+  constructor(grants: readonly Grant[], { readsMetrics = false, seesTotals = true, readsAudit = true } = {}) {
+    this.#readsAudit = readsAudit;
     this.#grants = grants;
     this.readsMetrics = readsMetrics || this.everywhere(['read']);
     this.seesTotals = seesTotals;
@@ -90,7 +96,8 @@ export class Permissions {
 
   /** `name` may be a prefix with `*`, which asks for all such topics. */
   onTopic(roles: readonly AccessRole[], name: string): boolean {
-    return this.#grants.some((grant) => roles.includes(grant.role) && covers(grant, name));
+    const usable = name === AUDIT_TOPIC && !this.#readsAudit ? roles.filter((one) => one !== 'read') : roles;
+    return this.#grants.some((grant) => usable.includes(grant.role) && covers(grant, name));
   }
 
   /** As `onTopic`, for one of `Need.names`. */

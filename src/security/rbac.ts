@@ -1,7 +1,9 @@
 // Which RBAC rule gives a role on a topic. Pods' lines need the rule of `kubectl logs`, and no other rule opens them.
-import { API_GROUP, type Attributes, isPodTopic, POD_TOPICS, PODS_TOPIC } from '../contract/rbac.ts';
+import { API_GROUP, type Attributes, AUDIT_TOPIC, isPodTopic, PODS_TOPIC } from '../contract/rbac.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import { type AccessRole, ALL_TOPICS, type Grant, METRICS, Permissions, ROLES } from './permissions.ts';
+
+const POD_TOPICS = [PODS_TOPIC, `${PODS_TOPIC}.*`];
 
 /** The subject of one review. */
 export type Question = readonly [role: AccessRole, topic: string];
@@ -29,6 +31,7 @@ export const isWide = (role: AccessRole, topic: string): boolean =>
 /** The rules that may allow a topic, the widest first. Those to produce to or operate one namespace's topic are rare, and count only if it is named. */
 export function questionsOf({ roles, topic, isNamed }: Lack): Question[] {
   return roles.flatMap((role) => {
+    if (role === 'read' && topic === AUDIT_TOPIC) return [[role, topic] as const];
     const topics =
       topic === METRICS ? [METRICS, PODS_TOPIC] : topic === ALL_TOPICS ? [wideOf(role, PODS_TOPIC)] : [];
     topics.push(wideOf(role, topic));
@@ -50,11 +53,12 @@ export function permissionsFrom(allowed: Record<AccessRole, ReadonlyMap<string, 
     ];
   });
   const seesTotals = allowed.read.has(PODS_TOPIC) || allowed.operate.has(ALL_TOPICS);
-  return new Permissions(grants, { readsMetrics: allowed.read.has(METRICS), seesTotals });
+  const [readsMetrics, readsAudit] = [allowed.read.has(METRICS), allowed.read.has(AUDIT_TOPIC)];
+  return new Permissions(grants, { readsMetrics, seesTotals, readsAudit });
 }
 
-/** `ownNamespace` is that of the loggers. */
-export function attributesOf(role: AccessRole, topic: string, ownNamespace: string): Attributes {
+/** `own` is the loggers' namespace. A user's topic that only has the audit's name keeps the rule of other topics. */
+export function attributesOf(role: AccessRole, topic: string, own: string, isUsers = false): Attributes {
   if (topic === METRICS) return { nonResourceAttributes: { verb: 'get', path: METRICS } };
   if (role === 'read' && isPodTopic(topic)) {
     // An empty namespace stands for all.
@@ -64,9 +68,8 @@ export function attributesOf(role: AccessRole, topic: string, ownNamespace: stri
     };
   }
   const name = topic.endsWith('*') ? '' : topic;
-  return {
-    resourceAttributes: { verb: role, group: API_GROUP, resource: 'topics', namespace: ownNamespace, name },
-  };
+  const resource = role === 'read' && topic === AUDIT_TOPIC && !isUsers ? 'audit' : 'topics';
+  return { resourceAttributes: { verb: role, group: API_GROUP, resource, namespace: own, name } };
 }
 
 /** The rule as it is written in a role, and where to bind it. */

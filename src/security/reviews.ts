@@ -1,7 +1,7 @@
 // The identities that Kubernetes knows: tokens by TokenReview, their rights by SubjectAccessReviews (rights.ts). Anybody can send a token,
 // so unknown ones have their own queue and cache, and cannot delay or evict the identities that are in use.
 import { LRUCache } from 'lru-cache';
-import { AUDIENCE, type Reviewer, type Subject } from '../contract/rbac.ts';
+import { AUDIENCE, REQUESTER, type Reviewer, type Subject } from '../contract/rbac.ts';
 import { LoggerError, messageOf } from '../errors.ts';
 import { queueOf } from '../lib/queues.ts';
 import { Lease } from './lease.ts';
@@ -17,11 +17,14 @@ const WAITING_MAX = 256;
 export const WAITING_PER_ADDRESS_MAX = 64;
 /** These differ between the tokens and pods of one ServiceAccount, and RBAC ignores them. */
 const EXTRA_OF_TOKEN = /^authentication\.kubernetes\.io\/(credential-id|(pod|node)-(name|uid))$/;
+const IN_CLAIMS = new RegExp(`"${REQUESTER}([^"\\\\]{1,256})"`);
 
 export interface ReviewsParts extends Omit<LivingParts, 'namespaces'>, Pick<RightsParts, 'lastWriteMs'> {
   readonly reviewer: Reviewer;
   /** That of the loggers. */
   readonly namespace: string;
+  /** Whether the topic exists, and is not the audit's. */
+  readonly isUsers?: (topic: string) => boolean;
   /** Gets the reason, which clients do not. */
   readonly onFailure: (reason: string) => void;
 }
@@ -53,6 +56,9 @@ export class Reviews {
       const subject = await this.#call(() =>
         isKnown ? this.#ofKnown.run(review, digest) : this.#firstReview(review, address),
       );
+      // Whoever requests a token chooses its audiences. Those who may do that in the loggers' namespace have full access anyway.
+      if (subject?.user.startsWith(`system:serviceaccount:${this.#parts.namespace}:`))
+        login.requester = IN_CLAIMS.exec(`${Buffer.from(token.split('.')[1] ?? '', 'base64url')}`)?.[1];
       (subject === null ? this.#accepted : this.#unknown).delete(digest);
       (subject === null ? this.#unknown : this.#accepted).set(digest, login);
       return subject;
@@ -63,13 +69,13 @@ export class Reviews {
 
   /** All tokens of a subject share them. */
   rightsOf({ extra = {}, ...rest }: Subject): Rights {
-    const { reviewer, namespace, now, lastWriteMs } = this.#parts;
+    const { reviewer, now, lastWriteMs } = this.#parts;
     const shared = Object.entries(extra).filter(([name]) => !EXTRA_OF_TOKEN.test(name));
     const subject = { ...rest, extra: Object.fromEntries(shared) };
     const key = JSON.stringify(subject);
     const review: RightsParts['review'] = (role, topic) =>
       this.#call(async () => {
-        if (!(await reviewer.reviewAccess(subject, attributesOf(role, topic, namespace)))) return null;
+        if (!(await reviewer.reviewAccess(subject, this.#attributesOf(role, topic)))) return null;
         // After the review, and never from a cache: a binding in a new namespace must not meet the time of the old one.
         return role === 'read' && namespaceOf(topic) !== ''
           ? await reviewer.createdMs(namespaceOf(topic))
@@ -86,8 +92,10 @@ export class Reviews {
     return rights;
   }
 
-  readonly ruleFor = (role: AccessRole, topic: string): string =>
-    ruleOf(attributesOf(role, topic, this.#parts.namespace));
+  readonly ruleFor = (role: AccessRole, topic: string): string => ruleOf(this.#attributesOf(role, topic));
+
+  readonly #attributesOf = (role: AccessRole, topic: string) =>
+    attributesOf(role, topic, this.#parts.namespace, this.#parts.isUsers?.(topic));
 
   async #firstReview(review: () => Promise<Subject | null>, address: string): Promise<Subject | null> {
     const waiting = this.#waiting;
@@ -124,6 +132,7 @@ export class Reviews {
 /** One token. It is reviewed again and again, because it may expire or lose its ServiceAccount. */
 class Login implements Identity {
   name: string | null = null;
+  requester: string | undefined;
   readonly ruleFor: Reviews['ruleFor'];
   readonly #lease: Lease<Rights | null>;
   /** Resolves with null for a token that is not valid. */

@@ -4,7 +4,7 @@
 // topics covers it. Only the topics that a request needs are reviewed. Each is allowed, denied, or undecided: its review has not ended,
 // or has failed. A prefix may select thousands, so the likely ones come first, and the others wait in a backlog.
 import { setTimeout as delay } from 'node:timers/promises';
-import { PODS_TOPIC } from '../contract/rbac.ts';
+import { AUDIT_TOPIC, PODS_TOPIC } from '../contract/rbac.ts';
 import { LoggerError } from '../errors.ts';
 import { atOnceOf } from '../lib/queues.ts';
 import { Lease, RENEW_MS, RETRY_MS, VALID_MS } from './lease.ts';
@@ -106,7 +106,7 @@ export class Rights {
   /** The topics of `need` that are neither allowed, nor denied within this time. */
   #lacking({ roles, names, patterns, admits }: Need, withinMs: number): Lack[] {
     const permissions = this.current();
-    if (permissions.everywhere(roles)) return [];
+    if (permissions.everywhere(roles) && permissions.onTopic(roles, AUDIT_TOPIC)) return [];
     const isLacking = (topic: string): boolean => !permissions.allows(roles, topic);
     const isSelected = (topic: string): boolean =>
       selects(patterns, topic) && (namespaceOf(topic) === '' || admits?.(namespaceOf(topic)) !== false);

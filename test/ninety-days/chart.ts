@@ -33,7 +33,10 @@ export interface Rendered {
 function valuesOf(chart: string, cluster: string, bucket: BucketUrls | null): Record<string, unknown> {
   const declared = { name: `pods.${DECLARED.namespace}`, settings: { 'retention.ms': `${DECLARED.days}d` } };
   const budget = { name: 'pods.*', settings: { 'budget.bytes': String(BUDGET_BYTES) } };
-  const audit = { name: '__audit', settings: { 'retention.ms': `${AUDIT.days}d`, 'retention.bytes': AUDIT.bytes } };
+  const audit = {
+    name: '__audit',
+    settings: { 'retention.ms': `${AUDIT.days}d`, 'retention.bytes': AUDIT.bytes },
+  };
   return {
     'logger.cluster': cluster,
     'logger.extraEnv': [{ name: 'DLOG_SEGMENT_SIZE_BYTES', value: '1Mi' }],

@@ -131,7 +131,10 @@ export class Installation {
       this.start(logger);
       await this.#loggers.inSync();
     }
-    await eventually("the audit's topic exists", async () => (await this.call('/api/v1/topics/__audit')).status === 200);
+    await eventually(
+      "the audit's topic exists",
+      async () => (await this.call('/api/v1/topics/__audit')).status === 200,
+    );
   }
 
   /** Resolves when all loggers serve everything that was committed before the call. */

@@ -43,6 +43,7 @@ export class KubeForwardDouble {
   readonly selectors: string[] = [];
   /** Further answers, by path. */
   readonly objects: Record<string, object> = {};
+  readonly tokenRequests: unknown[] = [];
   /** Those whose pods the user may not list. */
   readonly forbidden = new Set<string>();
   /** The namespaces of the releases whose ClusterRole is bound to all users. */
@@ -64,6 +65,7 @@ export class KubeForwardDouble {
       const url = new URL(request.url ?? '', 'http://double');
       if (this.listFault === 'hang') return;
       const isReview = url.pathname.endsWith('/selfsubjectrulesreviews');
+      if (url.pathname.endsWith('/token')) this.tokenRequests.push(await json(request));
       const object = isReview ? this.#rulesFor(await json(request)) : this.objects[url.pathname];
       if (object)
         return void response

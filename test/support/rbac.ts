@@ -73,7 +73,7 @@ export class RbacDouble implements Reviewer {
     return [...this.living];
   }
 
-  reviews(names: () => readonly string[]): Reviews {
+  reviews(names: () => readonly string[], isUsers?: (topic: string) => boolean): Reviews {
     let last: readonly string[] = [];
     const topics = (): readonly string[] => {
       if (`${names()}` !== `${last}`) last = [...names()];
@@ -85,6 +85,7 @@ export class RbacDouble implements Reviewer {
       namespace: 'logs',
       topics,
       lastWriteMs,
+      isUsers,
       now: () => this.nowMs,
       onFailure() {},
     });

@@ -3,8 +3,8 @@
 // The kubeconfig's own token names the user, but it also opens the API server, and anybody can give a pod a logger's labels. So it goes only
 // to a release that has a ClusterRole, which takes an administrator of the cluster. Otherwise, and if no token names the user to the
 // cluster, dlog requests a token of the release's ServiceAccount for administrators. Only loggers accept that one.
-import type { V1ClusterRole, V1SelfSubjectRulesReview } from '@kubernetes/client-node';
-import { AUDIENCE } from '../../contract/rbac.ts';
+import type { V1ClusterRole, V1SelfSubjectReview, V1SelfSubjectRulesReview } from '@kubernetes/client-node';
+import { AUDIENCE, REQUESTER } from '../../contract/rbac.ts';
 import { type ApiClient, ApiServerError, isRefusal } from '../../kubernetes/index.ts';
 import { CliError } from '../failures.ts';
 
@@ -14,6 +14,7 @@ export const LOGIN_ANNOTATION = 'distributed-logger/login-account';
 const LIFETIME_SECONDS = 600;
 const RENEW_MS = { own: 1000, requested: 60_000 };
 const RULES_REVIEWS = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews';
+const SELF_REVIEWS = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 const CLUSTER_ROLES = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
 
 /** Resolves with the client option `token`, which is renewed until `ended` aborts. Rejects with CliError or the reason of `signal`. */
@@ -79,7 +80,11 @@ export async function trustedNamespaces(api: ApiClient, signal: AbortSignal): Pr
 
 async function requestToken(api: ApiClient, name: string, signal: AbortSignal): Promise<string> {
   const { core, namespace } = await api.loaded();
-  const body = { spec: { audiences: [AUDIENCE], expirationSeconds: LIFETIME_SECONDS } };
+  // The audit then names the user. Kubernetes before 1.28 does not know this review.
+  const self = await api.send<V1SelfSubjectReview>('login', SELF_REVIEWS, {}, signal).catch(() => null);
+  const user = self?.status?.userInfo?.username;
+  const audiences = user ? [AUDIENCE, REQUESTER + user] : [AUDIENCE];
+  const body = { spec: { audiences, expirationSeconds: LIFETIME_SECONDS } };
   const { status } = await api.call('login', `request a token of ServiceAccount ${name}`, signal, (options) =>
     core.createNamespacedServiceAccountToken({ namespace, name, body }, options),
   );

@@ -126,6 +126,9 @@ async function withKubeconfigs({ stack: { namespace: logs }, shop, noisy }: Inst
       return output.includes(text);
     });
   await inAudit(`kind:refusal user:*team "pods.${noisy.name}"`, 'forbidden');
+  // That search is audited under the name in the certificate.
+  const { status } = JSON.parse(await run('kubectl', ['auth', 'whoami', '--output=json']));
+  await inAudit(`kind:search user:"${status.userInfo.username}"`, `${NAME}-admin`);
 
   await logs.kubectl([
     'create',

@@ -32,14 +32,20 @@ export function auditCheck(world: World): Check {
     assert.deepEqual([entry.kind, entry.user, entry.topics], ['search', team, [`pods.${PRODUCTION}`]]);
     assert.deepEqual([await entries(secret), await find(undefined, '*', `"${mark}"`)], [[], []]);
 
-    const isSettled = () => compareDeletions().then(() => true, () => false);
+    const isSettled = () =>
+      compareDeletions().then(
+        () => true,
+        () => false,
+      );
     await eventually('the cleaner is done', isSettled).catch(compareDeletions);
 
     for (const token of [team, OPERATOR, ...model.auditors.slice(0, -1)]) {
       const { status } = await installation.call(pathOf({ topic: '__audit' }), { token });
       assert.equal(status, FORBIDDEN, `${token} reads the audit`);
     }
-    const lines = await installation.call(pathOf({ topic: `pods.${PRODUCTION}` }), { token: model.auditors.at(-1) });
+    const lines = await installation.call(pathOf({ topic: `pods.${PRODUCTION}` }), {
+      token: model.auditors.at(-1),
+    });
     assert.equal(lines.status, FORBIDDEN, "the auditor reads a namespace's lines");
     const deletion = await installation.call('/api/v1/topics/__audit', { method: 'DELETE' });
     assert.equal(deletion.status, FORBIDDEN, 'the administrator deletes the audit');

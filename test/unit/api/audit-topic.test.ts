@@ -1,16 +1,21 @@
-// Only loggers write the audit's topic, and only its declaration changes it. Here every client has all rights.
+// Only loggers write the audit's topic, only its declaration changes it, and reading it takes a rule of its own.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorNameOf } from '../../../src/kafka/errors.ts';
+import { fetchHandlers } from '../../../src/kafka/handlers/fetch.ts';
 import { produceHandlers } from '../../../src/kafka/handlers/produce.ts';
 import { FORMAT } from '../../../src/log/index.ts';
+import { Audit, Tokens } from '../../../src/security/index.ts';
 import { keepTopics } from '../../../src/service/index.ts';
+import { fetchFrom, kafkaAs } from '../../support/access-matrix.ts';
 import { send, startApi } from '../../support/api.ts';
+import { eventually } from '../../support/eventually.ts';
 import { collectedRequest } from '../../support/ingest.ts';
 import { alter, TOPIC_RESOURCE } from '../../support/kafka-admin.ts';
 import { batchOf } from '../../support/kafka-batches.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { kafkaServer } from '../../support/kafka-server.ts';
+import { RbacDouble } from '../../support/rbac.ts';
 import { loneLogger } from '../../support/test-logger.ts';
 
 const DECLARED = { name: '__audit', settings: { 'managed.by': 'logger', 'retention.ms': '1000000' } };
@@ -117,4 +122,82 @@ test('it is created only when no member is too old to protect it', async (t) => 
   const logger = await loneLogger(t);
   Object.assign(logger, { agreedFormat: FORMAT.pods, formatObstacle: 'upgrade logger-2' });
   assert.deepEqual(await declare(logger, DECLARED), ['__audit: upgrade logger-2']);
+});
+
+async function guarded(t, logger, rules) {
+  const { topics } = logger.service;
+  const files = new Tokens([
+    { token: 'grafana', role: 'read', topics: ['pods', 'pods.*'] },
+    { token: 'named', role: 'read', topics: ['__audit'] },
+  ]);
+  const reviews = new RbacDouble(rules).reviews(
+    () => topics.all.map(({ name }) => name),
+    (name) => topics.find({ name })?.settings.isAudit === false,
+  );
+  const [authorities, lines] = [{ tokens: () => files, reviews }, []];
+  const audit = new Audit({ info: (fields) => lines.push(fields) }, true, () => 0);
+  const { url } = await startApi(t, { logger, audit, access: { ...authorities, metricsNeedToken: true } });
+  const leader = () => ({ id: 'logger-0', epoch: 1 });
+  const { port } = await kafkaServer(t, {
+    ...authorities,
+    service: logger.service,
+    leader,
+    handlers: fetchHandlers,
+  });
+  const get = (token, path) => send(url + path, { headers: { authorization: `Bearer ${token}` } });
+  return { get, lines, broker: { host: '127.0.0.1', port } };
+}
+
+const READERS = {
+  auditor: ['read audit logs'],
+  admin: ['get pods/log', 'read topics logs', 'read audit logs'],
+  platform: ['get pods/log', 'read topics logs', 'operate topics logs'],
+  team: ['get pods/log logs', 'read topics logs __audit'],
+};
+
+test("the rules for pods' lines and for topics do not open it, over HTTP or Kafka's protocol", async (t) => {
+  const { get, broker } = await guarded(t, await withAuditTopic(t), READERS);
+  const allowed = { auditor: true, admin: true, named: true, platform: false, team: false, grafana: false };
+  for (const [token, isAllowed] of Object.entries(allowed)) {
+    // After this, a caller's rules for all topics are known.
+    await get(token, '/api/v1/search?topic=*');
+    for (const path of [
+      '/api/v1/search?topic=__audit',
+      '/api/v1/search/counts?topic=__audit',
+      '/api/v1/topics/__audit/log',
+      '/loki/api/v1/labels?topic=__audit',
+    ])
+      assert.equal((await get(token, path)).status, isAllowed ? 200 : 403, `${token} ${path}`);
+    const [error] = await fetchFrom(await kafkaAs(broker, token), '__audit');
+    assert.equal(error, isAllowed ? 'NONE' : 'TOPIC_AUTHORIZATION_FAILED', token);
+  }
+  for (const topics of ['*,__audit', '__audit,test'])
+    assert.match((await get('platform', `/api/v1/search?topic=${topics}`)).text, /resources: \[audit\]/);
+});
+
+test("a user's topic of that name keeps the rule for topics", async (t) => {
+  const logger = await loneLogger(t);
+  await (await logger.service.topics.create('__audit')).topic
+    .partition(0)
+    .appendBatch({ bytes: batchOf(['mine']), count: 1, producer: null });
+  const { get } = await guarded(t, logger, READERS);
+  for (const topic of ['*', '__audit'])
+    assert.match((await get('platform', `/api/v1/search?topic=${topic}`)).text, /mine/);
+  assert.equal((await get('auditor', '/api/v1/search?topic=__audit')).status, 403);
+});
+
+test("a ServiceAccount's token names its requester only in the loggers' namespace", async (t) => {
+  const accounts = ['logs', 'logs-2'].map((namespace) => `system:serviceaccount:${namespace}:admin`);
+  const rules = Object.fromEntries(accounts.map((account) => [account, ['read topics logs']]));
+  const { get, lines } = await guarded(t, await loneLogger(t), rules);
+  const claims = Buffer.from(JSON.stringify({ aud: ['distributed-logger', 'distributed-logger/user:Zoë'] }));
+  for (const account of accounts) await get(`${account}.${claims.toString('base64url')}`, '/api/v1/search');
+  await eventually('both are logged', () => lines.length === 2);
+  assert.deepEqual(
+    lines.map(({ user, proxy }) => [user, proxy]),
+    [
+      ['Zoë', accounts[0]],
+      [accounts[1], undefined],
+    ],
+  );
 });

@@ -28,6 +28,9 @@ rules:
   - apiGroups: [distributed-logger]
     resources: [topics]
     verbs: [read, produce, operate]
+  - apiGroups: [distributed-logger]
+    resources: [audit]
+    verbs: [read]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

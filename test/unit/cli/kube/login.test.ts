@@ -66,3 +66,21 @@ test("a token that only the API server's proxy knows is replaced by a requested 
   const ran = runInProcess(['tail', '--kube', '--kubeconfig', await double.writeConfig(t)]);
   assert.deepEqual([await ran.done, ran.output], [null, 'one\n']);
 });
+
+test("a requested token names the kubeconfig's user, if the cluster tells it", async (t) => {
+  const self = {
+    '/apis/authentication.k8s.io/v1/selfsubjectreviews': { status: { userInfo: { username: 'ada' } } },
+  };
+  const double = await KubeForwardDouble.start(t);
+  double.pods.push({ name: 'demo-0', ip: '10.0.0.10', port: 1, loginAccount: 'demo-admin' });
+  for (const objects of [TOKEN, self]) {
+    Object.assign(double.objects, objects);
+    const loggers = await KubeLoggers.open({}, never, (kubeConfig) => double.load(kubeConfig));
+    t.after(() => loggers.close());
+    await loggers.logIn(never);
+  }
+  assert.deepEqual(
+    double.tokenRequests.map(({ spec }) => spec.audiences),
+    [['distributed-logger'], ['distributed-logger', 'distributed-logger/user:ada']],
+  );
+});
