@@ -160,6 +160,8 @@ class Run {
     for (const { name } of this.#log.erased) names.add(name);
     for (const name of topics)
       if (!name.endsWith('*') && !names.has(name)) this.#problems.add(`the backup has no topic ${name}`);
+    // The table's readers need not be auditors, and a stranger's flood could make entries expire between two runs.
+    for (const name of names) if (this.#log.isAudit(name) && !topics.includes(name)) names.delete(name);
     return [...names].filter((name) => topics.some((pattern) => matches(pattern, name)));
   }
 

@@ -95,6 +95,8 @@ export class SavedLog {
     return Math.max(start, await this.#reader.startWithin(pointer, id, timeMs, Infinity));
   }
 
+  readonly isAudit = (topic: string): boolean => this.#topics.named(topic)?.settings.isAudit === true;
+
   readingOf({ topic }: SavedPartition): Reading {
     const settings = this.#topics.named(topic)?.settings ?? this.#topics.settingsOf(DEFAULT_TOPIC);
     return readingOf(readingSettingsOf(settings.given));

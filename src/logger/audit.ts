@@ -33,10 +33,8 @@ export function auditOf(
     const bytes = encodeBatch(records, { timestampMs: 0, producer: null });
     await appends.appendBatch({ bytes, count: lines.length, producer: null }, place.number, topic.settings);
   };
-  transport.calls.serve('audit', async (request) =>
-    request
-      ? appendHere(request.partition, request.lines).then(() => null, messageOf)
-      : 'the call is invalid',
+  transport.calls.serve('audit', async (call) =>
+    call ? appendHere(call.partition, call.lines).then(() => null, messageOf) : 'the call is invalid',
   );
   // DLOG_LOG_LEVEL silences neither the lines nor their loss.
   const log = out.child({}, { level: 'info' });

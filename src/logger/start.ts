@@ -6,7 +6,7 @@ import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/inde
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
-import { AUDIT_TOPIC, isPodTopic } from '../contract/rbac.ts';
+import { isPodTopic } from '../contract/rbac.ts';
 import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
@@ -275,8 +275,7 @@ function serviceOf(
       stdout,
       linesPerSecond: config.printRate,
       hides: (topic = defaultTopic.name) =>
-        (config.kubernetesAccess && isPodTopic(topic)) ||
-        (topic === AUDIT_TOPIC && auditTopicIn(opened.log) !== undefined),
+        (config.kubernetesAccess && isPodTopic(topic)) || topic === auditTopicIn(opened.log)?.name,
       recordBytes: config.recordLimitBytes,
       now: realClock.now,
       after: realClock.after,

@@ -105,10 +105,9 @@ async function apply(
   onChange: OnChange,
 ): Promise<void> {
   const topic = service.topics.find({ name });
-  const source = { pattern, isDeclared: pattern === undefined };
   if (topic === undefined) {
-    const usual = settings['managed.by'] === 'logger' ? AUDIT_PARTITIONS.length : 1;
-    await service.topics.create(name, { partitions: partitions ?? usual, settings, ...source });
+    const count = partitions ?? (settings['managed.by'] === 'logger' ? AUDIT_PARTITIONS.length : 1);
+    await service.topics.create(name, { partitions: count, settings, pattern, isDeclared: !pattern });
     return onChange(name, `Created the declared topic ${name}, which was missing`);
   }
   const { given } = topic.settings;
@@ -116,7 +115,7 @@ async function apply(
     ([key, value]) => (given[key] ?? null) !== value,
   );
   if (changes.length > 0) {
-    await service.topics.configure(name, Object.fromEntries(changes), source);
+    await service.topics.configure(name, Object.fromEntries(changes), { pattern, isDeclared: !pattern });
     onChange(
       name,
       `Gave the topic ${name} its declared ${changes.map(([key, value]) => `${key}=${value}`).join(', ')}`,

@@ -110,7 +110,7 @@ export function storyOf(form: Form, random: Random): Day[] {
       newcomer,
       auditor: AUDITOR_DAYS.includes(number) ? `auditor-since-day-${number}` : null,
       scratchTopic: number >= UPGRADE_DAY ? `scratch-${number}` : null,
-      refusals: flooder === undefined ? 1 : 300,
+      refusals: flooder === undefined ? 1 : 150,
       signal: random.weighted([
         [6, null],
         [2, 'SIGKILL'],

@@ -40,6 +40,16 @@ test('a name selects one topic, and a prefix those that begin with it', async ()
   }
 });
 
+test("only its name selects the audit's topic", async () => {
+  const log = await exportedLog();
+  await log.command({ format: FORMAT.pods }, create('__audit', [1], { 'managed.by': 'logger' }));
+  log.append('entry', 1);
+  await log.saveAndRun();
+  assert.deepEqual(await log.messages(), []);
+  await log.run({ topics: ['*', '__audit'] });
+  assert.deepEqual(await log.messages(), ['entry']);
+});
+
 test('a deleted topic loses its files only in a run that selects it, and the others keep theirs', async () => {
   const log = await similarTopics();
   await log.run();
