@@ -75,7 +75,7 @@ test('the audit has its own topic, in which searches and strangers cannot push o
       }
       return JSON.parse((await call(leader, 'topics/__audit', AUDITOR)).text).partitions[1].first > 0;
     });
-    const changes = await entries('kind:deletion OR kind:change');
+    const changes = await entries('(kind:deletion OR kind:change) AND NOT outcome:open');
     assert.deepEqual(
       changes.map(({ action }) => action),
       ['deleteTopic', 'createTopic'],

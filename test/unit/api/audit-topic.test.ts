@@ -135,7 +135,8 @@ async function guarded(t, logger, rules) {
     (name) => topics.find({ name })?.settings.isAudit === false,
   );
   const [authorities, lines] = [{ tokens: () => files, reviews }, []];
-  const audit = new Audit({ info: (fields) => lines.push(fields) }, true, () => 0);
+  // A slow request has a further line.
+  const audit = new Audit({ info: (line) => line.outcome === 'open' || lines.push(line) }, true, () => 0);
   const { url } = await startApi(t, { logger, audit, access: { ...authorities, metricsNeedToken: true } });
   const leader = () => ({ id: 'logger-0', epoch: 1 });
   const { port } = await kafkaServer(t, {
