@@ -53,6 +53,8 @@ import {
 const MAX_READ_BYTES = 8 * 1024 * 1024;
 /** 2 KiB for each topic that a log can have. */
 const TOPICS_MAX_BYTES = 32 * 1024 * 1024;
+/** The leader waits up to 3 s for a member that does not answer. */
+const ERASURE_WAIT_MS = 5000;
 /** More than the loggers' limit of 8 MiB for all groups becomes as JSON. */
 const MAX_GROUPS_BYTES = 64 * 1024 * 1024;
 /** How long one poll of `follow` waits. Also the time after which a reader leaves a logger that is cut off from the others. */
@@ -455,7 +457,7 @@ export class LogClient implements AsyncDisposable {
     const path = `/api/v1/erasure${begin ? `?topic=${encodeURIComponent(begin)}` : ''}`;
     const shape = { below: Array.isArray, pending: Array.isArray, remaining: Array.isArray };
     const method: Call<unknown>['method'] = begin ? 'POST' : 'GET';
-    const call = { ...jsonCall<ErasureState>(path, this.#timeoutMs, shape), method };
+    const call = { ...jsonCall<ErasureState>(path, this.#timeoutMs + ERASURE_WAIT_MS, shape), method };
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }
 
