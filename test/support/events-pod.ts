@@ -11,6 +11,8 @@ import { get } from './manifests.ts';
 import { programFile } from './programs.ts';
 import { render } from './tools.ts';
 
+/** As in the image. */
+const NODE_OPTIONS = '--max-semi-space-size=8';
 const LEADER = 'http://distributed-logger-leader.default.svc:8080';
 
 /** `api` is where the Collector sends, and `values` are those of the chart's `collector`. */
@@ -32,10 +34,11 @@ export async function eventsPod({
   const [configFile, KUBECONFIG] = [join(directory, 'config.yaml'), join(directory, 'kubeconfig')];
   await writeFile(configFile, JSON.stringify(config));
   await writeFile(KUBECONFIG, kubeConfig);
+  const { containers } = get(objects, 'Deployment', 'distributed-logger-events').spec.template.spec;
+  const { command } = containers.find(({ name }) => name === 'watcher');
   const commands = [
     [await buildCollector(), `--config=${configFile}`],
-    // The option is that of the image.
-    [process.execPath, '--max-semi-space-size=8', watcher, `http://127.0.0.1:${port}/v1/logs`, 'position'],
+    [process.execPath, ...command.slice(1, -1), watcher, `http://127.0.0.1:${port}/v1/logs`, 'position'],
   ];
   let children: ChildProcess[] = [];
   return {
@@ -43,7 +46,7 @@ export async function eventsPod({
     /** Returns the ids of the Collector and of the watcher. */
     start(): number[] {
       children = commands.map(([program, ...args]) =>
-        spawn(program, args, { env: { KUBECONFIG }, stdio: ['ignore', 2, 2] }),
+        spawn(program, args, { env: { KUBECONFIG, NODE_OPTIONS }, stdio: ['ignore', 2, 2] }),
       );
       for (const child of children) guardChild(child);
       return children.map(({ pid }) => pid);

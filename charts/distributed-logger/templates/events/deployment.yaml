@@ -87,7 +87,8 @@ spec:
         - name: watcher
           image: {{ include "distributed-logger.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [node, dist/events/main.js]
+          # Otherwise V8 lets the garbage of parsed pods grow to several times the live heap.
+          command: [node, --optimize-for-size, dist/events/main.js]
           args: ["http://127.0.0.1:4318/v1/logs", {{ $position.name }}]
           resources:
             {{- toYaml $collector.resources | nindent 12 }}
