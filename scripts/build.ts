@@ -59,6 +59,8 @@ await cp('src/stack/pod-logs.ndjson.br', `${outdir}/stack/pod-logs.ndjson.br`);
 await writeFile(`${outdir}/package.json`, '{ "type": "module" }\n');
 for (const asset of ASSETS)
   await cp(`node_modules/${asset}`, `${outdir}/node_modules/${asset}`, { recursive: true });
+// The page loads swagger-ui-bundle.js, which contains it.
+await rm(`${outdir}/node_modules/@fastify/swagger-ui/static/swagger-ui.js`);
 await copyLicenses([...Object.keys(metafile.inputs), ...ASSETS.map((asset) => `node_modules/${asset}`)]);
 
 /** Of the packages that contain `files`, with their manifests, which vulnerability scanners read. */
