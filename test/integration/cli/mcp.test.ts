@@ -116,7 +116,7 @@ test('dlog mcp', async (t) => {
     ];
     const ran = runInProcess(['patterns', '--changed', '--limit', '30', ...flags]);
     assert.equal(await ran.done, null);
-    assert.match(ran.output, /Could not price the cart/);
+    assert.match(ran.output, /KeyError/);
     for (const line of ran.output.split('\n').filter(Boolean)) assert.ok(changes.includes(`| ${line}`), line);
     const [place] = placesIn(
       await call('search', { query: 'workload:cart KeyError', order: 'oldest', limit: 1 }),
