@@ -376,34 +376,22 @@ export const SEARCH_CHANGE = object(
     change: { enum: ['new', 'rising', 'stopped'] },
     workloads: { type: 'array', items: object(WORKLOAD, ['namespace', 'workload']) },
     cause: { ...text, description: 'The exception or the error field of the example' },
-    query: {
-      ...text,
-      description: 'Selects the records with this pattern, cause and level in these workloads',
-    },
+    query: { ...text, description: 'Selects this pattern, cause and level in these workloads' },
     count,
   },
   ['level', 'cause'],
 );
 export interface SearchChange extends ValueOf<typeof SEARCH_CHANGE> {}
 
-const times = {
-  type: 'array',
-  description: 'The latest 100. `message` is from the last',
-  items: time,
-} as const;
-const EVENT = {
-  kind: { enum: ['crash', 'rollout'] },
-  ...WORKLOAD,
-  message: text,
-  query: text,
-  times,
-} as const;
+const kind = { enum: ['crash', 'rollout'] } as const;
+const times = { type: 'array', description: 'The latest 100; `message` is the last', items: time } as const;
+const EVENT = object({ kind, ...WORKLOAD, message: text, query: text, times }, ['namespace', 'workload']);
 
 export const SEARCH_CHANGES = object(
   {
     changes: { type: 'array', description: 'The most severe first', items: SEARCH_CHANGE },
     changeCount: { ...count, description: 'Changes before `limit`' },
-    events: { type: 'array', description: 'Crashes first', items: object(EVENT, ['namespace', 'workload']) },
+    events: { type: 'array', description: 'Crashes first', items: EVENT },
     startTime: SEARCH_PATTERNS.properties.startTime,
     stepMs,
     compared: COMPARED,

@@ -1,12 +1,7 @@
 // dlog patterns: the matches grouped by their message, so that a flood is one row and a new error stands out.
 import { Option } from '@commander-js/extra-typings';
 import { ClientError } from '../../client/index.ts';
-import {
-  SEARCH_PARAMETERS,
-  type SearchChanges,
-  type SearchPattern,
-  type SearchPatterns,
-} from '../../contract/search.ts';
+import { SEARCH_PARAMETERS, type SearchChanges, type SearchPatterns } from '../../contract/search.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
@@ -69,7 +64,7 @@ async function patterns(context: SearchContext<PatternsOptions>): Promise<void> 
   if (invocation.json) terminal.out(jsonLine(found));
   else if (found.matches + (found.compared?.matches ?? 0) === 0) await noteNoMatch(context, found.hints);
   else {
-    const tables = 'changes' in found ? changeTablesOf(found) : [rowsOf(found.patterns)];
+    const tables = 'changes' in found ? changeTablesOf(found) : [rowsOf(found)];
     const filled = tables.filter(({ length }) => length > 1);
     terminal.out(filled.map(table).join('\n'));
     for (const note of notesOf(found)) terminal.note(`dlog: ${note}`);
@@ -107,7 +102,7 @@ function rowsWith(cells: string[], pattern: string, detail: string): string[][] 
     : [row, [...cells.map(() => ''), `  ${cut(firstLine, DETAIL_COLUMNS)}`]];
 }
 
-function rowsOf(shown: readonly SearchPattern[]): string[][] {
+function rowsOf({ patterns: shown }: SearchPatterns): string[][] {
   const rows = shown.flatMap(({ pattern, count, level = '', trend, example }) => {
     const { pod, service = '' } = example.source ?? {};
     const line = sparkline(

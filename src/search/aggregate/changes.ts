@@ -26,6 +26,7 @@ const MAX = { events: 200, times: 100, workloadsInQuery: 8 } as const;
 const SEVERITIES = ['trace', 'debug', 'info', 'stopped', 'none', 'warn', 'crashed', 'error', 'fatal'];
 /** A Deployment starts a ReplicaSet, and other controllers replace their pods. */
 const ROLLOUT = /^ScalingReplicaSet: Scaled up (?!.* from [1-9])|^SuccessfulDelete: .*(?:Stateful|Daemon)Set/;
+const BACK_OFF = /^BackOff: Back-off restarting/;
 
 /** The word between pattern and cause: the severity, and the *place*, which is the workload as JSON. No family joins a word with a digit. */
 const SCOPE_WORD = / (\d)(\{[^ ]*\}) /;
@@ -41,15 +42,25 @@ const SCOPES = patternReaderOf(
     return SEVERITIES.indexOf(level) + place.replaceAll(' ', '\\u0020');
   },
 );
+
+function memoized<Result>(compute: (key: string) => Result): (key: string) => Result {
+  const results = new Map<string, Result>();
+  return (key) => results.get(key) ?? (results.set(key, compute(key)).get(key) as Result);
+}
+
 const SIGNATURES: PatternReader = {
   ofEntry: (entry) => [PATTERNS, SCOPES, CAUSES].map((part) => part.ofEntry(entry)).join(' '),
   ofBlock(block) {
-    const readers = [PATTERNS, SCOPES, CAUSES].map((part) => part.ofBlock(block));
+    const [patternAt, scopeAt, causeAt] = [PATTERNS, SCOPES, CAUSES].map((part) => part.ofBlock(block));
     const streams = codedOf(block, 'stream');
+    const joined = memoized((one) => memoized((two) => memoized((three) => `${one} ${two} ${three}`)));
     return (row) => {
-      const parts = readers.map((partAt) => partAt(row));
       // Events need their records.
-      return parts.includes(undefined) || valueAt(streams, row) === 'event' ? undefined : parts.join(' ');
+      if (valueAt(streams, row) === 'event') return undefined;
+      const [pattern, scope, cause] = [patternAt?.(row), scopeAt?.(row), causeAt?.(row)];
+      return scope && pattern !== undefined && cause !== undefined
+        ? joined(pattern)(scope)(cause)
+        : undefined;
     };
   },
 };
@@ -118,8 +129,11 @@ export class Changes extends Patterns {
     const { lengthRatio } = this.#output.compared;
     const changes = this.ranked().flatMap((one) => {
       const change = this.changeOf(one) ?? (hasStopped(one, lengthRatio) && ('stopped' as const));
-      if (!change || (one.example.source?.stream === 'event' && one.level !== 'warn')) return [];
       const [pattern = '', , place = '', cause = ''] = one.text.split(SCOPE_WORD);
+      // Of Events only warnings count, and not the one that follows each crash with the name of another pod.
+      const isNews =
+        one.example.source?.stream !== 'event' || (one.level === 'warn' && !BACK_OFF.test(pattern));
+      if (!change || !isNews || pattern + cause === '') return [];
       const level = one.level ?? (this.#crashedPlaces.has(place) ? 'crashed' : 'none');
       const severity = SEVERITIES.indexOf(change === 'stopped' ? change : level);
       const query = `${patternQueryOf(pattern)} AND ${CAUSE_FIELD}:${quoted(cause)} AND ${termOf('level', one.level)}`;

@@ -14,21 +14,21 @@ const CRASH = anyOf({
 });
 /** These need a longer look, which only lines without a level get. */
 const FAILURE = anyOf({
-  'an assertion of glibc or musl': raw`^(?:\S+: \S+:\d+: .*: Assertion .*' failed\.$|Assertion failed: )`,
-  Ruby: raw`^\S+:\d+:in .* \([A-Z][\w:]*\)(?:\n|$)`,
-  'Node.js': raw`^\S+:\d+\n.*\n[ \t]*\^`,
-  'any stack trace': raw`\n(?:Traceback \(most|goroutine \d+ \[running|[ \t]+at \S.*:\d+\)?(?:\n|$))`,
+  'an assertion of glibc or musl': raw`\S+: \S+:\d+: .{1,1024}: Assertion .{1,1024}' failed\.$|Assertion failed: `,
+  Ruby: raw`\S+:\d+:in .* \([A-Z][\w:]*\)(?:\n|$)`,
+  'Node.js': raw`\S+:\d+\n.*\n[ \t]*\^`,
 });
 const IS_CRASH = new RegExp(`^(?:${CRASH})`);
-const IS_FAILURE = new RegExp(FAILURE);
+const IS_FAILURE = new RegExp(`^(?:${FAILURE})`);
+const ANY_TRACE = /\n(?:Traceback \(most|goroutine \d+ \[running|[ \t]+at \S.*:\d+\)?(?:\n|$))/;
 /** A shipper has joined this to an unrelated line. Python's trace begins where the exception was caught, so here nothing did. */
 const JOINED_CRASH = /\nTraceback \(most recent call last\):\n.*, in (?:<module>|_run_module_as_main)\n/;
 
 /** Raises the level of a crash to error. A warning has chosen to quote its trace, and keeps its level. */
 export function levelWithTrace(level: Level | null, text: string): Level | null {
   if (level === 'warn' || level === 'error' || level === 'fatal') return level;
-  const isFailure = level === null ? IS_FAILURE.test(text) : text.includes('\n') && JOINED_CRASH.test(text);
-  return isFailure || IS_CRASH.test(text) ? 'error' : level;
+  const hasTrace = text.includes('\n') && (level === null ? ANY_TRACE : JOINED_CRASH).test(text);
+  return hasTrace || IS_CRASH.test(text) || (level === null && IS_FAILURE.test(text)) ? 'error' : level;
 }
 
 const AFTER_PYTHON_FRAME = /^(?: +\| )? {2}.*\n(?: +\| )?(?!Traceback)(\w.*)/gm;

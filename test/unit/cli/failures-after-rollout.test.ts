@@ -25,6 +25,7 @@ test('patterns --changed names the workload and cause of each failure', async (t
         rows.some((row) => row.includes(`depot/${name}`) && cause.test(row)),
         `${name} in\n${text}`,
       );
+    assert.doesNotMatch(text, /Back-off restarting|^new .* depot\/ledger$/m);
     assert.match(text, /^rollout .* depot\/pricing /m);
   }
 });
