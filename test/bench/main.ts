@@ -34,6 +34,7 @@ import { silent } from './pods/silent.ts';
 import { ready } from './ready.ts';
 import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
+import { reviews } from './reviews.ts';
 import { built } from './rig.ts';
 import { arrival } from './search/arrival.ts';
 import { bulk } from './search/bulk.ts';
@@ -211,6 +212,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       log,
     }),
   ready,
+  reviews: () => reviews(log),
   identity: () => identity(whole('runs', [1, 1000], '60')),
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
   namespaces: () => namespaces(podsText('200')),

@@ -33,6 +33,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
   idle        [--seconds N] [--members N]                    memory and processor of idle loggers
   identity    [--runs N]                                     what a cached identity of Kubernetes adds to a request
+  reviews                                                    first rows of 50 users, with 1,000 namespaces and a slow authorizer
   ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
   stalls      [--stalled N] [--seconds N] [--only KIND,…] [--down]   healthy clients beside stalled ones, or a silent bucket

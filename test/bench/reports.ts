@@ -24,6 +24,7 @@ import { searchReport } from './pods/search.ts';
 import { silentReport } from './pods/silent.ts';
 import type { ReadyResult } from './ready.ts';
 import type { RecoveryResult } from './recovery.ts';
+import { reviewsReport } from './reviews.ts';
 import { arrivalReport } from './search/arrival.ts';
 import { bulkReport } from './search/bulk.ts';
 import type { SparseResult } from './sparse.ts';
@@ -308,6 +309,7 @@ const REPORTS = {
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
   identity: identityReport,
+  reviews: reviewsReport,
   stalls: stallsReport,
   search: searchReport,
   bulk: bulkReport,

@@ -60,6 +60,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     namespaces: ['namespaces --megabytes 50'],
     events: ['events'],
     identity: ['identity --runs 20'],
+    reviews: ['reviews'],
     export: ['export --megabytes 100'],
     groups: ['compare --only groups'],
     overload: five('overload --seconds 8'),
