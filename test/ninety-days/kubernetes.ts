@@ -22,6 +22,8 @@ async function answerTo(request: IncomingMessage, model: Model): Promise<[status
   }
   if (pathname.endsWith('/subjectaccessreviews')) {
     const { user, resourceAttributes = {} } = (await json(request)).spec;
+    if (model.failingReviews.has(`${user} ${resourceAttributes.namespace}`))
+      return [201, { status: { allowed: false, evaluationError: 'the webhook did not answer' } }];
     return [201, { status: { allowed: model.allows(user, resourceAttributes) } }];
   }
   if (pathname === '/api/v1/namespaces')

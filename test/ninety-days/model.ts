@@ -50,6 +50,10 @@ export class Model {
   /** Those that exist now, by name. */
   readonly namespaces = new Map<string, Namespace>();
   readonly deletedNamespaces: Namespace[] = [];
+  /** Users who have a binding in these namespaces, besides their teams. */
+  readonly guests = new Map<string, readonly Namespace[]>();
+  /** A user and a namespace, with a space between them, about which the authorizer gives an error. */
+  readonly failingReviews = new Set<string>();
   readonly userTopics = new Map<string, UserTopic>();
   /** Only the last one may read the audit. */
   readonly auditors: string[] = [];
@@ -78,7 +82,8 @@ export class Model {
     if (resource === 'audit') return user === this.auditors.at(-1) && verb === 'read';
     if (resource === 'topics') return user === OPERATOR && verb === 'read';
     if (verb !== 'get' || resource !== 'pods' || subresource !== 'log') return false;
-    return user === OPERATOR || user === this.namespaces.get(namespace)?.team;
+    const found = this.namespaces.get(namespace);
+    return user === OPERATOR || user === found?.team || this.guests.get(user)?.includes(found) === true;
   }
 
   /** A team reads the lines of its namespace while that exists, and none of an earlier one with the same name. */

@@ -11,6 +11,7 @@ import { auditCheck } from './checks/audit.ts';
 import { cursorsCheck } from './checks/cursors.ts';
 import { groupCheck } from './checks/group.ts';
 import { retentionCheck } from './checks/retention.ts';
+import { rightsCheck } from './checks/rights.ts';
 import { tableCheck } from './checks/table.ts';
 import { teamsCheck } from './checks/teams.ts';
 import { topicsCheck } from './checks/topics.ts';
@@ -22,7 +23,16 @@ import { LONG, SHORT, storyOf } from './story.ts';
 import { live, type World } from './world.ts';
 
 /** In this order. */
-const CHECKS = { retentionCheck, topicsCheck, cursorsCheck, teamsCheck, auditCheck, groupCheck, tableCheck };
+const CHECKS = {
+  retentionCheck,
+  topicsCheck,
+  cursorsCheck,
+  teamsCheck,
+  rightsCheck,
+  auditCheck,
+  groupCheck,
+  tableCheck,
+};
 const IS_SHORT = process.env.NINETY_DAYS === 'short';
 
 const consul = sharedConsul();
