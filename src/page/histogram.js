@@ -172,7 +172,7 @@ function totalOf({ matches, complete }) {
   const text = `${count(matches)} ${matches === 1 ? 'match' : 'matches'}`;
   return complete
     ? element('b', {}, text)
-    : element('b', { className: 'warn' }, `At least ${text}: only the newest records were counted`);
+    : element('b', { className: 'warn' }, `At least ${text}: not all records were counted`);
 }
 
 /** @param {Series} series @param {Plot} plot */

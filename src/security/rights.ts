@@ -149,7 +149,8 @@ export class Rights {
     if (isAnyEnough && !this.#lacksRole(need)) return;
     this.#postpone(due.filter((lack) => !first.has(lack)));
     if (first.size < undecided.length) await this.#drained.promise;
-    if (!isAnyEnough && this.#lacksRole(need)) await this.#select(anywhere(need), true);
+    const isOver = first.size === undecided.length || this.#workers === 0;
+    if (isOver && !isAnyEnough && this.#lacksRole(need)) await this.#select(anywhere(need), true);
   }
 
   #postpone(lacks: readonly Lack[]): void {

@@ -1,6 +1,8 @@
 // What requests have Kubernetes asked, and what their answers say while it has not decided.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { after, beforeEach, test } from 'node:test';
+import { WebSocket } from 'ws';
 import { LogClient } from '../../../../src/client/index.ts';
 import { errorCodeIn, errorNameOf } from '../../../../src/kafka/errors.ts';
 import { Tokens } from '../../../../src/security/index.ts';
@@ -122,6 +124,10 @@ test('an answer that lacks an undecided namespace says so, and a name or an aler
   const alert = (selector) => get(user, '/loki/api/v1/query', { query: `count_over_time(${selector}[1h])` });
   assertProblem(await alert('{pod="web"}'), 'access-unavailable');
   assert.equal((await alert('{namespace="shop"}')).status, 200);
+  const tail = new WebSocket(`${url.replace('http', 'ws')}/loki/api/v1/tail?topic=pods*&query={pod="web"}`, {
+    headers: { authorization: `Bearer ${user}` },
+  });
+  await assert.rejects(once(tail, 'open'), /503/);
   assertProblem(await get(user, '/api/v1/topics/pods.bank/log'), 'access-unavailable');
   assertProblem(await get(user, '/api/v1/topics/pods.shop/log', { group: 'both' }), 'access-unavailable');
   assertProblem(await get(user, '/api/v1/search', { topic: 'pods.ba*' }), 'access-unavailable');
