@@ -46,6 +46,8 @@ function start(rules, topics = ['log', 'orders', 'pods', 'pods.shop', 'pods.bank
   };
   const permissionsOf = async (token, options) => {
     const { permissions, gap } = await ask(token, options);
+    // On a busy machine, a thousand reviews outlast a request's patience. Clients ask again.
+    if (/still running/.test(gap?.message)) return turn().then(() => permissionsOf(token, options));
     if (gap !== null) throw gap;
     return permissions;
   };
