@@ -12,17 +12,20 @@
 // The recording also has the namespace depot, with the ten programs of test/fixtures/failures. `--demo` stores both, and tests choose.
 import * as recording from '../../src/stack/pod-logs.ts';
 
-const isDepot = ({ resource }) =>
-  resource.attributes.some(({ key, value }) => key === 'k8s.namespace.name' && value.stringValue === 'depot');
+/** The collectors' heartbeats have no namespace, and belong to neither. */
+function partOf({ resource }): 'shop' | 'depot' | undefined {
+  const namespace = resource.attributes.find(({ key }) => key === 'k8s.namespace.name')?.value.stringValue;
+  return namespace && (namespace === 'depot' ? 'depot' : 'shop');
+}
 
-async function requestsOf(endMs: number, wantsDepot: boolean): Promise<string[]> {
+async function requestsOf(endMs: number, part: 'shop' | 'depot'): Promise<string[]> {
   return (await recording.podLogRequests(endMs))
-    .map((body) => JSON.parse(body).resourceLogs.filter((one) => isDepot(one) === wantsDepot))
+    .map((body) => JSON.parse(body).resourceLogs.filter((one) => partOf(one) === part))
     .flatMap((resourceLogs) => (resourceLogs.length > 0 ? JSON.stringify({ resourceLogs }) : []));
 }
 
-export const podLogRequests = (endMs = Date.now()) => requestsOf(endMs, false);
-export const depotRequests = (endMs = Date.now()) => requestsOf(endMs, true);
+export const podLogRequests = (endMs = Date.now()) => requestsOf(endMs, 'shop');
+export const depotRequests = (endMs = Date.now()) => requestsOf(endMs, 'depot');
 export const sendPodLogs = async (api: string, endMs = Date.now(), topic?: string) =>
   recording.sendPodLogs(api, await podLogRequests(endMs), topic);
 export const sendDepotLogs = async (api: string, endMs = Date.now(), topic?: string) =>
