@@ -107,14 +107,6 @@ function local(time) {
   return Number.isNaN(ms) ? '' : shifted(ms).toISOString().slice(0, 19);
 }
 
-/** Must be called before other parts show times. @param {View} view */
-export function showZone({ since, until }) {
-  useUtc(isUtc());
-  byId('log-utc').ariaPressed = String(isUtc());
-  [from.value, to.value] = [local(since), local(until)];
-  say(byId('log-zone'), zone(timeIn(from) || Date.now()));
-}
-
 /** @param {View} view */
 export function showControls({ q, since, until, live }) {
   query.value = q;
@@ -128,8 +120,12 @@ export function showControls({ q, since, until, live }) {
   showHints([]);
 }
 
-/** @param {View} view */
-export function showTab({ show }) {
+/** The zone and the tab. Must be called before other parts show times. @param {View} view */
+export function showLayout({ since, until, show }) {
+  useUtc(isUtc());
+  byId('log-utc').ariaPressed = String(isUtc());
+  [from.value, to.value] = [local(since), local(until)];
+  say(byId('log-zone'), zone(timeIn(from) || Date.now()));
   for (const tab of TABS) byId(`show-${tab}`).ariaPressed = String(tab === show);
   byId('log-scroll').hidden = show !== 'lines';
   byId('patterns-scroll').hidden = show !== 'patterns';

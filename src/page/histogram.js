@@ -23,6 +23,8 @@ let shown = null;
 /** Indexes of buckets: where the selection began, and where it is now. @type {{ from: number, to: number } | null} */
 let selected = null;
 let isDragging = false;
+/** @type {import('../contract/search.ts').SearchChanges['events']} */
+let marks = [];
 
 export function makeHistogram() {
   const under = (/** @type {PointerEvent} */ { clientX }) => {
@@ -98,7 +100,21 @@ function readingOf({ series, isStacked, format }, first, last) {
     const sum = known.reduce((one, other) => one + other, 0);
     return known.length === 0 || (isStacked && sum === 0) ? [] : `${inOrder(name)} ${format(sum)}`;
   });
-  return `${when}: ${parts.join(', ') || 'none'}`;
+  const events = marksIn(first, last).map(({ kind, workload = 'a pod' }) => `; ${kind} of ${workload}`);
+  return `${when}: ${parts.join(', ') || 'none'}${inOrder(events.join(''))}`;
+}
+
+/** The crashes and rollouts in these buckets. @param {number} first @param {number} last */
+function marksIn(first, last) {
+  const [fromMs = 0, toMs = 0] = timesOf(first, last) ?? [];
+  return marks.filter(({ times }) => times.some((time) => time >= fromMs && time < toMs));
+}
+
+/** @param {typeof marks} events */
+export function showMarks(events) {
+  marks = events;
+  const kindsAt = (/** @type {number} */ at) => marksIn(at, at).map(({ kind }) => kind);
+  for (const [at, bar] of [...bars.children].entries()) bar.setAttribute('data-marks', kindsAt(at).join(' '));
 }
 
 /** Null empties it. @param {Plot | null} plot @param {boolean} [isRenewed] Whether it shows the same search as before. */
@@ -139,6 +155,7 @@ export function showPlot(plot, isRenewed = false) {
       : `${span(plot.stepMs)} a ${isStacked ? 'bar' : 'point'}, ${zone(times[0] ?? 0)}`;
   say(byId('histogram-step'), step);
   showTicks();
+  showMarks(marks);
   select(null);
 }
 

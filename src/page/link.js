@@ -9,17 +9,13 @@ const SECRET_PATH = /^\/[\da-f]{32}\/$/;
 /** `loggerNow` may be this far behind, and the link must include the newest row. */
 const CLOCK_ERROR_MS = 2000;
 
-let searchedMs = loggerNow();
-
-/** The period of a search that is not live ends when the search begins. */
-export function noteSearch() {
-  searchedMs = loggerNow();
-}
+/** When the present search began. Its period ends there, unless it is live. */
+export const lastSearch = { atMs: loggerNow() };
 
 /** @param {string} hash Names a record, or is empty. @param {Element} note Shows the outcome. */
 export function copyLink(hash, note) {
   const view = currentView();
-  const period = fixedPeriod(view, (view.live ? loggerNow() : searchedMs) + CLOCK_ERROR_MS);
+  const period = fixedPeriod(view, (view.live ? loggerNow() : lastSearch.atMs) + CLOCK_ERROR_MS);
   const isLocal = SECRET_PATH.test(location.pathname);
   const base = isLocal ? 'http://localhost/' : location.origin + location.pathname;
   const done = isLocal ? 'Link copied. Others open it with dlog page.' : 'Link copied.';

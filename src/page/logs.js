@@ -1,20 +1,13 @@
 // The Logs view: runs the search that the page's address describes, and gives its answers to the parts that show them.
-import { messageOf, Refused } from './api.js';
+import { loggerNow, messageOf, Refused } from './api.js';
+import { loadChanges, showTrouble } from './changes.js';
 import { completeIn, makeCompletion } from './completion.js';
 import { makeContext, showContext } from './context.js';
-import {
-  makeControls,
-  offerTopics,
-  showControls,
-  showHints,
-  showMistake,
-  showTab,
-  showZone,
-} from './controls.js';
+import { makeControls, offerTopics, showControls, showHints, showLayout, showMistake } from './controls.js';
 import { byId, onClick, say, sleep } from './dom.js';
 import { makeDownloads } from './download.js';
 import { makeHistogram, showPlot } from './histogram.js';
-import { copyLink, noteSearch } from './link.js';
+import { copyLink, lastSearch } from './link.js';
 import { tail } from './live.js';
 import { currentView, go, landOn, whenViewChanges } from './navigation.js';
 import { loadPatterns, showPatterns } from './patterns.js';
@@ -66,7 +59,6 @@ function chosenTopics() {
 }
 
 export function makeLogs() {
-  showZone(currentView());
   for (const make of [
     makeRows,
     makeControls,
@@ -79,9 +71,8 @@ export function makeLogs() {
     make();
   makeDownloads(named);
   whenViewChanges((changed) => {
-    if (changed.some((name) => ['zone', 'since', 'until'].includes(name))) showZone(currentView());
+    showLayout(currentView());
     showContext();
-    showTab(currentView());
     if (changed.some((name) => !PRESENTATION.includes(name))) return void searchAgain();
     drawRows();
     summarize();
@@ -97,7 +88,7 @@ export function makeLogs() {
     go({ live: false });
   });
   showControls(currentView());
-  showTab(currentView());
+  showLayout(currentView());
   showChoices();
 }
 
@@ -130,10 +121,11 @@ export async function searchAgain() {
   showChoices();
   // A pick shows at once, before its counts arrive.
   showSources();
+  showTrouble(null);
   if (topics.length === 0) return;
   offerTopics(topics, chosenTopics(), named().topic);
   completeIn(named());
-  noteSearch();
+  lastSearch.atMs = loggerNow();
   cursor = null;
   further.hidden = true;
   resume.hidden = true;
@@ -143,6 +135,7 @@ export async function searchAgain() {
   if (end === null) return;
   summarize();
   if (!currentView().live) return;
+  const wasEmpty = rowCount() === 0;
   await tail(named(), {
     cursor: end.follow,
     signal,
@@ -152,7 +145,7 @@ export async function searchAgain() {
         now === 'live' ? 'good' : 'warn',
       );
       resume.hidden = now !== 'held';
-      if (rowCount() > 0) {
+      if (wasEmpty && rowCount() > 0) {
         showEmpty(null);
         showHints([]);
       }
@@ -214,7 +207,7 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
   further.hidden = cursor === null;
   further.disabled = false;
   showEmpty(rowCount() === 0 && !isIncomplete ? chosenTopics() : null);
-  showHints(hints.filter(({ code }) => rowCount() === 0 && !GAPS.includes(code)));
+  showHints(hints.filter(({ code }) => (rowCount() === 0 ? !GAPS.includes(code) : code === 'higher-level')));
   state('');
 }
 
@@ -245,6 +238,7 @@ async function summarize() {
   showChoices();
   for (let isRenewed = false; !signal.aborted; ) {
     const startMs = performance.now();
+    loadChanges(view, isRenewed, signal);
     try {
       await Promise.all([
         loadChart(view, isRenewed, signal),

@@ -1,4 +1,4 @@
-// The matches grouped by their message. The patterns that are new or far more frequent than in the period before come first.
+// The matches grouped by their message, below the changes that the loggers have found.
 import { podOf } from './cells.js';
 import { byId, element, fill, say, svgElement } from './dom.js';
 import { withTerm } from './filters.js';
@@ -8,8 +8,9 @@ import { typedQuery, viewButton } from './navigation.js';
 import { summaryOf, withoutColours } from './search.js';
 import { addressOf } from './view.js';
 
-/** @import { SearchPattern, SearchPatterns } from '../contract/search.ts' */
+/** @import { SearchChange, SearchChanges, SearchPattern, SearchPatterns } from '../contract/search.ts' */
 /** @import { View } from './view.js' */
+/** @typedef {Omit<SearchPattern, 'change'> & Partial<SearchChange>} Entry */
 
 const WANTED = { limit: 100, buckets: 64 };
 const MASK = '<_>';
@@ -18,60 +19,64 @@ const COLUMNS = 5;
 const table = byId('patterns');
 /** @type {SearchPatterns | null} */
 let shown = null;
+/** @type {SearchChanges | null} */
+let changed = null;
+
+/** @param {SearchChange['workloads'][number]} source */
+export const nameOf = ({ namespace, workload }) => inOrder([namespace, workload].filter(Boolean).join('/'));
 
 /** @param {View} view @param {boolean} isRenewed @param {AbortSignal} signal */
 export async function loadPatterns(view, isRenewed, signal) {
   if (!isRenewed) showPatterns(null);
   if (view.show !== 'patterns') return;
   if (!isRenewed) say(byId('patterns-note'), 'Searching…');
-  const compare = view.since === 'all' ? null : 'previous';
-  const answer = await summaryOf('patterns', view, { ...WANTED, compare }, signal);
+  const answer = await summaryOf('patterns', view, WANTED, signal);
   // A row must not move away under the pointer that is about to hide it.
   if (!(isRenewed && table.querySelector('.choice:hover'))) showPatterns(answer);
 }
 
 /** The table as plain values, with the names of its columns first. */
 export const patternsTable = () => [
-  ['pattern', 'count', 'before', 'change', 'level', 'query', 'example'],
-  ...(shown?.patterns ?? []).map(({ pattern, count: lines, before, change, level, query, example }) =>
-    [pattern, lines, before, change, level, query, example.line].map((cell) => cell ?? null),
+  ['pattern', 'count', 'before', 'change', 'level', 'query', 'example', 'cause'],
+  .../** @type {Entry[]} */ ([changed?.changes ?? [], shown?.patterns ?? []].flat()).map((one) =>
+    [one.pattern, one.count, one.before, one.change, one.level, one.query, one.example.line, one.cause].map(
+      (cell) => cell ?? null,
+    ),
   ),
 ];
 
 /** Null empties it. @param {SearchPatterns | null} answer */
 export function showPatterns(answer) {
   shown = answer;
-  const { patterns = [], compared, complete = false, stepMs = 1 } = answer ?? {};
-  // Beside an empty period every pattern is new, which says nothing.
-  const isCompared = compared !== undefined && compared.matches > 0 && complete;
-  const changed = patterns.filter(({ change }) => isCompared && change !== undefined);
-  const others = patterns.filter((pattern) => !changed.includes(pattern));
-  const title = answer === null || patterns.length === 0 ? '' : titleOf(answer, changed.length);
-  const rowsOf = (/** @type {readonly SearchPattern[]} */ some) =>
-    some.map((pattern) => rowOf(pattern, stepMs, isCompared));
-  fill(byId('patterns-changed'), [headingOf(title), ...rowsOf(changed)]);
-  const heading = changed.length > 0 && others.length > 0 ? [headingOf('As before')] : [];
-  fill(byId('patterns-others'), [...heading, ...rowsOf(others)]);
-  table.hidden = patterns.length === 0;
+  showChanges(changed);
   say(byId('patterns-note'), answer === null ? '' : noteOn(answer));
 }
 
-/** @param {SearchPatterns} answer @param {number} changes */
-function titleOf({ compared, complete }, changes) {
-  if (!complete) return 'Time ran out, or topics are missing: counts are too low, and nothing was compared';
-  if (compared === undefined) return 'Choose a time range to see what is new in it';
+/** @param {SearchChanges | null} answer */
+export function showChanges(answer) {
+  changed = answer;
+  const changes = answer?.changes.map((change) => rowOf(change, answer.stepMs)) ?? [];
+  const rest = shown?.patterns.map((pattern) => rowOf(pattern, shown?.stepMs ?? 1)) ?? [];
+  fill(byId('patterns-changed'), answer?.complete ? [headingOf(titleOf(answer)), ...changes] : []);
+  fill(byId('patterns-others'), [headingOf('All messages, the most frequent first'), ...rest]);
+  table.hidden = changes.length + rest.length === 0;
+}
+
+/** @param {SearchChanges} answer */
+function titleOf({ changes, changeCount, compared }) {
   const period = `from ${moment(compared.since)} to ${moment(compared.until)}`;
-  if (compared.matches === 0)
-    return `Nothing to compare with: no match ${period}. Choose a shorter range, or drag over the chart`;
-  return `${changes === 0 ? 'Nothing is new' : 'New'} or far more frequent than ${period}`;
+  if (compared.matches === 0) return `All is new, since nothing matches ${period}. Choose a shorter range`;
+  const first = changeCount > changes.length ? `The first ${changes.length} of ` : '';
+  return `${first}${count(changeCount)} ${changeCount === 1 ? 'change' : 'changes'} against the time ${period}`;
 }
 
 /** @param {SearchPatterns} answer */
-function noteOn({ patterns, patternCount, exact, matches }) {
+function noteOn({ patterns, patternCount, exact, matches, complete }) {
   return [
     matches === 0 && 'No record matches.',
     patternCount > patterns.length &&
       `These are the first ${patterns.length} of ${count(patternCount)} patterns.`,
+    !complete && 'Some records were not counted: time ran out, or topics are missing.',
     !exact && 'There were too many patterns, so counts may be too low.',
   ]
     .filter(Boolean)
@@ -82,34 +87,35 @@ function noteOn({ patterns, patternCount, exact, matches }) {
 const headingOf = (text) =>
   element('tr', { className: 'heading' }, element('th', { scope: 'rowgroup', colSpan: COLUMNS }, text));
 
-/** @param {SearchPattern} found @param {number} stepMs @param {boolean} isCompared */
-function rowOf({ pattern, query, count: lines, level, trend, example, before, change }, stepMs, isCompared) {
+/** @param {Entry} entry @param {number} stepMs */
+function rowOf(entry, stepMs) {
+  const { pattern, query, count: lines, level, trend, example, before, change, workloads, cause } = entry;
   const cell = (/** @type {string} */ className, /** @type {(Node | string)[]} */ ...content) =>
     element('td', { className }, ...content);
-  const earlier = element(
-    'span',
-    { className: change === undefined ? 'more' : 'more change' },
-    change === 'new' ? 'new' : `was ${count(before)}`,
-  );
+  const earlier = change === 'new' ? change : `${change}, was ${count(before)}`;
   const parts = inOrder(pattern || '(empty)')
     .split(MASK)
     .flatMap((part, at) => [at === 0 ? '' : element('span', { className: 'mask' }, MASK), part]);
   const keep = viewButton(inOrder(`Keep ${pattern}`), 'Keep', '', () => ({
-    q: withTerm(typedQuery(), query),
+    q: withTerm(typedQuery(), `(${query})`),
+    ...(change === 'stopped' && { since: new Date(changed?.compared.since ?? 0).toISOString() }),
     show: 'lines',
   }));
   const hide = viewButton(inOrder(`Hide ${pattern}`), 'Hide', '', () => ({
-    q: withTerm(typedQuery(), `NOT ${query}`),
+    q: withTerm(typedQuery(), `NOT (${query})`),
   }));
+  const names = element('bdi', { className: 'workload' }, workloads?.map(nameOf).join(', ') ?? '');
+  const message = element('div', { className: 'pattern' }, names, element('bdi', {}, ...parts));
+  const why = cause ? element('bdi', { className: 'pattern cause' }, inOrder(cause)) : '';
   // The class is on each cell, since `fill` keeps the element of a row.
   const colour = `${level ?? 'none'}-level`;
   return element(
     'tr',
     {},
-    cell('number', count(lines), isCompared ? earlier : ''),
+    cell('number', count(lines), change ? element('span', { className: 'more change' }, earlier) : ''),
     cell(`trend ${colour}`, trendOf(trend, stepMs)),
     cell(`level ${colour}`, level ?? ''),
-    cell('text', element('bdi', { className: 'pattern' }, ...parts), exampleOf(example)),
+    cell('text', message, why, exampleOf(example)),
     cell('choice', keep, hide),
   );
 }

@@ -3,7 +3,7 @@ import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
 import { isPlainLine } from './line.js';
 
-/** @import { ContextEnd, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
+/** @import { ContextEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
 /** @import { Place } from './api.js' */
 /** @import { View } from './view.js' */
 /** @typedef {Record<string, string | number | boolean | readonly string[] | null>} Parameters Null omits one. */
@@ -140,7 +140,7 @@ export async function findContext({ topic, partition, offset }, { before, after,
 }
 
 /**
- * @typedef {{ counts: SearchCounts, stats: SearchStats, fields: SearchFields, values: SearchValues, patterns: SearchPatterns }} Summaries
+ * @typedef {{ counts: SearchCounts, stats: SearchStats, fields: SearchFields, values: SearchValues, patterns: SearchPatterns, changes: SearchChanges }} Summaries
  */
 
 /**

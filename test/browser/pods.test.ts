@@ -25,6 +25,7 @@ const SAMPLE = 5000;
 /** The recorded lines, read without the product's code. */
 const LINES: { namespace: string; pod: string; text: string }[] = (await podLogRequests(END_MS))
   .flatMap((body) => JSON.parse(body).resourceLogs)
+  .filter(({ resource }) => !resource.attributes.some(({ key }) => key === 'dlog.heartbeat'))
   .flatMap(({ resource, scopeLogs }) => {
     const named = (name: string) =>
       resource.attributes.find(({ key }) => key === `k8s.${name}.name`).value.stringValue;
@@ -166,7 +167,10 @@ describe('the Logs view on the lines of pods', () => {
       change: 'new',
       level: 'error',
     });
-    await page.getByRole('button', { name: /^Keep .*Could not price/ }).click();
+    await page
+      .locator('#patterns-changed')
+      .getByRole('button', { name: /^Keep .*Could not price/ })
+      .click();
     await matches(page, errors);
     await page.locator('#log .message').getByText("KeyError: 'currency'").first().waitFor();
   });
@@ -193,12 +197,15 @@ describe('the Logs view on the lines of pods', () => {
     await press(page, 'Filters');
     await pick(page, 'workload', 'mailer');
     await press(page, 'Patterns');
-    await has(page, '#patterns td.number', [number(linesWith('delivery failed')), '1']);
+    await has(page, '#patterns-others td.number', [number(linesWith('delivery failed')), '1']);
     await assertAccessible(page);
     assert.deepEqual(await overflowing(page), []);
-    await page.getByRole('button', { name: /^Hide delivery failed/ }).click();
-    await has(page, '#patterns .pattern', ['certificate of the relay has expired']);
-    await page.locator('#patterns .example').click();
+    await page
+      .locator('#patterns-others')
+      .getByRole('button', { name: /^Hide delivery failed/ })
+      .click();
+    await has(page, '#patterns-others .pattern', ['certificate of the relay has expired']);
+    await page.locator('#patterns-others .example').click();
     await has(page, '#context .hit .message', ['certificate of the relay has expired']);
   });
 
@@ -229,7 +236,10 @@ describe('the Logs view on the lines of pods', () => {
     const page = await open(t, '?topic=hostile&show=patterns');
     await pick(page, 'pod', hostile);
     await has(page, '#sources [aria-pressed="true"]', [`${hostile} 2`]);
-    await page.getByRole('button', { name: /^Keep <img/ }).click();
+    await page
+      .locator('#patterns-changed')
+      .getByRole('button', { name: /^Keep <img/ })
+      .click();
     await has(page, '#log .line td:not(.time)', [hostile, hostile]);
     await search(page, 'pod:>1s');
     await page.locator('#log-hints').getByText('<img src').first().waitFor();

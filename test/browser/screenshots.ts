@@ -12,7 +12,7 @@ import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
-import { sendPodLogs } from '../support/pod-logs.ts';
+import { sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
 import { SteadyProducer } from '../support/steady-producer.ts';
 import { openPage, startBrowser } from './browser.ts';
 import { accessLines, javaLines, pinoLines } from './samples.ts';
@@ -87,11 +87,8 @@ async function takeOwn(browser: Browser): Promise<void> {
   await send(api, 'orders', javaLines());
   await send(api, 'nginx', accessLines());
   await sendPodLogs(api);
-  await take(
-    browser,
-    'status-page',
-    `${api}/?topic=pods&since=15m&q=level:>=warn AND NOT workload:="mailer"`,
-  );
+  await sendDepotLogs(api);
+  await take(browser, 'status-page', `${api}/?topic=pods&since=5m&q=namespace:="depot"`);
   if (given === undefined) return;
   await sleep(WARM_MS);
   await changeLeaders(loggers, leader);

@@ -33,8 +33,8 @@ export function written(line: string | Buffer, stream = 'stdout', time = TIME): 
 }
 
 /** One logger, and the chart's Collector for it, without the processor that needs Kubernetes. */
-export async function setUp(t, consulUrls: readonly string[], values = {}) {
-  const environment = { DLOG_TOPICS: 'pods', DLOG_PRINT_RECORDS: 'true', DLOG_PRINT_RATE: '5' };
+export async function setUp(t, consulUrls: readonly string[], values = {}, more = {}) {
+  const environment = { DLOG_TOPICS: 'pods', DLOG_PRINT_RECORDS: 'true', DLOG_PRINT_RATE: '5', ...more };
   const loggers = await Loggers.start(t, { consulUrls, count: 1, environment });
   const logger = await loggers.inSync();
   await eventually('the topic exists', async () => (await fetch(`${logger.api}/api/v1/topics/pods`)).ok);

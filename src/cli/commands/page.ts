@@ -44,14 +44,7 @@ export function addPageCommand(dlog: Parent): void {
         'Serves the page at 127.0.0.1 until it is interrupted, and prints its address. In a terminal it also opens a browser. The page can do what dlog can, and continues at another logger if one fails. In place of a query, give a link from the page or from an alert: dlog opens its search on your loggers, and never contacts its host.',
       )
       .option('--port <n>', 'local port; 0 takes a free one', wholeNumber(0, 65_535), 0)
-      .addHelpText(
-        'after',
-        examples(
-          'dlog page --kube',
-          "dlog page --kube 'http://localhost/?topic=pods*&q=timeout'",
-          'dlog page --kube -n shop deploy/cart',
-        ),
-      ),
+      .addHelpText('after', examples('dlog page --kube', "dlog page --kube '?topic=pods*&q=timeout'")),
     {
       ...ofQuery,
       check: (given) => checkLink(given) ?? ofQuery.check?.(given) ?? null,

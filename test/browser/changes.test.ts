@@ -1,0 +1,159 @@
+// Tests what the page says about changes, crashes and rollouts without a query, in a real Chromium.
+import assert from 'node:assert/strict';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { FAILURES } from '../fixtures/failures/depot.ts';
+import { podOf } from '../support/collected-lines.ts';
+import { sharedConsul } from '../support/consul.ts';
+import { collectedRequest } from '../support/ingest.ts';
+import { Loggers } from '../support/loggers.ts';
+import { sendDepotLogs } from '../support/pod-logs.ts';
+import { assertAccessible, has, openPage, overflowing, press, search, startBrowser } from './browser.ts';
+
+const NOW_MS = Date.now();
+const event = (level: string, reason: string, text: string) =>
+  JSON.stringify({ level, reason, msg: `${reason}: ${text}` });
+const ROLLOUT = event('info', 'ScalingReplicaSet', 'Scaled up replica set x-5f6d from 0 to 1');
+const EXITED = event('error', 'Error', 'Container app exited with code 1');
+const KILLED = event('error', 'OOMKilled', 'Container app ran out of memory');
+const MARKUP = '<img src=x onerror=alert(one)>';
+const always = Array.from({ length: 115 }, (_, at) => at + 1);
+
+/** Workload, minutes ago, line. */
+const LINES: Record<string, [string, number[], string][]> = {
+  broken: [
+    ['cart', always, 'level=info msg=served'],
+    ['cart', [20], ROLLOUT],
+    ['cart', [19, 18], `level=error msg="request failed" error="${MARKUP}"`],
+    ['cart', [19], 'level=warn msg=retrying'],
+    ['mailer', always.slice(60), 'level=info msg=delivered'],
+    ['resizer', [11, 6], 'level=info msg=starting'],
+    ['resizer', [10, 5], KILLED],
+    ['script', [3], 'sh: report: not found'],
+    ['script', [3], EXITED],
+  ],
+  healthy: [
+    ['web', always, 'level=error msg="card declined"'],
+    ['web', [20], ROLLOUT],
+    ['web', [19], 'level=info msg=starting'],
+    ['web', [19, 18], event('warn', 'Unhealthy', 'Readiness probe failed')],
+  ],
+};
+
+describe('what changed, on the page', () => {
+  const consul = sharedConsul();
+  const ends: (() => Promise<void>)[] = [];
+  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
+  let browser: Browser;
+  let api: string;
+  before(async () => {
+    browser = await startBrowser(owner);
+    api = (await (await Loggers.start(owner, { consulUrls: consul().urls, count: 1 })).inSync()).api;
+    await fetch(`${api}/api/v1/topics/pods`, { method: 'PUT' });
+    const lines = Object.entries(LINES).flatMap(([namespace, all]) =>
+      all.flatMap(([workload, minutes, line]) =>
+        minutes.map((ago) => ({
+          resource: { ...podOf(namespace, `${workload}-1`), 'k8s.deployment.name': workload },
+          nanos: BigInt(NOW_MS - ago * 60_000) * 1_000_000n,
+          line,
+          more: {
+            attributes: [
+              { key: 'log.iostream', value: { stringValue: line[0] === '{' ? 'event' : 'stdout' } },
+            ],
+          },
+        })),
+      ),
+    );
+    const headers = { 'content-type': 'application/json', 'dlog-topic': 'pods' };
+    assert.ok((await fetch(`${api}/v1/logs`, { method: 'POST', headers, body: collectedRequest(lines) })).ok);
+  });
+  after(async () => {
+    for (const end of ends.reverse()) await end();
+  });
+
+  async function open(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
+    const { page, errors } = await openPage(browser, `${api}/?topic=pods&${address}`, options, '#levels b');
+    t.after(async () => {
+      await page.context().close();
+      assert.deepEqual(errors, []);
+    });
+    return page;
+  }
+
+  it('names the workloads and causes of ten real failures on the first screen of their namespace', async (t) => {
+    await sendDepotLogs(api, Date.now(), 'recorded');
+    const page = await open(t, 'topic=recorded&q=namespace:="depot"', {
+      viewport: { width: 1280, height: 800 },
+    });
+    await page.locator('#trouble li').first().waitFor();
+    for (const { name, cause } of FAILURES) {
+      const text = await page
+        .locator('#trouble li', { hasText: `depot/${name}` })
+        .locator('div')
+        .textContent();
+      assert.match(text, cause, name);
+    }
+    assert.equal(await page.locator('#trouble li').count(), FAILURES.length);
+    assert.ok(await page.locator('#trouble').evaluate((list) => list.scrollHeight <= list.clientHeight));
+    await assertAccessible(page);
+  });
+
+  it('names each workload in trouble with its cause, and leads to its lines', async (t) => {
+    const page = await open(t, 'q=namespace:broken');
+    await has(page, '#trouble b', ['broken/cart', 'broken/script', 'broken/resizer']);
+    await has(page, '#trouble button', [
+      MARKUP,
+      'sh: report: not found',
+      'OOMKilled: Container app ran out of memory',
+    ]);
+    await has(page, '#trouble .crash', ['1× exited with code 1', '2× ran out of memory']);
+    assert.equal(await page.locator('img').count(), 0);
+    await assertAccessible(page);
+    await page.getByRole('button', { name: MARKUP, exact: true }).press('Enter');
+    await has(page, '#log .message', ['request failed', 'request failed']);
+    await has(page, '#trouble li', []);
+  });
+
+  it('marks a rollout in a healthy namespace, also under a narrower query, and says nothing else', async (t) => {
+    const page = await open(t, 'q=namespace:healthy');
+    const mark = page.locator('#histogram [data-marks=rollout]');
+    await mark.hover();
+    await page.locator('#histogram-reading').getByText('rollout of web').waitFor();
+    await has(page, '#trouble li, #trouble-note:not(:empty), [data-marks~=crash]', []);
+    await search(page, 'namespace:healthy starting');
+    await has(page, '#levels b', ['1 match']);
+    assert.equal(await mark.count(), 1);
+    await search(page, 'namespace:broken starting');
+    await has(page, '#levels b', ['2 matches']);
+    assert.equal(await mark.count(), 0);
+  });
+
+  it('lists all changes by severity beside the rollouts, and finds the lines of one that stopped', async (t) => {
+    const page = await open(t, 'show=patterns', {
+      colorScheme: 'dark',
+      viewport: { width: 390, height: 800 },
+    });
+    await has(page, '#patterns-changed tr:nth-child(2) :is(.workload, .cause)', ['broken/cart', MARKUP]);
+    await page.locator('#trouble li', { hasText: 'healthy/web' }).locator('.rollout').waitFor();
+    await has(page, '#patterns-changed tr:has-text("delivered") .change', ['stopped, was 55']);
+    await assertAccessible(page);
+    assert.deepEqual(await overflowing(page), []);
+    await press(page, 'Keep delivered');
+    await has(page, '#levels b', ['55 matches']);
+  });
+
+  it('does not look healthy when the answer is incomplete or fails', async (t) => {
+    const page = await open(t, 'q=served');
+    await page.route('**/search/changes?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...json, changes: [], complete: false } });
+    });
+    await search(page, 'namespace:healthy');
+    await page.locator('#trouble-note').getByText('Changes are unknown').waitFor();
+    await page.route('**/search/changes?*', (route) =>
+      route.fulfill({ status: 503, json: { detail: 'busy' } }),
+    );
+    await search(page, '');
+    await has(page, '#trouble-note', ['Changes and crashes are unknown: busy']);
+  });
+});
