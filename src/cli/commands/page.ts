@@ -75,7 +75,8 @@ export function searchOf({ matches: { query, since, until, topics }, invocation 
   const time = (ms?: number): string | undefined => (ms === undefined ? ms : new Date(ms).toISOString());
   const parts = {
     topic: topics?.join() ?? invocation.client.topic,
-    q: query,
+    // The sidebar shows a namespace as picked only outside of parentheses.
+    q: query.replace(/\((namespace:="[\w-]+")\)$/, '$1'),
     // The page's default is the last hour, which may be after `until`.
     since: time(since) ?? (until === undefined ? undefined : 'all'),
     until: time(until),
