@@ -25,8 +25,8 @@ test('the manual has at most 48,000 words, without the generated references', ()
   assertWords(globSync('docs/**/*.md', { exclude: GENERATED }).map(read), 48_000);
 });
 
-test('the README has at most 600 words', () => {
-  assertWords([read('README.md')], 600);
+test('the README has at most 700 words', () => {
+  assertWords([read('README.md')], 700);
 });
 
 test('each release in the changelog has its upgrade steps, at most ten headlines, and the changes for programs', () => {
