@@ -28,3 +28,4 @@ export { Reader } from './reader.ts';
 export { seedOf } from './restore.ts';
 export { type Meter, s3Stores } from './s3-store.ts';
 export { isDamage, type Store, type Stores } from './store.ts';
+export { runsOf } from './tidy.ts';

@@ -108,15 +108,19 @@ class Run {
     for (const gap of gaps) if (gap.isLost) await this.#noteLoss(gap);
   }
 
-  async #merge(): Promise<void> {
-    const write = (partition: SavedPartition, span: Span): Promise<unknown> => this.#write(partition, span);
-    const removed = await mergeDays({
+  #merge(): Promise<void> {
+    return mergeDays({
       ...this.#options,
       log: this.#log,
       files: () => this.#ownFiles(),
-      write,
+      write: (partition, span) => this.#write(partition, span),
+      remove: (file) => this.#remove(file),
     });
-    this.#counts.removed += removed;
+  }
+
+  async #remove(file: TableFile): Promise<void> {
+    await this.#options.place.remove(keyOf(file));
+    this.#counts.removed += 1;
   }
 
   async *#ownFiles(): AsyncGenerator<[SavedPartition, TableFile[]]> {
@@ -222,8 +226,7 @@ class Run {
     for (const file of unwanted) {
       if (!this.#ownership.owned.has(file.log) || !owns(worker, file.id, file.from)) continue;
       if (log.isUndone(file)) this.#options.note(`removing ${keyOf(file)}: a restore went back behind it`);
-      await place.remove(keyOf(file));
-      this.#counts.removed += 1;
+      await this.#remove(file);
     }
     return kept();
   }

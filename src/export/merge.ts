@@ -1,9 +1,9 @@
 // Replaces the hourly files of a finished day by few large ones, which it writes from the bucket's records. A merged file is complete before
 // its parts are removed. If a run is killed in between, the next one removes them as duplicates.
 import { crc32 } from 'node:zlib';
-import type { SavedPartition } from '../bucket/index.ts';
+import { runsOf, type SavedPartition } from '../bucket/index.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
-import { dateOf, keyOf, STRIPE_OFFSETS, type TableFile, type Worker } from './files.ts';
+import { dateOf, STRIPE_OFFSETS, type TableFile, type Worker } from './files.ts';
 import type { Place } from './folder.ts';
 import { Rows } from './rows.ts';
 import type { SavedLog } from './saved-log.ts';
@@ -20,45 +20,34 @@ interface MergeParts {
   readonly files: () => AsyncIterable<readonly [SavedPartition, readonly TableFile[]]>;
   /** Writes one file for these offsets. */
   readonly write: (partition: SavedPartition, span: Span) => Promise<unknown>;
+  readonly remove: (file: TableFile) => Promise<void>;
 }
 
-/** Returns how many files it has removed. */
-export async function mergeDays(parts: MergeParts): Promise<number> {
+export async function mergeDays(parts: MergeParts): Promise<void> {
   const { log, place, worker, topics } = parts;
   const prefix = `${log.folder}.${worker.index}-of-${worker.count}.${crc32(topics.join())}.`;
   const marks: string[] = [];
   for await (const name of place.list(PROGRESS)) if (name.startsWith(prefix)) marks.push(name);
   const [since, until] = [marks.sort().at(-1)?.slice(prefix.length) ?? '', dateOf(log.backup.timeMs)];
-  if (since >= until) return 0;
-  let removed = 0;
+  if (since >= until) return;
   for await (const [partition, files] of parts.files()) {
     const isDue = ({ isMarker, date, from }: TableFile): boolean =>
       !isMarker && date >= since && date < until && from >= partition.start;
-    for (const run of runsIn(files.filter(isDue))) removed += await merge(parts, partition, run);
+    for (const run of runsIn(files.filter(isDue))) await merge(parts, partition, run);
   }
   await place.put(PROGRESS + prefix + until, Buffer.alloc(0));
   for (const name of marks) await place.remove(PROGRESS + name);
-  return removed;
 }
 
 /** Files that follow each other within one day and stripe. */
-function runsIn(files: readonly TableFile[]): TableFile[][] {
-  const runs: TableFile[][] = [];
-  for (const file of files.toSorted((one, other) => one.from - other.from)) {
-    const last = runs.at(-1)?.at(-1);
-    if (last?.to === file.from && last.date === file.date && file.from % STRIPE_OFFSETS !== 0)
-      runs.at(-1)?.push(file);
-    else runs.push([file]);
-  }
-  return runs;
-}
+const runsIn = (files: readonly TableFile[]): TableFile[][] =>
+  runsOf(
+    files.toSorted((one, other) => one.from - other.from),
+    ([first], { date, from }) => first?.date === date && from % STRIPE_OFFSETS !== 0,
+  );
 
-async function merge(
-  { log, place, write }: MergeParts,
-  partition: SavedPartition,
-  run: TableFile[],
-): Promise<number> {
-  let removed = 0;
+async function merge(given: MergeParts, partition: SavedPartition, run: TableFile[]): Promise<void> {
+  const { log, write, remove } = given;
   for (let left = run; left.length > 1; ) {
     const { from } = left[0] as TableFile;
     using rows = new Rows();
@@ -70,8 +59,6 @@ async function merge(
     if (parts.length < 2) continue;
     rows[Symbol.dispose]();
     await write(partition, { from, to: (parts.at(-1) as TableFile).to });
-    for (const file of parts) await place.remove(keyOf(file));
-    removed += parts.length;
+    for (const file of parts) await remove(file);
   }
-  return removed;
 }

@@ -98,7 +98,7 @@ export class Indexes {
     for (const block of index.blocks)
       if (block.to > partition.commit || block.to <= partition.first) index.remove(block);
     try {
-      if (!(await belongsTo(index, partition, reader))) index.removeAll();
+      if (!(await belongsTo(index, partition, reader))) for (const block of index.blocks) index.remove(block);
     } catch (error) {
       this.#opening.delete(name);
       throw error;

@@ -82,10 +82,4 @@ export class PartitionIndex {
     removeFile(block.path);
     this.#sizeBytes = null;
   }
-
-  removeAll(): void {
-    for (const { path } of this.blocks) removeFile(path);
-    this.#sizeBytes = null;
-    this.list.items = [];
-  }
 }

@@ -84,17 +84,8 @@ for (const name of ['v', 'err']) know(name, {});
 for (const role of Object.keys(NAMES) as Role[])
   for (const [rank, name] of NAMES[role].split(/\s+/).entries()) know(name, { role, rank });
 
-/** Most names are ruled out by their length and first character, which is cheaper than their hash. */
-export const sketchOf = (name: string): number => ((name.length & 0x3f) << 7) | (name.charCodeAt(0) & 0x7f);
-export const SKETCHES_MAX = 2 ** 13;
-const SKETCHES = new Uint8Array(SKETCHES_MAX);
-for (const name of KNOWN.keys()) SKETCHES[sketchOf(name)] = 1;
-
-const knownOf = (name: string): Known | undefined =>
-  SKETCHES[sketchOf(name)] === 1 ? KNOWN.get(name) : undefined;
-
-export const mayBeMessage = (name: string): boolean => knownOf(name)?.role === 'message';
-export const mayBeTime = (name: string): boolean => knownOf(name)?.role === 'time';
+export const mayBeMessage = (name: string): boolean => KNOWN.get(name)?.role === 'message';
+export const mayBeTime = (name: string): boolean => KNOWN.get(name)?.role === 'time';
 
 /** The places of fields are -1 if there is none. */
 export interface Roles {
@@ -115,7 +106,7 @@ const describesThing = (name: string, value: string): boolean =>
   name === 'name' ||
   name === 'created' ||
   name === 'date' ||
-  (knownOf(name)?.role === 'level' && /^\d/.test(value));
+  (KNOWN.get(name)?.role === 'level' && /^\d/.test(value));
 
 function levelIn(name: string, value: string, dialect: Dialect): Level | null {
   if (name === dialect.level && dialect.levelOf !== undefined) return dialect.levelOf(value);
@@ -146,7 +137,7 @@ export function rolesOf(
   let hasOwnMessage = false;
   let count = 0;
   for (let field = from; field < names.length; field += 1) {
-    const known = knownOf(names[field] as string);
+    const known = KNOWN.get(names[field] as string);
     if (known === undefined) continue;
     if (isProse && describesThing(names[field] as string, values[field] as string)) continue;
     if (dialect === NO_DIALECT) dialect = known.dialect ?? NO_DIALECT;

@@ -1,7 +1,6 @@
 // How shippers wrap a line: where each of them puts the line, the container runtime's time, and the names of the source.
 import { labelNameOf } from '../../contract/loki.ts';
 import type { Fields } from './json.ts';
-import { SKETCHES_MAX, sketchOf } from './roles.ts';
 import { KUBERNETES, RESOURCE, type Shipped } from './shipped.ts';
 import { byName, cachedSource, copiesOf, firstName, type Source, sourceOf } from './source.ts';
 import type { Groups } from './times.ts';
@@ -174,14 +173,10 @@ function sourceOfShipper(given: Given): Source {
 }
 
 const MARKS: ReadonlySet<string> = new Set([...SHIPPERS, OTLP].flatMap(({ marks }) => marks));
-const MARK_SKETCHES = new Uint8Array(SKETCHES_MAX);
-for (const mark of MARKS) MARK_SKETCHES[sketchOf(mark)] = 1;
-
-const isMark = (name: string): boolean => MARK_SKETCHES[sketchOf(name)] === 1 && MARKS.has(name);
 
 function shipperOf(names: readonly string[], from: number, shipped: Shipped | null): Shipper | null {
   const has = (name: string): boolean => names.includes(name, from);
-  if (shipped === null && !names.some(isMark)) return null;
+  if (shipped === null && !names.some((name) => MARKS.has(name))) return null;
   if (shipped === null)
     return OTLP.marks.some(has)
       ? OTLP
