@@ -33,7 +33,7 @@ export class IndexObjects {
       : { folder: folderOf(last.backup), untilMs: last.timeMs, isWriter: last.isWriter };
   };
 
-  /** The objects of this log, and of those that it was restored from. It shares their records only up to the time of that backup. */
+  /** The objects of this log, and then of those that it was restored from. It shares their records only up to the time of that backup. */
   readonly listArchive = async (): Promise<
     { folder: string; untilMs: number; keys: string[]; isComplete: boolean }[]
   > => {

@@ -58,7 +58,7 @@ export class Archive {
   needless: Archived[] = [];
   /** About how many objects there are. */
   size = 0;
-  /** False if the bucket has more objects than a listing may have. */
+  /** False if this log has more objects than a listing may have. */
   isComplete = true;
 
   constructor(calls: ArchiveCalls, indexes: Indexes) {
@@ -86,9 +86,14 @@ export class Archive {
     const listings = await this.#calls.listArchive();
     [this.lists, this.needless, this.size] = [new Map(), [], 0];
     this.#first = Promise.resolve();
-    this.isComplete = listings.every(({ isComplete }) => isComplete);
+    const [own] = listings;
+    this.isComplete = own?.isComplete ?? true;
     for (const { folder, untilMs, keys } of listings)
-      for (const key of keys) if (!(headIn(key).lastLogMs >= untilMs)) this.add(folder, key);
+      for (const key of keys) {
+        const { from, to, records, lastLogMs } = headIn(key);
+        // Another log may have compacted records that this one keeps.
+        if (lastLogMs < untilMs && (folder === own?.folder || records === to - from)) this.add(folder, key);
+      }
   }
 
   /** Ignores an object that no logger has written. */

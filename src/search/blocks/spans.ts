@@ -9,7 +9,7 @@ export interface Span {
 
 /** Its spans may overlap, but none contains another. */
 export class SpanList<Item extends Span> {
-  items: readonly Item[] = [];
+  items: Item[] = [];
 
   /** The place of the first span that ends above `offset`. */
   #placeOf(offset: number): number {
@@ -40,12 +40,10 @@ export class SpanList<Item extends Span> {
     if (holder !== undefined && holder.from <= item.from) return [item];
     let start = end;
     while ((this.items[start - 1]?.from ?? -1) >= item.from) start -= 1;
-    const contained = this.items.slice(start, end);
-    this.items = this.items.toSpliced(start, end - start, item);
-    return contained;
+    return this.items.splice(start, end - start, item);
   }
 
-  /** False if the list lacks this very object. */
+  /** False if the list lacks this very object. It makes a new array, so a loop over `items` may call it. */
   remove(item: Item): boolean {
     const place = this.#placeOf(item.to - 1);
     if (this.items[place] !== item) return false;

@@ -85,10 +85,12 @@ export class Archiver {
     if (!place.isWriter) return;
     await this.#sweep(update.partitions, place);
     if (this.#parts.archive.isComplete) this.erasure = update.erasure;
+    // Objects that no listing shows would be uploaded again and again.
+    const partitions = this.#parts.archive.isComplete ? update.partitions : [];
     const wanted = new Set(update.wanted);
-    let lacking = update.partitions.filter(({ topicId }) => wanted.has(topicId));
-    for (const partition of update.partitions) await this.#upload(partition, place);
-    while (lacking.length > 0 && update === this.#latest && this.#parts.archive.isComplete) {
+    let lacking = partitions.filter(({ topicId }) => wanted.has(topicId));
+    for (const partition of partitions) await this.#upload(partition, place);
+    while (lacking.length > 0 && update === this.#latest) {
       const filled: PartitionState[] = [];
       for (const partition of lacking) if (await this.#fillGap(partition, place)) filled.push(partition);
       lacking = filled;
@@ -99,20 +101,20 @@ export class Archiver {
 
   /** Deleted topics, erased and expired records, and blocks that others have replaced. Only this log's own folder is changed. */
   async #sweep(partitions: readonly PartitionState[], { folder }: ArchivePlace): Promise<void> {
-    const { archive, calls } = this.#parts;
+    // The first search may list the archive meanwhile, which replaces both.
+    const { lists, needless } = this.#parts.archive;
     const firsts = new Map(partitions.map((partition) => [nameOf(partition), partition.first]));
-    for (const [name, { current, other }] of archive.lists) {
+    for (const [name, { current, other }] of lists) {
       const first = firsts.get(name) ?? Number.POSITIVE_INFINITY;
       const isReplaced = ({ from, to }: Archived): boolean =>
         current.covers({ from: Math.max(from, first), to });
-      for (const object of other.items)
-        if (isReplaced(object) && other.remove(object)) archive.needless.push(object);
+      for (const object of other.items) if (isReplaced(object) && other.remove(object)) needless.push(object);
       for (const object of current.items)
-        if (object.to <= first && current.remove(object)) archive.needless.push(object);
+        if (object.to <= first && current.remove(object)) needless.push(object);
     }
-    for (let object = archive.needless.at(-1); object !== undefined; object = archive.needless.at(-1)) {
-      if (object.folder === folder) await calls.writeArchive(folder, object.key, null);
-      archive.needless.pop();
+    for (let object = needless.at(-1); object !== undefined; object = needless.at(-1)) {
+      if (object.folder === folder) await this.#parts.calls.writeArchive(folder, object.key, null);
+      needless.pop();
     }
   }
 

@@ -1,7 +1,7 @@
 // Merges the matches of all partitions by log time, then topic, partition and offset. That order is the same on every logger.
 import type { Collector, Hit, Slice } from '../protocol/types.ts';
 import { HIT_BYTES, type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
-import { Walk, type WalkParts } from './walk.ts';
+import { type Sink, Walk, type WalkParts } from './walk.ts';
 
 /** For the matches of one partition that wait for their turn. */
 const RANGE_BYTES_MAX = 1024 * 1024;
@@ -111,12 +111,12 @@ export class RowSearch implements Collector {
   async #readAgain(range: RangeWalk, offset: number): Promise<Hit | null> {
     let hit: Hit | null = null;
     const walk = new Walk({ ...range.parts, range: { ...range.parts.range, low: offset, high: offset + 1 } });
-    await walk.step({
-      take: (entry, records, place) => {
-        hit = this.#hitOf(range.parts.range, entry, records, place);
-        return true;
-      },
-    });
+    const take: Sink['take'] = (entry, records, place) => {
+      hit = this.#hitOf(range.parts.range, entry, records, place);
+      return true;
+    };
+    // A step may only fetch a part of an archived block.
+    while (!walk.isDone) await walk.step({ take });
     return hit;
   }
 }

@@ -124,7 +124,8 @@ export class Walk {
 
   /** Ends a backward walk with its present block, and returns a walk for the rest. So a caller can step both at once. */
   split(): Walk | null {
-    const block = this.#parts.index.blockAt(this.#left.offset);
+    // A plan has given the sink rows of its own block, and the index may have another block there by now.
+    const block = this.#plan === null ? this.#parts.index.blockAt(this.#left.offset) : null;
     const { from: low } = this.#left;
     if (block === null || block.from <= low || isOutside(block, this.#parts.request)) return null;
     this.#left.from = block.from;

@@ -1,6 +1,8 @@
 // The index in the bucket: what it spares a new volume, and that it never gives another answer than the records.
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { queryRange } from '../../../src/api/loki/answers.ts';
 import { LoggerError } from '../../../src/errors.ts';
@@ -196,6 +198,81 @@ test('an erasure counts as done only when no object has the erased records', asy
   await logger.restart().index();
   await logger.upload({ erasure: 7 });
   assert.deepEqual([logger.engine.archiver.erasure, Math.min(...firstOffsets())], [7, 15]);
+});
+
+/** Calls `event` with each read of records. */
+function onReads(partition, event) {
+  const read = partition.read.bind(partition);
+  partition.read = (...place) => {
+    event();
+    return read(...place);
+  };
+}
+
+test('a large record is sent although its block has left the cache since it was found', async () => {
+  const topic = append(new ModelTopic(2), 0, 20);
+  const records = [{ value: `large${' '.repeat(1_100_000)}.` }];
+  for (const partition of [0, 1]) topic.append([{ partition, laterMs: 1, codec: 'none', records }]);
+  using logger = await archived(topic);
+  onReads(topic.partition(0), () => logger.files().map((path) => rmSync(path)));
+  assert.deepEqual(offsetsOf(await logger.search({ query: 'large', output: rows(9) })).sort(), [0, 20]);
+});
+
+test('no line is counted twice if its block leaves the volume during the search', async () => {
+  const topic = new ModelTopic(1);
+  // The columns count the first line, and leave the array to a scan.
+  const records = ['a', ['b', 'c']].map((tag) => ({ value: JSON.stringify({ tag, msg: 'x'.repeat(2000) }) }));
+  for (let n = 0; n < 100; n += 1) topic.append([{ partition: 0, laterMs: 1, codec: 'none', records }]);
+  using leader = await archived(topic);
+  using follower = loggerOf(topic, { archive: leader.archive, sizes: { tailBytes: 1 } });
+  topic.partition(0).bucketBelow = 0;
+  await follower.index();
+  topic.partition(0).bucketBelow = 200;
+  onReads(topic.partition(0), () => follower.index([]));
+  const output = { ...COUNTS.output, by: { field: 'tag', limit: 9 } };
+  assert.equal((await follower.search({ query: '', output })).matches, 200);
+});
+
+test('a restored log finds the records that its origin has compacted since', async () => {
+  const topicOf = () => {
+    const records = ['first', 'old', 'new'].map((value) => ({ value, isCompacted: value === 'old' }));
+    const topic = new ModelTopic(1);
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records }]);
+    return topic;
+  };
+  const [compacted, whole] = [topicOf(), topicOf()];
+  compacted.partition(0).compact();
+  using original = await archived(compacted);
+  assert.equal((await original.search({ ...COUNTS, query: 'old' })).matches, 0);
+  whole.partition(0).bucketBelow = 3;
+  using restored = loggerOf(whole);
+  for (const [key, bytes] of original.archive.objects)
+    restored.archive.objects.set(key.replace('own', 'origin'), bytes);
+  restored.archive.origins.push({ folder: 'origin', untilMs: START_MS + HOUR_MS });
+  assert.equal((await restored.search({ ...COUNTS, query: 'old' })).matches, 1);
+});
+
+test('a listing for the first search does not end an erasure early', async (t) => {
+  using logger = await archived(append(new ModelTopic(1), 0, 200));
+  const { listArchive, writeArchive, objects } = logger.archive;
+  t.mock.method(logger.archive, 'listArchive', () => sleep(1).then(listArchive));
+  t.mock.method(logger.archive, 'writeArchive', (...given) => sleep(1).then(() => writeArchive(...given)));
+  await Promise.all([logger.upload({ partitions: [], erasure: 7 }), logger.search(COUNTS)]);
+  assert.deepEqual([logger.engine.archiver.erasure, objects.size], [7, 0]);
+});
+
+test("uploads and erasures wait while the log's own listing is cut, but not for that of its origin", async (t) => {
+  for (const cut of ['own', 'origin']) {
+    using logger = loggerOf(append(new ModelTopic(1), 0, 100));
+    const listingOf = (folder) => ({ folder, untilMs: 0, keys: [], isComplete: folder !== cut });
+    t.mock.method(logger.archive, 'listArchive', async () => ['own', 'origin'].map(listingOf));
+    await logger.index();
+    await logger.upload({ erasure: 7 });
+    assert.deepEqual(
+      [logger.engine.archiver.erasure, logger.archive.objects.size > 0],
+      cut === 'own' ? [undefined, false] : [7, true],
+    );
+  }
 });
 
 test('a bucket that is away is not asked again and again, and hides no record of the volume', async (t) => {
