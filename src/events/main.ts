@@ -6,7 +6,7 @@ import { pause } from '../lib/backoff.ts';
 import { jsonLog } from '../lib/json-log.ts';
 import { every } from '../lib/periodic.ts';
 import { runProgram } from '../lib/program.ts';
-import { knownPods, notePod } from './pods.ts';
+import { knownPods, notePod, reportOf } from './pods.ts';
 
 const SAVE_EVERY_MS = 10_000;
 /** For the watch of pods to catch up, and for the last answer before a stop. */
@@ -40,16 +40,12 @@ async function send(reports: { readonly namespace: string | undefined }[]): Prom
 }
 
 async function followEvents(): Promise<void> {
-  const podOf = ({ involvedObject: about }: CoreV1Event) =>
-    about.kind === 'Pod' ? known.get(`${about.namespace}/${about.name}`)?.pod : null;
   for await (const [changes, position] of changesOf<CoreV1Event>(api, 'events', positions.events, onError)) {
     const events = changes.flatMap(({ type, object }) =>
       type === 'OLD' || type === 'DELETED' ? [] : object,
     );
-    if (events.some((event) => podOf(event) === undefined)) await pause(WAIT_MS, signal);
-    await send(
-      events.map((event) => ({ namespace: event.involvedObject.namespace, pod: podOf(event), event })),
-    );
+    if (events.some((event) => reportOf(known, event).pod === undefined)) await pause(WAIT_MS, signal);
+    await send(events.map((event) => reportOf(known, event)));
     if (position) positions.events = position;
   }
 }

@@ -1,5 +1,5 @@
 // Remembers what the lines of a pod need, and finds its containers that have failed.
-import type { V1Pod } from '@kubernetes/client-node';
+import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
 import { LRUCache } from 'lru-cache';
 import type { Change } from '../kubernetes/index.ts';
 
@@ -42,4 +42,12 @@ export function notePod(known: ReturnType<typeof knownPods>, { type, object }: C
   return added
     .filter((run) => type !== 'OLD' && (run.reason === 'OOMKilled' || !isStopped(object, run.name)))
     .map((failure) => ({ namespace, pod, failure }));
+}
+
+/** An Event may name an object of any namespace, so its own decides where it goes. `pod` is undefined for a pod that is not known. */
+export function reportOf(known: ReturnType<typeof knownPods>, event: CoreV1Event) {
+  const about = event.involvedObject;
+  const namespace = about.namespace && event.metadata.namespace;
+  const isOfOwnPod = about.kind === 'Pod' && about.namespace === namespace;
+  return { namespace, pod: isOfOwnPod ? known.get(`${namespace}/${about.name}`)?.pod : null, event };
 }

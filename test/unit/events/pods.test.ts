@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { knownPods, notePod } from '../../../src/events/pods.ts';
+import { knownPods, notePod, reportOf } from '../../../src/events/pods.ts';
 import { containerStatus, ended, FINISHED_AT, pod } from '../../support/kube-objects.ts';
 
 const RUNNING = { running: {} };
@@ -88,4 +88,17 @@ test('what the previous watcher has reported is only remembered', () => {
   const see = watching();
   assert.deepEqual(see([containerStatus(0, ended('a', 1))], {}, 'OLD'), []);
   assert.deepEqual(see([containerStatus(1, ended('b', 2), ended('a', 1))]), ['app Error 2 after 1']);
+});
+
+test("an Event stays in its own namespace, whichever object it names, and a node's has none", () => {
+  const known = knownPods();
+  notePod(known, { type: 'ADDED', object: { metadata: { namespace: 'bank', name: 'vault' } } });
+  const placeOf = (own, involvedObject) => {
+    const { namespace, pod } = reportOf(known, { metadata: { namespace: own }, involvedObject });
+    return [namespace, pod?.name];
+  };
+  const vault = { kind: 'Pod', namespace: 'bank', name: 'vault' };
+  assert.deepEqual(placeOf('bank', vault), ['bank', 'vault']);
+  assert.deepEqual(placeOf('shop', vault), ['shop', undefined]);
+  assert.deepEqual(placeOf('default', { kind: 'Node', name: 'node-1' }), [undefined, undefined]);
 });
