@@ -22,7 +22,7 @@ export const DENIALS_PER_PERIOD = 50;
 const NAMED_PERIODS = RENEW_MS / VALID_MS;
 /** So many undecided topics need not wait in the backlog. */
 const FEW = 8;
-/** Names that one request has reviewed, and denials that are kept for each role besides those of topics. */
+/** Topics that wait outside the backlog, and denials that are kept for each role besides those of topics. */
 export const NAMED_MAX = 1024;
 
 export interface RightsParts {
@@ -44,6 +44,8 @@ export class Rights {
   readonly #leases = { produce: byTopic(), read: byTopic(), operate: byTopic() };
   /** By topic, in the order of their reviews. It is dropped when no request has wanted it for `VALID_MS`. */
   readonly #backlog = new Map<string, Lack>();
+  /** The decisions that wait outside the backlog. Requests share them. */
+  readonly #deciding = new Map<string, Promise<unknown>>();
   #wantedMs = 0;
   #workers = 0;
   /** Also resolved after `PATIENCE_MS`. Requests share that time, since a page makes several in turn. */
@@ -81,7 +83,7 @@ export class Rights {
     const [due, lacksRole] = [this.#lacking(need, RENEW_MS), this.#lacksRole(need)];
     if (due.length === 0 && !lacksRole) return null;
     const mustWait = lacksRole || due.some((lack) => !this.#isDenied(lack, VALID_MS));
-    const reviewing = this.#decideAll(due.filter(({ isNamed }) => isNamed).slice(0, NAMED_MAX));
+    const reviewing = this.#decideAll(due.filter(({ isNamed }) => isNamed));
     const isSelecting = lacksRole || due.some(({ isNamed }) => !isNamed);
     if (isSelecting) reviewing.push(this.#select(need));
     const waitMs = isSelecting ? PATIENCE_MS : WAIT_MS;
@@ -183,7 +185,13 @@ export class Rights {
   }
 
   #decideAll(lacks: readonly Lack[]): Promise<unknown>[] {
-    return lacks.map((lack) => this.#parts.inTurn(() => this.#decide(lack)));
+    return lacks.flatMap((lack) => {
+      const key = `${lack.roles} ${lack.isNamed} ${lack.topic}`;
+      const forget = (): boolean => this.#deciding.delete(key);
+      if (!this.#deciding.has(key) && this.#deciding.size < NAMED_MAX)
+        this.#deciding.set(key, this.#parts.inTurn(() => this.#decide(lack)).finally(forget));
+      return this.#deciding.get(key) ?? [];
+    });
   }
 
   /** Stops at the first rule that allows the topic, so Kubernetes is not asked about our own verbs for a reader of pods' lines. */

@@ -22,11 +22,15 @@ export interface Target extends Omit<Need, 'roles'> {
 
 export const named = (...names: string[]): Target => ({ names, patterns: [] });
 
-/** Names, of which the caller needs each, and prefixes with `*`. */
-export const listed = (given: readonly string[]): Target => ({
-  names: given.filter((one) => TOPIC_NAME.test(one)),
-  patterns: given.filter((one) => !TOPIC_NAME.test(one)),
-});
+/** Of names and prefixes. A prefix selects any number of topics. */
+export const TOPICS_MAX = 512;
+
+/** Names, of which the caller needs each, and prefixes with `*`. Of a longer list, only enough remains for the handler to refuse it. */
+export function listed(given: readonly string[]): Target {
+  const kept = [...new Set(given)].slice(0, TOPICS_MAX + 1);
+  const isName = (one: string): boolean => TOPIC_NAME.test(one);
+  return { names: kept.filter(isName), patterns: kept.filter((one) => !isName(one)) };
+}
 
 /** The topic in the path, or else the default one. */
 export const inPath: Rule['topics'] = ({ params }, defaultTopic) =>

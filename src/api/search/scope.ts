@@ -12,7 +12,7 @@ import { confirmLeadership } from '../leader/redirect.ts';
 import { permissionsOf, reviewAgain, selectionOf, sinceMsOf, targetOf } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { choiceOf } from '../request/parameters.ts';
-import { inPath, listed, type Rule, type Target } from '../request/rules.ts';
+import { inPath, listed, type Rule, type Target, TOPICS_MAX } from '../request/rules.ts';
 import { CONSISTENCY } from '../routes/read-operations.ts';
 
 export type Scope = CursorScope & {
@@ -22,10 +22,6 @@ export type Scope = CursorScope & {
   /** Why lines that the caller expects are not in these topics: access-unavailable or too-many-topics. */
   readonly gap: LoggerError | null;
 };
-
-/** Of names and prefixes. A prefix selects any number of topics. */
-const TOPICS_MAX = 512;
-const READ = ['read'] as const;
 
 const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
 
@@ -42,7 +38,7 @@ export const searched: Rule['topics'] = (request, defaultTopic) => {
 
 /** `field` is where the request has them. */
 function checkedPatterns(field: string, target: Target): string[] {
-  const patterns = [...new Set([...target.names, ...target.patterns])].sort();
+  const patterns = [...target.names, ...target.patterns].sort();
   const wrong = patterns.find((one) => !TOPIC_NAME.test(one) && !/^[\w.-]{0,249}\*$/.test(one));
   if (wrong !== undefined)
     throw invalid(
@@ -125,7 +121,7 @@ function diversionOf(name: string, request: FastifyRequest, { topics }: LoggerSe
   const topic = topics.find({ name });
   const isTaken = topic !== undefined && !takesRoutedLines(topic.settings, parent);
   const reason = topic ? isTaken && `the topic ${name} is a user's` : topics.shortage;
-  if (!reason || permissionsOf(request).onTopic(READ, PODS_TOPIC)) return null;
+  if (!reason || permissionsOf(request).onTopic(['read'], PODS_TOPIC)) return null;
   // Only a right in a namespace has a time. Another caller reads the user's topic for its own records.
   if (isTaken && permissionsOf(request).sinceMsOf(name) === 0) return null;
   const detail = `The lines for ${name} go to the topic ${PODS_TOPIC}, which needs the right to all namespaces, because ${reason}.`;

@@ -231,6 +231,20 @@ test('a request that names a denied topic has it reviewed again soon, and only s
   assert.deepEqual([rbac.asked.length, gap.code], [NAMED_MAX, 'access-unavailable']);
 });
 
+test('all requests of a subject together have only so many names waiting, and share their reviews', async () => {
+  const { rbac, ask } = start({ team: ['get pods/log n7'] });
+  await ask('team', { named: ['pods'] });
+  const { promise, resolve } = Promise.withResolvers();
+  [rbac.authorizer, rbac.asked.length] = [() => promise, 0];
+  const names = namespaces(NAMED_MAX);
+  const lists = [names, names.map((name) => `${name}-more`), ['pods.n7']];
+  const answers = Promise.all(lists.map((named) => ask('team', { named })));
+  await settled(rbac);
+  resolve();
+  const gaps = (await answers).map(({ gap }) => gap?.code);
+  assert.deepEqual([rbac.asked.length, gaps], [NAMED_MAX, [undefined, 'access-unavailable', undefined]]);
+});
+
 test('who loses the cluster-wide right keeps their own namespace, also beyond its topic', async () => {
   const { rbac, topics, readable, renew } = start({ team: ['get pods/log', 'get pods/log shop'] });
   await readable('team');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, beforeEach, test } from 'node:test';
 import { WebSocket } from 'ws';
+import { TOPICS_MAX } from '../../../../src/api/request/rules.ts';
 import { LogClient } from '../../../../src/client/index.ts';
 import { errorCodeIn, errorNameOf } from '../../../../src/kafka/errors.ts';
 import { Tokens } from '../../../../src/security/index.ts';
@@ -162,6 +163,13 @@ test('the client and dlog report the gap, also if it closes between two pages', 
     pages,
     [false, true].map((complete) => [complete, true, 'access-unavailable']),
   );
+});
+
+test('a list of too many topics is refused, and not all of them are reviewed', async () => {
+  const topic = Array.from({ length: 2 * TOPICS_MAX }, (_, at) => `pods.${at}`).join();
+  assert.equal((await get(newUser(), '/api/v1/search', { topic })).status, 403);
+  assert.equal(askedNamespaces().length, TOPICS_MAX + 1);
+  assert.equal((await get(newUser(['get pods/log']), '/api/v1/search', { topic })).status, 400);
 });
 
 test('a team works although every review of our own verbs fails', async () => {
