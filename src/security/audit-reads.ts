@@ -36,8 +36,9 @@ interface Read {
   readonly parts?: readonly string[];
 }
 
-/** A search for rows stands for its further pages, the summaries of its matches, and their counts by source. */
-export function readOf(action: string, asked = new URLSearchParams()): Read {
+/** A search for rows stands for its further pages, the summaries of its matches, and their counts by source. Kafka's requests have only `detail`. */
+export function readOf(action: string, asked?: URLSearchParams, detail = ''): Read {
+  if (asked === undefined) return { name: `${action} ${detail}` };
   const [query, period] = [asked.get('q') ?? '', JSON.stringify([asked.get('since'), asked.get('until')])];
   const [name, pages, summaries] = [`${action} ${asked}`, `pages ${query}`, `summaries ${period} ${query}`];
   const sources = `sources ${period} ${query.split(SOURCE_TERMS).filter(Boolean).join(' ')}`;

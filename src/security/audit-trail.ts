@@ -79,11 +79,11 @@ export class AuditTrail implements AuditStore {
     if (lost > 0) this.#warn(lost, 'The logger stops before all audit entries are stored');
   }
 
-  #isNew({ identity, address, action, topics, asked, outcome }: AuditEntry): boolean {
+  #isNew({ identity, address, action, topics, asked, detail, outcome }: AuditEntry): boolean {
     const result = outcome === 'open' || outcome === 'left' ? 'ok' : outcome;
     const client = JSON.stringify([identity?.name, identity?.requester, address, result, topics]);
     const keyOf = (read: string): string => hash('sha256', client + read, 'base64');
-    const { name, partOf = name, parts = [] } = readOf(action, asked);
+    const { name, partOf = name, parts = [] } = readOf(action, asked, detail);
     // A page that stays open renews its summaries, which then share one entry for each period.
     const key = keyOf(this.#storedMs.has(keyOf(partOf)) ? partOf : name);
     const nowMs = this.#parts.clock.now();

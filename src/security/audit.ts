@@ -1,5 +1,6 @@
 // The audit lines: who did what to which topics, and with which outcome. They go to the logger's own output, and never contain a token.
 import { LRUCache } from 'lru-cache';
+import type { Logger } from 'pino';
 import { AUDIT_TOPIC } from '../contract/rbac.ts';
 import type { Identity } from './permissions.ts';
 
@@ -30,10 +31,6 @@ export const REFUSALS_PER_SECOND = 100;
 export const USE_PERIOD_MS = 10 * 60_000;
 const USES_MAX = 4096;
 
-interface AuditLog {
-  info(fields: object, text: string): void;
-}
-
 export interface AuditStore {
   /** `line` has the fields to store, or is null if the entry is only counted. Returns false if the log has no topic for the audit. */
   add(entry: AuditEntry, line: object | null): boolean;
@@ -42,7 +39,7 @@ export interface AuditStore {
 export class Audit {
   /** If false, only deletions are logged. */
   readonly isOn: boolean;
-  readonly #log: AuditLog;
+  readonly #log: Pick<Logger, 'info'>;
   readonly #now: () => number;
   readonly #store: AuditStore | undefined;
   readonly #usedMs = new LRUCache<string, number>({ max: USES_MAX });
@@ -50,7 +47,7 @@ export class Audit {
   readonly #refusals = { known: { second: 0, count: 0 }, unknown: { second: 0, count: 0 } };
   #refusalsLeftOut = 0;
 
-  constructor(log: AuditLog, isOn: boolean, now: () => number, store?: AuditStore) {
+  constructor(log: Pick<Logger, 'info'>, isOn: boolean, now: () => number, store?: AuditStore) {
     this.isOn = isOn;
     this.#log = log;
     this.#now = now;

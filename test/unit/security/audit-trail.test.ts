@@ -152,6 +152,13 @@ test('only what needs the role operate shares a partition with deletions, and ea
   );
 });
 
+test("the deletion of one group over Kafka's protocol does not hide that of another", async () => {
+  const { record, pass, stored } = auditing();
+  for (const detail of ['mine', 'mine', 'theirs']) record('change', 'DeleteGroups', { topics: [], detail });
+  await pass();
+  assert.equal(stored[USES].map(({ detail }) => detail).join(), 'mine,theirs');
+});
+
 test("a stranger's refusals are small, and a flood of them is counted", async () => {
   const { record, pass, stored } = auditing();
   for (let count = 0; count < 2400; count += 1) {
