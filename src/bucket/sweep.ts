@@ -24,7 +24,6 @@ export function milestonesAfter(parent: Backup, nowMs: number, historyMs: number
 }
 
 export interface Swept {
-  readonly removed: number;
   /** Some keys that the newest backup names, but the bucket lacks. */
   readonly missing: readonly string[];
   /** About an object that could not be read; null if all could. */
@@ -40,13 +39,9 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
   const limit = stampOf(horizonKey) as string;
   // An earlier leader may have had a shorter history.
   if (!(await backupsIn(store, folder)).includes(horizonKey))
-    return { removed: 0, missing: [], damage: null, remaining: [] };
+    return { missing: [], damage: null, remaining: [`${url} does not list ${horizonKey}`] };
   const horizon = await readBackup(store, horizonKey);
-  let removed = await removeIn(
-    store,
-    `${folder}/backups/`,
-    (key, stamp) => stamp < limit && !head.lost?.includes(key),
-  );
+  await removeIn(store, `${folder}/backups/`, (key, stamp) => stamp < limit && !head.lost?.includes(key));
   // Only now: a restore writes its pin and then checks that its backup is still there. One of the two sees the other.
   const kept = [horizon];
   const remaining: string[] = [];
@@ -79,7 +74,7 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
     const keysOf = (backup: Backup): Promise<Set<string>> => collect(backup, list);
     const needed = [copies, ...(await Promise.all(kept.map(keysOf)))];
     const unseen = await keysOf(head);
-    removed += await removeIn(store, path, (key, stamp) => {
+    await removeIn(store, path, (key, stamp) => {
       unseen.delete(key);
       return stamp <= limit && stamp > unknownUpTo && !needed.some((keys) => keys.has(key));
     });
@@ -113,7 +108,7 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
     remaining.push(`${head.sources[source] ?? url}/${source} belongs to a log that this one continues`);
   }
   if (store.isVersioned) remaining.push(`${url} keeps versions of deleted objects`);
-  return { removed, missing, damage, remaining };
+  return { missing, damage, remaining };
 }
 
 /** Objects that a logger did not write stay. */
@@ -121,19 +116,13 @@ async function removeIn(
   store: Store,
   path: string,
   isUnneeded: (key: string, stamp: string) => boolean,
-): Promise<number> {
-  let keys: string[] = [];
-  let removed = 0;
-  const remove = async (): Promise<void> => {
-    await Promise.all(keys.map((key) => store.remove(key)));
-    removed += keys.length;
-    keys = [];
-  };
+): Promise<void> {
+  const keys: string[] = [];
+  const remove = () => Promise.all(keys.splice(0).map((key) => store.remove(key)));
   for await (const name of store.list(path)) {
     const stamp = stampOf(name);
     if (stamp !== null && isUnneeded(path + name, stamp)) keys.push(path + name);
     if (keys.length === REMOVALS_AT_ONCE) await remove();
   }
   await remove();
-  return removed;
 }

@@ -72,8 +72,8 @@ const SWEEPING: Faults = {
   'the sweep deletes its horizon': [SWEEP, 'stamp < limit', 'stamp <= limit', rules],
   'the sweep lists the pins before it has deleted the backups': [
     SWEEP,
-    'let removed = await removeIn(',
-    'let removed = 0; void removeIn(',
+    'await removeIn(store, `',
+    'void removeIn(store, `',
     rules,
   ],
 };

@@ -38,7 +38,9 @@ async function erase(context: CommandContext<OptionsOf<typeof eraseCommand>>, to
     if (text !== shown && !invocation.json) terminal.note(text);
     shown = text;
     await sleep(POLL_MS, undefined, { signal: terminal.signal });
-    state = await client.erasure({ signal: deadlineOf(context) });
+    // A later erasure includes this one, but names its own topic.
+    const { pending, remaining } = await client.erasure({ signal: deadlineOf(context) });
+    state = { ...state, pending, remaining };
   }
   if (state.topic === null) throw new CliError('usage', 'nothing was erased yet: name a topic');
   if (to !== undefined) {

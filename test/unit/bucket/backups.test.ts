@@ -158,7 +158,9 @@ test('the sweep deletes expired records and deleted topics, and leaves what a lo
   await bucket.stores(URL).put(note, Buffer.from('mine'));
   await leader.command({ delete: 'id' }, { startAt: { number: 0, createdAt: -1, offset: 1 } });
   const head = await leader.save();
-  assert.equal((await sweep(bucket.stores, URL, head, key)).removed, 0, 'the history needs them');
+  const held = [...bucket.objects.keys()];
+  await sweep(bucket.stores, URL, head, key);
+  assert.deepEqual([...bucket.objects.keys()], held, 'the history needs them');
   await sweep(bucket.stores, URL, head, head.key);
   assert.deepEqual(
     [...bucket.objects.keys()],

@@ -275,8 +275,9 @@ test('the sweep of a deposed leader deletes nothing of later backups, and nothin
   assert.deepEqual(await valuesIn(bucket, head), ['0', '1']);
   await sweep(bucket.stores, URL, head, head.key);
   const left = bucket.keys('');
-  await sweep(bucket.stores, URL, old, old.key);
+  const { remaining } = await sweep(bucket.stores, URL, old, old.key);
   assert.deepEqual(bucket.keys(''), left);
+  assert.deepEqual(remaining, [`${URL} does not list ${old.key}`], 'an erasure must not count as done');
 });
 
 /** Two backups, of which only the first has the record. */
