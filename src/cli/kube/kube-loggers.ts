@@ -67,10 +67,12 @@ export class KubeLoggers {
       });
       runSignal = () =>
         AbortSignal.any([loggers.#ended.signal, deadlineSignal(options.timeout ?? CALL_TIMEOUT_MS)]);
-      await loggers.#find(options, `context ${kubeConfig.getCurrentContext()}`, signal).catch(throwFailure);
-    } catch (error) {
+      await loggers.#find(options, `context ${kubeConfig.getCurrentContext()}`, signal);
+    } catch (cause) {
       await loggers.close();
-      throw error;
+      if (!(cause instanceof ApiServerError)) throw cause;
+      const code = cause.status === null ? 'kube-unreachable' : 'kube-refused';
+      throw new CliError(code, cause.message, { cause });
     }
     return loggers;
   }
@@ -159,11 +161,6 @@ export class KubeLoggers {
     this.#pods = loggerPods(await this.#api.listPods(signal));
     this.#listedMs = performance.now();
   }
-}
-
-function throwFailure(cause: unknown): never {
-  if (!(cause instanceof ApiServerError)) throw cause;
-  throw new CliError(cause.status === null ? 'kube-unreachable' : 'kube-refused', cause.message, { cause });
 }
 
 export interface KubeOptions
