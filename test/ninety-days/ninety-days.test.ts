@@ -7,6 +7,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { sharedConsul } from '../support/consul.ts';
 import { Random, SEED } from '../support/random.ts';
 import { S3Server } from '../support/s3-server.ts';
+import { archiveCheck } from './checks/archive.ts';
 import { auditCheck } from './checks/audit.ts';
 import { cursorsCheck } from './checks/cursors.ts';
 import { groupCheck } from './checks/group.ts';
@@ -32,6 +33,7 @@ const CHECKS = {
   auditCheck,
   groupCheck,
   tableCheck,
+  archiveCheck,
 };
 const IS_SHORT = process.env.NINETY_DAYS === 'short';
 

@@ -1,13 +1,15 @@
-// The Parquet table has each line once, with its source, long after the line has left the log.
+// The Parquet table has each line once, with its source, long after the line has left the log. A finished day has one file.
 import assert from 'node:assert/strict';
 import { zstdDecompressSync } from 'node:zlib';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { parquetReadObjects } from 'hyparquet';
 import { BUCKET } from '../../support/s3-server.ts';
 import { idOf, OPERATOR } from '../model.ts';
-import type { Check, World } from '../world.ts';
+import { PRODUCTION } from '../story.ts';
+import { type Check, collect, type World } from '../world.ts';
 
-export function tableCheck({ model, installation }: World): Check {
+export function tableCheck(world: World): Check {
+  const { model, installation } = world;
   /** Files never change, so each is read once. */
   const textsByKey = new Map<string, string[]>();
 
@@ -30,7 +32,7 @@ export function tableCheck({ model, installation }: World): Check {
     return rows.map(({ value }) => value);
   }
 
-  return async () => {
+  return async (day) => {
     if (installation.bucket === null) return;
     await installation.export();
     const { server, table } = installation.bucket;
@@ -42,5 +44,13 @@ export function tableCheck({ model, installation }: World): Check {
       model.linesFor(OPERATOR),
       () => true,
     );
+    const dates = keys
+      .flatMap((key) => new RegExp(`/topic=pods.${PRODUCTION}/date=([^/]+)/`).exec(key)?.[1] ?? [])
+      .sort();
+    const finished = dates.filter((date) => date !== dates.at(-1));
+    assert.deepEqual(finished, [...new Set(finished)]);
+    // The next export gives this day a second file, and merges the two.
+    await collect(world, day, [{ namespace: PRODUCTION, lines: 1, lineBytes: 40 }]);
+    await installation.settle();
   };
 }
