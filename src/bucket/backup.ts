@@ -1,7 +1,9 @@
 // A backup: the log as of one offset. It names the tables and, for each partition, the roots of its extents. In the bucket it is
 // JSON in gzip, whose CRC guards it: a line for the backup, and one for each partition.
+
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { LoggerError, messageOf } from '../errors.ts';
+import { remembered } from '../lib/bounded-cache.ts';
 import {
   badField,
   type FieldsOf,
@@ -113,12 +115,12 @@ const PARTITION: FieldsOf<SavedPartition> = {
   extents: areExtents,
 };
 
-const indexes = new WeakMap<Backup['partitions'], ReadonlyMap<string, SavedPartition>>();
+const byId = remembered(
+  (partitions: Backup['partitions']) => new Map(partitions.map((one) => [one.id, one])),
+);
 
-export function partitionIn({ partitions }: Backup, id: string): SavedPartition | undefined {
-  if (!indexes.has(partitions)) indexes.set(partitions, new Map(partitions.map((one) => [one.id, one])));
-  return indexes.get(partitions)?.get(id);
-}
+export const partitionIn = ({ partitions }: Backup, id: string): SavedPartition | undefined =>
+  byId(partitions).get(id);
 
 export const encodeBackup = ({ partitions, ...head }: Backup): Buffer | Promise<Buffer> =>
   inTurns(writing([{ ...head, partitions: partitions.length }, ...partitions]));

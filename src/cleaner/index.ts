@@ -10,7 +10,6 @@ export {
   type KeepSettings,
   leavesBucket,
   type MemberSettings,
-  type MergeSetting,
   mayMerge,
   type Retention,
   sharesStore,

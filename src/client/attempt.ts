@@ -3,7 +3,7 @@
 // from something else, such as a proxy: after its 5xx the outcome of a write is unknown too.
 
 import { ERRORS, type ErrorCode, messageOf, type Outcome } from '../errors.ts';
-import { isObject } from '../lib/shapes.ts';
+import { membersIn } from '../lib/shapes.ts';
 import { AnswerError, objectOf, type ShapeOf } from './answers.ts';
 import { ConnectError } from './connect.ts';
 import { ClientError, type RetryReason } from './errors.ts';
@@ -139,13 +139,8 @@ interface KnownProblem {
 
 function problemIn(response: HttpResponse, body: Buffer): KnownProblem | null {
   if (!headerOf(response, 'content-type')?.startsWith('application/problem+json')) return null;
-  let members: unknown;
-  try {
-    members = JSON.parse(body.toString('utf8'));
-  } catch {
-    return null; // truncated or not JSON: judge the response by its status alone
-  }
-  if (!isObject(members)) return null;
+  // A truncated document has no code, so its response is judged by its status alone.
+  const members = membersIn(body.toString('utf8'));
   const { code, detail } = members;
   if (typeof code !== 'string' || !Object.hasOwn(ERRORS, code)) return null;
   const known = code as ErrorCode;

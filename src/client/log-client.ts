@@ -19,7 +19,7 @@ import type {
   SearchValues,
 } from '../contract/search.ts';
 import { badField, isObject, listOf, object, optional, text, whole } from '../lib/shapes.ts';
-import { objectOf, type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
+import { type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall } from './attempt.ts';
 import { Connection } from './connection.ts';
 import { headerOf } from './http.ts';
@@ -38,15 +38,10 @@ import { type ClientOptions, inPartition, pathOfTopic } from './settings.ts';
 import {
   type ChangesOptions,
   type CountsOptions,
-  changesOf,
-  countMatches,
   type FieldsOptions,
-  fieldsOf,
-  frequentValues,
   type PatternsOptions,
-  patternsOf,
   type StatsOptions,
-  statsOf,
+  tally,
   type ValuesOptions,
 } from './statistics.ts';
 
@@ -96,6 +91,11 @@ const isGroup = (value: unknown): boolean =>
 const pathOfOffset = (group: string, topic: string, partition?: number): string =>
   `/api/v1/groups/${encodeURIComponent(group)}/offsets/${encodeURIComponent(topic)}${partition === undefined ? '' : `?partition=${partition}`}`;
 
+const jsonBody = (value: object) => ({
+  headers: { 'content-type': 'application/json' },
+  body: Buffer.from(JSON.stringify(value)),
+});
+
 export const groupOffsetCall = (
   group: string,
   topic: string,
@@ -107,8 +107,7 @@ export const groupOffsetCall = (
   // Older loggers refuse the parameter.
   path: pathOfOffset(group, topic, partition === 0 ? undefined : partition),
   timeoutMs,
-  headers: { 'content-type': 'application/json' },
-  body: Buffer.from(JSON.stringify({ offset })),
+  ...jsonBody({ offset }),
   consume: async () => {},
 });
 
@@ -219,32 +218,40 @@ export class LogClient implements AsyncDisposable {
 
   /** Groups the matches of a query by fields, counts them, and measures a number, duration or size. */
   searchStats(options: StatsOptions = {}): Promise<SearchStats> {
-    return statsOf(this.connection, options);
+    const { by, field, percentiles, sort, limit, buckets } = options;
+    return tally(this.connection, 'stats', options, { by, field, percentiles, sort, limit, buckets });
   }
 
   /** Returns the fields of the matches of a query, with their most frequent values. */
   searchFields(options: FieldsOptions = {}): Promise<SearchFields> {
-    return fieldsOf(this.connection, options);
+    const { limit, values, sample } = options;
+    return tally(this.connection, 'fields', options, { limit, values, sample });
   }
 
   /** Groups the matches of a query by their message without its varying parts. */
   searchPatterns(options: PatternsOptions = {}): Promise<SearchPatterns> {
-    return patternsOf(this.connection, options);
+    const { limit, buckets, compare } = options;
+    return tally(this.connection, 'patterns', options, { limit, buckets, compare });
   }
 
   /** Finds the messages that are new, far more frequent or gone, with their workloads and causes. `since` is 1h by default. */
   searchChanges(options: ChangesOptions = {}): Promise<SearchChanges> {
-    return changesOf(this.connection, options);
+    return tally(this.connection, 'changes', options, { limit: options.limit, compare: options.compare });
   }
 
   /** Counts the matches of a query over time, by level or another field. */
   searchCounts(options: CountsOptions = {}): Promise<SearchCounts> {
-    return countMatches(this.connection, options);
+    const { buckets, by, limit } = options;
+    return tally(this.connection, 'counts', options, {
+      buckets,
+      by,
+      limit: by === undefined ? undefined : limit,
+    });
   }
 
   /** Returns the most frequent values of a field among the matches of a query. */
   searchValues(field: string, options: ValuesOptions = {}): Promise<SearchValues> {
-    return frequentValues(this.connection, field, options);
+    return tally(this.connection, 'values', options, { field, limit: options.limit });
   }
 
   /** Returns the topics, the default one first. `usage` adds how much each gets and keeps. */
@@ -285,14 +292,10 @@ export class LogClient implements AsyncDisposable {
   ): Promise<TopicInfo> {
     // Older loggers refuse any body.
     const hasBody = partitions !== undefined || settings !== undefined;
-    const body = {
-      headers: { 'content-type': 'application/json' },
-      body: Buffer.from(JSON.stringify({ partitions, settings })),
-    };
     const call = {
       ...jsonCall<TopicInfo>(pathOfTopic(name), this.#timeoutMs, TOPIC),
       method,
-      ...(hasBody && body),
+      ...(hasBody && jsonBody({ partitions, settings })),
     };
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }
@@ -334,12 +337,8 @@ export class LogClient implements AsyncDisposable {
   /** Returns the consumer groups with their members, offsets and lag. */
   async groups({ signal }: CallOptions = {}): Promise<readonly GroupInfo[]> {
     const shape = { groups: (value: unknown) => Array.isArray(value) && value.every(isGroup) };
-    const call: Call<{ groups: readonly GroupInfo[] }> = {
-      method: 'GET',
-      path: '/api/v1/groups',
-      timeoutMs: this.#timeoutMs,
-      consume: (response) => objectOf<{ groups: readonly GroupInfo[] }>(response, shape, MAX_GROUPS_BYTES),
-    };
+    const path = '/api/v1/groups';
+    const call = jsonCall<{ groups: readonly GroupInfo[] }>(path, this.#timeoutMs, shape, MAX_GROUPS_BYTES);
     const { value } = await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true });
     return value.groups;
   }
@@ -360,13 +359,7 @@ export class LogClient implements AsyncDisposable {
 
   /** Deletes a group with all its offsets. Rejects with ClientError: unknown-group, group-in-use and others. */
   async deleteGroup(group: string, { signal }: CallOptions = {}): Promise<void> {
-    const call: Call<void> = {
-      method: 'DELETE',
-      path: `/api/v1/groups/${encodeURIComponent(group)}`,
-      timeoutMs: this.#timeoutMs,
-      consume: async () => {},
-    };
-    await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: false });
+    await this.#delete(`/api/v1/groups/${encodeURIComponent(group)}`, signal);
   }
 
   /** Deletes a group's offsets in a topic, or in one partition of it, and the group with its last one. Rejects with ClientError: group-in-use and others. */
@@ -375,12 +368,11 @@ export class LogClient implements AsyncDisposable {
     topic: string,
     { signal, partition }: GroupOffsetOptions = {},
   ): Promise<void> {
-    const call: Call<void> = {
-      method: 'DELETE',
-      path: pathOfOffset(group, topic, partition),
-      timeoutMs: this.#timeoutMs,
-      consume: async () => {},
-    };
+    await this.#delete(pathOfOffset(group, topic, partition), signal);
+  }
+
+  async #delete(path: string, signal: AbortSignal | undefined): Promise<void> {
+    const call: Call<void> = { method: 'DELETE', path, timeoutMs: this.#timeoutMs, consume: async () => {} };
     await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: false });
   }
 
@@ -406,8 +398,7 @@ export class LogClient implements AsyncDisposable {
     const call = {
       ...jsonCall<Transfer>('/api/v1/leader/transfer', this.#timeoutMs, { epoch: whole, to: text }),
       method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: Buffer.from(JSON.stringify({ to })),
+      ...jsonBody({ to }),
     } as const;
     const policy = { signal, leaderOnly: true, repeatable: false, final: ['transfer-impossible'] };
     return (await this.connection.exchange(call, policy)).value;
@@ -434,8 +425,7 @@ export class LogClient implements AsyncDisposable {
     const call = {
       ...jsonCall<Membership>('/api/v1/members', this.#timeoutMs, MEMBERSHIP),
       method: 'PUT',
-      headers: { 'content-type': 'application/json' },
-      body: Buffer.from(JSON.stringify({ ids })),
+      ...jsonBody({ ids }),
     } as const;
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }

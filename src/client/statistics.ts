@@ -1,12 +1,4 @@
 // Numbers about the matches of a query. Each is one request, which any logger answers.
-import type {
-  SearchChanges,
-  SearchCounts,
-  SearchFields,
-  SearchPatterns,
-  SearchStats,
-  SearchValues,
-} from '../contract/search.ts';
 import { flag, whole } from '../lib/shapes.ts';
 import { objectOf } from './answers.ts';
 import type { Call } from './attempt.ts';
@@ -68,6 +60,8 @@ export interface PatternsOptions extends TallyOptions {
   readonly compare?: string | undefined;
 }
 
+export type ChangesOptions = Omit<PatternsOptions, 'buckets'>;
+
 /** The list that each answer must have. */
 const LISTS = {
   counts: 'buckets',
@@ -80,7 +74,8 @@ const LISTS = {
 /** Fits the loggers' limit of 10,000 values, if they are all control characters. */
 const MAX_TALLY_BYTES = 20 * 1024 * 1024;
 
-async function tally<Result>(
+/** `more` has the parameters of this kind. */
+export async function tally<Result>(
   connection: Connection,
   kind: keyof typeof LISTS,
   options: TallyOptions,
@@ -96,42 +91,6 @@ async function tally<Result>(
     timeoutMs: SEARCH_MS + requestTimeoutMs,
     consume: (response) => objectOf(response, shape as object, MAX_TALLY_BYTES),
   };
-  return (
-    await connection.exchange(call, {
-      signal: options.signal,
-      leaderOnly: options.linearizable === true,
-      repeatable: true,
-    })
-  ).value;
+  const leaderOnly = options.linearizable === true;
+  return (await connection.exchange(call, { signal: options.signal, leaderOnly, repeatable: true })).value;
 }
-
-export function countMatches(connection: Connection, options: CountsOptions): Promise<SearchCounts> {
-  const { buckets, by, limit } = options;
-  return tally(connection, 'counts', options, { buckets, by, limit: by === undefined ? undefined : limit });
-}
-
-export const frequentValues = (
-  connection: Connection,
-  field: string,
-  options: ValuesOptions,
-): Promise<SearchValues> => tally(connection, 'values', options, { field, limit: options.limit });
-
-export function statsOf(connection: Connection, options: StatsOptions): Promise<SearchStats> {
-  const { by, field, percentiles, sort, limit, buckets } = options;
-  return tally(connection, 'stats', options, { by, field, percentiles, sort, limit, buckets });
-}
-
-export function fieldsOf(connection: Connection, options: FieldsOptions): Promise<SearchFields> {
-  const { limit, values, sample } = options;
-  return tally(connection, 'fields', options, { limit, values, sample });
-}
-
-export function patternsOf(connection: Connection, options: PatternsOptions): Promise<SearchPatterns> {
-  const { limit, buckets, compare } = options;
-  return tally(connection, 'patterns', options, { limit, buckets, compare });
-}
-
-export type ChangesOptions = Omit<PatternsOptions, 'buckets'>;
-
-export const changesOf = (connection: Connection, options: ChangesOptions): Promise<SearchChanges> =>
-  tally(connection, 'changes', options, { limit: options.limit, compare: options.compare });

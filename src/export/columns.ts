@@ -1,7 +1,9 @@
 // The columns of the table, filled from the entries that a search sees. `topic` and `date` are in the names of the folders.
+
 import { zstdCompressSync } from 'node:zlib';
 import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from 'hyparquet-writer';
 import { SOURCE_NAMES } from '../contract/search.ts';
+import { remembered } from '../lib/bounded-cache.ts';
 import {
   type Entry,
   mayBeMessage,
@@ -107,18 +109,12 @@ interface OriginParts {
   readonly fields: readonly (readonly [name: string, value: string])[];
 }
 
-const originParts = new WeakMap<Origin, OriginParts>();
-
-function partsOf(origin: Origin): OriginParts {
-  const known = originParts.get(origin);
-  if (known) return known;
+const partsOf = remembered((origin: Origin): OriginParts => {
   const fields = origin.names
     .map((name, at) => [name, origin.values[at] as string] as const)
     .filter(([name]) => !isOfSource(name));
-  const parts = { labels: labelsOf({ ...origin, lineFrom: 0, lineTo: 0 }), fields };
-  originParts.set(origin, parts);
-  return parts;
-}
+  return { labels: labelsOf({ ...origin, lineFrom: 0, lineTo: 0 }), fields };
+});
 
 const isOfSource = (name: string): boolean => LABEL.test(name) || REPEATED.has(name);
 

@@ -1,4 +1,5 @@
 // Reads the token from a client's SASL message. Both mechanisms can also name a user, which is ignored: the token alone decides.
+import { membersIn } from '../lib/shapes.ts';
 import { LOGIN_REQUEST_MAX_BYTES } from './request-sizes.ts';
 
 export const MECHANISMS = ['PLAIN', 'OAUTHBEARER'] as const;
@@ -28,10 +29,6 @@ function bearerIn(message: string): string | null {
 
 /** When a JSON Web Token says that it expires; null for other tokens. A TokenReview does not report this. */
 export function expiryMsOf(token: string): number | null {
-  try {
-    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
-    return Number.isFinite(exp) ? exp * 1000 : null;
-  } catch {
-    return null;
-  }
+  const { exp } = membersIn(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
+  return Number.isFinite(exp) ? (exp as number) * 1000 : null;
 }

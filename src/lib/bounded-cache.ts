@@ -1,5 +1,18 @@
-// A cache of values that are cheap to make again. It is emptied when it is full, so a hit needs no bookkeeping.
+// Caches of values that are cheap to make again.
 
+/** Computes a result once for each object, and keeps it as long as that object lives. */
+export function remembered<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
+  const results = new WeakMap<Key, Result>();
+  return (key) => {
+    const known = results.get(key);
+    if (known !== undefined) return known;
+    const result = compute(key);
+    results.set(key, result);
+    return result;
+  };
+}
+
+/** It is emptied when it is full, so a hit needs no bookkeeping. */
 export class BoundedCache<Value> {
   readonly #maxBytes: number;
   readonly #values = new Map<string, Value>();

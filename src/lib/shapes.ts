@@ -12,6 +12,16 @@ export type FieldsOf<T> = { readonly [K in keyof T]-?: Check };
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
+/** The members of a JSON object. Any other text has none, so it fails the same checks as an object that lacks them. */
+export function membersIn(json: string): Readonly<Record<string, unknown>> {
+  try {
+    const value: unknown = JSON.parse(json);
+    return isObject(value) ? value : {};
+  } catch {
+    return {};
+  }
+}
+
 /** For offsets, epochs and counts: an integer of 0 or more that a JavaScript number holds exactly. */
 export const whole = (value: unknown): value is number =>
   Number.isSafeInteger(value) && (value as number) >= 0;

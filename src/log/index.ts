@@ -47,21 +47,8 @@ export {
 } from './format/topic-settings.ts';
 export type { Integrity } from './integrity/integrity.ts';
 export type { Copies, SegmentCheck, Wanted } from './integrity/segment-check.ts';
-export {
-  type OpenedLog,
-  type OpenOptions,
-  openLog,
-  type Quarantine,
-  type Recovery,
-} from './open-log.ts';
-export {
-  type Cut,
-  type CutPartition,
-  type LogPartition,
-  partitionIdIn,
-  restoredTables,
-  topicsIn,
-} from './partitions/cut.ts';
+export { type OpenedLog, type OpenOptions, openLog } from './open-log.ts';
+export { type Cut, type CutPartition, partitionIdIn, restoredTables, topicsIn } from './partitions/cut.ts';
 export { renewIdentity, unquarantine } from './repairs.ts';
 export { dueSegments } from './retention.ts';
 export { hasOwnRetention, localFirstOf } from './tables/pack-table.ts';

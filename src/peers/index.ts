@@ -4,12 +4,10 @@ export { type DefaultName, isDefaultName, type Profile } from './profile.ts';
 export type { HeartbeatThread } from './spawn-thread.ts';
 export { createTransport } from './transport.ts';
 export type {
-  CloseReason,
   PeerAddress,
   PeerCalls,
   TlsMaterial,
   Transport,
-  TransportHandlers,
   TransportOptions,
   WireLog,
   WireMetrics,

@@ -3,6 +3,7 @@
 // with fsync, so at most one lookup per name is in progress: a hanging name server cannot block the pool.
 
 import { type LookupAddress, type LookupAllOptions, lookup as systemLookup } from 'node:dns';
+import { once } from 'node:events';
 import { connect, createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import type { TLSSocket, Server as TlsServer } from 'node:tls';
 import type { HostPort } from '../lib/addresses.ts';
@@ -126,13 +127,7 @@ export interface Listener {
 export async function listen(options: ListenerOptions): Promise<Listener> {
   const server = options.tls === null ? createServer(options.accept) : tlsServer(options, options.tls);
   server.maxConnections = CONNECTIONS_MAX;
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ host: options.host, port: options.port }, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
+  await once(server.listen({ host: options.host, port: options.port }), 'listening');
   // From here on, errors concern single connections, for example if no file descriptor is free. The listener continues.
   server.on('error', (error) => options.failed('', error));
   const address = server.address();

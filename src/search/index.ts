@@ -30,7 +30,6 @@ export {
   type Period,
   type Range,
   readingSettingsOf,
-  type SearchRequest,
   type Slice,
 } from './protocol/types.ts';
 

@@ -1,15 +1,7 @@
 // What both front doors, HTTP and Kafka's protocol, call. types.ts describes it; service.ts assembles it on top of a log
 // and of replication, which replicated-log.ts describes. Reads and appends enter at partition-access.ts. An append continues in
 // appends.ts and src/logger/driver/proposals.ts, a read in src/log/partitions/unpacked-reader.ts.
-export type {
-  GivenSettings,
-  LogOffset,
-  SettingChanges,
-  SettingKind,
-  TimestampType,
-  TopicOffset,
-  TopicSettings,
-} from '../log/index.ts';
+export type { LogOffset, SettingChanges, SettingKind, TopicOffset, TopicSettings } from '../log/index.ts';
 export { checkSettings, hasOwnRetention, SETTINGS } from '../log/index.ts';
 export type { Admission } from './admission.ts';
 export { Appends, type AppendsParts } from './appends.ts';

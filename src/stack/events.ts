@@ -1,5 +1,6 @@
 // The events of the local stack, and how log lines of its processes (JSON of pino) become events. `--json` prints events
 // as they are; a terminal shows them rendered. Other programs rely on them: docs/reference/start.md describes each.
+import { membersIn } from '../lib/shapes.ts';
 
 export interface LoggerEntry {
   readonly id: string;
@@ -123,14 +124,10 @@ interface PinoLine {
   readonly [field: string]: unknown;
 }
 
+/** Null for any other line, which the caller shows unchanged. */
 function pinoLine(line: string): PinoLine | null {
-  try {
-    const fields: unknown = JSON.parse(line);
-    const { level, msg } = fields as Partial<PinoLine>;
-    return typeof level === 'number' && typeof msg === 'string' ? (fields as PinoLine) : null;
-  } catch {
-    return null; // not JSON, or `null`: the caller shows the line unchanged
-  }
+  const fields = membersIn(line);
+  return typeof fields.level === 'number' && typeof fields.msg === 'string' ? (fields as PinoLine) : null;
 }
 
 function recordIn(id: string, { msg, topic, partition, offset, epoch, base64 }: PinoLine) {

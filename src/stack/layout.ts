@@ -1,9 +1,11 @@
 // The ports, directory and environment variables of the stack's processes.
+
 import { randomBytes, randomInt } from 'node:crypto';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ConfigError } from '../config.ts';
+import { membersIn } from '../lib/shapes.ts';
 import type { StackFlags } from './flags.ts';
 import { freePorts, host, isFree, urlHost } from './ports.ts';
 
@@ -157,11 +159,7 @@ async function keptIn(file: string): Promise<Pick<StackData, 'cluster' | 'produc
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
   }
-  try {
-    const { cluster, producerId } = JSON.parse(text) as Record<string, unknown>;
-    if (typeof cluster === 'string' && typeof producerId === 'string') return { cluster, producerId };
-  } catch {
-    // Not JSON, or `null`: the same as a file without these fields.
-  }
+  const { cluster, producerId } = membersIn(text);
+  if (typeof cluster === 'string' && typeof producerId === 'string') return { cluster, producerId };
   throw new ConfigError([`--data: ${file} was not written by a stack`]);
 }

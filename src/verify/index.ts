@@ -6,12 +6,5 @@ export { load } from './load/load.ts';
 export { fileSink, type Sink } from './load/recorder.ts';
 export type { LoadOptions, LoggerAccess } from './load/types.ts';
 export { HistoryError } from './parse.ts';
-export {
-  ANOMALIES,
-  type Anomaly,
-  type AnomalyKind,
-  type Evidence,
-  type Report,
-  reportText,
-} from './report.ts';
+export { ANOMALIES, type AnomalyKind, type Report, reportText } from './report.ts';
 export { type VerifyOptions, verifyFiles } from './verify.ts';

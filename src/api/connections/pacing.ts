@@ -1,7 +1,9 @@
 // Node reads up to 2 MiB from a connection in one turn of the event loop, and starts every request in them. That takes seconds if the bytes
 // are thousands of pipelined requests, or a body in chunks of one byte. Such connections are read and served a little at a time.
+
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { remembered } from '../../lib/bounded-cache.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { BATCHES_PER_PRODUCER } from '../../limits.ts';
 import type { Bounds } from '../bounds.ts';
@@ -11,16 +13,9 @@ type PacingBounds = Pick<Bounds, 'maxPipelinedAppends' | 'maxWaitingRequests' | 
 
 /** Passes each request to `route` when it is its turn. */
 export function paced(route: RequestListener, bounds: PacingBounds): RequestListener {
-  const pacers = new WeakMap<Socket, Pacer>();
   const turnstile = new Turnstile(bounds.connectionsPerTurn);
-  return (request, response) => {
-    let pacer = pacers.get(request.socket);
-    if (pacer === undefined) {
-      pacer = new Pacer(request.socket, route, bounds, turnstile);
-      pacers.set(request.socket, pacer);
-    }
-    pacer.add(request, response);
-  };
+  const pacerOf = remembered((socket: Socket) => new Pacer(socket, route, bounds, turnstile));
+  return (request, response) => pacerOf(request.socket).add(request, response);
 }
 
 /** As on Kafka's port, a request waits until those before it are answered. Only appends do not: they share an fsync. */

@@ -1,9 +1,11 @@
 // Passes a request from a follower to the leader, for clients that do not follow redirects. The body is sent only after the leader's
 // `100 Continue`. Until then a failure is known to have stored nothing, even on a connection that was closed while it was idle.
+
 import { once } from 'node:events';
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { LeaderAddress } from '../../contract/index.ts';
 import { isCertificateError, LoggerError, messageOf } from '../../errors.ts';
+import type { Answer } from '../problems.ts';
 import { identityOf } from '../request/access.ts';
 import { locationAt } from './redirect.ts';
 
@@ -25,12 +27,6 @@ const ANSWER_FIELDS = ['content-type', 'cache-control', 'retry-after', 'www-auth
 const ANSWER_MAX_BYTES = 64 * 1024;
 /** Further requests wait for a connection. The leader closes an idle one later than `timeout`. */
 const AGENT = { keepAlive: true, maxSockets: 1024, maxFreeSockets: 32, timeout: 30_000 };
-
-interface Answer {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: Buffer;
-}
 
 export interface Forwarded {
   readonly url: string;

@@ -1,4 +1,5 @@
 // What each of Loki's reading requests asks, and the JSON of its answer.
+
 import { LoggerError } from '../../errors.ts';
 import {
   type Answers,
@@ -10,6 +11,7 @@ import {
   SERIES_MAX,
   type Steps,
 } from '../../search/index.ts';
+import { invalid } from '../request/parameters.ts';
 import { HOUR_MS, LOKI_MAX, msOf, nowNs, type Parameters } from './parameters.ts';
 import { type LokiQueries, periodOf, streamsJsonOf } from './queries.ts';
 
@@ -33,7 +35,6 @@ const DEFAULT_LIMIT = 100;
 const SAMPLED_LINES = 1000;
 const PATTERN_POINTS_MAX = 360;
 
-const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
 const warningsOf = ({ warnings }: LokiQueries) =>
   warnings.length > 0 ? { warnings: [...new Set(warnings)] } : {};
 const success = (data: unknown, queries: LokiQueries): object => ({

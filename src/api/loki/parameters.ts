@@ -7,7 +7,7 @@ import { type LogQuery, namespacesInLogql, parseLogql, type Steps, UNITS } from 
 import { parameter } from '../openapi.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { hasBody, receiveBody } from '../request/body.ts';
-import { choiceOf, contentType, wholeNumber } from '../request/parameters.ts';
+import { choiceOf, contentType, invalid, wholeNumber } from '../request/parameters.ts';
 import { listed, named, type Rule } from '../request/rules.ts';
 
 export const LOKI_MAX = {
@@ -37,7 +37,6 @@ export interface Span {
   readonly endNs: bigint;
 }
 
-const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
 export const msOf = (nanos: bigint): number => Number(nanos / NANOS_PER_MS);
 export const nowNs = (): bigint => BigInt(Date.now()) * NANOS_PER_MS;
 

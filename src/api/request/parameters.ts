@@ -11,7 +11,7 @@ import { isObject } from '../../lib/shapes.ts';
 import { ID } from '../../lib/text.ts';
 import { codingOf } from './body.ts';
 
-const invalid = (detail: string, cause?: unknown): LoggerError =>
+export const invalid = (detail: string, cause?: unknown): LoggerError =>
   new LoggerError('invalid-request', detail, { cause });
 
 // Query

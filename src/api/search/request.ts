@@ -1,7 +1,6 @@
 // The parameters of searches. All are checked before anything is read, except the query, which the search thread parses.
 import type { FastifyRequest } from 'fastify';
 import { SEARCH_ORDERS, SEARCH_PARAMETERS, SEARCH_SORTS, STATISTICS } from '../../contract/search.ts';
-import { LoggerError } from '../../errors.ts';
 import { parseDurationMs } from '../../lib/duration.ts';
 import { parseMoment } from '../../lib/moments.ts';
 import {
@@ -16,6 +15,7 @@ import {
 import {
   choiceOf,
   duration,
+  invalid,
   type Query,
   readQuery,
   wantsEvents,
@@ -57,8 +57,6 @@ const DEFAULT_PERCENTS = '50,95,99';
 const POINTS_MAX = 10_000;
 /** The first line of a source has no lines before it, and only the whole log shows that. */
 const CONTEXT_MS = 5000;
-
-const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
 
 function periodOf({ since, until }: Query<'since' | 'until'>, nowMs: number): Period {
   const msOf = (name: string, text: string): number => {

@@ -4,6 +4,7 @@
 import type { FastifyRequest } from 'fastify';
 import { PODS_TOPIC } from '../../contract/rbac.ts';
 import { LoggerError } from '../../errors.ts';
+import { remembered } from '../../lib/bounded-cache.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import { type CursorScope, namespacesInQuery, type Positions, topicTagOf } from '../../search/index.ts';
 import { selects } from '../../security/index.ts';
@@ -11,7 +12,7 @@ import { type LoggerService, type ServedTopic, takesRoutedLines } from '../../se
 import { confirmLeadership } from '../leader/redirect.ts';
 import { permissionsOf, reviewAgain, selectionOf, sinceMsOf, targetOf } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
-import { choiceOf } from '../request/parameters.ts';
+import { choiceOf, invalid } from '../request/parameters.ts';
 import { inPath, listed, type Rule, type Target, TOPICS_MAX } from '../request/rules.ts';
 import { CONSISTENCY } from '../routes/read-operations.ts';
 
@@ -22,8 +23,6 @@ export type Scope = CursorScope & {
   /** Why lines that the caller expects are not in these topics: access-unavailable or too-many-topics. */
   readonly gap: LoggerError | null;
 };
-
-const invalid = (detail: string): LoggerError => new LoggerError('invalid-request', detail);
 
 /** The values of a parameter that may repeat, and may have several with commas between them. */
 export const listOf = (given: string | readonly string[]): string[] =>
@@ -128,13 +127,7 @@ function diversionOf(name: string, request: FastifyRequest, { topics }: LoggerSe
   return new LoggerError('too-many-topics', detail);
 }
 
-const tags = new WeakMap<ServedTopic, number>();
-
-export function tagOf(topic: ServedTopic): number {
-  const tag = tags.get(topic) ?? topicTagOf(topic.topicId);
-  tags.set(topic, tag);
-  return tag;
-}
+export const tagOf = remembered((topic: ServedTopic): number => topicTagOf(topic.topicId));
 
 export function newestMsIn(topics: readonly ServedTopic[]): number {
   let newestMs = 0;

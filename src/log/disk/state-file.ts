@@ -8,7 +8,7 @@
 
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../../errors.ts';
-import { isObject, whole } from '../../lib/shapes.ts';
+import { membersIn, whole } from '../../lib/shapes.ts';
 import { Fatal, UnknownFormatError } from '../failures.ts';
 import type { DurableState, Member, MembersVersion, Position, StateFile } from '../types.ts';
 import { type Disk, type DiskFile, isMissing, isNoSpace, vouched } from './disk.ts';
@@ -68,20 +68,11 @@ function isVersion(value: unknown): value is MembersVersion {
   return whole(epoch) && whole(revision);
 }
 
-/** Returns no fields if the text is not a JSON object: a valid CRC only shows that somebody wrote these bytes. */
-function fieldsIn(json: string): Readonly<Record<string, unknown>> {
-  try {
-    const fields = JSON.parse(json);
-    return isObject(fields) ? fields : {};
-  } catch {
-    return {};
-  }
-}
-
 function parseState(bytes: Buffer): Identity | null {
   const [json = '', crc, third] = bytes.toString('utf8').split('\n', 3);
   if (crc !== String(crc32c(json)) || third === undefined) return null;
   // Older files have no version of the members.
+  // A valid CRC only shows that somebody wrote these bytes.
   const {
     uid,
     promisedEpoch,
@@ -90,7 +81,7 @@ function parseState(bytes: Buffer): Identity | null {
     membersVersion = UNKNOWN_VERSION,
     uncertain,
     ...others
-  } = fieldsIn(json);
+  } = membersIn(json);
   const [unknown] = Object.keys(others);
   if (unknown !== undefined)
     throw new UnknownFormatError(`the state file has the unknown field ${JSON.stringify(unknown)}`);

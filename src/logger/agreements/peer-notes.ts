@@ -1,7 +1,7 @@
 // What a logger has heard from the others and still needs after a restart, when they may be down. The file is only a cache:
 // without it, the logger learns the same again from whoever is up, and counts its directory as one of an earlier version.
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { isObject, positive } from '../../lib/shapes.ts';
+import { isObject, membersIn, positive } from '../../lib/shapes.ts';
 import { type DefaultName, isDefaultName } from '../../peers/index.ts';
 
 const FILE = 'peers.json';
@@ -60,7 +60,7 @@ export class PeerNotes {
 }
 
 function notesIn(text: string): Notes {
-  const { maxFormats, defaultName, createdWithFormat } = objectIn(text);
+  const { maxFormats, defaultName, createdWithFormat } = membersIn(text);
   const levels = Object.entries(isObject(maxFormats) ? maxFormats : {}).filter(([, level]) =>
     positive(level),
   );
@@ -69,13 +69,4 @@ function notesIn(text: string): Notes {
     defaultName: isDefaultName(defaultName) ? defaultName : null,
     ...(positive(createdWithFormat) && { createdWithFormat: createdWithFormat as number }),
   };
-}
-
-function objectIn(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : {};
-  } catch {
-    return {};
-  }
 }

@@ -1,5 +1,6 @@
 // The object in which a shipper describes a line's source: `kubernetes`, or OTLP's `resource`. All lines of a container repeat it, and it is
 // most of their bytes. So it is parsed once, and then recognized by its text.
+import { BoundedCache } from '../../lib/bounded-cache.ts';
 import { addJsonFields, FIELDS_MAX, type Fields, readMember, withinBounds } from './json.ts';
 import { copiesOf, type Source } from './source.ts';
 
@@ -24,8 +25,7 @@ const BYTES = { object: 4000, field: 200, character: 2 } as const;
 /** Its text is copied with a character for each byte. */
 const UNUSUAL = /[^ -~]/;
 
-const cache = new Map<string, Shipped>();
-let cacheBytes = 0;
+const cache = new BoundedCache<Shipped>(CACHE_BYTES_MAX);
 let latest: Shipped | null = null;
 
 const isShipped = (name: string): boolean =>
@@ -55,13 +55,7 @@ function parsed(name: string, given: string): Shipped | null {
   const shipped = { names, values, isOfKubernetes: name === 'kubernetes', text, sources: new Map() };
   const chars = names.reduce((sum, { length }) => sum + length, text.length);
   const sizeBytes = BYTES.object + BYTES.field * names.length + BYTES.character * chars;
-  if (cacheBytes + sizeBytes > CACHE_BYTES_MAX) {
-    cache.clear();
-    cacheBytes = 0;
-  }
-  cacheBytes += sizeBytes;
-  cache.set(text, shipped);
-  return shipped;
+  return cache.set(text, shipped, sizeBytes);
 }
 
 /** The value at `open` of the member `name` at the top of a line. Null if it is no shipper's object, or must be read field by field. */

@@ -1,7 +1,9 @@
 // The source of a line: who wrote it, as its shipper says. The content of a line never changes it.
 //
 // This is the model alone. wrappings.ts and labels.ts translate each shipper's names to it.
+
 import { SOURCE_NAMES, type SourceName } from '../../contract/search.ts';
+import { BoundedCache, remembered } from '../../lib/bounded-cache.ts';
 import type { Fields } from './json.ts';
 import { SERVICE_CHARS_MAX } from './roles.ts';
 import { type Workload, workloadOf } from './workload.ts';
@@ -117,18 +119,14 @@ export function valueIn({ names, podLabels, streamLabels }: Source, field: strin
 }
 
 type Pairs = readonly (readonly [field: string, value: string])[];
-const allFields = new WeakMap<Source, Pairs>();
 
 /** The index needs them again for each block. */
-export function fieldsOfSource(source: Source): Pairs {
-  const known = allFields.get(source);
-  if (known !== undefined) return known;
+export const fieldsOfSource = remembered((source: Source): Pairs => {
   const fields = Object.entries(source.names) as [string, string][];
   for (const [name, value] of source.podLabels) fields.push([POD_LABEL + name, value]);
   for (const [name, value] of source.streamLabels) fields.push([labelField(name), value]);
-  allFields.set(source, fields);
   return fields;
-}
+});
 
 /**
  * Whether a line's own field with this name of the source gets EXTRACTED. On a pod's line it does even if the source lacks the name, so that
@@ -150,8 +148,7 @@ const BYTES = { source: 2000, field: 200, character: 3 } as const;
 const areEqual = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((text, at) => text === other[at]);
 
-const cache = new Map<string, Cached>();
-let cacheBytes = 0;
+const cache = new BoundedCache<Cached>(CACHE_BYTES_MAX);
 let latest: Cached | undefined;
 
 /** By name, the last value that is not empty. */
@@ -177,12 +174,7 @@ export function cachedSource(fields: Fields, make: (given: ReadonlyMap<string, s
     latest = { names, values, source: make(byName({ names, values })) };
     const chars = [...names, ...values].reduce((sum, { length }) => sum + length, 0);
     const sizeBytes = BYTES.source + BYTES.field * names.length + BYTES.character * chars;
-    if (cacheBytes + sizeBytes > CACHE_BYTES_MAX) {
-      cache.clear();
-      cacheBytes = 0;
-    }
-    cacheBytes += sizeBytes;
-    cache.set(values.join('\n'), latest);
+    cache.set(values.join('\n'), latest, sizeBytes);
   }
   return latest.source;
 }

@@ -1,5 +1,6 @@
 // Answers one term for all records of a block. It tests each entry of the dictionaries once, and gives its verdict to the rows with
 // that code. Where a value is masked or unknown, the hidden words and trigrams may still rule it out.
+import { remembered } from '../../lib/bounded-cache.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column, DictionaryPage } from '../blocks/column.ts';
 import { type ColumnLayout, FIRST_ENTRY, type PageLayout, UNKNOWN } from '../blocks/layout.ts';
@@ -93,14 +94,8 @@ const wordsIn = (indexTerms: IndexTerms): Word[] =>
       ? indexTerms.parts.flatMap(wordsIn)
       : [];
 
-const patterns = new WeakMap<Leaf, RegExp | null>();
-
 /** Null unless the leaf is ASCII. */
-function patternOf(leaf: Leaf): RegExp | null {
-  if (!patterns.has(leaf))
-    patterns.set(leaf, /^[a-z\d]+$/.test(leaf.text) ? new RegExp(leaf.text, 'gi') : null);
-  return patterns.get(leaf) ?? null;
-}
+const patternOf = remembered(({ text }: Leaf) => (/^[a-z\d]+$/.test(text) ? new RegExp(text, 'gi') : null));
 
 /** By entry: YES if it may have the leaf. */
 function entriesWith(leaf: Leaf, page: DictionaryPage, entries: number): MatchMask {

@@ -1,5 +1,6 @@
 // The pattern of a record, from the record itself or from the index, and the term that selects by it. A pattern is the masked message. That
 // of a request also has its status, which the mask would hide: `GET /cart/<_> 502`, or `request completed (502)`.
+import { remembered } from '../../lib/bounded-cache.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { FIRST_ENTRY, MISSING, UNKNOWN } from '../blocks/layout.ts';
@@ -130,16 +131,6 @@ export interface PatternReader {
   ofBlock(block: OpenBlock): RowPatterns;
 }
 
-/** A query may have several terms for patterns, and an aggregation follows them. */
-function remembered<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
-  const results = new WeakMap<Key, Result>();
-  return (key) => {
-    const result = results.get(key) ?? compute(key);
-    results.set(key, result);
-    return result;
-  };
-}
-
 /** It takes up to four ingredients. */
 export function patternReaderOf(ingredients: readonly Ingredient[], compose = composed): PatternReader {
   const readers = ingredients.map(({ fields, read }) => {
@@ -173,6 +164,7 @@ export function patternReaderOf(ingredients: readonly Ingredient[], compose = co
       return patterns.get(key);
     };
   };
+  // A query may have several terms for patterns, and an aggregation follows them.
   return { ofEntry: remembered(ofEntry), ofBlock: remembered(ofBlock) };
 }
 

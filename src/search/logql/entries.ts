@@ -1,6 +1,7 @@
 // The rows of a log query, as the entries of Loki's answers.
 
 import { hash } from 'node:crypto';
+import { remembered } from '../../lib/bounded-cache.ts';
 import type { Origin as LineOrigin } from '../fields/origin.ts';
 import type { LogqlRequest } from '../protocol/logql.ts';
 import type { Collector, Hit, SearchRequest, Slice, SortKey } from '../protocol/types.ts';
@@ -47,15 +48,9 @@ interface Shared {
 
 function entryMakerOf({ ranges }: SearchRequest, plan: Plan, { limit, isCategorized }: Entries): HitMaker {
   const rangeIndexes = new Map(ranges.map((range, rangeIndex) => [range, rangeIndex]));
-  const byOrigin = new WeakMap<LineOrigin, Shared>();
-  const sharedOf = (origin: LineOrigin): Shared => {
-    const shared = byOrigin.get(origin) ?? {
-      digest: digestOf([origin.names, origin.values]),
-      frames: new Map(),
-    };
-    byOrigin.set(origin, shared);
-    return shared;
-  };
+  const sharedOf = remembered(
+    ({ names, values }: LineOrigin): Shared => ({ digest: digestOf([names, values]), frames: new Map() }),
+  );
   return (range, entry, records, place) => {
     const row = plan.rowOf(entry);
     const origin = records.originAt(place);

@@ -1,6 +1,8 @@
 // A record as LogQL sees it: a line, the labels of its stream, structured metadata, and what the stages of a query add. labels.ts says
 // the same in terms of fields.
+
 import { labelNameOf } from '../../contract/loki.ts';
+import { remembered } from '../../lib/bounded-cache.ts';
 import type { Entry } from '../fields/entry.ts';
 import type { Fields } from '../fields/json.ts';
 import { isPushedName, PUSHED_METADATA } from '../fields/labels.ts';
@@ -61,17 +63,14 @@ function givenLabelsOf({ names, values, source }: Fields & Pick<Entry, 'source'>
   return labels;
 }
 
-const ofOrigins = new WeakMap<LineOrigin, ReadonlyMap<string, Label>>();
+const labelsOfOrigin = remembered((origin: LineOrigin) => givenLabelsOf(origin, origin.names.length));
 
 /** The lines of one origin share their labels, which take longer to make than a line takes to parse. */
 function sharedLabelsOf(entry: Entry): ReadonlyMap<string, Label> {
   // A field of the line may pass for pushed metadata.
   if (!(entry instanceof LazyEntry) || entry.line.includes('loki'))
     return givenLabelsOf(entry, entry.wrapping === 'otlp' ? entry.lineFrom : 0);
-  const { origin } = entry;
-  const labels = ofOrigins.get(origin) ?? givenLabelsOf(origin, origin.names.length);
-  ofOrigins.set(origin, labels);
-  return labels;
+  return labelsOfOrigin(entry.origin);
 }
 
 /** Many queries need no label, or only a few. So all are put into one map only when `labels` is read. */

@@ -1,9 +1,11 @@
 // The records of one batch, by their place in it. Everything but the entries is known without parsing a record.
+
 import { FIELD, writeLong } from '../../batch/batch.ts';
 import { CODEC_MASK } from '../../batch/compression.ts';
 import { type BatchHeader, HEADER_SIZE_BYTES, hasColumns } from '../../batch/index.ts';
 import { type LineLabels, labelBytesOf, OWN } from '../../batch/lines.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
+import { remembered } from '../../lib/bounded-cache.ts';
 import { free } from '../../lib/buffers.ts';
 import type { Entry } from '../fields/entry.ts';
 import { LazyEntry } from '../fields/lazy-entry.ts';
@@ -22,15 +24,9 @@ const LINE_FEED = 0x0a;
 /** Lines with a trace id each have their own. */
 const ORIGINS_MAX = 1024;
 
-const inOrigins = new WeakMap<Needle, WeakMap<Origin, boolean>>();
-
-function isInOrigin(needle: Needle, origin: Origin): boolean {
-  const known = inOrigins.get(needle)?.get(origin);
-  if (known !== undefined) return known;
-  const isIn = patternOf(needle).test(origin.values.join('\n'));
-  inOrigins.set(needle, (inOrigins.get(needle) ?? new WeakMap()).set(origin, isIn));
-  return isIn;
-}
+const originTestOf = remembered((needle: Needle) =>
+  remembered((origin: Origin) => patternOf(needle).test(origin.values.join('\n'))),
+);
 
 export class Records implements Disposable {
   readonly count: number;
@@ -232,7 +228,7 @@ export class Records implements Disposable {
   #mayHave(place: number, needle: Needle): boolean {
     if (this.#table.labelsAt(place) !== null) {
       const origin = this.originAt(place);
-      if (origin === null || isInOrigin(needle, origin)) return true;
+      if (origin === null || originTestOf(needle)(origin)) return true;
     }
     // A topic's pattern may cut a value out of a word, such as 12 out of 12ms.
     return this.#table.pageAt(place).mayHave(this.#table.cellAt(place), needle, this.#reading.match !== null);

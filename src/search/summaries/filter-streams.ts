@@ -1,4 +1,5 @@
 // Gives each stream of a summary the verdict that holds for all its rows. Terms on the source and the level decide; others are unsure.
+import { remembered } from '../../lib/bounded-cache.ts';
 import { copiesOf, isSourceField } from '../fields/source.ts';
 import { joined, type MatchMask, NO, opposite, UNSURE, YES } from '../filter/match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
@@ -75,11 +76,8 @@ function compile(syntax: Syntax): StreamFilter {
   return { ...operand, filter: (summary) => opposite(operand.filter(summary)) };
 }
 
-const compiled = new WeakMap<Syntax, StreamFilter>();
+const compiled = remembered(compile);
 
 /** The query must be valid. */
-export function streamFilterOf(syntax: Syntax | undefined): StreamFilter {
-  if (syntax === undefined) return UNDECIDED;
-  if (!compiled.has(syntax)) compiled.set(syntax, compile(syntax));
-  return compiled.get(syntax) as StreamFilter;
-}
+export const streamFilterOf = (syntax: Syntax | undefined): StreamFilter =>
+  syntax === undefined ? UNDECIDED : compiled(syntax);

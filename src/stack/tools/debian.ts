@@ -22,28 +22,24 @@ export function debianSource(release: string, name: string, commands: readonly s
   return {
     name: `Debian's ${release} package`,
     directory: `${name}-${release}-${process.arch}`,
-    async fetch(directory) {
-      const work = await mkdtemp(join(tmpdir(), 'distributed-logger-debian-'));
-      try {
-        const tree = await unpack({ release, names: [name] }, work);
+    fetch: (directory) =>
+      withUnpacked({ release, names: [name] }, async (tree) => {
         for (const command of commands)
           await copyFile(join(tree, 'usr/bin', command), join(directory, command));
-      } finally {
-        await rm(work, { recursive: true, force: true });
-      }
-    },
+      }),
   };
 }
 
 /** All files of the packages. */
-export async function unpackDebian(
-  release: string,
-  names: readonly string[],
-  directory: string,
-): Promise<void> {
+export const unpackDebian = (release: string, names: readonly string[], directory: string): Promise<void> =>
+  withUnpacked({ release, names }, (tree) =>
+    cp(tree, directory, { recursive: true, verbatimSymlinks: true }),
+  );
+
+async function withUnpacked(wanted: Packages, use: (tree: string) => Promise<void>): Promise<void> {
   const work = await mkdtemp(join(tmpdir(), 'distributed-logger-debian-'));
   try {
-    await cp(await unpack({ release, names }, work), directory, { recursive: true, verbatimSymlinks: true });
+    await use(await unpack(wanted, work));
   } finally {
     await rm(work, { recursive: true, force: true });
   }
