@@ -17,7 +17,7 @@ const IS_DOWN = 'is down, and erases its volume when it returns';
 const IS_SILENT = 'does not answer. Before 0.6.0, a logger keeps its index and quarantine until its upgrade';
 
 interface EraserParts extends Pick<Cluster, 'replicated' | 'transport'> {
-  readonly context: Pick<LoggerContext, 'config' | 'opened'>;
+  readonly context: Pick<LoggerContext, 'config' | 'opened' | 'health'>;
   readonly service: Pick<LoggerService, 'topics'>;
   readonly appends: Pick<Appends, 'command'>;
   readonly searches: Pick<Searches, 'hasErased'>;
@@ -64,7 +64,12 @@ export function eraserOf({ context, replicated, transport, service, appends, sea
         else if (!isDone) pending.push(peer);
       };
       await Promise.all(Array.from(new Set([...replicated.members.map((one) => one.id), ...connected]), ask));
-      return { topic: topic.name, below: Object.values(topic.starts), pending: pending.sort(), remaining };
+      pending.sort();
+      // The volumes keep their old segments until the bucket has a backup without the erased records.
+      const outage = context.health.warnings.find(({ code }) => code === 'bucket-unusable');
+      if (outage && pending.length > 0)
+        remaining.push(`${pending.splice(0).join(', ')} must wait: ${outage.message}`);
+      return { topic: topic.name, below: Object.values(topic.starts), pending, remaining };
     },
 
     /** Deletes the logs that were set aside, but only once this logger's own log is current and has lost its old segments. */

@@ -63,7 +63,11 @@ export function* filesIn(directory: string): Generator<[string, Buffer]> {
 /** The eraser of a leader without followers, for a log of `cleanedLog` or `savedLog`. Its default topic is `default`. */
 export const eraserFor = ({ log, appends }, more = {}) =>
   eraserOf({
-    context: { opened: { log }, config: { id: 'self', dataDir: more.dataDir } },
+    context: {
+      opened: { log },
+      config: { id: 'self', dataDir: more.dataDir },
+      health: { warnings: more.warnings ?? [] },
+    },
     replicated: {
       get commit() {
         return log.end;

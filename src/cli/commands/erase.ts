@@ -49,7 +49,8 @@ async function erase(context: CommandContext<OptionsOf<typeof eraseCommand>>, to
     const options = { to, topic: [state.topic] };
     await exportTable({ ...context, invocation: { ...invocation, options } }, bucket.backup);
   }
-  const what = state.below.length > 0 ? `below offset ${state.below.join(', ')}` : '(no such topic now)';
-  terminal.out(invocation.json ? jsonLine(state) : line(`erased ${state.topic} ${what}. ${OUT_OF_REACH}`));
+  if (invocation.json) terminal.out(jsonLine(state));
   if (state.remaining.length > 0) throw new CliError('copies-remain', state.remaining.join('; '));
+  const what = state.below.length > 0 ? `below offset ${state.below.join(', ')}` : '(no such topic now)';
+  if (!invocation.json) terminal.out(line(`erased ${state.topic} ${what}. ${OUT_OF_REACH}`));
 }

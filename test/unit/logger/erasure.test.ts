@@ -35,6 +35,15 @@ test('the state names each logger that is not done, and why it cannot be reached
   assert.match(remaining.join('\n'), /^down is down, .*\nold does not answer. Before 0.6.0, .*$/);
 });
 
+test('while the bucket is unusable, nothing is pending, and the state names what waits for it', async () => {
+  const warnings = [{ code: 'backup-old', message: 'old' }];
+  const { eraser } = await requested({ members: ['self', 'other'], call: async () => false, warnings });
+  assert.deepEqual((await eraser.state()).pending, ['other', 'self']);
+  warnings.push({ code: 'bucket-unusable', message: 'self cannot use the bucket' });
+  const { pending, remaining } = await eraser.state();
+  assert.deepEqual([pending, remaining], [[], ['other, self must wait: self cannot use the bucket']]);
+});
+
 test('a volume is done only without old segments, index and quarantine, and a later quarantine stays', async (t) => {
   const dataDir = mkdtempSync(`${tmpdir()}/dlog-erasure-`);
   t.after(() => rmSync(dataDir, { recursive: true }));
