@@ -115,6 +115,7 @@ class Run {
       files: () => this.#ownFiles(),
       write: (partition, span) => this.#write(partition, span),
       remove: (file) => this.#remove(file),
+      noteDamage: (error) => this.#noteDamage(error),
     });
   }
 

@@ -21,6 +21,8 @@ interface MergeParts {
   /** Writes one file for these offsets. */
   readonly write: (partition: SavedPartition, span: Span) => Promise<unknown>;
   readonly remove: (file: TableFile) => Promise<void>;
+  /** Throws any error that is no damage. */
+  readonly noteDamage: (error: unknown) => void;
 }
 
 export async function mergeDays(parts: MergeParts): Promise<void> {
@@ -30,11 +32,18 @@ export async function mergeDays(parts: MergeParts): Promise<void> {
   for await (const name of place.list(PROGRESS)) if (name.startsWith(prefix)) marks.push(name);
   const [since, until] = [marks.sort().at(-1)?.slice(prefix.length) ?? '', dateOf(log.backup.timeMs)];
   if (since >= until) return;
+  let isComplete = true;
   for await (const [partition, files] of parts.files()) {
     const isDue = ({ isMarker, date, from }: TableFile): boolean =>
       !isMarker && date >= since && date < until && from >= partition.start;
-    for (const run of runsIn(files.filter(isDue))) await merge(parts, partition, run);
+    for (const run of runsIn(files.filter(isDue)))
+      await merge(parts, partition, run).catch((error) => {
+        parts.noteDamage(error);
+        isComplete = false;
+      });
   }
+  // Without a new mark, a run after the repair merges the rest.
+  if (!isComplete) return;
   await place.put(PROGRESS + prefix + until, Buffer.alloc(0));
   for (const name of marks) await place.remove(PROGRESS + name);
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_PLACE } from '../../../src/log/index.ts';
+import { URL } from '../../support/bucket-leader.ts';
 import { DAY_MS, exportedLog } from './table.ts';
 
 const HOURS = ['a', 'b', 'c', 'd'];
@@ -53,6 +54,28 @@ test('files whose records have left the bucket stay as they are', async () => {
   await log.command({ startAt: { ...DEFAULT_PLACE, offset: 1 } });
   assert.equal((await log.saveAndRun()).removed, 3);
   assert.deepEqual(await log.messages(), [...HOURS, 'e']);
+});
+
+test('a damaged object keeps only its own day from being merged, until it is repaired', async () => {
+  const log = await exportedLog();
+  await log.command({ create: { name: 'orders', id: 'orders', numbers: [1] } });
+  for (const name of HOURS) {
+    log.append(name);
+    log.append(name, 1);
+    await log.saveAndRun();
+    log.clock.ms += 3_600_000;
+  }
+  log.clock.ms += DAY_MS;
+  log.append('e', 1);
+  const key = `${URL}/${(await log.save()).partitions[0].extents[0].key}`;
+  const files = () =>
+    ['default', 'orders'].map((name) => log.keys().filter((one) => one.includes(`topic=${name}/`)).length);
+  const bytes = log.memory.objects.get(key);
+  log.memory.objects.delete(key);
+  assert.match((await log.run()).problems.join(), /is missing/);
+  assert.deepEqual(files(), [4, 2]);
+  log.memory.objects.set(key, bytes);
+  assert.deepEqual([(await log.run()).problems, files()], [[], [1, 2]]);
 });
 
 test('a field that equals the message stays in the table', async () => {
