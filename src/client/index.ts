@@ -32,6 +32,7 @@ export {
   type GroupOffsetOptions,
   LogClient,
   type ReadOptions,
+  type TopicsOptions,
   type Transfer,
 } from './log-client.ts';
 export { Producer, type ProducerOptions, type Resumed } from './producer.ts';

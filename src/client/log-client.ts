@@ -18,7 +18,7 @@ import type {
   SearchStats,
   SearchValues,
 } from '../contract/search.ts';
-import { badField, isObject, listOf, object, optional, text, whole } from '../lib/shapes.ts';
+import { badField, flag, isObject, listOf, object, optional, text, whole } from '../lib/shapes.ts';
 import { type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall } from './attempt.ts';
 import { Connection } from './connection.ts';
@@ -83,6 +83,7 @@ const TOPIC = {
   settings: optional(isObject),
   usage: optional(isObject),
 } satisfies ShapeOf<TopicInfo>;
+type TopicList = { readonly topics: readonly TopicInfo[]; readonly partial?: boolean };
 const isTopic = (value: unknown): boolean => badField(value, TOPIC) === null;
 
 const isGroup = (value: unknown): boolean =>
@@ -136,6 +137,13 @@ export interface ReadOptions extends FollowOptions {
   readonly waitMs?: number;
   /** Read from the leader, which first confirms that it still leads. */
   readonly linearizable?: boolean;
+}
+
+export interface TopicsOptions extends CallOptions {
+  /** Adds how much each topic gets and keeps. */
+  readonly usage?: boolean;
+  /** Called if topics may be missing, because Kubernetes has not decided about them. */
+  readonly onPartial?: () => void;
 }
 
 export interface Transfer {
@@ -254,15 +262,13 @@ export class LogClient implements AsyncDisposable {
     return tally(this.connection, 'values', options, { field, limit: options.limit });
   }
 
-  /** Returns the topics, the default one first. `usage` adds how much each gets and keeps. */
-  async topics({
-    signal,
-    usage,
-  }: CallOptions & { readonly usage?: boolean } = {}): Promise<readonly TopicInfo[]> {
-    const shape = { topics: (value: unknown) => Array.isArray(value) && value.every(isTopic) };
+  /** Returns the topics, the default one first. */
+  async topics({ signal, usage, onPartial }: TopicsOptions = {}): Promise<readonly TopicInfo[]> {
+    const shape = { topics: listOf(isTopic, Number.POSITIVE_INFINITY), partial: optional(flag) };
     const path = usage ? '/api/v1/topics?usage=true' : '/api/v1/topics';
-    const call = jsonCall<{ topics: readonly TopicInfo[] }>(path, this.#timeoutMs, shape, TOPICS_MAX_BYTES);
+    const call = jsonCall<TopicList>(path, this.#timeoutMs, shape, TOPICS_MAX_BYTES);
     const { value } = await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
+    if (value.partial) onPartial?.();
     return value.topics;
   }
 

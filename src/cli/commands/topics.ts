@@ -125,17 +125,22 @@ export const partitionsOf = ({
   commit,
 }: TopicInfo): NonNullable<TopicInfo['partitions']> => partitions ?? [{ partition: 0, first, commit }];
 
+/** Says so if some may be missing. */
+function topicsOf(context: CommandContext, usage: boolean): Promise<readonly TopicInfo[]> {
+  const onPartial = (): void =>
+    context.terminal.note('dlog: this list is incomplete: Kubernetes has not decided about some topics');
+  return context.client.topics({ usage, onPartial, signal: deadlineOf(context) });
+}
+
 async function listTopics(context: CommandContext): Promise<void> {
-  const { client, invocation, terminal } = context;
-  const topics = await client.topics({ signal: deadlineOf(context) });
-  terminal.out(invocation.json ? jsonLine({ topics }) : tableOf(topics));
+  const topics = await topicsOf(context, false);
+  context.terminal.out(context.invocation.json ? jsonLine({ topics }) : tableOf(topics));
 }
 
 async function showUsage(context: CommandContext): Promise<void> {
-  const { client, invocation, terminal } = context;
+  const { invocation, terminal } = context;
   const sizeOf = ({ usage }: TopicInfo): number => usage?.storedBytes ?? 0;
-  const listed = await client.topics({ usage: true, signal: deadlineOf(context) });
-  const topics = listed.toSorted((one, other) => sizeOf(other) - sizeOf(one));
+  const topics = (await topicsOf(context, true)).toSorted((one, other) => sizeOf(other) - sizeOf(one));
   const rows = topics.map(({ name, usage }) => [
     name,
     usage ? quantityText(usage.storedBytes, 'bytes') : '-',
