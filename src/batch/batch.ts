@@ -5,7 +5,7 @@
 import { crc32c } from '@node-rs/crc32';
 import { BATCH_HEADER_BYTES, BATCH_MAX_SIZE_BYTES } from '../limits.ts';
 import { CODEC, CODEC_MASK, CODEC_MAX, MERGED } from './compression.ts';
-import type { BatchHeader, ProducerStamp } from './types.ts';
+import type { BatchHeader, ParsedBatch, ProducerStamp } from './types.ts';
 
 /** The position of each header field. */
 export const FIELD = {
@@ -347,9 +347,7 @@ export function bytesCrc(buffers: readonly Buffer[]): number {
 }
 
 /** Iterates over the batches in a buffer of whole batches. `bytes` is a view. */
-export function* batchesOf(
-  buffer: Buffer,
-): Generator<{ readonly header: BatchHeader; readonly bytes: Buffer }> {
+export function* batchesOf(buffer: Buffer): Generator<ParsedBatch> {
   for (let at = 0; at < buffer.length; ) {
     const problem = headerProblem(buffer, at, true);
     if (problem !== null) throw new RangeError(`byte ${at}: ${problem}`);

@@ -57,3 +57,8 @@ export interface BatchHeader {
   /** The number of its topic (log/tables/topic-table.ts); 0 for the default one. */
   readonly topic: number;
 }
+
+export interface ParsedBatch {
+  readonly header: BatchHeader;
+  readonly bytes: Buffer;
+}

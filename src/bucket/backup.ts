@@ -1,6 +1,5 @@
 // A backup: the log as of one offset. It names the tables and, for each partition, the roots of its extents. In the bucket it is
 // JSON in gzip, whose CRC guards it: a line for the backup, and one for each partition.
-
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { LoggerError, messageOf } from '../errors.ts';
 import { remembered } from '../lib/bounded-cache.ts';

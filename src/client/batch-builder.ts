@@ -2,11 +2,11 @@
 // serve the same bytes (docs/reference/on-disk-format.md). The header holds the producer's epoch and sequence, which are known only
 // when the batch is sent, so it is written last.
 
-import type { ProducerStamp } from '../batch/index.ts';
 import {
   ABSENT,
   CREATE_TIME_MAX_MS,
   HEADER_SIZE_BYTES,
+  type ProducerStamp,
   VarintReader,
   varintSize,
   varlongSize,

@@ -3,8 +3,7 @@
 // stored before it: loggers refuse it if a batch of an older epoch was stored in between.
 
 import { randomBytes } from 'node:crypto';
-import type { ProducerMark, ProducerStamp } from '../batch/index.ts';
-import { PRODUCER_EPOCH_MAX, SEQUENCE_MAX } from '../batch/index.ts';
+import { PRODUCER_EPOCH_MAX, type ProducerMark, type ProducerStamp, SEQUENCE_MAX } from '../batch/index.ts';
 import { RECORDS_PER_APPEND_MAX } from '../limits.ts';
 
 export function randomProducerId(): bigint {

@@ -1,5 +1,4 @@
 // The columns of the table, filled from the entries that a search sees. `topic` and `date` are in the names of the folders.
-
 import { zstdCompressSync } from 'node:zlib';
 import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from 'hyparquet-writer';
 import { SOURCE_NAMES } from '../contract/search.ts';

@@ -1,5 +1,6 @@
 // A connection like those of Kafka's clients, for checks. It sends one request at a time, and only requests
 // with small responses.
+import { once } from 'node:events';
 import { connect, isIP } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
@@ -50,10 +51,7 @@ export class KafkaConnection {
     const servername = isIP(host) === 0 ? { servername: host } : {};
     const socket = tls === null ? connect({ host, port }) : connectTls({ host, port, ...servername, ...tls });
     addAbortSignal(signal, socket);
-    await new Promise<void>((resolve, reject) => {
-      socket.once(tls === null ? 'connect' : 'secureConnect', resolve);
-      socket.once('error', reject);
-    });
+    await once(socket, tls === null ? 'connect' : 'secureConnect');
     return new KafkaConnection(socket);
   }
 

@@ -1,15 +1,6 @@
-// The network between loggers. types.ts describes it, transport.ts implements it, and docs/internals/protocol.md has the frames.
+// The network between loggers. types.ts describes it, transport.ts implements it, and CONTRIBUTING.md#frames-between-loggers has the frames.
 export type { Change, Configure, Edit } from './call-table.ts';
 export { type DefaultName, isDefaultName, type Profile } from './profile.ts';
 export type { HeartbeatThread } from './spawn-thread.ts';
 export { createTransport } from './transport.ts';
-export type {
-  PeerAddress,
-  PeerCalls,
-  TlsMaterial,
-  Transport,
-  TransportOptions,
-  WireLog,
-  WireMetrics,
-  WireTransport,
-} from './types.ts';
+export type { PeerAddress, PeerCalls, TlsMaterial, Transport, WireMetrics, WireTransport } from './types.ts';

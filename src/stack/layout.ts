@@ -1,5 +1,4 @@
 // The ports, directory and environment variables of the stack's processes.
-
 import { randomBytes, randomInt } from 'node:crypto';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,5 @@
 // Node reads up to 2 MiB from a connection in one turn of the event loop, and starts every request in them. That takes seconds if the bytes
 // are thousands of pipelined requests, or a body in chunks of one byte. Such connections are read and served a little at a time.
-
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { remembered } from '../../lib/bounded-cache.ts';

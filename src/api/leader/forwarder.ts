@@ -1,6 +1,5 @@
 // Passes a request from a follower to the leader, for clients that do not follow redirects. The body is sent only after the leader's
 // `100 Continue`. Until then a failure is known to have stored nothing, even on a connection that was closed while it was idle.
-
 import { once } from 'node:events';
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { LeaderAddress } from '../../contract/index.ts';

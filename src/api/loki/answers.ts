@@ -1,5 +1,4 @@
 // What each of Loki's reading requests asks, and the JSON of its answer.
-
 import { LoggerError } from '../../errors.ts';
 import {
   type Answers,

@@ -3,8 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
-import type { ProducerStamp } from '../../batch/index.ts';
-import { PRODUCER_EPOCH_MAX, PRODUCER_ID_MAX, SEQUENCE_MAX } from '../../batch/index.ts';
+import { PRODUCER_EPOCH_MAX, PRODUCER_ID_MAX, type ProducerStamp, SEQUENCE_MAX } from '../../batch/index.ts';
 import { EVENTS, NDJSON } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { isObject } from '../../lib/shapes.ts';

@@ -2,6 +2,7 @@
 // loggers replicate without knowing them, so it needs no format level. The progress has its own setting: a late step of one erasure
 // must not overwrite the request for the next.
 
+import { remembered } from '../../lib/bounded-cache.ts';
 import type { LogOffset, TopicOffset, TopicSet } from '../types.ts';
 import { type Command, DEFAULT_TOPIC } from './commands.ts';
 import type { TopicSettings } from './topic-settings.ts';
@@ -27,17 +28,14 @@ export interface Erasure {
   readonly remaining?: readonly string[];
 }
 
-const parsed = new WeakMap<TopicSettings, Erasure>();
+const parsed = remembered(({ given }: TopicSettings): Erasure | null => {
+  const [request, progress] = ERASURE_SETTINGS.map((name) => JSON.parse(given[name] ?? 'null'));
+  return request && { ...request, ...(progress?.id === request.id && progress) };
+});
 
 /** Undefined if none was ever requested. */
-export function erasureIn(tables: Pick<TopicSet, 'settingsOf'>): Erasure | undefined {
-  const settings = tables.settingsOf(DEFAULT_TOPIC);
-  if (!parsed.has(settings)) {
-    const [request, progress] = ERASURE_SETTINGS.map((name) => JSON.parse(settings.given[name] ?? 'null'));
-    if (request) parsed.set(settings, { ...request, ...(progress?.id === request.id && progress) });
-  }
-  return parsed.get(settings);
-}
+export const erasureIn = (tables: Pick<TopicSet, 'settingsOf'>): Erasure | undefined =>
+  parsed(tables.settingsOf(DEFAULT_TOPIC)) ?? undefined;
 
 /** The offset below which the records of the partition with this id are erased. */
 export const erasedBelow = (erasure: Erasure | undefined, id: string | null): TopicOffset =>

@@ -2,7 +2,7 @@
 // immediately, and the writer stores it in the background. All this state is a function of the batches in their order.
 
 import { batchesOf, continuationProblem } from '../../batch/batch.ts';
-import type { BatchHeader } from '../../batch/index.ts';
+import type { BatchHeader, ParsedBatch } from '../../batch/index.ts';
 import { segmentSizeOf } from '../../limits.ts';
 import { RefusedError } from '../failures.ts';
 import { beginsSegment } from '../format/commands.ts';
@@ -16,11 +16,6 @@ import { addToRuns, startRuns, type TopicRuns } from './topic-runs.ts';
 
 /** Kafka's index stores offsets relative to the segment in 31 bits. */
 export const SEGMENT_OFFSETS_MAX = 2 ** 31 - 1;
-
-interface Batch {
-  readonly header: BatchHeader;
-  readonly bytes: Buffer;
-}
 
 export class Content {
   readonly segments: Segments;
@@ -85,8 +80,8 @@ export class Content {
   }
 
   /** Parses batches before an append. Throws RangeError if they do not continue the log. Changes nothing. */
-  parse(buffers: readonly Buffer[]): Batch[] {
-    const batches: Batch[] = [];
+  parse(buffers: readonly Buffer[]): ParsedBatch[] {
+    const batches: ParsedBatch[] = [];
     let offset = this.end;
     let timestampMs = this.lastTimestampMs;
     for (const buffer of buffers) {
@@ -102,7 +97,7 @@ export class Content {
   }
 
   /** Appends the result of `parse`. Nothing may change in between. */
-  append(batches: readonly Batch[]): void {
+  append(batches: readonly ParsedBatch[]): void {
     for (const { header, bytes } of batches) {
       const segment = this.#segmentFor(header, bytes);
       const end = header.baseOffset + header.count;

@@ -33,9 +33,6 @@ export interface Snapshot {
   readonly topics: TopicTable;
 }
 
-export const encodeSnapshot = (table: ProducerTable, offset: number, topics = new TopicTable()): Buffer =>
-  atOnce(encodingOf(table, offset, topics));
-
 /** The snapshot is of the tables as they are at the call, whenever the steps run. */
 export function encodingOf(table: ProducerTable, offset: number, topics: TopicTable): Steps<Buffer> {
   return withTopics(

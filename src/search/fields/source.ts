@@ -1,7 +1,6 @@
 // The source of a line: who wrote it, as its shipper says. The content of a line never changes it.
 //
 // This is the model alone. wrappings.ts and labels.ts translate each shipper's names to it.
-
 import { SOURCE_NAMES, type SourceName } from '../../contract/search.ts';
 import { BoundedCache, remembered } from '../../lib/bounded-cache.ts';
 import type { Fields } from './json.ts';

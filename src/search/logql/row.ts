@@ -1,6 +1,5 @@
 // A record as LogQL sees it: a line, the labels of its stream, structured metadata, and what the stages of a query add. labels.ts says
 // the same in terms of fields.
-
 import { labelNameOf } from '../../contract/loki.ts';
 import { remembered } from '../../lib/bounded-cache.ts';
 import type { Entry } from '../fields/entry.ts';

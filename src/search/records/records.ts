@@ -1,5 +1,4 @@
 // The records of one batch, by their place in it. Everything but the entries is known without parsing a record.
-
 import { FIELD, writeLong } from '../../batch/batch.ts';
 import { CODEC_MASK } from '../../batch/compression.ts';
 import { type BatchHeader, HEADER_SIZE_BYTES, hasColumns } from '../../batch/index.ts';

@@ -1,17 +1,12 @@
 // Reads the batches for one step of a walk, within a bound on their memory.
-import { type BatchHeader, batchesOf } from '../../batch/index.ts';
+import { type BatchHeader, batchesOf, type ParsedBatch } from '../../batch/index.ts';
 import { release } from '../../lib/buffers.ts';
 import type { Span } from '../blocks/spans.ts';
 import type { PartitionReader } from '../records/reader.ts';
 
-interface Stored {
-  readonly header: BatchHeader;
-  readonly bytes: Buffer;
-}
-
 /** All batches that have offsets in [from, to), in the direction of the walk. */
 export interface Read extends Span {
-  readonly batches: readonly Stored[];
+  readonly batches: readonly ParsedBatch[];
   readonly sizeBytes: number;
   /** It covers less than was asked for. */
   readonly isCut: boolean;
@@ -23,7 +18,7 @@ export const HELD_BYTES_MAX = 2 * 1024 * 1024;
 export const endOf = ({ baseOffset, lastOffsetDelta }: BatchHeader): number =>
   baseOffset + lastOffsetDelta + 1;
 
-export function releaseAll(batches: readonly Stored[]): void {
+export function releaseAll(batches: readonly ParsedBatch[]): void {
   for (const { bytes } of batches) release(bytes);
 }
 
@@ -37,7 +32,7 @@ export async function readSpan(
 ): Promise<Read> {
   const heldBytesMax = HELD_BYTES_MAX / shares;
   let { from, to } = asked;
-  let batches: Stored[] = [];
+  let batches: ParsedBatch[] = [];
   let sizeBytes = 0;
   for (let at = from, maxBytes = expectedBytes; at < to; maxBytes = Math.max(maxBytes, sizeBytes)) {
     const read = [...batchesOf(await reader.read(at, Math.min(maxBytes, heldBytesMax)))];
@@ -50,7 +45,7 @@ export async function readSpan(
       batches.push(batch);
       sizeBytes += batch.bytes.length;
     }
-    at = endOf((read.at(-1) as Stored).header);
+    at = endOf((read.at(-1) as ParsedBatch).header);
     if (sizeBytes > heldBytesMax && !isBackward) to = Math.min(to, at);
   }
   if (isBackward) batches.reverse();

@@ -1,11 +1,7 @@
 // Real transports on 127.0.0.1 that record their events.
 import type { KafkaAddresses } from '../../../src/lib/addresses.ts';
-import {
-  createTransport,
-  type TransportOptions,
-  type WireLog,
-  type WireTransport,
-} from '../../../src/peers/index.ts';
+import { createTransport, type WireTransport } from '../../../src/peers/index.ts';
+import type { TransportOptions, WireLog } from '../../../src/peers/types.ts';
 import type { Heartbeat, Member, Message } from '../../../src/replica/index.ts';
 import { until } from '../../support/until.ts';
 

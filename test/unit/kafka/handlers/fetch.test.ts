@@ -4,13 +4,13 @@ import { compressedBatch, recordsOf } from '../../../../src/batch/index.ts';
 import { errorNameOf } from '../../../../src/kafka/errors.ts';
 import { FORMAT } from '../../../../src/log/index.ts';
 import { ProducerTable } from '../../../../src/log/tables/producers.ts';
-import { encodeSnapshot } from '../../../../src/log/tables/snapshot.ts';
 import { podOf } from '../../../support/collected-lines.ts';
 import { collectedBatches } from '../../../support/ingest.ts';
 import { batchOf } from '../../../support/kafka-batches.ts';
 import type { KafkaClient } from '../../../support/kafka-client.ts';
 import { producing, servedLog } from '../../../support/kafka-log.ts';
 import { PEERS, TOPIC } from '../../../support/kafka-server.ts';
+import { encodeSnapshot } from '../../../support/snapshot.ts';
 import type { TestLogger } from '../../../support/test-logger.ts';
 import { until } from '../../../support/until.ts';
 

@@ -9,7 +9,8 @@ import type { BatchHeader } from '../../../../src/batch/index.ts';
 import { BATCHES_PER_PRODUCER } from '../../../../src/limits.ts';
 import { withCrc } from '../../../../src/log/disk/files.ts';
 import { PRODUCER_EXPIRY_MS, PRODUCERS_MAX, ProducerTable } from '../../../../src/log/tables/producers.ts';
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/log/tables/snapshot.ts';
+import { decodeSnapshot } from '../../../../src/log/tables/snapshot.ts';
+import { encodeSnapshot } from '../../../support/snapshot.ts';
 
 interface Given {
   readonly id?: bigint;
