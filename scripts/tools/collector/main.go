@@ -11,6 +11,7 @@ import (
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/k8sattributesprocessor"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/processor/transformprocessor"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/filelogreceiver"
+	"github.com/open-telemetry/opentelemetry-collector-contrib/receiver/k8sobjectsreceiver"
 	"go.opentelemetry.io/collector/component"
 	"go.opentelemetry.io/collector/confmap"
 	"go.opentelemetry.io/collector/confmap/provider/envprovider"
@@ -30,7 +31,8 @@ func must[T any](value T, err error) T {
 
 func factories() (otelcol.Factories, error) {
 	return otelcol.Factories{
-		Receivers:  must(otelcol.MakeFactoryMap(filelogreceiver.NewFactory(), otlpreceiver.NewFactory())),
+		// The charts of earlier releases need k8sobjects.
+		Receivers:  must(otelcol.MakeFactoryMap(filelogreceiver.NewFactory(), k8sobjectsreceiver.NewFactory(), otlpreceiver.NewFactory())),
 		Processors: must(otelcol.MakeFactoryMap(filterprocessor.NewFactory(), k8sattributesprocessor.NewFactory(), transformprocessor.NewFactory())),
 		Exporters:  must(otelcol.MakeFactoryMap(otlphttpexporter.NewFactory())),
 		Extensions: must(otelcol.MakeFactoryMap(filestorage.NewFactory(), bearertokenauthextension.NewFactory())),
