@@ -9,7 +9,7 @@ import type { FastifyInstance } from 'fastify';
 import { INT64, JSON_TYPE, PROBLEM, PROBLEM_DOCUMENT, REDIRECT, SCHEMAS } from '../contract/index.ts';
 import { SEARCH_SCHEMAS } from '../contract/search.ts';
 import { ERRORS, type ErrorCode } from '../errors.ts';
-import type { Rule } from './request/rules.ts';
+import type { Rule } from './request/rule.ts';
 
 /** An operation of OpenAPI 3.1, with what all operations have in common left out. */
 export interface Operation {

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import files, { type FastifyStaticOptions } from '@fastify/static';
 import type { FastifyInstance } from 'fastify';
 import type { Operation } from './openapi.ts';
-import { OPEN } from './request/rules.ts';
+import { OPEN } from './request/rule.ts';
 
 const PAGE = fileURLToPath(new URL('../page/', import.meta.url));
 /** The page's libraries come from their packages. The import map in index.html has their addresses. */

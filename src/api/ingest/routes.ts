@@ -10,7 +10,7 @@ import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
 import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
-import { inPath, named, type Rule } from '../request/rules.ts';
+import { inPath, named, type Rule } from '../request/rule.ts';
 import { withTopics } from '../request/topics.ts';
 import { answerShipper, ingest, NO_CONTENT } from './ingest.ts';
 import { readLines } from './lines.ts';

@@ -8,7 +8,7 @@ import { parameter } from '../openapi.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { hasBody, receiveBody } from '../request/body.ts';
 import { choiceOf, contentType, invalid, wholeNumber } from '../request/parameters.ts';
-import { listed, named, type Rule } from '../request/rules.ts';
+import { listed, named, type Rule } from '../request/rule.ts';
 
 export const LOKI_MAX = {
   entries: 5000,

@@ -1,4 +1,4 @@
-// Decides before a handler runs whether a request may proceed, by the rule of its route (rules.ts). Every logger checks this alike, so a
+// Decides before a handler runs whether a request may proceed, by the rule of its route (rule.ts). Every logger checks this alike, so a
 // stranger does not even learn who leads.
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
@@ -18,7 +18,7 @@ import {
   selects,
 } from '../../security/index.ts';
 import type { LoggerService } from '../../service/index.ts';
-import { OPEN, type Target } from './rules.ts';
+import { OPEN, type Target } from './rule.ts';
 
 /** Plugins serve these static files. */
 const FILES = /^\/(docs|page)(\/|$)/;

@@ -31,7 +31,7 @@ import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../reque
 import { type BodyLimit, receiveBody, refuseDeclaredSize, tooLarge } from '../request/body.ts';
 import { contentType, readQuery, requireSequences, stampAfter, stampOf } from '../request/parameters.ts';
 import { batchOfElements, batchOfRaw, type RecordLimits } from '../request/records.ts';
-import { inPath } from '../request/rules.ts';
+import { inPath } from '../request/rule.ts';
 import { partitionIn, partitionIndexOf, topicToWrite, withPartitions } from '../request/topics.ts';
 
 const APPEND_TYPES = [...RAW_TYPES, NDJSON, JSON_TYPE, BATCH_TYPE] as const;

@@ -8,7 +8,7 @@ import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation } from '../openapi.ts';
 import { refuseBody } from '../request/body.ts';
 import { readQuery } from '../request/parameters.ts';
-import { OPERATE_CLUSTER } from '../request/rules.ts';
+import { OPERATE_CLUSTER } from '../request/rule.ts';
 
 export function backupRoutes(app: FastifyInstance, { service, backups }: ApiContext): void {
   app.post('/api/v1/backups', { config: { operation: POST_BACKUP } }, async (request) => {

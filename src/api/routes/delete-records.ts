@@ -8,7 +8,7 @@ import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import { refuseBody } from '../request/body.ts';
 import { readQuery, wholeNumber } from '../request/parameters.ts';
-import { inPath } from '../request/rules.ts';
+import { inPath } from '../request/rule.ts';
 import { partitionOf, withPartitions } from '../request/topics.ts';
 
 export function deleteRecordsRoutes(app: FastifyInstance, { service }: ApiContext): void {

@@ -9,7 +9,7 @@ import { json, type Operation } from '../openapi.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { refuseBody } from '../request/body.ts';
 import { readQuery } from '../request/parameters.ts';
-import { OPERATE_CLUSTER } from '../request/rules.ts';
+import { OPERATE_CLUSTER } from '../request/rule.ts';
 import { TOPIC_NAME_PARAMETER } from '../request/topics.ts';
 
 export function erasureRoutes(app: FastifyInstance, { service, eraser }: ApiContext): void {

@@ -12,7 +12,7 @@ import { json, type Operation, parameter } from '../openapi.ts';
 import { permissionsOf, requireGroup, selectionOf } from '../request/access.ts';
 import { refuseBody } from '../request/body.ts';
 import { fieldOf, readQuery, wholeNumber } from '../request/parameters.ts';
-import { eachTopic, inPath, named } from '../request/rules.ts';
+import { eachTopic, inPath, named } from '../request/rule.ts';
 import { TOPIC_NAME_PARAMETER } from '../request/topics.ts';
 import { commandOf } from './operate.ts';
 

@@ -19,7 +19,7 @@ import { permissionsOf } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { type BodyLimit, receiveBody, refuseBody, refuseDeclaredSize } from '../request/body.ts';
 import { choiceOf, contentType, fieldOf, isLoggerId, readQuery } from '../request/parameters.ts';
-import { anyTopic, OPERATE_CLUSTER } from '../request/rules.ts';
+import { anyTopic, OPERATE_CLUSTER } from '../request/rule.ts';
 import { redactedMembers } from './redaction.ts';
 
 export function operateRoutes(app: FastifyInstance, context: ApiContext): void {

@@ -1,7 +1,7 @@
 import { EVENTS, INT64, linesOf, NDJSON, OFFSET_AT, ROW } from '../../contract/index.ts';
 import { BOUNDS } from '../bounds.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
-import { inPath } from '../request/rules.ts';
+import { inPath } from '../request/rule.ts';
 
 export const CONSISTENCY = ['committed', 'linearizable'] as const;
 export const CONSISTENCY_PARAMETER = parameter(

@@ -11,7 +11,7 @@ import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
 import { permissionsOf } from '../request/access.ts';
 import { duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
-import { anyTopic, inPath, named, OPEN } from '../request/rules.ts';
+import { anyTopic, inPath, named, OPEN } from '../request/rule.ts';
 import { partitionOf, withPartitions } from '../request/topics.ts';
 import { redactedStatus } from './redaction.ts';
 

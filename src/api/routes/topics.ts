@@ -9,7 +9,7 @@ import { json, type Operation, parameter } from '../openapi.ts';
 import { permissionsOf, selectionOf } from '../request/access.ts';
 import { hasBody, refuseBody } from '../request/body.ts';
 import { choiceOf, readQuery } from '../request/parameters.ts';
-import { eachTopic, inPath } from '../request/rules.ts';
+import { eachTopic, inPath } from '../request/rule.ts';
 import { topicChangeOf } from '../request/topic-change.ts';
 import { TOPIC_NAME_PARAMETER, TOPIC_ROUTE, topicOf } from '../request/topics.ts';
 import { commandOf } from './operate.ts';

@@ -13,7 +13,7 @@ import { confirmLeadership } from '../leader/redirect.ts';
 import { permissionsOf, reviewAgain, selectionOf, sinceMsOf, targetOf } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { choiceOf, invalid } from '../request/parameters.ts';
-import { inPath, listed, type Rule, type Target, TOPICS_MAX } from '../request/rules.ts';
+import { inPath, listed, type Rule, type Target, TOPICS_MAX } from '../request/rule.ts';
 import { CONSISTENCY } from '../routes/read-operations.ts';
 
 export type Scope = CursorScope & {

@@ -10,7 +10,7 @@ import type { Connections } from '../connections/connections.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import type { Operation } from '../openapi.ts';
 import { crossSiteProblem } from '../request/head.ts';
-import { inPath } from '../request/rules.ts';
+import { inPath } from '../request/rule.ts';
 import type { StreamContext } from './append-stream.ts';
 
 const STREAM_ROUTE = '/api/v1/log/stream';

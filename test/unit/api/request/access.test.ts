@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { fastify } from 'fastify';
 import { type Access, knownHosts } from '../../../../src/api/index.ts';
 import { guard, permissionsOf } from '../../../../src/api/request/access.ts';
-import { OPEN } from '../../../../src/api/request/rules.ts';
+import { OPEN } from '../../../../src/api/request/rule.ts';
 import { type AccessRole, Permissions, ROLES, Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, post, RawClient, send, startApi, until } from '../../../support/api.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, beforeEach, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { TOPICS_MAX } from '../../../../src/api/request/rules.ts';
+import { TOPICS_MAX } from '../../../../src/api/request/rule.ts';
 import { LogClient } from '../../../../src/client/index.ts';
 import { errorCodeIn, errorNameOf } from '../../../../src/kafka/errors.ts';
 import { Tokens } from '../../../../src/security/index.ts';
