@@ -47,6 +47,7 @@ const { metafile } = await build({
   ],
   // V8 keeps the source text in memory. Names stay, for stack traces.
   minifyWhitespace: true,
+  minifySyntax: true,
   lineLimit: 200,
   legalComments: 'external',
   // For the dependencies that are CommonJS modules.

@@ -108,7 +108,7 @@ for (const { source, place, node } of CASES)
       t.diagnostic(`${sizeMiB.toFixed(1)} MiB`);
       assert.ok(sizeMiB < MAX_INSTALLED_MIB[source], `${sizeMiB} MiB`);
       const commands = await readdir(join(dlog, '..'));
-      if (source === 'tarball') assert.deepEqual(commands, ['dlog']);
+      if (source === 'tarball') assert.deepEqual(commands, ['dlog', 'kubectl-dlog']);
       assert.ok(!commands.includes('node'), 'it would replace the Node of the project');
     });
 
