@@ -21,11 +21,15 @@ test('docs/tutorial/get-started.md', async () => {
 });
 
 test('docs/how-to/find-logs.md', async () => {
-  const [pods = '', , upstreams = '', context = '', trace = ''] = await runPage('docs/how-to/find-logs.md', {
-    demo: true,
-  });
+  const [pods = '', logs = '', , upstreams = '', context = '', trace = ''] = await runPage(
+    'docs/how-to/find-logs.md',
+    {
+      demo: true,
+    },
+  );
   assert.match(pods, /KeyError/);
   assert.match(pods, /^new .* certificate of the relay has expired$/m);
+  assert.match(logs, /OOMKilled[\s\S]*KeyError: 'CHF'[\s\S]* cart-/);
   assert.match(upstreams, /inventory-2[\s\S]*inventory-1[\s\S]*payments/);
   assert.match(context, /pool resized from 50 to 2 connections/);
   assert.match(trace, /order received[\s\S]*no connection[\s\S]*answered \/checkout/);
