@@ -48,6 +48,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     ],
     'peers-takeover': Object.values(TAKEOVERS),
     search: ['search --seconds 4'],
+    history: ['history'],
     'kafka-tools': ['kafka'],
   },
   // The page has at most a row about each of these.
