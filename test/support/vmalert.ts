@@ -1,4 +1,4 @@
-// A real vmalert with the flags of docs/how-to/alert.md, and a real Alertmanager whose notifications the test receives.
+// A real vmalert with the flags of docs/how-to/alerts/deployment.yaml, and a real Alertmanager whose notifications the test receives.
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,6 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { parseAllDocuments } from 'yaml';
 import { findAlertmanager, findVmalert } from '../../scripts/tools/index.ts';
 import { guardChild } from '../../src/stack/child.ts';
 import { freePorts } from '../../src/stack/ports.ts';
@@ -13,6 +14,10 @@ import { eventually } from './eventually.ts';
 import type { Owner } from './loggers.ts';
 
 export const GUIDE = await readFile('docs/how-to/alert.md', 'utf8');
+/** The guide's container. */
+export const [VMALERT] = parseAllDocuments(await readFile('docs/how-to/alerts/deployment.yaml', 'utf8'))
+  .map((document) => document.toJS())
+  .find(({ kind }) => kind === 'Deployment').spec.template.spec.containers;
 
 async function startProgram(
   owner: Owner,
@@ -65,7 +70,7 @@ export async function startVmalert(
   owner: Owner,
   own: { rules: string; api: string; tokenFile: string; alertmanager: string },
 ) {
-  const [command] = /^vmalert [^`]+/m.exec(GUIDE);
+  const command = VMALERT.args.map((flag) => ` ${flag}`).join('');
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
   const values = {

@@ -1,4 +1,4 @@
-# Rules for vmalert. docs/how-to/alert.md has its flags.
+# Rules for vmalert. deployment.yaml has its flags.
 groups:
   - name: pods
     params:
