@@ -43,6 +43,7 @@ export async function runPage(page: string, { demo = false } = {}): Promise<stri
     if (demo) await stack.event('note', ({ message }) => message.startsWith("the shop's logs are stored"));
 
     const environment = {
+      PATH: `${directory}:${process.env.PATH}`,
       CURL_HOME: directory,
       DLOG_URL: `http://127.0.0.1:${moved(USUAL_PORT)}`,
       DLOG_API_PORT: moved(READER_PORTS.api),
@@ -73,6 +74,8 @@ async function checkout(owner: Owner): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-page-'));
   owner.after(() => rm(directory, { recursive: true, force: true }));
   for (const name of LINKED) await symlink(join(ROOT, name), join(directory, name));
+  // The guides assume an installed dlog.
+  await symlink(join(ROOT, 'bin/dlog.js'), join(directory, 'dlog'));
   // Without this, curl succeeds whatever the status of the answer is.
   await writeFile(join(directory, '.curlrc'), 'silent\nshow-error\nfail-with-body\n');
   return directory;
