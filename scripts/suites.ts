@@ -125,6 +125,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   engines: { files: 'test/engines/*.test.ts', concurrency: 1, bundled: true },
   skaffold: { files: 'test/skaffold/*.test.ts', concurrency: 1, timeoutMs: 25 * MINUTE_MS },
   compose: { files: 'test/compose/*.test.ts', concurrency: 1, timeoutMs: 25 * MINUTE_MS },
+  release: { files: 'test/release/*.test.ts', concurrency: 1, timeoutMs: 25 * MINUTE_MS },
   e2e: {
     files: 'test/e2e/**/*.test.ts',
     concurrency: 1,

@@ -36,6 +36,16 @@ jobs:
       - run: npm ci
       - run: ${{ matrix.command }}
 
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends docker-registry
+      - run: kind create cluster --config k8s/kind.yaml
+      - run: npm ci
+      - run: npm run test:release
+
   # The faults that kubectl can make. The others need control of the nodes, and are skipped.
   faults:
     runs-on: ubuntu-24.04

@@ -34,7 +34,7 @@ describe('the image', () => {
   it('is released for amd64 and arm64, and the lock has native code for both', async () => {
     assert.match(
       await readFile('.github/workflows/release.yml', 'utf8'),
-      /platforms: linux\/amd64,linux\/arm64$/m,
+      /npm run release .* --platform linux\/amd64,linux\/arm64$/m,
     );
     const { packages } = JSON.parse(await readFile('package-lock.json', 'utf8'));
     for (const cpu of ['x64', 'arm64'])

@@ -83,16 +83,8 @@ export class UserProject implements AsyncDisposable {
     const files = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard']);
     for (const file of files.split('\0').filter(existsSync)) await cp(file, join(directory, file));
     const project = new UserProject(directory);
-    if (LAB) await project.#startEngine();
+    Object.assign(project.#environment, await withDocker(project.#environment));
     return project;
-  }
-
-  async #startEngine(): Promise<void> {
-    const engine = join(dirname(LAB), 'engine');
-    const [, DOCKER_HOST, programs] = /DOCKER_HOST=(\S+) PATH=([^:]+):/.exec(await this.run(`${engine} up`));
-    await this.run(`${engine} node-image ${/^FROM (node\S+)/m.exec(dockerfile)[1]}`);
-    await this.run(`${engine} consul-image ${await imageOf('consul')}`);
-    Object.assign(this.#environment, { DOCKER_HOST, PATH: `${programs}:${this.#environment.PATH}` });
   }
 
   /** Ends the commands that still run. */
@@ -124,8 +116,22 @@ export class UserProject implements AsyncDisposable {
   }
 }
 
+/** With LAB, starts its engine. Returns the variables that lead a command with this environment to Docker. */
+export async function withDocker(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
+  if (!LAB) return {};
+  const engine = async (...words: string[]): Promise<string> => {
+    const command = new Command([join(dirname(LAB), 'engine'), ...words], '.', env);
+    assert.equal(await command.ended, 0, command.lastOutput);
+    return command.output;
+  };
+  const [, DOCKER_HOST, programs] = /DOCKER_HOST=(\S+) PATH=([^:]+):/.exec(await engine('up'));
+  await engine('node-image', /^FROM (node\S+)/m.exec(dockerfile)[1]);
+  await engine('consul-image', await imageOf('consul'));
+  return { DOCKER_HOST, PATH: `${programs}:${env.PATH}` };
+}
+
 /** Without the variables and programs that `npm run` adds. They would get into the lab's builds. */
-function terminalEnvironment(): NodeJS.ProcessEnv {
+export function terminalEnvironment(): NodeJS.ProcessEnv {
   const variables = Object.entries(process.env).filter(([name]) => !/^npm_(?!config_registry)/.test(name));
   const folders = process.env.PATH.split(':').filter((folder) => !folder.endsWith('node_modules/.bin'));
   return { ...Object.fromEntries(variables), PATH: folders.join(':') };
