@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { constants, type ZstdOptions, zstdCompress, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../lib/buffers.ts';
-import { zstdIfSmall } from '../lib/zstd.ts';
+import { paramsOf, type Tuning, zstdIfSmall } from '../lib/zstd.ts';
 import { FIELD, HEADER_SIZE_BYTES } from './batch.ts';
 import { CODEC, EMPTY_FRAME } from './compression.ts';
 
@@ -19,19 +19,11 @@ const compress = (bytes: Buffer, options: ZstdOptions): Promise<Buffer> =>
   promisify(zstdCompress)(bytes, options);
 
 /** Made by zlib's threads, unless there are at most `inlineBytes`. */
-export async function zstdFrame(
-  bytes: Buffer,
-  level: number,
-  inlineBytes = 0,
-  params: Readonly<Record<number, number>> = {},
-): Promise<Buffer> {
-  const run = bytes.length <= inlineBytes ? zstdCompressSync : compress;
-  const options = {
-    pledgedSrcSize: bytes.length,
-    params: { ...params, [constants.ZSTD_c_compressionLevel]: level },
-  };
-  const small = bytes.length <= inlineBytes ? zstdIfSmall(bytes, options.params) : null;
+export async function zstdFrame(bytes: Buffer, tuning: Tuning, inlineBytes = 0): Promise<Buffer> {
+  const small = bytes.length <= inlineBytes ? zstdIfSmall(bytes, tuning) : null;
   if (small !== null) return Buffer.from(small);
+  const run = bytes.length <= inlineBytes ? zstdCompressSync : compress;
+  const options = { pledgedSrcSize: bytes.length, params: paramsOf(tuning) };
   const chunkSize = Math.max(constants.Z_MIN_CHUNK, Math.min(bytes.length, CHUNK_MAX_BYTES));
   const frame = await run(bytes, { ...options, chunkSize });
   // See EMPTY_FRAME. The records may end with the same bytes, so they cannot be cut off.
@@ -44,7 +36,7 @@ export async function zstdFrame(
 export async function compressedBatch(plain: Buffer, level: number, inlineBytes = 0): Promise<Buffer> {
   const records = plain.subarray(FIELD.records);
   if (records.length < COMPRESSED_MIN_BYTES) return plain;
-  const frame = await zstdFrame(records, level, inlineBytes);
+  const frame = await zstdFrame(records, { level }, inlineBytes);
   const isSmaller = frame.length < records.length;
   const batch = isSmaller ? Buffer.concat([plain.subarray(0, HEADER_SIZE_BYTES), frame]) : plain;
   free(frame);

@@ -58,7 +58,7 @@ export function isMergeable(plain: Buffer): boolean {
 export async function mergedBatch(plains: readonly Buffer[], share?: Share): Promise<Buffer> {
   const table = await inTurns(tableOf(plains), share);
   const content = Buffer.concat([table.written, ...plains.map((plain) => plain.subarray(FIELD.records))]);
-  return withMergedHeader(await zstdFrame(content, ZSTD_LEVEL, INLINE_MAX_BYTES), plains);
+  return withMergedHeader(await zstdFrame(content, { level: ZSTD_LEVEL }, INLINE_MAX_BYTES), plains);
 }
 
 /**

@@ -55,15 +55,27 @@ const COMPRESSED_BYTES_MAX = 128 * 1024;
 /** More than a frame adds to such an input. */
 const OVERHEAD_BYTES = 1024;
 
-/** By their parameters, of which the code has a few. */
-const compressors = new Map<string, Context>();
+export interface Tuning {
+  readonly level: number;
+  /** In bytes, up to 7. Without it, the level decides. */
+  readonly minMatch?: number;
+}
+
+export const paramsOf = ({ level, minMatch = 0 }: Tuning): Record<number, number> => ({
+  [constants.ZSTD_c_compressionLevel]: level,
+  [constants.ZSTD_c_minMatch]: minMatch,
+});
+
+/** By their tuning, of which the code has a few. */
+const compressors = new Map<number, Context>();
 let output: Buffer | null = null;
 
 /** One frame that declares its size, valid until the next call. Null if `plain` is large. */
-export function zstdIfSmall(plain: Uint8Array, params: Readonly<Record<number, number>>): Buffer | null {
+export function zstdIfSmall(plain: Uint8Array, tuning: Tuning): Buffer | null {
   if (plain.length === 0 || plain.length > COMPRESSED_BYTES_MAX) return null;
-  const key = JSON.stringify(params);
-  const compressor: Context = compressors.get(key) ?? createZstdCompress({ params }).on('error', () => {});
+  const key = 8 * tuning.level + (tuning.minMatch ?? 0);
+  const compressor: Context =
+    compressors.get(key) ?? createZstdCompress({ params: paramsOf(tuning) }).on('error', () => {});
   compressors.set(key, compressor);
   output ??= Buffer.allocUnsafeSlow(COMPRESSED_BYTES_MAX + OVERHEAD_BYTES);
   compressor._handle?.writeSync?.(constants.ZSTD_e_end, plain, 0, plain.length, output, 0, output.length);

@@ -133,14 +133,26 @@ const ID_CHARS = 32;
 export const LONG_WORD: Word = { kind: 'word', text: '', hash: hashStep(FNV_BASIS, 1), hasDigit: true };
 const LONG_RUN = new RegExp(
   String.raw`[a-z\d]{${ID_CHARS}}(?:[a-z\d\x80-\uffff]|\\+u|(?<=[\\\x80-\uffff].{${ID_CHARS}}))`,
-  'i',
+  'iy',
 );
 
 export const ID = new RegExp(`[a-z\\d]{${ID_CHARS}}`, 'i');
 
-/** `names` are those of the line's fields. */
-export const hasLongWord = (line: string, names: readonly string[]): boolean =>
-  ID.test(line) && (LONG_RUN.test(line) || names.some((name) => name.length >= ID_CHARS && ID.test(name)));
+/** `names` are those of the line's fields. It looks at few characters: the expressions would start again at each, which takes as long as to parse. */
+export function hasLongWord(line: string, names: readonly string[]): boolean {
+  let hasId = false;
+  for (let from = 0; from + ID_CHARS <= line.length; ) {
+    let at = from + ID_CHARS - 1;
+    while (at >= from && ASCII_LETTERS[Math.min(line.charCodeAt(at), ASCII)] !== 0) at -= 1;
+    if (at < from) {
+      LONG_RUN.lastIndex = from;
+      if (LONG_RUN.test(line)) return true;
+      hasId = true;
+    }
+    from = Math.max(at, from) + 1;
+  }
+  return hasId && names.some((name) => name.length >= ID_CHARS && ID.test(name));
+}
 
 /** The different words of a text. */
 export function wordsOf(text: string): Word[] {

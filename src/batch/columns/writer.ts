@@ -1,6 +1,5 @@
 // Merges batches of compact lines by column. Each source stands once, and its lines stand together. They compress better so, and a search
 // for one pod unpacks one page. docs/reference/on-disk-format.md has the layout.
-import { constants } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../../lib/buffers.ts';
 import { inTurns, type Share, type Steps } from '../../lib/turns.ts';
@@ -15,9 +14,8 @@ import { encodePage, LINE_END, type PageLine } from './page.ts';
 export const COLUMNS_MARK = 1;
 /** From the first size on, a page ends with its source. Pages of half this size take a twelfth more space. */
 const PAGE_BYTES = { min: 96 * 1024, max: 192 * 1024 } as const;
-const ZSTD_LEVEL = 8;
 /** Shorter matches are mostly chance, within ids and numbers. Ignoring them saves 4 %. */
-const MATCH_MIN_BYTES = 6;
+const TUNING = { level: 8, minMatch: 6 } as const;
 const LINES_PER_STEP = 256;
 
 /** A compact line, or a record with only a value, such as one in OTLP's JSON form. */
@@ -146,9 +144,8 @@ export class ColumnsWriter {
     const body = new Encoding(Math.ceil(this.sizeBytes / 6) + 1);
     body.raw(Uint8Array.of(COLUMNS_MARK));
     const addFrame = async (content: Buffer): Promise<void> => {
-      const params = { [constants.ZSTD_c_minMatch]: MATCH_MIN_BYTES };
       body.addNumber(content.length);
-      body.addBlob(await zstdFrame(content, ZSTD_LEVEL, INLINE_MAX_BYTES, params));
+      body.addBlob(await zstdFrame(content, TUNING, INLINE_MAX_BYTES));
       free(content);
     };
     await addFrame(labelsOf(sources));

@@ -13,6 +13,7 @@ import {
 import { changesForConsumers } from '../../batch/whole.ts';
 import { LoggerError } from '../../errors.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
+import { free } from '../../lib/buffers.ts';
 import type { Disk } from '../disk/disk.ts';
 import { readWhole, segmentFile } from '../disk/files.ts';
 import { LogDamagedError } from '../failures.ts';
@@ -226,6 +227,8 @@ export class UnpackedReader {
         }),
       );
       batches.push(...(span === null ? read : [Buffer.concat(read)]));
+      // It is many times the size of the batches, and would soon cause a full collection.
+      if (span !== null) free(span);
     }
     return batches;
   }

@@ -12,10 +12,10 @@ import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { mapped } from './vectors.ts';
-import { endOfBuckets, type KeysLayout, type Places, placesOf } from './word-table.ts';
+import { endOfBuckets, type Places, placesOf } from './word-table.ts';
 
 /** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
-export const INDEX_VERSION = 14;
+export const INDEX_VERSION = 15;
 
 /** Stands for a line of this size or more. */
 export const LINE_BYTES_MAX = 0xffff;
@@ -76,8 +76,6 @@ export interface Contents {
   readonly vocabulary: EntriesLayout | null;
   readonly maskedTrigrams: Section;
   readonly unknownTrigrams: Section;
-  /** Null in a final block. */
-  readonly keys: KeysLayout | null;
 }
 
 const NUMBER_BYTES = 8;
@@ -118,7 +116,7 @@ const keptContents = new BlockCache<Contents>(10 * 1024 * 1024);
 /** A block during one step of a search. It reads each section once, when that is first needed. All reads throw DamagedBlock. */
 export class OpenBlock implements Disposable {
   readonly head: Block;
-  readonly #file: SectionReader;
+  readonly file: SectionReader;
   readonly #places = new Map<number, Places>();
   readonly #trigrams: Partial<Record<'maskedTrigrams' | 'unknownTrigrams', Uint8Array>> = {};
   readonly #pages = new Map<EntriesLayout, DictionaryPage>();
@@ -132,19 +130,19 @@ export class OpenBlock implements Disposable {
 
   constructor(head: Block) {
     this.head = head;
-    this.#file = new SectionReader(head.path);
+    this.file = new SectionReader(head.path);
   }
 
   [Symbol.dispose](): void {
-    this.#file[Symbol.dispose]();
+    this.file[Symbol.dispose]();
   }
 
   read(section: Section): Buffer {
-    return this.#file.read(section);
+    return this.file.read(section);
   }
 
   placesOf(hash: number): Places {
-    const places = this.#places.get(hash) ?? placesOf(hash, this.head, this.#file);
+    const places = this.#places.get(hash) ?? placesOf(hash, this.head, this.file);
     this.#places.set(hash, places);
     return places;
   }
@@ -152,25 +150,25 @@ export class OpenBlock implements Disposable {
   get contents(): Contents {
     const { contentsAt, contentsStoredBytes, contentsPlainBytes } = this.head;
     const read = (): Contents =>
-      JSON.parse(this.#file.read([contentsAt, contentsStoredBytes, contentsPlainBytes]).toString());
+      JSON.parse(this.file.read([contentsAt, contentsStoredBytes, contentsPlainBytes]).toString());
     this.#contents ??=
       keptContents.get(this.head) ?? keptContents.set(this.head, read(), 2 * contentsPlainBytes);
     return this.#contents;
   }
 
   trigrams(of: 'maskedTrigrams' | 'unknownTrigrams'): Uint8Array {
-    this.#trigrams[of] ??= this.#file.read(this.contents[of]);
+    this.#trigrams[of] ??= this.file.read(this.contents[of]);
     return this.#trigrams[of];
   }
 
   page(layout: EntriesLayout): DictionaryPage {
-    const page = this.#pages.get(layout) ?? new DictionaryPage(this.#file.read(layout.text), layout.entries);
+    const page = this.#pages.get(layout) ?? new DictionaryPage(this.file.read(layout.text), layout.entries);
     this.#pages.set(layout, page);
     return page;
   }
 
   get timedParts(): readonly TimedPart[] {
-    this.#timedParts ??= readTimes(this.contents.times, this.contents.parts, this.head.rows, this.#file);
+    this.#timedParts ??= readTimes(this.contents.times, this.contents.parts, this.head.rows, this.file);
     return this.#timedParts;
   }
 
@@ -184,16 +182,16 @@ export class OpenBlock implements Disposable {
   #codesOf({ codes }: ColumnLayout, rows?: Uint16Array): Uint16Array {
     if ('constant' in codes) return new Uint16Array(rows?.length ?? this.head.rows).fill(codes.constant);
     const picked = (all: Uint16Array): Uint16Array => (rows === undefined ? all : mapped(rows, all));
-    if (!('base' in codes)) return readPlanes(codes.planes, this.#file, rows);
-    const own = readPlanes(codes.planes, this.#file);
+    if (!('base' in codes)) return readPlanes(codes.planes, this.file, rows);
+    const own = readPlanes(codes.planes, this.file);
     if (codes.base !== SOURCE_BASE) return mapped(picked((this.columns[codes.base] as Column).codes), own);
-    this.#sourceNumbers ??= readPlanes(this.contents.sources.numbers, this.#file);
+    this.#sourceNumbers ??= readPlanes(this.contents.sources.numbers, this.file);
     return mapped(picked(this.#sourceNumbers), own);
   }
 
   /** By row, the size of `Entry.line` in UTF-8, up to LINE_BYTES_MAX. Each call reads them again. */
   get lineBytes(): Uint16Array {
-    return readPlanes(this.contents.lineBytes, this.#file);
+    return readPlanes(this.contents.lineBytes, this.file);
   }
 
   /** The fields of the sources. They are not among `columns`, since they repeat what those have. */

@@ -3,9 +3,9 @@
 // File calls are synchronous: this thread may wait, and libuv's pool is left to the syncs of the log.
 
 import { closeSync, openSync, readSync } from 'node:fs';
-import { constants, zstdCompressSync } from 'node:zlib';
+import { zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
-import { unzstd, zstdIfSmall } from '../../lib/zstd.ts';
+import { paramsOf, type Tuning, unzstd, zstdIfSmall } from '../../lib/zstd.ts';
 
 /** It is compressed if the two sizes differ. Neither counts the CRC. */
 export type Section = readonly [at: number, storedBytes: number, plainBytes: number];
@@ -15,15 +15,16 @@ export const CRC_BYTES = 4;
 const COMPRESSED_BYTES_MIN = 768;
 
 const PARAMETERS = {
-  text: { [constants.ZSTD_c_compressionLevel]: 6 },
+  text: { level: 6 },
   // Short matches among few different bytes are chance, and cost more than the bytes do.
-  codes: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_minMatch]: 7 },
+  codes: { level: 1, minMatch: 7 },
   // An address is four bytes.
-  numbers: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD_c_minMatch]: 4 },
+  numbers: { level: 3, minMatch: 4 },
 } as const;
 
-const compressed = (plain: Uint8Array, params: Readonly<Record<number, number>>): Buffer =>
-  zstdIfSmall(plain, params) ?? zstdCompressSync(plain, { params, pledgedSrcSize: plain.length });
+const compressed = (plain: Uint8Array, tuning: Tuning): Buffer =>
+  zstdIfSmall(plain, tuning) ??
+  zstdCompressSync(plain, { params: paramsOf(tuning), pledgedSrcSize: plain.length });
 
 /** The file is missing, cut off or changed. */
 export class DamagedBlock extends Error {

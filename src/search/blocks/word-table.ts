@@ -2,8 +2,9 @@
 //
 // The hashes of the words are scaled to a range and sorted. The table has the steps between them in Rice's code, each followed by the
 // word's places. It is cut into buckets of equal shares of the range, so a look-up reads two positions and then one bucket.
-import { CRC_BYTES, DamagedBlock, type Section, type SectionReader, type SectionWriter } from './sections.ts';
-import { decodeTimes, encodeTimes } from './times.ts';
+//
+// The table of a small block is exact: it has the whole hashes and all parts, so the block that takes it in gets the hidden words from it.
+import { CRC_BYTES, DamagedBlock, type SectionReader, type SectionWriter } from './sections.ts';
 
 const PLACE_BITS = 7;
 const PLACE_MASK = (1 << PLACE_BITS) - 1;
@@ -32,12 +33,6 @@ export interface WordTable {
   readonly buckets: number;
 }
 
-/** The hidden words with their whole hashes and all their parts, for a block that takes this one in. */
-export interface KeysLayout {
-  readonly count: number;
-  readonly steps: Section;
-}
-
 export interface Places {
   /** Null for all. */
   readonly parts: readonly number[] | null;
@@ -59,6 +54,10 @@ function mix(hash: number): number {
 }
 
 const scaled = (key: number, range: number): number => Math.floor(((key >>> PLACE_BITS) * range) / HASHES);
+
+/** How many low bits of a step are written as they are. An exact table has longer steps. */
+const stepBitsOf = (bucketRange: number): number =>
+  Math.max(STEP_BITS, Math.floor(Math.log2(bucketRange / BUCKET_WORDS)));
 
 /** A radix sort by the hash, which takes a fifth of the time of the built-in one. */
 function sorted(keys: Uint32Array): Uint32Array {
@@ -87,14 +86,15 @@ class BitWriter {
   bytes = new Uint8Array(1024);
   sizeBits = 0;
 
-  /** At most 16 bits. */
+  /** At most 24 bits. */
   add(value: number, bits: number): void {
     const at = this.sizeBits >>> 3;
-    if (at + 3 > this.bytes.length) this.bytes = new Uint8Array(this.bytes.buffer.transfer(2 * at + 3));
+    if (at + 4 > this.bytes.length) this.bytes = new Uint8Array(this.bytes.buffer.transfer(2 * at + 4));
     const shifted = value << (this.sizeBits & 7);
     (this.bytes[at] as number) |= shifted;
     this.bytes[at + 1] = shifted >>> 8;
     this.bytes[at + 2] = shifted >>> 16;
+    this.bytes[at + 3] = shifted >>> 24;
     this.sizeBits += bits;
   }
 
@@ -133,6 +133,7 @@ function addPlaces(
 function bucketsOf(keys: Uint32Array, range: number, bucketRange: number, listedMax: number): Uint8Array[] {
   const bits = new BitWriter();
   const ends: number[] = [];
+  const stepBits = stepBitsOf(bucketRange);
   stamps.fill(-1);
   for (let at = 0, last = 0, { length } = keys; at < length; ) {
     const word = scaled(keys[at] as number, range);
@@ -146,8 +147,8 @@ function bucketsOf(keys: Uint32Array, range: number, bucketRange: number, listed
       if (place < PARTS) parts += 1;
     }
     while (word >= (ends.length + 1) * bucketRange) last = ends.push(bits.align()) * bucketRange;
-    for (let zeros = (word - last) >>> STEP_BITS; zeros > 0; zeros -= 1) bits.add(0, 1);
-    bits.add((((word - last) & ((1 << STEP_BITS) - 1)) << 1) | 1, STEP_BITS + 1);
+    for (let zeros = (word - last) >>> stepBits; zeros > 0; zeros -= 1) bits.add(0, 1);
+    bits.add((((word - last) & ((1 << stepBits) - 1)) << 1) | 1, stepBits + 1);
     addPlaces(bits, count, parts, listedMax, stamps[ALL_PARTS] === word);
     last = word;
   }
@@ -161,7 +162,6 @@ export class WordTableWriter {
   #count = 0;
   /** Spares most repeats. At first no slot has a key that belongs there. */
   readonly #recent = new Int32Array(4096).fill(-1, 0, 1);
-  #sortedCount = 0;
 
   /** Leaves room for the words of the dictionaries. */
   get fill(): number {
@@ -172,14 +172,15 @@ export class WordTableWriter {
     this.#addKey((mix(hash) << PLACE_BITS) | place);
   }
 
-  /** Adds the hidden words of another block. `parts` has what each of its parts has become. */
-  addKeys({ count, steps }: KeysLayout, file: Pick<SectionReader, 'read'>, parts: readonly number[]): void {
-    const keys = decodeTimes(file.read(steps), count);
-    for (let at = 0; at < count; at += 1) {
-      const key = (keys[at] as number) | 0;
-      const place = key & PLACE_MASK;
-      this.#addKey(place === ALL_PARTS ? key : (key ^ place) | (parts[place] as number));
-    }
+  /** Adds the hidden words of another block. `parts` has what each of its parts has become. False unless its table is exact. */
+  addTable(table: WordTable, file: SectionReader, parts: readonly number[]): boolean {
+    if (table.wordsRange !== HASHES) return false;
+    for (let bucket = 0; bucket < table.buckets; bucket += 1)
+      for (const reader = new BucketReader(table, file, bucket); reader.nextWord(); )
+        for (let place = reader.nextPlace(); place >= 0; place = reader.nextPlace())
+          if (place < PARTS || place === ALL_PARTS)
+            this.#addKey((reader.word << PLACE_BITS) | (place < PARTS ? (parts[place] as number) : place));
+    return true;
   }
 
   #addKey(key: number): void {
@@ -191,44 +192,27 @@ export class WordTableWriter {
     this.#keys[this.#count++] = key;
   }
 
-  get #sorted(): Uint32Array {
-    const keys = this.#keys.subarray(0, this.#count);
-    if (this.#sortedCount < this.#count) sorted(keys);
-    this.#sortedCount = this.#count;
-    return keys;
-  }
-
-  /** Null if some were dropped. */
-  writeKeys(sections: SectionWriter): KeysLayout | null {
-    if (this.#count === KEYS_MAX) return null;
-    const keys = this.#sorted;
-    const hidden = new Uint32Array(keys.length);
-    let count = 0;
-    for (let at = 0, last = -1, { length } = keys; at < length; last = keys[at++] as number) {
-      const place = (keys[at] as number) & PLACE_MASK;
-      if (keys[at] !== last && (place < PARTS || place === ALL_PARTS)) hidden[count++] = keys[at] as number;
-    }
-    return { count, steps: sections.add(encodeTimes(hidden.subarray(0, count)), 'codes') };
-  }
-
-  /** It lists fewer parts to stay below `wantedBytes`. Above `maxBytes`, as for random text, there is no table. */
-  finish(sections: SectionWriter, wantedBytes: number, maxBytes: number): WordTable {
-    const keys = this.#sorted;
+  /** It lists fewer parts to stay below `wantedBytes`, or is exact if that is null. Above `maxBytes`, as for random text, there is no table. */
+  finish(sections: SectionWriter, wantedBytes: number | null, maxBytes: number): WordTable {
+    const keys = sorted(this.#keys.subarray(0, this.#count));
     let words = 1;
     for (let at = 1, { length } = keys; at < length; at += 1)
       if (((keys[at] as number) ^ (keys[at - 1] as number)) >>> PLACE_BITS !== 0) words += 1;
-    const count = Math.ceil(words / BUCKET_WORDS);
-    const bucketRange = Math.ceil(Math.min(HASHES, words * 2 ** STEP_BITS) / count);
+    const needed = Math.ceil(words / BUCKET_WORDS);
+    // Only a power of two divides the hashes evenly.
+    const count = wantedBytes === null ? 2 ** Math.ceil(Math.log2(needed)) : needed;
+    const range = wantedBytes === null ? HASHES : Math.min(HASHES, words * 2 ** STEP_BITS);
+    const bucketRange = Math.ceil(range / count);
     const wordsRange = count * bucketRange;
     let buckets: Uint8Array[] = [];
     let sizeBytes = Number.POSITIVE_INFINITY;
-    for (const listedMax of LISTED_MAX) {
+    for (const listedMax of wantedBytes === null ? [PARTS] : LISTED_MAX) {
       const shorter = bucketsOf(keys, wordsRange, bucketRange, listedMax);
       const shorterBytes = shorter.reduce((sum, { length }) => sum + length, 0);
       // Unique ids fill a table that shorter lists do not help.
       if (shorterBytes > 0.9 * sizeBytes) break;
       [buckets, sizeBytes] = [shorter, shorterBytes];
-      if (sizeBytes <= wantedBytes) break;
+      if (sizeBytes <= (wantedBytes ?? 0)) break;
     }
     if (this.#count === KEYS_MAX || sizeBytes > maxBytes) return { wordsAt: 0, wordsRange: 0, buckets: 0 };
     return { wordsAt: writeBuckets(buckets, sections), wordsRange, buckets: count };
@@ -258,51 +242,66 @@ function readBucket(file: SectionReader, wordsAt: number, bucket: number): Buffe
   return file.read([at, sizeBytes, sizeBytes]);
 }
 
-export function placesOf(
-  hash: number,
-  { wordsAt, wordsRange, buckets }: WordTable,
-  file: SectionReader,
-): Places {
+/** Goes through the words of one bucket, and through the places of each. */
+class BucketReader {
+  readonly #bytes: Uint8Array;
+  readonly #stepBits: number;
+  #bit = 0;
+  #hasPlaces = false;
+  /** The scaled hash of the current word. */
+  word: number;
+
+  /** Throws DamagedBlock. */
+  constructor({ wordsAt, wordsRange, buckets }: WordTable, file: SectionReader, bucket: number) {
+    this.#bytes = readBucket(file, wordsAt, bucket);
+    this.#stepBits = stepBitsOf(wordsRange / buckets);
+    this.word = bucket * (wordsRange / buckets);
+  }
+
+  /** At most 24 bits. */
+  #take(bits: number): number {
+    let value = 0;
+    for (let at = (this.#bit + bits - 1) >>> 3; at >= this.#bit >>> 3; at -= 1)
+      value = (value << 8) | (this.#bytes[at] as number);
+    value >>>= this.#bit & 7;
+    this.#bit += bits;
+    return value & ((1 << bits) - 1);
+  }
+
+  /** False after the last one. */
+  nextWord(): boolean {
+    while (this.#hasPlaces) this.nextPlace();
+    while (!this.#hasPlaces && this.#bit < 8 * this.#bytes.length) {
+      this.#hasPlaces = this.#take(1) === 1;
+      this.word += this.#hasPlaces ? this.#take(this.#stepBits) : 1 << this.#stepBits;
+    }
+    return this.#hasPlaces;
+  }
+
+  /** -1 after the last one of this word. */
+  nextPlace(): number {
+    if (!this.#hasPlaces) return -1;
+    const byte = this.#take(PLACE_BITS + 1);
+    this.#hasPlaces = byte <= PLACE_MASK && this.#bit < 8 * this.#bytes.length;
+    return byte & PLACE_MASK;
+  }
+}
+
+export function placesOf(hash: number, table: WordTable, file: SectionReader): Places {
+  const { wordsRange, buckets } = table;
   if (wordsRange === 0) return EVERYWHERE;
   const word = scaled(mix(hash) << PLACE_BITS, wordsRange);
-  const bucketRange = wordsRange / buckets;
-  return placesIn(readBucket(file, wordsAt, Math.floor(word / bucketRange)), word % bucketRange);
-}
-
-/** The eight bits from this one on. */
-function byteAt(bytes: Uint8Array, bit: number): number {
-  const at = bit >>> 3;
-  const next = at + 1 < bytes.length ? (bytes[at + 1] as number) : 0;
-  return (((bytes[at] as number) | (next << 8)) >>> (bit & 7)) & 0xff;
-}
-
-function placesIn(bucket: Uint8Array, wanted: number): Places {
-  for (let bit = 0, word = 0; bit < 8 * bucket.length; ) {
-    const step = byteAt(bucket, bit);
-    if ((step & 1) === 0) {
-      word += 1 << STEP_BITS;
-      bit += 1;
-      continue;
-    }
-    word += step >>> 1;
-    bit += STEP_BITS + 1;
-    if (word >= wanted) return word === wanted ? placesAt(bucket, bit) : NOWHERE;
-    while (byteAt(bucket, bit) >>> PLACE_BITS === 0) bit += PLACE_BITS + 1;
-    bit += PLACE_BITS + 1;
-  }
+  const reader = new BucketReader(table, file, Math.floor(word / (wordsRange / buckets)));
+  while (reader.nextWord()) if (reader.word >= word) return reader.word === word ? placesIn(reader) : NOWHERE;
   return NOWHERE;
 }
 
-function placesAt(bucket: Uint8Array, first: number): Places {
+function placesIn(reader: BucketReader): Places {
   let parts: number[] | null = [];
   let pages = 0;
-  for (let bit = first, isLast = false; !isLast; bit += PLACE_BITS + 1) {
-    const byte = byteAt(bucket, bit);
-    const place = byte & PLACE_MASK;
-    isLast = byte !== place;
+  for (let place = reader.nextPlace(); place >= 0; place = reader.nextPlace())
     if (place === ALL_PARTS) parts = null;
     else if (place < PARTS) parts?.push(place);
     else pages |= place === ALL_PAGES ? -1 : pageBit(place - PARTS);
-  }
   return { parts, pages };
 }

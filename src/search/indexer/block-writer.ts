@@ -91,8 +91,7 @@ export class BlockWriter {
   /** Takes in the next block from its columns. After false, or DamagedBlock, this writer is of no use. */
   *addBlock(block: OpenBlock): Steps<boolean> {
     const { from, rows, records, plainBytes, minMs, maxMs } = block.head;
-    const { keys } = block.contents;
-    if (keys === null || rows === 0) return false;
+    if (rows === 0) return false;
     const terms = this.#terms;
     const firstRow = from - this.#from;
     while (this.#timesMs.length < firstRow) this.#timesMs.push(minMs);
@@ -102,7 +101,7 @@ export class BlockWriter {
       for (const timeMs of own.timesMs()) this.#timesMs.push(timeMs);
       return part;
     });
-    terms.words.addKeys(keys, block, parts);
+    if (!terms.words.addTable(block.head, block.file, parts)) return false;
     for (const set of ['maskedTrigrams', 'unknownTrigrams'] as const) terms[set].addSet(block.trigrams(set));
     this.#lineBytes.set(block.lineBytes, firstRow);
     this.#row = firstRow + rows - 1;
@@ -170,14 +169,14 @@ export class BlockWriter {
       timeCharacters: this.#fields.timeCharacters,
       maskedTrigrams: sections.add(terms.maskedTrigrams.set, 'text'),
       unknownTrigrams: sections.add(terms.unknownTrigrams.set, 'text'),
-      keys: isFinal ? null : terms.words.writeKeys(sections),
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(
       Buffer.from(JSON.stringify(contents)),
       'text',
     );
-    const table = terms.words.finish(sections, SHARES.words * budgetBytes, SHARES.wordsMax * budgetBytes);
+    const wantedBytes = isFinal ? SHARES.words * budgetBytes : null;
+    const table = terms.words.finish(sections, wantedBytes, SHARES.wordsMax * budgetBytes);
     const head = {
       ...known,
       ...table,

@@ -13,7 +13,7 @@ test('a frame that ends exactly with a chunk is a single frame', async () => {
   const sizes: number[] = [];
   for (let cut = 0; cut < 30; cut += 1) {
     const bytes = noise.subarray(cut);
-    const frame = await zstdFrame(bytes, 1);
+    const frame = await zstdFrame(bytes, { level: 1 });
     assert.ok(bytes.equals(await decompress(CODEC.zstd, frame, 2 * CHUNK_BYTES, 'client')));
     sizes.push(frame.length);
   }

@@ -44,9 +44,9 @@ test('a reused compressor gives the frames of a new one, also for bytes that do 
   for (const bytes of [plain, noise, plain.subarray(7, 900), noise.subarray(0, 300), plain])
     for (const level of [1, 6]) {
       const params = { [constants.ZSTD_c_compressionLevel]: level };
-      const made = zstdIfSmall(bytes, params);
+      const made = zstdIfSmall(bytes, { level });
       assert.ok(made.equals(zstdCompressSync(bytes, { params, pledgedSrcSize: bytes.length })));
       assert.equal(declaredBytes(made), bytes.length);
     }
-  assert.equal(zstdIfSmall(Buffer.concat([noise, plain]), {}), null);
+  assert.equal(zstdIfSmall(Buffer.concat([noise, plain]), { level: 1 }), null);
 });
