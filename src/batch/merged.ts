@@ -17,7 +17,7 @@ import {
   isMerged,
   malformed,
   type Original,
-  originalsIn,
+  Originals,
   requireIntact,
   restoreHeader,
   tableOf,
@@ -117,7 +117,7 @@ class Output {
 
 interface Opened {
   readonly merged: Buffer;
-  readonly originals: readonly Original[];
+  readonly originals: Originals;
   readonly isCached: boolean;
   /** Does in steps what the first `recordsOf` would do at once. */
   prepare?(): Steps<void>;
@@ -141,7 +141,7 @@ async function openRows(merged: Buffer): Promise<Opened> {
   requireIntact(merged);
   const content = await decompress(CODEC.zstd, merged.subarray(FIELD.records), BATCH_MAX_SIZE_BYTES);
   const reader = new VarintReader(content, 0, content.length);
-  const originals = originalsIn(merged, reader);
+  const originals = new Originals(merged, reader);
   const starts = [reader.position];
   for (const { count } of originals) {
     skipRecords(reader, count);
@@ -176,7 +176,7 @@ function* restoring({ originals, prepare, recordsOf }: Opened, from: number, out
   if (prepare) yield* prepare();
   let restored = 0;
   for (let index = 0; index < originals.length && !output.isFull; index += 1) {
-    const original = originals[index] as Original;
+    const original = originals.at(index);
     const end = original.offset + original.span;
     if (end <= from) continue;
     const records = recordsOf(original, index);

@@ -1,6 +1,7 @@
 // What both layouts of a merged batch have (merged.ts): its own header, and the headers of the original batches as a table of varlongs.
 // Its header has the codec `MERGED`, the offsets and the count of all records, and the first and the last log time.
 import { crc32c } from '@node-rs/crc32';
+import { binarySearch } from '../lib/binary-search.ts';
 import type { Steps } from '../lib/turns.ts';
 import {
   baseOffsetOf,
@@ -15,7 +16,7 @@ import {
 } from './batch.ts';
 import { MERGED } from './compression.ts';
 import { spanAt } from './ranges.ts';
-import { VARLONG_MAX_BYTES, VarintReader } from './records.ts';
+import { VARLONG_MAX_BYTES, type VarintReader } from './records.ts';
 import { Encoding } from './writer.ts';
 
 /** A batch's epoch, attributes, producer id and producer epoch. Few different ones occur, so the table lists each once. */
@@ -108,47 +109,81 @@ export interface Original {
   readonly sequence: number;
   /** How many records come before it. */
   readonly place: number;
-  readonly kind: Uint8Array;
+  readonly kinds: Uint8Array;
+  readonly kindAt: number;
 }
 
-/** Leaves the reader after the table. */
-export function originalsIn(merged: Buffer, reader: VarintReader): Original[] {
-  const rows = reader.next();
-  const kinds = reader.next();
-  const kindsAt = reader.skip(kinds * KIND_BYTES);
-  const kindViews: Uint8Array[] = [];
-  const originals: Original[] = [];
-  const columns = Object.fromEntries(
-    COLUMNS.map((name) => {
-      const { position } = reader;
-      for (let row = 0; row < rows; row += 1) reader.next();
-      return [name, new VarintReader(reader.bytes, position, reader.position)];
-    }),
-  ) as Record<keyof Row, VarintReader>;
-  const sequences: number[] = [];
-  let end = baseOffsetOf(merged);
-  let records = 0;
-  let logMs = readLong(merged, FIELD.baseTimestamp);
-  for (let row = 0; row < rows; row += 1) {
-    const kind = columns.kind.next();
-    if (kind < 0 || kind >= kinds) throw new RangeError(`a merged batch has no kind ${kind}`);
-    const offset = end + columns.gap.next();
-    const count = columns.count.next();
-    const span = count + columns.missing.next();
-    if (offset < end || count < 1 || span < count) throw malformed(merged);
-    const sequence = (sequences[kind] ?? 0) + columns.sequence.next();
-    sequences[kind] = sequenceAfter(sequence, count);
-    end = offset + span;
-    logMs += columns.logTime.next();
-    const baseMs = logMs + columns.baseTime.next();
-    kindViews[kind] ??= reader.bytes.subarray(kindsAt + kind * KIND_BYTES);
-    originals.push({ offset, span, count, logMs, baseMs, sequence, place: records, kind: kindViews[kind] });
-    records += count;
+/** The table as it is read. A collector's batches have a few lines each, so an object for each would cost a search more than its text. */
+export class Originals {
+  readonly length: number;
+  readonly #kinds: Uint8Array;
+  /** With the numbers themselves in place of the differences: `gap` has the offset, and `count` the place. */
+  readonly #columns: Readonly<Record<keyof Row, Float64Array>>;
+  readonly #records: number;
+
+  /** Leaves the reader after the table. */
+  constructor(merged: Buffer, reader: VarintReader) {
+    const [length, kinds] = [reader.next(), reader.next()];
+    this.#kinds = reader.bytes.subarray(reader.skip(kinds * KIND_BYTES), reader.position);
+    if (length < 1) throw malformed(merged);
+    const numbers = reader.list(COLUMNS.length * length);
+    this.length = length;
+    this.#columns = Object.fromEntries(
+      COLUMNS.map((name, at) => [name, numbers.subarray(at * length, (at + 1) * length)]),
+    ) as Record<keyof Row, Float64Array>;
+    this.#records = countOf(merged);
+    this.#addUp(merged, kinds);
   }
-  // Otherwise a reader would skip records, or never get past this batch.
-  const isWhole = end === baseOffsetOf(merged) + spanAt(merged, 0) && records === countOf(merged);
-  if (rows < 1 || !isWhole) throw malformed(merged);
-  return originals;
+
+  #addUp(merged: Buffer, kinds: number): void {
+    const { kind: kindOf, gap, count: counts, missing, logTime, sequence } = this.#columns;
+    const sequences = new Float64Array(kinds);
+    let end = baseOffsetOf(merged);
+    let records = 0;
+    let logMs = readLong(merged, FIELD.baseTimestamp);
+    for (let row = 0; row < this.length; row += 1) {
+      const [kind, count] = [kindOf[row] as number, counts[row] as number];
+      if (kind < 0 || kind >= kinds) throw new RangeError(`a merged batch has no kind ${kind}`);
+      if ((gap[row] as number) < 0 || count < 1 || (missing[row] as number) < 0) throw malformed(merged);
+      (gap[row] as number) += end;
+      end = (gap[row] as number) + count + (missing[row] as number);
+      counts[row] = records;
+      records += count;
+      logMs += logTime[row] as number;
+      logTime[row] = logMs;
+      (sequence[row] as number) += sequences[kind] as number;
+      sequences[kind] = sequenceAfter(sequence[row] as number, count);
+    }
+    // Otherwise a reader would skip records, or never get past this batch.
+    if (end !== baseOffsetOf(merged) + spanAt(merged, 0) || records !== this.#records)
+      throw malformed(merged);
+  }
+
+  /** Of the original that has the record at this place. */
+  indexAt(place: number): number {
+    return binarySearch(this.length, (at) => (this.#columns.count[at] as number) > place) - 1;
+  }
+
+  at(index: number): Original {
+    const { kind, gap, count: places, missing, logTime, baseTime, sequence } = this.#columns;
+    const [place, logMs] = [places[index] as number, logTime[index] as number];
+    const count = (places[index + 1] ?? this.#records) - place;
+    return {
+      offset: gap[index] as number,
+      span: count + (missing[index] as number),
+      count,
+      logMs,
+      baseMs: logMs + (baseTime[index] as number),
+      sequence: sequence[index] as number,
+      place,
+      kinds: this.#kinds,
+      kindAt: KIND_BYTES * (kind[index] as number),
+    };
+  }
+
+  *[Symbol.iterator](): Generator<Original> {
+    for (let index = 0; index < this.length; index += 1) yield this.at(index);
+  }
 }
 
 export const malformed = (merged: Buffer): RangeError =>
@@ -156,12 +191,12 @@ export const malformed = (merged: Buffer): RangeError =>
 
 /** Writes all of the header but its CRC. */
 export function restoreHeader(
-  { offset, span, count, logMs, baseMs, sequence, kind }: Original,
+  { offset, span, count, logMs, baseMs, sequence, kinds, kindAt }: Original,
   batch: Buffer,
 ): void {
-  let kindAt = 0;
+  let next = kindAt;
   for (const [from, to] of KIND_PARTS)
-    for (let at: number = from; at < to; at += 1) batch[at] = kind[kindAt++] as number;
+    for (let at: number = from; at < to; at += 1) batch[at] = kinds[next++] as number;
   writeLong(batch, offset, FIELD.baseOffset);
   batch.writeInt32BE(batch.length - FIELD.leaderEpoch, FIELD.length);
   batch[FIELD.magic] = MAGIC;

@@ -405,6 +405,19 @@ export class VarintReader {
     return this.#long(folded);
   }
 
+  /** Reads so many numbers. It is fastest for those of one byte. */
+  list(length: number): Float64Array {
+    const { bytes, limit } = this;
+    if (length < 0 || length > limit - this.position) throw new RangeError(`a list has ${length} numbers`);
+    const numbers = new Float64Array(length);
+    for (let at = 0; at < length; at += 1) {
+      const byte = this.position < limit ? (bytes[this.position] as number) : CONTINUES;
+      if (byte < CONTINUES) this.position += 1;
+      numbers[at] = byte < CONTINUES ? (byte >>> 1) ^ -(byte & 1) : this.next();
+    }
+    return numbers;
+  }
+
   #long(low: number): number {
     let folded = low;
     let scale = 2 ** (7 * SHORT_BYTES);

@@ -112,12 +112,8 @@ export interface PageTimes {
 }
 
 export function decodeTimes(section: Buffer, cells: number): PageTimes {
-  const reader = new VarintReader(section, cells, section.length);
-  const timesMs = new Float64Array(cells);
-  for (let cell = 0, timeMs = 0; cell < cells; cell += 1) {
-    timeMs += reader.next();
-    timesMs[cell] = timeMs;
-  }
+  const timesMs = new VarintReader(section, cells, section.length).list(cells);
+  for (let cell = 1; cell < cells; cell += 1) (timesMs[cell] as number) += timesMs[cell - 1] as number;
   return { clocks: section, timesMs };
 }
 

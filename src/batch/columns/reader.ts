@@ -13,7 +13,7 @@ import {
   writeBareRecord,
   writeLine,
 } from '../lines.ts';
-import { isMerged, malformed, type Original, originalsIn, requireIntact } from '../originals.ts';
+import { isMerged, malformed, Originals, requireIntact } from '../originals.ts';
 import { readBlob, VarintReader } from '../records.ts';
 import { Encoding } from '../writer.ts';
 import { decodeText, decodeTimes, type PageText, type PageTimes, readNanos } from './page.ts';
@@ -43,15 +43,13 @@ interface StoredPage {
   text: PageText | null;
 }
 
-function readList(reader: VarintReader, min: number): Int32Array {
+function readList(reader: VarintReader, min: number): Float64Array {
   const length = reader.next();
   if (length > RECORDS_MAX) throw new RangeError(`a list has ${length} numbers`);
-  const numbers = new Int32Array(length);
-  for (let at = 0; at < length; at += 1) {
-    const number = reader.next();
-    if (number < min || number > RECORDS_MAX) throw new RangeError(`a list has the number ${number}`);
-    numbers[at] = number;
-  }
+  const numbers = reader.list(length);
+  for (let at = 0; at < length; at += 1)
+    if ((numbers[at] as number) < min || (numbers[at] as number) > RECORDS_MAX)
+      throw new RangeError(`a list has the number ${numbers[at]}`);
   return numbers;
 }
 
@@ -67,7 +65,7 @@ function membersOf(sizes: ArrayLike<number>): Int32Array {
 }
 
 export class Columns {
-  readonly originals: readonly Original[];
+  readonly originals: Originals;
   readonly #merged: Buffer;
   readonly #pages: StoredPage[] = [];
   readonly #labelsSection: Section;
@@ -87,10 +85,10 @@ export class Columns {
     this.#labelsSection = this.#sectionIn(body);
     const content = this.#unpack(this.#sectionIn(body));
     const table = new VarintReader(content, 0, content.length);
-    this.originals = originalsIn(merged, table);
+    this.originals = new Originals(merged, table);
     const pageSizes = readList(table, 1);
     let firstSlot = 0;
-    for (const cells of pageSizes) {
+    for (const cells of Int32Array.from(pageSizes)) {
       const timesSection = this.#sectionIn(body);
       const nanos = merged.subarray(body.skip(body.next()), body.position);
       this.#pages.push({
@@ -132,10 +130,10 @@ export class Columns {
   }
 
   /** The slots go to one source after another. */
-  #placeRuns(streams: Int32Array, counts: Int32Array): void {
+  #placeRuns(streams: Float64Array, counts: Float64Array): void {
     const nextSlots = new Float64Array(this.#sources + 1);
     for (let run = 0, { length } = streams; run < length; run += 1) {
-      const source = this.#sourceOfStream[streams[run] as number];
+      const source = this.#sourceOfStream[(streams[run] as number) | 0];
       if (source === undefined) throw malformed(this.#merged);
       (nextSlots[source + 1] as number) += counts[run] as number;
     }
@@ -143,10 +141,10 @@ export class Columns {
       (nextSlots[source] as number) += nextSlots[source - 1] as number;
     if (nextSlots.at(-1) !== this.#slots.length) throw malformed(this.#merged);
     for (let run = 0, place = 0, { length } = streams; run < length; run += 1) {
-      const stream = streams[run] as number;
+      const stream = (streams[run] as number) | 0;
       const source = this.#sourceOfStream[stream] as number;
       let slot = (nextSlots[source] as number) | 0;
-      for (const end = place + (counts[run] as number); place < end; place += 1) {
+      for (const end = place + ((counts[run] as number) | 0); place < end; place += 1) {
         this.#streams[place] = stream;
         this.#slots[place] = slot++;
       }

@@ -2,7 +2,6 @@
 import { Columns } from '../../batch/columns/reader.ts';
 import { type BatchHeader, HEADER_SIZE_BYTES, type LineLabels, NO_TIME } from '../../batch/index.ts';
 import { type Original, restoreHeader } from '../../batch/originals.ts';
-import { binarySearch } from '../../lib/binary-search.ts';
 import { isReleasable } from '../../lib/buffers.ts';
 import { RecordPage } from './page.ts';
 import type { Table } from './table.ts';
@@ -30,7 +29,7 @@ export class ColumnTable implements Table {
     this.#columns = new Columns(merged);
     this.#pages = new Array(this.#columns.pageCount);
     this.#baseOffset = lastOffsetDelta === count - 1 ? baseOffset : null;
-    this.#latest = this.#columns.originals[0] as Original;
+    this.#latest = this.#columns.originals.at(0);
   }
 
   [Symbol.dispose](): void {
@@ -40,10 +39,8 @@ export class ColumnTable implements Table {
 
   #originalAt(place: number): Original {
     const { originals } = this.#columns;
-    if (place < this.#latest.place || place >= this.#latest.place + this.#latest.count) {
-      const after = binarySearch(originals.length, (at) => (originals[at] as Original).place > place);
-      this.#latest = originals[after - 1] as Original;
-    }
+    if (place < this.#latest.place || place >= this.#latest.place + this.#latest.count)
+      this.#latest = originals.at(originals.indexAt(place));
     return this.#latest;
   }
 
