@@ -28,8 +28,8 @@ const [MINUS, COLON] = [0x2d, 0x3a];
 /** A dictionary of this share of the block's records is cheap enough, even if no value repeats. */
 const EXACT_SHARE = 1 / 256;
 const REPEATS_MIN = 4;
-/** About what zstd leaves of a dictionary. */
-const COMPRESSED_SHARE = 0.25;
+/** About what zstd leaves of a dictionary. Masked entries are sorted variants of a few messages. */
+const COMPRESSED_SHARES = { exact: 0.25, masked: 0.1 } as const;
 const KEPT_NUMBER_BYTES = 1;
 /** A column with more gives them up. */
 const KEPT_NUMBERS_MAX = 2 ** 20;
@@ -212,11 +212,11 @@ export class ColumnWriter {
     this.#keptCount = size;
   }
 
-  /** Gives up the next thing that takes room: exact values, then kept numbers, then all. */
+  /** Gives up the next thing that takes room: exact values, then kept numbers, then the rarer half of the entries. */
   shrink(): void {
     if (!this.isMasked) this.mask();
     else if (this.#kept !== null) this.#kept = null;
-    else this.trim(0);
+    else this.trim(this.#dictionary.sizeBytes >> 1);
   }
 
   variesTooMuch(blockBytes: number): boolean {
@@ -294,7 +294,8 @@ export class ColumnWriter {
     let bits = 0;
     for (const count of this.#counts()) if (count > 0) bits += count * Math.log2(this.uses / count);
     const keptBytes = this.#kept === null ? 0 : KEPT_NUMBER_BYTES * this.#keptCount;
-    return COMPRESSED_SHARE * this.#dictionary.sizeBytes + bits / 8 + keptBytes;
+    const share = COMPRESSED_SHARES[this.isMasked ? 'masked' : 'exact'];
+    return share * this.#dictionary.sizeBytes + bits / 8 + keptBytes;
   }
 
   /** Writes the dictionary, and notes the page of each word. Returns the final code of each row. */

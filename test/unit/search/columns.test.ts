@@ -286,3 +286,11 @@ it('the index of random values takes a small share of their size', async () => {
   assert.ok(sizeBytes < plainBytes / 12, `${sizeBytes} of ${plainBytes} bytes`);
   for (const name of 'abcdefghij') one.check(queryOf(`${name}:>100 OR ${name}:7`));
 });
+
+it('a column with too many different messages keeps the frequent ones', async () => {
+  const wordOf = (n) => hex(n, 12).replace(/\d/g, (digit) => 'ghijklmnop'[digit]);
+  const lines = Array.from({ length: 8000 }, (_, n) => (n % 4 === 0 ? 'completed' : wordOf(n % 2500)));
+  using one = await indexed(inputsOf(lines), { budgetBytesMin: 1, blockBytes: 90_000 });
+  assert.ok(one.block.columnsOf('message')[0].layout.hasUnknown);
+  assert.equal(one.check(queryOf('completed')), 0);
+});
