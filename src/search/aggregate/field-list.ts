@@ -31,10 +31,8 @@ interface Field {
 const FIELD_BYTES = 800;
 /** These names mean what was recognized, as in a query. */
 const RECOGNIZED = ['level', 'message', 'service'];
-/** The newest matches of each block are parsed, for the values that its columns mask. Each may need a page, so partitions share the number. */
-const PARSED_ROWS = { all: 32, min: 4 } as const;
-/** Fewer rows of a block are parsed faster than its columns are read. */
-const COUNTED_ROWS_MIN = 16;
+/** The newest matches with a field that the columns mask are parsed, until so many of its values are known. */
+const PARSED_VALUES = 32;
 
 /** The values of one field in some rows. */
 interface Counted {
@@ -95,17 +93,17 @@ function columnsByName(block: OpenBlock): Map<string, Column[]> {
 
 export class FieldList implements Aggregator {
   readonly #output: OutputOf<'fields'>;
-  /** Of each block. Null to parse all. */
-  readonly #parsedRows: number | null;
+  /** False to parse all matches. */
+  readonly #usesColumns: boolean;
   #fields = new Map<string, Field>();
   #nameBytes = 0;
   #valueBytes = 0;
   #matches = 0;
   #isExact = true;
 
-  constructor(output: OutputOf<'fields'>, parsedRows: number | null = null) {
+  constructor(output: OutputOf<'fields'>, usesColumns = false) {
     this.#output = output;
-    this.#parsedRows = parsedRows;
+    this.#usesColumns = usesColumns;
   }
 
   get sizeBytes(): number {
@@ -165,9 +163,18 @@ export class FieldList implements Aggregator {
   }
 
   takeRows(block: OpenBlock, mask: Uint8Array): void {
-    const rows = this.#parsedRows === null ? null : this.#rowsToCount(block, mask).subarray(this.#parsedRows);
-    if (rows === null || rows.length < COUNTED_ROWS_MIN) return;
-    const found = Array.from(columnsByName(block), ([name, columns]) => {
+    if (!this.#usesColumns) return;
+    const byName = [...columnsByName(block)];
+    let rows = this.#rowsToCount(block, mask);
+    for (const [name, columns] of byName) {
+      let lacking = PARSED_VALUES - (this.#fields.get(name)?.counter.size ?? 0);
+      for (const column of columns.filter(({ layout }) => layout.isMasked || layout.hasUnknown)) {
+        const codes = lacking > 0 ? column.codesAt(rows) : null;
+        if (codes !== null) rows = rows.filter((_, at) => codes[at] === MISSING || lacking-- <= 0);
+      }
+    }
+    if (rows.length === 0) return;
+    const found = byName.map(([name, columns]) => {
       const isOwn = (column: Column): boolean =>
         !block.sourceColumns.includes(column) &&
         (RECOGNIZED.includes(name) || column.layout.envelope !== 'all');
@@ -251,6 +258,5 @@ export function fieldsCollector(
     sinceMs === null || partitions.length === 1
       ? partitions
       : partitions.map((parts) => ({ ...parts, request: { ...parts.request, sinceMs } }));
-  const parsedRows = Math.max(PARSED_ROWS.min, Math.ceil(PARSED_ROWS.all / partitions.length));
-  return newestFirst(narrowed, new FieldList(output, sinceMs === null ? null : parsedRows), roomBytes);
+  return newestFirst(narrowed, new FieldList(output, sinceMs !== null), roomBytes);
 }

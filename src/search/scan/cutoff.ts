@@ -12,6 +12,9 @@ export const CUTOFF_ROWS_MAX = 20_000;
 /** For `newestCutoffMs`, which does not pause. */
 const FILTERING_MS = 200;
 
+/** So many times the needed matches may lie before the cutoff. */
+const SLACK = 1.2;
+
 /** Times are multiplied by the sign of the order, so the lowest comes first. */
 export class Cutoff {
   readonly #sign: number;
@@ -50,7 +53,8 @@ export class Cutoff {
       }
       if (this.#times.length >= 2 * this.#needed) this.#trim();
     }
-    if (this.#times.length >= this.#needed) this.#trim();
+    // Each sort must be paid for by new times, since a thousand blocks may each add a few.
+    if (this.#times.length >= this.#needed * (this.timeMs === null ? 1 : SLACK)) this.#trim();
     return sign * reach;
   }
 
