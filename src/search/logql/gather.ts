@@ -120,7 +120,8 @@ class Series implements Collector {
 
   /** Null if it belongs to another walk. */
   #seriesOf(all: Labels): Sized | null {
-    const text = JSON.stringify(all);
+    let text = '';
+    for (const [name, value] of all) text += `${name}=${value.length}:${value}`;
     const key = text.length > KEY_CHARS_MAX ? hash('sha256', text, 'base64') : text;
     const known = this.byKey.get(key);
     if (known !== undefined) return known;

@@ -27,6 +27,8 @@ export interface WalkParts extends Searched {
 
 /** Of lines, between two looks at the clock. */
 const TESTS_IN_A_ROW = 16;
+/** If at most one record in so many is a candidate, parsing those costs less than the prefilter's pass over their pages. */
+const SPARSE_RARITY = 64;
 /** So many blocks of the archive are asked at once. */
 export const ARCHIVED_AT_ONCE = 32;
 
@@ -235,7 +237,8 @@ export class Walk {
   /** False if it ended early. */
   #take(records: Records, places: readonly number[], sink: Sink): boolean {
     const { query, request, range } = this.#parts;
-    const prefilter = this.#plan?.candidates.hasUnsure === false || query.prefilter;
+    const isSparse = this.#plan !== null && SPARSE_RARITY * places.length < records.count;
+    const prefilter = isSparse || this.#plan?.candidates.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;
     if (this.#plan === null) for (const place of places) this.#note(records.latestMsAt(place));
     for (const place of places) {
