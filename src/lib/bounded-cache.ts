@@ -12,6 +12,12 @@ export function remembered<Key extends object, Result>(compute: (key: Key) => Re
   };
 }
 
+/** The same for each text. The caller bounds their number. */
+export function memoized<Result>(compute: (key: string) => Result): (key: string) => Result {
+  const results = new Map<string, Result>();
+  return (key) => results.get(key) ?? (results.set(key, compute(key)).get(key) as Result);
+}
+
 /** It is emptied when it is full, so a hit needs no bookkeeping. */
 export class BoundedCache<Value> {
   readonly #maxBytes: number;

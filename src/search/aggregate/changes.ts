@@ -1,6 +1,7 @@
 // What changed since an earlier period. It counts records by *signature*: pattern, level, workload and cause. A signature is a text of
 // words as a pattern is, so `Patterns` counts them, joins their families and bounds their memory.
 import { SEARCH_PARAMETERS, type SearchChange, type SearchChanges } from '../../contract/search.ts';
+import { memoized } from '../../lib/bounded-cache.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import { MASK } from '../fields/mask.ts';
 import { CAUSE_FIELD, CAUSES, UNMASKED_CAUSES } from '../filter/causes.ts';
@@ -42,11 +43,6 @@ const SCOPES = patternReaderOf(
     return SEVERITIES.indexOf(level) + place.replaceAll(' ', '\\u0020');
   },
 );
-
-function memoized<Result>(compute: (key: string) => Result): (key: string) => Result {
-  const results = new Map<string, Result>();
-  return (key) => results.get(key) ?? (results.set(key, compute(key)).get(key) as Result);
-}
 
 const SIGNATURES: PatternReader = {
   ofEntry: (entry) => [PATTERNS, SCOPES, CAUSES].map((part) => part.ofEntry(entry)).join(' '),

@@ -56,7 +56,7 @@ function* familiesIn(members: readonly string[], taken: readonly Words[], splits
   if (fewest >= VARIANTS_MIN && saysEnough && !taken.some((other) => overlap(words, other)))
     return yield { words, members };
   const at = sizes.indexOf(fewest);
-  for (const group of Map.groupBy(members, (member) => wordsOf(member)[at]).values())
+  for (const group of Map.groupBy(members, (member) => member.split(' ', at + 1)[at]).values())
     yield* familiesIn(group, taken, splits + 1);
 }
 

@@ -2,7 +2,9 @@
 // as its example, and takes the others from the index. When its memory is full, it joins families for good, which keeps their counts
 // exact. Only if that does not help, it forgets the rarer half of the patterns.
 import { LEVELS, type Level, type SearchPattern, type SearchPatterns } from '../../contract/search.ts';
+import { memoized } from '../../lib/bounded-cache.ts';
 import type { OpenBlock } from '../blocks/block.ts';
+import { MISSING } from '../blocks/layout.ts';
 import type { Entry } from '../fields/entry.ts';
 import { MASK } from '../fields/mask.ts';
 import { NO, UNSURE, YES } from '../filter/match-mask.ts';
@@ -10,7 +12,7 @@ import { ANY_WORD, fitsWords, PATTERNS, type PatternReader, patternQueryOf } fro
 import type { Aggregation, OutputOf, Range } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
 import { rowSourceOf } from '../scan/hits.ts';
-import { codedOf, keepKnown, valueAt } from '../summaries/coded.ts';
+import { codedOf, keepKnown } from '../summaries/coded.ts';
 import { forEachRun } from '../summaries/tally.ts';
 import { type Aggregator, compareTexts, copyOf } from './aggregator.ts';
 import { familiesOf, type Words } from './families.ts';
@@ -36,6 +38,8 @@ interface Tally {
   example: SearchPattern['example'] | null;
   exampleRank: number;
   cause?: string | undefined;
+  /** It was found after others like it were forgotten. Most such patterns have one record, so only a second one becomes an example. */
+  mayBeRare?: boolean;
 }
 
 export interface RankedPattern extends Tally {
@@ -47,7 +51,7 @@ export interface RankedPattern extends Tally {
 }
 
 /** What each takes of V8's heap, roughly. */
-const BYTES = { tally: 600, character: 2, cell: 40 } as const;
+const BYTES = { tally: 500, example: 200, character: 2, cell: 40 } as const;
 const EXAMPLE_CHARS_MAX = 1024;
 /** Beyond this growth within one block, the rest is read record by record, and then the patterns can shrink. */
 const BLOCK_GROWTH_BYTES_MAX = 4 * 1024 * 1024;
@@ -55,12 +59,16 @@ const BLOCK_GROWTH_BYTES_MAX = 4 * 1024 * 1024;
 const JOINED_MAX = 200;
 /** A pattern is rising if it has so many times the records that its earlier rate predicts, and at least so many more. */
 export const RISING = { factor: 3, more: 10 } as const;
+/** Below the rank of a record without a level. */
+const UNREAD = -2;
 const CHANGES = ['new', 'rising', undefined] as const;
 
 const rankOf = (level: string | null): number => (LEVELS as readonly (string | null)[]).indexOf(level);
-const newTally = (): Tally => ({ count: 0, before: 0, cells: new Map(), example: null, exampleRank: -2 });
+const newTally = (): Tally => ({ count: 0, before: 0, cells: new Map(), example: null, exampleRank: UNREAD });
+const needsExample = (tally: Tally, rank: number, earlier: number): boolean =>
+  rank > tally.exampleRank && (earlier > 0 || !tally.mayBeRare);
 const exampleBytes = ({ example, cause = '' }: Tally): number =>
-  example === null ? 0 : BYTES.character * (JSON.stringify(example).length + cause.length);
+  example === null ? 0 : BYTES.example + BYTES.character * (example.line.length + cause.length);
 
 export function sumOf(tallies: readonly Tally[]): Tally {
   if (tallies.length === 1) return tallies[0] as Tally;
@@ -86,7 +94,7 @@ export class Patterns implements Aggregator {
   #maxMs = Number.NEGATIVE_INFINITY;
   readonly #matches = { count: 0, before: 0 };
   /** A pattern of at most this worth that was forgotten and found again may lack so many records of the earlier period. */
-  readonly #lost = { worth: 0, before: 0 };
+  readonly #lost = { worth: -1, before: 0 };
   isExact = true;
   sizeBytes = 0;
 
@@ -133,6 +141,7 @@ export class Patterns implements Aggregator {
     const family = this.#joined.find((one) => fitsWords(one.words, words));
     if (family !== undefined) return family.tally;
     const tally = newTally();
+    tally.mayBeRare = (this.#plan.worthOf?.(pattern) ?? 0) <= this.#lost.worth;
     this.#tallies.set(copyOf(pattern), tally);
     this.sizeBytes += BYTES.tally + BYTES.character * pattern.length;
     return tally;
@@ -152,7 +161,8 @@ export class Patterns implements Aggregator {
   take(entry: Entry, records: Records, place: number, range: Range): boolean {
     const tally = this.#tallyOf(this.#reader.ofEntry(entry));
     this.#count(tally, entry.timeMs, 1);
-    if (entry.timeMs < this.#sinceMs || rankOf(entry.level) <= tally.exampleRank) return true;
+    if (entry.timeMs < this.#sinceMs || !needsExample(tally, rankOf(entry.level), tally.count - 1))
+      return true;
     this.sizeBytes -= exampleBytes(tally);
     tally.exampleRank = rankOf(entry.level);
     tally.cause = this.#plan.causeOf?.(entry);
@@ -174,7 +184,10 @@ export class Patterns implements Aggregator {
     const levels = codedOf(block, 'level');
     const parts = block.timedParts;
     const maxBytes = this.sizeBytes + BLOCK_GROWTH_BYTES_MAX;
-    const tallies = new Map<string, Tally>();
+    const ranks = levels.values.map((level) => rankOf(level ?? null));
+    const tallyOf = memoized((pattern) =>
+      this.sizeBytes > maxBytes ? (this.#tallies.get(pattern) ?? null) : this.#tallyOf(pattern),
+    );
     /** The highest level among the rows that are left to become examples. */
     const askedRanks = new Map<Tally, number>();
     keepKnown(mask, levels);
@@ -187,11 +200,12 @@ export class Patterns implements Aggregator {
         if (mask[row] !== YES) continue;
         mask[row] = UNSURE;
         const pattern = patternAt(row);
-        if (pattern === undefined || this.sizeBytes > maxBytes) continue;
-        if (!tallies.has(pattern)) tallies.set(pattern, this.#tallyOf(pattern));
-        const tally = tallies.get(pattern) as Tally;
-        const rank = rankOf(valueAt(levels, row));
-        if (timeMs >= this.#sinceMs && rank > (askedRanks.get(tally) ?? tally.exampleRank)) {
+        const tally = pattern === undefined ? null : tallyOf(pattern);
+        if (tally === null) continue;
+        const rank = ranks[levels.codes?.[row] ?? MISSING] as number;
+        const isDue =
+          timeMs >= this.#sinceMs && needsExample(tally, rank, tally.count + (counts.get(tally) ?? 0));
+        if (isDue && rank > (askedRanks.get(tally) ?? UNREAD)) {
           askedRanks.set(tally, rank);
           continue;
         }
@@ -213,9 +227,10 @@ export class Patterns implements Aggregator {
 
   shrink(): void {
     const { sizeBytes } = this;
-    const families = this.#families().filter(({ members }) => members.length > 1);
+    const room = JOINED_MAX - this.#joined.length;
+    const families = room === 0 ? [] : this.#families().filter(({ members }) => members.length > 1);
     families.sort((a, b) => b.members.length - a.members.length);
-    for (const { words, members, tally } of families.slice(0, JOINED_MAX - this.#joined.length)) {
+    for (const { words, members, tally } of families.slice(0, room)) {
       for (const member of members) this.#tallies.delete(member);
       this.#joined.push({ words, tally });
     }

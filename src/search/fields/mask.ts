@@ -36,22 +36,24 @@ const IN_PATH = raw`[^\s"',;)\]]`;
 const SEGMENT = raw`[^\s"',;)\]/?]+/`;
 const CALENDAR = 'Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|[AP]M';
 
-/** Each keeps its first group, and masks the rest of its match. */
-const RULES = Object.values({
-  'control characters, and text that would pass for a mask': all(raw`()(?:[\0-\x08\n-\x1f\x7f]|<[_*]>)`),
-  "a value of JSON's": all(raw`("[^"\s]{1,128}": ?)(?:${QUOTED}|\[[^\]{}]*\]|[^\s,{}[\]]+)`),
+/** Each keeps its first group, and masks the rest of its match. It is tried only on a line with its sign, which is far faster to look for. */
+const RULES = Object.values<[sign: string, rule: string]>({
+  'control characters, and text that would pass for a mask': ['', raw`()(?:[\0-\x08\n-\x1f\x7f]|<[_*]>)`],
+  "a value of JSON's": ['":', raw`("[^"\s]{1,128}": ?)(?:${QUOTED}|\[[^\]{}]*\]|[^\s,{}[\]]+)`],
   // A quoted value with a space is prose, such as the err of klog.
-  'the value of a pair': all(raw`([\w${M}]=)(?:"[^"\s]*"|[^\s,;)\]}"]+)`),
-  'the query of a URL': all(raw`([\w/${M}]\?)[\w${M}]${IN_PATH}*`),
-  'a path below its first name': all(
+  'the value of a pair': ['=', raw`([\w${M}]=)(?:"[^"\s]*"|[^\s,;)\]}"]+)`],
+  'the query of a URL': ['?', raw`([\w/${M}]\?)[\w${M}]${IN_PATH}*`],
+  'a path below its first name': [
+    '/',
     raw`((?:://[^\s/]*|(?<![\w/.:${M}-]))/(?:api/)?(?:${M}/)*(?!api/|${M}/)${SEGMENT})${IN_PATH}+(?<!:)`,
-  ),
-  'a mail address': all(raw`()(?<![\w.+${M}-])[\w.+${M}-]+@[\w${M}-]+\.[\w.${M}-]*[\w${M}]`),
-  'a month or a day': all(raw`()\b(?:${CALENDAR})\b`),
-});
+  ],
+  'a mail address': ['@', raw`()(?<![\w.+${M}-])[\w.+${M}-]+@[\w${M}-]+\.[\w.${M}-]*[\w${M}]`],
+  'a month or a day': ['', raw`()\b(?:${CALENDAR})\b`],
+}).map(([sign, source]) => ({ sign, rule: all(source) }));
 
-/** Words joined by these are one name, as a UUID or a pod is. A part of it may have no digit by chance. */
-const NAME = all(raw`[\w+${M}-]{2,}`);
+/** Words joined by these are one name, as a UUID or a pod is. A part of it may have no digit by chance. Usual words are passed over. */
+const IN_NAME = raw`[\w+${M}-]`;
+const NAME = all(raw`(?<!${IN_NAME})(?![a-f]*[g-z][a-z]*(?!${IN_NAME}))${IN_NAME}{2,}`);
 /** A mask, hexadecimal digits, or the random suffix that Kubernetes gives to a pod. */
 const ID = new RegExp(raw`${M}|^[a-f]{7,}$|^[A-F]{7,}$|-[b-df-hj-np-tv-xz]{5}$`);
 const RANDOM_CHARS_MIN = 12;
@@ -68,7 +70,7 @@ const NEIGHBOURS = all(raw`(?:(?<= ) +)?${M}(?:(?:[ .,:/]|(?<=:)[a-f]{1,4}(?=:))
 
 function maskedLine(line: string): string {
   let text = withoutDigits(line).trimEnd();
-  for (const rule of RULES) text = text.replace(rule, `$1${M}`);
+  for (const { sign, rule } of RULES) if (text.includes(sign)) text = text.replace(rule, `$1${M}`);
   return text.replace(NAME, (name) => (ID.test(name) || isRandom(name) ? M : name)).replace(NEIGHBOURS, M);
 }
 

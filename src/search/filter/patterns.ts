@@ -67,8 +67,8 @@ function composed(values: Values, line: () => string | undefined): string | unde
 const lowerOf = (one: string | null, other: string | null): string | null =>
   one === null || (other !== null && other < one) ? other : one;
 
-/** More different values of one ingredient in a block are left to the records. Four such numbers make one safe integer. */
-const VALUES_MAX = 2 ** 13;
+/** More different values of an ingredient in a block are left to the records. Four such numbers make one safe integer. */
+const VALUES_MAX = { first: 2 ** 15, others: 2 ** 12 } as const;
 const [ABSENT, UNDECIDED, UNREAD] = [0, 1, -1];
 
 /** Numbers the values of an ingredient in a block. It reads an entry of a dictionary when a row first has it. */
@@ -76,10 +76,12 @@ class IndexedIngredient {
   readonly values: (string | null | undefined)[] = [null, undefined];
   readonly #numbers = new Map<string, number>();
   readonly #read: Ingredient['read'];
+  readonly #valuesMax: number;
   readonly #columns: readonly { codes: Uint16Array; numbers: Int16Array; textOf: (code: number) => string }[];
 
   /** Throws DamagedBlock, which `numberAt` never does. */
-  constructor(block: OpenBlock, { fields, read }: Ingredient) {
+  constructor(block: OpenBlock, { fields, read }: Ingredient, valuesMax: number) {
+    this.#valuesMax = valuesMax;
     this.#read = read;
     this.#columns = [...new Set(fields.flatMap((field) => block.columnsOf(field)))].map((column) => {
       const numbers = new Int16Array(column.size).fill(UNREAD);
@@ -104,7 +106,7 @@ class IndexedIngredient {
 
   #numberOf(value: string | null | undefined): number {
     if (typeof value !== 'string') return value === null ? ABSENT : UNDECIDED;
-    if (!this.#numbers.has(value) && this.values.length < VALUES_MAX)
+    if (!this.#numbers.has(value) && this.values.length < this.#valuesMax)
       this.#numbers.set(value, this.values.push(value) - 1);
     return this.#numbers.get(value) ?? UNDECIDED;
   }
@@ -149,19 +151,19 @@ export function patternReaderOf(ingredients: readonly Ingredient[], compose = co
     return compose(values, () => maskOf(entry.message)) as string;
   };
   const ofBlock = (block: OpenBlock): RowPatterns => {
-    const indexed = ingredients.map((one) => new IndexedIngredient(block, one));
+    const indexed = ingredients.map(
+      (one, at) => new IndexedIngredient(block, one, at === 0 ? VALUES_MAX.first : VALUES_MAX.others),
+    );
     const patterns = new Map<number, string | undefined>();
     return (row) => {
       let key = 0;
-      for (const one of indexed) key = key * VALUES_MAX + one.numberAt(row);
-      if (!patterns.has(key) && patterns.size < VALUES_MAX) {
-        const values = indexed.map((one) => one.values[one.numberAt(row)]);
-        patterns.set(
-          key,
-          compose(values, () => undefined),
-        );
-      }
-      return patterns.get(key);
+      for (const one of indexed) key = key * VALUES_MAX.others + one.numberAt(row);
+      const known = patterns.get(key);
+      if (known !== undefined || patterns.has(key) || patterns.size === VALUES_MAX.first) return known;
+      const values = indexed.map((one) => one.values[one.numberAt(row)]);
+      const pattern = compose(values, () => undefined);
+      patterns.set(key, pattern);
+      return pattern;
     };
   };
   // A query may have several terms for patterns, and an aggregation follows them.

@@ -327,6 +327,14 @@ describe('patterns that outgrow their memory', () => {
     assert.ok(patterns.result(false).patterns.every(({ change }) => change === undefined));
   });
 
+  it('read no example for a single record once they have forgotten others', () => {
+    const listed = (last) =>
+      aggregated([...flood((name) => name), ...last])
+        .ranked()
+        .some(({ pattern }) => pattern === 'disk full');
+    assert.deepEqual([listed([['disk full']]), listed([['disk full'], ['disk full']])], [false, true]);
+  });
+
   it('otherwise keep the frequent ones, and call none new that they may have forgotten', () => {
     const { exact, patterns } = aggregated([
       ['disk full', 1],
