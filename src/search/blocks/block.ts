@@ -7,7 +7,7 @@ import { FNV_BASIS, hashStep } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
 import { readPlanes } from './codes.ts';
 import { Column, DictionaryPage } from './column.ts';
-import { type ColumnLayout, type EntriesLayout, MISSING, SOURCE_BASE, type SourcesLayout } from './layout.ts';
+import { type ColumnLayout, MISSING, type PageLayout, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
@@ -72,8 +72,6 @@ export interface Contents {
   readonly summary: SummaryLayout | null;
   /** The characters of the fields with the role `time`. */
   readonly timeCharacters: string;
-  /** The different words of the large dictionaries, which a substring is looked for in first. Null if there are too many. */
-  readonly vocabulary: EntriesLayout | null;
   readonly maskedTrigrams: Section;
   readonly unknownTrigrams: Section;
 }
@@ -119,9 +117,7 @@ export class OpenBlock implements Disposable {
   readonly file: SectionReader;
   readonly #places = new Map<number, Places>();
   readonly #trigrams: Partial<Record<'maskedTrigrams' | 'unknownTrigrams', Uint8Array>> = {};
-  readonly #pages = new Map<EntriesLayout, DictionaryPage>();
-  /** For filter/filter-block.ts. */
-  readonly pagesOfFragments = new Map<string, number>();
+  readonly #pages = new Map<PageLayout, DictionaryPage>();
   #contents: Contents | null = null;
   #columns: Column[] | null = null;
   #sourceColumns: Column[] | null = null;
@@ -161,7 +157,7 @@ export class OpenBlock implements Disposable {
     return this.#trigrams[of];
   }
 
-  page(layout: EntriesLayout): DictionaryPage {
+  page(layout: PageLayout): DictionaryPage {
     const page = this.#pages.get(layout) ?? new DictionaryPage(this.file.read(layout.text), layout.entries);
     this.#pages.set(layout, page);
     return page;

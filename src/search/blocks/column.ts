@@ -1,7 +1,7 @@
 // A column of a block, read as far as a search needs it.
 
 import { binarySearch } from '../../lib/binary-search.ts';
-import { type ColumnLayout, END, type EntriesLayout, FIRST_ENTRY, MISSING } from './layout.ts';
+import { type ColumnLayout, END, FIRST_ENTRY, MISSING, type PageLayout } from './layout.ts';
 import { type Numbers, readNumbers } from './numbers.ts';
 import type { Section } from './sections.ts';
 import { mapped } from './vectors.ts';
@@ -59,7 +59,7 @@ export class DictionaryPage {
 type ReadCodes = (rows?: Uint16Array) => Uint16Array;
 
 interface Pages {
-  page(layout: EntriesLayout): DictionaryPage;
+  page(layout: PageLayout): DictionaryPage;
   read(section: Section): Buffer;
 }
 

@@ -49,12 +49,9 @@ export function maskOfWord(bytes: Uint8Array, from: number, to: number): number 
  */
 export type Role = 'field' | 'message' | 'time' | 'recognized' | 'frame' | 'rest';
 
-export interface EntriesLayout {
+export interface PageLayout {
   readonly entries: number;
   readonly text: Section;
-}
-
-export interface PageLayout extends EntriesLayout {
   /** Within the block. */
   readonly number: number;
 }
@@ -86,8 +83,6 @@ export interface ColumnLayout {
   readonly hasUnknown: boolean;
   /** Many of the records have it. */
   readonly isCommon: boolean;
-  /** The block's vocabulary has its words. */
-  readonly isInVocabulary: boolean;
   readonly pages: readonly PageLayout[];
   readonly codes: CodesLayout;
   /** Missing if it has kept none, or has given them up. */

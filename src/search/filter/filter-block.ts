@@ -8,7 +8,7 @@ import type { Numbers } from '../blocks/numbers.ts';
 import { mayContain, mayMaskedContain } from '../blocks/trigrams.ts';
 import { addMapped, isZero, rowsWith } from '../blocks/vectors.ts';
 import { pageBit } from '../blocks/word-table.ts';
-import { ASCII_LETTERS, fold, hasPhrase, type Word, wordsOf } from '../words.ts';
+import { ASCII_LETTERS, fold, hasPhrase, type Word } from '../words.ts';
 import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
 import { addFitting, type Literal, type Occurrence } from './literal.ts';
 import { both, either, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
@@ -124,32 +124,8 @@ function markFolded({ text }: Leaf, page: DictionaryPage, marks: Uint8Array): Ui
   return marks;
 }
 
-/** With more words that have a fragment, all pages are read. */
-const WORDS_OF_FRAGMENT_MAX = 16;
-
-/** The pages that may have the leaf, as `Places` has them. */
-function pagesWith(block: OpenBlock, { layout }: Column, leaf: Leaf): number {
-  if (leaf.kind === 'word') return block.placesOf(leaf.hash).pages;
-  const { vocabulary } = block.contents;
-  if (!layout.isInVocabulary || vocabulary === null) return -1;
-  return (
-    block.pagesOfFragments.get(leaf.text) ?? lookUp(block, leaf, block.page(vocabulary), vocabulary.entries)
-  );
-}
-
-function lookUp(block: OpenBlock, fragment: Leaf, vocabulary: DictionaryPage, entries: number): number {
-  const found = spread(entriesWith(fragment, vocabulary, entries), entries);
-  let pages = 0;
-  for (
-    let at = found.indexOf(YES), words = 0;
-    at >= 0 && pages !== -1;
-    at = found.indexOf(YES, at + 1), words += 1
-  )
-    for (const { hash } of wordsOf(vocabulary.textOf(at)))
-      pages |= words < WORDS_OF_FRAGMENT_MAX ? block.placesOf(hash).pages : -1;
-  block.pagesOfFragments.set(fragment.text, pages);
-  return pages;
-}
+const mayBeIn = (block: OpenBlock, { number }: PageLayout, leaf: Leaf): boolean =>
+  leaf.kind !== 'word' || (block.placesOf(leaf.hash).pages & pageBit(number)) !== 0;
 
 /** Fills in the verdict of each entry of a page. */
 function filterPage(
@@ -162,7 +138,7 @@ function filterPage(
   const { isMasked } = column.layout;
   const isHidden = (leaf: Leaf): boolean => isMasked && mayBeMasked(block, leaf);
   const showing = (leaf: Leaf): MatchMask => {
-    if ((pagesWith(block, column, leaf) & pageBit(layout.number)) === 0) return NO;
+    if (!mayBeIn(block, layout, leaf)) return NO;
     return isOver() ? YES : entriesWith(leaf, block.page(layout), layout.entries);
   };
   // YES for the entries that show all terms, and UNSURE for those whose masks may hide some.
@@ -217,9 +193,7 @@ function findLiteral(
   };
   for (const layout of pages) {
     const mayHave = (leaf: Leaf): MatchMask =>
-      (isMasked && mayBeMasked(block, leaf)) || pagesWith(block, column, leaf) & pageBit(layout.number)
-        ? YES
-        : NO;
+      (isMasked && mayBeMasked(block, leaf)) || mayBeIn(block, layout, leaf) ? YES : NO;
     if (isOver()) return void table.fill(UNSURE, first);
     if (byLeaves(indexTerms, mayHave) !== NO) {
       pattern ??= literal.patternFor((text) => isMasked && mayBeMasked(block, { kind: 'fragment', text }));

@@ -1,13 +1,11 @@
 // What the columns of a block have in common: the words of their dictionaries, and the words and trigrams of text that is in none.
 // Masking is the hottest loop of the indexer, so it copies four bytes at a time until it meets a digit.
 
-import { END, type EntriesLayout, MASKS, maskOfWord, NOT_HEX, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
-import type { SectionWriter } from '../blocks/sections.ts';
+import { MASKS, maskOfWord, NOT_HEX, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
 import { TrigramWriter } from '../blocks/trigrams.ts';
 import { ALL_PARTS, WordTableWriter } from '../blocks/word-table.ts';
 import { ByteView } from '../byte-view.ts';
 import { ASCII_LETTERS, FNV_BASIS, hashStep, WordCursor } from '../words.ts';
-import { Dictionary } from './dictionary.ts';
 
 export const VALUE_BYTES_MAX = 8 * 1024;
 
@@ -61,10 +59,6 @@ export class BlockTerms {
   /** By row. */
   readonly parts: Uint8Array;
   pages = 0;
-  /** Null once it has overflowed. */
-  #vocabulary: Dictionary | null = new Dictionary();
-  /** By word of the vocabulary, the page in which it was seen last. */
-  readonly #lastPlaces: number[] = [];
   /** By a short number and its length: 1 if the table has it. */
   readonly #hasShort = new Uint8Array((SHORT_DIGITS_MAX + 1) * 10 ** SHORT_DIGITS_MAX);
 
@@ -79,23 +73,6 @@ export class BlockTerms {
 
   addWords(bytes: Uint8Array, from: number, to: number, place: number): void {
     for (let at = from; cursor.find(bytes, at, to); at = cursor.end) this.words.add(cursor.hash, place);
-  }
-
-  addToVocabulary(page: ByteView, place: number): void {
-    for (let at = 0; cursor.find(page.bytes, at, page.bytes.length); at = cursor.end) {
-      const word = this.#vocabulary?.entryOf(page, cursor.start, cursor.end) ?? -1;
-      if (word < 0) this.#vocabulary = null;
-      else if (this.#lastPlaces[word] === place) continue;
-      else this.#lastPlaces[word] = place;
-      this.words.add(cursor.hash, place);
-    }
-  }
-
-  /** Null if it is larger than `maxBytes`. */
-  writeVocabulary(sections: SectionWriter, maxBytes: number): EntriesLayout | null {
-    if (this.#vocabulary === null || this.#vocabulary.sizeBytes > maxBytes) return null;
-    const words = this.#vocabulary.texts.sort().map((word) => word + String.fromCharCode(END));
-    return { entries: words.length, text: sections.add(Buffer.from(words.join(''), 'latin1'), 'text') };
   }
 
   /** Writes the value to `masked`. It keeps the short numbers that people search for: `status 503`, `code=137`, `10.0.3.17`. */

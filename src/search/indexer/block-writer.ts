@@ -24,8 +24,8 @@ import { FieldsWriter } from './fields-writer.ts';
 import { SourceWriter } from './source-writer.ts';
 
 const CELLS_MAX = 2 ** 21;
-/** Of the size of the records. That of the vocabulary is before compression. */
-const SHARES = { vocabulary: 1 / 100, words: 1 / 48, wordsMax: 1 / 8 } as const;
+/** Of the size of the records. */
+const SHARES = { words: 1 / 48, wordsMax: 1 / 8 } as const;
 
 /** What only the reader of the log knows of a block. */
 export type BlockStats = Record<
@@ -163,7 +163,6 @@ export class BlockWriter {
       ),
       sources: yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes),
       lineBytes: planesOf(this.#lineBytes.subarray(0, rows), LINE_BYTES_MAX + 1, sections),
-      vocabulary: terms.writeVocabulary(sections, SHARES.vocabulary * budgetBytes),
       parts: this.#parts,
       times: writeTimes(this.#timesMs, this.#parts, sections),
       timeCharacters: this.#fields.timeCharacters,

@@ -303,10 +303,9 @@ export class ColumnWriter {
     sections: SectionWriter,
     rows: number,
     pageBytes: number,
-  ): Pick<ColumnLayout, 'pages' | 'isInVocabulary' | 'numbers'> & { codes: Uint16Array } {
+  ): Pick<ColumnLayout, 'pages' | 'numbers'> & { codes: Uint16Array } {
     const { count, texts } = this.#dictionary;
     const entries = texts.map((text, entry) => ({ text, code: FIRST_ENTRY + entry }));
-    const isInVocabulary = this.#dictionary.sizeBytes > pageBytes && this.#numbers < count / 2;
     // Similar entries then share a page, which compresses better, and a word is in fewer pages.
     entries.sort((a, b) => (a.text < b.text ? -1 : 1));
     const finals = new Uint16Array(this.size).fill(UNKNOWN);
@@ -320,17 +319,16 @@ export class ColumnWriter {
         finals[entry.code] = FIRST_ENTRY + at;
       }
       const page = Buffer.from(text, 'latin1');
-      if (isInVocabulary) this.#terms.addToVocabulary(new ByteView(page), pagePlace(number));
-      else this.#terms.addWords(page, 0, page.length, pagePlace(number));
+      this.#terms.addWords(page, 0, page.length, pagePlace(number));
       pages.push({ number, entries: at - first, text: sections.add(page, 'text') });
     }
     const codes = this.#codesOf(rows, finals);
-    if (this.#kept === null || this.#keptCount === 0) return { pages, isInVocabulary, codes };
+    if (this.#kept === null || this.#keptCount === 0) return { pages, codes };
     const widths = new Uint16Array(this.size);
     for (const [entry, width] of this.#widths.entries())
       widths[finals[FIRST_ENTRY + entry] as number] = width;
     const numbers = writeNumbers(this.#kept.subarray(0, this.#keptCount), codes, widths, sections);
-    return { pages, isInVocabulary, codes, numbers };
+    return { pages, codes, numbers };
   }
 
   #codesOf(rows: number, finals: Uint16Array): Uint16Array {

@@ -249,7 +249,7 @@ export class FieldsWriter {
     const layouts: ColumnLayout[] = [];
     for (const column of this.#columns.sort((a, b) => b.size - a.size)) {
       const { name, role, isMasked } = column;
-      const { pages, isInVocabulary, codes, numbers } = column.finish(sections, rows, this.#sizes.pageBytes);
+      const { pages, codes, numbers } = column.finish(sections, rows, this.#sizes.pageBytes);
       if (role === 'recognized') keys.push(codes);
       const isCommon = COMMON_RARITY_MAX * column.uses >= rows;
       const isSmall =
@@ -262,7 +262,6 @@ export class FieldsWriter {
         isMasked,
         hasUnknown: codes.includes(UNKNOWN),
         isCommon,
-        isInVocabulary,
         pages,
         codes: stored,
         numbers,

@@ -195,7 +195,7 @@ export class SourceWriter {
   ): Omit<ColumnLayout, 'name'> {
     const column = new ColumnWriter('', 'recognized', this.#terms, Number.POSITIVE_INFINITY);
     for (const [number, value] of values) column.addText(value, number);
-    const { pages, isInVocabulary, codes } = column.finish(sections, this.#count, pageBytes);
+    const { pages, codes } = column.finish(sections, this.#count, pageBytes);
     // As the namespace is in its own topic. A search then reads no codes; a block that takes this one in still needs the planes.
     const isConstant = haveAllSources && codes.subarray(1).every((code) => code === FIRST_ENTRY);
     return {
@@ -204,7 +204,6 @@ export class SourceWriter {
       isMasked: false,
       hasUnknown: false,
       isCommon: false,
-      isInVocabulary,
       pages,
       codes: {
         base: SOURCE_BASE,
