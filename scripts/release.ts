@@ -68,14 +68,14 @@ function buildImage({ version, registry, folder, scratch }: Release, platforms: 
   const name = `${registry}/${NAME}:${version}`;
   const archive = join(folder, `image-${version}.tar`);
   const revision = output('git', 'rev-parse', 'HEAD');
-  const flags = ['--tag', name, '--build-arg', `VERSION=${version}`, '--build-arg', `REVISION=${revision}`];
+  const flags = ['--build-arg', `VERSION=${version}`, '--build-arg', `REVISION=${revision}`];
   if (platforms === undefined) {
-    const saved = join(scratch, 'image.tar');
-    run('docker', 'build', ...flags, '.');
-    run('docker', 'save', '--output', saved, name);
+    const [local, saved] = [`${NAME}:release`, join(scratch, 'image.tar')];
+    run('docker', 'build', '--tag', local, ...flags, '.');
+    run('docker', 'save', '--output', saved, local);
     run('skopeo', 'copy', '--quiet', `docker-archive:${saved}`, `oci-archive:${archive}:${name}`);
   } else {
-    flags.push('--platform', platforms, '--provenance=mode=max', '--sbom=true');
+    flags.push('--tag', name, '--platform', platforms, '--provenance=mode=max', '--sbom=true');
     run('docker', 'buildx', 'build', ...flags, '--output', `type=oci,dest=${archive}`, '.');
   }
 }

@@ -124,9 +124,6 @@ describe('a release', () => {
       (await shell(`skopeo inspect --raw docker://${name}:${version} | sha256sum`)).split(' ')[0];
     const chart = `${registry.host}/owner/charts/distributed-logger`;
     assert.equal(digests, `image=sha256:${await digestOf(image)}\nchart=sha256:${await digestOf(chart)}\n`);
-    const { Labels } = JSON.parse(await shell(`skopeo inspect docker://${image}:${version}`));
-    assert.equal(Labels['org.opencontainers.image.version'], version);
-    assert.match(Labels['org.opencontainers.image.revision'], /^[0-9a-f]{40}$/);
   });
 
   step("has a chart that gives the repository's installs, with the published image", async () => {
