@@ -46,7 +46,7 @@ describe('a release', () => {
   let image: string;
   /** What the workflow's step passes to the attestations. */
   let digests: string;
-  /** The guides say REGISTRY. This is not the published one, so the user must really copy the image. */
+  /** The user's REGISTRY is not the published one, so the install works only if the guide copies the image. */
   const shell = (command: string): Promise<string> =>
     user.run('bash', '-c', command.replaceAll('REGISTRY', `${registry.host}/mine`));
   const step = storySteps(async () => console.log(await shell('kubectl get pods,events --namespace logs')));
