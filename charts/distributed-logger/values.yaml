@@ -69,11 +69,11 @@ logger:
     size: 8Gi
     # StorageClass of the volumes. Empty: the cluster's default.
     storageClass: ""
-  # Requests and limits. There is no CPU limit, because other loggers take a throttled logger for a dead one.
+  # Requests and limits. The requests fit about 1 GB of text a day; for 10 GB, request 250m and 384Mi. There is no CPU limit, because other loggers take a throttled logger for a dead one.
   resources:
     requests:
-      cpu: 250m
-      memory: 256Mi
+      cpu: 150m
+      memory: 192Mi
     limits:
       memory: 512Mi
   # Seconds that a restarted logger must be ready before a rollout replaces the next one. By then cluster DNS has forgotten its old address. Kubernetes before 1.34 ignores it.
@@ -259,8 +259,8 @@ producer:
   # Requests and limits.
   resources:
     requests:
-      cpu: 50m
-      memory: 96Mi
+      cpu: 10m
+      memory: 64Mi
     limits:
       memory: 192Mi
   # Node labels that the producer's node must have.
@@ -340,8 +340,8 @@ collector:
   # Requests and limits.
   resources:
     requests:
-      cpu: 50m
-      memory: 128Mi
+      cpu: 25m
+      memory: 64Mi
     limits:
       memory: 512Mi
   # Node labels that a collector's node must have.
@@ -397,11 +397,11 @@ consul:
       name: ""
       # Key of the token in that Secret.
       key: token
-    # Requests and limits of the pod that maintains Consul's policies and tokens.
+    # Requests and limits of the container that maintains Consul's policies and tokens. It has its own pod, or with one server and one logger it is in the server's.
     resources:
       requests:
         cpu: 10m
-        memory: 48Mi
+        memory: 32Mi
       limits:
         memory: 128Mi
   gossip:
@@ -427,8 +427,8 @@ consul:
   # Requests and limits.
   resources:
     requests:
-      cpu: 100m
-      memory: 128Mi
+      cpu: 50m
+      memory: 64Mi
     limits:
       memory: 512Mi
   # As logger.topologySpread. If the loss of a shared node stops Consul, appends continue while the leader lives, but no logger can take over until the node is back.

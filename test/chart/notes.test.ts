@@ -43,6 +43,14 @@ describe('the notes of the chart', () => {
     );
   });
 
+  it('say that one logger is no replication, and how to grow', async () => {
+    const text = await notes('--values', `${chartDirectory}/values-one-node.yaml`);
+    assert.match(text, /^WARNING: one logger has one disk, and that is no replication/m);
+    assert.match(text, /--set logger\.replicas=3,consul\.replicas=3 --wait\n.*-min-quorum=3\n/);
+    assert.match(await notes(...set('logger.replicas=1')), /--set logger\.replicas=3\n/);
+    assert.doesNotMatch(await notes(), /no replication/);
+  });
+
   it('say that with a bucket a retention only leaves room on the volumes', async () => {
     for (const value of ['bucket.url', 'bucket.restoreFrom']) {
       const text = await notes(...set(`${value}=s3://logs/a`));

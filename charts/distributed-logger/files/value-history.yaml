@@ -26,8 +26,8 @@
       storageClass: ""
     resources:
       requests:
-        cpu: 250m
-        memory: 256Mi
+        cpu: 150m
+        memory: 192Mi
       limits:
         memory: 512Mi
     minReadySeconds: 30
@@ -50,8 +50,8 @@
     extraEnv: []
     resources:
       requests:
-        cpu: 50m
-        memory: 96Mi
+        cpu: 10m
+        memory: 64Mi
       limits:
         memory: 192Mi
     nodeSelector: {}
@@ -81,8 +81,8 @@
       storageClass: ""
     resources:
       requests:
-        cpu: 100m
-        memory: 128Mi
+        cpu: 50m
+        memory: 64Mi
       limits:
         memory: 512Mi
     topologySpread: ScheduleAnyway
@@ -137,7 +137,7 @@
       resources:
         requests:
           cpu: 10m
-          memory: 48Mi
+          memory: 32Mi
         limits:
           memory: 128Mi
     gossip:
@@ -290,8 +290,8 @@
     extraConfig: {}
     resources:
       requests:
-        cpu: 50m
-        memory: 128Mi
+        cpu: 25m
+        memory: 64Mi
       limits:
         memory: 512Mi
     nodeSelector:

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.6.0"
   annotations:
-    checksum/pod: 1905b48a3928c05ba34b5592474ffb0645734e9c6b4308b463c75ba6f6d66f79
+    checksum/pod: 7bc0c505370dc853cf52a6b1702df20ba1efc299b069c81ee91335da2578d5f3
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -123,8 +123,8 @@ spec:
             limits:
               memory: 512Mi
             requests:
-              cpu: 250m
-              memory: 256Mi
+              cpu: 150m
+              memory: 192Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -84,8 +84,8 @@ spec:
             limits:
               memory: 192Mi
             requests:
-              cpu: 50m
-              memory: 96Mi
+              cpu: 10m
+              memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if and .Values.networkPolicy.enabled (include "distributed-logger.aclEnabled" .) }}
+{{- if and .Values.networkPolicy.enabled (include "distributed-logger.aclEnabled" .) (not (include "distributed-logger.aclIsSidecar" .)) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -29,6 +29,7 @@ spec:
 {{- define "distributed-logger.consulPod" }}
 {{- $management := .Values.consul.acl.managementSecret }}
 {{- $gossip := .Values.consul.gossip.keySecret }}
+{{- $hasSidecar := include "distributed-logger.aclIsSidecar" . }}
     metadata:
       labels:
         {{- include "distributed-logger.selectorLabels" (list . "consul") | nindent 8 }}
@@ -37,6 +38,10 @@ spec:
         {{- end }}
       annotations:
         checksum/config: {{ cat (include "distributed-logger.consulConfig" .) (ternary (include "distributed-logger.consulTelemetry" .) "" .Values.monitoring.enabled) (.Values.consul.extraConfig | default "") | trim | sha256sum }}
+        {{- if $hasSidecar }}
+        kubectl.kubernetes.io/default-container: consul
+        checksum/acl: {{ include "distributed-logger.aclConfig" . | sha256sum }}
+        {{- end }}
         {{- with .Values.consul.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -148,7 +153,13 @@ spec:
             {{- if .Values.consul.tls.secretName }}
             {{- include "distributed-logger.secretMount" "tls" | nindent 12 }}
             {{- end }}
+        {{- if $hasSidecar }}
+        {{- include "distributed-logger.aclContainer" . | nindent 8 }}
+        {{- end }}
       volumes:
+        {{- if $hasSidecar }}
+        {{- include "distributed-logger.aclVolumes" . | nindent 8 }}
+        {{- end }}
         - name: config
           configMap:
             name: {{ include "distributed-logger.fullname" . }}-consul
