@@ -6,11 +6,11 @@ import { shown } from '../table.ts';
 import { peakMiB, processorSeconds } from '../usage.ts';
 import { requestsOf, send } from './requests.ts';
 import { BY_NAMESPACE, ingest, startLoggers } from './store.ts';
+import { historyDays } from './volume.ts';
 import { BYTES_PER_MS, REQUESTS_PER_SECOND, type TextOptions, textName, Workload } from './workload.ts';
 
 const SECONDS_PER_DAY = 86_400;
-/** The chart's default. */
-const VOLUME_BYTES = 8 * 2 ** 30;
+const GIGABYTES_PER_DAY = [1, 10, 50];
 const IDLE_MS = 10_000;
 
 /** Of each logger. */
@@ -52,7 +52,12 @@ export const capacityReport = (run: Awaited<ReturnType<typeof capacity>>): Repor
       'GB of text a day, at most': (run.textBytes / 1e9 / run.ingestSeconds) * SECONDS_PER_DAY,
       'cores above idle at 10 GB a day, busiest logger': Math.max(...run.pacedCores),
       'disk with the index, share of the text': run.diskBytes / run.textBytes,
-      'GB of text that fill a volume of 8 GiB': (VOLUME_BYTES * run.textBytes) / run.diskBytes / 1e9,
+      ...Object.fromEntries(
+        GIGABYTES_PER_DAY.map((gigabytes) => [
+          `days on 8 GiB at ${gigabytes} GB a day`,
+          historyDays(gigabytes, (run.diskBytes - run.indexBytes) / run.textBytes),
+        ]),
+      ),
       'peak memory of a logger, MiB': run.peakMiB,
     },
   ],
