@@ -292,6 +292,7 @@ const name = `${asked.words}` === 'search' && asked.only ? 'bulk' : asked.words.
 if (asked.flags.peer && !WORKS_OF_PEERS.includes(name))
   usage(`--peer goes with ${WORKS_OF_PEERS.join(', ')}`);
 if (asked.flags.release && name === 'failover') usage('--release does not go with failover');
+if (asked.flags.release && asked.write) usage('--release does not go with --write');
 if (asked.busy && name !== 'failover') usage('--busy goes with failover');
 if (asked.down && name !== 'stalls') usage('--down goes with stalls');
 if (asked.write && name !== 'figures') usage('--write goes with figures');

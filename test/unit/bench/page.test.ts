@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PAGE, withSections } from '../../bench/page.ts';
+import { PAGE, VERSION_LINE, withSections } from '../../bench/page.ts';
 import { runSeries, SERIES, withFlags } from '../../bench/series.ts';
 import { aligned, barChart, markdown } from '../../bench/table.ts';
 
@@ -108,9 +108,15 @@ test('the page has one place for each section, which names the command that writ
   assert.deepEqual(places.toSorted(), expected.toSorted());
 });
 
+test('each table and chart of the page is followed by its version', () => {
+  const [, ...tables] = readFileSync(PAGE, 'utf8').split(/^(?:\| --- |```mermaid)/m);
+  assert.ok(tables.length > 10);
+  for (const table of tables) assert.match(table.split(/^#/m)[0], /^Versions? \d+\.\d+\.\d+/m);
+});
+
 test('writing a section replaces only its text, and a section without a place is an error', () => {
   const pageWith = (text) => `before\n<!-- idle: x -->\n${text}<!-- end of idle -->\nafter\n`;
   const idle = [{ name: 'idle', table: 'new' }];
-  assert.equal(withSections(pageWith('old\n'), idle), pageWith('\nnew\n\n'));
+  assert.equal(withSections(pageWith('old\n'), idle), pageWith(`\nnew\n\n${VERSION_LINE}\n\n`));
   assert.throws(() => withSections('', idle), /no place for idle/);
 });
