@@ -51,7 +51,7 @@ describe('a cluster whose volumes fill up', { skip: !process.env.LAB && 'LAB is 
 
   before(async () => {
     const { logger, producer, consul } = defaults;
-    arena = await Arena.open({ logger, producer, consul: { ...consul, replicas: 1 } });
+    arena = await Arena.openPlain({ logger, producer, consul: { ...consul, replicas: 1 } });
     for (const { name } of await arena.loggers()) {
       const disk = new OwnDisk(arena, name, await folderOf(arena, name));
       await disk.mount();

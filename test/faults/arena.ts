@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { historyNow } from '../../src/verify/index.ts';
 import { eventually, isReady, type Namespace, run } from '../support/cluster.ts';
 import { signalContainer } from '../support/kube-kill.ts';
+import { Lines } from '../support/kube-lines.ts';
+import { installForPods } from '../support/kube-pods-install.ts';
 import { apiCall } from '../support/kube-proxy.ts';
 import {
   API_PORT,
@@ -65,30 +67,56 @@ interface Node {
   status: { conditions: { type: string; status: string }[] };
 }
 
+async function nodeNames(): Promise<string[]> {
+  const names = await run('kubectl', ['get', 'nodes', '--output', 'name']);
+  return names.split('\n').flatMap((line) => (line === '' ? [] : [line.replace(/^node\//, '')]));
+}
+
 export class Arena implements AsyncDisposable {
   readonly stack: Stack;
   readonly lab: Lab | null;
   readonly routes: Routes;
   readonly nodes: readonly string[];
+  /** Null in the plain chart, which has no collector. */
+  readonly #lines: Lines | null;
+  readonly #cleanup: AsyncDisposableStack;
 
-  private constructor(stack: Stack, nodes: readonly string[]) {
+  private constructor(
+    stack: Stack,
+    nodes: readonly string[],
+    lines: Lines | null,
+    cleanup: AsyncDisposableStack,
+  ) {
     this.stack = stack;
     this.lab = Lab.fromEnvironment();
     this.lab?.mendVolumes();
-    this.routes = new Routes(stack.namespace);
+    this.routes = cleanup.use(new Routes(stack.namespace));
     this.nodes = nodes;
+    this.#lines = lines;
+    this.#cleanup = cleanup.move();
   }
 
+  /** The README's install, with a pod on each node that prints lines. A top-level value given here replaces the suite's. */
   static async open(values: object = {}, options: InstallOptions = {}): Promise<Arena> {
-    const names = await run('kubectl', ['get', 'nodes', '--output', 'name']);
-    const nodes = names.split('\n').flatMap((line) => (line === '' ? [] : [line.replace(/^node\//, '')]));
-    const stack = await Stack.install({ ...VALUES, ...values }, options);
-    return new Arena(stack, nodes);
+    await using cleanup = new AsyncDisposableStack();
+    const stack = await installForPods('values-pods.yaml', { ...VALUES, ...values }, cleanup, options);
+    return new Arena(stack, await nodeNames(), await Lines.start(stack, cleanup), cleanup);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.routes[Symbol.asyncDispose]();
-    await this.stack[Symbol.asyncDispose]();
+  /** The chart without a values file, for clients that have no token. */
+  static async openPlain(values: object = {}): Promise<Arena> {
+    await using cleanup = new AsyncDisposableStack();
+    const stack = cleanup.use(await Stack.install({ ...VALUES, ...values }));
+    return new Arena(stack, await nodeNames(), null, cleanup);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#cleanup.disposeAsync();
+  }
+
+  get lines(): Lines {
+    assert.ok(this.#lines, 'the plain chart collects no lines');
+    return this.#lines;
   }
 
   get namespace(): Namespace {
@@ -133,11 +161,15 @@ export class Arena implements AsyncDisposable {
     await eventually(`${pod} leads`, RECOVERY_MS, async () => {
       const leader = await this.leader();
       if (leader.name === pod) return true;
-      const url = `http://127.0.0.1:${API_PORT}`;
-      const args = ['dist/cli/main.js', 'transfer', pod, '--url', url];
-      await this.namespace.kubectl(['exec', leader.name, '--', '/nodejs/bin/node', ...args]);
+      await this.#dlog(leader.name, ['transfer', pod, '--url', `http://127.0.0.1:${API_PORT}`]);
       return undefined;
     });
+  }
+
+  #dlog(pod: string, args: readonly string[]): Promise<string> {
+    const { token } = this.stack;
+    const command = ['/nodejs/bin/node', 'dist/cli/main.js', ...args, ...(token ? ['--token', token] : [])];
+    return this.namespace.kubectl(['exec', pod, '--', ...command]);
   }
 
   /** Waits until exactly `count` loggers are members and no other logger pods exist. */
@@ -243,21 +275,24 @@ export class Arena implements AsyncDisposable {
     });
     await this.stack.consulWhole();
     const leader = await this.leader();
-    await eventually('all members are in sync', RECOVERY_MS, async () => {
-      const { members } = await this.stack.status(leader.name);
-      assert.ok(
-        members.length === LOGGER_COUNT &&
-          members.every(({ connected, lag }) => connected && lag !== null && lag < MAX_LAG),
-        JSON.stringify(members),
-      );
-      return true;
-    });
+    await eventually('all members are in sync', RECOVERY_MS, () => this.inSync(leader.name));
     // After an API server outage, controllers can take up to half a minute to reconnect.
     await eventually(`the Service routes to ${leader.name} alone`, RECOVERY_MS, () => {
       assert.equal(this.routes.agreed, leader.name);
       return Promise.resolve(true);
     });
     return leader;
+  }
+
+  /** Throws unless all members follow this leader closely. */
+  async inSync(leader: string): Promise<true> {
+    const { members } = await this.stack.status(leader);
+    assert.ok(
+      members.length === LOGGER_COUNT &&
+        members.every(({ connected, lag }) => connected && lag !== null && lag < MAX_LAG),
+      JSON.stringify(members),
+    );
+    return true;
   }
 
   async #nodesReady(): Promise<true> {
@@ -292,19 +327,8 @@ export class Arena implements AsyncDisposable {
     const [first] = pods;
     assert.ok(first);
     const urls = pods.flatMap(({ address }) => ['--url', `http://${address}:${API_PORT}`]);
-    const args = [
-      'dist/cli/main.js',
-      'verify',
-      ...urls,
-      '--timeout',
-      '2m',
-      ...(topic ? ['--topic', topic] : []),
-    ];
-    console.log(
-      await this.namespace.kubectl(['exec', first.name, '--', '/nodejs/bin/node', ...args], {
-        timeoutMs: 300_000,
-      }),
-    );
+    const args = ['verify', ...urls, '--timeout', '2m', ...(topic ? ['--topic', topic] : [])];
+    console.log(await this.#dlog(first.name, args));
   }
 
   /**
@@ -313,7 +337,8 @@ export class Arena implements AsyncDisposable {
    */
   async statusOnNode(node: string, address: string): Promise<{ role: string; epoch: number }> {
     const url = `http://${address}:${API_PORT}/api/v1/status`;
-    const text = await this.machine.onNode(node, 'curl', '--silent', '--max-time', '3', url);
+    const args = ['--silent', '--fail', '--max-time', '3', '--oauth2-bearer', this.stack.token, url];
+    const text = await this.machine.onNode(node, 'curl', ...args);
     return JSON.parse(text) as { role: string; epoch: number };
   }
 }

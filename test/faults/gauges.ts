@@ -2,7 +2,6 @@
 // logger's values, so the check uses all samples of all loggers: they must not grow by more than noise.
 import assert from 'node:assert/strict';
 import { median } from '../bench/numbers.ts';
-import { API_PORT } from '../support/kube-stack.ts';
 import type { Arena } from './arena.ts';
 
 export const MEMORY = 'process_resident_memory_bytes';
@@ -38,7 +37,7 @@ export class Gauges {
     const leader = await this.#arena.whole();
     const { members } = await this.#arena.stack.status(leader.name);
     for (const { name } of await this.#arena.loggers()) {
-      const text = await this.#arena.namespace.httpGet(name, API_PORT, '/metrics');
+      const text = await this.#arena.stack.ask(name, '/metrics');
       this.#samples.push({
         round: this.#round,
         logger: name,

@@ -41,6 +41,7 @@ export interface LoadPlan {
   readonly rate: number;
   readonly callTimeoutMs: number;
   readonly loggers: number;
+  readonly token: string;
 }
 
 export interface Recording {
@@ -134,7 +135,7 @@ export class Load {
   }
 
   #pod(node: string, index: number): object {
-    const { name, rate, callTimeoutMs, loggers } = this.#plan;
+    const { name, rate, callTimeoutMs, loggers, token } = this.#plan;
     const readers = index === 0 ? Array.from({ length: loggers }, (_, at) => loggerUrl(at)) : [];
     const args = [
       ...['--url', `http://${NAME}-leader:${API_PORT}`],
@@ -158,6 +159,7 @@ export class Load {
             image: IMAGE,
             imagePullPolicy: 'IfNotPresent',
             args: ['-e', KEEPER, '--', ...args],
+            env: [{ name: 'DLOG_TOKEN', value: token }],
             // Without a CPU request, the load would stall whenever a pod starts, and the stall would be
             // measured.
             resources: { requests: { cpu: '250m', memory: '128Mi' } },

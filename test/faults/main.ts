@@ -1,9 +1,10 @@
-// `npm run test:faults`: faults on the cluster of KUBECONFIG, one test each, with the image named by IMAGE. Faults of machines
-// need LAB, the path of a command that makes them, and are skipped without it.
+// `npm run test:faults`: faults in the README's install on the cluster of KUBECONFIG, one test each, with the image named by IMAGE.
+// Faults of machines need LAB, the path of a command that makes them, and are skipped without it.
 //   -- --only TEXT     faults whose name has this in it; may be repeated, and sets the order
 //   -- --short         the most telling ones, about twenty minutes
 //   -- --runs N        each so many times
 //   -- --strikes N     so many times within each run, for faults that take no node and no disk away
+//   -- --failovers N   in place of the faults, so many deletions and kills of the leader in a row
 //   -- --results FILE  where results are gathered, beside those that are there
 //   -- --write         writes the table in docs/reference/performance.md from them
 import { randomBytes } from 'node:crypto';
@@ -13,12 +14,13 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { PAGE, withSections } from '../bench/page.ts';
 import { Arena } from './arena.ts';
+import { runFailovers } from './failovers.ts';
 import type { Fault } from './fault.ts';
 import { FAULTS, PAIRS } from './nemesis/index.ts';
 import { optionsOf } from './options.ts';
-import { type Measurement, missedGoals, renderTable } from './page.ts';
+import { type Measurement, missedGoals, renderFailovers, renderTable } from './page.ts';
 import type { Result } from './result.ts';
-import { healStanding, runFault } from './run-fault.ts';
+import { assertNothingLost, healStanding, runFault } from './run-fault.ts';
 
 const BYTES_PER_GIB = 2 ** 30;
 const EXIT_SIGNAL = 130;
@@ -27,10 +29,11 @@ const options = optionsOf(process.argv.slice(2));
 const machine = (): string =>
   `All nodes of the cluster are on one machine (${availableParallelism()} cores of ${cpus()[0]?.model ?? 'an unknown kind'}, ${Math.round(totalmem() / BYTES_PER_GIB)} GiB)`;
 
+const form = options.failovers ? `--failovers ${options.failovers} ` : options.short ? '--short ' : '';
 const results: Result[] = [];
 const measured: Measurement = {
   machine: machine(),
-  command: `npm run test:faults -- ${options.short ? '--short ' : ''}--write`,
+  command: `npm run test:faults -- ${form}--write`,
   results: [],
 };
 
@@ -70,20 +73,32 @@ describe('faults', { concurrency: false }, () => {
     else console.log(`The histories are kept in ${directory}`);
     const all = await gathered();
     for (const name of missedGoals(options.faults, all.results)) console.log(`Slower than its goal: ${name}`);
-    if (!options.write) return;
-    const table = renderTable(all, [...FAULTS, ...PAIRS]);
-    await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [{ name: 'faults', table }]));
+    if (all.results.length === 0) return;
+    const section = options.failovers
+      ? { name: 'failovers', table: renderFailovers(all) }
+      : { name: 'faults', table: renderTable(all, [...FAULTS, ...PAIRS]) };
+    console.log(section.table);
+    if (options.write) await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
   });
 
   const strike = async (fault: Fault): Promise<void> => {
     number += 1;
+    const { strikes } = options;
+    results.push(...(await runFault(arena, fault, { name: `${prefix}-${number}`, directory, strikes })));
+    if (options.results === null) return;
+    await writeFile(options.results, JSON.stringify(await gathered()));
+    results.length = 0;
+  };
+
+  const failOver = async (strikes: number): Promise<void> => {
+    const outcome = await runFailovers(arena, { name: prefix, directory, strikes });
+    results.push(...outcome.results);
+    assertNothingLost(outcome);
+  };
+
+  const diagnosed = async (work: Promise<void>): Promise<void> => {
     try {
-      const { strikes } = options;
-      results.push(...(await runFault(arena, fault, { name: `${prefix}-${number}`, directory, strikes })));
-      if (options.results !== null) {
-        await writeFile(options.results, JSON.stringify(await gathered()));
-        results.length = 0;
-      }
+      await work;
     } catch (error) {
       failures += 1;
       await arena.namespace.diagnose();
@@ -91,10 +106,12 @@ describe('faults', { concurrency: false }, () => {
     }
   };
 
+  const { failovers } = options;
+  if (failovers) return void test(`${failovers} failovers`, () => diagnosed(failOver(failovers)));
   for (let run = 0; run < options.runs; run += 1)
     for (const fault of options.faults) {
       const skip =
         fault.needs === 'lab' && !process.env.LAB && 'LAB, a command for faults of machines, is not set';
-      test(fault.name, { skip }, () => strike(fault));
+      test(fault.name, { skip }, () => diagnosed(strike(fault)));
     }
 });

@@ -32,7 +32,18 @@ export interface Span {
   readonly untilMs: number;
 }
 
-export async function measure(lines: AsyncIterable<string>, span: Span): Promise<Measured> {
+/** The appends of a history that have ended. */
+export async function appendsIn(lines: AsyncIterable<string>): Promise<AppendCall[]> {
+  const appends: AppendCall[] = [];
+  for await (const text of lines) {
+    // A killed recorder leaves an incomplete last line, which the checker reports.
+    const line = parsed(text);
+    if (line !== null && isOver(line)) appends.push(line);
+  }
+  return appends;
+}
+
+export function measure(appends: readonly AppendCall[], span: Span): Measured {
   const isWithin = ({ end }: AppendCall): boolean =>
     (end as number) >= span.sinceMs && (end as number) < span.untilMs;
   const acks = new Map<string, number[]>();
@@ -40,10 +51,7 @@ export async function measure(lines: AsyncIterable<string>, span: Span): Promise
   const failed: Record<string, number> = {};
   let acknowledged = 0;
   let plainUnknown = 0;
-  for await (const text of lines) {
-    // A killed recorder leaves an incomplete last line, which the checker reports.
-    const line = parsed(text);
-    if (line === null || !isOver(line)) continue;
+  for (const line of appends) {
     if (line.producer === undefined) {
       if (line.outcome === 'ok') plain.push(line.end as number);
       else if (line.outcome === 'unknown' && isWithin(line)) plainUnknown += 1;

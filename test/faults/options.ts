@@ -11,6 +11,8 @@ export interface Options {
   readonly runs: number;
   /** How often each fault is made within one run. */
   readonly strikes: number;
+  /** So many failovers are made in place of the faults. Null: none. */
+  readonly failovers: number | null;
   /** The results file. Results of earlier runs are kept in it. */
   readonly results: string | null;
   readonly write: boolean;
@@ -45,6 +47,7 @@ export function optionsOf(args: readonly string[]): Options {
       short: { type: 'boolean', default: false },
       runs: { type: 'string', default: '1' },
       strikes: { type: 'string', default: '1' },
+      failovers: { type: 'string' },
       results: { type: 'string' },
       write: { type: 'boolean', default: false },
     },
@@ -55,10 +58,14 @@ export function optionsOf(args: readonly string[]): Options {
     ? [...new Set(only.flatMap((text) => all.filter(({ name }) => name.includes(text))))]
     : all;
   if (faults.length === 0) throw new TypeError(`no fault's name has ${only?.join(' or ')} in it`);
-  const [runs, strikes] = (['runs', 'strikes'] as const).map((name) => {
+  const count = (name: 'runs' | 'strikes' | 'failovers'): number => {
     const number = Number(values[name]);
     if (Number.isInteger(number) && number >= 1 && number <= MOST_RUNS) return number;
     throw new TypeError(`--${name} takes a whole number from 1 to ${MOST_RUNS}`);
-  }) as [number, number];
-  return { faults, short, runs, strikes, results: values.results ?? null, write: values.write };
+  };
+  const [runs, strikes] = [count('runs'), count('strikes')];
+  const failovers = values.failovers === undefined ? null : count('failovers');
+  if (failovers !== null && args.some((arg) => /^--(only|short|runs|strikes|results)/.test(arg)))
+    throw new TypeError('--failovers goes only with --write');
+  return { faults, short, runs, strikes, failovers, results: values.results ?? null, write: values.write };
 }

@@ -1,6 +1,6 @@
 // Renders the faults of docs/reference/performance.md from the results of the suite. For several runs of a fault, it shows the
 // median and the longest time.
-import { median } from '../bench/numbers.ts';
+import { median, quantile } from '../bench/numbers.ts';
 import type { Fault } from './fault.ts';
 import type { Result } from './result.ts';
 
@@ -83,14 +83,47 @@ const HEAD = ['| fault | runs | gap | label and route | plain client |', '| --- 
 
 const table = (rows: readonly Row[]): string => [...HEAD, ...rows.map(tableRow)].join('\n');
 
-function verdict(results: readonly Result[]): string {
-  const acknowledged = results.reduce((total, one) => total + one.acknowledged, 0).toLocaleString('en');
+const counted = (count: number): string => count.toLocaleString('en');
+
+function appendsVerdict(results: readonly Result[]): string {
   const wrong = results.filter((result) => result.verdict !== 'valid');
-  if (wrong.length > 0)
-    return `**The history was not valid in: ${wrong.map(({ fault }) => fault).join(', ')}.**`;
+  if (wrong.length > 0) {
+    const faults = new Set(wrong.map(({ fault }) => fault));
+    const found = new Set(wrong.flatMap(({ counts }) => Object.entries(counts).map((one) => one.join(': '))));
+    return `**The history was not valid in: ${[...faults].join(', ')}.** Found ${[...found].join(', ') || 'too little to tell'}.`;
+  }
+  const acknowledged = counted(results.reduce((total, one) => total + one.acknowledged, 0));
   return `**${acknowledged} appends acknowledged: 0 lost, 0 twice, 0 out of order** in the runs below.`;
 }
 
+function linesVerdict(results: readonly Result[]): string {
+  const [inOrder, misordered, repeated, lost] = (['inOrder', 'misordered', 'repeated', 'lost'] as const).map(
+    (name) => results.reduce((total, { lines }) => total + (lines?.[name] ?? 0), 0),
+  );
+  return `Of ${counted(inOrder + misordered + lost)} pods' lines: ${counted(lost)} lost, ${counted(repeated)} twice, ${counted(misordered)} out of order.`;
+}
+
+const section = ({ machine, command, results }: Measurement, table: string): string =>
+  [
+    `${appendsVerdict(results)}\n${linesVerdict(results)}`,
+    table,
+    `Command: \`${command}\`, with \`values-pods.yaml\`.\n${machine}.`,
+  ].join('\n\n');
+
 /** `faults` determines the order. Faults without a result are left out. */
-export const renderTable = ({ machine, command, results }: Measurement, faults: readonly Fault[]): string =>
-  [verdict(results), table(rowsOf(faults, results)), `Command: \`${command}\`.\n${machine}.`].join('\n\n');
+export const renderTable = (measured: Measurement, faults: readonly Fault[]): string =>
+  section(measured, table(rowsOf(faults, measured.results)));
+
+/** The percentiles of the gap, for each kind of failover and for all. */
+export function renderFailovers(measured: Measurement): string {
+  const { results } = measured;
+  const kinds = [...Map.groupBy(results, ({ fault }) => fault)].toSorted(([a], [b]) => a.localeCompare(b));
+  const rows = [...kinds, ['all', results] as const].map(([name, runs]) => {
+    const gaps = sorted(runs.map(({ gapMs }) => gapMs));
+    const failed = runs.reduce((total, run) => total + sum(run.failed), 0);
+    const times = [median(gaps), quantile(gaps, 0.99), Math.max(...gaps)].map(time);
+    return `| ${[name, runs.length, ...times, failed].join(' | ')} |`;
+  });
+  const head = '| failover | runs | median gap | p99 | longest | failed appends |';
+  return section(measured, [head, '| --- | --- | --- | --- | --- | --- |', ...rows].join('\n'));
+}

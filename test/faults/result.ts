@@ -1,5 +1,6 @@
 // The result of one run of a fault.
 import type { Report } from '../../src/verify/index.ts';
+import type { LineCounts } from '../support/kube-lines.ts';
 import type { Budget } from './budget.ts';
 
 export interface Result {
@@ -19,7 +20,9 @@ export interface Result {
   readonly emptied: number;
   /** The takeover's steps and their times; null if no new leader was expected. */
   readonly budget: Budget | null;
+  /** This and the lines are counted only in the first result of a recording. */
   readonly acknowledged: number;
+  readonly lines?: LineCounts;
   readonly verdict: Report['verdict'];
   readonly counts: Report['counts'];
 }

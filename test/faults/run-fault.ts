@@ -4,25 +4,26 @@
 import assert from 'node:assert/strict';
 import { appendFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow, reportText, verifyFiles } from '../../src/verify/index.ts';
+import { historyNow, type Report, reportText, verifyFiles } from '../../src/verify/index.ts';
+import type { LineCounts } from '../support/kube-lines.ts';
 import type { LoggerPod } from '../support/kube-stack.ts';
 import { type Arena, LOGGER_COUNT } from './arena.ts';
 import { budgetOf } from './budget.ts';
 import type { Fault, Strike } from './fault.ts';
 import { Load, type Recording } from './load.ts';
-import { linesOfFile, type Measured, measure, type Span } from './measure.ts';
+import { appendsIn, linesOfFile, type Measured, measure, type Span } from './measure.ts';
 import type { Result } from './result.ts';
 
 const RATE = 50;
 /** Programs that have just started are still busy compiling their code. */
-const CALM_MS = 8000;
+export const CALM_MS = 8000;
 const AFTER_MS = 3000;
 const CALL_TIMEOUT_MS = 10_000;
 /** All processes share one machine's clock; this allows for the time that a call takes to read it. */
 const CLOCK_SKEW_MS = 10;
 
 /** The part of a fault's result that does not come from the recordings. */
-interface Struck extends Pick<Result, 'budget' | 'emptied'> {
+export interface Struck extends Pick<Result, 'fault' | 'budget' | 'emptied'> {
   readonly plan: Strike;
   readonly span: Span;
 }
@@ -36,6 +37,24 @@ export interface Run {
    * How often the fault is made within one recording. Must be 1 for faults that take away a node or a disk.
    */
   readonly strikes: number;
+}
+
+export interface Outcome {
+  readonly results: Result[];
+  readonly report: Report;
+  readonly lines: LineCounts;
+}
+
+export function startLoad(arena: Arena, name: string, nodes: readonly string[]): Promise<Load> {
+  arena.lab?.weighPods();
+  return Load.start(arena.namespace, {
+    name,
+    nodes,
+    rate: RATE,
+    callTimeoutMs: CALL_TIMEOUT_MS,
+    loggers: LOGGER_COUNT,
+    token: arena.stack.token,
+  });
 }
 
 /** Returns one result each time the fault is made. */
@@ -52,27 +71,25 @@ export async function runFault(
     `"${fault.name}" is made once in a recording`,
   );
   const leader = await arena.whole();
-  arena.lab?.weighPods();
   const nodes = arena.nodes.filter((node) => !plan.lost.includes(node));
   // The first node's pod reads every logger, so prefer a node that the fault does not affect.
   nodes.sort((a, b) => Number(plan.touched.includes(a)) - Number(plan.touched.includes(b)));
-  const load = await Load.start(arena.namespace, {
-    name,
-    nodes,
-    rate: RATE,
-    callTimeoutMs: CALL_TIMEOUT_MS,
-    loggers: LOGGER_COUNT,
-  });
+  const load = await startLoad(arena, name, nodes);
   try {
-    const struck = [await strikeOnce(arena, plan, await calmUnder(arena, leader))];
+    const struck = [await strikeOnce(arena, fault, plan, await calmUnder(arena, leader))];
     while (struck.length < strikes) {
       await arena.fresh();
       const { epoch } = await arena.recovered();
-      struck.push(await strikeOnce(arena, await fault.prepare(arena), epoch));
+      struck.push(await strikeOnce(arena, fault, await fault.prepare(arena), epoch));
     }
     const recordings = await load.end(directory);
     await forget(plan, recordings);
-    return await resultsOf(fault, struck, recordings);
+    const outcome = await outcomeOf(arena, struck, recordings);
+    assertNothingLost(outcome);
+    if (fault.goal?.alwaysRouted)
+      for (const { emptied, plainUnknown } of outcome.results)
+        assert.deepEqual([emptied, plainUnknown], [0, 0], 'empty endpoints, unknown outcomes');
+    return outcome.results;
   } catch (error) {
     await load.remove();
     throw error;
@@ -94,14 +111,15 @@ async function calmUnder(arena: Arena, leader: LoggerPod): Promise<number> {
 }
 
 /** Makes the fault, heals it, and waits for recovery. `epoch` is the epoch before the fault. */
-async function strikeOnce(arena: Arena, plan: Strike, epoch: number): Promise<Struck> {
+async function strikeOnce(arena: Arena, fault: Fault, plan: Strike, epoch: number): Promise<Struck> {
   const sinceMs = await strikeAndHeal(plan);
   await arena.recovered();
   await sleep(AFTER_MS);
   // End the measured span here, because fetching the logs puts load on the same nodes.
   const span = { sinceMs, untilMs: historyNow() };
   const emptied = arena.routes.emptiedSince(sinceMs);
-  return { plan, span, emptied, budget: plan.newLeader ? await budgetOf(arena, sinceMs, epoch) : null };
+  const budget = plan.newLeader ? await budgetOf(arena, sinceMs, epoch) : null;
+  return { fault: fault.name, plan, span, emptied, budget };
 }
 
 /** The faults that are active now, so that they can be healed if the suite is interrupted. */
@@ -144,41 +162,41 @@ async function forget({ forgets }: Strike, [recording]: readonly Recording[]): P
   }
 }
 
-async function resultsOf(
-  fault: Fault,
+/** Checks the recordings and the pods' lines, and measures each strike. */
+export async function outcomeOf(
+  arena: Arena,
   struck: readonly Struck[],
   recordings: readonly Recording[],
-): Promise<Result[]> {
+): Promise<Outcome> {
   const paths = recordings.map(({ path }) => path);
   const report = await verifyFiles(paths, {
     clockSkewMs: CLOCK_SKEW_MS,
     others: false,
     input: process.stdin,
   });
-  const results: Result[] = [];
-  for (const one of struck) {
-    // All results share one recording, so count its appends only once.
-    const acknowledged = results.length === 0 ? report.summary.appends.ok : 0;
-    const { verdict, counts } = report;
-    const result = { ...(await measuredOf(fault, one, recordings)), acknowledged, verdict, counts };
-    console.log(JSON.stringify(result));
-    results.push(result);
-  }
-  assert.equal(report.verdict, 'valid', reportText(report));
-  if (fault.goal?.alwaysRouted)
-    for (const { emptied, plainUnknown } of results)
-      assert.deepEqual([emptied, plainUnknown], [0, 0], 'empty endpoints, unknown outcomes');
-  return results;
+  const lines = await arena.lines.check();
+  const appends = await Promise.all(paths.map((path) => appendsIn(linesOfFile(path))));
+  const { verdict, counts } = report;
+  const results = struck.map((one, index) => {
+    const clean = appends.filter((_, at) => !one.plan.touched.includes(recordings[at].node));
+    const measured = clean.map((calls) => measure(calls, one.span));
+    const totals = index === 0 ? { acknowledged: report.summary.appends.ok, lines } : { acknowledged: 0 };
+    return { ...worstOf(one, measured), ...totals, verdict, counts };
+  });
+  for (const result of results) console.log(JSON.stringify(result));
+  return { results, report, lines };
 }
 
-async function measuredOf(
-  fault: Fault,
-  { plan, span, budget, emptied }: Struck,
-  recordings: readonly Recording[],
-): Promise<Omit<Result, 'acknowledged' | 'verdict' | 'counts'>> {
-  const clean = recordings.filter(({ node }) => !plan.touched.includes(node));
-  const measured: Measured[] = [];
-  for (const { path } of clean) measured.push(await measure(linesOfFile(path), span));
+/** The collector promises each line at least once, so repeated lines are only counted. */
+export function assertNothingLost({ report, lines }: Outcome): void {
+  assert.equal(report.verdict, 'valid', reportText(report));
+  assert.equal(lines.lost, 0, "pods' lines are lost");
+}
+
+function worstOf(
+  { fault, plan, span, budget, emptied }: Struck,
+  measured: readonly Measured[],
+): Omit<Result, 'acknowledged' | 'verdict' | 'counts'> {
   assert.ok(measured.length > 0, 'no producer is out of the way of this fault');
   const worst = measured.reduce((most, one) => (one.gapMs > most.gapMs ? one : most));
   const failed: Record<string, number> = {};
@@ -186,7 +204,7 @@ async function measuredOf(
     for (const [code, count] of Object.entries(one.failed)) failed[code] = (failed[code] ?? 0) + count;
   const plain = measured.flatMap(({ plainGapMs }) => plainGapMs ?? []);
   return {
-    fault: fault.name,
+    fault,
     target: plan.target,
     gapMs: Math.round(worst.gapMs),
     gapAfterMs: Math.round(worst.gapFromMs - span.sinceMs),

@@ -1,9 +1,9 @@
 // `npm run test:soak -- --minutes 30 [--seed N]`: random faults, one or two at a time. Each round has its own
 // load and its own history check, which bounds the memory for the check. Between rounds, every logger's
 // memory, open files and lag are sampled; they must not grow. At the end, all logs are compared record by
-// record.
+// record. All soaks run on the README's install.
 //
-// With `--steady` it runs soak/steady.ts instead: the chart's defaults under a steady load of every kind. With
+// With `--steady` it runs soak/steady.ts instead: a steady load of every kind. With
 // `--worst-cases` it runs soak/worst-cases.ts: the costliest requests under the chart's memory limit.
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';

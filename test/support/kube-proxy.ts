@@ -17,14 +17,20 @@ export async function apiCall(
   method: 'GET' | 'POST' | 'PATCH',
   path: string,
   patch?: object,
+  headers: Record<string, string> = {},
 ): Promise<string> {
   running ??= start();
   const url = await running;
   const content = patch && {
-    headers: { 'content-type': 'application/merge-patch+json' },
+    headers: { ...headers, 'content-type': 'application/merge-patch+json' },
     body: JSON.stringify(patch),
   };
-  const answer = await fetch(url + path, { method, ...content, signal: AbortSignal.timeout(ANSWER_MS) });
+  const answer = await fetch(url + path, {
+    method,
+    headers,
+    ...content,
+    signal: AbortSignal.timeout(ANSWER_MS),
+  });
   const body = await answer.text();
   if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status}: ${body}`);
   return body;

@@ -4,6 +4,8 @@ import type { Status } from '../../src/contract/index.ts';
 import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../src/kubernetes/index.ts';
 import { eventually, isReady, Namespace } from './cluster.ts';
 import { signalContainer } from './kube-kill.ts';
+import { apiCall } from './kube-proxy.ts';
+import { reachPod } from './kube-reach.ts';
 
 export const IMAGE = process.env.IMAGE || 'distributed-logger:e2e';
 /** Long enough for a Consul session to expire and for pods to start on a slow machine. */
@@ -20,10 +22,11 @@ export const KAFKA_PORT = 9092;
  */
 export const SERVICE_PROBES = 16;
 const CONSUL_PORT = 8500;
+const CONSUL_TLS_PORT = 8501;
 const PAGE_RECORDS = 1000;
 export const CHART = 'charts/distributed-logger';
 const IN_POD_TIMEOUT_MS = 3000;
-/** For `kubectl exec` too, which hangs if the pod's node is disconnected. */
+/** For requests to a pod and `kubectl exec`, which hang if the pod's node is disconnected. */
 const EXEC_TIMEOUT_MS = 20_000;
 
 const small = (memory: string) => ({ requests: { cpu: '20m', memory }, limits: { memory: '512Mi' } });
@@ -74,6 +77,9 @@ export interface InstallOptions {
 
 export class Stack implements AsyncDisposable {
   readonly namespace: Namespace;
+  /** With `secrets.generate`, the API's token with all roles; else empty. */
+  token = '';
+  #consulToken = '';
 
   private constructor(namespace: Namespace) {
     this.namespace = namespace;
@@ -92,6 +98,10 @@ export class Stack implements AsyncDisposable {
       const args = ['install', RELEASE, chart, '--values', '-', '--wait', '--timeout', '5m'];
       const input = JSON.stringify({ ...defaults, ...values });
       console.log(await namespace.helm(args, { input }));
+      if ((values as { secrets?: { generate?: boolean } }).secrets?.generate) {
+        stack.token = await stack.#generated('admin-token');
+        stack.#consulToken = await stack.#generated('consul-management');
+      }
       return stack;
     } catch (error) {
       await namespace.diagnose();
@@ -102,6 +112,27 @@ export class Stack implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.namespace[Symbol.asyncDispose]();
+  }
+
+  /** Empty if the values name another Secret in its place. */
+  async #generated(purpose: string): Promise<string> {
+    const args = ['secret', `${NAME}-generated-${purpose}`, '--ignore-not-found'];
+    return atob(await this.namespace.kubectl(['get', ...args, '--output=jsonpath={.data.token}']));
+  }
+
+  /** The body of a logger's response. Throws for an error response. */
+  async ask(pod: string, path: string, method: 'GET' | 'POST' = 'GET'): Promise<string> {
+    if (this.token === '')
+      return this.namespace[method === 'GET' ? 'httpGet' : 'httpPost'](pod, API_PORT, path);
+    await using api = await reachPod(this.namespace, pod, API_PORT);
+    const answer = await fetch(`http://${api.host}:${api.port}${path}`, {
+      method,
+      headers: { authorization: `Bearer ${this.token}`, connection: 'close' },
+      signal: AbortSignal.timeout(EXEC_TIMEOUT_MS),
+    });
+    const body = await answer.text();
+    assert.ok(answer.ok, `${method} ${path} at ${pod}: ${answer.status}: ${body}`);
+    return body;
   }
 
   show(title: string): Promise<void> {
@@ -122,15 +153,16 @@ export class Stack implements AsyncDisposable {
   }
 
   async status(pod: string): Promise<Status> {
-    return JSON.parse(await this.namespace.httpGet(pod, API_PORT, '/api/v1/status')) as Status;
+    return JSON.parse(await this.ask(pod, '/api/v1/status')) as Status;
   }
 
   /** The statuses that the leader Service returns inside the cluster, so that DNS and the node's routes are tested too. */
   async #probeService(from: string): Promise<Status[]> {
     const url = `http://${NAME}-leader:${API_PORT}/api/v1/status`;
+    const headers = JSON.stringify(this.token ? { authorization: `Bearer ${this.token}` } : {});
     // Loading `fetch` would take longer than all the rest.
     const ask = `Array.fromAsync({ length: ${SERVICE_PROBES} }, () => new Promise((resolve) =>
-      http.get('${url}', { agent: false, signal: AbortSignal.timeout(${IN_POD_TIMEOUT_MS}) }, resolve))
+      http.get('${url}', { agent: false, headers: ${headers}, signal: AbortSignal.timeout(${IN_POD_TIMEOUT_MS}) }, resolve))
         .then(require('node:stream/consumers').json)).then((all) => console.log(JSON.stringify(all)))`;
     const exec = ['exec', from, '--', '/nodejs/bin/node', '-e', ask];
     return JSON.parse(await this.namespace.kubectl(exec, { timeoutMs: EXEC_TIMEOUT_MS })) as Status[];
@@ -189,11 +221,7 @@ export class Stack implements AsyncDisposable {
     const { offsets } = await eventually(`${pod} answers`, RECOVERY_MS, () => this.status(pod));
     const rows: Row[] = [];
     for (let offset = offsets.first; offset < offsets.commit; offset = rows.at(-1)!.offset + 1) {
-      const text = await this.namespace.httpGet(
-        pod,
-        API_PORT,
-        `/api/v1/log?offset=${offset}&limit=${PAGE_RECORDS}`,
-      );
+      const text = await this.ask(pod, `/api/v1/log?offset=${offset}&limit=${PAGE_RECORDS}`);
       const page = text.split('\n').filter((line) => line !== '');
       assert.ok(page.length > 0, `${pod} gives no record at ${offset} below its commit ${offsets.commit}`);
       rows.push(...page.map((line) => JSON.parse(line) as Row));
@@ -239,7 +267,9 @@ export class Stack implements AsyncDisposable {
   }
 
   #askConsul(path: string, server = `${NAME}-consul-0`): Promise<string> {
-    return this.namespace.httpGet(server, CONSUL_PORT, path);
+    if (this.#consulToken === '') return this.namespace.httpGet(server, CONSUL_PORT, path);
+    const proxy = `/api/v1/namespaces/${this.namespace.name}/pods/https:${server}:${CONSUL_TLS_PORT}/proxy`;
+    return apiCall('GET', proxy + path, undefined, { 'x-consul-token': this.#consulToken });
   }
 
   /** Values that are not given keep their installed setting. */

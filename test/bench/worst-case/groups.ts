@@ -2,11 +2,11 @@
 // case empties the table again.
 import { GROUP_MEMBERS_MAX } from '../../../src/groups/room.ts';
 import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
-import { decodeResponse, encodeRequest } from '../../../src/kafka/wire/codec.ts';
+import { decodeResponse } from '../../../src/kafka/wire/codec.ts';
 import type { Api, Decoded, Encodable, Fields } from '../../../src/kafka/wire/fields.ts';
 import { APIS, type ApiName } from '../../../src/kafka/wire/schema.ts';
 import { SEGMENT_SIZE_BYTES } from '../../../src/limits.ts';
-import { many, manyTopics, type Send, type Target, type WorstCase } from './target.ts';
+import { frameOf, many, manyTopics, type Send, type Target, type WorstCase } from './target.ts';
 
 const GROUPS = 10_000;
 /** With those above, more than the table holds. */
@@ -32,19 +32,6 @@ export async function ask<Name extends ApiName>(
   if (response === undefined) throw new Error(`${name}: ${outcome}`);
   return response as Decoded<(typeof APIS)[Name]['response']>;
 }
-
-const frameOf = <Name extends ApiName>(
-  name: Name,
-  version: number,
-  body: Encodable<(typeof APIS)[Name]['request']>,
-): Buffer =>
-  Buffer.concat(
-    encodeRequest(
-      APIS[name] as unknown as Api<Fields, Fields>,
-      { version, correlationId: 1, clientId: null },
-      body,
-    ),
-  );
 
 export const commitOf = (groupId: string, topics: readonly string[], committedMetadata = '') => ({
   groupId,

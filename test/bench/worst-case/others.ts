@@ -256,7 +256,10 @@ export const OTHER_CASES: readonly WorstCase[] = [
   kafka('SaslHandshake', 'SASL', (target, scale) =>
     target.kafka('SaslHandshake', 1, { mechanism: 'x'.repeat(3200 * scale) }),
   ),
-  kafka('SaslAuthenticate', 'NONE', (target, scale) =>
-    target.kafka('SaslAuthenticate', 2, { authBytes: Buffer.alloc(scale * 130_000) }),
-  ),
+  {
+    ...kafka('SaslAuthenticate', 'NONE', (target, scale) =>
+      target.kafka('SaslAuthenticate', 2, { authBytes: Buffer.alloc(scale * 130_000) }),
+    ),
+    expectsWithToken: 'SASL',
+  },
 ];

@@ -19,6 +19,8 @@ export interface WorstCase {
   readonly covers: readonly string[];
   /** A part of the outcome at the usual size. It shows that the request reaches the work that it is meant to cause. */
   readonly expects: string;
+  /** The same for loggers that need a token, if it differs. */
+  readonly expectsWithToken?: string;
   /** How many clients send it at the same time in the last run. Default: 10. */
   readonly crowd?: number;
   /** True if the request has nothing that could be ten times as large. */
@@ -47,12 +49,36 @@ function connectTo(url: string): Socket {
   return connect(Number(port), hostname);
 }
 
+export function frameOf<Name extends ApiName>(
+  name: Name,
+  version: number,
+  body: Encodable<(typeof APIS)[Name]['request']>,
+): Buffer {
+  const api = APIS[name] as unknown as Api<Fields, Fields>;
+  return Buffer.concat(encodeRequest(api, { version, correlationId: 1, clientId: null }, body));
+}
+
+const loginOf = (token: string): Buffer[] => [
+  frameOf('SaslHandshake', 1, { mechanism: 'PLAIN' }),
+  frameOf('SaslAuthenticate', 1, { authBytes: Buffer.from(`\0worst\0${token}`) }),
+];
+
 export class Target {
   /** Set before each run. */
   leader!: Pick<LoggerProcess, 'api' | 'kafka'>;
   /** The end of the log when the printer was last waited for. */
   settledEnd: number | null = null;
   readonly #fixtures = new Map<string, Promise<unknown>>();
+  /** Empty if the loggers need none. */
+  readonly token: string;
+
+  constructor(token = '') {
+    this.token = token;
+  }
+
+  get #authorization(): Record<string, string> {
+    return this.token ? { authorization: `Bearer ${this.token}` } : {};
+  }
 
   /** Makes what several cases need, such as many topics, for the first that asks. */
   once<T>(name: string, make: () => Promise<T>): Promise<T> {
@@ -62,9 +88,9 @@ export class Target {
 
   /** For fixtures: follows redirects, retries while there is no leader, and throws unless the call succeeds. */
   async json<T>(method: string, path: string, body?: Buffer | string, type = 'application/json'): Promise<T> {
-    const content = body === undefined ? {} : { body: body as string, headers: { 'content-type': type } };
+    const headers = { ...this.#authorization, ...(body !== undefined && { 'content-type': type }) };
     for (const endMs = performance.now() + DEADLINE_MS; ; ) {
-      const answer = await fetch(`${this.leader.api}${path}`, { method, ...content });
+      const answer = await fetch(`${this.leader.api}${path}`, { method, headers, body: body as string });
       const said = await answer.text();
       if (answer.ok) return (said === '' ? null : JSON.parse(said)) as T;
       if (!answer.headers.has('retry-after') || performance.now() > endMs)
@@ -73,7 +99,8 @@ export class Target {
   }
 
   http(method: string, path: string, call: HttpCall = {}): Send {
-    const { body, headers = {}, maxBytes = Number.POSITIVE_INFINITY, stallMs } = call;
+    const { body, maxBytes = Number.POSITIVE_INFINITY, stallMs } = call;
+    const headers = { ...this.#authorization, ...call.headers };
     return () =>
       new Promise((resolve) => {
         const options = { method, headers, agent: false, signal: AbortSignal.timeout(DEADLINE_MS) };
@@ -94,8 +121,11 @@ export class Target {
       });
   }
 
-  /** Sends bytes that end with a request with `Connection: close`. The outcome is the first status. */
-  rawHttp(bytes: Buffer | string): Send {
+  /** Sends requests, of which the last has `Connection: close`. The outcome is the first status. */
+  rawHttp(requests: string): Send {
+    const bytes = this.token
+      ? requests.replaceAll('\r\nHost:', `\r\nAuthorization: Bearer ${this.token}\r\nHost:`)
+      : requests;
     return async () => {
       const socket = connectTo(this.leader.api);
       socket.setTimeout(DEADLINE_MS, () => socket.destroy()).write(bytes);
@@ -111,7 +141,7 @@ export class Target {
     times = 1,
   ): Send {
     const api = APIS[name] as unknown as Api<Fields, Fields>;
-    const frame = Buffer.concat(encodeRequest(api, { version, correlationId: 1, clientId: null }, body));
+    const frame = frameOf(name, version, body);
     return this.rawKafka(times === 1 ? frame : Buffer.concat(Array(times).fill(frame)), times, (last) =>
       last.length > DECODED_MAX_BYTES
         ? 'large'
@@ -124,18 +154,21 @@ export class Target {
       new Promise((resolve) => {
         const socket = connectTo(`kafka://${this.leader.kafka}`);
         const frames = new FrameReader();
-        let left = responses;
+        // Each step of the login waits for the response to the one before.
+        const writes = [...(this.token ? loginOf(this.token) : []), bytes];
+        let left = responses + writes.length - 1;
         socket.on('data', (chunk: Buffer) => {
           frames.push(chunk);
           for (let frame = frames.head() && frames.take(); frame; frame = frames.head() && frames.take()) {
             left -= 1;
+            if (writes.length > 0) socket.write(writes.shift() as Buffer);
             if (left > 0) continue;
             resolve(outcomeOf(frame));
             socket.destroy();
           }
         });
         socket.on('error', () => {}).on('close', () => resolve('closed'));
-        socket.setTimeout(DEADLINE_MS, () => socket.destroy()).write(bytes);
+        socket.setTimeout(DEADLINE_MS, () => socket.destroy()).write(writes.shift() as Buffer);
       });
   }
 }

@@ -1,18 +1,15 @@
 // Kubernetes decides who reads: steps on the install of values-pods.yaml, once two namespaces have collected lines.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { KubeLoggers } from '../../../src/cli/kube/index.ts';
 import { Lab } from '../../faults/lab.ts';
 import { assertHttpAccess, assertKafkaAccess } from '../../support/access-matrix.ts';
 import { assertProblem, open, send } from '../../support/api.ts';
 import { runCli, startCli } from '../../support/cli.ts';
 import { type Namespace, run } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
+import { reachPod } from '../../support/kube-reach.ts';
 import { API_PORT, KAFKA_PORT, NAME, type Stack } from '../../support/kube-stack.ts';
 import type { storySteps } from '../../support/kube-story.ts';
 
@@ -22,7 +19,6 @@ interface Installed {
   readonly noisy: Namespace;
 }
 
-const HOST = '127.0.0.1';
 const REVOCATION_MS = 60_000;
 const { LAB = '' } = process.env;
 
@@ -43,34 +39,18 @@ const tokenOf = async (
   flags = ['--audience=distributed-logger'],
 ): Promise<string> => (await logs.kubectl(['create', 'token', account, ...flags])).trim();
 
-/** The leader's ports: directly on the lab, else through port-forwards. The API server's proxy to pods would drop the Authorization header. */
+/** The leader's API and Kafka's port. */
 export async function reachLeader(logs: Namespace) {
-  type Pod = { metadata: { name: string }; status: { podIP: string } };
-  const { metadata, status } = await eventually('a pod leads', async () => {
-    const pods = await logs.pods<Pod>('distributed-logger/role=leader');
-    return pods.length === 1 && pods[0];
+  const { name } = await eventually('a pod leads', async () => {
+    const pods = await logs.pods<{ metadata: { name: string } }>('distributed-logger/role=leader');
+    return pods.length === 1 && pods[0].metadata;
   });
-  const host = LAB === '' ? HOST : status.podIP;
-  const ended = new AbortController();
-  const { signal } = ended;
-  const loggers = await KubeLoggers.open({ namespace: logs.name }, signal);
-  const listen = async (port: number): Promise<number> => {
-    if (host !== HOST) return port;
-    const server = createServer({ noDelay: true }, (client) => {
-      loggers
-        .dial(metadata.name, port, signal)
-        .then((pod) => Promise.all([pipeline(client, pod, { signal }), pipeline(pod, client)]))
-        .catch(() => client.destroy());
-    });
-    await once(server.listen({ host: HOST, port: 0, signal }), 'listening');
-    return (server.address() as AddressInfo).port;
-  };
+  const [api, kafka] = [await reachPod(logs, name, API_PORT), await reachPod(logs, name, KAFKA_PORT)];
   return {
-    url: `http://${host}:${await listen(API_PORT)}`,
-    broker: { host, port: await listen(KAFKA_PORT) },
-    [Symbol.asyncDispose](): Promise<void> {
-      ended.abort();
-      return loggers.close();
+    url: `http://${api.host}:${api.port}`,
+    broker: { host: kafka.host, port: kafka.port },
+    async [Symbol.asyncDispose](): Promise<void> {
+      for (const reached of [api, kafka]) await reached[Symbol.asyncDispose]();
     },
   };
 }

@@ -47,7 +47,7 @@ async function standstill(producer: Producing, sinceMs: number, offMs: number): 
 const clients = CLIENTS.filter(({ acknowledges }) => acknowledges);
 // Builds them, which would take too long once the first one runs.
 for (const client of clients) await client.program();
-await using arena = await Arena.open({ kafka: { enabled: true, topic: TOPIC } });
+await using arena = await Arena.openPlain({ kafka: { enabled: true, topic: TOPIC } });
 const { node } = await arena.whole();
 await consulLeadsBeside(arena, node);
 arena.machine.weighPods();

@@ -66,7 +66,7 @@ const faults = PODS.filter(
   ({ name }) => NAMES.includes(name) && asked.only.some((text) => name.includes(text)),
 );
 assert.ok(faults.length > 0, `--only takes a part of: ${NAMES.join('; ')}`);
-await using arena = await Arena.open();
+await using arena = await Arena.openPlain();
 const [usual = '', tuned = ''] = arena.nodes;
 const ended = new AbortController();
 const changing = asked.changing ? keepChanging(arena.namespace, ended.signal) : null;

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { historyNow } from '../../../src/verify/index.ts';
-import { API_PORT, IMAGE, NAME } from '../../support/kube-stack.ts';
+import { IMAGE, NAME } from '../../support/kube-stack.ts';
 import { type Arena, LOGGER_COUNT } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';
 
@@ -36,7 +36,7 @@ const firstOf = async (arena: Arena): Promise<number> =>
 async function nothingGone(arena: Arena, first: number): Promise<void> {
   assert.equal(await firstOf(arena), first, 'retention has deleted records that are not too old');
   for (const { name } of await arena.loggers()) {
-    const metrics = await arena.namespace.httpGet(name, API_PORT, '/metrics');
+    const metrics = await arena.stack.ask(name, '/metrics');
     const aheadMs = 1000 * Number(LOG_TIME_AHEAD.exec(metrics)?.[1]);
     assert.ok(aheadMs < MOST_OFF_MS, `${name} tells that the log is ${aheadMs} ms ahead`);
   }

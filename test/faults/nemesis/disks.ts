@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { historyNow } from '../../../src/verify/index.ts';
 import { run } from '../../support/cluster.ts';
-import { API_PORT } from '../../support/kube-stack.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Forgotten, type Strike, strike } from '../fault.ts';
 import { valueIn } from '../gauges.ts';
@@ -148,7 +147,7 @@ function fill(pod: string, disk: OwnDisk): Strike {
 }
 
 async function syncs(arena: Arena, pod: string): Promise<{ count: number; seconds: number }> {
-  const text = await arena.namespace.httpGet(pod, API_PORT, '/metrics');
+  const text = await arena.stack.ask(pod, '/metrics');
   return { count: valueIn(text, `${SYNCS}_count`), seconds: valueIn(text, `${SYNCS}_sum`) };
 }
 

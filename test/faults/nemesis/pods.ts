@@ -2,9 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/errors.ts';
 import { historyNow } from '../../../src/verify/index.ts';
-import { API_PORT } from '../../support/kube-stack.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';
+
+export const LEADER_DELETED = 'pod deleted, the leader';
+export const LEADER_KILLED = 'container SIGKILL, the leader';
 
 const FROZEN_MS = 30_000;
 const KILL_GOAL = { gapMs: 600, plain: { medianMs: 600 } };
@@ -46,7 +48,7 @@ async function transfer(arena: Arena): Promise<Strike> {
     newLeader: true,
     make: async () => {
       const began = historyNow();
-      await arena.namespace.httpPost(name, API_PORT, '/api/v1/leader/transfer');
+      await arena.stack.ask(name, '/api/v1/leader/transfer', 'POST');
       return began;
     },
   });
@@ -102,7 +104,7 @@ export const PODS: readonly Fault[] = [
     prepare: transfer,
   },
   {
-    name: 'pod deleted, the leader',
+    name: LEADER_DELETED,
     needs: 'kubectl',
     goal: DELETE_GOAL,
     prepare: async (arena) => deletePods(arena, [await leaderOf(arena)], true),
@@ -124,7 +126,7 @@ export const PODS: readonly Fault[] = [
       ),
   },
   {
-    name: 'container SIGKILL, the leader',
+    name: LEADER_KILLED,
     needs: 'kubectl',
     goal: KILL_GOAL,
     prepare: async (arena) => kill(arena, await leaderOf(arena), true),

@@ -1,11 +1,8 @@
-// Installs the chart for a soak: its defaults, with the collector, Kafka's port, a bucket, and the run's own retention.
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+// Installs the chart for a soak: the README's install, with Kafka's port, a bucket, and the run's own retention.
 import type { Namespace } from '../../support/cluster.ts';
 import { BUCKET_SECRET, S3_HOST } from '../../support/kube-bucket.ts';
-import { imageOf, loadCollectorImage } from '../../support/kube-images.ts';
-import { IMAGE, RELEASE } from '../../support/kube-stack.ts';
+import { imageOf } from '../../support/kube-images.ts';
+import { IMAGE } from '../../support/kube-stack.ts';
 import { S3Server } from '../../support/s3-server.ts';
 import { Arena } from '../arena.ts';
 
@@ -16,15 +13,11 @@ export interface Installed {
 
 /** `cleanup` gets everything that must be removed afterwards, also if this fails. */
 export async function install(
-  lab: string,
   { logger, bucket }: { readonly logger: object; readonly bucket: object },
   cleanup: AsyncDisposableStack,
 ): Promise<Installed> {
-  await loadCollectorImage(lab);
   const s3 = cleanup.adopt(await S3Server.start(S3_HOST), (server) => server.close());
   const url = s3.newUrl();
-  const hostPath = await mkdtemp(join(tmpdir(), 'dlog-soak-'));
-  cleanup.defer(() => rm(hostPath, { recursive: true, force: true, maxRetries: 5 }));
   const values = {
     // Each of these replaces the small resources of the other suites.
     producer: {},
@@ -34,7 +27,6 @@ export async function install(
       extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }],
     },
     kafka: { enabled: true },
-    collector: { enabled: true, hostPath },
     bucket: {
       url,
       endpoint: s3.endpoint,
@@ -47,8 +39,6 @@ export async function install(
     await checkSetup(namespace, s3.endpoint);
   };
   const arena = cleanup.use(await Arena.open(values, { prepare }));
-  // Deleting the namespace would leave the collector's ClusterRole.
-  cleanup.defer(async () => void (await arena.namespace.helm(['uninstall', RELEASE])));
   return { arena, countObjects: async () => (await s3.keys(url)).length };
 }
 

@@ -2,10 +2,10 @@
 // LogQL queries on any logger must find them again later.
 import assert from 'node:assert/strict';
 import { LogClient } from '../../../src/client/index.ts';
+import type { Arrivals } from '../../support/kube-lines.ts';
 import { IMAGE } from '../../support/kube-stack.ts';
 import { get, leftMs, pause, range, type Scene, totalOf } from './scene.ts';
 
-const TOPIC = 'pods';
 const LINES_PER_SECOND = 100;
 const SEARCH_PAUSE_MS = 2000;
 const SEARCHED_LINES = 50;
@@ -42,28 +42,11 @@ export const writerPod = (scene: Scene, name: string, nodeName: string) => ({
   },
 });
 
-/** The numbers that have arrived. The collector may repeat lines, and reorder them when a file is rotated. */
-export class Arrivals {
-  /** The lowest number that is missing. */
-  next = 0;
-  readonly #early = new Set<number>();
-
-  add(number: number): void {
-    if (number >= this.next) this.#early.add(number);
-    while (this.#early.delete(this.next)) this.next += 1;
-  }
-
-  /** Whether a later number has arrived before `next`. */
-  get hasGap(): boolean {
-    return this.#early.size > 0;
-  }
-}
-
 const numberIn = (message: string): number => Number(message.split(' ')[2]);
 
 export async function followLines(scene: Scene, writers: ReadonlyMap<string, Arrivals>): Promise<string> {
   const { leader, signal } = scene;
-  await using client = new LogClient({ target: leader, topic: TOPIC });
+  await using client = new LogClient({ target: leader, topic: scene.linesTopic, token: scene.userToken });
   const total = totalOf(scene, LINES_PER_SECOND);
   let found = 0;
   for await (const { message } of client.followSearch({ query: 'container:=writer', since: '1h', signal })) {
@@ -114,7 +97,8 @@ async function search(scene: Scene, pod: string, from: number, to: number): Prom
   // The Service is for the case that the chosen logger is stopped meanwhile.
   await using client = new LogClient({
     target: [random.pick(await scene.loggers()), scene.leader],
-    topic: TOPIC,
+    topic: scene.linesTopic,
+    token: scene.userToken,
   });
   const query = `pod:=${pod} n:[${from} TO ${to}}`;
   const pages = await Array.fromAsync(client.search({ query, limit: Infinity, signal }));
@@ -128,7 +112,8 @@ async function logql(scene: Scene, pod: string, from: number, to: number): Promi
   const ask = async (route: string, parameters: Record<string, string>) => {
     const path = `/loki/api/v1/${route}?${new URLSearchParams(parameters)}`;
     const urlOf = async () => scene.random.pick(await scene.loggers()) + path;
-    return JSON.parse((await get(scene, urlOf, { 'x-scope-orgid': TOPIC })).text).data.result;
+    const headers = { 'x-scope-orgid': scene.linesTopic, authorization: `Bearer ${scene.userToken}` };
+    return JSON.parse((await get(scene, urlOf, headers)).text).data.result;
   };
   const seconds = `${Math.ceil(scene.retentionMs / 1000)}s`;
   const query = `{pod="${pod}"} | json | n >= ${from} and n < ${to}`;

@@ -25,17 +25,18 @@ const PAGE_RECORDS = 5000;
 const textOf = (number: number): string => `${number} ${hash('sha512', String(number))}`;
 
 /** With the settings of docs/reference/kafka.md for a quick failover. */
-const kafkaOf = ({ kafka }: Scene): Kafka =>
+const kafkaOf = ({ kafka, token }: Scene): Kafka =>
   new Kafka({
     brokers: [kafka],
+    sasl: { mechanism: 'plain', username: 'soak', password: token },
     logLevel: logLevel.NOTHING,
     requestTimeout: 10_000,
     retry: { initialRetryTime: 20, maxRetryTime: 1000, retries: 30 },
   });
 
 export async function appendEvents(scene: Scene): Promise<string> {
-  const { leader, signal } = scene;
-  await using producer = new Producer({ target: leader, topic: EVENTS });
+  const { leader, token, signal } = scene;
+  await using producer = new Producer({ target: leader, token, topic: EVENTS });
   for await (const numbers of paced(scene, EVENTS_PER_SECOND)) {
     const { offset } = await producer.send(numbers.map(textOf), { signal });
     assert.equal(offset, numbers[0], 'an append was acknowledged at the wrong offset');
@@ -45,8 +46,8 @@ export async function appendEvents(scene: Scene): Promise<string> {
 
 /** Keeps no position: each read must begin at the offset that the group has committed. Pauses whenever it has caught up. */
 export async function consumeOverHttp(scene: Scene, group: string, pauseMs = POLL_MS): Promise<string> {
-  const { leader, signal } = scene;
-  await using client = new LogClient({ target: leader });
+  const { leader, token, signal } = scene;
+  await using client = new LogClient({ target: leader, token });
   const url = `${leader}/api/v1/topics/${EVENTS}/log?group=${group}&limit=${PAGE_RECORDS}&wait=1s`;
   let next = 0;
   while (next < totalOf(scene, EVENTS_PER_SECOND)) {
@@ -153,10 +154,10 @@ export async function updateKeys(scene: Scene): Promise<string> {
 
 /** Resolves with the number of records in the topic. */
 async function checkKeys(
-  { leader, signal }: Scene,
+  { leader, token, signal }: Scene,
   latest: ReadonlyMap<string, string | null>,
 ): Promise<number> {
-  await using client = new LogClient({ target: leader, topic: USERS });
+  await using client = new LogClient({ target: leader, token, topic: USERS });
   const found = new Map<unknown, unknown>();
   let stored = 0;
   for (let offset: number | 'earliest' = 'earliest'; ; ) {

@@ -15,6 +15,12 @@ export interface Scene {
   readonly leader: string;
   /** host:port of the Service of all loggers. */
   readonly kafka: string;
+  /** The token of producers and consumers, from a Secret. */
+  readonly token: string;
+  /** The token of searches, about which Kubernetes decides. */
+  readonly userToken: string;
+  /** The topic of the writers' namespace. */
+  readonly linesTopic: string;
   /** The URLs of the loggers that are ready. */
   loggers(): Promise<string[]>;
   /** By `performance.now()`. */
@@ -54,14 +60,14 @@ export async function* paced(scene: Scene, perSecond: number): AsyncGenerator<nu
 
 /** A GET that the client library does not offer. Like that library, it repeats what a failover explains, and nothing else. */
 export async function get(
-  { signal }: Scene,
+  { signal, token }: Scene,
   urlOf: () => Promise<string> | string,
   headers: Record<string, string> = {},
 ): Promise<{ headers: Headers; text: string }> {
   for (; ; await sleep(RETRY_MS, undefined, { signal })) {
     const url = await urlOf();
     const answer = await fetch(url, {
-      headers,
+      headers: { authorization: `Bearer ${token}`, ...headers },
       signal: AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
     })
       .then(async (response) => ({

@@ -1,4 +1,4 @@
-// `npm run test:soak -- --steady`: the chart's defaults under a steady load of every kind, with a failover every few minutes. The clients
+// `npm run test:soak -- --steady`: the README's install under a steady load of every kind, with a failover every few minutes. The clients
 // run in this process, so it needs the lab, whose pods and Services this machine can reach.
 //
 // A restart would hide a leak. So the first leader, the veteran, is never stopped: it only hands over and takes over. Its gauges must
@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../../src/client/index.ts';
 import { eventually } from '../../support/cluster.ts';
+import { Arrivals } from '../../support/kube-lines.ts';
 import { API_PORT, KAFKA_PORT, NAME } from '../../support/kube-stack.ts';
 import type { Random } from '../../support/random.ts';
 import type { Arena } from '../arena.ts';
@@ -15,7 +16,7 @@ import { deletePods, kill } from '../nemesis/pods.ts';
 import { Containers } from './containers.ts';
 import { type Installed, install } from './install.ts';
 import { assertLevel, cellsOf, type Sample, sampleOf, TITLES } from './levels.ts';
-import { Arrivals, followLines, searchLines, writerPod } from './lines.ts';
+import { followLines, searchLines, writerPod } from './lines.ts';
 import { appendEvents, consumeOverHttp, consumeOverKafka, TOPICS, updateKeys } from './records.ts';
 import { leftMs, pause, type Scene } from './scene.ts';
 
@@ -41,8 +42,7 @@ interface Soak extends Installed {
 }
 
 export async function steadySoak(durationMs: number, random: Random): Promise<void> {
-  const { LAB } = process.env;
-  assert.ok(LAB, '--steady needs LAB: see CONTRIBUTING.md');
+  assert.ok(process.env.LAB, '--steady needs LAB: see CONTRIBUTING.md');
   assert.ok(durationMs >= MINUTES_MIN * MS_PER_MINUTE, `--steady needs at least ${MINUTES_MIN} minutes`);
   const retentionMs = Math.round(durationMs * RETENTION_SHARE);
   await using cleanup = new AsyncDisposableStack();
@@ -50,21 +50,26 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
     logger: { topics: TOPICS, retentionBytes: VOLUME_BYTES_PER_MS * retentionMs },
     bucket: { retentionMs, historyMs: Math.round(retentionMs / 4), backupMs: Math.round(retentionMs / 10) },
   };
-  const installed = await install(LAB, values, cleanup);
+  const installed = await install(values, cleanup);
   const { arena } = installed;
   const over = new AbortController();
   try {
     const { name: veteran } = await arena.recovered();
     arena.machine.weighPods();
     const addresses = await addressesOf(arena);
-    await using client = new LogClient({ target: addresses.leader });
+    const { token } = arena.stack;
+    const linesTopic = `pods.${arena.namespace.name}`;
+    await using client = new LogClient({ target: addresses.leader, token });
     await eventually(`${addresses.leader} serves the declared topics`, GRACE_MS, async () => {
       const topics = await client.topics({ signal: AbortSignal.timeout(GRACE_MS) });
-      // Besides the default topic and the collector's.
-      return topics.length === TOPICS.length + 2 || undefined;
+      const wanted = [linesTopic, ...TOPICS.map((topic) => (typeof topic === 'string' ? topic : topic.name))];
+      return wanted.every((name) => topics.some((topic) => topic.name === name)) || undefined;
     });
     const scene = {
       ...addresses,
+      token,
+      userToken: await userTokenOf(arena, durationMs),
+      linesTopic,
       startMs: performance.now(),
       durationMs,
       retentionMs,
@@ -84,6 +89,15 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
   } finally {
     over.abort();
   }
+}
+
+async function userTokenOf({ namespace }: Arena, durationMs: number): Promise<string> {
+  // Kubernetes issues no token for less than ten minutes.
+  const flags = [
+    '--audience=distributed-logger',
+    `--duration=${Math.ceil(durationMs / MS_PER_MINUTE) + 10}m`,
+  ];
+  return (await namespace.kubectl(['create', 'token', `${NAME}-admin`, ...flags])).trim();
 }
 
 async function addressesOf(arena: Arena): Promise<Pick<Scene, 'leader' | 'kafka' | 'loggers'>> {
@@ -134,13 +148,14 @@ async function takeSamples(soak: Soak, samples: Sample[]): Promise<string> {
   const { arena, scene, veteran } = soak;
   const print = (...cells: unknown[]) =>
     console.log(cells.map((cell) => String(cell).padStart(COLUMN_CHARS)).join(''));
-  const metricsOf = (pod: string) => arena.namespace.httpGet(pod, API_PORT, '/metrics');
+  const metricsOf = (pod: string) => arena.stack.ask(pod, '/metrics');
   const memoryOf = async (pod: string) => Math.round(valueIn(await metricsOf(pod), MEMORY) / BYTES_PER_MIB);
   const others = (await arena.loggers()).map(({ name }) => name).filter((name) => name !== veteran);
   console.log(
     `The samples are of ${veteran}, which is never stopped. The last column is the memory of the other loggers.`,
   );
   print('minute', 'role', ...TITLES, 'others MiB');
+  let mostMiB = 0;
   while (leftMs(scene) > 0) {
     await pause(scene, scene.durationMs / SAMPLES);
     await checkContainers(soak);
@@ -150,10 +165,15 @@ async function takeSamples(soak: Soak, samples: Sample[]): Promise<string> {
     const minute = (performance.now() - scene.startMs) / MS_PER_MINUTE;
     const role = valueIn(metrics, 'distributed_logger_is_leader') ? 'leader' : 'follower';
     // One of them may be down.
-    const memories = await Promise.all(others.map((pod) => memoryOf(pod).catch(() => '-')));
+    const memories = await Promise.all(others.map((pod) => memoryOf(pod).catch(() => '-' as const)));
     print(minute.toFixed(1), role, ...cellsOf(sample), memories.join(' '));
+    mostMiB = Math.max(
+      mostMiB,
+      Math.round(sample.memory / BYTES_PER_MIB),
+      ...memories.filter((one) => one !== '-'),
+    );
   }
-  return 'no container ran out of memory, or ended unasked';
+  return `no container ran out of memory, or ended unasked; a logger had at most ${mostMiB} MiB`;
 }
 
 /** The veteran hands over. Another leader is killed, is deleted, or hands over to the veteran, in turn. */
@@ -189,7 +209,8 @@ async function failOver(soak: Soak): Promise<string> {
 
 async function compareLogs(arena: Arena, client: LogClient): Promise<void> {
   const signal = AbortSignal.timeout(GRACE_MS);
-  const topics = await client.topics({ signal });
+  // The audit has its own retention and right.
+  const topics = (await client.topics({ signal })).filter(({ name }) => name !== '__audit');
   // Otherwise the first records would expire during the comparison.
   for (const { name } of topics) await client.alterTopic(name, { settings: { 'retention.ms': -1 }, signal });
   await arena.recovered();

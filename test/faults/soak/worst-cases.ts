@@ -1,8 +1,7 @@
-// `npm run test:soak -- --worst-cases`: the cases of `npm run bench -- worst-case --bucket` in a row, against the chart with its default
-// resources. The benchmark sees only resident memory. A container's limit also counts the buffers of its sockets and unwritten pages.
+// `npm run test:soak -- --worst-cases`: the cases of `npm run bench -- worst-case --bucket` in a row, against the README's
+// install. The benchmark sees only resident memory. A container's limit also counts the buffers of its sockets and unwritten pages.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Status } from '../../../src/contract/index.ts';
 import { CASES } from '../../bench/worst-case/cases.ts';
 import { runsOf, Target, wrongAnswers } from '../../bench/worst-case/target.ts';
 import { eventually } from '../../support/cluster.ts';
@@ -11,7 +10,6 @@ import type { Arena, Placed } from '../arena.ts';
 import { Containers } from './containers.ts';
 import { install } from './install.ts';
 
-const STATUS_MS = 5000;
 const NAME_CHARS = 32;
 const LIMIT_BYTES = 512 * 2 ** 20;
 const VALUES = {
@@ -20,15 +18,17 @@ const VALUES = {
 };
 
 export async function worstCases(): Promise<void> {
-  const { LAB } = process.env;
-  assert.ok(LAB, '--worst-cases needs LAB: see CONTRIBUTING.md');
+  assert.ok(process.env.LAB, '--worst-cases needs LAB: see CONTRIBUTING.md');
   await using cleanup = new AsyncDisposableStack();
-  const { arena } = await install(LAB, VALUES, cleanup);
+  const { arena } = await install(VALUES, cleanup);
   try {
     await arena.recovered();
     arena.machine.weighPods();
     await assertLimited(arena);
     await sendCases(arena);
+    const lines = await arena.lines.check();
+    console.log(`pods' lines: ${JSON.stringify(lines)}`);
+    assert.equal(lines.lost, 0);
   } catch (error) {
     await arena.namespace.diagnose();
     throw error;
@@ -54,9 +54,9 @@ async function sendCases(arena: Arena): Promise<void> {
   const containers = new Containers();
   const loggers = await arena.loggers();
   const pids = await Promise.all(loggers.map(({ name }) => arena.pid(name, 'logger')));
-  const target = new Target();
+  const target = new Target(arena.stack.token);
   const aim = async (): Promise<number> => {
-    const { address, epoch } = await settledLeader(loggers);
+    const { address, epoch } = await settledLeader(arena, loggers);
     target.leader = { api: `http://${address}:${API_PORT}`, kafka: `${address}:${KAFKA_PORT}` };
     return epoch;
   };
@@ -71,21 +71,29 @@ async function sendCases(arena: Arena): Promise<void> {
     }).finally(async () => containers.check(await arena.namespace.pods('')));
     const peakMiB = Math.max(...pids.map(takePeakMiB));
     mostMiB = Math.max(mostMiB, peakMiB);
-    const problems = wrongAnswers(one, runs).map((problem) => `${one.name}: ${problem}`);
+    const problems = wrongAnswers({ ...one, expects: one.expectsWithToken ?? one.expects }, runs).map(
+      (problem) => `${one.name}: ${problem}`,
+    );
     wrong.push(...problems);
-    console.log(one.name.padEnd(NAME_CHARS), `${peakMiB} MiB, epoch ${runs.crowd.epoch}`, ...problems);
+    console.log(
+      one.name.padEnd(NAME_CHARS),
+      `${peakMiB} MiB, epoch ${runs.crowd.epoch}`,
+      runs.usual.outcomes,
+      ...problems,
+    );
   }
   console.log(`${CASES.length} cases, at most ${mostMiB} MiB; no container ran out of memory, or ended`);
   assert.deepEqual(wrong, []);
 }
 
 /** Waits until every follower has what the leader has. */
-const settledLeader = (loggers: readonly Placed[]): Promise<{ address: string; epoch: number }> =>
+const settledLeader = (
+  arena: Arena,
+  loggers: readonly Placed[],
+): Promise<{ address: string; epoch: number }> =>
   eventually('the followers have caught up', RECOVERY_MS, async () => {
-    for (const { address } of loggers) {
-      const signal = AbortSignal.timeout(STATUS_MS);
-      const answer = await fetch(`http://${address}:${API_PORT}/api/v1/status`, { signal });
-      const { role, epoch, members } = (await answer.json()) as Status;
+    for (const { name, address } of loggers) {
+      const { role, epoch, members } = await arena.stack.status(name);
       if (role === 'leader' && members.every(({ lag }) => lag === 0)) return { address, epoch };
     }
     return undefined;

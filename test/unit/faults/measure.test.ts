@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AppendCall } from '../../../src/verify/index.ts';
-import { longestGap, measure } from '../../faults/measure.ts';
+import { appendsIn, longestGap, measure } from '../../faults/measure.ts';
 
 let calls = 0;
 const append = (end: number, given: Partial<AppendCall> = {}): string =>
@@ -36,7 +36,7 @@ test('a gap that began before everything had recovered counts completely, a late
 test('each producer has its own gap, and the longest is reported', async () => {
   const other = { process: 'p/producer-1' };
   const history = lines(append(0), append(0, other), append(10), append(90), append(60, other), append(100));
-  const { gapMs, gapFromMs, acknowledged } = await measure(history, span(5));
+  const { gapMs, gapFromMs, acknowledged } = measure(await appendsIn(history), span(5));
   assert.deepEqual({ gapMs, gapFromMs, acknowledged }, { gapMs: 80, gapFromMs: 10, acknowledged: 6 });
 });
 
@@ -55,7 +55,7 @@ test('sends that the client gave up after the fault are counted by code; appende
     appender(40, 'ok'),
     '{"type":"read","cut off',
   );
-  const { failed, plainGapMs, plainUnknown, acknowledged } = await measure(history, span(5));
+  const { failed, plainGapMs, plainUnknown, acknowledged } = measure(await appendsIn(history), span(5));
   assert.deepEqual(
     { failed, plainGapMs, plainUnknown, acknowledged },
     { failed: { aborted: 2 }, plainGapMs: 30, plainUnknown: 1, acknowledged: 1 },

@@ -33,6 +33,8 @@ test('impossible options are refused', () => {
     ['--runs', '0'],
     ['--runs', 'x'],
     ['--strikes', '0'],
+    ['--failovers', '0'],
+    ['--failovers', '5', '--short'],
     ['--what'],
   ])
     assert.throws(() => optionsOf(args), TypeError, args.join(' '));

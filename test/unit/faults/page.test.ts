@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { PAGE } from '../../bench/page.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS, PAIRS } from '../../faults/nemesis/index.ts';
-import { missedGoals, renderTable } from '../../faults/page.ts';
+import { missedGoals, renderFailovers, renderTable } from '../../faults/page.ts';
 import type { Result } from '../../faults/result.ts';
 
 const fault = (name: string, gapMs?: number): Fault => ({
@@ -41,6 +41,19 @@ test('shows the median and the longest gap of several runs', () => {
   assert.match(text, /4,000 appends acknowledged: 0 lost, 0 twice, 0 out of order/);
 });
 
+test('shows the percentiles of each kind of failover and of all, and what became of the lines', () => {
+  const results = Array.from({ length: 100 }, (_, at) => result(at % 2 ? 'a' : 'b', 100 - at));
+  const lines = { inOrder: 1990, misordered: 7, repeated: 20, lost: 3 };
+  const text = renderFailovers({
+    machine: 'm',
+    command: 'c',
+    results: results.with(0, { ...results[0], lines }),
+  });
+  assert.match(text, /\| a \| 50 \| 49 ms \| 99 ms \| 99 ms \| 0 \|/);
+  assert.match(text, /\| all \| 100 \| 50 ms \| 99 ms \| 100 ms \| 0 \|/);
+  assert.match(text, /Of 2,000 pods' lines: 3 lost, 20 twice, 7 out of order/);
+});
+
 test('counts the unknown outcomes of a plain client', () => {
   const runs = [100, 300, 200].map((plainGapMs) => result('a', 10, { plainGapMs, plainUnknown: 1 }));
   assert.match(page(runs, [fault('a')]), /\| 200 ms, 300 ms; 3 unknown \|/);
@@ -65,7 +78,7 @@ test('an invalid history comes first, and faults that did not run are left out',
     [fault('a', 300), fault('b')],
   );
   assert.match(text, /\| 10 ms; 2 failed \|/);
-  assert.match(text, /The history was not valid in: a\./);
+  assert.match(text, /The history was not valid in: a\.\*\* Found lost: 1\./);
   assert.doesNotMatch(text, /^\| b \|/m);
 });
 

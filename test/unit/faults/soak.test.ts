@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Containers } from '../../faults/soak/containers.ts';
 import { assertLevel } from '../../faults/soak/levels.ts';
-import { Arrivals } from '../../faults/soak/lines.ts';
+import { Arrivals } from '../../support/kube-lines.ts';
 
 describe('the levels of a soak', () => {
   const LEVEL = { memory: 200, files: 50, index: 900, log: 30, objects: 100 };
@@ -74,4 +74,14 @@ test('lines may arrive twice or late, but a missing one stays missing', () => {
   assert.deepEqual([arrivals.next, arrivals.hasGap], [2, true]);
   arrivals.add(2);
   assert.deepEqual([arrivals.next, arrivals.hasGap], [5, false]);
+});
+
+test('a line is in order, late or repeated, and is missing until it arrives', () => {
+  const arrivals = new Arrivals();
+  arrivals.expect(6);
+  assert.deepEqual(
+    [0, 2, 2, 1, 0, 4].map((number) => arrivals.add(number)),
+    ['inOrder', 'inOrder', 'repeated', 'misordered', 'repeated', 'inOrder'],
+  );
+  assert.equal(arrivals.missing, 3);
 });
