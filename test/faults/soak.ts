@@ -4,7 +4,8 @@
 // record. All soaks run on the README's install.
 //
 // With `--steady` it runs soak/steady.ts instead: a steady load of every kind. With
-// `--worst-cases` it runs soak/worst-cases.ts: the costliest requests under the chart's memory limit.
+// `--worst-cases` it runs soak/worst-cases.ts: the costliest requests under the chart's memory limit, with
+// `--only A,B` those whose names begin so.
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -30,6 +31,7 @@ const { values } = parseArgs({
     seed: { type: 'string' },
     steady: { type: 'boolean' },
     'worst-cases': { type: 'boolean' },
+    only: { type: 'string', default: '' },
   },
 });
 const minutes = Number(values.minutes ?? (values.steady ? 60 : 30));
@@ -42,7 +44,7 @@ const again = `npm run test:soak -- ${values.steady ? '--steady ' : ''}--minutes
 for (const signal of ['SIGTERM', 'SIGINT'] as const)
   process.once(signal, () => void healStanding().finally(() => process.exit(EXIT_SIGNAL)));
 
-if (values['worst-cases']) test('the worst cases: npm run test:soak -- --worst-cases', worstCases);
+if (values['worst-cases']) test('the worst cases: npm run test:soak -- --worst-cases', () => worstCases(values.only.split(',')));
 else if (values.steady)
   test(`${minutes} minutes of steady load: ${again}`, () => steadySoak(minutes * MS_PER_MINUTE, random));
 else test(`${minutes} minutes of faults by chance: ${again}`, faultsByChance);

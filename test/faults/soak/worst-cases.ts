@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { CASES } from '../../bench/worst-case/cases.ts';
-import { runsOf, Target, wrongAnswers } from '../../bench/worst-case/target.ts';
+import { runsOf, Target, type WorstCase, wrongAnswers } from '../../bench/worst-case/target.ts';
 import { eventually } from '../../support/cluster.ts';
 import { API_PORT, KAFKA_PORT, RECOVERY_MS } from '../../support/kube-stack.ts';
 import type { Arena, Placed } from '../arena.ts';
@@ -17,7 +17,9 @@ const VALUES = {
   bucket: { backupMs: 2000 },
 };
 
-export async function worstCases(): Promise<void> {
+export async function worstCases(prefixes: readonly string[]): Promise<void> {
+  const cases = CASES.filter(({ name }) => prefixes.some((prefix) => name.startsWith(prefix)));
+  assert.ok(cases.length > 0, `--only takes ${CASES.map(({ name }) => name).join(', ')}`);
   assert.ok(process.env.LAB, '--worst-cases needs LAB: see CONTRIBUTING.md');
   await using cleanup = new AsyncDisposableStack();
   const { arena } = await install(VALUES, cleanup);
@@ -25,7 +27,7 @@ export async function worstCases(): Promise<void> {
     await arena.recovered();
     arena.machine.weighPods();
     await assertLimited(arena);
-    await sendCases(arena);
+    await sendCases(arena, cases);
     const lines = await arena.lines.check();
     console.log(`pods' lines: ${JSON.stringify(lines)}`);
     assert.equal(lines.lost, 0);
@@ -50,7 +52,7 @@ async function assertLimited(arena: Arena): Promise<void> {
   }
 }
 
-async function sendCases(arena: Arena): Promise<void> {
+async function sendCases(arena: Arena, cases: readonly WorstCase[]): Promise<void> {
   const containers = new Containers();
   const loggers = await arena.loggers();
   const pids = await Promise.all(loggers.map(({ name }) => arena.pid(name, 'logger')));
@@ -63,7 +65,7 @@ async function sendCases(arena: Arena): Promise<void> {
   await aim();
   const wrong: string[] = [];
   let mostMiB = 0;
-  for (const one of CASES) {
+  for (const one of cases) {
     const runs = await runsOf(one, target, async (sendAll) => {
       await aim();
       const outcomes = await sendAll();
@@ -82,7 +84,7 @@ async function sendCases(arena: Arena): Promise<void> {
       ...problems,
     );
   }
-  console.log(`${CASES.length} cases, at most ${mostMiB} MiB; no container ran out of memory, or ended`);
+  console.log(`${cases.length} cases, at most ${mostMiB} MiB; no container ran out of memory, or ended`);
   assert.deepEqual(wrong, []);
 }
 
