@@ -44,7 +44,8 @@ const again = `npm run test:soak -- ${values.steady ? '--steady ' : ''}--minutes
 for (const signal of ['SIGTERM', 'SIGINT'] as const)
   process.once(signal, () => void healStanding().finally(() => process.exit(EXIT_SIGNAL)));
 
-if (values['worst-cases']) test('the worst cases: npm run test:soak -- --worst-cases', () => worstCases(values.only.split(',')));
+if (values['worst-cases'])
+  test('the worst cases: npm run test:soak -- --worst-cases', () => worstCases(values.only.split(',')));
 else if (values.steady)
   test(`${minutes} minutes of steady load: ${again}`, () => steadySoak(minutes * MS_PER_MINUTE, random));
 else test(`${minutes} minutes of faults by chance: ${again}`, faultsByChance);

@@ -47,7 +47,11 @@ async function drain(arena: Arena): Promise<Strike> {
     newLeader: true,
     make: async () => {
       const began = historyNow();
-      await run('kubectl', ['drain', node, pods, '--delete-emptydir-data', ROLLED_OUT], LONG);
+      await run(
+        'kubectl',
+        ['drain', node, pods, '--delete-emptydir-data', '--ignore-daemonsets', ROLLED_OUT],
+        LONG,
+      );
       return began;
     },
     heal: async () => {
