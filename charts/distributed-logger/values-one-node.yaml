@@ -8,6 +8,10 @@ logger:
 
 consul:
   replicas: 1
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
 
 producer:
   enabled: false

@@ -10,6 +10,12 @@ api:
   kubernetesAccess: true
   audit: true
 
+consul:
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+
 collector:
   enabled: true
   # Give each cluster its own name if several export to one table.

@@ -427,8 +427,8 @@ consul:
   # Requests and limits.
   resources:
     requests:
-      cpu: 50m
-      memory: 64Mi
+      cpu: 100m
+      memory: 128Mi
     limits:
       memory: 512Mi
   # As logger.topologySpread. If the loss of a shared node stops Consul, appends continue while the leader lives, but no logger can take over until the node is back.

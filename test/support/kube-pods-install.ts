@@ -15,7 +15,7 @@ export async function installForPods(
   options: InstallOptions = {},
 ): Promise<Stack> {
   const { LAB } = process.env;
-  const own = { logger: {}, producer: {}, consul: {}, ...parse(await readFile(`${CHART}/${file}`, 'utf8')) };
+  const own = { logger: {}, producer: {}, ...parse(await readFile(`${CHART}/${file}`, 'utf8')) };
   if (LAB) {
     await loadCollectorImage(LAB);
     // The lab's nodes share this machine's folders.

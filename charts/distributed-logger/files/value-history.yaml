@@ -81,8 +81,8 @@
       storageClass: ""
     resources:
       requests:
-        cpu: 50m
-        memory: 64Mi
+        cpu: 100m
+        memory: 128Mi
       limits:
         memory: 512Mi
     topologySpread: ScheduleAnyway

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.6.0"
   annotations:
-    checksum/pod: 425e0b88365ed332e466a4e846edb219ae70497e8eecfff38c6de421e1797369
+    checksum/pod: 041b30c542761ab52e92036e4a21d6c63961028ae0453e2291e04b9114cf4f27
 spec:
   replicas: 3
   serviceName: distributed-logger-consul
@@ -125,8 +125,8 @@ spec:
             limits:
               memory: 512Mi
             requests:
-              cpu: 50m
-              memory: 64Mi
+              cpu: 100m
+              memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
