@@ -31,9 +31,9 @@ const RUNS_CACHE_MAX = 4;
 /** A read returns at most this many runs, which may be single small batches. */
 const RUNS_PER_READ_MAX = 1024;
 /** Runs that are read at the same time. */
-const READS_AT_ONCE = 16;
+const READS_AT_ONCE = 32;
 /** Runs that begin this near to each other, as those of namespaces do, are read in one call. A call costs more than these bytes. */
-const NEAR_BYTES = 64 * 1024;
+const NEAR_BYTES = 32 * 1024;
 const NEAR_RUNS_MIN = 3;
 
 export class UnpackedReader {
