@@ -36,7 +36,9 @@ export async function zstdFrame(bytes: Buffer, tuning: Tuning, inlineBytes = 0):
 export async function compressedBatch(plain: Buffer, level: number, inlineBytes = 0): Promise<Buffer> {
   const records = plain.subarray(FIELD.records);
   if (records.length < COMPRESSED_MIN_BYTES) return plain;
-  const frame = await zstdFrame(records, { level }, inlineBytes);
+  // The batch is a copy anyway, so a small frame needs none.
+  const small = records.length <= inlineBytes ? zstdIfSmall(records, { level }) : null;
+  const frame = small ?? (await zstdFrame(records, { level }, inlineBytes));
   const isSmaller = frame.length < records.length;
   const batch = isSmaller ? Buffer.concat([plain.subarray(0, HEADER_SIZE_BYTES), frame]) : plain;
   free(frame);
