@@ -54,19 +54,13 @@ export class SectionWriter {
   /** Where the next section begins. */
   at: number;
 
-  readonly #isShortLived: boolean;
-
-  /** A file that is soon replaced is compressed faster. */
-  constructor(at: number, isShortLived = false) {
-    this.#isShortLived = isShortLived;
+  constructor(at: number) {
     this.at = at;
   }
 
   add(plain: Uint8Array, kind: keyof typeof PARAMETERS | 'plain'): Section {
     const packed =
-      kind === 'plain' || plain.length < COMPRESSED_BYTES_MIN
-        ? plain
-        : compressed(plain, PARAMETERS[this.#isShortLived ? 'codes' : kind]);
+      kind === 'plain' || plain.length < COMPRESSED_BYTES_MIN ? plain : compressed(plain, PARAMETERS[kind]);
     const stored = packed.length < 0.95 * plain.length ? packed : plain;
     const section: Section = [this.at, stored.length, plain.length];
     this.chunks.push(sealed(stored, this.at));

@@ -109,9 +109,14 @@ class BitWriter {
 const places = new Uint8Array(1 << PLACE_BITS);
 const stamps = new Int32Array(1 << PLACE_BITS);
 
+/** Parts get the highest codes, so a block with few needs fewer bits for each. A bucket begins with that number. */
+const codeOf = (place: number): number => (place - PARTS) & PLACE_MASK;
+const WIDTH_BITS = 3;
+
 /** Each place has a bit that says whether it is the last. */
 function addPlaces(
   bits: BitWriter,
+  width: number,
   count: number,
   parts: number,
   listedMax: number,
@@ -127,13 +132,16 @@ function addPlaces(
   if (hasAllParts) places[kept++] = ALL_PARTS;
   if (hasAllPages) places[kept++] = ALL_PAGES;
   for (let at = 0; at < kept; at += 1)
-    bits.add((places[at] as number) | (at === kept - 1 ? 1 << PLACE_BITS : 0), PLACE_BITS + 1);
+    bits.add((codeOf(places[at] as number) << 1) | Number(at === kept - 1), width + 1);
 }
 
 function bucketsOf(keys: Uint32Array, range: number, bucketRange: number, listedMax: number): Uint8Array[] {
   const bits = new BitWriter();
   const ends: number[] = [];
   const stepBits = stepBitsOf(bucketRange);
+  let codes = codeOf(ALL_PARTS);
+  for (let at = 0, { length } = keys; at < length; at += 1) codes |= codeOf(keys[at] as number);
+  const width = 32 - Math.clz32(codes);
   stamps.fill(-1);
   for (let at = 0, last = 0, { length } = keys; at < length; ) {
     const word = scaled(keys[at] as number, range);
@@ -147,9 +155,10 @@ function bucketsOf(keys: Uint32Array, range: number, bucketRange: number, listed
       if (place < PARTS) parts += 1;
     }
     while (word >= (ends.length + 1) * bucketRange) last = ends.push(bits.align()) * bucketRange;
+    if (bits.sizeBits === 8 * (ends.at(-1) ?? 0)) bits.add(width, WIDTH_BITS);
     for (let zeros = (word - last) >>> stepBits; zeros > 0; zeros -= 1) bits.add(0, 1);
     bits.add((((word - last) & ((1 << stepBits) - 1)) << 1) | 1, stepBits + 1);
-    addPlaces(bits, count, parts, listedMax, stamps[ALL_PARTS] === word);
+    addPlaces(bits, width, count, parts, listedMax, stamps[ALL_PARTS] === word);
     last = word;
   }
   while (ends.length * bucketRange < range) ends.push(bits.align());
@@ -246,6 +255,7 @@ function readBucket(file: SectionReader, wordsAt: number, bucket: number): Buffe
 class BucketReader {
   readonly #bytes: Uint8Array;
   readonly #stepBits: number;
+  readonly #width: number;
   #bit = 0;
   #hasPlaces = false;
   /** The scaled hash of the current word. */
@@ -256,6 +266,7 @@ class BucketReader {
     this.#bytes = readBucket(file, wordsAt, bucket);
     this.#stepBits = stepBitsOf(wordsRange / buckets);
     this.word = bucket * (wordsRange / buckets);
+    this.#width = this.#take(WIDTH_BITS);
   }
 
   /** At most 24 bits. */
@@ -281,9 +292,8 @@ class BucketReader {
   /** -1 after the last one of this word. */
   nextPlace(): number {
     if (!this.#hasPlaces) return -1;
-    const byte = this.#take(PLACE_BITS + 1);
-    this.#hasPlaces = byte <= PLACE_MASK && this.#bit < 8 * this.#bytes.length;
-    return byte & PLACE_MASK;
+    this.#hasPlaces = this.#take(1) === 0 && this.#bit < 8 * this.#bytes.length;
+    return (this.#take(this.#width) + PARTS) & PLACE_MASK;
   }
 }
 

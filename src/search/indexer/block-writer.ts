@@ -152,7 +152,7 @@ export class BlockWriter {
     // That of a full block: what a small one gives up is lost to the block that takes it in.
     const budgetBytes = Math.max(plainBytes, budgetBytesMin, plainBytes / fill);
     this.#fields.maskProse(Math.max(plainBytes, budgetBytesMin));
-    const sections = new SectionWriter(HEAD_BYTES, !isFinal);
+    const sections = new SectionWriter(HEAD_BYTES);
     yield* this.#fields.fit(budgetBytes);
     const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
     const contents: Contents = {

@@ -28,10 +28,16 @@ test('a table of words takes the hidden words of an exact one, and refuses anoth
     writeFileSync(`${directory.path}/${name}`, Buffer.concat([Buffer.of(0), ...sections.chunks]));
     return { table, file: new SectionReader(`${directory.path}/${name}`) };
   };
-  const parts = Array.from({ length: 40 }, (_, part) => 50 + part);
-  for (const words of [1, 300, 20_000]) {
+  for (const [words, count] of [
+    [1, 1],
+    [2, 12],
+    [300, 13],
+    [300, 40],
+    [20_000, 58],
+  ]) {
+    const parts = Array.from({ length: count }, (_, part) => 50 + part);
     const [small, large] = [new WordTableWriter(), new WordTableWriter()];
-    for (let word = 0; word < words; word += 1) small.add(word, word % 40);
+    for (let word = 0; word < words; word += 1) small.add(word, word % count);
     for (const part of parts.keys()) small.add(-1, part);
     small.add(-2, ALL_PARTS);
     small.add(-3, pagePlace(0));
@@ -43,7 +49,7 @@ test('a table of words takes the hidden words of an exact one, and refuses anoth
     const { table, file } = written(large, 'joined', null);
     using _joined = file;
     const partsOf = (word) => placesOf(word, table, file).parts;
-    for (let word = 0; word < words; word += 7) assert.ok(partsOf(word).includes(50 + (word % 40)));
+    for (let word = 0; word < words; word += 7) assert.ok(partsOf(word).includes(50 + (word % count)));
     assert.deepEqual(new Set(partsOf(-1)), new Set(parts));
     assert.equal(partsOf(-2), null);
     assert.deepEqual(placesOf(-3, table, file), { parts: [], pages: 0 });
