@@ -1,9 +1,11 @@
-// Blocks: about a megabyte of one partition's batches, with partition offsets. A block is read and checked as a whole.
+// Blocks: up to a megabyte of one partition's batches, with partition offsets. A block is read and checked as a whole.
 import { batchSizeAt, clearWideTopic, FIELD, logTimeAt, readLong, writeLong } from '../batch/batch.ts';
 import { isMerged } from '../batch/merged.ts';
 import { batchesBetween, spanAt } from '../batch/ranges.ts';
 
 export const BLOCK_BYTES = 1024 * 1024;
+/** Packs and small blocks are joined only up to this size. They hold hours of a quiet partition, and a search for one hour reads whole blocks. */
+const JOINED_BYTES = 128 * 1024;
 
 export interface Block {
   readonly from: number;
@@ -30,7 +32,8 @@ export class Blocks {
   /** Adds a batch of the log, whose first record has this partition offset. */
   addBatch(buffer: Buffer, at: number, offset: number): void {
     const end = at + batchSizeAt(buffer, at);
-    const block = this.#extend(offset, offset + spanAt(buffer, at), end - at, logTimeAt(buffer, at));
+    const to = offset + spanAt(buffer, at);
+    const block = this.#extend(offset, to, end - at, logTimeAt(buffer, at), BLOCK_BYTES);
     const last = block.pieces.at(-1);
     if (last?.buffer === buffer && last.end === at) last.end = end;
     else block.pieces.push({ buffer, at, end, offset });
@@ -41,17 +44,13 @@ export class Blocks {
     const buffer = batchesBetween(batches, from, to);
     let timeMs = 0;
     for (let at = 0; at < buffer.length; at += batchSizeAt(buffer, at)) timeMs = logTimeAt(buffer, at);
-    this.#extend(from, to, buffer.length, timeMs).pieces.push({
-      buffer,
-      at: 0,
-      end: buffer.length,
-      offset: null,
-    });
+    const block = this.#extend(from, to, buffer.length, timeMs, JOINED_BYTES);
+    block.pieces.push({ buffer, at: 0, end: buffer.length, offset: null });
   }
 
-  #extend(from: number, to: number, size: number, timeMs: number): Block {
+  #extend(from: number, to: number, size: number, timeMs: number, maxBytes: number): Block {
     let block = this.list.at(-1);
-    if (block?.to !== from || block.size + size > BLOCK_BYTES) {
+    if (block?.to !== from || block.size + size > maxBytes) {
       block = { from, to, size: 0, timeMs, pieces: [] };
       this.list.push(block);
     }

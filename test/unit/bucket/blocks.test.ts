@@ -3,11 +3,13 @@ import { test } from 'node:test';
 import { encodeBatch, stampBatch } from '../../../src/batch/index.ts';
 import { BLOCK_BYTES, Blocks } from '../../../src/bucket/blocks.ts';
 
-function halfBlockAt(offset: number): Buffer {
-  const batch = encodeBatch([{ value: Buffer.alloc(BLOCK_BYTES / 2) }], { timestampMs: 0, producer: null });
+function batchAt(offset: number, sizeBytes: number): Buffer {
+  const batch = encodeBatch([{ value: Buffer.alloc(sizeBytes) }], { timestampMs: 0, producer: null });
   stampBatch(batch, offset, 1);
   return batch;
 }
+
+const halfBlockAt = (offset: number): Buffer => batchAt(offset, BLOCK_BYTES / 2);
 
 // A read ends with its block, and the packer takes one read for all that is left of a pack.
 test('a pack stays in one block, even if it is larger than blocks are', () => {
@@ -23,4 +25,14 @@ test('a pack stays in one block, even if it is larger than blocks are', () => {
     ],
   );
   assert.equal(blocks.list[1]!.size, pack.length);
+});
+
+test('small packs share a block only up to 128 KiB, so that one hour of a quiet partition is a small download', () => {
+  const blocks = new Blocks();
+  for (let offset = 0; offset < 7; offset += 1)
+    blocks.addRange(batchAt(offset, 40 * 1024), offset, offset + 1);
+  assert.deepEqual(
+    blocks.list.map(({ to }) => to),
+    [3, 6, 7],
+  );
 });
