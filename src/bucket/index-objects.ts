@@ -8,6 +8,7 @@ import { type Stores, unavailable } from './store.ts';
 
 /** Of all folders together. The search thread keeps each in memory. */
 const LISTED_MAX = 100_000;
+const USUAL_READ_BYTES = 256 * 1024;
 
 /** The last backup. `isWriter` if this logger leads, and has saved it into its own folder. */
 type Last = Pointer & { readonly timeMs: number; readonly isWriter: boolean };
@@ -16,7 +17,7 @@ export class IndexObjects {
   readonly #stores: Stores;
   readonly #last: () => Last | null;
   readonly #load: (pointer: Pointer) => Promise<Backup>;
-  readonly #queue = queueOf('downloadIndex');
+  readonly #queues = { usual: queueOf('downloadIndex'), large: queueOf('downloadIndexLarge') };
   /** By folder, as of the last listing. */
   readonly #urls = new Map<string, string>();
 
@@ -61,7 +62,8 @@ export class IndexObjects {
     size: number,
   ): Promise<Uint8Array | null> => {
     const store = this.#stores(this.#urls.get(folder) as string);
-    const bytes = await this.#queue.run(() => store.get(`${folder}/index/${key}`, { at, size }));
+    const queue = this.#queues[size > USUAL_READ_BYTES ? 'large' : 'usual'];
+    const bytes = await queue.run(() => store.get(`${folder}/index/${key}`, { at, size }));
     // A copy with its own memory, which moves to the thread.
     return bytes && new Uint8Array(bytes);
   };

@@ -8,7 +8,7 @@ import { proxyFor } from '../lib/proxy.ts';
 /** A connection that is silent for this long has failed. */
 export const SILENCE_MS = 15_000;
 const ATTEMPTS = 3;
-const SOCKETS_MAX = 32;
+const SOCKETS_MAX = 64;
 /** A region becomes part of a host name. */
 const REGION = /^[A-Za-z0-9-]{1,63}$/;
 

@@ -88,8 +88,9 @@ const QUEUES = {
   reviewBacklog: { atOnce: 48, deadline: null },
   /** Downloads from the bucket. */
   download: { atOnce: 12, deadline: [30 * seconds, 'bucket-unavailable'] },
-  /** Those of the search index, most of which have a few KiB. */
-  downloadIndex: { atOnce: 16, deadline: [30 * seconds, 'bucket-unavailable'] },
+  /** Those of the search index: the usual small ones, and those that may be a whole block. */
+  downloadIndex: { atOnce: 32, deadline: [30 * seconds, 'bucket-unavailable'] },
+  downloadIndexLarge: { atOnce: 6, deadline: [30 * seconds, 'bucket-unavailable'] },
 } as const satisfies Record<string, QueueSize>;
 
 export type QueueName = keyof typeof QUEUES;

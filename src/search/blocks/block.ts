@@ -21,7 +21,7 @@ export const INDEX_VERSION = 15;
 export const LINE_BYTES_MAX = 0xffff;
 
 /** In the names of archived blocks. It must rise if records get other times, or if HEAD changes. Until then, old blocks still bound a period. */
-export const TIMES_VERSION = 1;
+export const TIMES_VERSION = 2;
 
 export const HEAD = [
   // The offsets [from, to). Those beyond the rows have no records.
@@ -47,6 +47,9 @@ export const HEAD = [
   'wordsAt',
   'wordsRange',
   'buckets',
+  'groupBytes',
+  // The footer ends with the contents, and has all that a histogram reads: the bounds of the parts, the level and the summary.
+  'footerAt',
   'contentsAt',
   'contentsStoredBytes',
   'contentsPlainBytes',
@@ -88,7 +91,7 @@ export function encodeHead(head: Head): Buffer {
 export const blockOf = (path: string, head: Head): Block => ({
   ...head,
   path,
-  sizeBytes: head.buckets > 0 ? endOfBuckets(head) : head.contentsAt + CRC_BYTES + head.contentsStoredBytes,
+  sizeBytes: endOfBuckets(head),
 });
 
 /** Throws DamagedBlock, also if the file is cut off. Other damage shows when its section is read. */

@@ -7,7 +7,7 @@ import type { Span } from './spans.ts';
 
 /** Each fetch of a block takes twice as much around the missing section as the one before, and this one takes the whole block. */
 const WHOLE_FETCH = 8;
-const FIRST_FETCH_BYTES = 1024;
+const FIRST_FETCH_BYTES = 2048;
 
 export class SearchedIndex {
   readonly local: PartitionIndex;
@@ -75,11 +75,13 @@ export class SearchedIndex {
       this.local.remove(block);
       return null;
     }
+    const { footerAt, wordsAt } = block;
+    const [from, to] = at >= footerAt && at < wordsAt ? [footerAt, wordsAt] : [at, at + sizeBytes];
     return async () => {
       const fetches = this.#fetches.get(block.path) ?? 0;
       const around = fetches >= WHOLE_FETCH ? block.sizeBytes : FIRST_FETCH_BYTES * (2 ** fetches - 1);
       const isFetched =
-        fetches <= WHOLE_FETCH && (await this.#archive?.fetch(object, at - around, at + sizeBytes + around));
+        fetches <= WHOLE_FETCH && (await this.#archive?.fetch(object, from - around, to + around));
       this.#fetches.set(block.path, isFetched ? fetches + 1 : Number.POSITIVE_INFINITY);
       // The leader then writes it again.
       if (fetches > WHOLE_FETCH) this.#lists?.current.remove(object);

@@ -1,11 +1,13 @@
 // The times of a block's records. Each part has its bounds, so a search decodes only the parts that reach across an edge of its buckets
 // or its period.
+import { remembered } from '../../lib/bounded-cache.ts';
 import type { Section, SectionReader, SectionWriter } from './sections.ts';
 
 export interface TimesLayout {
-  /** Of each part: its lowest and highest time, and where its steps begin. */
+  /** Each has those of SECTION_PARTS parts. So a short period fetches little of an archived block. */
+  readonly steps: readonly Section[];
+  /** Of each part: its lowest and highest time, and where its steps begin in their section. */
   readonly bounds: Section;
-  readonly steps: Section;
 }
 
 /** The rows [from, to). */
@@ -14,10 +16,11 @@ export interface TimedPart {
   readonly to: number;
   readonly minMs: number;
   readonly maxMs: number;
-  /** Counted from the row `from`. */
+  /** Counted from the row `from`. Throws DamagedBlock. */
   timesMs(): Float64Array;
 }
 
+const SECTION_PARTS = 12;
 const STEP_BYTES_MAX = 8;
 const NUMBER_BYTES = 8;
 const BOUNDS_BYTES = 3 * NUMBER_BYTES;
@@ -62,37 +65,39 @@ export function writeTimes(
   sections: SectionWriter,
 ): TimesLayout {
   const bounds = Buffer.alloc(BOUNDS_BYTES * starts.length);
-  let stepsAt = 0;
-  const steps = starts.map((from, part) => {
+  const steps: Buffer[] = [];
+  for (const [part, from] of starts.entries()) {
+    const section = Math.floor(part / SECTION_PARTS);
+    const before = steps[section] ?? Buffer.alloc(0);
     const own = timesMs.slice(from, starts[part + 1]);
     const minMs = own.reduce((least, one) => Math.min(least, one), Number.MAX_SAFE_INTEGER);
     const maxMs = own.reduce((most, one) => Math.max(most, one), 0);
-    for (const [at, number] of [minMs, maxMs, stepsAt].entries())
+    for (const [at, number] of [minMs, maxMs, before.length].entries())
       bounds.writeDoubleLE(number, BOUNDS_BYTES * part + NUMBER_BYTES * at);
-    const bytes = encodeTimes(own);
-    stepsAt += bytes.length;
-    return bytes;
-  });
-  return { bounds: sections.add(bounds, 'plain'), steps: sections.add(Buffer.concat(steps), 'codes') };
+    steps[section] = Buffer.concat([before, encodeTimes(own)]);
+  }
+  return { steps: steps.map((bytes) => sections.add(bytes, 'codes')), bounds: sections.add(bounds, 'plain') };
 }
 
-/** Throws DamagedBlock, which `timesMs` never does. */
+/** Throws DamagedBlock. */
 export function readTimes(
   layout: TimesLayout,
   starts: readonly number[],
   rows: number,
   file: SectionReader,
 ): TimedPart[] {
-  const [bounds, steps] = [file.read(layout.bounds), file.read(layout.steps)];
+  const bounds = file.read(layout.bounds);
+  const stepsIn = remembered((section: Section) => file.read(section));
   return starts.map((from, part) => {
     const to = starts[part + 1] ?? rows;
     const at = BOUNDS_BYTES * part;
+    const steps = (): Buffer => stepsIn(layout.steps[Math.floor(part / SECTION_PARTS)] as Section);
     return {
       from,
       to,
       minMs: bounds.readDoubleLE(at),
       maxMs: bounds.readDoubleLE(at + NUMBER_BYTES),
-      timesMs: () => decodeTimes(steps.subarray(bounds.readDoubleLE(at + 2 * NUMBER_BYTES)), to - from),
+      timesMs: () => decodeTimes(steps().subarray(bounds.readDoubleLE(at + 2 * NUMBER_BYTES)), to - from),
     };
   });
 }

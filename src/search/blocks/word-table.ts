@@ -1,10 +1,11 @@
 // Where the words of a block are: in which pages of its dictionaries, and in which parts of its records they are hidden from those.
 //
 // The hashes of the words are scaled to a range and sorted. The table has the steps between them in Rice's code, each followed by the
-// word's places. It is cut into buckets of equal shares of the range, so a look-up reads two positions and then one bucket.
+// word's places. It is cut into buckets of equal shares of the range. Those are dealt out to groups of one size, so a look-up reads one
+// section whose position it can calculate: one request, for an archived block.
 //
 // The table of a small block is exact: it has the whole hashes and all parts, so the block that takes it in gets the hidden words from it.
-import { CRC_BYTES, DamagedBlock, type SectionReader, type SectionWriter } from './sections.ts';
+import { CRC_BYTES, type SectionReader, type SectionWriter } from './sections.ts';
 
 const PLACE_BITS = 7;
 const PLACE_MASK = (1 << PLACE_BITS) - 1;
@@ -18,19 +19,21 @@ const HASHES = 2 ** (32 - PLACE_BITS);
 /** One block in 2 to this power names a place for a word that it lacks. */
 const STEP_BITS = 7;
 const BUCKET_WORDS = 256;
-const BUCKET_BYTES_MAX = 2 ** 20;
-const POSITION_BYTES = 4;
+/** Smaller groups differ more in size, and so need more padding. */
+const GROUP_BUCKETS = 32;
+const SIZE_BYTES = 4;
 /** A block with more gets no table. */
 const KEYS_MAX = 2 ** 21;
 /** A word with more parts counts as being in all. The first limit with which the table is small enough applies. */
 const LISTED_MAX = [16, 4, 1];
 
 export interface WordTable {
-  /** Of the positions of the buckets. */
+  /** Of the first group. */
   readonly wordsAt: number;
   /** 0 if there is no table. */
   readonly wordsRange: number;
   readonly buckets: number;
+  readonly groupBytes: number;
 }
 
 export interface Places {
@@ -223,32 +226,38 @@ export class WordTableWriter {
       [buckets, sizeBytes] = [shorter, shorterBytes];
       if (sizeBytes <= (wantedBytes ?? 0)) break;
     }
-    if (this.#count === KEYS_MAX || sizeBytes > maxBytes) return { wordsAt: 0, wordsRange: 0, buckets: 0 };
-    return { wordsAt: writeBuckets(buckets, sections), wordsRange, buckets: count };
+    const groups = grouped(buckets);
+    const groupBytes = Math.max(...groups.map(({ length }) => length));
+    const wordsAt = sections.at;
+    if (this.#count === KEYS_MAX || groups.length * groupBytes > maxBytes)
+      return { wordsAt, wordsRange: 0, buckets: 0, groupBytes: 0 };
+    for (const group of groups) sections.add(Buffer.concat([group], groupBytes), 'plain');
+    return { wordsAt, wordsRange, buckets: count, groupBytes };
   }
 }
 
-/** Returns where their positions are. */
-function writeBuckets(buckets: readonly Uint8Array[], sections: SectionWriter): number {
-  const positions = Buffer.alloc(POSITION_BYTES * (buckets.length + 1));
+const groupsFor = (buckets: number): number => Math.ceil(buckets / GROUP_BUCKETS);
+
+/** In a group, each bucket follows its size. */
+function grouped(buckets: readonly Uint8Array[]): Buffer[] {
+  const groups = Array.from({ length: groupsFor(buckets.length) }, (): Uint8Array[] => []);
   for (const [at, bucket] of buckets.entries())
-    positions.writeUInt32LE(sections.add(bucket, 'plain')[0], POSITION_BYTES * at);
-  positions.writeUInt32LE(sections.at, POSITION_BYTES * buckets.length);
-  return sections.add(positions, 'plain')[0] + CRC_BYTES;
+    groups[at % groups.length]?.push(new Uint8Array(Uint32Array.of(bucket.length).buffer), bucket);
+  return groups.map((group) => Buffer.concat(group));
 }
 
-export const endOfBuckets = ({ wordsAt, buckets }: WordTable): number =>
-  wordsAt + POSITION_BYTES * (buckets + 1);
+export const endOfBuckets = ({ wordsAt, buckets, groupBytes }: WordTable): number =>
+  wordsAt + groupsFor(buckets) * (CRC_BYTES + groupBytes);
 
 /** Throws DamagedBlock. */
-function readBucket(file: SectionReader, wordsAt: number, bucket: number): Buffer {
-  const positionsAt = wordsAt + POSITION_BYTES * bucket;
-  const positions = file.unchecked(positionsAt, 2 * POSITION_BYTES);
-  const at = positions.readUInt32LE(0);
-  const sizeBytes = positions.readUInt32LE(POSITION_BYTES) - at - CRC_BYTES;
-  if (at === 0 || sizeBytes < 0 || sizeBytes > BUCKET_BYTES_MAX)
-    throw new DamagedBlock('a bucket has a wrong position', positionsAt, positions.length);
-  return file.read([at, sizeBytes, sizeBytes]);
+function readBucket(file: SectionReader, table: WordTable, bucket: number): Buffer {
+  const { wordsAt, buckets, groupBytes } = table;
+  const groups = groupsFor(buckets);
+  const group = file.read([wordsAt + (bucket % groups) * (CRC_BYTES + groupBytes), groupBytes, groupBytes]);
+  let at = 0;
+  for (let before = Math.floor(bucket / groups); before > 0; before -= 1)
+    at += SIZE_BYTES + group.readUInt32LE(at);
+  return group.subarray(at + SIZE_BYTES, at + SIZE_BYTES + group.readUInt32LE(at));
 }
 
 /** Goes through the words of one bucket, and through the places of each. */
@@ -262,8 +271,9 @@ class BucketReader {
   word: number;
 
   /** Throws DamagedBlock. */
-  constructor({ wordsAt, wordsRange, buckets }: WordTable, file: SectionReader, bucket: number) {
-    this.#bytes = readBucket(file, wordsAt, bucket);
+  constructor(table: WordTable, file: SectionReader, bucket: number) {
+    const { wordsRange, buckets } = table;
+    this.#bytes = readBucket(file, table, bucket);
     this.#stepBits = stepBitsOf(wordsRange / buckets);
     this.word = bucket * (wordsRange / buckets);
     this.#width = this.#take(WIDTH_BITS);

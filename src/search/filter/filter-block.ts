@@ -58,6 +58,8 @@ export const hasWords = (block: OpenBlock, words: readonly Word[]): boolean =>
 
 /** For records with all these words, if one is in no dictionary and in few parts, as an id is. Otherwise null. */
 export function filterRare(block: OpenBlock, words: readonly Word[], partsMax = FEW_PARTS): MatchMask | null {
+  // It stops at the first word that the block lacks. In an archived block, each look-up is a request.
+  if (!hasWords(block, words)) return NO;
   const hidden = words.filter(({ hash }) => block.placesOf(hash).pages === 0);
   const parts = hiddenIn(block, hidden);
   if (parts === null || parts.length > partsMax) return null;

@@ -155,19 +155,19 @@ export class BlockWriter {
     const sections = new SectionWriter(HEAD_BYTES);
     yield* this.#fields.fit(budgetBytes);
     const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
+    const columns = yield* this.#fields.finish('others', sections, rows, this.#sources.baseOf(rows), keys);
+    const lineBytes = this.#lineBytes.subarray(0, rows);
+    // The sections are written in this order. The footer begins with the last one of the times.
     const contents: Contents = {
-      columns: yield* this.#fields.finish(sections, rows, this.#sources.baseOf(rows), keys),
-      summary: writeSummary(
-        { keys, timesMs: this.#timesMs, lineBytes: this.#lineBytes.subarray(0, rows) },
-        sections,
-      ),
       sources: yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes),
-      lineBytes: planesOf(this.#lineBytes.subarray(0, rows), LINE_BYTES_MAX + 1, sections),
+      lineBytes: planesOf(lineBytes, LINE_BYTES_MAX + 1, sections),
       parts: this.#parts,
-      times: writeTimes(this.#timesMs, this.#parts, sections),
       timeCharacters: this.#fields.timeCharacters,
       maskedTrigrams: sections.add(terms.maskedTrigrams.set, 'text'),
       unknownTrigrams: sections.add(terms.unknownTrigrams.set, 'text'),
+      times: writeTimes(this.#timesMs, this.#parts, sections),
+      columns: [...columns, ...(yield* this.#fields.finish('level', sections, rows, null, keys))],
+      summary: writeSummary({ keys, timesMs: this.#timesMs, lineBytes }, sections),
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(
@@ -187,6 +187,7 @@ export class BlockWriter {
       minMs: this.#minMs,
       maxMs: this.#maxMs,
       plainBytes,
+      footerAt: contents.times.bounds[0],
       contentsAt,
       contentsStoredBytes,
       contentsPlainBytes,

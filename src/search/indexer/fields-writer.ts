@@ -238,8 +238,9 @@ export class FieldsWriter {
     }
   }
 
-  /** Adds the codes that tell streams apart to `keys`. */
+  /** Writes the column of the level, or all others. Adds the codes that tell streams apart to `keys`. */
   *finish(
+    which: 'level' | 'others',
     sections: SectionWriter,
     rows: number,
     sources: Base | null,
@@ -249,6 +250,7 @@ export class FieldsWriter {
     const layouts: ColumnLayout[] = [];
     for (const column of this.#columns.sort((a, b) => b.size - a.size)) {
       const { name, role, isMasked } = column;
+      if ((role === 'recognized' && name === 'level' ? 'level' : 'others') !== which) continue;
       const { pages, codes, numbers } = column.finish(sections, rows, this.#sizes.pageBytes);
       if (role === 'recognized') keys.push(codes);
       const isCommon = COMMON_RARITY_MAX * column.uses >= rows;

@@ -35,7 +35,10 @@ export class Cutoff {
     return Number.isFinite(this.#last) ? this.#sign * this.#last : null;
   }
 
-  /** Counts the rows with YES. Returns the last of their times in the order, or a later one. Throws DamagedBlock. */
+  /**
+   * Counts the rows with YES. Returns the last of their times in the order, or a later one. Throws DamagedBlock, perhaps after counting
+   * some. If those are counted again, the search only needs another pass.
+   */
   add(block: OpenBlock, mask: Uint8Array): number {
     const sign = this.#sign;
     let reach = Number.NEGATIVE_INFINITY;

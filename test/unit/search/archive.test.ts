@@ -6,13 +6,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { queryRange } from '../../../src/api/loki/answers.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { TIMES_VERSION } from '../../../src/search/blocks/block.ts';
 import { SpanList } from '../../../src/search/blocks/spans.ts';
-import { SEED } from '../../support/random.ts';
+import { Random, SEED } from '../../support/random.ts';
 import { askerOf, loggerOf, rows } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
 
 const LINES = 2000;
 const HOUR_MS = 3_600_000;
+const SIZES = { blockBytes: 5000, tailBytes: 1, partBytes: 500 };
 const COUNTS = { query: '', output: { kind: 'counts', buckets: 7, span: [] } };
 const BY_TIME = { kind: 'rows-by-time', limit: 100, after: null };
 const idOf = (n) => n.toString(16).padStart(32, 'e');
@@ -28,9 +30,9 @@ function append(topic, from, to, word = 'paid') {
 }
 
 /** All lines have left the volume before it had an index, and the leader has indexed them. Then the volume is replaced. */
-async function archived(topic = append(new ModelTopic(1), 0, LINES)) {
+async function archived(topic = append(new ModelTopic(1), 0, LINES), sizes = SIZES) {
   topic.partition(0).bucketBelow = topic.partition(0).offsets.commit;
-  const logger = loggerOf(topic, { sizes: { blockBytes: 5000, tailBytes: 1, partBytes: 500 } });
+  const logger = loggerOf(topic, { sizes });
   await logger.index();
   await logger.upload();
   logger.wipe();
@@ -82,6 +84,64 @@ test('a histogram reads no record, and an old hour only its own', async () => {
   assert.ok(logger.archive.reads.count <= 2);
 });
 
+test('a large block costs one request for an id that it lacks or a histogram, and two for a short period', async () => {
+  const topic = new ModelTopic(1);
+  // A fixed seed: the table names a place for one in 128 words that it lacks.
+  const random = new Random(1);
+  const lineOf = (at) => ({
+    value: JSON.stringify({
+      time: topic.logMs + 1 + 18_000 * at + random.below(18_000),
+      level: random.chance(0.5) ? 'info' : 'error',
+      ids: [random.uuid(), random.uuid()].join(' '),
+    }),
+  });
+  for (let hour = 0; hour < 40; hour += 1) {
+    const records = Array.from({ length: 200 }, (_, at) => lineOf(at));
+    topic.append([{ partition: 0, laterMs: HOUR_MS, codec: 'none', records }]);
+  }
+  using logger = await archived(topic, { blockBytes: 2 ** 24, partBytes: 12_000 });
+  const [{ length: blockBytes }, ...others] = logger.archive.objects.values();
+  assert.equal(others.length, 0);
+  const costOf = async (request) => {
+    const reads = Object.assign(logger.wipe().archive.reads, { count: 0, bytes: 0 });
+    const { matches } = await logger.search({ ...COUNTS, ...request });
+    assert.ok(reads.bytes < blockBytes / 6, `${reads.bytes} of ${blockBytes} bytes`);
+    return { matches, requests: reads.count };
+  };
+  assert.deepEqual(await costOf({ query: random.uuid() }), { matches: 0, requests: 1 });
+  assert.deepEqual(await costOf({}), { matches: 8000, requests: 1 });
+  const period = { sinceMs: START_MS + 5.25 * HOUR_MS + 1, untilMs: START_MS + 5.5 * HOUR_MS + 1 };
+  const { matches, requests } = await costOf(period);
+  assert.ok(matches === 50 && requests <= 2, `${matches} lines in ${requests} requests`);
+});
+
+test('a successor completes the uploads of a leader that has failed, from blocks with other bounds', async (t) => {
+  const topic = append(new ModelTopic(1), 0, 600);
+  using leader = loggerOf(topic, { sizes: SIZES });
+  const { archive } = leader;
+  using successor = loggerOf(topic, { archive, sizes: { ...SIZES, blockBytes: 7000 } });
+  await Promise.all([leader.index(), successor.index()]);
+  const { writeArchive } = archive;
+  let late = [];
+  const { mock } = t.mock.method(archive, 'writeArchive', async (...given) => {
+    if (archive.objects.size < 5) return await writeArchive(...given);
+    late = given;
+    throw new LoggerError('bucket-unavailable');
+  });
+  await leader.upload();
+  mock.restore();
+  await successor.upload();
+  await writeArchive(...late);
+  topic.partition(0).bucketBelow = 600;
+  successor.wipe();
+  assert.partialDeepStrictEqual(await successor.search(COUNTS), { matches: 600, readBytes: 0 });
+  for (const output of [rows(1000), { ...BY_TIME, limit: 1000 }])
+    for (const isBackward of [true, false]) {
+      const offsets = offsetsOf(await successor.search({ query: 'paid', output, isBackward }));
+      assert.deepEqual(isBackward ? offsets.reverse() : offsets, [...Array(600).keys()]);
+    }
+});
+
 test('a line that arrived days late is found in its period', async () => {
   const topic = append(new ModelTopic(1), 0, LINES);
   const late = JSON.stringify({ time: START_MS + 5 * HOUR_MS, msg: 'late' });
@@ -99,7 +159,7 @@ const FAULTS = {
   missing: (objects) => objects.clear(),
   damaged: (objects) => objects.forEach((bytes) => void bytes.fill(7)),
   'cut off': (objects) => objects.forEach((bytes, key) => void objects.set(key, bytes.subarray(0, 200))),
-  'of another version': renamed('1.0'),
+  'of another version': renamed(`${TIMES_VERSION}.0`),
   'of a version with other times': renamed('0.0'),
 };
 for (const [name, spoil] of Object.entries(FAULTS))
@@ -123,7 +183,7 @@ for (const [name, spoil] of Object.entries(FAULTS))
 
 test('an index of another version still bounds a period', async () => {
   using logger = await archived();
-  renamed('1.0')(logger.archive.objects);
+  renamed(`${TIMES_VERSION}.0`)(logger.archive.objects);
   const hour = { sinceMs: START_MS + 5 * HOUR_MS, untilMs: START_MS + 6 * HOUR_MS };
   assert.equal((await logger.search({ ...COUNTS, ...hour })).matches, 10);
   assert.ok(Math.max(...logger.reads) < 200, `${logger.reads}`);
@@ -141,7 +201,7 @@ test("a restored log uses its origin's blocks only up to its backup, and changes
   using original = await archived();
   const topic = append(append(new ModelTopic(1), 0, 1000), 1000, LINES, 'refunded');
   topic.partition(0).bucketBelow = LINES;
-  using restored = loggerOf(topic, { sizes: { blockBytes: 5000, tailBytes: 1, partBytes: 500 } });
+  using restored = loggerOf(topic, { sizes: SIZES });
   for (const [key, bytes] of original.archive.objects)
     restored.archive.objects.set(key.replace('own', 'origin'), bytes);
   restored.archive.origins.push({ folder: 'origin', untilMs: START_MS + 100 * HOUR_MS + 1 });
