@@ -26,11 +26,11 @@ export class Merging {
   readonly #mergedBytes: number;
   readonly #share: Share;
   readonly usesColumns: boolean;
-  /** The batches that wait for more, as they are stored. Those that are merged by row also without compression. */
+  /** The batches that wait for more, as they are stored and without compression. */
   #stored: Buffer[] = [];
   #plain: Buffer[] = [];
   #plainBytes = 0;
-  /** Has the batches, unless they are merged by row. */
+  /** Has the same batches, unless they are merged by row. */
   #columns: ColumnsWriter | null = null;
 
   /** `mergedBytes` is the size of a merged batch before compression. */
@@ -49,7 +49,7 @@ export class Merging {
     if (plain === null || offsets > OFFSETS_MAX) return [...(await this.finish()), Buffer.from(batch)];
     const complete = this.usesColumns ? await this.#addToColumns(plain) : [];
     this.#stored.push(batch);
-    if (this.#columns === null) this.#plain.push(plain);
+    this.#plain.push(plain);
     this.#plainBytes += plain.length;
     return this.#isFull ? [...complete, ...(await this.finish())] : complete;
   }

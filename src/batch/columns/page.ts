@@ -9,9 +9,7 @@ export const LINE_END = 0xff;
 export interface PageLine {
   readonly timeMs: number;
   readonly nanos: number;
-  readonly text: Encoding;
-  readonly from: number;
-  readonly to: number;
+  readonly value: Uint8Array;
 }
 
 // Most programs write the time into their lines, and it takes a seventh of the compressed text. So a clock, `MM:SS.mmm`, is stored as its
@@ -86,14 +84,14 @@ function encodeNanos(lines: readonly PageLine[]): Buffer {
 
 /** The sections, without compression. A line without a time has 0. */
 export function encodePage(lines: readonly PageLine[]): { times: Buffer; nanos: Buffer; text: Buffer } {
-  const text = Buffer.allocUnsafe(lines.reduce((sum, { from, to }) => sum + to - from + 1, 0));
+  const text = Buffer.allocUnsafe(lines.reduce((sum, { value }) => sum + value.length + 1, 0));
   const times = new Encoding(3 * lines.length);
   times.end = lines.length;
   let from = 0;
   let lastMs = 0;
-  lines.forEach((line, cell) => {
-    const { timeMs } = line;
-    const to = from + line.text.bytes.copy(text, from, line.from, line.to);
+  lines.forEach(({ timeMs, value }, cell) => {
+    const to = from + value.length;
+    text.set(value, from);
     text[to] = LINE_END;
     const clockAt = timeMs === 0 ? NO_CLOCK : findClock(text, from, to);
     if (clockAt !== NO_CLOCK) invertClock(text, from + clockAt, timeMs);

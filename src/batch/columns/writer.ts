@@ -3,9 +3,9 @@
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../../lib/buffers.ts';
 import { inTurns, type Share, type Steps } from '../../lib/turns.ts';
-import { FIELD, HEADER_SIZE_BYTES, hasCreateTime, readHeader } from '../batch.ts';
+import { FIELD, hasCreateTime, readHeader } from '../batch.ts';
 import { zstdFrame } from '../compress.ts';
-import { bareRecordSize, type Line, type LineLabels, LineReader, lineSize, OWN, ownAfter } from '../lines.ts';
+import { bareRecordSize, type LineLabels, LineReader, lineSize, OWN, ownAfter } from '../lines.ts';
 import { INLINE_MAX_BYTES, tableOf, withMergedHeader } from '../originals.ts';
 import { Encoding } from '../writer.ts';
 import { encodePage, LINE_END, type PageLine } from './page.ts';
@@ -19,7 +19,9 @@ const TUNING = { level: 8, minMatch: 6 } as const;
 const LINES_PER_STEP = 256;
 
 /** A compact line, or a record with only a value, such as one in OTLP's JSON form. */
-type Row = Omit<Line, 'labels'> & { readonly labels: LineLabels | null };
+interface Row extends PageLine {
+  readonly labels: LineLabels | null;
+}
 
 /** Null unless the record has exactly the bytes that it would get back. Numbers may be encoded longer than they need to be. */
 function rowOf(plain: Buffer, reader: LineReader, before: LineLabels | null): Row | null {
@@ -39,9 +41,7 @@ function rowOf(plain: Buffer, reader: LineReader, before: LineLabels | null): Ro
 
 interface Source {
   readonly labels: LineLabels | null;
-  /** A copy of its lines. Views, and the batches that they keep, would live long enough to need full collections. */
-  readonly text: Encoding;
-  readonly lines: PageLine[];
+  readonly rows: Row[];
   /** By their fields. */
   readonly streams: Map<string, Stream>;
 }
@@ -54,14 +54,13 @@ interface Stream {
 }
 
 export class ColumnsWriter {
-  readonly #headers: Buffer[] = [];
+  readonly #plains: Buffer[] = [];
   /** By key and resource, so that their order puts the pods of a workload side by side. */
   readonly #sources = new Map<string, Source>();
   /** By a CRC of their resource, which is far cheaper than its name. Others may have the same CRC. */
   readonly #recent = new Map<number, Stream>();
   /** Consecutive records of one stream. */
   readonly #runs: { readonly stream: Stream; count: number }[] = [];
-  #lastLabels: LineLabels | null = null;
   /** Of the lines, and of each different label. */
   sizeBytes = 0;
   count = 0;
@@ -77,26 +76,23 @@ export class ColumnsWriter {
       if (row === null || reader.offsetDelta !== lastOffsetDelta + 1 - count + rows.length) return false;
       if (rows.push(row) % LINES_PER_STEP === 0) yield;
     }
-    // Not from Node's pool, which has the batches too.
-    this.#headers.push(Buffer.alloc(HEADER_SIZE_BYTES, plain));
+    this.#plains.push(plain);
+    let before: Row | undefined;
     for (const row of rows) {
-      this.#addRow(row);
+      this.#addRow(row, row.labels === before?.labels);
+      before = row;
       if (this.count % LINES_PER_STEP === 0) yield;
     }
     return true;
   }
 
-  #addRow({ labels, timeMs, nanos, value }: Row): void {
+  #addRow(row: Row, hasSameLabels: boolean): void {
     const run = this.#runs.at(-1);
-    const stream = run && labels === this.#lastLabels ? run.stream : this.#streamOf(labels);
-    this.#lastLabels = labels;
+    const stream = run && hasSameLabels ? run.stream : this.#streamOf(row.labels);
     if (stream === run?.stream) run.count += 1;
     else this.#runs.push({ stream, count: 1 });
-    const { text, lines } = stream.source;
-    lines.push({ timeMs, nanos, text, from: text.end, to: text.end + value.length });
-    text.reserve(value.length);
-    text.raw(value);
-    this.sizeBytes += value.length + 1;
+    stream.source.rows.push(row);
+    this.sizeBytes += row.value.length + 1;
     this.count += 1;
   }
 
@@ -104,7 +100,7 @@ export class ColumnsWriter {
     if (labels === null) return this.#streamIn(this.#sourceOf(null), null);
     const last = this.#runs.at(-1)?.stream.source;
     // Many lines may share one large resource, and differ in their fields.
-    if (last !== undefined && labels.resource === this.#lastLabels?.resource)
+    if (last !== undefined && labels.resource === last.rows.at(-1)?.labels?.resource)
       return this.#streamIn(last, labels);
     const crc = crc32c(labels.resource) | 0;
     const recent = this.#recent.get(crc);
@@ -135,7 +131,7 @@ export class ColumnsWriter {
         : `${labels.key?.toString('latin1')}${labels.resource.toString('latin1')} ${labels.key?.length}`;
     const known = this.#sources.get(name);
     if (known !== undefined) return known;
-    const source = { labels, text: new Encoding(0), lines: [], streams: new Map() };
+    const source = { labels, rows: [], streams: new Map() };
     this.#sources.set(name, source);
     this.sizeBytes += name.length;
     return source;
@@ -160,11 +156,11 @@ export class ColumnsWriter {
       body.addBlob(nanos);
       await addFrame(text);
     }
-    return withMergedHeader(body.written, this.#headers);
+    return withMergedHeader(body.written, this.#plains);
   }
 
-  *#table(sources: readonly Source[], pages: readonly PageLine[][]): Steps<Buffer> {
-    const table = yield* tableOf(this.#headers);
+  *#table(sources: readonly Source[], pages: readonly Row[][]): Steps<Buffer> {
+    const table = yield* tableOf(this.#plains);
     const addList = (numbers: readonly number[]): void => {
       table.addNumber(numbers.length);
       for (const number of numbers) table.addNumber(number);
@@ -191,17 +187,17 @@ function labelsOf(sources: readonly Source[]): Buffer {
   return section.written;
 }
 
-function pagesOf(sources: readonly Source[]): PageLine[][] {
-  const pages: PageLine[][] = [];
+function pagesOf(sources: readonly Source[]): Row[][] {
+  const pages: Row[][] = [];
   let sizeBytes = Number.POSITIVE_INFINITY;
-  for (const { lines } of sources)
-    for (const line of lines) {
-      if (sizeBytes >= (line === lines[0] ? PAGE_BYTES.min : PAGE_BYTES.max)) {
+  for (const { rows } of sources)
+    for (const row of rows) {
+      if (sizeBytes >= (row === rows[0] ? PAGE_BYTES.min : PAGE_BYTES.max)) {
         pages.push([]);
         sizeBytes = 0;
       }
-      pages.at(-1)?.push(line);
-      sizeBytes += line.to - line.from + 1;
+      pages.at(-1)?.push(row);
+      sizeBytes += row.value.length + 1;
     }
   return pages;
 }
