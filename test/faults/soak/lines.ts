@@ -49,7 +49,9 @@ export async function followLines(scene: Scene, writers: ReadonlyMap<string, Arr
   await using client = new LogClient({ target: leader, topic: scene.linesTopic, token: scene.userToken });
   const total = totalOf(scene, LINES_PER_SECOND);
   let found = 0;
-  for await (const { message } of client.followSearch({ query: 'container:=writer', since: '1h', signal })) {
+  // The container's Events have no number.
+  const query = 'container:=writer n:>=0';
+  for await (const { message } of client.followSearch({ query, since: '1h', signal })) {
     const arrivals = writers.get(message.split(' ')[0] as string);
     assert.ok(arrivals, `no pod wrote this: ${message}`);
     arrivals.add(numberIn(message));
@@ -116,7 +118,7 @@ async function logql(scene: Scene, pod: string, from: number, to: number): Promi
     return JSON.parse((await get(scene, urlOf, headers)).text).data.result;
   };
   const seconds = `${Math.ceil(scene.retentionMs / 1000)}s`;
-  const query = `{pod="${pod}"} | json | n >= ${from} and n < ${to}`;
+  const query = `{pod="${pod}"} |= " line " | json | n >= ${from} and n < ${to}`;
   const streams = await ask('query_range', { query, since: seconds, limit: '5000' });
   const numbers = streams.flatMap(({ values }) => values.map(([, line]) => JSON.parse(line).n));
   assertFound(query, numbers, from, to);
