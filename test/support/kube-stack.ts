@@ -6,6 +6,7 @@ import { eventually, isReady, Namespace } from './cluster.ts';
 import { signalContainer } from './kube-kill.ts';
 import { apiCall } from './kube-proxy.ts';
 import { reachPod } from './kube-reach.ts';
+import { fetchWithToken } from './redirects.ts';
 
 export const IMAGE = process.env.IMAGE || 'distributed-logger:e2e';
 /** Long enough for a Consul session to expire and for pods to start on a slow machine. */
@@ -125,7 +126,7 @@ export class Stack implements AsyncDisposable {
     if (this.token === '')
       return this.namespace[method === 'GET' ? 'httpGet' : 'httpPost'](pod, API_PORT, path);
     await using api = await reachPod(this.namespace, pod, API_PORT);
-    const answer = await fetch(`http://${api.host}:${api.port}${path}`, {
+    const answer = await fetchWithToken(`http://${api.host}:${api.port}${path}`, {
       method,
       headers: { authorization: `Bearer ${this.token}`, connection: 'close' },
       signal: AbortSignal.timeout(EXEC_TIMEOUT_MS),

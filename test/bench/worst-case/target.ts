@@ -8,6 +8,7 @@ import type { Api, Encodable, Fields } from '../../../src/kafka/wire/fields.ts';
 import { FrameReader } from '../../../src/kafka/wire/frames.ts';
 import { APIS, type ApiName } from '../../../src/kafka/wire/schema.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
+import { fetchWithToken } from '../../support/redirects.ts';
 
 /** Sends one request and resolves with its outcome in a word: a status, one of Kafka's errors, or `closed`. */
 export type Send = () => Promise<string>;
@@ -90,7 +91,11 @@ export class Target {
   async json<T>(method: string, path: string, body?: Buffer | string, type = 'application/json'): Promise<T> {
     const headers = { ...this.#authorization, ...(body !== undefined && { 'content-type': type }) };
     for (const endMs = performance.now() + DEADLINE_MS; ; ) {
-      const answer = await fetch(`${this.leader.api}${path}`, { method, headers, body: body as string });
+      const answer = await fetchWithToken(`${this.leader.api}${path}`, {
+        method,
+        headers,
+        body: body as string,
+      });
       const said = await answer.text();
       if (answer.ok) return (said === '' ? null : JSON.parse(said)) as T;
       if (!answer.headers.has('retry-after') || performance.now() > endMs)

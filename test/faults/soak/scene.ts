@@ -2,6 +2,7 @@
 // line for the report. Retention deletes records during the run, so a check at the end would come too late.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../support/random.ts';
+import { fetchWithToken } from '../../support/redirects.ts';
 
 const TICK_MS = 100;
 const RANGE_MAX = 1000;
@@ -66,7 +67,7 @@ export async function get(
 ): Promise<{ headers: Headers; text: string }> {
   for (; ; await sleep(RETRY_MS, undefined, { signal })) {
     const url = await urlOf();
-    const answer = await fetch(url, {
+    const answer = await fetchWithToken(url, {
       headers: { authorization: `Bearer ${token}`, ...headers },
       signal: AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
     })
