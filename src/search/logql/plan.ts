@@ -202,13 +202,13 @@ function settledOf(
   };
 }
 
-/** An id rules out most blocks before any column is read. */
+/** An id rules out most blocks before their summary or any column is read. */
 function narrowedByIds(query: WalkQuery, text: string): WalkQuery {
   const filterId = idFilterOf(text);
   if (filterId === null) return query;
   const filterBlock: Query['filterBlock'] = (filter) =>
     joined(true, [() => filterId(filter.block), () => query.filterBlock(filter)], (next) => next());
-  return { ...query, filterBlock };
+  return { ...query, syntax: undefined, filterBlock };
 }
 
 interface Options {

@@ -25,7 +25,7 @@ export interface IndexSink {
 
 export interface WalkQuery extends Query {
   /** For the summaries. */
-  readonly syntax?: Syntax;
+  readonly syntax?: Syntax | undefined;
   /** The query's conditions on the text of a line, which cost far less than `matches`. */
   readonly lines?: {
     verdictAt(records: Records, place: number): number;

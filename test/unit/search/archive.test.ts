@@ -109,6 +109,14 @@ test('a large block costs one request for an id that it lacks or a histogram, an
     return { matches, requests: reads.count };
   };
   assert.deepEqual(await costOf({ query: random.uuid() }), { matches: 0, requests: 1 });
+  const reads = Object.assign(logger.wipe().archive.reads, { count: 0 });
+  const query = `{service_name=~".+"} |= "${idOf(77)}"`;
+  await askerOf(logger)(queryRange, {
+    query,
+    start: `${START_MS}000000`,
+    end: `${topic.logMs + HOUR_MS}000000`,
+  });
+  assert.ok(reads.count <= 2, `${reads.count} requests for Grafana's link`);
   assert.deepEqual(await costOf({}), { matches: 8000, requests: 1 });
   const period = { sinceMs: START_MS + 5.25 * HOUR_MS + 1, untilMs: START_MS + 5.5 * HOUR_MS + 1 };
   const { matches, requests } = await costOf(period);
