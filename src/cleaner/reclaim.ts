@@ -113,6 +113,13 @@ export async function wantedIn(
   return wanted;
 }
 
+/** By number, also for those that no partition has. */
+function endsBefore(segment: SegmentSpan, partitions: readonly Partition[]): TopicOffset[] {
+  const ends: TopicOffset[] = [];
+  for (const { place } of partitions) ends[place.number] = segment.startOf(place);
+  return Array.from(ends, (end) => end ?? 0);
+}
+
 export class Reclaimer {
   readonly #parts: CleanerParts;
   readonly #packer: Packer;
@@ -168,11 +175,18 @@ export class Reclaimer {
     const restedMs = replicated.time.now() - (segments[0]?.maxTimestampMs ?? 0);
     const leisureBytes = this.#isMerged ? restedMs * LEISURE_BYTES_PER_MS : 0;
     if (log.isNearlyFull) this.#fullAt = log.end;
+    // Each step appends a command with all ends. If that looked like space to be won, reclaiming could go on for ever.
+    const last = segments.at(-1);
+    const ends = last === undefined ? [] : endsBefore(last, partitionsOf(this.#parts));
+    const commandBytes = PACK_OVERHEAD_BYTES + ends.join().length;
+    const net = segments.map((one, at) =>
+      at === 0 || one.wantedBytes > 0 ? { ...one, sizeBytes: one.sizeBytes - commandBytes } : one,
+    );
     const old = segments.filter(({ base }) => base < this.#fullAt);
     const fill = maxBytes && segments.slice(1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / maxBytes;
     const pressure = { ...due, isTight, isMerged: this.#isMerged, leisureBytes, fill };
     return (
-      paysToReclaim(segments, { ...pressure, reclaimMinBytes }) ||
+      paysToReclaim(net, { ...pressure, reclaimMinBytes }) ||
       paysWhenFull(old, { roomBytes: log.roomForPacksBytes, reclaimMinBytes })
     );
   }
@@ -195,9 +209,7 @@ export class Reclaimer {
       if (segments.length === 1 && dueBelow >= log.end) await appends.command({ newSegment: true });
       return false;
     }
-    const ends: TopicOffset[] = [];
-    for (const { place } of partitionsOf(this.#parts)) ends[place.number] = firstKept.startOf(place);
-    const deleteBelow = { offset: firstKept.base, ends: Array.from(ends, (end) => end ?? 0) };
+    const deleteBelow = { offset: firstKept.base, ends: endsBefore(firstKept, partitionsOf(this.#parts)) };
     await log.confirmSaved(deleteBelow.offset, deleteBelow.ends).catch((error: unknown) => {
       // During an outage, what the bucket has confirmed once goes before appends are refused.
       if (!(log.isTight && error instanceof LoggerError && error.code === 'bucket-unavailable')) throw error;
@@ -208,8 +220,7 @@ export class Reclaimer {
 
   async #deleteBelow(firstKept: SegmentSpan, pace: Pace): Promise<void> {
     const partitions = partitionsOf(this.#parts);
-    const ends: TopicOffset[] = [];
-    for (const { place } of partitions) ends[place.number] = firstKept.startOf(place);
+    const ends = endsBefore(firstKept, partitions);
     const offset = firstKept.base;
     const small: Promise<void>[] = [];
     for (const partition of partitions) {
@@ -222,7 +233,7 @@ export class Reclaimer {
       if (small.length === PARTITIONS_AT_ONCE) await Promise.all(small.splice(0));
     }
     await Promise.all(small);
-    await this.#parts.appends.command({ deleteBelow: { offset, ends: Array.from(ends, (end) => end ?? 0) } });
+    await this.#parts.appends.command({ deleteBelow: { offset, ends } });
   }
 
   async #isSmall({ place }: Partition): Promise<boolean> {

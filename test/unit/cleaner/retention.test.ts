@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LoggerError } from '../../../src/errors.ts';
+import { FORMAT } from '../../../src/log/index.ts';
 import { keptLog, MINUTE_MS, overtake } from '../../support/kept-log.ts';
 
 const FOR_EVER = { 'retention.ms': '-1' };
@@ -213,6 +214,22 @@ test('a log whose records are all wanted is not copied, whether they are in pack
   await kept.reclaim();
   assert.equal(kept.log.end, end);
   assert.equal((await kept.found()).length, 26);
+});
+
+test('reclaiming ends, although its own commands fill the segments', async ({ mock }) => {
+  const kept = await keptLog({}, { segmentSizeBytes: 4000, sizes: { reclaimMinBytes: 1000 } });
+  await kept.appends.command({ format: FORMAT.namespaces });
+  await kept.create(2000, FOR_EVER);
+  await kept.put(['a'], { topic: 2000 });
+  await kept.write(20, 400);
+  const { command } = kept.appends;
+  const commands = mock.method(kept.appends, 'command', (...given) => {
+    assert.ok(commands.mock.callCount() < 20, 'it does not end');
+    return command.apply(kept.appends, given);
+  });
+  await kept.reclaim({ maxBytes: 1 });
+  assert.ok(kept.log.first > 0);
+  assert.deepEqual(await kept.found(2000), ['0 a']);
 });
 
 for (const [who, change] of [
