@@ -11,6 +11,7 @@ import {
   plainBatch,
   readHeader,
 } from '../batch/index.ts';
+import { unpooled } from '../lib/buffers.ts';
 import { inTurns, type Share } from '../lib/turns.ts';
 
 /** Every read of a merged batch copies it on the event loop. */
@@ -43,12 +44,12 @@ export class Merging {
   /** Takes the next batch. Resolves with those that are complete. */
   async add(batch: Buffer): Promise<Buffer[]> {
     if (this.#share.spent()) await this.#share.turn();
-    const plain = await this.#plainOf(batch);
+    const plain = await this.#plainOf(batch).then((bytes) => bytes && unpooled(bytes));
     const offsets = endOffsetOf(batch) - baseOffsetOf(this.#stored[0] ?? batch);
     // A view would keep all that was read in memory.
     if (plain === null || offsets > OFFSETS_MAX) return [...(await this.finish()), Buffer.from(batch)];
     const complete = this.usesColumns ? await this.#addToColumns(plain) : [];
-    this.#stored.push(batch);
+    this.#stored.push(isCompressed(batch) ? unpooled(batch) : plain);
     this.#plain.push(plain);
     this.#plainBytes += plain.length;
     return this.#isFull ? [...complete, ...(await this.finish())] : complete;

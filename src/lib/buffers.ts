@@ -12,6 +12,10 @@ export function free({ buffer, length }: Buffer): void {
   if (length >= FREED_MIN_BYTES && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
 }
 
+/** For small buffers that wait in memory. Each would keep 64 KiB of Node's pool, of which other work has used the rest. */
+export const unpooled = (bytes: Buffer): Buffer =>
+  bytes.length === bytes.buffer.byteLength ? bytes : Buffer.from(new Uint8Array(bytes).buffer);
+
 // A buffer of megabytes is promoted almost at once, and several become garbage during each full collection. So its last user frees it.
 // That user cannot know whether others share it, as they do the log's recent batches: only its maker can.
 

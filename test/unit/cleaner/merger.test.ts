@@ -195,6 +195,18 @@ test('batches that compaction has left billions of offsets apart are not merged 
   assert.deepEqual([stored.length, await unmerged(Buffer.concat(stored))], [3, Buffer.concat(batches)]);
 });
 
+test('batches that wait to be merged do not keep the memory that they were read into', async () => {
+  const plain = encodeBatch([{ value: Buffer.alloc(500) }], { timestampMs: 5, producer: null });
+  for (const batch of [plain, await compressedBatch(plain, 1)]) {
+    const merging = new Merging(SIZES.mergedBytes, loopShare);
+    const read = Buffer.alloc(65_536);
+    await merging.add(read.subarray(0, batch.copy(read)));
+    read.buffer.transfer(0);
+    const stored = await unmerged(Buffer.concat(await merging.finish()));
+    assert.deepEqual(isCompressed(stored) ? await plainBatch(stored) : stored, plain);
+  }
+});
+
 test('a setting that forbids merging overtakes a pack', async () => {
   const { send, appends, configure, cleanLater, partition } = await linesLog();
   await send(100);
