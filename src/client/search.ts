@@ -346,7 +346,9 @@ export async function contextOf(
     async consume(response) {
       const { records, end } = await rowsAndEndOf<ContextEnd>(response, CONTEXT_RECORDS_MAX, CONTEXT_END);
       if (end.error !== undefined) throw new AnswerError(`the search failed: ${end.error.detail}`);
-      return { records, source: end.source, complete: end.complete };
+      // The route is that of one topic, so its rows name none.
+      const named = topic === undefined ? records : records.map((record) => ({ ...record, topic }));
+      return { records: named, source: end.source, complete: end.complete };
     },
   };
   return (await connection.exchange(call, { signal, leaderOnly: false, repeatable: true })).value;

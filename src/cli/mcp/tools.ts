@@ -96,13 +96,13 @@ async function printContext(context: SearchContext, { place, ...lines }: z.infer
   const line = { ...(topic && { topic }), partition: Number(partition), offset: Number(offset) };
   const wanted = { ...lines, fields: true, signal: deadlineOf(context) };
   const found = await context.client.searchContext(line, wanted);
-  printRows(context, found.records, topic);
+  printRows(context, found.records);
   if (!found.complete) context.terminal.note('incomplete: time ran out, so lines may be missing');
 }
 
-function printRows({ invocation, terminal }: SearchContext, records: readonly FoundRecord[], of = '') {
+function printRows({ invocation, terminal }: SearchContext, records: readonly FoundRecord[]) {
   const form = { json: false, template: null, isScreen: false, showsFields: true, namesNamespace: true };
   const texts = foundPrinterOf(form)(records);
-  for (const [at, { topic = invocation.client.topic ?? of, partition, offset }] of records.entries())
+  for (const [at, { topic = invocation.client.topic ?? '', partition, offset }] of records.entries())
     terminal.out(`${topic}:${partition}:${offset}  ${texts[at]}`);
 }

@@ -54,3 +54,23 @@ test('searches and follows all that the team may read, without naming topics', a
   assert.deepEqual([all.output, one.output], ['from shop\nfrom shop-next\n', 'from shop-next\n']);
   assert.equal(await dlog('search', '--plain', '-n', 'shop'), 'from shop\n');
 });
+
+test('-C marks the matches and prints the wanted lines, though the topics have the same offsets', async (t) => {
+  const { url, service } = await startApi(t);
+  await service.topics.create('pods', { settings: PODS_SETTINGS });
+  for (const namespace of ['bank', 'shop'])
+    await sendLines(
+      url,
+      namespace,
+      ['a', 'b', 'hit', 'c', 'd'].map((word) => `${word} ${namespace}`),
+    );
+  const around = async (...args) => {
+    const ran = runInProcess(['search', 'hit', '-C', '1', ...args, '--url', url]);
+    assert.equal(await ran.done, null);
+    const rows = JSON.parse(`[${ran.output.trim().split('\n')}]`);
+    return rows.map(({ topic, message, context }) => `${topic} ${context ? '' : '> '}${message}`);
+  };
+  const of = (namespace) => ['b', '> hit', 'c'].map((word) => `pods.${namespace} ${word} ${namespace}`);
+  assert.deepEqual(await around('-n', 'shop'), of('shop'));
+  assert.deepEqual((await around()).toSorted(), [...of('bank'), ...of('shop')].toSorted());
+});
