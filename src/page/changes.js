@@ -48,7 +48,7 @@ export function showTrouble(answer) {
   /** @param {string} name @param {string} level @param {string} text @param {string} query */
   const add = (name, level, text, query, state = '') => {
     const lines = () => ({ q: withTerm(typedQuery(), `(${query})`), show: 'lines' });
-    const cells = [element('b', {}, name), element('div'), element('p', {}, state)];
+    const cells = [element('b', {}, name || 'cluster'), element('div'), element('p', {}, state)];
     if (!rows.has(name)) rows.set(name, element('li', { className: `${level}-level` }, ...cells));
     const causes = rows.get(name)?.querySelector('div');
     // Of two new errors, either may be the one that matters.
@@ -74,7 +74,12 @@ export function showTrouble(answer) {
     const short = kind === 'crash' ? crash : `rollout ${moment(times.at(-1) ?? 0)}`;
     rows.get(name)?.lastChild?.appendChild(element('span', { className: kind, title: text }, short));
   }
-  fill(byId('trouble'), [...rows.values()]);
+  // Crashed workloads come first, since most new errors leave their program running.
+  const names = [...rows.keys()].sort((a, b) => Number(crashed.includes(b)) - Number(crashed.includes(a)));
+  fill(
+    byId('trouble'),
+    names.flatMap((name) => rows.get(name) ?? []),
+  );
   say(byId('trouble-note'), complete ? '' : 'Changes are unknown: time ran out, or topics are missing.');
   showChanges(answer);
 }

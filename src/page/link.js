@@ -18,7 +18,7 @@ export function copyLink(hash, note) {
   const period = fixedPeriod(view, (view.live ? loggerNow() : lastSearch.atMs) + CLOCK_ERROR_MS);
   const isLocal = SECRET_PATH.test(location.pathname);
   const base = isLocal ? 'http://localhost/' : location.origin + location.pathname;
-  const done = isLocal ? 'Link copied. Others open it with dlog page.' : 'Link copied.';
+  const done = isLocal ? "Link copied. Others run dlog page --kube 'LINK'." : 'Link copied.';
   copy(base + searchOf({ ...view, ...period }) + hash, note, done);
 }
 

@@ -98,13 +98,13 @@ describe('what changed, on the page', () => {
     await assertAccessible(page);
   });
 
-  it('names each workload in trouble with its cause, and leads to its lines', async (t) => {
+  it('names each workload in trouble with its cause, crashed ones first, and leads to its lines', async (t) => {
     const page = await open(t, 'q=namespace:broken');
-    await has(page, '#trouble b', ['broken/cart', 'broken/script', 'broken/resizer']);
+    await has(page, '#trouble b', ['broken/script', 'broken/resizer', 'broken/cart']);
     await has(page, '#trouble button', [
-      MARKUP,
       'sh: report: not found',
       'OOMKilled: Container app ran out of memory',
+      MARKUP,
     ]);
     await has(page, '#trouble .crash', ['1× exited with code 1', '2× ran out of memory']);
     assert.equal(await page.locator('img').count(), 0);
