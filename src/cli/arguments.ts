@@ -37,7 +37,7 @@ const COMMON_OPTIONS = '\nFor --url, --kube, --json and other options of every c
 /** For the flags that a command lacks. */
 const ADVICE: Readonly<Record<string, string>> = {
   search: 'To exclude a term, write NOT in place of -.',
-  logs: 'Times, pods and all containers are the default. For --since-time write --since, for --include and --exclude a query, for --output --plain or --json, and for --as a --context.',
+  logs: 'Times, pods and all containers are the default. For --since-time write --since, for --include and --exclude a query, for --output --plain or --json, and for --as a --context. For the lines around a match, use dlog search -C.',
 };
 
 type Environment = Readonly<Record<string, string | undefined>>;

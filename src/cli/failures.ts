@@ -217,7 +217,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'kube-config': 'select a kubeconfig with $KUBECONFIG, and one of its contexts with --context',
   'kube-unreachable': 'check that kubectl get pods works, or select another cluster with --context',
   'kube-refused':
-    "you need to list pods, and to get and create pods/portforward, in the loggers' namespace. An administrator grants both there: kubectl create rolebinding NAME --role distributed-logger-connect --user YOU",
+    "you need to list pods, and to get and create pods/portforward, in the loggers' namespace. An administrator grants both there: kubectl create rolebinding NAME --namespace NAMESPACE --role distributed-logger-connect --user YOU",
   'kube-no-loggers':
     'select the place with --release NAMESPACE/NAME and --context, or other labels with --selector; kubectl get pods -A -l app.kubernetes.io/name=distributed-logger finds loggers',
   'kube-several-releases': 'select one with --release NAMESPACE/NAME',

@@ -120,8 +120,9 @@ const screenLinesOf = (line: TextOrBytes): string[] =>
     .split(/\r?\n/)
     .map(oneLine);
 
+/** A pod's line is shown as the pod wrote it. No pod wrote the JSON of an Event. */
 const wholeLinesOf = (record: FoundRecord): string[] =>
-  record.source?.pod !== undefined || record.message === ''
+  (record.source?.pod !== undefined && record.source.stream !== 'event') || record.message === ''
     ? screenLinesOf(writtenOf(record))
     : [oneLine(record.message.replaceAll('\t', '    '))];
 

@@ -31,6 +31,10 @@ export async function run(
   const terminal = { ...given, signal: AbortSignal.any([given.signal, hopeless.signal]) };
   const kube = await openKube(located, terminal, (error) => hopeless.abort(error));
   const invocation = { ...located, podNamespaces: podNamespacesOf(located, kube) };
+  if (terminal.isScreen && namesLoggers(located, kube))
+    terminal.note(
+      `dlog: this -n only finds the loggers; namespace:=${located.kube?.namespace} selects its pods`,
+    );
   const found = kube && accessTo(kube, kube.token);
   const options = retryLog.watch({ ...invocation.client, ...found }, (error) => hopeless.abort(error));
   const client = new LogClient(options);
@@ -77,11 +81,14 @@ async function withToken(invocation: Invocation, roles: readonly AccessRole[]): 
   return token === null ? invocation : { ...invocation, client: { ...client, token } };
 }
 
+const namesLoggers = ({ kube }: Invocation, loggers: KubeLoggers | null): boolean =>
+  kube?.mayNamePods === true && kube.namespace === loggers?.namespaces.loggers;
+
 /** In a search, -n selects pods unless it names the loggers' namespace. For dlog logs, the default is the context's. */
 function podNamespacesOf(invocation: Invocation, loggers: KubeLoggers | null): readonly string[] {
-  const { podNamespaces, kube, behaviour, options } = invocation;
+  const { podNamespaces, behaviour, options } = invocation;
   if ((options as { allNamespaces?: true }).allNamespaces) return [];
-  if (kube?.mayNamePods && kube.namespace === loggers?.namespaces.loggers) return [];
+  if (namesLoggers(invocation, loggers)) return [];
   const isDefault = loggers !== null && behaviour.followsKubectl && podNamespaces.length === 0;
   return isDefault ? [loggers.namespaces.context] : podNamespaces;
 }

@@ -97,6 +97,8 @@ async function serve(context: CommandContext<Options>, search: string): Promise<
     });
     const url = `http://${HOST}:${(server.address() as AddressInfo).port}${proxy.prefix}/${search}`;
     terminal.out(invocation.json ? jsonLine({ url }) : line(url));
+    if (!invocation.json)
+      terminal.note('dlog: this address has your rights; to share a search, use Copy link');
     const [opener, ...before] = OPENERS[process.platform] ?? ['xdg-open'];
     if (terminal.isScreen && !invocation.json)
       spawn(opener, [...before, url], { stdio: 'ignore', detached: true })

@@ -72,7 +72,7 @@ async function patterns(context: SearchContext<PatternsOptions>): Promise<void> 
     const [first] = 'changes' in found ? found.changes : found.patterns;
     if (terminal.isScreen && first !== undefined)
       terminal.note(
-        `hint: dlog search ${quoted(first.query)} finds the first of these${changed ? '' : '; NOT before it hides it'}`,
+        `hint: in dlog search, ${quoted(first.query)} finds the first of these${changed ? '' : '; NOT before it hides it'}`,
       );
   }
   requireComplete(found);
@@ -139,7 +139,7 @@ function notesOf(found: Found): string[] {
     'changes' in found ? [found.changes, found.changeCount] : [found.patterns, found.patternCount];
   const earlier = compared && `${secondOf(compared.since)} to ${secondOf(compared.until)}`;
   return [
-    compared?.matches === 0 && `nothing matches from ${earlier}, so every pattern is new`,
+    compared?.matches === 0 && `every pattern is new, since the period before, ${earlier}, has no matches`,
     length === 0 && complete && `no pattern is new, far more frequent or stopped, compared with ${earlier}`,
     all > length &&
       `these are ${grouped(length)} of ${grouped(all)}${exact ? '' : ' or more'} patterns; --limit prints more`,

@@ -232,3 +232,12 @@ test('a selector is refused, or becomes a valid query', () => {
     { seed: Number(process.env.SEED ?? 1), numRuns: 2000 },
   );
 });
+
+test("on a terminal, dlog search shows a pod's JSON as it was written, and an Event's message", async (t) => {
+  const { url } = await startPods(t);
+  const [own, event] = ['{"msg":"paid"}', '{"msg":"BackOff: restarting","reason":"BackOff"}'];
+  await write(url, lineAt(1, mailer(0), own), lineAt(2, mailer(0), event, EVENT));
+  const ran = runInProcess(['search', '--oldest-first', '--url', url], { isScreen: true });
+  assert.equal(await ran.done, null);
+  assert.match(ran.output, / {2}\{"msg":"paid"\}\n.* {2}BackOff: restarting\n$/);
+});

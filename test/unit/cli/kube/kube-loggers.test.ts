@@ -194,6 +194,16 @@ test("in a search, -n names the loggers' namespace if it has loggers, and otherw
   const search = (namespace) => runCli(['search', '--kube', '-n', namespace, '--plain'], { environment });
   assert.equal((await search(NAMESPACE)).output, 'of other\nof shop\n');
   assert.equal((await search('shop')).output, 'of shop\n');
+  const notesOf = async (namespace) => {
+    const args = ['search', '--kube', '--kubeconfig', environment.KUBECONFIG, '-n', namespace];
+    const ran = runInProcess(args, { isScreen: true });
+    assert.equal(await ran.done, null);
+    return ran.notes;
+  };
+  assert.deepEqual(await notesOf(NAMESPACE), [
+    `dlog: this -n only finds the loggers; namespace:=${NAMESPACE} selects its pods`,
+  ]);
+  assert.deepEqual(await notesOf('shop'), []);
   double.pods.shift();
   assert.match(
     (await search('shop')).errors,
