@@ -43,6 +43,12 @@ describe('the notes of the chart', () => {
     );
   });
 
+  it("lead to the pods' errors before the API, and ask for no retention of their lines", async () => {
+    const text = await notes('--values', `${chartDirectory}/values-pods.yaml`);
+    assert.match(text, /dlog search --kube --release logs\/demo 'level:>=error'\n.*TOKEN=/s);
+    assert.match(text, /^The oldest lines of pods are deleted/m);
+  });
+
   it('say that one logger is no replication, and how to grow', async () => {
     const text = await notes('--values', `${chartDirectory}/values-one-node.yaml`);
     assert.match(text, /^WARNING: one logger has one disk, and that is no replication/m);
