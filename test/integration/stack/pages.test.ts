@@ -28,7 +28,7 @@ test('docs/how-to/find-logs.md', async () => {
     },
   );
   assert.match(pods, /KeyError/);
-  assert.match(pods, /^new .* certificate of the relay has expired$/m);
+  assert.match(logs, /^new .* certificate of the relay has expired$/m);
   assert.match(logs, /OOMKilled[\s\S]*KeyError: 'CHF'[\s\S]* cart-/);
   assert.match(upstreams, /inventory-2[\s\S]*inventory-1[\s\S]*payments/);
   assert.match(context, /pool resized from 50 to 2 connections/);
