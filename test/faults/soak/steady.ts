@@ -60,10 +60,10 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
     const { token } = arena.stack;
     const linesTopic = `pods.${arena.namespace.name}`;
     await using client = new LogClient({ target: addresses.leader, token });
+    const loaded = [linesTopic, ...TOPICS.map((topic) => (typeof topic === 'string' ? topic : topic.name))];
     await eventually(`${addresses.leader} serves the declared topics`, GRACE_MS, async () => {
       const topics = await client.topics({ signal: AbortSignal.timeout(GRACE_MS) });
-      const wanted = [linesTopic, ...TOPICS.map((topic) => (typeof topic === 'string' ? topic : topic.name))];
-      return wanted.every((name) => topics.some((topic) => topic.name === name)) || undefined;
+      return loaded.every((name) => topics.some((topic) => topic.name === name)) || undefined;
     });
     const scene = {
       ...addresses,
@@ -79,7 +79,7 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
     const soak = { ...installed, scene, veteran, containers: new Containers() };
     const samples: Sample[] = [];
     await runTasks(soak, samples);
-    await compareLogs(arena, client);
+    await compareLogs(arena, client, loaded);
     await checkContainers(soak);
     console.log(assertLevel(samples));
   } catch (error) {
@@ -207,7 +207,7 @@ async function failOver(soak: Soak): Promise<string> {
   return `${made.length} failovers: ${made.join(', ')}`;
 }
 
-async function compareLogs(arena: Arena, client: LogClient): Promise<void> {
+async function compareLogs(arena: Arena, client: LogClient, loaded: readonly string[]): Promise<void> {
   const signal = AbortSignal.timeout(GRACE_MS);
   // The audit has its own retention and right.
   const topics = (await client.topics({ signal })).filter(({ name }) => name !== '__audit');
@@ -215,6 +215,9 @@ async function compareLogs(arena: Arena, client: LogClient): Promise<void> {
   for (const { name } of topics) await client.alterTopic(name, { settings: { 'retention.ms': -1 }, signal });
   await arena.recovered();
   for (const { name } of topics) {
+    // The Events of the cluster's start may all have expired, and dlog verify calls no empty comparison valid.
+    const { first, commit } = await client.topic(name, { signal: AbortSignal.timeout(GRACE_MS) });
+    if (first === commit && !loaded.includes(name)) continue;
     console.log(`topic ${name}:`);
     await arena.sameLogs(name);
   }
