@@ -5,6 +5,8 @@ import { RECORD_BYTES } from './batches.ts';
 import { type HttpCall, many, type Target, type WorstCase } from './target.ts';
 
 const BODIES = 3;
+/** Without digits, which patterns would mask. */
+const randomWord = (): string => String.fromCharCode(...randomBytes(8).map((byte) => 103 + (byte % 20)));
 const LINES_OF = {
   tiny: () => many(65_000, () => 'a'),
   escapes: () => many(3, () => '\u0001'.repeat(RECORD_BYTES - 100)),
@@ -14,6 +16,7 @@ const LINES_OF = {
       40_000,
       () => `service=${randomBytes(8).toString('hex')} ts=${1e9 + Math.floor(8e9 * Math.random())}`,
     ),
+  messages: () => many(10_000, () => `ERROR ${many(30, randomWord).join(' ')}`),
 };
 type Kind = keyof typeof LINES_OF;
 
@@ -63,6 +66,13 @@ export const SEARCH_CASES: readonly WorstCase[] = [
     buckets: 100,
   })),
   searching('list', 'random', '/search/fields', (scale) => ({ limit: scale * 100, values: 100 })),
+  searching('patterns', 'messages', '/search/patterns', (scale) => ({
+    limit: scale * 100,
+    buckets: 100,
+    since: '1h',
+    compare: 'previous',
+  })),
+  searching('changes', 'messages', '/search/changes', (scale) => ({ limit: scale * 100 })),
   searching('context', 'escapes', '/search/context', (scale) => ({
     offset: 4,
     before: scale * 50,
