@@ -48,7 +48,7 @@ export function showTrouble(answer) {
   /** @param {string} name @param {string} level @param {string} text @param {string} query */
   const add = (name, level, text, query, state = '') => {
     const lines = () => ({ q: withTerm(typedQuery(), `(${query})`), show: 'lines' });
-    const cells = [element('b', {}, name || 'cluster'), element('div'), element('p', {}, state)];
+    const cells = [element('b', {}, name), element('div'), element('p', {}, state)];
     if (!rows.has(name)) rows.set(name, element('li', { className: `${level}-level` }, ...cells));
     const causes = rows.get(name)?.querySelector('div');
     // Of two new errors, either may be the one that matters.
@@ -59,10 +59,11 @@ export function showTrouble(answer) {
   for (const { change, level = 'line', count, workloads, cause, pattern, query, example } of changes) {
     // An empty line says nothing, and the back-off is only a symptom of the crash.
     if (change === 'stopped' || /^$|^BackOff: Back-off restarting/.test(cause ?? pattern)) continue;
-    const isOfKubernetes = example.source?.stream === 'event' && !pattern.startsWith('Unhealthy');
+    const isEvent = example.source?.stream === 'event';
+    const isOfKubernetes = isEvent && !pattern.startsWith('Unhealthy');
     const isSevere = level === 'warn' ? count >= WARNINGS_MIN || isOfKubernetes : /error|fatal/.test(level);
     // The last words of a program may have no level.
-    for (const name of workloads.map(nameOf))
+    for (const name of workloads.map((one) => nameOf(one) || (isEvent ? 'cluster' : '')))
       if (isSevere || (/warn|line/.test(level) && crashed.includes(name)))
         add(name, level, inOrder(cause ?? pattern.replaceAll('<_>', '…')), query, `${change} ${level}`);
   }
