@@ -147,16 +147,18 @@ test('the largest records', async (t) => {
     await asNewer(() =>
       client.alterTopic(topic, { settings: { 'min.compaction.lag.ms': null, 'max.compaction.lag.ms': '1' } }),
     );
-    const isCompacted = async () => {
-      const { headers, body } = await fetch(`${first.api}/api/v1/topics/${topic}/log?offset=0&limit=1`);
+    const isCompacted = async ({ api }: LoggerProcess) => {
+      const { headers, body } = await fetch(`${api}/api/v1/topics/${topic}/log?offset=0&limit=1`);
       await body?.cancel();
       return headers.has('log-gaps');
     };
-    await eventually('the first record is gone', isCompacted, TIMEOUT_MS);
+    await eventually('the first record is gone', () => isCompacted(first), TIMEOUT_MS);
     await older.kill();
     await older.wipe();
     older.start();
     await loggers.inSync();
+    // A logger is in sync a few entries before the end, and the last ones are the compaction.
+    await eventually('the wiped logger has the compaction', () => isCompacted(older), TIMEOUT_MS);
     assert.deepEqual(await tailOf(older), expected.slice(1));
   });
 
