@@ -19,12 +19,19 @@ const CROWDED_BUFFERS_BYTES = 64 * MiB;
 /** Parts of the planned memory, above which garbage is collected earlier, and at once. */
 const CROWDED_PART = 0.6;
 const TIGHT_PART = 0.7;
+/** The part of the container's limit above which a burst of large batches may not fit any more. */
+const CRITICAL_PART = 0.85;
 /** Less is not worth a pause. */
 const GARBAGE_MIN_BYTES = 16 * MiB;
 /** Between two forced collections, as a multiple of the duration of the first. */
 const PAUSE_FACTOR = 3;
+/** Large buffers come with few objects, so V8 may take hundreds of megabytes of them between two collections of its own. */
+const CROWDED_CHECK_MS = 10;
 
 let plannedBytes = Number.POSITIVE_INFINITY;
+
+/** Called again and again while the process is about to exceed its limit. They give up what can be rebuilt. */
+export const onMemoryCritical = new Set<() => void>();
 
 function residentPart(): number {
   try {
@@ -56,7 +63,7 @@ function collect(options?: NodeJS.GCOptions): void {
  * would not fit a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread. Near the
  * limit, a collection in the background is too slow: it keeps all that is allocated while it runs.
  */
-export function limitGarbage(memoryBytes: number): void {
+export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_INFINITY): void {
   plannedBytes = memoryBytes;
   /** The least of heap and buffers since the last forced collection. */
   let leastBytes = Number.POSITIVE_INFINITY;
@@ -66,6 +73,8 @@ export function limitGarbage(memoryBytes: number): void {
     const part = residentPart();
     const isCrowded = buffersBytes >= CROWDED_BUFFERS_BYTES || part >= CROWDED_PART;
     growHeapBy(isCrowded ? CROWDED_GROWTH_PERCENT : USUAL_GROWTH_PERCENT);
+    if (isCrowded) nextCheck.refresh();
+    if (part * plannedBytes >= CRITICAL_PART * limitBytes) for (const giveUp of onMemoryCritical) giveUp();
     leastBytes = Math.min(leastBytes, heapBytes + buffersBytes);
     const hasGrown = heapBytes + buffersBytes >= leastBytes + GARBAGE_MIN_BYTES;
     const startMs = performance.now();
@@ -74,6 +83,7 @@ export function limitGarbage(memoryBytes: number): void {
     leastBytes = Number.POSITIVE_INFINITY;
     notBeforeMs = performance.now() + PAUSE_FACTOR * (performance.now() - startMs);
   };
+  const nextCheck = setTimeout(adapt, CROWDED_CHECK_MS).unref();
   new PerformanceObserver(adapt).observe({ type: 'gc' });
 }
 

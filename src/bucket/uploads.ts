@@ -32,6 +32,8 @@ export class Uploads {
   /** An object with consecutive blocks of one partition. If there are several, their list follows them. */
   async own(id: string, blocks: readonly Block[]): Promise<Extent> {
     const key = this.#key(partitionFolder(this.#folder, id), 'log');
+    // Before the copy, which for the largest batches is as large as all running uploads.
+    await this.#roomFor(blocks.reduce((sum, { size }) => sum + size, 0));
     const { bytes, extents } = await inTurns(layOut(key, blocks));
     const [first, second] = extents as [Extent, Extent?];
     if (second === undefined) {
@@ -101,10 +103,14 @@ export class Uploads {
     return { key, at: 0, size: bytes.length, crc: crc32c(bytes) };
   }
 
-  async #put(key: string, bytes: Buffer, onStored?: (bytes: Buffer) => void): Promise<void> {
-    const sizeBytes = bytes.length;
+  async #roomFor(sizeBytes: number): Promise<void> {
     while (this.#running.size >= RUNNING_MAX || (this.#running.size > 0 && !this.#memory.hasRoom(sizeBytes)))
       await Promise.race(this.#running);
+  }
+
+  async #put(key: string, bytes: Buffer, onStored?: (bytes: Buffer) => void): Promise<void> {
+    const sizeBytes = bytes.length;
+    await this.#roomFor(sizeBytes);
     if (this.#failure) throw this.#failure.error;
     const upload = this.#store
       .put(key, bytes)

@@ -96,7 +96,7 @@ function planMemory(config: LoggerContext['config'], out: LoggerContext['out']):
   const warning = memoryWarning(config, Math.min(limitBytes, totalmem()));
   if (warning !== null) out.warn(warning);
   const plannedBytes = plannedMemoryOf(config.maxPendingBytes, limitBytes);
-  limitGarbage(plannedBytes);
+  limitGarbage(plannedBytes, limitBytes);
   return new MemoryBudget(budgetOf(plannedBytes));
 }
 

@@ -50,6 +50,20 @@ test('garbage is collected at once only near the limit', () => {
   assert.deepEqual(freed, ['freed', 'kept']);
 });
 
+test('near the limit, garbage is collected although V8 makes no collection of its own', () => {
+  const program = `
+    import * as engine from ${JSON.stringify(ENGINE)};
+    import { setTimeout as sleep } from 'node:timers/promises';
+    engine.limitGarbage(1);
+    await sleep(50);
+    const garbage = new WeakRef(Buffer.alloc(17 * 2 ** 20).buffer);
+    await sleep(1000);
+    console.log(garbage.deref() === undefined);
+  `;
+  const args = ['--no-incremental-marking', '--input-type=module', '--eval', program];
+  assert.equal(spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }).stdout, 'true\n');
+});
+
 test('an idle thread can return its garbage', () => {
   assert.equal(freesGarbage('', 'engine.shrinkHeap()'), 'freed');
 });
@@ -58,9 +72,11 @@ const MiB = 1024 * 1024;
 const [USUAL, EARLY] = ['--heap-growing-percent=100', '--heap-growing-percent=20'];
 
 /** Tunes a fake V8. The result ends a collection with these sizes, and returns the options that were set after it. */
-async function tunedCollector(t: TestContext) {
+async function tunedCollector(t: TestContext, limitBytes?: number) {
   // The query gives each test its own copy of the module, which remembers the last option.
-  const { tuneCollector, limitGarbage } = await import(`${ENGINE}?${encodeURIComponent(t.name)}`);
+  const { tuneCollector, limitGarbage, onMemoryCritical } = await import(
+    `${ENGINE}?${encodeURIComponent(t.name)}`
+  );
   const options: string[] = [];
   let collected = (): void => assert.fail('collections are not observed');
   t.mock.method(v8, 'setFlagsFromString', (option: string) => options.push(option));
@@ -81,7 +97,8 @@ async function tunedCollector(t: TestContext) {
     syncBuiltinESMExports();
   });
   tuneCollector();
-  limitGarbage(500 * MiB);
+  limitGarbage(500 * MiB, limitBytes);
+  onMemoryCritical.add(() => options.push('critical'));
   assert.ok(options.includes(USUAL));
   return (rss: () => number, buffersBytes = 0): string[] => {
     options.length = 0;
@@ -98,6 +115,14 @@ test('garbage is collected earlier while the process has 60 % of its memory or m
   assert.deepEqual(
     sizes.map((bytes) => collect(() => bytes)),
     [[], [EARLY], [], [USUAL], []],
+  );
+});
+
+test("memory is critical from 85 % of the container's limit, which may be above the plan", async (t) => {
+  const collect = await tunedCollector(t, 1000 * MiB);
+  assert.deepEqual(
+    [849, 850, 900, 849].map((size) => collect(() => size * MiB)),
+    [[EARLY], ['critical'], ['critical'], []],
   );
 });
 

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
-import { isMemoryShort } from '../../engine.ts';
+import { isMemoryShort, onMemoryCritical } from '../../engine.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
 import { isReleasable } from '../../lib/buffers.ts';
 import { hasLargeBatches } from '../../limits.ts';
@@ -94,6 +94,7 @@ export class Searches {
   #thread: Thread | null = null;
   #restartAtMs = 0;
   #lastId = 0;
+  readonly #openIds = new Set<number>();
   #isClosed = false;
   #index = NO_INDEX;
   /** The latest known log time in the last update. */
@@ -102,6 +103,7 @@ export class Searches {
   constructor(options: SearchesOptions) {
     this.#options = options;
     this.#timing = { ...TIMING, ...options.timing };
+    onMemoryCritical.add(this.#endIfUnused);
     // An index from before the start must follow retention.
     if (existsSync(options.directory)) this.#keepTicking();
   }
@@ -151,7 +153,12 @@ export class Searches {
     const { calls } = thread;
     this.#lastId += 1;
     const id = this.#lastId;
-    await calls.call('open', id, request);
+    this.#openIds.add(id);
+    const close = (): void => void (this.#openIds.delete(id) && calls.call('close', id).catch(() => {}));
+    await calls.call('open', id, request).catch((error: unknown) => {
+      close();
+      throw error;
+    });
     thread.hasStarted = true;
     const untilMs = performance.now() + this.#timing.searchedMs;
     for (const { partition } of request.ranges)
@@ -159,12 +166,13 @@ export class Searches {
     return {
       next: (isLate) => calls.call('next', id, isLate),
       aggregation: () => calls.call('aggregation', id),
-      [Symbol.dispose]: () => void calls.call('close', id).catch(() => {}),
+      [Symbol.dispose]: close,
     };
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    onMemoryCritical.delete(this.#endIfUnused);
     clearInterval(this.#timer ?? undefined);
     this.#thread?.calls.fail(new LoggerError('shutting-down'));
     await this.#thread?.worker.terminate();
@@ -201,6 +209,10 @@ export class Searches {
     return thread;
   }
 
+  readonly #endIfUnused = (): void => {
+    if (this.#thread !== null && this.#openIds.size === 0) this.#end(this.#thread, 'memory is short');
+  };
+
   #end(thread: Thread, reason: string): void {
     if (this.#thread !== thread || this.#isClosed) return;
     this.#thread = null;
@@ -209,7 +221,7 @@ export class Searches {
     void thread.worker.terminate();
     this.#options.log.warn(
       { event: 'search-thread' },
-      `The search thread has ended, and its searches have failed: ${reason}`,
+      `The search thread has ended, with any searches in it: ${reason}`,
     );
   }
 

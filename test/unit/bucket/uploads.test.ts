@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { encodeBatch } from '../../../src/batch/index.ts';
 import type { Backup } from '../../../src/bucket/backup.ts';
+import { Blocks } from '../../../src/bucket/blocks.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
+import { Uploads } from '../../../src/bucket/uploads.ts';
 import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
 import { leaderIn, valuesIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
@@ -65,4 +68,20 @@ test('an object that is too large to be reused is freed, and leaves the budget',
   await leader.log.sync();
   assert.deepEqual(await valuesIn(memory, await leader.save()), ['large']);
   assert.deepEqual([sent.length, leader.parts.memory.of('uploads').heldBytes], [0, 0]);
+});
+
+test('the records of an object are copied only when there is room for it', async (t) => {
+  const stored = Promise.withResolvers<void>();
+  const uploads = new Uploads({ put: () => stored.promise }, 'folder', 'stamp');
+  const blocks = new Blocks();
+  blocks.addBatch(encodeBatch([{ value: Buffer.alloc(20 * MiB) }], {}), 0, 0);
+  const allocate = t.mock.method(Buffer, 'allocUnsafe');
+  const copies = () => allocate.mock.calls.filter(({ arguments: [size] }) => size > 20 * MiB).length;
+  await uploads.own('partition', blocks.list);
+  const second = uploads.own('partition', blocks.list);
+  for (let turns = 0; turns < 50; turns += 1) await turn();
+  assert.equal(copies(), 1);
+  stored.resolve();
+  await second;
+  assert.equal(copies(), 2);
 });

@@ -2,14 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
+import { onMemoryCritical } from '../../../src/engine.ts';
 import { stateOf } from '../../../src/search/index.ts';
 import { eventually } from '../../support/eventually.ts';
 import { searchesOn } from '../../support/search.ts';
 import { appendTo } from '../../support/service.ts';
 import { loneLogger } from '../../support/test-logger.ts';
 
-it('a thread that ends fails its searches, and the next search starts another', async (t) => {
+async function withOneLine(t: TestContext) {
   const { service } = await loneLogger(t);
   const { searches, remove } = searchesOn(service);
   t.after(remove);
@@ -23,10 +24,35 @@ it('a thread that ends fails its searches, and the next search starts another', 
     untilMs: Number.POSITIVE_INFINITY,
     ranges: [{ partition: stateOf(topic.partition(0)), low: 0, high: 1 }],
   };
+  return { searches, request };
+}
+
+it('a thread that ends fails its searches, and the next search starts another', async (t) => {
+  const { searches, request } = await withOneLine(t);
   const started = new Promise((resolve) => process.once('worker', resolve));
   using first = await searches.open(request);
   await (await started).terminate();
   await assert.rejects(first.next(), { code: 'search-failed' });
+  using second = await searches.open(request);
+  assert.equal((await second.next()).hits.length, 1);
+});
+
+it('when memory is critical, the thread ends as soon as no search is open', async (t) => {
+  const { searches, request } = await withOneLine(t);
+  const started = new Promise((resolve) => process.once('worker', resolve));
+  const runShort = () => {
+    for (const giveUp of onMemoryCritical) giveUp();
+  };
+  const opening = searches.open(request);
+  runShort();
+  const first = await opening;
+  await assert.rejects(searches.open({ ...request, query: '"' }), { code: 'invalid-query' });
+  runShort();
+  assert.equal((await first.next()).hits.length, 1);
+  first[Symbol.dispose]();
+  runShort();
+  const worker = await started;
+  await eventually('the thread has ended', () => worker.threadId === -1);
   using second = await searches.open(request);
   assert.equal((await second.next()).hits.length, 1);
 });
