@@ -23,7 +23,7 @@ const TIGHT_PART = 0.7;
 const CRITICAL_PART = 0.85;
 /** Less is not worth a pause. */
 const GARBAGE_MIN_BYTES = 16 * MiB;
-/** Between two forced collections, as a multiple of the duration of the first. */
+/** Between two forced collections, as a multiple of the duration of the first, unless memory is critical. */
 const PAUSE_FACTOR = 3;
 /** Large buffers come with few objects, so V8 may take hundreds of megabytes of them between two collections of its own. */
 const CROWDED_CHECK_MS = 10;
@@ -65,20 +65,21 @@ function collect(options?: NodeJS.GCOptions): void {
  */
 export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_INFINITY): void {
   plannedBytes = memoryBytes;
-  /** The least of heap and buffers since the last forced collection. */
+  /** The least size since the last forced collection. Not by V8's count: it has a buffer long before a request has filled it. */
   let leastBytes = Number.POSITIVE_INFINITY;
   let notBeforeMs = 0;
   const adapt = (): void => {
-    const { used_heap_size: heapBytes, external_memory: buffersBytes } = getHeapStatistics();
     const part = residentPart();
-    const isCrowded = buffersBytes >= CROWDED_BUFFERS_BYTES || part >= CROWDED_PART;
+    const sizeBytes = part * plannedBytes;
+    const isCrowded = getHeapStatistics().external_memory >= CROWDED_BUFFERS_BYTES || part >= CROWDED_PART;
     growHeapBy(isCrowded ? CROWDED_GROWTH_PERCENT : USUAL_GROWTH_PERCENT);
     if (isCrowded) nextCheck.refresh();
-    if (part * plannedBytes >= CRITICAL_PART * limitBytes) for (const giveUp of onMemoryCritical) giveUp();
-    leastBytes = Math.min(leastBytes, heapBytes + buffersBytes);
-    const hasGrown = heapBytes + buffersBytes >= leastBytes + GARBAGE_MIN_BYTES;
+    const isCritical = sizeBytes >= CRITICAL_PART * limitBytes;
+    if (isCritical) for (const giveUp of onMemoryCritical) giveUp();
+    leastBytes = Math.min(leastBytes, sizeBytes);
     const startMs = performance.now();
-    if (part < TIGHT_PART || !hasGrown || startMs < notBeforeMs) return;
+    if (part < TIGHT_PART || sizeBytes < leastBytes + GARBAGE_MIN_BYTES) return;
+    if (startMs < notBeforeMs && !isCritical) return;
     collect();
     leastBytes = Number.POSITIVE_INFINITY;
     notBeforeMs = performance.now() + PAUSE_FACTOR * (performance.now() - startMs);
@@ -94,10 +95,7 @@ let shrunkBytes = 0;
 
 /** Returns the garbage of this thread to the system. V8 does so only after many idle seconds, in which another may need the memory. */
 export function shrinkHeap(): void {
-  const sizeBytes = (): number => {
-    const { total_heap_size: heapBytes, external_memory: buffersBytes } = getHeapStatistics();
-    return heapBytes + buffersBytes;
-  };
+  const sizeBytes = (heap = getHeapStatistics()): number => heap.total_heap_size + heap.external_memory;
   shrunkBytes = Math.min(shrunkBytes, sizeBytes());
   if (sizeBytes() < shrunkBytes + GARBAGE_MIN_BYTES) return;
   collect({ type: 'major', flavor: 'last-resort' });

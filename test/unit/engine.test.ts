@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import hooks from 'node:perf_hooks';
 import test, { type TestContext } from 'node:test';
 import v8 from 'node:v8';
+import vm from 'node:vm';
 
 const ENGINE = new URL('../../src/engine.ts', import.meta.url).href;
 
@@ -29,7 +30,7 @@ function freesGarbage(before: string, work: string): string {
     const young = async () => { gc({ type: 'minor' }); await sleep(10); };
     ${before};
     await young();
-    let buffers = [Buffer.alloc(40 * 2 ** 20)];
+    let buffers = [Buffer.alloc(40 * 2 ** 20, 1)];
     const garbage = new WeakRef(buffers[0].buffer);
     await sleep(0);
     gc({ type: 'minor' }); gc({ type: 'minor' });
@@ -43,20 +44,27 @@ function freesGarbage(before: string, work: string): string {
   return (stdout + stderr).trim();
 }
 
-test('garbage is collected at once only near the limit', () => {
+test('garbage is collected at once only when the process grows near the limit', () => {
   const freed = [1, 2 ** 40].map((bytes) =>
-    freesGarbage(`engine.limitGarbage(${bytes})`, 'await young(); await young()'),
+    freesGarbage(
+      `engine.limitGarbage(${bytes})`,
+      'await sleep(1000); Buffer.alloc(20 * 2 ** 20, 1); await young()',
+    ),
   );
   assert.deepEqual(freed, ['freed', 'kept']);
 });
 
-test('near the limit, garbage is collected although V8 makes no collection of its own', () => {
+test('near the limit, garbage is collected when a buffer is filled, of which V8 notices nothing', () => {
   const program = `
     import * as engine from ${JSON.stringify(ENGINE)};
     import { setTimeout as sleep } from 'node:timers/promises';
     engine.limitGarbage(1);
     await sleep(50);
-    const garbage = new WeakRef(Buffer.alloc(17 * 2 ** 20).buffer);
+    let arriving = Buffer.allocUnsafeSlow(40 * 2 ** 20);
+    await sleep(1000);
+    const garbage = new WeakRef(arriving.buffer);
+    arriving.fill(1);
+    arriving = null;
     await sleep(1000);
     console.log(garbage.deref() === undefined);
   `;
@@ -79,7 +87,17 @@ async function tunedCollector(t: TestContext, limitBytes?: number) {
   );
   const options: string[] = [];
   let collected = (): void => assert.fail('collections are not observed');
-  t.mock.method(v8, 'setFlagsFromString', (option: string) => options.push(option));
+  t.mock.method(
+    v8,
+    'setFlagsFromString',
+    (option: string) => option === '--expose-gc' || options.push(option),
+  );
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  t.mock.method(vm, 'runInNewContext', () => () => {
+    nowMs += 100;
+    options.push('collect');
+  });
   const heap = t.mock.method(v8, 'getHeapStatistics');
   const resident = t.mock.method(process.memoryUsage, 'rss');
   class Observer {
@@ -114,15 +132,15 @@ test('garbage is collected earlier while the process has 60 % of its memory or m
   const sizes = [300 * MiB - 1, 300 * MiB, 500 * MiB, 300 * MiB - 1, 100 * MiB];
   assert.deepEqual(
     sizes.map((bytes) => collect(() => bytes)),
-    [[], [EARLY], [], [USUAL], []],
+    [[], [EARLY], ['collect'], [USUAL], []],
   );
 });
 
-test("memory is critical from 85 % of the container's limit, which may be above the plan", async (t) => {
+test("from 85 % of the container's limit, memory is critical, and collections follow without a pause", async (t) => {
   const collect = await tunedCollector(t, 1000 * MiB);
   assert.deepEqual(
-    [849, 850, 900, 849].map((size) => collect(() => size * MiB)),
-    [[EARLY], ['critical'], ['critical'], []],
+    [800, 816, 820, 849, 850, 849].map((size) => collect(() => size * MiB)),
+    [[EARLY], ['collect'], [], [], ['critical', 'collect'], []],
   );
 });
 
