@@ -22,7 +22,7 @@ test('V8 knows every option that it is given', () => {
   assert.deepEqual({ stdout, stderr, status }, { stdout: 'started\n', stderr: '', status: 0 });
 });
 
-/** Runs `work` in a new process after 40 MiB of buffers have become old garbage. Returns whether they were freed. */
+/** Runs `work` in a new process after 20 MiB of buffers have become old garbage. Returns whether they were freed. */
 function freesGarbage(before: string, work: string): string {
   const program = `
     import * as engine from ${JSON.stringify(ENGINE)};
@@ -30,7 +30,7 @@ function freesGarbage(before: string, work: string): string {
     const young = async () => { gc({ type: 'minor' }); await sleep(10); };
     ${before};
     await young();
-    let buffers = [Buffer.alloc(40 * 2 ** 20, 1)];
+    let buffers = [Buffer.alloc(20 * 2 ** 20, 1)];
     const garbage = new WeakRef(buffers[0].buffer);
     await sleep(0);
     gc({ type: 'minor' }); gc({ type: 'minor' });
@@ -47,8 +47,8 @@ function freesGarbage(before: string, work: string): string {
 test('garbage is collected at once only when the process grows near the limit', () => {
   const freed = [1, 2 ** 40].map((bytes) =>
     freesGarbage(
-      `engine.limitGarbage(${bytes})`,
-      'await sleep(1000); Buffer.alloc(20 * 2 ** 20, 1); await young()',
+      `engine.limitGarbage(${bytes}, ${bytes})`,
+      'await sleep(50); buffers = Buffer.alloc(20 * 2 ** 20, 1); await young()',
     ),
   );
   assert.deepEqual(freed, ['freed', 'kept']);
@@ -58,14 +58,14 @@ test('near the limit, garbage is collected when a buffer is filled, of which V8 
   const program = `
     import * as engine from ${JSON.stringify(ENGINE)};
     import { setTimeout as sleep } from 'node:timers/promises';
-    engine.limitGarbage(1);
+    engine.limitGarbage(1, 1);
     await sleep(50);
     let arriving = Buffer.allocUnsafeSlow(40 * 2 ** 20);
-    await sleep(1000);
+    await sleep(50);
     const garbage = new WeakRef(arriving.buffer);
     arriving.fill(1);
     arriving = null;
-    await sleep(1000);
+    await sleep(50);
     console.log(garbage.deref() === undefined);
   `;
   const args = ['--no-incremental-marking', '--input-type=module', '--eval', program];
