@@ -3,7 +3,7 @@
 //   -- --only TEXT     faults whose name has this in it; may be repeated
 //   -- --changing      while another Service keeps changing
 //   -- --runs N        each so many times
-//   -- --write         writes the rows to docs/reference/performance.md
+//   -- --write         writes the rows of SIGKILL to docs/reference/performance.md
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -87,7 +87,8 @@ try {
     }
     await report(
       [`${fault.name}; ${asked.changing ? 'changing' : 'quiet'}`, spans.length, ...cells],
-      asked.write,
+      // The page says in a sentence that no connection fails after the other faults.
+      asked.write && fault.name.includes('SIGKILL'),
     );
   }
 } finally {
