@@ -122,7 +122,7 @@ test('two workers export each release while its loggers are stopped, and a repea
 
 /** A query for one pod's lines from a time on, which relies on the statistics and the types of the columns, and its answer. */
 function onePod(micros: string, text: string) {
-  const { pod, nanos } = lines.findLast((line, at) => line.pod.isJson && at < 100);
+  const { pod, nanos } = lines.filter((line) => line.pod.format === 'json')[10];
   const sinceMs = nanos / 1_000_000n;
   const since = new Date(Number(sinceMs)).toISOString().replace('T', ' ').replace('Z', '');
   const expected = lines
