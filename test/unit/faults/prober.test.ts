@@ -23,5 +23,6 @@ test('rejects a span that ends before the failures do, or has no calls', () => {
 test('a new table of faults keeps the clients’ tables', () => {
   const kept = withSections(readFileSync(PAGE, 'utf8'), [{ name: 'faults', table: 'new' }]);
   assert.match(kept, /^\| Java \|/m);
-  assert.doesNotMatch(kept, /appends acknowledged/);
+  assert.match(kept, /^\| failover \| runs \|/m);
+  assert.doesNotMatch(kept, /^\| fault \| runs \|/m);
 });
