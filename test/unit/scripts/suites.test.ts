@@ -25,7 +25,7 @@ const missing = (wanted, calls) => {
 const ci = readFileSync('.ci/run', 'utf8');
 const without = (functions) =>
   ci.replace(new RegExp(`^(${functions})_\\w*suites\\(\\) \\{$.*?^\\}$`, 'gms'), '');
-const short = callsIn(without('all|java'));
+const short = callsIn(without('all|local'));
 const all = callsIn(without('short'));
 const workflows = callsIn(
   globSync('.github/workflows/{ci,nightly}.yml')
