@@ -75,7 +75,9 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     await stack.namespace.kubectl(['create', 'job', job, `--from=cronjob/${NAME}-export`]);
     await stack.namespace.kubectl(['wait', `job/${job}`, '--for=condition=Complete', '--timeout=120s']);
     console.log(await stack.namespace.kubectl(['logs', '--selector', `job-name=${job}`]));
-    const files = (await s3.keys(`${url}/table`)).map((key) => fileAt(key.slice(key.indexOf('topic='))));
+    const files = (await s3.keys(`${url}/table`))
+      .filter((key) => !key.includes('/table/_merged/'))
+      .map((key) => fileAt(key.slice(key.indexOf('topic='))));
     let end = 0;
     for (const { from, to } of files.sort((one, other) => one.from - other.from)) {
       assert.equal(from, end);
