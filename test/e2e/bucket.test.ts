@@ -76,7 +76,7 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     await stack.namespace.kubectl(['wait', `job/${job}`, '--for=condition=Complete', '--timeout=120s']);
     console.log(await stack.namespace.kubectl(['logs', '--selector', `job-name=${job}`]));
     const files = (await s3.keys(`${url}/table`))
-      .filter((key) => !key.includes('/table/_merged/'))
+      .filter((key) => !/\/table\/_(merged|takeovers)\//.test(key))
       .map((key) => fileAt(key.slice(key.indexOf('topic='))));
     let end = 0;
     for (const { from, to } of files.sort((one, other) => one.from - other.from)) {
@@ -105,5 +105,10 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     await assertBack();
   });
 
-  step('the CronJob continues its table with the restored log', () => assertExported('second'));
+  step('after the manual’s takeover, the CronJob continues its table with the restored log', async () => {
+    const { name } = await stack.agreedLeader();
+    const words = ['bucket', 'export', url, '--cluster', NAME, '--format', 'parquet', '--to', `${url}/table`];
+    console.log(await stack.namespace.kubectl(['exec', name, '--', 'dlog', ...words, '--take-over']));
+    await assertExported('second');
+  });
 });
