@@ -16,6 +16,7 @@ export type PacerMessage = { readonly startNs: bigint } | { readonly due: number
  */
 export async function paced(pace: Pace, due: (dueMs: number) => void, signal?: AbortSignal): Promise<void> {
   signal?.throwIfAborted();
+  if (pace.count === 0) return;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const file = import.meta.url.endsWith('.ts')
     ? new URL('./pacer-thread.ts', import.meta.url)

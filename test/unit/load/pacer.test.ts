@@ -49,3 +49,7 @@ test('it stops with the reason of its signal, also of one that was aborted befor
     /gone/,
   );
 });
+
+test('a count of 0 resolves without a call', async () => {
+  await paced({ count: 0, ratePerSecond: 1000 }, () => assert.fail('nothing is due'));
+});
