@@ -11,11 +11,21 @@ const PREVIEW_LINES = 200;
 const PREVIEW_PAUSE_MS = 20_000;
 /** Of the run. The erasure deletes backups, so it comes before the two thirds whose sizes are compared. */
 const ERASURE_SHARE = 0.2;
-const FLOOD = { linesPerSecond: 60, randomBytes: 1000 };
-/** Less than the flood and the writers store together, but room for the writers beside a flood that is cut. */
-export const BUDGET_BYTES_PER_MS = 50;
-/** Of the retention. If the flood's oldest line is younger, the budget has cut it. */
-const CUT_AGE_SHARE = 0.9;
+/** 60 KB a second that do not compress. The clock paces it, because a busy node skips timers. */
+const FLOOD = `
+const { randomBytes } = require('node:crypto');
+let n = 0;
+setInterval(() => {
+  for (const due = process.uptime() * 60; n < due; n++) console.log('flood ' + randomBytes(1000).toString('base64'));
+}, 100)`;
+/**
+ * Half of what the flood stores, and over twice what the writers do. A bucket keeps more than its budget: a block of 1 MiB, and what has
+ * arrived since the last backup and the last cut. In the shortest run that is two fifths of the retention.
+ */
+export const BUDGET_BYTES_PER_MS = 30;
+/** The age of the flood's oldest line, as shares of the retention. Above this the budget has not cut it, and below it has cut too much. */
+const CUT_AGE_SHARE = { min: 0.15, max: 0.9 };
+const FLOOD_CHECK_MS = 15_000;
 
 /** It stays after its last line, because the kubelet deletes the file with the pod. */
 const podOf = (script: string) => ({
@@ -89,16 +99,23 @@ export async function eraseSecret(scene: Scene): Promise<string> {
 
 /** The writers' searches show that the flood takes none of their lines. */
 export async function floodBudget(scene: Scene): Promise<string> {
-  const line = `'flood ' + crypto.randomBytes(${FLOOD.randomBytes}).toString('base64')`;
-  const script = `setInterval(() => console.log(${line}), ${1000 / FLOOD.linesPerSecond})`;
-  await using namespace = await startPod('flood', `const crypto = require('node:crypto'); ${script}`);
-  await pause(scene, leftMs(scene));
-  const { leader, token, signal } = scene;
+  await using namespace = await startPod('flood', FLOOD);
+  const { leader, token, signal, retentionMs } = scene;
   await using client = new LogClient({ target: leader, topic: `pods.${namespace.name}`, token });
-  const [oldest] = (await client.read({ offset: 'earliest', limit: 1, signal })).records;
-  assert.ok(oldest, 'the flood has no lines left');
-  const ageMs = Date.now() - oldest.timestampMs;
-  const seconds = Math.round(ageMs / 1000);
-  assert.ok(ageMs < CUT_AGE_SHARE * scene.retentionMs, `the budget is not full: the flood has ${seconds} s`);
-  return `the full budget kept ${seconds} s of the flood, with a retention of ${scene.retentionMs / 1000} s`;
+  const ages: number[] = [];
+  await pause(scene, retentionMs);
+  while (leftMs(scene) > 0) {
+    const [oldest] = (await client.read({ offset: 'earliest', limit: 1, signal })).records;
+    assert.ok(oldest, 'the flood has no lines left');
+    const ageMs = Date.now() - oldest.timestampMs;
+    assert.ok(
+      ageMs < CUT_AGE_SHARE.max * retentionMs,
+      `the budget has not cut the flood, which has ${ageMs} ms`,
+    );
+    assert.ok(ageMs > CUT_AGE_SHARE.min * retentionMs, `the budget has left the flood only ${ageMs} ms`);
+    ages.push(Math.round(ageMs / 1000));
+    await pause(scene, FLOOD_CHECK_MS);
+  }
+  const kept = `${Math.min(...ages)} to ${Math.max(...ages)} s`;
+  return `the full budget kept ${kept} of the flood, with a retention of ${retentionMs / 1000} s`;
 }

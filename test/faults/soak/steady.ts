@@ -82,9 +82,9 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
     const soak = { ...installed, scene, veteran, containers: new Containers() };
     const samples: Sample[] = [];
     await runTasks(soak, samples);
+    console.log(assertLevel(samples));
     await compareLogs(arena, client, loaded);
     await checkContainers(soak);
-    console.log(assertLevel(samples));
   } catch (error) {
     over.abort();
     await arena.namespace.diagnose();
