@@ -45,7 +45,7 @@ export async function run(
   return stdout;
 }
 
-/** Repeats `attempt` until it returns a value. At the deadline, fails with the last error. */
+/** Repeats `attempt` until it returns a value. At the deadline, fails with the error of the last attempt, if that had one. */
 export async function eventually<T>(
   what: string,
   deadlineMs: number,
@@ -55,6 +55,7 @@ export async function eventually<T>(
   const ask = async () => {
     try {
       const result = await attempt();
+      last = undefined;
       return result !== undefined && { result };
     } catch (error) {
       last = error;

@@ -87,6 +87,8 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
     await checkContainers(soak);
   } catch (error) {
     over.abort();
+    // The runner prints it only after the other tasks' last waits, which take minutes.
+    console.log(error);
     await arena.namespace.diagnose();
     throw error;
   } finally {
