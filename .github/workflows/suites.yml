@@ -51,10 +51,12 @@ jobs:
             sudo apt-get update
             echo "$packages" | xargs sudo apt-get install -y --no-install-recommends
           fi
+      # Skaffold 2.16 cannot use Helm 4, so the runner's own Helm may be too new.
       - if: contains(matrix.tools, 'Skaffold')
         run: |
           curl --fail --location --output skaffold https://storage.googleapis.com/skaffold/releases/v2.16.1/skaffold-linux-amd64
-          sudo install skaffold /usr/local/bin && rm skaffold
+          curl --fail --location https://get.helm.sh/helm-v3.17.3-linux-amd64.tar.gz | tar -xz --strip-components=1 linux-amd64/helm
+          sudo install skaffold helm /usr/local/bin && rm skaffold helm
       # On kind, the faults that need control of the nodes are skipped.
       - if: contains(matrix.tools, 'Kubernetes')
         run: |
