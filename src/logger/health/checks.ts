@@ -207,6 +207,6 @@ async function filling({ id, log, maxLogBytes, disk }: VolumeFacts): Promise<str
     Math.min(FILLING_FREE_SHARE * sizeBytes, FILLING_FREE_BYTES),
   );
   return freeBytes < lowBytes
-    ? `The volume of ${id} has only ${grouped(Math.floor(freeBytes / MiB))} MiB free${log.headroomBytes > 0 ? ' for records' : ''}, and appends fail when it is full: set a retention, or enlarge the volume`
+    ? `The volume of ${id} has only ${grouped(Math.floor(freeBytes / MiB))} MiB free${log.headroomBytes > 0 ? ' for records' : ''}, and appends fail when it is full: delete a topic or records, set a retention, or enlarge the volume`
     : null;
 }
