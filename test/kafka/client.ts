@@ -232,13 +232,14 @@ export class Running {
   static async start(
     { name, program }: Pick<KafkaClient, 'name' | 'program'>,
     parameters: readonly string[],
+    deadlineMs = DEADLINE_MS,
   ): Promise<Running> {
     const { command, environment } = await program();
     const [file = '', ...first] = command;
     const child = spawn(file, [...first, ...parameters], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...environment },
-      timeout: DEADLINE_MS,
+      timeout: deadlineMs,
       killSignal: 'SIGKILL',
     });
     guardChild(child);

@@ -36,8 +36,13 @@ test(`clients of Kafka on ${TOPICS.length} topics`, async (t) => {
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, count: 1, kafka: true });
   const [{ kafka, pid }] = loggers.all;
   await createTopics(Number(kafka.split(':')[1]));
-  const readAll = (lines: readonly string[]) =>
-    eventually('all records are read', () => new Set(lines).isSupersetOf(new Set(WRITTEN)), TIMEOUT_MS);
+  const readAll = ({ running, lines }) => {
+    const hasAll = (): boolean => {
+      assert.ok(!running.hasEnded, `the consumer has ended after ${lines.length} records`);
+      return new Set(lines).isSupersetOf(new Set(WRITTEN));
+    };
+    return eventually('all records are read', hasAll, TIMEOUT_MS);
+  };
   const reportIdle = async (t: TestContext): Promise<void> => {
     await sleep(IDLE_MS / 2);
     const beforeMs = threadsMs(pid);
@@ -58,7 +63,7 @@ test(`clients of Kafka on ${TOPICS.length} topics`, async (t) => {
   for (const members of [1, MEMBERS])
     await t.test(`a group of ${members} in Java reads them all`, async (t) => {
       const classPath = await buildJava(sourceOf('AllPods.java'));
-      const { lines } = await startJava(
+      const consumer = await startJava(
         t,
         classPath,
         '-Xmx1g',
@@ -69,7 +74,7 @@ test(`clients of Kafka on ${TOPICS.length} topics`, async (t) => {
       );
       const client = await KafkaClient.connect(Number(kafka.split(':')[1]));
       t.after(() => client.socket.destroy());
-      await readAll(lines);
+      await readAll(consumer);
       const isComplete = async (): Promise<boolean> => {
         const { groups } = await client.ask('DescribeGroups', 0, { groups: [`java-${members}`] });
         return groups[0].groupState === 'Stable' && groups[0].members.length === members;
@@ -81,7 +86,7 @@ test(`clients of Kafka on ${TOPICS.length} topics`, async (t) => {
   await t.test('librdkafka reads them all', async (t) => {
     const python = ['env', `PYTHONPATH=${await kafkaForPython()}`, await findPython()];
     const command = [...python, sourceOf('all_pods.py'), kafka, 'librdkafka'];
-    await readAll((await startProgram(t, 'librdkafka', command)).lines);
+    await readAll(await startProgram(t, 'librdkafka', command));
     await reportIdle(t);
   });
 });

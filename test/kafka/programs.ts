@@ -84,10 +84,12 @@ export async function temporaryDirectory(t: TestContext): Promise<string> {
 }
 
 const SHOWN_LINES = 30;
+/** Longer than any test waits for its program. */
+const PROGRAM_DEADLINE_MS = 30 * 60_000;
 
 /** Runs until the test ends. `lines` grows with its output. */
 export async function startProgram(t: TestContext, name: string, command: readonly string[]) {
-  const running = await Running.start({ name, program: async () => ({ command }) }, []);
+  const running = await Running.start({ name, program: async () => ({ command }) }, [], PROGRAM_DEADLINE_MS);
   const lines: string[] = [];
   running.onLine((line) => lines.push(line));
   t.after(async () => {
