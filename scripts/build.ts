@@ -1,7 +1,7 @@
 // `npm run build [DIRECTORY]`: bundles the programs with their dependencies. A logger then loads some 30 files instead of
 // hundreds, and neither the image nor the installed package needs these dependencies (manifest.js).
 import { cp, glob, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { build, transform } from 'esbuild';
 
 const [outdir = 'dist'] = process.argv.slice(2);
@@ -60,7 +60,10 @@ await cp('src/page', `${outdir}/page`, { recursive: true });
 await cp('src/stack/pod-logs.ndjson.br', `${outdir}/stack/pod-logs.ndjson.br`);
 await writeFile(`${outdir}/package.json`, '{ "type": "module" }\n');
 for (const asset of ASSETS)
-  await cp(`node_modules/${asset}`, `${outdir}/node_modules/${asset}`, { recursive: true });
+  await cp(`node_modules/${asset}`, `${outdir}/node_modules/${asset}`, {
+    recursive: true,
+    filter: (path) => !/\.(map|d\.ts)$/.test(path),
+  });
 // The page loads swagger-ui-bundle.js, which contains it.
 await rm(`${outdir}/node_modules/@fastify/swagger-ui/static/swagger-ui.js`);
 await copyLicenses([...Object.keys(metafile.inputs), ...ASSETS.map((asset) => `node_modules/${asset}`)]);
@@ -73,6 +76,8 @@ async function minify(file: string): Promise<void> {
     // V8 keeps the source text in memory. Names stay, for stack traces.
     minifyWhitespace: true,
     minifySyntax: true,
+    // Kubernetes' generated client is the largest chunk, and repeats long names of parameters in a thousand methods.
+    ...(basename(file).startsWith('client-node-') && { minifyIdentifiers: true, keepNames: true }),
     lineLimit: 200,
     logOverride: { 'assign-to-constant': 'error' },
   });
