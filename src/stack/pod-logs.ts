@@ -10,6 +10,7 @@ export const POD_LOGS_TOPIC = 'pods';
 const RECORDING = new URL('../stack/pod-logs.ndjson.br', import.meta.url);
 /** The collector sent thousands of small requests. Joined, they are stored faster. */
 const REQUESTS_JOINED = 100;
+/** For each request. All of them together can take longer on a slow machine. */
 const SEND_TIMEOUT_MS = 60_000;
 
 /** OTLP's times, up to their seconds. */
@@ -48,11 +49,11 @@ function shifted(time: string, seconds: number): string {
 
 /** Creates the topic, once there is a leader, and stores these requests in it. */
 export async function sendPodLogs(api: string, bodies: string[], topic = POD_LOGS_TOPIC): Promise<void> {
-  const signal = AbortSignal.timeout(SEND_TIMEOUT_MS);
   await using client = new LogClient({ target: api });
-  await client.createTopic(topic, { signal });
+  await client.createTopic(topic, { signal: AbortSignal.timeout(SEND_TIMEOUT_MS) });
   const headers = { 'content-type': 'application/json', 'dlog-topic': topic };
   for (const body of bodies) {
+    const signal = AbortSignal.timeout(SEND_TIMEOUT_MS);
     const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body, signal });
     const text = await answer.text();
     if (!answer.ok) throw new Error(`the logger answered ${answer.status}: ${text}`);
