@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { sendPodLogs } from '../../../src/stack/pod-logs.ts';
+import { startApi } from '../../support/api.ts';
 import { POD_LOGS, podLogRequests } from '../../support/pod-logs.ts';
 
 const END_MS = Date.parse('2031-03-01T00:05:00Z');
@@ -23,4 +25,22 @@ it('the recorded lines end at the given time, and their own times move with them
     days.filter((day) => !layouts.has(day)),
     [],
   );
+});
+
+it('a request is sent although the deadlines of the earlier ones have passed', async (t) => {
+  const { url } = await startApi(t);
+  const deadlines: AbortController[] = [];
+  t.mock.method(AbortSignal, 'timeout', () => {
+    deadlines.push(new AbortController());
+    return deadlines.at(-1).signal;
+  });
+  const sent: string[] = [];
+  t.mock.method(globalThis, 'fetch', async (_url, { body, signal }) => {
+    signal.throwIfAborted();
+    sent.push(body);
+    for (const deadline of deadlines) deadline.abort();
+    return new Response('{}');
+  });
+  await sendPodLogs(url, ['first', 'second']);
+  assert.deepEqual(sent, ['first', 'second']);
 });
