@@ -157,10 +157,13 @@ describe('monitoring', () => {
   it('a failover: QuorumAtRisk fires while the old leader is missing, and ends when it is back', async () => {
     const leader = await loggers.inSync();
     await leader.kill();
-    const alert = await firing('QuorumAtRisk');
+    // A scrape that takes over half a second fails, and the alert then counts one member too few.
+    const alert = await eventually('the alert counts two members', async () => {
+      const fired = await firing('QuorumAtRisk');
+      return /^Only 2 members take part/.test(fired.annotations.description ?? '') && fired;
+    });
     assert.equal(alert.labels.severity, 'critical');
     assert.deepEqual([alert.labels.namespace, alert.labels.logger_cluster], [NAMESPACE, loggers.cluster]);
-    assert.match(alert.annotations.description ?? '', /^Only 2 members take part/);
     assertReadable(alert);
     await firing('ScrapeMissing');
     leader.start();

@@ -110,7 +110,7 @@ groups:
         annotations:
           summary: "{{ $labels.logger_cluster }} cannot lose another member"
           description: >-
-            Only {{ $value }} members take part, a bare majority. If another one is lost, nothing can be appended.
+            Only {{ $value }} members take part, at most a bare majority. Without a majority, nothing can be appended.
           runbook_url: <runbooks>/quorum-at-risk.md
 
       - alert: DistributedLoggerFollowerLagging

@@ -73,7 +73,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerQuorumAtRisk
         annotations:
-          description: Only {{ $value }} members take part, a bare majority. If another one is lost, nothing can be appended.
+          description: Only {{ $value }} members take part, at most a bare majority. Without a majority, nothing can be appended.
           runbook_url: docs/how-to/runbooks/quorum-at-risk.md
           summary: "{{ $labels.logger_cluster }} cannot lose another member"
         expr: |-
