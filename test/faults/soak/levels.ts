@@ -11,6 +11,9 @@ const SAMPLES_MIN = 15;
  */
 const GAUGES = {
   memory: { title: 'memory MiB', unit: BYTES_PER_MIB, growthMax: 0.12 },
+  // A logger collects garbage earlier as its size rises, which hides a leak from the size for a long time.
+  heap: { title: 'heap MiB', unit: BYTES_PER_MIB, growthMax: 0.12 },
+  buffers: { title: 'buffers MiB', unit: BYTES_PER_MIB, growthMax: 0.33 },
   files: { title: 'open files', unit: 1, growthMax: 0.2 },
   timers: { title: 'timers', unit: 1, growthMax: 0.33 },
   index: { title: 'index KiB', unit: 1024, growthMax: 0.33 },
@@ -24,6 +27,8 @@ const NAMES = Object.keys(GAUGES) as (keyof Sample)[];
 
 export const sampleOf = (metrics: string, objects: number): Sample => ({
   memory: valueIn(metrics, MEMORY),
+  heap: valueIn(metrics, 'nodejs_heap_size_used_bytes'),
+  buffers: valueIn(metrics, 'nodejs_external_memory_bytes'),
   files: valueIn(metrics, FILES),
   timers: valueIn(metrics, 'nodejs_active_resources{type="Timeout"}'),
   index: valueIn(metrics, 'distributed_logger_search_index_bytes'),
