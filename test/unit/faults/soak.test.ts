@@ -6,7 +6,16 @@ import { Arrivals, assertAsPrinted, Tally } from '../../support/kube-lines.ts';
 import { recordOf } from '../../support/printers.ts';
 
 describe('the levels of a soak', () => {
-  const LEVEL = { memory: 200, heap: 60, buffers: 60, files: 50, timers: 20, index: 900, log: 30, objects: 100 };
+  const LEVEL = {
+    memory: 200,
+    heap: 60,
+    buffers: 60,
+    files: 50,
+    timers: 20,
+    index: 900,
+    log: 30,
+    objects: 100,
+  };
   const samplesOf = (name, valueAt) =>
     Array.from({ length: 60 }, (_, at) => ({ ...LEVEL, [name]: valueAt(at) }));
 
