@@ -36,9 +36,11 @@ test(`clients of Kafka on ${TOPICS.length} topics`, async (t) => {
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, count: 1, kafka: true });
   const [{ kafka, pid }] = loggers.all;
   await createTopics(Number(kafka.split(':')[1]));
-  const readAll = ({ running, lines }) => {
+  const readAll = (...consumers) => {
     const hasAll = (): boolean => {
-      assert.ok(!running.hasEnded, `the consumer has ended after ${lines.length} records`);
+      const lines = consumers.flatMap((consumer) => consumer.lines);
+      for (const { running } of consumers)
+        assert.ok(!running.hasEnded, `a consumer has ended after ${lines.length} records`);
       return new Set(lines).isSupersetOf(new Set(WRITTEN));
     };
     return eventually('all records are read', hasAll, TIMEOUT_MS);
@@ -83,10 +85,15 @@ test(`clients of Kafka on ${TOPICS.length} topics`, async (t) => {
       if (members === 1) await reportIdle(t);
     });
 
-  await t.test('librdkafka reads them all', async (t) => {
-    const python = ['env', `PYTHONPATH=${await kafkaForPython()}`, await findPython()];
+  // librdkafka 2.16 takes quadratic time for an assignment, and sends no heartbeat meanwhile. On a slow machine, a single member of all
+  // topics loses its session each time. So the members divide the pattern, as limits.md advises.
+  await t.test('a group of librdkafka reads them all', async (t) => {
+    const python = [`PYTHONPATH=${await kafkaForPython()}`, await findPython()];
     const command = [...python, sourceOf('all_pods.py'), kafka, 'librdkafka'];
-    await readAll(await startProgram(t, 'librdkafka', command));
+    const members = ['01', '23', '45', '67', '89'].map((lastDigits) =>
+      startProgram(t, 'librdkafka', ['env', `PATTERN=^pods[.].*[${lastDigits}]`, ...command]),
+    );
+    await readAll(...(await Promise.all(members)));
     await reportIdle(t);
   });
 });

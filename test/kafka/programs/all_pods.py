@@ -1,7 +1,8 @@
-"""Reads `pods.*` with librdkafka, and prints the values.
+"""Reads `pods.*`, or the topics of $PATTERN, with librdkafka, and prints the values.
 
 In a classic group, librdkafka assigns nothing to a member of more than 10,000 topics. With the consumer protocol, the logger assigns.
 """
+import os
 import sys
 
 from confluent_kafka import Consumer
@@ -14,7 +15,7 @@ consumer = Consumer({
     # Further arguments are settings.
     **dict(setting.split('=', 1) for setting in sys.argv[3:]),
 })
-consumer.subscribe(['^pods[.].*'])
+consumer.subscribe([os.environ.get('PATTERN', '^pods[.].*')])
 while True:
     message = consumer.poll(1)
     if message is None:
