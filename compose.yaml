@@ -17,9 +17,17 @@ x-settings: &settings
   DLOG_PEERS: logger-0=127.0.0.1:9190,logger-1=127.0.0.1:9191,logger-2=127.0.0.1:9192
 
 services:
+  # Not `-dev`, which forgets its keys at a restart: the loggers could then elect a leader only while all three run.
+  # A fixed name and Raft address let a new container continue with the volume.
   consul:
     image: hashicorp/consul:1.22.7
-    command: agent -dev -client=0.0.0.0 -log-level=warn
+    command: >-
+      agent -server -bootstrap -node=consul -bind=127.0.0.1 -client=0.0.0.0 -data-dir=/consul/data -ui -log-level=warn
+      -hcl=performance{raft_multiplier=1} -hcl=disable_update_check=true
+    environment:
+      # By default, a server refuses to start after seven days off.
+      CONSUL_LOCAL_CONFIG: '{ "server_rejoin_age_max": "876000h" }'
+    volumes: [consul:/consul/data]
     restart: unless-stopped
 
   # Loggers send clients to the leader's address, so that must be the same on your machine and in the containers. It is 127.0.0.1: all
@@ -80,4 +88,5 @@ services:
       DLOG_RATE: 1
 
 volumes:
+  consul:
   data:

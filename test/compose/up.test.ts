@@ -89,6 +89,16 @@ describe('docker compose', () => {
     await failOver('kill');
   });
 
+  step('two loggers elect a leader through a new container of Consul', async () => {
+    const { id } = await leaderOf();
+    await project.run('docker compose rm --stop --force consul');
+    await project.run(`docker compose kill ${id}`);
+    await project.run('docker compose up --detach consul');
+    await printsMessages(Object.keys(APIS).filter((other) => other !== id));
+    await project.run(`docker compose start ${id}`);
+    await printsMessages();
+  });
+
   step('the log has every number once, in order', async () => {
     stored = await storedValues();
     assert.deepEqual(
