@@ -21,14 +21,15 @@ export type Series = Readonly<Record<string, readonly string[]>>;
 const each = (command: string, values: readonly (number | string)[]): string[] =>
   values.map((value) => `${command} ${value}`);
 const five = (...commands: readonly string[]): string[] => Array(5).fill(commands).flat();
+const besideNats = (command: string): string[] => [command, `${command} --peer nats`];
 
 const TAKEOVERS = {
   'loggers, SIGTERM': 'failover --runs 10 --signal SIGTERM',
-  'NATS, SIGTERM': 'failover --runs 3 --signal SIGTERM --peer nats',
+  'NATS, SIGTERM': 'failover --runs 5 --signal SIGTERM --peer nats',
   'loggers, SIGKILL': 'failover --runs 10 --signal SIGKILL',
   'busy loggers, SIGKILL': 'failover --runs 10 --signal SIGKILL --busy',
-  'NATS, SIGKILL': 'failover --runs 3 --signal SIGKILL --peer nats',
-  'Kafka, SIGKILL': 'failover --runs 1 --signal SIGKILL --peer kafka',
+  'NATS, SIGKILL': 'failover --runs 5 --signal SIGKILL --peer nats',
+  'Kafka, SIGKILL': 'failover --runs 5 --signal SIGKILL --peer kafka',
 };
 
 /** The sections that the page shows as a chart. */
@@ -44,8 +45,8 @@ export const SERIES: Readonly<Record<string, Series>> = {
     trouble: ['trouble'],
     machine: ['machine'],
     appends: [
-      ...each('throughput --seconds 5 --size', [1024, 100]),
-      'rate --warmup 10 --seconds 5',
+      ...each('throughput --seconds 5 --size', [1024, 100]).flatMap(besideNats),
+      ...besideNats('latency --warmup 20 --seconds 5'),
       'http --seconds 5',
     ],
     'peers-takeover': Object.values(TAKEOVERS),
