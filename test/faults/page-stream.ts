@@ -37,7 +37,7 @@ function onRow(row, next: string): void {
   cursor = next;
 }
 for (;;) {
-  await followRows(VIEW, { cursor, signal, onOpen() {}, onRow }).catch(({ message }) =>
+  await followRows(VIEW, { cursor, signal, onOpen() {}, onGap: console.error, onRow }).catch(({ message }) =>
     console.error(message),
   );
   await sleep(RETRY_MS);
