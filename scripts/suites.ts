@@ -355,7 +355,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       tier: 'release',
       lane: 'alone',
       flags: ['--short'],
-      minutes: 25,
+      minutes: 30,
       tools: ['Kubernetes', 'Go'],
     },
     files: 'test/faults/main.ts',

@@ -22,7 +22,9 @@ const WAITS_MS: Readonly<Record<Cause, number | null>> = {
   starting: null,
   // A slow webhook would delay a successor's patch too.
   unlabelled: null,
-  'no-endpoint': null,
+  // After failed attempts, Kubernetes 1.34 leaves a Service's endpoints alone for up to 1,000 s (maxSyncBackOff in
+  // endpointslice_controller.go), unless a label moves. Its caches may need this long to recover from an outage of the API server.
+  'no-endpoint': 60_000,
 };
 
 /**
@@ -44,6 +46,8 @@ export class RouteHandover {
   readonly #parts: RouteHandoverParts;
   #leadership = { epoch: 0, sinceMs: 0, isLeaving: false };
   #handovers = 0;
+  /** The epoch that this logger left because of `no-endpoint`. It tries that once, since no handover repairs a broken Service. */
+  #noEndpointEpoch: number | null = null;
   #cause: Cause | null = null;
   /** Since when each follower has been able to help with the present cause. */
   #candidatesSinceMs = new Map<string, number>();
@@ -64,14 +68,27 @@ export class RouteHandover {
     const nowMs = this.#parts.nowMs();
     if (kind === 'leader' && epoch !== this.#leadership.epoch)
       this.#leadership = { epoch, sinceMs: nowMs, isLeaving: false };
-    const cause = kind === 'leader' ? causeOf(routing) : null;
+    const cause = kind === 'leader' ? this.#leadersCause() : null;
     if (cause !== this.#cause) this.#candidatesSinceMs.clear();
     this.#cause = cause;
-    if (kind === 'leader' && routing.obstacle === null && nowMs - this.#leadership.sinceMs >= PROVEN_MS)
+    if (kind === 'leader' && routing.obstacle === null && nowMs - this.#leadership.sinceMs >= PROVEN_MS) {
       this.#handovers = 0;
+      this.#noEndpointEpoch = null;
+    }
     if (cause === null) return [];
     const candidates = this.#steadyCandidates(cause, nowMs);
-    return candidates.length > 0 && this.#beginLeaving(nowMs) ? candidates : [];
+    if (candidates.length === 0 || !this.#beginLeaving(nowMs)) return [];
+    if (cause === 'no-endpoint') this.#noEndpointEpoch = epoch;
+    return candidates;
+  }
+
+  /** `no-endpoint` comes last, because it waits longest. */
+  #leadersCause(): Cause | null {
+    const { obstacle, isKubeletSilent } = this.#parts.routing;
+    if (obstacle !== null && obstacle !== 'no-endpoint' && WAITS_MS[obstacle] !== null) return obstacle;
+    if (isKubeletSilent) return 'kubelet-silent';
+    const hasTried = this.#noEndpointEpoch !== null && this.#noEndpointEpoch !== this.#leadership.epoch;
+    return obstacle === 'no-endpoint' && !hasTried ? obstacle : null;
   }
 
   #steadyCandidates(cause: Cause, nowMs: number): readonly string[] {
@@ -96,11 +113,6 @@ export class RouteHandover {
     this.#leadership.isLeaving = true;
     return true;
   }
-}
-
-function causeOf({ obstacle, isKubeletSilent }: RouteHandoverParts['routing']): Cause | null {
-  if (obstacle !== null && WAITS_MS[obstacle] !== null) return obstacle;
-  return isKubeletSilent ? 'kubelet-silent' : null;
 }
 
 const wasRefused = ({ report }: RoutableMember): boolean => report?.wasRefused === true;

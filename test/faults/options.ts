@@ -18,7 +18,7 @@ export interface Options {
   readonly write: boolean;
 }
 
-/** The most informative fault of each kind; about 25 minutes including installation. */
+/** The most informative fault of each kind; about 30 minutes including installation. */
 const SHORT: readonly string[] = [
   'leadership transferred',
   'pod deleted, the leader',
@@ -33,6 +33,7 @@ const SHORT: readonly string[] = [
   'pod stays Terminating, the leader',
   'webhook delays patches 10 s + SIGSTOP of the leader',
   'new leader cut from the API server',
+  'EndpointSlice controller backs off',
   'all Consul servers stopped 60 s',
   'volume wiped, the leader',
   'disk full and freed, the leader',

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../../src/kubernetes/index.ts';
 import { historyNow } from '../../../src/verify/index.ts';
 import { eventually } from '../../support/cluster.ts';
+import { apiCall } from '../../support/kube-proxy.ts';
 import { API_PORT, LOGGERS, NAME, RECOVERY_MS } from '../../support/kube-stack.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';
@@ -17,6 +18,8 @@ const ALL_HUNG_MS = 25_000;
 const WEBHOOK_SECONDS = 10;
 /** For the API server and kube-proxy to apply a change. */
 const APPLY_MS = 3000;
+/** A retry that Kubernetes had planned before these attempts must fail too. */
+const STALL = { attempts: 8, apartMs: 100, pendingRetryMs: 20_000 };
 
 /** Waits while the fault lasts, and fails if leadership has changed more often than needed. */
 async function routedIn(arena: Arena, epoch: number): Promise<void> {
@@ -102,7 +105,7 @@ async function freezeBehindWebhook(arena: Arena): Promise<Strike> {
   };
 }
 
-const webhookOf = (namespace: string, port: number) => ({
+const webhookOf = (namespace: string, port: number, more: object = {}) => ({
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'MutatingWebhookConfiguration',
   metadata: { name: namespace },
@@ -116,9 +119,19 @@ const webhookOf = (namespace: string, port: number) => ({
       failurePolicy: 'Ignore',
       sideEffects: 'None',
       admissionReviewVersions: ['v1'],
+      ...more,
     },
   ],
 });
+
+async function transfer(arena: Arena, address: string, to: string): Promise<void> {
+  const answer = await fetch(`http://${address}:${API_PORT}/api/v1/leader/transfer`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${arena.stack.token}`, 'content-type': 'application/json' },
+    body: JSON.stringify({ to }),
+  });
+  assert.equal(answer.status, 202, await answer.text());
+}
 
 async function cutNewLeader(arena: Arena): Promise<Strike> {
   const { name, epoch } = await arena.leader();
@@ -131,12 +144,7 @@ async function cutNewLeader(arena: Arena): Promise<Strike> {
     make: async () => {
       await cut.make();
       const began = historyNow();
-      const answer = await fetch(`http://${address}:${API_PORT}/api/v1/leader/transfer`, {
-        method: 'POST',
-        headers: { authorization: `Bearer ${arena.stack.token}`, 'content-type': 'application/json' },
-        body: JSON.stringify({ to: next.name }),
-      });
-      assert.equal(answer.status, 202, await answer.text());
+      await transfer(arena, address, next.name);
       return began;
     },
     during: () => routedIn(arena, epoch + 2),
@@ -160,7 +168,57 @@ async function raiseAnnotations(arena: Arena): Promise<Strike> {
   });
 }
 
-/** No leader can mend this, so the leader stays and warns. */
+/** Kubernetes fails to follow a transfer so often that it pauses for 1,000 s, as it can after an outage of the API server. */
+async function stallEndpoints(arena: Arena): Promise<Strike> {
+  const { namespace } = arena;
+  const { name, epoch } = await arena.leader();
+  const [next] = await arena.followers();
+  const { address } = await arena.pod(name);
+  const service = `${NAME}-leader`;
+  const server = createServer((socket) => socket.destroy());
+  const heal = async (): Promise<void> => {
+    server.close();
+    await namespace.kubectl(['delete', 'mutatingwebhookconfiguration', namespace.name, '--ignore-not-found']);
+  };
+  return strike({
+    target: service,
+    newLeader: true,
+    make: async () => {
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      const refusing = webhookOf(namespace.name, (server.address() as AddressInfo).port, {
+        rules: [
+          {
+            apiGroups: ['discovery.k8s.io'],
+            apiVersions: ['v1'],
+            operations: ['*'],
+            resources: ['endpointslices'],
+          },
+        ],
+        failurePolicy: 'Fail',
+      });
+      await namespace.apply(refusing);
+      await sleep(APPLY_MS);
+      const began = historyNow();
+      await transfer(arena, address, next.name);
+      return began;
+    },
+    during: async () => {
+      await sleep(APPLY_MS);
+      // Each change of the Service causes an attempt, and each failure doubles the pause.
+      for (let attempt = 0; attempt < STALL.attempts; attempt += 1) {
+        const metadata = { annotations: { attempt: String(Date.now()) } };
+        await apiCall('PATCH', `/api/v1/namespaces/${namespace.name}/services/${service}`, { metadata });
+        await sleep(STALL.apartMs);
+      }
+      await sleep(STALL.pendingRetryMs);
+      await heal();
+      await routedIn(arena, epoch + 2);
+    },
+    heal,
+  });
+}
+
+/** No leader can mend this. The warning comes long before the leader tries a handover. */
 async function breakSelector(arena: Arena): Promise<Strike> {
   const { name, epoch } = await arena.leader();
   const select = async (typo: string | null): Promise<void> => {
@@ -205,5 +263,6 @@ export const ROUTES: readonly Fault[] = [
   },
   { name: 'new leader cut from the API server', goal: within(10_000), prepare: cutNewLeader },
   { name: "epoch annotation above the log's", goal: UNNOTICED, prepare: raiseAnnotations },
+  { name: 'EndpointSlice controller backs off', prepare: stallEndpoints },
   { name: 'selector of the Service broken', prepare: breakSelector },
 ].map((fault) => ({ ...fault, needs: 'lab', alone: true }));

@@ -24,7 +24,7 @@ test('faults are selected by parts of their names, and the short form selects ex
     chosen.map(({ name }) => name),
     ["node drain, the leader's", 'container SIGKILL, the leader'],
   );
-  assert.equal(optionsOf(['--short']).faults.length, 22);
+  assert.equal(optionsOf(['--short']).faults.length, 23);
 });
 
 test('impossible options are refused', () => {

@@ -138,6 +138,30 @@ test('repeated handovers wait ever longer, except after a long leadership or for
   assert.equal(secondsToLeave({ isTerminating: true }), 1);
 });
 
+test('a leader that no EndpointSlice lists leaves after a minute, and again only after it has had a route', () => {
+  const { routing, replicated, after } = leader();
+  routing.sawEndpoints(['b']);
+  assert.deepEqual(after(59), []);
+  assert.deepEqual(after(1), ['b', 'c']);
+  assert.deepEqual(after(1), ['b', 'c']);
+  replicated.role.epoch += 2;
+  assert.deepEqual(after(3600), []);
+  routing.sawEndpoints(['a']);
+  after(1);
+  routing.sawEndpoints([]);
+  assert.deepEqual(after(60), ['b', 'c']);
+});
+
+test('a missing endpoint does not delay the handover from a silent kubelet', () => {
+  const { routing, after } = leader();
+  for (let probes = 0; probes < 10; probes += 1) {
+    routing.probed();
+    after(2);
+  }
+  routing.sawEndpoints([]);
+  assert.deepEqual(after(15), ['b', 'c']);
+});
+
 test('outside Kubernetes there is no obstacle and no report', () => {
   const { state, label, routing } = leader();
   assert.ok(isRouteReport(routing.report()));
