@@ -48,7 +48,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
                                           with NATS (nats-latency, nats-throughput), or without groups (groups)
 
   figures     [--only SECTION,…] [--write]   the tables of docs/reference/performance.md, one after another
-  details     [--only SECTION,…]             its other figures, and comparisons with the releases
+  details     [--only SECTION,…]             further figures, and comparisons with the releases
   scale       [--only SECTION,…]             the cost at ten times the records, topics, partitions, groups and readers
 
 Without a work, it measures throughput, latency and failover in about a minute.

@@ -54,7 +54,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     history: ['history'],
     'kafka-tools': ['kafka'],
   },
-  // The page has at most a row about each of these.
+  // The page has no table of these.
   details: {
     'nats-latency': ['compare --only nats-latency'],
     arrival: ['arrival --megabytes 50'],
