@@ -28,8 +28,10 @@ export function watchRoute({ api, routing, resyncMs }: RouteWatchParts, signal: 
     if (routing.obstacle === null) endpointsDueMs = performance.now() + resyncMs;
   };
   const onEndpointsError = (error: unknown): void => {
+    // The last read stands. Otherwise a failing API server would make a missing endpoint look repaired.
+    if (!isRefusal(error)) return;
     routing.sawEndpoints(null);
-    if (isRefusal(error)) endpointsDueMs = performance.now() + REFUSED_PAUSE_MS;
+    endpointsDueMs = performance.now() + REFUSED_PAUSE_MS;
   };
   every(resyncMs / READS_PER_RESYNC, readPods, () => routing.sawPods(null), signal);
   every(resyncMs / READS_PER_RESYNC, readEndpoints, onEndpointsError, signal);

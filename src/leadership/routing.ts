@@ -67,7 +67,7 @@ export class Routing {
     this.#watched = read ?? this.#watched;
   }
 
-  /** The names of the pods that the Service routes to; null if they cannot be read. */
+  /** The names of the pods that the Service routes to; null if this logger may not read them. */
   sawEndpoints(podNames: readonly string[] | null): void {
     this.#endpoints = podNames;
   }

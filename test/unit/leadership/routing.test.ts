@@ -1,8 +1,11 @@
 // What a leader says about the Service, and whom it names. test/simulation/routes has whole handovers.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { ApiServerError } from '../../../src/kubernetes/client.ts';
 import { RouteHandover } from '../../../src/leadership/route-handover.ts';
 import { isRouteReport } from '../../../src/leadership/route-report.ts';
+import { watchRoute } from '../../../src/leadership/route-watch.ts';
 import { Routing } from '../../../src/leadership/routing.ts';
 import { routeCheck } from '../../../src/logger/health/checks.ts';
 
@@ -150,6 +153,28 @@ test('a leader that no EndpointSlice lists leaves after a minute, and again only
   after(1);
   routing.sawEndpoints([]);
   assert.deepEqual(after(60), ['b', 'c']);
+});
+
+test('a missing endpoint is remembered through failed reads, unless the Role forbids them', async (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const { a, b, c, routing } = leader();
+  const api = { pods: async () => [a, b, c], leaderEndpoints: async () => ['b'] };
+  watchRoute({ api, routing, resyncMs: 3000 }, t.signal);
+  const obstacleAfterRead = async () => {
+    t.mock.timers.tick(1000);
+    await setImmediate();
+    return routing.obstacle;
+  };
+  assert.equal(await obstacleAfterRead(), 'no-endpoint');
+  for (const [status, obstacle] of [
+    [null, 'no-endpoint'],
+    [429, 'no-endpoint'],
+    [503, 'no-endpoint'],
+    [403, null],
+  ]) {
+    api.leaderEndpoints = () => Promise.reject(new ApiServerError('failed', status, null));
+    assert.equal(await obstacleAfterRead(), obstacle, `after status ${status}`);
+  }
 });
 
 test('a missing endpoint does not delay the handover from a silent kubelet', () => {
