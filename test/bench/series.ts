@@ -50,8 +50,8 @@ export const SERIES: Readonly<Record<string, Series>> = {
       'http --seconds 5',
     ],
     'peers-takeover': Object.values(TAKEOVERS),
-    search: ['search --seconds 4'],
-    history: ['history'],
+    search: ['search --megabytes 200 --seconds 2'],
+    history: ['history --megabytes 2000'],
     'kafka-tools': ['kafka'],
   },
   // The page has no table of these.
