@@ -18,6 +18,7 @@ const FULL_MS = 10_000;
 const SLOW_MS = 20_000;
 const SMALL_DISK = '96M';
 const ROOM_LEFT_BYTES = 64 * 1024;
+const FILL_ROUNDS = 5;
 /** Each sync takes several writes, for the journal and the data. */
 const SLOW_WRITES_PER_SECOND = 10;
 /** The least mean duration of a sync that counts as slow. Without the limit it is about 2 ms here. */
@@ -123,6 +124,19 @@ async function ownDisk(arena: Arena, pod: string): Promise<OwnDisk> {
   return disk;
 }
 
+/** The logger may delete or truncate files while the disk fills, so one round may leave room. */
+async function growUntilFull(filler: string): Promise<void> {
+  const appendZeros = ['if=/dev/zero', `of=${filler}`, 'oflag=append', 'conv=notrunc'];
+  for (let round = 1; ; round += 1) {
+    // dd fails when the disk is full, which is the goal.
+    for (const size of ['bs=64K', 'bs=1']) await run('dd', [...appendZeros, size]).catch(() => undefined);
+    await run('sync', ['--file-system', filler]);
+    const { bavail, bsize } = await statfs(filler);
+    if (bavail * bsize < ROOM_LEFT_BYTES) return;
+    assert.ok(round < FILL_ROUNDS, `${bavail * bsize} bytes are free`);
+  }
+}
+
 function fill(pod: string, disk: OwnDisk): Strike {
   const filler = join(disk.folder, `filler-${randomBytes(3).toString('hex')}`);
   return strike({
@@ -130,14 +144,7 @@ function fill(pod: string, disk: OwnDisk): Strike {
     make: async () => {
       // A leader that sees its room shrink may hand over before the disk is full.
       const beganMs = historyNow();
-      // dd fails when the disk is full, which is the goal.
-      await run('dd', ['if=/dev/zero', `of=${filler}`, 'bs=64K']).catch(() => undefined);
-      await run('dd', ['if=/dev/zero', `of=${filler}`, 'bs=1', 'oflag=append', 'conv=notrunc']).catch(
-        () => undefined,
-      );
-      await run('sync', ['--file-system', filler]);
-      const { bavail, bsize } = await statfs(disk.folder);
-      assert.ok(bavail * bsize < ROOM_LEFT_BYTES, `${bavail * bsize} bytes are free`);
+      await growUntilFull(filler);
       return beganMs;
     },
     holdMs: FULL_MS,
