@@ -6,7 +6,7 @@
 //   -- --strikes N     so many times within each run, for faults that take no node and no disk away
 //   -- --failovers N   in place of the faults, so many deletions and kills of the leader in a row
 //   -- --results FILE  where results are gathered, beside those that are there
-//   -- --write         writes the table in docs/reference/performance.md from them
+//   -- --write         writes the table in docs/reference/performance.md from them, unless a fault fails
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, cpus, tmpdir, totalmem } from 'node:os';
@@ -82,7 +82,10 @@ describe('faults', { concurrency: false }, () => {
       ? { name: 'failovers', table: renderFailovers(all) }
       : { name: 'faults', table: renderTable(all, [...FAULTS, ...PAIRS]) };
     console.log(section.table);
-    if (options.write) await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
+    if (!options.write) return;
+    // A failed fault has no row, so the table would say that nothing was lost.
+    if (failures > 0) console.log('The page is not written, because a fault has failed');
+    else await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
   });
 
   const strike = async (fault: Fault): Promise<void> => {
