@@ -1,5 +1,5 @@
 // Generated queries and command lines go to the last release, and then to today's code on the same data directory. Each difference
-// must be in differences.ts. SEED gives other inputs, and RELEASE compares with an earlier release.
+// must be a correction in corrections.ts. SEED gives other inputs, and RELEASE compares with an earlier release.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -12,7 +12,7 @@ import { Random } from '../support/random.ts';
 import { RELEASES, release } from '../support/releases.ts';
 import { type Answer, answerOf } from './answers.ts';
 import { collect } from './contents.ts';
-import { DIFFERENCES } from './differences.ts';
+import { CORRECTIONS, type Correction } from './corrections.ts';
 import {
   AMBIGUOUS_LINES,
   END_MS,
@@ -57,7 +57,7 @@ test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => 
     Array.from({ length: COUNTS.searches }, () => generatedSearch(random)),
     Array.from({ length: COUNTS.files }, () => generatedProduce(random)),
   ];
-  const inputs = [...generated.flat(), ...DIFFERENCES.map(({ example }) => example)];
+  const inputs = [...generated.flat(), ...CORRECTIONS.map(({ example }) => example)];
   const last = await release(RELEASE);
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, count: 1, main: last.logger });
   const [logger] = loggers.all;
@@ -73,7 +73,10 @@ test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => 
   await loggers.inSync();
   const now = await answersOf(TODAY);
   const changed = inputs.filter((input) => !isKept(before.get(input), now.get(input)));
-  const isCoveredBy = ({ covers }, input: Input): boolean => covers(input, before.get(input), now.get(input));
+  const isCoveredBy = ({ isWrong, keepsTheRest }: Correction, input: Input): boolean =>
+    isWrong(input, before.get(input)) &&
+    !isWrong(input, now.get(input)) &&
+    keepsTheRest(input, before.get(input), now.get(input));
 
   await t.test('at least half of each kind of input has rows to compare', () => {
     for (const kind of generated) {
@@ -82,19 +85,27 @@ test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => 
     }
   });
 
-  await t.test('every difference is listed', () => {
+  await t.test('every difference is a listed correction', () => {
     t.diagnostic(`${changed.length} of ${inputs.length} answers differ`);
-    const unlisted = changed.filter((input) => !DIFFERENCES.some((one) => isCoveredBy(one, input)));
+    const unlisted = changed.filter((input) => !CORRECTIONS.some((one) => isCoveredBy(one, input)));
     const report = unlisted.map((input) => describe(input, before.get(input), now.get(input)));
     assert.ok(unlisted.length === 0, report.join('\n'));
   });
 
-  await t.test('every listed difference exists, and is in the changelog', () => {
-    const [, newest] = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8').split(/^## /m);
-    for (const difference of DIFFERENCES) {
-      const { note, example } = difference;
-      assert.ok(changed.includes(example) && isCoveredBy(difference, example), `no such difference: ${note}`);
-      assert.ok(newest.replace(/\s+/g, ' ').includes(note), `not in the changelog: ${note}`);
+  await t.test('every listed correction exists', () => {
+    for (const correction of CORRECTIONS) {
+      const { note, example } = correction;
+      assert.ok(changed.includes(example) && isCoveredBy(correction, example), `no such difference: ${note}`);
     }
   });
+});
+
+test("the changelog's newest version has no breaks, and lists each correction, which has a reason", () => {
+  const [, newest] = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8').split(/^## /m);
+  assert.doesNotMatch(newest, /^#+ .*\bbreak/im);
+  const corrected = newest.split(/^#+ /m).find((section) => section.startsWith('Corrected wrong results'));
+  for (const { note, reason } of CORRECTIONS) {
+    assert.ok(reason?.trim(), `no reason: ${note}`);
+    assert.ok(corrected?.replace(/\s+/g, ' ').includes(note), `not among the corrected results: ${note}`);
+  }
 });

@@ -10,7 +10,15 @@ import { promisify } from 'node:util';
 import { brotliDecompressSync } from 'node:zlib';
 
 /** Oldest first; docs/how-to/upgrade.md has their names. To add one, run scripts/pack-release.ts. */
-export const RELEASES = ['f669eaa', 'f2165e4', '052873f1', 'd274a71d', '1925b556', '5fe409c4'] as const;
+export const RELEASES = [
+  'f669eaa',
+  'f2165e4',
+  '052873f1',
+  'd274a71d',
+  '1925b556',
+  '5fe409c4',
+  'd237e23e',
+] as const;
 export type ReleaseName = (typeof RELEASES)[number];
 
 /** Inside the checkout, so that its node_modules is found. */

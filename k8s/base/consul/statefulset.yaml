@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: consul
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
   annotations:
     checksum/pod: 041b30c542761ab52e92036e4a21d6c63961028ae0453e2291e04b9114cf4f27
 spec:

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
   annotations:
-    checksum/pod: 6f19aed32b64f51d76d733b3076262b4315986c99771c19004fa0c1cb18c1ac0
+    checksum/pod: f681e29a3dd295fa2335de3caa73b01cf332094d0ab305834fa133fdda36a989
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.7.0
+          image: distributed-logger:0.8.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:
