@@ -13,6 +13,17 @@ release's name may have dots, which such a label may not.
 {{- end -}}
 {{- end -}}
 
+{{/*
+The line of an object's metadata that names its namespace, so that `helm template | kubectl apply` works from any context.
+Without --namespace, Helm says "default". The line is then left to `kubectl --namespace` or Kustomize, unless a feature refers to that name.
+*/}}
+{{- define "distributed-logger.namespace" -}}
+{{- $isReferredTo := or .Values.collector.enabled .Values.secrets.generate .Values.api.kubernetesAccess -}}
+{{- if or $isReferredTo (ne .Release.Namespace "default") }}
+  namespace: {{ quote .Release.Namespace }}
+{{- end -}}
+{{- end -}}
+
 {{- define "distributed-logger.leaderServiceName" -}}
 {{- .Values.leaderService.name | default (printf "%s-leader" (include "distributed-logger.fullname" .)) -}}
 {{- end -}}

@@ -7,6 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "distributed-logger.accessMetadata" (list . $account) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -24,6 +25,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   {{- include "distributed-logger.accessMetadata" (list . $account) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
 rules:
   - apiGroups: [distributed-logger]
     resources: [topics]
@@ -36,6 +38,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   {{- include "distributed-logger.accessMetadata" (list . $account) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

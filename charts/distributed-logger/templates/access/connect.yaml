@@ -7,6 +7,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   {{- include "distributed-logger.accessMetadata" (list . (print $fullname "-connect")) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
 rules:
   - apiGroups: [""]
     resources: [pods]

@@ -7,6 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "distributed-logger.accessMetadata" (list . $account) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
 automountServiceAccountToken: false
 ---
 # Kubernetes adds the token.
@@ -14,6 +15,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   {{- include "distributed-logger.accessMetadata" (list . $account) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
   annotations:
     kubernetes.io/service-account.name: {{ $account }}
 type: kubernetes.io/service-account-token

@@ -14,6 +14,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ include "distributed-logger.fullname" . }}-export
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list . "export") | nindent 4 }}
 spec:

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "distributed-logger.fullname" . }}-topics
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
 data:

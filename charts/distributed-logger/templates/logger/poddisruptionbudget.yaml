@@ -3,6 +3,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "distributed-logger.fullname" . }}
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
 spec:

@@ -4,6 +4,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "distributed-logger.fullname" . }}
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
 roleRef:

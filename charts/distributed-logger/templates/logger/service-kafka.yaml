@@ -10,6 +10,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $fullname }}-kafka-{{ $index }}
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list $ "logger") | nindent 4 }}
     distributed-logger/service: kafka

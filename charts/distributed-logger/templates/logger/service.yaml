@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "distributed-logger.fullname" . }}
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
     distributed-logger/service: loggers

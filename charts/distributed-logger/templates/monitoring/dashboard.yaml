@@ -5,6 +5,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "distributed-logger.fullname" $ }}-dashboard
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list $ "monitoring") | nindent 4 }}
     {{- toYaml .labels | nindent 4 }}

@@ -8,6 +8,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $fullname }}-datasource
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list . "monitoring") | nindent 4 }}
     {{- with .Values.monitoring.datasource.labels }}

@@ -13,6 +13,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "distributed-logger.fullname" $ }}
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list $ "monitoring") | nindent 4 }}
     {{- with .labels }}

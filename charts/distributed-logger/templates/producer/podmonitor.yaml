@@ -4,6 +4,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "distributed-logger.fullname" . }}-producer
+  {{- include "distributed-logger.namespace" $ }}
   labels:
     {{- include "distributed-logger.labels" (list . "producer") | nindent 4 }}
     {{- with .Values.monitoring.labels }}

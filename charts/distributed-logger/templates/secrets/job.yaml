@@ -5,6 +5,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "distributed-logger.secretsHook" (list . 0) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
 spec:
   activeDeadlineSeconds: 600
   # For tools that apply a hook as an ordinary object: a Job cannot be changed.

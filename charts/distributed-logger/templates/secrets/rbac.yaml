@@ -7,6 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "distributed-logger.secretsHook" (list . -2) | nindent 2 }}
+  {{- include "distributed-logger.namespace" $ }}
 {{- range $namespace, $names := $byNamespace }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
