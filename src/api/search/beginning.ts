@@ -1,4 +1,4 @@
-// Where a follower starts the topics that have no position in its cursor. The beginning is a log time, because the offsets of hidden
+// Where a live tail starts the topics that have no position in its cursor. The beginning is a log time, because the offsets of hidden
 // topics would show a team how much the others write.
 import { hash } from 'node:crypto';
 import type { Beginning, Positions } from '../../search/index.ts';
@@ -15,12 +15,12 @@ const digestOf = ({ topicId }: ServedTopic, logMs: number): number =>
 const isWrittenSince = ({ partitions }: ServedTopic, logMs: number): boolean =>
   partitions.some(({ lastLogMs, offsets }) => lastLogMs >= logMs && offsets.commit > 0);
 
-/** The beginning of a new follower. Undefined if no topic is hidden: one that joins later is then new. */
+/** The beginning of a new live tail. Null if no topic is hidden: one that joins later is then new. */
 export function beginningNow(
   { topics, hidden = [], logEndMs = 0 }: Scope,
   isMarked: boolean,
-): Beginning | undefined {
-  if (hidden.length === 0) return undefined;
+): Beginning | null {
+  if (hidden.length === 0) return null;
   const hasUnknownTime = hidden.some((topic) => isWrittenSince(topic, Number.POSITIVE_INFINITY));
   // The log's end may be uncommitted, and a cursor with a mark would skip such records in the topics that it does not list.
   const logMs = hasUnknownTime && !isMarked ? logEndMs : Math.max(newestMsIn(hidden), newestMsIn(topics));
@@ -29,11 +29,13 @@ export function beginningNow(
   return { logMs, ties: tied.map((topic) => digestOf(topic, logMs)) };
 }
 
-/** The beginning of a forward search. Undefined if topics start at their first record. */
-export const beginningOf = (given: Positions | null): Beginning | undefined =>
-  given?.beginning ?? (given?.markMs === undefined ? undefined : { logMs: given.markMs, ties: [] });
+/** The beginning of a forward search. Null if topics start at their first record. */
+export function beginningOf(given: Positions | null): Beginning | null {
+  if (given === null) return null;
+  return given.beginning ?? (given.markMs === null ? null : { logMs: given.markMs, ties: [] });
+}
 
-/** The log time of the first records that the follower needs of this topic. */
+/** The log time of the first records that the live tail needs of this topic. */
 export function firstMsOf(topic: ServedTopic, { logMs, ties }: Beginning): number {
   const isTied = ties.length > 0 && isWrittenSince(topic, logMs) && ties.includes(digestOf(topic, logMs));
   return isTied ? logMs + 1 : logMs;

@@ -5,8 +5,9 @@ import { loopShare } from '../../lib/loop-share.ts';
 import { filterInTurns, ITEMS_PER_STEP } from '../../lib/turns.ts';
 import { AHEAD_MS_MAX, type Beginning, type Positions, type TimeBounds } from '../../search/index.ts';
 import type { PartitionLog, ServedTopic } from '../../service/index.ts';
-import { beginningNow, beginningOf, firstMsOf } from './beginning.ts';
+import { beginningNow } from './beginning.ts';
 import type { ParsedSearch } from './request.ts';
+import { orderOf, type ResumePoint, resumePointOf } from './resume.ts';
 import { newestMsIn, type Scope, tagOf } from './scope.ts';
 
 /** The offsets [low, high) of one partition. */
@@ -24,8 +25,8 @@ export interface Extents {
   readonly all: readonly Extent[];
   /** The log time of the newest record, if cursors need a mark. Then `all` omits topics that have nothing to search. */
   readonly newestMs: number | null;
-  /** Where hidden topics start for a follower that begins now. Undefined if none is hidden. */
-  readonly beginning: Beginning | undefined;
+  /** Where hidden topics start for a live tail that begins now. Null if none is hidden. */
+  readonly beginning: Beginning | null;
 }
 
 /** A cursor lists up to so many partitions, in the form that 0.5.0 reads. That release cannot have more. */
@@ -37,11 +38,11 @@ export const mayVanish = (scope: Scope, { name }: ServedTopic): boolean =>
 
 /** The hidden topics that have a position in the cursor. */
 export const keptIn = ({ hidden = [] }: Scope, given: Positions | null): ServedTopic[] =>
-  hidden.filter((topic) => given?.has(tagOf(topic)));
+  hidden.filter((topic) => given?.offsets.has(tagOf(topic)));
 
 function needsMark(scope: Scope, given: Positions | null): boolean {
   // A logger that has reviewed few of the topics so far must not drop the mark of the others.
-  if (given?.markMs !== undefined && scope.hidden?.length) return true;
+  if (given !== null && given.markMs !== null && scope.hidden?.length) return true;
   const listed = [...scope.topics, ...keptIn(scope, given)];
   return listed.reduce((sum, { partitions }) => sum + partitions.length, 0) > LISTED_MAX;
 }
@@ -63,51 +64,71 @@ export function committedIn(scope: Scope, given: Positions | null = null, only?:
 
 /** Rejects with LoggerError: not-ready, unknown-topic, offset-out-of-range. */
 export async function extentsOf(scope: Scope, parsed: ParsedSearch, bounds: TimeBounds): Promise<Extents> {
-  const { output, isBackward, sinceMs, positions } = parsed;
-  const unlessVanished = (topic: ServedTopic) => (error: unknown) => {
-    if (error instanceof LoggerError && error.code === 'unknown-topic' && mayVanish(scope, topic)) return 0;
-    throw error;
-  };
-  const listedOf = (topic: ServedTopic) => positions?.get(tagOf(topic));
-  const listed =
-    positions === null ? [] : await filterInTurns(scope.topics, (topic) => positions.has(tagOf(topic)));
-  for (const topic of listed) await requireReached(topic, listedOf(topic) ?? []).catch(unlessVanished(topic));
-  const named = await filterInTurns(
-    scope.topics,
-    (topic) => topic === scope.topics[0] || !mayVanish(scope, topic),
-  );
-  for (const topic of named) await requireReached(topic, []).catch(unlessVanished(topic));
+  const { isBackward, sinceMs, positions } = parsed;
+  await requireAllReached(scope, positions);
   const committed = committedIn(scope, positions, parsed.partition);
-  const { all, newestMs } = committed;
-  const isUpperEnd = isBackward || output.kind === 'rows-by-time';
-  const beginning = isUpperEnd ? undefined : beginningOf(positions);
-  for (const [at, extent] of all.entries()) {
+  const order = orderOf(parsed);
+  // A forward cursor has passed the records before the period already.
+  const skipsToPeriod = !isBackward && (order === 'by-time' || positions === null) && sinceMs > AHEAD_MS_MAX;
+  for (const [at, extent] of committed.all.entries()) {
     if ((at + 1) % ITEMS_PER_STEP === 0 && loopShare.spent()) await loopShare.turn();
     const { topic, partition, commit, lastMs } = extent;
     const isTooOld = scope.topics.length > 1 && lastMs + AHEAD_MS_MAX < sinceMs;
-    const markMs = beginning ? firstMsOf(topic, beginning) : positions?.markMs;
-    let position = positions === null ? null : (listedOf(topic)?.[partition.index] ?? 0);
-    if (markMs !== undefined && !listedOf(topic)) {
-      if (lastMs < markMs || isTooOld) position = commit;
-      else if ((bounds.of(partition)?.firstLogMs ?? 0) >= markMs) position = extent.low;
-      else position = Math.min(commit, await partition.offsetAt(markMs).catch(unlessVanished(topic)));
+    if (positions !== null) {
+      const firstMs = bounds.of(partition)?.firstLogMs ?? 0;
+      const point = resumePointOf(positions, order, {
+        topic,
+        index: partition.index,
+        firstMs,
+        lastMs,
+        isTooOld,
+      });
+      const offset =
+        point.at === 'log-time'
+          ? Math.min(commit, await offsetAt(scope, extent, point.logMs))
+          : knownOffsetOf(point, extent);
+      if (order === 'forward') extent.low = Math.max(extent.low, offset);
+      else extent.high = offset;
     }
-    if (position !== null && isUpperEnd) extent.high = position;
-    else if (position !== null) extent.low = Math.max(extent.low, position);
-    // This spares the bucket. What is on the volume gets an index.
-    const canSkip = !isBackward && (isUpperEnd || position === null) && sinceMs > AHEAD_MS_MAX;
     if (isTooOld) extent.low = Math.max(extent.low, extent.high);
-    else if (canSkip && extent.low < partition.localFirst)
-      extent.low = Math.max(
-        extent.low,
-        await partition.offsetAt(sinceMs - AHEAD_MS_MAX).catch(unlessVanished(topic)),
-      );
+    // This spares the bucket. What is on the volume gets an index.
+    else if (skipsToPeriod && extent.low < partition.localFirst)
+      extent.low = Math.max(extent.low, await offsetAt(scope, extent, sinceMs - AHEAD_MS_MAX));
   }
-  if (newestMs === null)
-    return { ...committed, all: all.toSorted((one, other) => tagOf(one.topic) - tagOf(other.topic)) };
-  const isNeeded = ({ topic, low, high, lastMs }: Extent): boolean =>
-    low < high || lastMs >= newestMs || topic.partitions.length > 1 || listedOf(topic) !== undefined;
-  return { ...committed, all: all.filter(isNeeded) };
+  return { ...committed, all: neededIn(committed, positions) };
+}
+
+function knownOffsetOf(point: Exclude<ResumePoint, { at: 'log-time' }>, { low, commit }: Extent): number {
+  if (point.at === 'offset') return point.offset;
+  return point.at === 'start' ? low : commit;
+}
+
+const offsetAt = (scope: Scope, { topic, partition }: Extent, logMs: number): Promise<number> =>
+  partition.offsetAt(logMs).catch(unlessVanished(scope, topic));
+
+const unlessVanished = (scope: Scope, topic: ServedTopic) => (error: unknown) => {
+  if (error instanceof LoggerError && error.code === 'unknown-topic' && mayVanish(scope, topic)) return 0;
+  throw error;
+};
+
+/** The extents that have records to search, or that the next cursor may list. */
+function neededIn({ all, newestMs }: Extents, given: Positions | null): Extent[] {
+  if (newestMs === null) return all.toSorted((one, other) => tagOf(one.topic) - tagOf(other.topic));
+  return all.filter(
+    ({ topic, low, high, lastMs }) =>
+      low < high || lastMs >= newestMs || topic.partitions.length > 1 || given?.offsets.has(tagOf(topic)),
+  );
+}
+
+/** This logger must have the records up to the cursor's offsets, and know the commits of the named topics. */
+async function requireAllReached(scope: Scope, given: Positions | null): Promise<void> {
+  const { topics } = scope;
+  const listed =
+    given === null ? [] : await filterInTurns(topics, (topic) => given.offsets.has(tagOf(topic)));
+  for (const topic of listed)
+    await requireReached(topic, given?.offsets.get(tagOf(topic)) ?? []).catch(unlessVanished(scope, topic));
+  const named = await filterInTurns(topics, (topic) => topic === topics[0] || !mayVanish(scope, topic));
+  for (const topic of named) await requireReached(topic, []).catch(unlessVanished(scope, topic));
 }
 
 async function requireReached(topic: ServedTopic, offsets: readonly number[]): Promise<void> {

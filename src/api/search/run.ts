@@ -13,10 +13,10 @@ import {
   stateOf,
 } from '../../search/index.ts';
 import { type Extents, extentsOf, LISTED_MAX, mayVanish } from './extents.ts';
-import { nowOf, PositionTracker } from './positions.ts';
 import type { ParsedSearch } from './request.ts';
 import { type Candidate, isOrderedByTime, Rounds } from './rounds.ts';
 import { type Scope, tagOf } from './scope.ts';
+import { type PositionTracker, trackerOf } from './trackers.ts';
 
 export type Searcher = Pick<Searches, 'open' | 'times'>;
 
@@ -57,7 +57,7 @@ export class SearchRun implements Disposable {
     this.#scope = scope;
     this.#parsed = parsed;
     this.#extents = extents;
-    this.#tracker = new PositionTracker(scope, parsed, extents);
+    this.#tracker = trackerOf(scope, parsed, extents);
     this.#rounds = rounds;
     if (output.kind === 'rows-by-time')
       this.#byTime = { after: output.after, left: Number.POSITIVE_INFINITY };
@@ -158,7 +158,7 @@ export class SearchRun implements Disposable {
 
   /** For the records that this search has not covered because they are newer. */
   get follow(): string {
-    const positions = this.#parsed.isBackward && !this.#byTime ? nowOf(this.#extents) : this.positions;
+    const positions = this.#tracker.tailPositions(this.#isDone && this.isComplete);
     return encodeCursor(this.#scope, { ...this.#parsed, isBackward: false, positions, byTime: undefined });
   }
 

@@ -251,11 +251,11 @@ export async function scopeAt(
   const before = topics.all;
   await cluster.reached(() => {
     // A topic that stays unknown was deleted.
-    const unknown = new Set(positions.keys());
+    const unknown = new Set(positions.offsets.keys());
     for (const topic of scope.topics) unknown.delete(tagOf(topic));
     for (const topic of unknown.size > 0 ? topics.all : []) unknown.delete(tagOf(topic));
     const { markMs } = positions;
-    return unknown.size === 0 && (markMs === undefined || newestMsIn(topics.all) >= markMs - 1);
+    return unknown.size === 0 && (markMs === null || newestMsIn(topics.all) >= markMs - 1);
   });
   if (topics.all === before) return scope;
   await reviewAgain(request, targetOf(request, service));

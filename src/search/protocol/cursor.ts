@@ -7,25 +7,26 @@
 // Thousands of topics do not fit into a URL. Their cursor has `-MARK` after the period, and lists only those that the mark does not
 // describe. Its order is a capital letter, so that older loggers refuse it.
 //
-// A follower's beginning comes after the period and the mark, as `-TIME` and a `-DIGEST` for each tie. Older loggers ignore it there.
+// A live tail's beginning comes after the period and the mark, as `-TIME` and a `-DIGEST` for each tie. Older loggers ignore it there.
 import { hash } from 'node:crypto';
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../../errors.ts';
 import { NO_NANOS, type Period, type SortKey } from './types.ts';
 
-/** The log time at which a follower began. */
+/** The log time at which a live tail began. */
 export interface Beginning {
   readonly logMs: number;
   /** Digests of the hidden topics that already had records of that millisecond. They start in the next one. */
   readonly ties: readonly number[];
 }
 
-/** By the tag of a topic, and by partition: the next offset, or backward the one above it. */
-export interface Positions extends ReadonlyMap<number, readonly number[]> {
-  /** Topics that are missing are at their first record with this log time or a later one. Without a mark, they have not begun. */
-  readonly markMs?: number | undefined;
-  /** Going forward, this replaces the mark for the missing topics. The mark then only says that no later row has been sent. */
-  readonly beginning?: Beginning | undefined;
+export interface Positions {
+  /** The listed topics, by tag. For each partition: the next offset, or backward the one above it. */
+  readonly offsets: ReadonlyMap<number, readonly number[]>;
+  /** A watermark in log time, if there are too many partitions to list. Unlisted topics are at their first record from then on. */
+  readonly markMs: number | null;
+  /** Where a live tail starts an unlisted topic. It takes precedence over the mark, which then only says that no later row was sent. */
+  readonly beginning: Beginning | null;
 }
 
 /** The period is kept because `since=10m` means another time at each request. */
@@ -73,7 +74,7 @@ const topicTexts = new WeakMap<readonly number[], { readonly tag: number; readon
 
 function taggedTextOf(positions: Positions): string {
   let all = '';
-  for (const [tag, offsets] of positions) {
+  for (const [tag, offsets] of positions.offsets) {
     let known = topicTexts.get(offsets);
     if (known?.tag !== tag) {
       known = { tag, text: `_${tag.toString(RADIX)}${textOf(offsets)}` };
@@ -87,15 +88,32 @@ function taggedTextOf(positions: Positions): string {
 export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
   const { isBackward, sinceMs, untilMs, positions, byTime } = cursor;
   const { markMs, beginning } = positions;
-  const mark = markMs === undefined ? [] : [markMs];
-  const begin = beginning === undefined ? [] : [beginning.logMs, ...beginning.ties];
+  const mark = markMs === null ? [] : [markMs];
+  const begin = beginning === null ? [] : [beginning.logMs, ...beginning.ties];
   const order = (mark.length > 0 ? 'ON' : 'on').charAt(isBackward ? 1 : 0);
   const rest = [
     textOf([sinceMs, Number.isFinite(untilMs) ? untilMs + 1 : OPEN, ...mark, ...begin]),
-    'topicId' in scope ? textOf([...positions.values()].flat()) : taggedTextOf(positions),
+    'topicId' in scope ? textOf([...positions.offsets.values()].flat()) : taggedTextOf(positions),
     byTime === undefined ? '' : sortKeyText(byTime.after),
   ].join('');
   return `${order}${checkOf(scope, order + rest)}${rest}`;
+}
+
+/** Each of `tagged` is a tag and its offsets. One topic has its offsets right after the period, and too few partitions for a mark. */
+function positionsOf(
+  scope: CursorScope,
+  hasMark: boolean,
+  afterPeriod: readonly number[],
+  tagged: readonly number[][],
+): Positions {
+  if ('topicId' in scope)
+    return { offsets: new Map([[topicTagOf(scope.topicId), afterPeriod]]), markMs: null, beginning: null };
+  const [logMs, ...ties] = afterPeriod.slice(hasMark ? 1 : 0);
+  return {
+    offsets: new Map(tagged.map(([tag = 0, ...offsets]) => [tag, offsets])),
+    markMs: hasMark ? (afterPeriod[0] ?? 0) : null,
+    beginning: logMs === undefined ? null : { logMs, ties },
+  };
 }
 
 /** Throws LoggerError: invalid-request. */
@@ -103,24 +121,17 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
   const [, order = '', check, rest = '', start = '', topics = '', sortKey] = CURSOR.exec(text) ?? [];
   if (check !== checkOf(scope, order + rest) || !numbersIn(rest).every(Number.isSafeInteger))
     throw new LoggerError('invalid-request', 'the cursor is damaged, or is not from a search of this topic');
-  const [sinceMs = 0, until = OPEN, ...offsets] = numbersIn(start);
+  const [sinceMs = 0, until = OPEN, ...afterPeriod] = numbersIn(start);
   const parts = topics.split('_').slice(1).map(numbersIn);
   const [, nanos = NO_NANOS] = parts.find(([tag]) => tag === NANOS_TAG) ?? [];
-  const tagged =
-    'topicId' in scope
-      ? [[topicTagOf(scope.topicId), ...offsets]]
-      : parts.filter(([tag]) => tag !== NANOS_TAG);
+  const tagged = parts.filter(([tag]) => tag !== NANOS_TAG);
   const [timeMs, ...stored] = numbersIn(sortKey ?? '');
   const after = timeMs === undefined ? null : ([timeMs, nanos, ...stored] as unknown as SortKey);
-  const positions = new Map(tagged.map(([tag = 0, ...listed]) => [tag, listed]));
-  if (order !== order.toLowerCase()) Object.assign(positions, { markMs: offsets.shift() ?? 0 });
-  const [logMs, ...ties] = 'patterns' in scope ? offsets : [];
-  if (logMs !== undefined) Object.assign(positions, { beginning: { logMs, ties } });
   return {
     isBackward: order.toLowerCase() === 'n',
     sinceMs,
     untilMs: until === OPEN ? Number.POSITIVE_INFINITY : until - 1,
-    positions,
+    positions: positionsOf(scope, order !== order.toLowerCase(), afterPeriod, tagged),
     byTime: sortKey === undefined ? undefined : { after },
   };
 }

@@ -34,7 +34,7 @@ test('a cursor waits for a topic that this logger does not have yet, and passes 
 
   await add('pods.new');
   const { topicId } = service.topics.named('pods.new');
-  const positions = new Map([[topicTagOf(topicId), [1]]]);
+  const positions = { offsets: new Map([[topicTagOf(topicId), [1]]]), markMs: null, beginning: null };
   const period = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY, isBackward: true };
   const path = `search?topic=pods*&cursor=${encodeCursor({ patterns: ['pods*'] }, { ...period, positions })}`;
   const earlier = service.topics.all.filter((topic) => topic.topicId !== topicId);
@@ -53,8 +53,8 @@ test('a follower without a leader refuses a cursor with a topic or a time that i
   logger.follow(null);
   const period = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY, isBackward: true };
   const unknown = [
-    new Map([[topicTagOf('new'), [1]]]),
-    Object.assign(new Map(), { markMs: logger.nowMs + 9 }),
+    { offsets: new Map([[topicTagOf('new'), [1]]]), markMs: null, beginning: null },
+    { offsets: new Map(), markMs: logger.nowMs + 9, beginning: null },
   ];
   const cursors = unknown.map((positions) => encodeCursor({ patterns: ['pods*'] }, { ...period, positions }));
   for (const answer of await Promise.all(cursors.map((one) => get(`search?topic=pods*&cursor=${one}`))))

@@ -1,20 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { decodeCursor, encodeCursor, topicTagOf } from '../../../src/search/index.ts';
+import { decodeCursor, encodeCursor } from '../../../src/search/index.ts';
+import { CURSOR_FORMS } from '../../support/cursor-forms.ts';
 
-it('a cursor of one topic in stored order is that of 0.3.0, so loggers of both versions continue a search', () => {
-  const positions = new Map([[topicTagOf('id'), [7, 0]]]);
-  const cursor = {
-    isBackward: true,
-    sinceMs: 5,
-    untilMs: Number.POSITIVE_INFINITY,
-    positions,
-    byTime: undefined,
-  };
-  assert.equal(encodeCursor({ topicId: 'id' }, cursor), 'nxeq6ga-5-0-7-0');
-  assert.deepEqual(decodeCursor({ topicId: 'id' }, 'nxeq6ga-5-0-7-0'), cursor);
-});
+for (const { name, scope, text, cursor } of CURSOR_FORMS)
+  it(`the text of a cursor stays: ${name}`, () => {
+    assert.equal(encodeCursor(scope, cursor), text);
+    assert.deepEqual(decodeCursor(scope, text), cursor);
+  });
 
 it('a cursor of several topics comes back whole, and is refused if a character changes', () => {
   const number = fc.maxSafeNat().map((one) => Math.max(0, one - 1));
@@ -23,14 +17,23 @@ it('a cursor of several topics comes back whole, and is refused if a character c
       isBackward: fc.boolean(),
       sinceMs: number,
       untilMs: number,
-      positions: fc
-        .array(
-          fc.tuple(
-            number.map((tag) => tag + 1),
-            fc.array(number, { minLength: 1 }),
+      positions: fc.record(
+        {
+          offsets: fc
+            .array(
+              fc.tuple(
+                number.map((tag) => tag + 1),
+                fc.array(number, { minLength: 1 }),
+              ),
+            )
+            .map((all) => new Map(all)),
+          markMs: fc.option(number),
+          beginning: fc.option(
+            fc.record({ logMs: number, ties: fc.array(number) }, { noNullPrototype: true }),
           ),
-        )
-        .map((all) => new Map(all)),
+        },
+        { noNullPrototype: true },
+      ),
       byTime: fc.constantFrom(
         undefined,
         { after: null },

@@ -485,7 +485,7 @@ describe('the index', () => {
           ...COUNTS,
           output: rows(1),
           query: 'level:error',
-          positions: new Map([[topicTagOf('model'), [1000]]]),
+          positions: { offsets: new Map([[topicTagOf('model'), [1000]]]), markMs: null, beginning: null },
         })
       ).hits.length,
       1,

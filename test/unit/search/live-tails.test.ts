@@ -1,4 +1,4 @@
-// Followers whose topics come and go, because each logger has reviewed other ones. Every request goes through the cursor's text.
+// Live tails whose topics come and go, because each logger has reviewed other ones. Every request goes through the cursor's text.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mustAwaitReviews } from '../../../src/api/search/positions.ts';
@@ -47,7 +47,7 @@ function world(count: number) {
 }
 
 for (const count of [8, 520])
-  test(`a follower of ${count} topics gets each new line once and no old one, whichever topics are under review`, async () => {
+  test(`a live tail of ${count} topics gets each new line once and no old one, whichever topics are under review`, async () => {
     const random = new Random(SEED);
     for (let round = 0; round < 12; round += 1) {
       using all = world(count);
@@ -77,7 +77,7 @@ for (const count of [8, 520])
     }
   });
 
-test('a follower of more busy topics than its cursor can list waits for the reviews', async () => {
+test('a live tail of more busy topics than its cursor can list waits for the reviews', async () => {
   using all = world(700);
   all.write(0);
   all.hide((at) => at === 0);
