@@ -132,6 +132,49 @@ describe('the collector in the chart', () => {
     );
   });
 
+  it('sends the second reader’s lines only where one copy is stored', async () => {
+    const [all, first] = ['file_log/pods', 'file_log/pods:first-lines'];
+    const extraConfig = {
+      receivers: { otlp: {}, 'file_log/own': '$FILE' },
+      exporters: { debug: {}, 'otlp_http/second': { headers: [{ name: 'dlog-sender', value: 'a' }] } },
+      connectors: { 'forward/loggers': {}, 'forward/a': {}, 'forward/b': {} },
+      service: {
+        pipelines: {
+          logs: { receivers: [all, first], exporters: ['debug', 'otlp_http/second'] },
+          'logs/pods': { exporters: ['forward/loggers', 'forward/a'] },
+          'logs/loggers': { receivers: ['forward/loggers'], exporters: ['otlp_http/pods'] },
+          'logs/a': { receivers: ['forward/a'], exporters: ['forward/b'] },
+          'logs/b': { receivers: ['forward/b'], exporters: ['debug'] },
+          'logs/own': { receivers: [all], exporters: ['debug'] },
+        },
+      },
+    };
+    const { receivers, service } = fileOf(await collected({ collector: { extraConfig } }), 'collector');
+    const ofFirst = Object.values(service.pipelines).filter((one) => one.receivers.includes(first));
+    assert.deepEqual(
+      ofFirst.map(({ exporters }) => exporters),
+      [['otlp_http/second'], ['forward/loggers']],
+    );
+    assert.deepEqual(ofFirst[1].processors, service.pipelines['logs/pods'].processors);
+    assert.deepEqual([receivers.otlp, receivers['file_log/own']], [{}, '$FILE']);
+  });
+
+  it('fits 70 topics into a ConfigMap for kubectl apply, and refuses too many', async () => {
+    const withTopics = async (length: number) => {
+      const names = Array.from({ length }, (_, at) => [`namespace-${at}`, `topic-${at}`]);
+      const collector = {
+        namespaceTopics: Object.fromEntries(names),
+        multiline: true,
+        mask: { presets: ['passwords', 'tokens'] },
+      };
+      return get(await collected({ collector }), 'ConfigMap', `${NAME}-collector`);
+    };
+    // `kubectl apply` copies the object into an annotation.
+    assert.ok(JSON.stringify(await withTopics(70)).length < 256 * 1024);
+
+    await assert.rejects(withTopics(450), /a ConfigMap holds 1 MiB: .*collector\.namespaceTopics/);
+  });
+
   it('gives a user’s own operators every line, as text of uncompressed files', async () => {
     const operators = [{ type: 'container' }];
     const extraConfig = { receivers: { 'file_log/pods': { operators } } };

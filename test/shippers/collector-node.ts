@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { parse } from 'yaml';
 import { buildCollector } from '../../scripts/tools/index.ts';
 import { guardChild } from '../../src/stack/child.ts';
 import { freePorts } from '../../src/stack/ports.ts';
+import { withoutKubernetes } from '../support/collector-config.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { get, onlyContainer, spec, type Workload } from '../support/manifests.ts';
@@ -47,19 +47,12 @@ export async function setUp(t, consulUrls: readonly string[], values = {}, more 
   };
   t.after(() => stop('SIGKILL'));
   const directory = await directoryOf(t);
-  const config = parse(
-    get(objects, 'ConfigMap', NAME)
-      .data['config.yaml'].replaceAll('/var/log/pods', directory)
-      // A busy machine would split traces.
-      .replaceAll(/(?<=force_flush_period: )\d(?=s)/g, (seconds) => String(4 * Number(seconds)))
-      .replaceAll('http://distributed-logger-leader.default.svc:8080', logger.api),
-  );
-  config.extensions.file_storage.directory = directory;
-  config.service.telemetry.metrics.readers[0].pull.exporter.prometheus = { host: '127.0.0.1', port };
-  delete config.processors.k8s_attributes;
-  for (const pipeline of Object.values(config.service.pipelines))
-    pipeline.processors = pipeline.processors?.filter((name) => name in config.processors);
-  await writeFile(join(directory, 'config.yaml'), JSON.stringify(config));
+  const config = get(objects, 'ConfigMap', NAME)
+    .data['config.yaml'].replaceAll('/var/log/pods', directory)
+    // A busy machine would split traces.
+    .replaceAll(/(?<=force_flush_period: )\d(?=s)/g, (seconds) => String(4 * Number(seconds)))
+    .replaceAll('http://distributed-logger-leader.default.svc:8080', logger.api);
+  await writeFile(join(directory, 'config.yaml'), withoutKubernetes(config, directory, port));
 
   const fileOf = (pod: string, container = 'app') => join(directory, `${pod}_0a-1b`, container, '0.log');
   const search = async (topic: string, q = '') => {

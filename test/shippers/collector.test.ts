@@ -1,7 +1,10 @@
 // OpenTelemetry's Collector with the chart's configuration, on files as a container runtime writes them. test/e2e adds Kubernetes.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { run } from '../../scripts/tools/index.ts';
@@ -186,6 +189,44 @@ test('each line is stored once, where the two receivers meet and through the kub
   await node.write('shop_web-0', written('last'));
   assert.deepEqual((await node.stored('pods', lines.length + 1)).sort(), [...lines, 'last'].sort());
   assert.equal((await node.search('pods', 'k8s.pod.name:=web-0')).length, lines.length + 1);
+});
+
+test('an exporter of extraConfig gets each line once, also behind the filter that 0.7.0 needed', async (t) => {
+  const received = { plain: [], filtered: [] };
+  await using server = createServer(async (request, response) => {
+    const lines = (await text(request)).match(/step \d+/g) ?? [];
+    received[request.url.split('/')[1]].push(...lines);
+    response.setHeader('connection', 'close').end();
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const exporterTo = (path: string) => ({
+    endpoint: `http://127.0.0.1:${server.address().port}/${path}`,
+    encoding: 'json',
+    compression: 'none',
+  });
+  const extraConfig = {
+    exporters: { 'otlp_http/plain': exporterTo('plain'), 'otlp_http/filtered': exporterTo('filtered') },
+    processors: { 'filter/copies': { log_conditions: ['log.attributes["dlog.reader"] == "first"'] } },
+    service: {
+      pipelines: {
+        'logs/pods': { exporters: ['otlp_http/pods', 'otlp_http/plain'] },
+        'logs/own': {
+          receivers: ['file_log/pods'],
+          processors: ['filter/copies'],
+          exporters: ['otlp_http/filtered'],
+        },
+      },
+    },
+  };
+  const node = await setUp(t, consul().urls, { extraConfig });
+  const lines = numbered('step', 1200);
+  await node.write('shop_web', allWritten(lines));
+  node.start();
+  // The loggers still get both readers' copies.
+  await node.reaches('exporter_sent_log_records', lines.length + 1000);
+  await node.stop('SIGTERM');
+  assert.deepEqual(await node.stored('pods', lines.length), lines);
+  for (const one of Object.values(received)) assert.deepEqual(one.sort(), lines.toSorted());
 });
 
 test('lines wait in their files while the queue cannot be written', async (t) => {

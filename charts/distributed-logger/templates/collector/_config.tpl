@@ -3,12 +3,40 @@
 {{- $config := include "distributed-logger.collectorBaseConfig" . | fromYaml -}}
 {{- with $config.Error }}{{ fail . }}{{ end -}}
 {{- $config = mergeOverwrite $config (.Values.collector.extraConfig | default dict | deepCopy) -}}
-{{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
-{{- include "distributed-logger.addFirstLinesReceiver" (list $ . $config) -}}
-{{- end -}}
+{{- include "distributed-logger.addReaders" (list . $config) -}}
+{{- include "distributed-logger.connectFirstLines" $config -}}
 {{- include "distributed-logger.addMask" (list . $config) -}}
 {{- include "distributed-logger.addHeartbeat" (list . $config) -}}
-{{- toYaml $config -}}
+{{- $text := print (omit $config "receivers" | toYaml) "\n" (include "distributed-logger.receiversYaml" $config.receivers) -}}
+{{- /* The ConfigMap adds a line break. */ -}}
+{{- if ge (len $text) 1048576 -}}
+{{- fail (printf "the collector's configuration has %d bytes, but a ConfigMap holds 1 MiB: let more namespaces of collector.namespaceTopics share a topic, use collector.topicPerNamespace instead, or shorten collector.extraConfig" (len $text)) -}}
+{{- end -}}
+{{- $text -}}
+{{- end -}}
+
+{{/* The receivers as YAML, with an alias for each repeated list. Otherwise every topic would repeat the operators, and fill the ConfigMap. */}}
+{{- define "distributed-logger.receiversYaml" -}}
+{{- $anchors := dict -}}
+receivers:
+{{- range $name, $receiver := . }}
+  {{ quote $name }}:
+  {{- if not (and $receiver (kindIs "map" $receiver)) }} {{ toJson $receiver }}
+  {{- else }}
+  {{- range $key, $value := $receiver }}
+    {{- $json := toJson $value }}
+    {{- if not (and $value (has $key (list "operators" "include" "exclude")) (kindIs "slice" $value)) }}
+    {{- dict $key $value | toYaml | nindent 4 }}
+    {{- else if hasKey $anchors $json }}
+    {{ $key }}: *{{ get $anchors $json }}
+    {{- else }}
+    {{- $_ := set $anchors $json (print $key "-" (len $anchors)) }}
+    {{ $key }}: &{{ get $anchors $json }}
+    {{- toYaml $value | nindent 4 }}
+    {{- end }}
+  {{- end }}
+  {{- end }}
+{{- end }}
 {{- end -}}
 
 {{- define "distributed-logger.collectorBaseConfig" -}}

@@ -1,6 +1,6 @@
 {{/*
 How a receiver turns the runtime's lines into log records. The loggers read level and fields from the line itself.
-Takes (list $ false) for the receiver of all lines, and (list $ resource true) for that of each container's first lines.
+Takes (list $ false) for the receiver of all lines, and (list $ true) for that of each container's first lines.
 */}}
 {{- define "distributed-logger.collectorOperators" -}}
 {{- $root := first . -}}
@@ -17,9 +17,6 @@ Takes (list $ false) for the receiver of all lines, and (list $ resource true) f
     - expr: {{ $number }} <= {{ $sharedLines }} && attributes["log.file.path"] endsWith ".log"
       output: first-lines
 - {id: first-lines, type: noop}
-{{- range $key, $value := index . 1 }}
-- {id: {{ print "add-" $key | quote }}, type: add, field: 'resource["{{ $key }}"]', value: {{ printf "EXPR(%q)" $value | quote }}}
-{{- end }}
 {{- else }}
 {{ include "distributed-logger.rotationOperators" "separate-streams" }}
 {{- end }}

@@ -63,44 +63,89 @@ resource:
 encoding: utf-8-raw
 compression: auto
 include_file_record_number: true
-operators:
-  {{- include "distributed-logger.collectorOperators" (list (first .) false) | nindent 2 }}
 {{- end }}
 {{- end -}}
 
 {{/*
+Gives each topic's receiver its operators, and adds a second receiver. Takes (list $ $config), and changes $config.
+
 A receiver (0.165) looks for new files only after it has read all others to their ends, so it misses a pod that comes and goes during
-another's burst. A second receiver therefore also sends the first lines of each container, and skips the rest unparsed. It is a copy of
-the first, with collector.extraConfig applied, and joins the same pipelines. docs/internals/pod-lines.md has the design.
-Takes (list $ "topic" $config), and changes $config.
+another's burst. The second one therefore also sends the first lines of each container, and skips the rest unparsed. It is a copy of
+the first, with collector.extraConfig applied. docs/internals/pod-lines.md has the design.
 */}}
-{{- define "distributed-logger.addFirstLinesReceiver" -}}
-{{- $config := last . -}}
-{{- $main := printf "file_log/%s" (index . 1) -}}
-{{- if and (get $config.receivers $main) (not (include "distributed-logger.hasCustomOperators" (initial .))) -}}
-{{- /* No topic has a colon in its name. */ -}}
-{{- $name := printf "%s:first-lines" $main -}}
-{{- $receiver := omit (get $config.receivers $main | deepCopy) "compression" -}}
-{{- /* Only the lines that it keeps get their resource, which makes skipping a quarter faster. */ -}}
-{{- $resource := dict -}}
-{{- range $key, $value := pick ($receiver.resource | default dict) "k8s.node.name" "k8s.cluster.name" -}}
+{{- define "distributed-logger.addReaders" -}}
+{{- $root := first . -}}
+{{- $receivers := (last .).receivers -}}
+{{- $ofAllLines := include "distributed-logger.collectorOperators" (list $root false) | fromYamlArray -}}
+{{- $ofFirstLines := include "distributed-logger.collectorOperators" (list $root true) | fromYamlArray -}}
+{{- $oldestFiles := include "distributed-logger.oldestFiles" . | fromYaml -}}
+{{- range include "distributed-logger.collectorTopics" $root | fromJsonArray -}}
+{{- $main := get $receivers (print "file_log/" .) -}}
+{{- if and $main (not (include "distributed-logger.hasCustomOperators" (list $root .))) -}}
+{{- $second := omit (deepCopy $main) "compression" -}}
+{{- $_ := set $main "operators" $ofAllLines -}}
+{{- /* Only the lines that pass skip-unparsed and first-lines get their resource, which makes skipping a quarter faster. */ -}}
+{{- $operators := slice $ofFirstLines 0 2 -}}
+{{- range $key, $value := pick ($second.resource | default dict) "k8s.node.name" "k8s.cluster.name" -}}
 {{- if and (kindIs "string" $value) (not (contains "EXPR(" $value)) -}}
-{{- $_ := set $resource $key $value -}}
-{{- $_ := unset $receiver.resource $key -}}
+{{- $operators = append $operators (dict "id" (print "add-" $key) "type" "add" "field" (printf "resource[%q]" $key) "value" (printf "EXPR(%q)" $value)) -}}
+{{- $_ := unset $second.resource $key -}}
 {{- end -}}
 {{- end -}}
-{{- $operators := include "distributed-logger.collectorOperators" (list (first .) $resource true) | fromYamlArray -}}
-{{- $_ := set $receiver "operators" $operators -}}
-{{- $_ := set $receiver "ordering_criteria" ($receiver.ordering_criteria | default (include "distributed-logger.oldestFiles" . | fromYaml)) -}}
-{{- $_ := set $config.receivers $name $receiver -}}
-{{- $_ := set $config.processors "filter/pause-for-rotation" (include "distributed-logger.pauseForRotation" . | fromYaml) -}}
-{{- range $config.service.pipelines -}}
-{{- if has $main ((.).receivers | default list) -}}
-{{- $_ := set . "receivers" (append .receivers $name) -}}
-{{- $_ := set . "processors" (prepend (.processors | default list) "filter/pause-for-rotation" | uniq) -}}
+{{- $_ := set $second "operators" (concat $operators (slice $ofFirstLines 2)) -}}
+{{- $_ := set $second "ordering_criteria" ($second.ordering_criteria | default $oldestFiles) -}}
+{{- /* No topic has a colon in its name. */ -}}
+{{- $_ := set $receivers (printf "file_log/%s:first-lines" .) $second -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
+
+{{/*
+Connects the receivers of first lines to the exporters whose loggers store one of two copies. A pipeline that also has other exporters
+gets a twin without them. Takes $config, and changes it.
+*/}}
+{{- define "distributed-logger.connectFirstLines" -}}
+{{- $pipelines := .service.pipelines -}}
+{{- $deduplicated := include "distributed-logger.deduplicatedExporters" . | fromJsonArray -}}
+{{- range $name, $pipeline := $pipelines -}}
+{{- $receivers := list -}}
+{{- range ($pipeline).receivers -}}
+{{- $receiver := print . ":first-lines" -}}
+{{- if hasKey $.receivers $receiver -}}
+{{- $receivers = append $receivers $receiver -}}
+{{- $_ := set $pipeline "receivers" (without $pipeline.receivers $receiver) -}}
+{{- end -}}
+{{- end -}}
+{{- if $receivers -}}
+{{- $_ := set $.processors "filter/pause-for-rotation" (include "distributed-logger.pauseForRotation" $ | fromYaml) -}}
+{{- $_ := set $pipeline "processors" (prepend (.processors | default list) "filter/pause-for-rotation" | uniq) -}}
+{{- $exporters := list -}}
+{{- range .exporters }}{{ if has . $deduplicated }}{{ $exporters = append $exporters . }}{{ end }}{{ end -}}
+{{- if deepEqual $exporters .exporters -}}
+{{- $_ := set $pipeline "receivers" (concat .receivers $receivers) -}}
+{{- else if $exporters -}}
+{{- $twin := dict "receivers" $receivers "processors" .processors "exporters" $exporters -}}
+{{- $_ := set $pipelines (printf "logs/%s:first-lines" (trimPrefix "logs/" $name)) $twin -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The exporters that name a sender to the loggers, and the connectors that lead only to those, as JSON. Takes $config. */}}
+{{- define "distributed-logger.deduplicatedExporters" -}}
+{{- $names := keys (.connectors | default dict) -}}
+{{- range $name, $exporter := .exporters -}}
+{{- if toJson $exporter | lower | contains `"dlog-sender"` }}{{ $names = append $names $name }}{{ end -}}
+{{- end -}}
+{{- /* Each pass follows a chain of connectors one step back. */ -}}
+{{- range .connectors -}}
+{{- range $pipeline := $.service.pipelines -}}
+{{- range ($pipeline).exporters -}}
+{{- if not (has . $names) }}{{ range $pipeline.receivers }}{{ $names = without $names . }}{{ end }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $names -}}
 {{- end -}}
 
 {{/*

@@ -10,7 +10,7 @@ each the same lines. Takes the id of the operator at which the lines go on.
 {{- define "distributed-logger.rotationOperators" -}}
 {{- $path := `attributes["log.file.path"]` -}}
 {{- $rounds := list -}}
-{{- range until 100 }}{{ $rounds = append $rounds (print "round-" .) }}{{ end -}}
+{{- range until 100 }}{{ $rounds = append $rounds "pause-if-active" }}{{ end -}}
 - id: sort-files
   type: router
   routes:
@@ -34,7 +34,7 @@ each the same lines. Takes the id of the operator at which the lines go on.
         is_compressed: "true"
       output: {{ . }}
   default: {{ . }}
-# Operators cannot form a cycle, so the first line of a new file visits a fixed number of rounds. They last over a minute.
+# Operators cannot form a cycle, so the first line of a new file goes to the same output a fixed number of times. These rounds last over a minute.
 - id: find-new-file
   type: router
   routes:
@@ -43,9 +43,6 @@ each the same lines. Takes the id of the operator at which the lines go on.
         original_path: EXPR({{ $path }})
         activity: "()"
       output: {{ toJson $rounds }}
-{{- range $rounds }}
-- {id: {{ . }}, type: noop, output: pause-if-active}
-{{- end }}
 # The line keeps the open brackets for the next round.
 - id: pause-if-active
   type: router
