@@ -304,6 +304,31 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
   );
 });
 
+test('joining keeps empty lines, and a Java exception without frames takes no logger’s line', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
+  const spaced = numbered('paid', 72).flatMap((msg) => ['', JSON.stringify({ msg })]);
+  const frameless = [
+    'WARN retrying\njava.net.ConnectException: refused',
+    '2026-01-31 12:00:01 connected',
+    '[main] INFO ready',
+    '{"msg":"ready"}',
+    'ERROR failed\njava.io.IOException: closed\n\tat App.main(App.java:1)',
+  ];
+  await node.write('shop_spaced', allWritten(['', 'starting', ...spaced]));
+  await node.write('shop_json', allWritten(spaced));
+  await node.write('shop_frameless', allWritten(frameless.join('\n').split('\n')));
+  node.start();
+  const recordsOf = (pod: string, lineCount: number) =>
+    eventually(`the lines of ${pod} are stored`, async () => {
+      const rows = await node.search('pods', `k8s.pod.name:=${pod}`);
+      const records = rows.map(({ value }) => JSON.parse(value).message ?? '');
+      return records.join('\n').split('\n').length >= lineCount && records;
+    });
+  for (const [pod, lines] of Object.entries({ json: spaced, spaced: ['', 'starting', ...spaced] }))
+    assert.deepEqual((await recordsOf(pod, lines.length)).join('\n').split('\n').sort(), lines.toSorted());
+  assert.deepEqual((await recordsOf('frameless', 8)).sort(), frameless.sort());
+});
+
 test('Docker’s lines are read through their links, joined, and lose their line break', async (t) => {
   const node = await setUp(t, consul().urls, { multiline: true });
   const docker = (log: string, stream = 'stdout') => `${JSON.stringify({ log, stream, time: TIME })}\n`;

@@ -31,7 +31,9 @@ export function levelWithTrace(level: Level | null, text: string): Level | null 
   return hasTrace || IS_CRASH.test(text) || (level === null && IS_FAILURE.test(text)) ? 'error' : level;
 }
 
-const AFTER_PYTHON_FRAME = /^(?: +\| )? {2}.*\n(?: +\| )?(?!Traceback)(\w.*)/gm;
+/** loguru puts an empty line after each frame. */
+const AFTER_PYTHON_FRAME =
+  /^(?: +\| )? {2}.*\n\n?(?: +\| )?(?!Traceback|During handling|The above exception)(\w.*)/gm;
 const EXCEPTION = new RegExp(
   anyOf({
     'Java, .NET and Node.js': raw`^[ \t]*(?:---> |\[cause\]: |Exception in thread "[^"\n]*" |Unhandled exception\. )?([\w$.]*(?:Error|Exception|Rejection)(?:(?::| \[| \().*)?)$`,

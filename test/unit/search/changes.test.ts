@@ -233,6 +233,7 @@ describe("real programs' crashes", () => {
       "error KeyError|error 'tenant' -> RuntimeError|error KeyError|error KeyError: 'tenant'|error KeyError|warn KeyError|error Segmentation|error SyntaxError",
     'python-retries':
       "error 'host' -> Exception: no database|warn no database|error no database|info KeyError",
+    'python-loguru': "error KeyError: 'currency'|error RuntimeError: no price",
     ruby: 'error key not found',
     rust: 'error ParseIntError|error left == right|error ParseIntError|error overflowed|error stock is negative',
   };
