@@ -143,6 +143,7 @@ function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environ
   try {
     const access = tokenOf(given, environment);
     const namesLoggers = given.url || given.consul || given.kube || environment.DLOG_URL;
+    const asksForKube = typed.kube || typed.kubeconfig || typed.context || typed.release;
     const namesToken = given.token !== undefined || access.token;
     const targets = targetsOf(given, environment);
     const { partition } = options;
@@ -164,6 +165,7 @@ function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environ
           : caOf('--ca-file', given.caFile)),
       },
       local: given.kube || targets.target || targets.consul ? [] : LOCAL_URLS,
+      ...(given.kube && !asksForKube && { withoutKubeconfig: LOCAL_URLS }),
       tokensDir: (!namesLoggers && !namesToken && environment.DLOG_API_TOKENS_DIR) || null,
       kube: given.kube ? kubeOptionsOf(given, behaviour) : null,
       podNamespaces: behaviour.searches ? [...new Set(given.namespace)] : [],

@@ -49,6 +49,8 @@ export interface Invocation<Options = unknown> {
   readonly client: Pick<ClientOptions, 'target' | 'consul' | 'topic' | 'partition' | 'token' | 'ca'>;
   /** Where a logger may listen on this machine, if nothing names the loggers; otherwise empty. `run` looks which one does. */
   readonly local: readonly string[];
+  /** The same for a command that only assumes `--kube`, in case that this machine has no kubeconfig. */
+  readonly withoutKubeconfig?: readonly string[];
   /** Directory of the API's tokens in a logger's container. Null if the user named a token or other loggers, which must not get these. */
   readonly tokensDir: string | null;
   /** How to find the loggers on Kubernetes; null without `--kube`. */

@@ -51,6 +51,9 @@ export class CliError extends Error {
   }
 }
 
+/** This machine has no kubeconfig at all, as opposed to a wrong one. */
+export class NoKubeconfig extends CliError {}
+
 /** For a failure after the leader accepted the command: the outcome is unknown, even if a later request was rejected. */
 export function afterAccepted(error: unknown, accepted: string): unknown {
   if (!(error instanceof ClientError)) return error;

@@ -5,7 +5,7 @@ import { PODS_TOPIC } from '../contract/rbac.ts';
 import { deadlineSignal } from '../lib/deadline.ts';
 import { type AccessRole, tokenWith } from '../security/index.ts';
 import type { Invocation, Terminal } from './context.ts';
-import { CliError } from './failures.ts';
+import { CliError, NoKubeconfig } from './failures.ts';
 import { KubeLoggers } from './kube/index.ts';
 import { ERASE_LINE } from './progress.ts';
 import { RetryLog } from './retry-log.ts';
@@ -25,6 +25,17 @@ export async function run(
   given: Terminal,
   retryLog: RetryLog = new RetryLog(),
 ): Promise<void> {
+  try {
+    await runWithClient(asked, given, retryLog);
+  } catch (error) {
+    const local = error instanceof NoKubeconfig ? (asked.withoutKubeconfig ?? []) : [];
+    const listeners = await Promise.all(local.map(listenerAt));
+    if (!listeners.includes('logger')) throw error;
+    await runWithClient({ ...asked, kube: null, local }, given, retryLog);
+  }
+}
+
+async function runWithClient(asked: Invocation, given: Terminal, retryLog: RetryLog): Promise<void> {
   const { act, roles } = asked.behaviour;
   const located = await withToken(await withLocalLogger(asked), roles);
   const hopeless = new AbortController();

@@ -19,7 +19,7 @@ const troubleCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('trouble'))
     .summary('list the workloads that are broken, and why')
     .description(
-      'Lists each workload that crashes, cannot start, answers with 5xx, floods errors or has fallen silent, the worst first and with its cause. --since (default: 1h) only decides what counts as new, and which trouble is still listed after it has ended. A query may only select workloads. Uses --kube unless a URL names the loggers.',
+      'Lists each workload that crashes, cannot start, answers with 5xx, floods errors or has fallen silent, the worst first and with its cause. --since (default: 1h) only decides what counts as new, and which trouble is still listed after it has ended. A query may only select workloads. Uses --kube unless a URL names the loggers; without a kubeconfig, the logger on this machine.',
     )
     // dlog itself parses these two.
     .option('-n, --namespace <name>', "namespace of the pods; repeatable (default: the context's)")

@@ -4,7 +4,7 @@ import { delimiter } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { messageOf } from '../../errors.ts';
 import { proxyFor } from '../../lib/proxy.ts';
-import { CliError } from '../failures.ts';
+import { CliError, NoKubeconfig } from '../failures.ts';
 
 export function configure(
   kubeConfig: KubeConfig,
@@ -65,5 +65,5 @@ export function loadFiles(kubeConfig: KubeConfig, paths = ''): void {
   kubeConfig.loadFromDefault();
   // The default of the package if it finds no kubeconfig.
   if (kubeConfig.getCurrentCluster()?.server === 'http://localhost:8080')
-    throw new CliError('kube-config', 'there is no kubeconfig: neither $KUBECONFIG nor ~/.kube/config');
+    throw new NoKubeconfig('kube-config', 'there is no kubeconfig: neither $KUBECONFIG nor ~/.kube/config');
 }
