@@ -4,7 +4,6 @@ import { SEARCH_CHANGES, SEARCH_PATTERN, SEARCH_PROGRESS } from './search.ts';
 
 /** The worst first. */
 export const TROUBLE_KINDS = ['crash', 'kubernetes', 'requests', 'errors', 'silence'] as const;
-export type TroubleKind = (typeof TROUBLE_KINDS)[number];
 
 export const TROUBLE_PARAMETERS = {
   limit: { default: 100, max: 1000 },

@@ -1,5 +1,6 @@
-// The watcher in the chart's pod for Events: `main.js OTLP_URL CONFIGMAP`. It sends each Event and each failed container, with its pod, to
-// the Collector beside it. That makes lines of them, and answers when the loggers have those. The ConfigMap keeps the positions.
+// The watcher in the chart's pod for Events: `main.js OTLP_URL CONFIGMAP`. It sends each Event, each failed container and the states of
+// pods that do not work to the Collector beside it. That makes lines of them, and answers when the loggers have those. The ConfigMap keeps
+// the positions, and the pods whose recovery or deletion is still to be recorded.
 import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
 import { ApiClient, changesOf, WATCH_DEADLINE_MS } from '../kubernetes/index.ts';
 import { pause } from '../lib/backoff.ts';
@@ -7,10 +8,13 @@ import { jsonLog } from '../lib/json-log.ts';
 import { every } from '../lib/periodic.ts';
 import { runProgram } from '../lib/program.ts';
 import { knownPods, notePod, reportOf } from './pods.ts';
+import { PodStates } from './states.ts';
 
 const SAVE_EVERY_MS = 10_000;
+const STATES_EVERY_MS = 2000;
 /** For the watch of pods to catch up, and for the last answer before a stop. */
 const WAIT_MS = 500;
+const REQUEST_LINES_MAX = 500;
 const RETRY_MS = 2000;
 const RETRYABLE_STATUSES = [429, 502, 503, 504];
 
@@ -24,11 +28,28 @@ const { signal } = new AbortController();
 const positions = (await core.readNamespacedConfigMap({ namespace, name })).data ?? {};
 const known = knownPods();
 const patch = { namespace, name, body: [{ op: 'add', path: '/data', value: positions }] };
-const save = async (): Promise<void> => void (await core.patchNamespacedConfigMap(patch));
+const states = new PodStates();
+try {
+  states.restore(positions.states ?? '[]');
+} catch (error) {
+  onError(error);
+}
+/** False while the watch of pods lists them or waits for the Collector: the known states may be stale then. */
+let isCurrent = false;
+let isSendingStates = false;
+
+async function save(): Promise<void> {
+  if (!isSendingStates) positions.states = states.saved;
+  await core.patchNamespacedConfigMap(patch);
+}
 
 /** A request has one namespace, and so one topic: otherwise its repeat would store the lines of another topic twice. */
 async function send(reports: { readonly namespace: string | undefined }[]): Promise<void> {
-  for (const same of Map.groupBy(reports, (report) => report.namespace).values()) {
+  const batches = Map.groupBy(
+    reports,
+    ({ namespace }, at) => `${namespace} ${Math.floor(at / REQUEST_LINES_MAX)}`,
+  );
+  for (const same of batches.values()) {
     const records = same.map((report) => ({ body: { stringValue: JSON.stringify(report) } }));
     const body = JSON.stringify({
       resourceLogs: records.map((one) => ({ scopeLogs: [{ logRecords: [one] }] })),
@@ -39,12 +60,20 @@ async function send(reports: { readonly namespace: string | undefined }[]): Prom
   }
 }
 
+async function sendStates(): Promise<void> {
+  if (!isCurrent) return;
+  isSendingStates = true;
+  await send(states.takeDue(Date.now()));
+  isSendingStates = false;
+}
+
 async function followEvents(): Promise<void> {
   for await (const [changes, position] of changesOf<CoreV1Event>(api, 'events', positions.events, onError)) {
     const events = changes.flatMap(({ type, object }) =>
       type === 'OLD' || type === 'DELETED' ? [] : object,
     );
     if (events.some((event) => reportOf(known, event).pod === undefined)) await pause(WAIT_MS, signal);
+    for (const event of events) states.noteEvent(event);
     await send(events.map((event) => reportOf(known, event)));
     if (position) positions.events = position;
   }
@@ -52,10 +81,16 @@ async function followEvents(): Promise<void> {
 
 await runProgram(async () => ({ stop: () => pause(WAIT_MS, signal).then(save) }));
 every(SAVE_EVERY_MS, save, onError, signal);
+every(STATES_EVERY_MS, sendStates, onError, signal);
 let isListed = false;
-for await (const [changes, position] of changesOf<V1Pod>(api, 'pods', positions.pods, onError)) {
-  await send(changes.flatMap((change) => notePod(known, change)));
+for await (const [changes, position, list] of changesOf<V1Pod>(api, 'pods', positions.pods, onError)) {
+  isCurrent = false;
+  const noted = changes.map((change) => ({ change, failures: notePod(known, change) }));
+  await send(noted.flatMap(({ failures }) => failures));
+  for (const { change, failures } of noted) states.notePod(change, Date.now(), failures.length > 0, list);
   if (!position) continue;
+  if (list !== undefined) states.endList(list, Date.now());
+  isCurrent = true;
   positions.pods = position;
   // Events need their pods, so they wait for the end of the list.
   if (!isListed) void followEvents();

@@ -29,12 +29,19 @@ const isStopped = ({ metadata, spec, status }: V1Pod, container: string): boolea
 export const knownPods = () =>
   new LRUCache<string, { pod: object; failed: string[] }>({ max: 150_000, ttlAutopurge: true });
 
+/** What the Collector needs to give a line the source of its pod. */
+export function identityOf({ metadata, spec }: V1Pod) {
+  const { name, uid, labels, annotations, ownerReferences } = metadata ?? {};
+  const controller = ownerReferences?.find((one) => one.controller);
+  const owner = controller && { kind: controller.kind, name: controller.name };
+  const collect = annotations?.['distributed-logger/collect'];
+  return { name, uid, labels, owner, collect, node: spec?.nodeName };
+}
+
 /** Remembers the pod, and returns the failures that it did not show before. */
 export function notePod(known: ReturnType<typeof knownPods>, { type, object }: Change<V1Pod>) {
-  const { namespace, name, uid, labels, annotations, ownerReferences } = object.metadata ?? {};
-  const owner = ownerReferences?.find(({ controller }) => controller);
-  const collect = annotations?.['distributed-logger/collect'];
-  const pod = { name, uid, labels, owner, collect, node: object.spec?.nodeName };
+  const { namespace, name } = object.metadata ?? {};
+  const pod = identityOf(object);
   const [runs, before] = [failuresOf(object), known.get(`${namespace}/${name}`)?.failed ?? []];
   const added = runs.filter(({ id }, at) => !before.includes(id) && runs[at + 1]?.id !== id);
   const failed = [...new Set([...runs.map(({ id }) => id), ...before])].slice(0, runs.length + SPARE_IDS);
@@ -49,5 +56,8 @@ export function reportOf(known: ReturnType<typeof knownPods>, event: CoreV1Event
   const about = event.involvedObject;
   const namespace = about.namespace && event.metadata.namespace;
   const isOfOwnPod = about.kind === 'Pod' && about.namespace === namespace;
-  return { namespace, pod: isOfOwnPod ? known.get(`${namespace}/${about.name}`)?.pod : null, event };
+  const pod = isOfOwnPod ? known.get(`${namespace}/${about.name}`)?.pod : null;
+  // The list of trouble need not guess from this warning whether the pod is stuck, as it must for those of earlier watchers.
+  const hasStates = isOfOwnPod && event.type === 'Warning';
+  return { namespace, pod, event, hasStates };
 }

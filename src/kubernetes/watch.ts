@@ -33,23 +33,26 @@ export function pagesOf<T>(api: ApiClient, resource: string, labelSelector: stri
 /**
  * Yields the objects as they were at the resourceVersion `saved`, and then each change. If Kubernetes has forgotten that history, it
  * yields the present objects. Each batch has the position from which to continue after it, which is empty in the middle of a list.
+ * The pages of one list have its number.
  */
 export async function* changesOf<T extends KubernetesObject>(
   api: ApiClient,
   resource: string,
   saved: string | undefined,
   onError: (error: unknown) => void,
-): AsyncGenerator<[changes: Change<T>[], position: string]> {
+): AsyncGenerator<[changes: Change<T>[], position: string, list?: number]> {
+  let lists = 0;
   let position = saved ?? '';
   let list: object | null = saved ? { resourceVersion: saved, resourceVersionMatch: 'Exact' } : {};
   const versionOf = (object: T): string => object.metadata?.resourceVersion ?? '';
   const typeOf = (object: T): string => (BigInt(versionOf(object)) > BigInt(position) ? 'MODIFIED' : 'OLD');
   for (;;)
     try {
+      if (list) lists += 1;
       for await (const { items, metadata } of list ? pagesOf<T>(api, resource, '', list) : []) {
         const changes = items.map((object) => ({ type: typeOf(object), object }));
         if (!metadata.continue) position = metadata.resourceVersion ?? '';
-        yield [changes, metadata.continue ? '' : position];
+        yield [changes, metadata.continue ? '' : position, lists];
       }
       list = null;
       const path = `/api/v1/${resource}?${WATCH}&resourceVersion=${position}`;

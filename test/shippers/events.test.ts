@@ -27,18 +27,18 @@ async function setUp(t, values = {}) {
     values,
   });
   t.after(() => events.stop('SIGKILL').then(() => kube[Symbol.dispose]()));
-  const search = async (topic: string) => {
-    const text = await (await fetch(`${api}/api/v1/topics/${topic}/search?order=oldest`)).text();
+  const search = async (topic: string, q: string) => {
+    const text = await (await fetch(`${api}/api/v1/topics/${topic}/search?order=oldest&q=${q}`)).text();
     return text
       .trim()
       .split('\n')
       .map((row) => JSON.parse(row))
       .filter((row) => 'value' in row);
   };
-  const stored = (count: number, topic = 'pods') =>
+  const stored = (count: number, topic = 'pods', query = '-level:debug') =>
     eventually(
       `${count} lines are stored`,
-      () => search(topic).then((rows) => rows.length >= count && rows),
+      () => search(topic, query).then((rows) => rows.length >= count && rows),
       WAIT_MS,
     );
   return { api, kube, events, stored };
@@ -181,4 +181,50 @@ test('a restart, a forgotten history and a refused topic neither repeat nor lose
     ].map((one) => `Pod/${one}`),
   );
   assert.equal((await stored(1, 'late')).length, 1);
+});
+
+test('a stuck pod is in trouble until it recovers or is deleted, also while no watcher runs', async (t) => {
+  const { api, kube, events, stored } = await setUp(t, { mask: { presets: ['passwords'] } });
+  await using client = new LogClient({ target: api });
+  const listed = async () => {
+    const { trouble } = await client.searchTrouble({ topics: ['pods'] });
+    return trouble.map(({ workload, problem, cause }) => `${workload} ${problem}: ${cause}`);
+  };
+  const waiting = { reason: 'CreateContainerConfigError', message: 'bad password=hunter22' };
+  const podOf = (name: string, isReady = false) =>
+    pod(`shop/${name}-0`, [containerStatus(0, isReady ? { running: {} } : { waiting })], {
+      owner: `StatefulSet/${name}`,
+      status: {
+        conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: FINISHED_AT }],
+      },
+    });
+  const names = ['gone', 'mended', 'stuck'];
+  for (const name of names) kube.put('pods', podOf(name));
+  kube.put('pods', podOf('well', true));
+  const lastTimestamp = new Date(Date.now() - 60_000).toISOString();
+  kube.put('events', event('shop/Pod/well-0', 'FailedMount', { type: 'Warning', lastTimestamp }));
+  events.start();
+  await stored(4, 'pods', '*');
+  const row = 'cannot start: Container app has not started: CreateContainerConfigError: bad password=***';
+  assert.deepEqual(
+    await listed(),
+    names.map((name) => `${name} ${row}`),
+  );
+
+  await events.stop('SIGTERM');
+  kube.compact(() => {
+    kube.put('pods', podOf('gone'), 'DELETED');
+    kube.put('pods', podOf('well', true), 'DELETED');
+    kube.put('pods', podOf('mended', true));
+  });
+  events.start();
+  const rows = await stored(5, 'pods', 'pod_state:*');
+  assert.deepEqual(rows.map((one) => `${one.source.workload} ${lineOf(one).pod_state}`).sort(), [
+    'gone deleted',
+    'gone waiting',
+    'mended ready',
+    'mended waiting',
+    'stuck waiting',
+  ]);
+  assert.deepEqual(await listed(), [`stuck ${row}`]);
 });

@@ -81,6 +81,15 @@ export class PodStory {
     return this;
   }
 
+  /** A line of the watcher about the pod, which has been so since the age `since`. */
+  is(ago: number, state: string, msg = `The pod is ${state}`, since = ago + 30): this {
+    const time = new Date(this.#secondOf(since)).toISOString();
+    const text = JSON.stringify({ level: 'debug', msg, pod_state: state, since: time });
+    const resource = /container app/i.test(msg) ? this.#container : this.#pod;
+    this.lines.push({ timeMs: this.#secondOf(ago), resource, stream: 'event', text });
+    return this;
+  }
+
   exits(ago: number, code: number, reason = 'Error'): this {
     const msg = `${reason}: Container app ${reason === 'OOMKilled' ? 'ran out of memory' : `exited with code ${code}`}`;
     const text = JSON.stringify({ level: 'error', msg, reason, exit_code: code, restart_count: this.#run });

@@ -18,6 +18,7 @@ const MARKS_MAX = { workloads: 200, times: 100 } as const;
 
 function signalsOf(isEvent: boolean, level: string | null): Signal[] {
   if (level === 'error' || level === 'fatal') return isEvent ? ['crashes'] : ['lines', 'errors'];
+  if (isEvent && level === 'debug') return ['states'];
   if (isEvent) return level === 'warn' ? ['warnings'] : [];
   return level === null || level === 'warn' ? ['lines', 'unclear'] : ['lines'];
 }

@@ -17,12 +17,13 @@ import { complaints, errors, failedRequests } from './floods.ts';
 import type { Finding, Suspicion } from './rule.ts';
 import { CutShort, Scans, type Sliced } from './scans.ts';
 import { silence } from './silence.ts';
+import { stuck } from './stuck.ts';
 import { HOUR_MS, MINUTE_MS, SECOND_MS, Timeline } from './timeline.ts';
 import { warnings } from './warnings.ts';
 import { namesOf, selectorOf, type Workload, Workloads } from './workloads.ts';
 
 /** The worst first. A workload's row is its first finding that goes on, or else its first one. */
-const RULES = [crashes, warnings, failedRequests, errors, complaints];
+const RULES = [crashes, stuck, warnings, failedRequests, errors, complaints];
 /** The share of the timeout by which each step must have ended. */
 const DEADLINES = { levels: 0.4, recent: 0.6, earlier: 0.7, lines: 1 } as const;
 const ROLLOUT_BEFORE_MS = 30 * MINUTE_MS;

@@ -7,6 +7,7 @@ import { CRASHES, eventsOf, isProbeKill, OWN_LINES, STOP_REASONS, stops } from '
 import { type Line, POD_ID_FIELD, RUN_FIELD } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
+import { STATES, States } from './states.ts';
 import { MINUTE_MS, SECOND_MS, type Timeline } from './timeline.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
@@ -42,7 +43,7 @@ export async function* runOf(scans: Scans, workload: Workload, end: Line): Slice
   lines.reverse();
   const run = end.fields[RUN_FIELD] ?? lines.at(-1)?.fields[RUN_FIELD];
   const isNumbered = lines.every(({ fields }) => fields[RUN_FIELD] !== undefined);
-  if (isNumbered && (end.fields[RUN_FIELD] || end.level === 'warn'))
+  if (isNumbered && (end.fields[RUN_FIELD] || end.level !== 'error'))
     return lines.filter(({ fields }) => fields[RUN_FIELD] === run);
   // Other shippers do not number the runs, so the run is what lies between two crashes.
   const earlier = yield* scans.timesOf({
@@ -76,6 +77,25 @@ function howOf({ text }: Line): string {
   return /exited with code -?\d+|ran out of memory/.exec(text)?.[0] ?? 'crashed';
 }
 
+/** Whether a failed Job or CronJob is gone. Only the deletion of its failed pods shows that, and those are also deleted for other reasons. */
+export async function* isJobDeleted(scans: Scans, workload: Workload, timeline: Timeline): Sliced<boolean> {
+  if (workload.series.states === undefined) return false;
+  const period = timeline.history;
+  const query = `${CRASHES} OR ${STATES} AND NOT pod_state:=deleted`;
+  const [failure] = yield* scans.newest(1, { workload, query, period, isWhole: true });
+  if (failure === undefined) return false;
+  const states = yield* States.read(scans, workload, timeline, failure.timeMs);
+  if (states.of(failure) !== 'deleted') return false;
+  const events = yield* eventsOf(scans, workload, ['SuccessfulCreate', 'SuccessfulDelete'], period);
+  // A Job that gives up deletes its running pods itself.
+  if (workload.kind === 'Job')
+    return !events.some((event) => stops(event, failure.fields.pod) || event.timeMs > failure.timeMs);
+  // A CronJob may discard its failed Jobs, so it is gone only if its next one is overdue.
+  const [latest, previous] = events.filter(({ text }) => text.includes('Created job'));
+  if (latest === undefined || previous === undefined) return false;
+  return timeline.ageMsOf(latest.timeMs) > latest.timeMs - previous.timeMs + SETTLING_MS;
+}
+
 async function* examine(
   scans: Scans,
   workload: Workload,
@@ -98,9 +118,12 @@ async function* examine(
   const isRepeated = previous.timeMs !== newest.timeMs && previous.fields.pod === newest.fields.pod;
   if (isInterruption(newest) && (previous === newest || isInterruption(previous)))
     if (!isRepeated && kill === undefined && !isJob(workload)) return null;
-  const isRemoved =
-    !isJob(workload) &&
-    [newest, previous].every(({ fields }) => later.some((event) => stops(event, fields.pod)));
+  const states = yield* States.read(scans, workload, timeline, draft.since);
+  const isOver = isJob(workload)
+    ? yield* isJobDeleted(scans, workload, timeline)
+    : [newest, previous].every(
+        (one) => states.isOver(one) || later.some((event) => stops(event, one.fields.pod)),
+      );
   const firstBucket = timeline.bucketOf(draft.since);
   const first = yield* scans.timesOf({
     workload,
@@ -111,7 +134,7 @@ async function* examine(
     ...draft,
     problem: `${grouped(draft.count)}× ${howOf(crash)}`,
     since: first?.firstMs ?? draft.since,
-    ...((isRemoved || draft.ended !== undefined) && { ended: newest.timeMs }),
+    ...((isOver || draft.ended !== undefined) && { ended: newest.timeMs }),
     ...(yield* causeOfCrash(scans, workload, crash, kill)),
   };
 }

@@ -14,7 +14,20 @@ import type { Records } from '../records/records.ts';
 /** The collector gives each line the number of its container's run, and the id of its pod. */
 export const RUN_FIELD = 'k8s.container.restart_count';
 export const POD_ID_FIELD = 'k8s.pod.uid';
-const KEPT_FIELDS = ['pod', 'container', RUN_FIELD, POD_ID_FIELD, 'reason', 'object', 'exit_code'] as const;
+/** On a warning about a pod: the watcher that sent it also records the states of pods. */
+export const HAS_STATES_FIELD = 'dlog.pod_states';
+const KEPT_FIELDS = [
+  'pod',
+  'container',
+  RUN_FIELD,
+  POD_ID_FIELD,
+  'reason',
+  'object',
+  'exit_code',
+  HAS_STATES_FIELD,
+  'pod_state',
+  'since',
+] as const;
 const KEPT_READERS = KEPT_FIELDS.map((name) => ({ name, read: readerOf(name) }));
 
 export interface Line {

@@ -5,6 +5,7 @@ import { eventsOf, OWN_LINES, STOP_REASONS, stops } from './events.ts';
 import type { Line } from './lines.ts';
 import type { Finding, Suspicion } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
+import { States } from './states.ts';
 import { MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
 import { isJob, type Workload } from './workloads.ts';
 
@@ -77,7 +78,9 @@ export function silence(
     const since = { ...timeline.period, sinceMs: newest.timeMs - SHUTDOWN_MS };
     const events = yield* eventsOf(scans, workload, ['Started', ...STOP_REASONS], since);
     const starts = events.filter(({ fields }) => fields.reason === 'Started');
-    if (![...lines, ...starts].some((seen) => stillRuns(seen, events))) return null;
+    const states = yield* States.read(scans, workload, timeline, since.sinceMs);
+    const runs = (seen: Line): boolean => states.of(seen) !== 'deleted' && stillRuns(seen, events);
+    if (![...lines, ...starts].some(runs)) return null;
     if (starts.length === 0 && lines.some(({ text }) => FAREWELL.test(text))) return null;
     const rate = Math.round(perMinute);
     return {

@@ -1,18 +1,19 @@
 // Kubernetes' warnings that still hold, such as an image that cannot be pulled. A healthy rollout has warnings too, but they stop soon,
-// or a later Event shows that the pod has got past them.
+// or a later Event shows that the pod has got past them. Where the watcher records the states of pods, those decide instead (stuck.ts).
 import { grouped } from '../../lib/text.ts';
 import { type Cause, causeOf, crashCauseOf } from './cause.ts';
-import { containerOf, probeOf, runOf } from './crashes.ts';
+import { containerOf, isJobDeleted, probeOf, runOf } from './crashes.ts';
 import { type Episode, recurrenceIn } from './episodes.ts';
 import { eventsOf, isProbeKill, STOP_REASONS, stops } from './events.ts';
-import type { Line } from './lines.ts';
+import { HAS_STATES_FIELD, type Line } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
+import { States } from './states.ts';
 import { MINUTE_MS, SECOND_MS, type Timeline } from './timeline.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
 /** The kubelet repeats DNSConfigForming for every pod of a node that has many name servers. */
-const WARNINGS = 'stream:=event AND level:warn AND NOT reason:=DNSConfigForming';
+export const WARNINGS = 'stream:=event AND level:warn AND NOT reason:=DNSConfigForming';
 const WARNINGS_READ = 30;
 /** While a cause lasts, the kubelet repeats its warning every five minutes, and the scheduler every 30. */
 const REPEATED_MS = { kubelet: 12 * MINUTE_MS, any: 35 * MINUTE_MS } as const;
@@ -25,20 +26,23 @@ interface Meaning {
   readonly problem: string;
   /** One such warning holds until an Event with this reason follows. Other warnings count only if they recur. */
   readonly until?: string;
+  /** The state of a pod shows whether it holds. */
+  readonly hasState?: true;
 }
 
 const MEANINGS: readonly Meaning[] = [
   { reasons: /^(?:BackoffLimit|Deadline)Exceeded$/, problem: 'the Job failed', until: 'Completed' },
   { reasons: /^FailedCreate$/, problem: 'cannot create pods', until: 'SuccessfulCreate' },
-  { reasons: /^FailedScheduling$/, problem: 'cannot be scheduled', until: 'Scheduled' },
+  { reasons: /^FailedScheduling$/, problem: 'cannot be scheduled', until: 'Scheduled', hasState: true },
   {
     reasons: /^(?:Failed(?:Mount|AttachVolume|CreatePodSandBox)?|ErrImageNeverPull|InspectFailed)$/,
     problem: 'cannot start',
     until: 'Started',
+    hasState: true,
   },
   { reasons: /^Evicted$/, problem: 'was evicted', until: 'Started' },
-  { reasons: /^BackOff$/, problem: 'keeps restarting' },
-  { reasons: /^Unhealthy$/, problem: 'fails its probe' },
+  { reasons: /^BackOff$/, problem: 'keeps restarting', hasState: true },
+  { reasons: /^Unhealthy$/, problem: 'fails its probe', hasState: true },
   { reasons: /^/, problem: 'Kubernetes warns' },
 ];
 const PROGRESS_REASONS = [...new Set(MEANINGS.flatMap(({ until }) => until ?? []))];
@@ -79,11 +83,24 @@ function stillHolds(warnings: readonly Line[], events: readonly Line[], timeline
   return hasWaited && ageMs <= (until === 'Started' ? REPEATED_MS.kubelet : REPEATED_MS.any);
 }
 
-async function* causeOfWarning(
+function isSettledByStates(warning: Line, states: States): boolean {
+  const state = states.of(warning);
+  if (state === 'deleted') return true;
+  return meaningOf(warning).hasState === true && (state ?? warning.fields[HAS_STATES_FIELD]) !== undefined;
+}
+
+export function findingOf(problem: string, count: number, since: number, cause: Cause): Finding {
+  const counted = count === 0 ? '' : `, ${grouped(count)} ${count === 1 ? 'warning' : 'warnings'}`;
+  return { kind: 'kubernetes', problem: problem + counted, count, severity: count, since, ...cause };
+}
+
+/** `fallback` is shown if no warning names the image that is missing. */
+export async function* causeOfWarning(
   scans: Scans,
   workload: Workload,
   timeline: Timeline,
   warning: Line,
+  fallback = warning,
 ): Sliced<Cause> {
   // A program that ends with the code 0 leaves no crash.
   if (warning.fields.reason === 'BackOff')
@@ -99,7 +116,7 @@ async function* causeOfWarning(
     });
     if (named !== undefined) return causeOf(named);
   }
-  return causeOf(warning);
+  return causeOf(fallback);
 }
 
 async function* examine(
@@ -122,32 +139,29 @@ async function* examine(
     const own = yield* scans.newest(WARNINGS_READ, { workload, query, period });
     if (own.length > 0) groups.set(`${reason} ${pod}`, own);
   }
+  const states = yield* States.read(scans, workload, timeline, period.sinceMs);
   const [warning] = [...groups.values()]
     .filter((group) => stillHolds(group, events, timeline))
     .map(([newest]) => newest as Line)
+    .filter((newest) => !isSettledByStates(newest, states))
     .sort((one, other) => MEANINGS.indexOf(meaningOf(one)) - MEANINGS.indexOf(meaningOf(other)));
   const kill = events.find(
     (event) =>
       isProbeKill(event) &&
+      !states.isOver(event) &&
       timeline.ageMsOf(event.timeMs) <= REPEATED_MS.kubelet &&
       !events.some((other) => other.timeMs >= event.timeMs && stops(other, event.fields.pod)),
   );
   if (kill === undefined && warning === undefined) return null;
+  const isOfJob = warning !== undefined && meaningOf(warning).until === 'Completed';
+  if (isOfJob && (yield* isJobDeleted(scans, workload, timeline))) return null;
   const problem = kill ? 'restarted by its probe' : meaningOf(warning as Line).problem;
   const cause = yield* kill
     ? probeOf(scans, workload, kill)
     : causeOfWarning(scans, workload, timeline, warning as Line);
   const query = `${WARNINGS} AND ${termOf('reason', kill ? 'Unhealthy' : `${warning?.fields.reason}`)}`;
   const times = yield* scans.timesOf({ workload, query, period });
-  const count = times?.count ?? warnings.length;
-  return {
-    kind: 'kubernetes',
-    problem: `${problem}, ${grouped(count)} ${count === 1 ? 'warning' : 'warnings'}`,
-    count,
-    severity: count,
-    since: times?.firstMs ?? period.sinceMs,
-    ...cause,
-  };
+  return findingOf(problem, times?.count ?? warnings.length, times?.firstMs ?? period.sinceMs, cause);
 }
 
 export const warnings: Rule = (workload, timeline) => {

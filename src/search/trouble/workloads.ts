@@ -17,9 +17,10 @@ export type Signal =
   /** Lines with a status of HTTP, and of those the 5xx. */
   | 'requests'
   | 'failedRequests'
-  /** Events of failed containers, and Kubernetes' warnings. */
+  /** Events of failed containers, Kubernetes' warnings, and the states of pods. */
   | 'crashes'
-  | 'warnings';
+  | 'warnings'
+  | 'states';
 
 export interface Workload extends Identity {
   /** The partitions that have its lines. */

@@ -5,39 +5,23 @@ import fc from 'fast-check';
 import { Scans } from '../../../src/search/trouble/scans.ts';
 import { Timeline } from '../../../src/search/trouble/timeline.ts';
 import { Workloads } from '../../../src/search/trouble/workloads.ts';
-import { PodStory } from '../../support/pod-story.ts';
+import type { PodStory } from '../../support/pod-story.ts';
 import { SEED } from '../../support/random.ts';
-import { END_MS, loggerWith, troubleOf } from '../../support/trouble.ts';
-
-const MINUTE = 60;
-const HOUR = 3600;
-const app = (name = 'app', options = {}) => new PodStory(name, END_MS, options);
-const job = () => app('job', { kind: 'CronJob' });
-const ageOf = (timeMs: number): number => Math.ceil((END_MS - timeMs) / 1000);
-const access = (status: number) =>
-  `10.0.0.1 - - [31/Jan/2026:12:00:00 +0000] "GET /cart HTTP/1.1" ${status} 502`;
-const looping = (story: PodStory, from: number, to: number, ...lines: (string | object)[]) =>
-  story.every(5 * MINUTE, from, to, (ago) => story.writes(ago, ...lines).exits(ago, 1));
-const warning = (msg: string, about?) => (ago: number, story: PodStory) =>
-  story.event(ago, 'warn', msg, about);
-
-async function rowsOf(stories: PodStory | PodStory[], options = {}) {
-  using logger = loggerWith([stories].flat());
-  const scanned = await troubleOf(logger, options);
-  await logger.index();
-  const found = await troubleOf(logger, options);
-  assert.deepEqual([found.trouble, found.events], [scanned.trouble, scanned.events]);
-  assert.doesNotMatch(found.checked, /missing/);
-  for (const { query } of found.trouble)
-    assert.equal((await logger.search({ query, output: { kind: 'rows', limit: 1 } })).hits.length, 1, query);
-  return found.trouble;
-}
-
-async function rowOf(story: PodStory, options = {}) {
-  const rows = await rowsOf(story, options);
-  assert.equal(rows.length, 1);
-  return rows[0];
-}
+import {
+  access,
+  ageOf,
+  app,
+  END_MS,
+  HOUR,
+  job,
+  loggerWith,
+  looping,
+  MINUTE,
+  rowOf,
+  rowsOf,
+  troubleOf,
+  warning,
+} from '../../support/trouble.ts';
 
 describe('a crash', () => {
   it('has the same row whatever the period is, and only its badge differs', async () => {

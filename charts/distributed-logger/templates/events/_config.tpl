@@ -58,14 +58,15 @@ IsMatch(resource.attributes["k8s.namespace.name"], "^({{ join "|" . | replace "*
 {{- end -}}
 
 {{/*
-Turn a record of the watcher into a JSON line. It has a namespace, a pod if that is known, and an event or a failure. Each record has a
-resource of its own, which gets the attributes that the pod's own lines have.
+Turn a record of the watcher into a JSON line. It has a namespace, a pod if that is known, and an event, a status or a failure. Each
+record has a resource of its own, which gets the attributes that the pod's own lines have.
 */}}
 {{- define "distributed-logger.eventStatements" -}}
 {{- $pod := `log.body["pod"]` -}}
 {{- $event := `log.body["event"]` -}}
 {{- $about := print $event `["involvedObject"]` -}}
 {{- $failure := `log.body["failure"]` -}}
+{{- $status := `log.body["status"]` -}}
 {{- $rfc3339 := `"%Y-%m-%dT%H:%M:%SZ", "UTC"` -}}
 - statements:
     - set(log.body, ParseJSON(log.body))
@@ -101,6 +102,7 @@ resource of its own, which gets the attributes that the pod's own lines have.
     {{- end }}
     - set(resource.attributes["k8s.pod.name"], {{ $about }}["name"]) where {{ $about }}["kind"] == "Pod"
     - set(resource.attributes["k8s.container.name"], ExtractPatterns({{ $about }}["fieldPath"], "[{](?P<name>.+)[}]")["name"]) where IsMatch({{ $about }}["fieldPath"], "ontainers[{].+[}]")
+    - set(resource.attributes["dlog.pod_states"], "true") where log.body["hasStates"] == true
     - set(log.cache["level"], "info")
     - set(log.cache["level"], "warn") where {{ $event }}["type"] == "Warning"
     - set(log.cache["reason"], {{ $event }}["reason"])
@@ -108,6 +110,17 @@ resource of its own, which gets the attributes that the pod's own lines have.
     - 'set(log.cache["msg"], Concat([{{ $event }}["reason"], {{ $event }}["message"]], ": ")) where {{ $event }}["message"] != nil'
     - set(log.cache["object"], Concat([{{ $about }}["kind"], {{ $about }}["name"]], "/"))
     - set(log.cache["count"], Int({{ $event }}["count"])) where {{ $event }}["count"] > 1
+    - set(log.body, String(log.cache))
+- conditions:
+    - IsMap(log.body) and {{ $status }} != nil
+  statements:
+    - set(log.time, Time({{ $status }}["time"], {{ $rfc3339 }}))
+    - set(resource.attributes["k8s.container.name"], {{ $status }}["container"]) where {{ $status }}["container"] != nil
+    # No level and no field of the other Events, so that queries for those do not find it.
+    - set(log.cache["level"], "debug")
+    - set(log.cache["pod_state"], {{ $status }}["state"])
+    - set(log.cache["since"], {{ $status }}["since"])
+    - set(log.cache["msg"], {{ $status }}["message"])
     - set(log.body, String(log.cache))
 - conditions:
     - IsMap(log.body)

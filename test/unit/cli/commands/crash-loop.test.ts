@@ -97,3 +97,15 @@ test('the context of a crash has the last lines before it', async (t) => {
     'exited',
   ]);
 });
+
+test("the watcher's states of pods are printed only for a query that names them", async (t) => {
+  const { url, dlog } = await crashLoop(t);
+  const outputs = () =>
+    Promise.all(
+      ['logs', 'logs --json', 'logs --tail 2 stream:event'].map(async (line) => (await dlog(line)).output),
+    );
+  const before = await outputs();
+  await write(url, event(40, { level: 'debug', msg: 'waits', pod_state: 'restarting' }));
+  assert.deepEqual(await outputs(), before);
+  assert.equal(messagesIn((await dlog('logs pod_state:*')).output), 'waits');
+});

@@ -1,0 +1,12 @@
+// The lines in which the watcher records the states of pods (docs/reference/trouble.md). They are the only Events with the level debug.
+
+export const STUCK_STATES = ['unscheduled', 'waiting', 'restarting', 'unready'] as const;
+export type StuckState = (typeof STUCK_STATES)[number];
+/** The field `pod_state`. */
+export type PodState = StuckState | 'ready' | 'finished' | 'deleted';
+
+export const isStuck = (state: string | undefined): state is StuckState =>
+  STUCK_STATES.includes(state as StuckState);
+
+/** The line of a stuck pod is repeated. It thus outlives any retention, and loses its force if no watcher is left to end it. */
+export const STUCK_REPEAT_MS = 30 * 60_000;

@@ -1,0 +1,79 @@
+// Pods that Kubernetes itself reports as stuck or unready. Their warnings only explain why.
+import { isStuck, type StuckState } from '../../contract/pod-states.ts';
+import { type Cause, causeOf, crashCauseOf } from './cause.ts';
+import { containerOf, probeOf, runOf } from './crashes.ts';
+import { eventsOf, isProbeKill } from './events.ts';
+import { type Line, POD_ID_FIELD } from './lines.ts';
+import type { Finding, Rule } from './rule.ts';
+import type { Scans, Sliced } from './scans.ts';
+import { STATES, STUCK_HOLDS_MS, States } from './states.ts';
+import { MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
+import { causeOfWarning, findingOf, WARNINGS } from './warnings.ts';
+import { termOf, type Workload } from './workloads.ts';
+
+const PODS_READ = 20;
+/** A probe fails a few times before its pod counts as unready. */
+const WARNED_BEFORE_MS = MINUTE_MS;
+
+/** `warnings` selects those that can explain the state. */
+const MEANINGS: Record<StuckState, { problem: string; warnings: string }> = {
+  unscheduled: { problem: 'cannot be scheduled', warnings: 'reason:=FailedScheduling' },
+  waiting: { problem: 'cannot start', warnings: 'NOT reason:(FailedScheduling OR Unhealthy OR BackOff)' },
+  restarting: { problem: 'keeps restarting', warnings: 'reason:=BackOff' },
+  unready: { problem: 'is not ready', warnings: 'reason:(Unhealthy OR NodeNotReady)' },
+};
+
+/** Where Kubernetes knows no reason, the container's own lines may. */
+async function* withOwnLines(scans: Scans, workload: Workload, stuck: Line): Sliced<Cause> {
+  const hasRun = stuck.fields.container !== undefined && stuck.fields.pod_state !== 'waiting';
+  const printed = hasRun ? crashCauseOf(yield* runOf(scans, workload, stuck)) : null;
+  return printed ? { ...printed, cause: `${stuck.text}\n${printed.cause}` } : causeOf(stuck);
+}
+
+async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
+  const { untilMs } = timeline.period;
+  const recent = { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs };
+  const { stuckPodIds } = yield* States.read(scans, workload, timeline, recent.sinceMs);
+  if (stuckPodIds.length === 0) return null;
+  const pods = stuckPodIds.slice(0, PODS_READ).map((id) => termOf(POD_ID_FIELD, id));
+  const [line] = yield* scans.newest(1, {
+    workload,
+    query: `${STATES} AND (${pods.join(' OR ')})`,
+    period: recent,
+  });
+  const state = line?.fields.pod_state;
+  if (line === undefined || !isStuck(state)) return null;
+  const sinceMs = Math.max(
+    timeline.history.sinceMs,
+    Math.min(Date.parse(line.fields.since ?? '') || line.timeMs, line.timeMs),
+  );
+  const period = { sinceMs: sinceMs - WARNED_BEFORE_MS, untilMs };
+  const { problem, warnings } = MEANINGS[state];
+  const query = `${WARNINGS} AND ${warnings}`;
+  const count = (yield* scans.timesOf({ workload, query, period }))?.count ?? 0;
+  if (state === 'restarting') {
+    const kills = yield* eventsOf(scans, workload, ['Killing'], period);
+    const kill = kills.find((one) => isProbeKill(one) && `${containerOf(one)}` === `${containerOf(line)}`);
+    if (kill)
+      return findingOf('restarted by its probe', count, sinceMs, yield* probeOf(scans, workload, kill));
+  }
+  const ofPod = `${query} AND ${termOf('pod', line.fields.pod ?? '')}`;
+  const [warning] = yield* scans.newest(1, { workload, query: ofPod, period });
+  const cause = yield* warning
+    ? causeOfWarning(scans, workload, timeline, warning, line)
+    : withOwnLines(scans, workload, line);
+  return findingOf(
+    warning?.fields.reason === 'Unhealthy' ? 'fails its probe' : problem,
+    count,
+    sinceMs,
+    cause,
+  );
+}
+
+export const stuck: Rule = (workload, timeline) => {
+  const { states } = workload.series;
+  const first = timeline.bucketOf(timeline.period.untilMs - STUCK_HOLDS_MS);
+  return states && sumOf(states, first) > 0
+    ? { examine: (scans) => examine(scans, workload, timeline) }
+    : null;
+};
