@@ -133,7 +133,7 @@ export const gapIn = (hints: readonly SearchHint[] = []): SearchHint | undefined
 const hints = {
   type: 'array',
   description:
-    'Why topics or fatal lines are missing, or the likely reasons if a mistaken query finds nothing',
+    'Why topics or related lines are missing, or the likely reasons if a mistaken query finds nothing',
   items: SEARCH_HINT,
 } as const;
 

@@ -39,3 +39,4 @@ export {
 /** Loads the parser on first use: most loggers need it only in the search thread. */
 export const namespacesInQuery = async (query: string) =>
   query.includes('namespace') ? (await import('./query/namespaces.ts')).namespacesIn(query) : undefined;
+export { namesException } from './query/longer-words.ts';

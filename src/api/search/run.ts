@@ -5,6 +5,7 @@ import { mapInTurns } from '../../lib/turns.ts';
 import {
   encodeCursor,
   type Hit,
+  namesException,
   type OpenSearch,
   type Positions,
   type Range,
@@ -198,8 +199,9 @@ export async function hintsOf(
   isEmpty: boolean,
   signal: AbortSignal,
 ): Promise<{ readonly hints?: readonly SearchHint[] }> {
-  // Only a search for the level error needs a hint beside its matches.
-  if (!isEmpty && !/level ?[:=] ?(?:"?error|\()/i.test(parsed.query)) return {};
+  // Only a search for the level error or for an exception needs a hint beside its matches.
+  if (!isEmpty && !namesException(parsed.query) && !/level ?[:=] ?(?:"?error|\()/i.test(parsed.query))
+    return {};
   // After a cursor, earlier pages may have had matches.
   if (parsed.query === '' || parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
   try {

@@ -25,7 +25,7 @@ const text = (description: string) => z.string().max(4096).describe(description)
 const count = (min: number, max: number, fallback: number) => z.int().min(min).max(max).default(fallback);
 
 const QUERY =
-  'Lucene: words, "phrases", field:value, ms:>100, /regex/, OR, NOT. Such as workload:cart level:>=warn. Lines have namespace, workload, pod and container. Events of Kubernetes have stream:event, and crashes exit_code:*';
+  'Lucene: whole words, *parts*, "phrases", field:value, ms:>100, /regex/, OR, NOT. Such as workload:cart level:>=warn. Lines have namespace, workload, pod and container. Events of Kubernetes have stream:event, and crashes exit_code:*';
 const SCOPE = z.strictObject({
   query: text(QUERY),
   namespace: text("Only this namespace's pods"),

@@ -1,5 +1,5 @@
 // Explains an empty answer: a foreign syntax, an unknown field or source, a field that the source hides, a range that no value can be compared with,
-// or pasted text that was read as a query.
+// pasted text that was read as a query, or a word that is only a part of longer ones.
 //
 // Each suspicion is tested by a small search for a record that would refute it, without the period and the other terms. So a correct
 // query gets no hint just because nothing has happened. These searches are bounded, and never read from a bucket.
@@ -13,6 +13,7 @@ import { PATTERN_FIELD } from '../filter/patterns.ts';
 import { compileAll, queryOf } from '../filter/query.ts';
 import type { Collector, OutputOf, Period } from '../protocol/types.ts';
 import { foreignHintOf } from '../query/foreign.ts';
+import { isCamelCase, namesException, wantedWordsOf, withWildcards } from '../query/longer-words.ts';
 import { nearestOf } from '../query/nearest.ts';
 import { quotedQueryOf } from '../query/pasted.ts';
 import { quantityOf } from '../query/quantities.ts';
@@ -158,7 +159,7 @@ class Diagnosis {
 
   async *run({ isEmpty, ...period }: OutputOf<'hints'>): Steps<void> {
     yield* this.#explainFatal(period);
-    if (!isEmpty) return;
+    if (!isEmpty) return yield* this.#explainWords(period, false);
     const foreign = foreignHintOf(this.#text);
     if (foreign !== null) return this.#add(foreign);
     const terms = wantedTermsOf(queryOf(this.#text).syntax);
@@ -177,6 +178,24 @@ class Diagnosis {
       else if (term.kind === 'text' && !term.origin) yield* this.#explainValue(term, term.text);
     }
     if (this.hints.length < HINTS_MAX) yield* this.#explainText(period);
+    if (this.hints.length === 0) yield* this.#explainWords(period, true);
+  }
+
+  /** Looks for a line that has the query's words only inside longer ones. Beside matches, only names of exceptions count. */
+  async *#explainWords(period: Period, isEmpty: boolean): Steps<void> {
+    const { syntax } = queryOf(this.#text);
+    const words = wantedWordsOf(this.#text, syntax).filter(({ text }) => isEmpty || namesException(text));
+    const query = withWildcards(this.#text, words);
+    if (words.length === 0 || !isValid(query)) return;
+    const missed: Syntax = { kind: 'not', operand: syntax };
+    const found = yield* this.#find({ kind: 'and', operands: [queryOf(query).syntax, missed] }, period);
+    // In a long log, the small search seldom reaches a rare line.
+    const isPossible = found === 'none so far' && isEmpty && words.some(({ text }) => isCamelCase(text));
+    if (found !== 'some' && !isPossible) return;
+    const names = words.map(({ text }) => text).join(' or ');
+    const lines = isPossible ? 'Lines may have' : isEmpty ? 'Some lines have' : 'Further lines have';
+    const detail = `Only whole words match. ${lines} ${names} inside a longer word.`;
+    this.#add({ code: 'longer-word', detail, query });
   }
 
   /** `deleted namespace:shop` is only read as a query. This looks for a line that has it as text. */

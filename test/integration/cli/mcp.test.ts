@@ -177,6 +177,7 @@ test('dlog mcp', async (t) => {
   });
 
   await t.test('mistakes get a hint or a code, and no argument becomes a flag', async () => {
+    assert.match(await call('search', { query: 'KeyErr' }), /try '\*KeyErr\*'/);
     assert.match(await call('search', { query: 'levle:error' }), /hint: .*level.*`since` 1h/s);
     assert.match(await call('search', { query: 'ms:[1 TO' }), /^Error invalid-query:/);
     assert.match(await call('search', { since: 'soon' }), /^Error usage:/);

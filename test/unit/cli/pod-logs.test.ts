@@ -84,6 +84,14 @@ describe("dlog on pods' logs", () => {
     assert.equal(Number(output), POD_LOGS.rollout.errors);
   });
 
+  it('a part of a word gets the query that finds it', async () => {
+    for (const command of ['search', 'logs']) {
+      const { output, notes } = await dlog([command, '-n', 'shop', 'deploy/checkout', 'OException']);
+      assert.equal(output, '');
+      assert.match(notes.join('\n'), /Only whole words match.*\n +try '\*OException\*'/, command);
+    }
+  });
+
   it('a mistaken query gets a hint, with a query to try', async () => {
     for (const command of ['search', 'stats', 'fields', 'patterns']) {
       const { notes } = await dlog([command, '-n', 'ingress', 'staus:500']);

@@ -16,6 +16,7 @@ const LINES = [
   }),
   json({ msg: 'old', rare: 'x', class: '2xx' }),
   json({ msg: 'deleted namespace:trial' }),
+  json({ msg: 'read failed', err: 'java.net.SocketTimeoutException' }),
   json({ msg: 'idle', latency: 0 }),
   json({
     level: 'error',
@@ -77,6 +78,13 @@ const MISTAKEN = {
     'deleted namespace:trial': '"deleted namespace:trial"',
     '(namespace:trial) AND NOT level:warn': '("namespace:trial") AND NOT level:warn',
   },
+  'longer-word': {
+    TimeoutException: '*TimeoutException*',
+    '"timeout"': '*timeout*',
+    'err:Socket -paid': 'err:*Socket* -paid',
+    'fail TimeoutException': '*fail* *TimeoutException*',
+    '(elect) AND namespace:="ops"': '(*elect*) AND namespace:="ops"',
+  },
   'incomparable-unit': {
     'latency:>1s': 'latency:>1',
     'latency:[1s TO 10s]': 'latency:[1 TO 10]',
@@ -112,6 +120,11 @@ const CORRECT = [
   'status:418',
   'status:>600 level:fatal service:none',
   'rare:y',
+  'ParseException',
+  'TimeoutException namespace:shop',
+  'err:=TimeoutException',
+  'service:car',
+  'nothing -TimeoutException',
   'cluster:us',
   'namespace:shop nothing',
   'namespace:billing',
@@ -172,6 +185,27 @@ it('a long log is read only in part, and then only a field with a near name is c
   const { hints, readBytes } = await ask(logger, 'staus:500');
   assert.equal(hints[0].detail, 'None of the newest records has the field staus. Did you mean status?');
   assert.ok(readBytes < 7_000_000, `${readBytes} bytes`);
+});
+
+it('beside matches, only the name of an exception gets the hint at longer words', async () => {
+  using logger = loggerOf(topicOf(['TimeoutException', 'SocketTimeoutException', 'timeout', 'KeyError']));
+  const offered = async (query) => {
+    const { hints } = await logger.search({ query, output: { kind: 'hints', isEmpty: false } });
+    return hints.map((one) => one.query);
+  };
+  assert.deepEqual(await offered('TimeoutException'), ['*TimeoutException*']);
+  assert.deepEqual(await offered('timeout'), []);
+  assert.deepEqual(await offered('KeyError'), []);
+});
+
+it('a longer word beyond the newest records is called possible', async () => {
+  using logger = loggerOf(topicOf(['SocketTimeoutException', ...Array(3000).fill('x '.repeat(2500))]));
+  const { hints } = await ask(logger, 'TimeoutException');
+  assert.equal(
+    hints[0].detail,
+    'Only whole words match. Lines may have TimeoutException inside a longer word.',
+  );
+  assert.deepEqual((await ask(logger, 'panic')).hints, []);
 });
 
 it('a long query that only begins like SQL or LogQL is examined without endless backtracking', () => {
