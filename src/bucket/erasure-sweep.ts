@@ -53,15 +53,19 @@ export async function survey(
       throw new LoggerError('invalid-request', `this log was not restored from ${folder}`);
   const isLost = async (origin: Origin) => lost.includes(origin.folder) || (await isSucceeded(origin, saved));
   const { origins, remaining } = await reachOf(saved, topics, isLost);
-  // Only the answer to a deletion shows versioning without a further permission.
-  await store.remove(`${heir}/probe`);
   const folders = [{ store, folder: heir, backups: await backupsIn(store, heir) }, ...origins];
   const newest = Object.fromEntries(origins.map(({ folder, backups }) => [folder, backups.at(-1) ?? null]));
   return {
     backups: folders.map((one) => ({ url: `${one.store.url}/${one.folder}`, count: one.backups.length })),
     origins: origins.length > 0 ? { heir, newest } : undefined,
-    remaining: [...remaining, ...keepsVersions(store)],
+    remaining: [...remaining, ...(await probeVersions(store, heir))],
   };
+}
+
+async function probeVersions(store: Store, folder: string): Promise<string[]> {
+  // Only the answer to a deletion shows versioning without a further permission.
+  await store.remove(`${folder}/probe`);
+  return await keepsVersions(store);
 }
 
 /** Whether this log has taken the origin's place: it has its URL and its cluster's name, and the origin has not saved since. */
@@ -78,6 +82,7 @@ export async function sweepErased(saved: Saved, erasure: Erasure): Promise<Omit<
   const { removed, missing, damage, ...own } = await sweep(stores, url, head, head.key);
   const sweepAgain = async () => (await sweep(stores, url, head, head.key)).removed;
   const remaining = [...own.remaining, ...(removed > 0 ? await untilGone(url, sweepAgain) : [])];
+  remaining.push(...(await probeVersions(stores(url), folderOf(head.key))));
   // A log that is restored during an erasure inherits the request, but not the consent.
   const agreed = erasure.origins?.heir === folderOf(head.key) ? erasure.origins.newest : {};
   const isLost = async ({ folder, backups }: Origin) => agreed[folder] === (backups.at(-1) ?? null);
@@ -86,7 +91,7 @@ export async function sweepErased(saved: Saved, erasure: Erasure): Promise<Omit<
   for (const origin of reach.origins)
     try {
       remaining.push(...(await untilGone(origin.store.url, () => sweepOrigin(saved, origin, topics))));
-      remaining.push(...keepsVersions(origin.store));
+      remaining.push(...(await keepsVersions(origin.store)));
     } catch (error) {
       // The log may only be allowed to read there, which must not make its own bucket count as unusable.
       if (!(error instanceof LoggerError)) throw error;

@@ -1,14 +1,16 @@
-// The store on S3, or on a server with its API. It uses only what all of them offer: PutObject in one part, GetObject with a range,
+// The store on S3, or on a server with its API. It needs only what all of them offer: PutObject in one part, GetObject with a range,
 // DeleteObject and ListObjectsV2. docs/reference/bucket.md says why.
 
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
+  GetBucketVersioningCommand,
   GetObjectCommand,
   ListObjectsV2Command,
   PutObjectCommand,
   type S3Client,
+  type S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { Deadline } from '../lib/deadline.ts';
 import { oneLine, withoutUserInfo } from '../lib/text.ts';
@@ -22,6 +24,8 @@ const CALL_MS = 120_000;
 const OBJECT_MAX_BYTES = 64 * 1024 * 1024;
 const HASH_STEP_BYTES = 512 * 1024;
 const DETAIL_CHARS_MAX = 300;
+/** The statuses of a server that lacks an operation, or denies it to these keys. */
+const REFUSALS: readonly unknown[] = [400, 401, 403, 404, 405, 501];
 const SECRET_VARIABLES = ['AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_CONTAINER_AUTHORIZATION_TOKEN'];
 /** Servers may echo what they were sent. Tokens are longer than any word of a message. */
 const TOKEN = /[\w+=.-]{60,}/g;
@@ -41,6 +45,7 @@ const NO_METER: Meter = { request() {}, bytes() {} };
 const OPERATIONS: Readonly<Record<string, Operation>> = {
   PutObjectCommand: 'put',
   GetObjectCommand: 'get',
+  GetBucketVersioningCommand: 'get',
   ListObjectsV2Command: 'list',
   DeleteObjectCommand: 'delete',
 };
@@ -57,7 +62,7 @@ export function s3Stores(signal: AbortSignal, meter: Meter = NO_METER): Stores {
 
 class S3Store implements Store {
   readonly url: string;
-  isVersioned = false;
+  #hasSeenDeleteMarker = false;
   readonly #clients: S3Clients;
   readonly #bucket: string;
   readonly #prefix: string;
@@ -108,7 +113,19 @@ class S3Store implements Store {
         if (error.name !== 'NoSuchKey') throw error;
       }),
     );
-    this.isVersioned ||= answer?.DeleteMarker === true;
+    this.#hasSeenDeleteMarker ||= answer?.DeleteMarker === true;
+  }
+
+  /** Google has no delete markers, but answers this request: https://cloud.google.com/storage/docs/xml-api/get-bucket-versioning */
+  async isVersioned(): Promise<boolean> {
+    if (this.#hasSeenDeleteMarker) return true;
+    const command = new GetBucketVersioningCommand({ Bucket: this.#bucket });
+    const answer = await this.#call('read the versioning of', '', (client, abortSignal) =>
+      client.send(command, { abortSignal }).catch((error: S3ServiceException) => {
+        if (!REFUSALS.includes(error.$metadata?.httpStatusCode)) throw error;
+      }),
+    );
+    return answer?.Status === 'Enabled';
   }
 
   async *list(folder: string, recursive = false): AsyncGenerator<string, void, void> {

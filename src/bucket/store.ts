@@ -12,8 +12,8 @@ export interface Range {
  */
 export interface Store {
   readonly url: string;
-  /** Set once a removal has shown that the bucket keeps the versions of deleted objects. */
-  readonly isVersioned?: boolean;
+  /** Whether the bucket is known to keep the versions of deleted objects. A removal before the call may show that without a permission. */
+  isVersioned?(): Promise<boolean>;
   /** Resolves once the bucket has the object and has confirmed its checksum. Nobody sees a part of it. After that, `bytes` may be reused. */
   put(key: string, bytes: Buffer): Promise<void>;
   /** Null if there is no such object. A range that ends beyond the object gives fewer bytes. */
@@ -28,8 +28,8 @@ export interface Store {
 }
 
 /** For an erasure's list of remaining copies. Call it after a removal. */
-export const keepsVersions = ({ url, isVersioned }: Store): string[] =>
-  isVersioned ? [`${url} keeps versions of deleted objects`] : [];
+export const keepsVersions = async (store: Store): Promise<string[]> =>
+  (await store.isVersioned?.()) ? [`${store.url} keeps versions of deleted objects`] : [];
 
 /** The store of a URL. All share the endpoint and the credentials. */
 export type Stores = (url: string) => Store;

@@ -8,7 +8,7 @@ import { collectKeys, type Extent, type ReadList } from './extents.ts';
 import { backupsIn } from './find.ts';
 import { copyKeyOf, folderOf, isShared, partitionFolder, sharedFolder, stampOf } from './keys.ts';
 import { Objects } from './objects.ts';
-import { type Damage, isDamage, keepsVersions, type Store, type Stores } from './store.ts';
+import { type Damage, isDamage, type Store, type Stores } from './store.ts';
 
 const REMOVALS_AT_ONCE = 8;
 const MISSING_MAX = 10;
@@ -116,7 +116,7 @@ export async function sweep(stores: Stores, url: string, head: Backup, horizonKe
     const sample = head.partitions.find(({ extents }) => extents.some(isSample))?.extents.find(isSample);
     if (sample) await objects.read(sample).catch(noteDamage);
   }
-  return { missing, damage, removed, remaining: [...remaining, ...keepsVersions(store)] };
+  return { missing, damage, removed, remaining };
 }
 
 /**

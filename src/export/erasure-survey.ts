@@ -65,5 +65,10 @@ export async function surveyTable(
     await place.get(PROBE);
     await place.remove(PROBE);
   }
-  return { obstacle, ...found, topics: [...folders], remaining: [...remaining, ...keepsVersions(place)] };
+  return {
+    obstacle,
+    ...found,
+    topics: [...folders],
+    remaining: [...remaining, ...(await keepsVersions(place))],
+  };
 }

@@ -12,6 +12,7 @@ const OUT_OF_REACH = [
   "removed members' volumes",
   'snapshots',
   "a bucket's replicas and soft-deleted objects (Google keeps those for seven days by default)",
+  'old versions in a Google bucket whose settings the keys may not read',
   'and other tables until their next export',
 ].join(', ');
 

@@ -244,3 +244,28 @@ test('every attempt is counted, and the bytes of objects', async (t) => {
   await Array.fromAsync(store.list(''));
   assert.deepEqual(counts, { put: 2, upload: 2 * BYTES.length, get: 1, download: 3, delete: 1, list: 1 });
 });
+
+test('without delete markers, as at Google, the settings of the bucket show its versioning', async (t) => {
+  let answer: string | number;
+  const store = await storeWith(t, ({ url }, response) => {
+    if (!url.includes('?versioning')) return response.writeHead(204).end();
+    if (typeof answer === 'number') return fail(response, answer, 'Refused');
+    return response.end(`<VersioningConfiguration>${answer}</VersioningConfiguration>`);
+  });
+  await store.remove('x');
+  answer = '<Status>Enabled</Status>';
+  assert.equal(await store.isVersioned(), true);
+  for (answer of ['', '<Status>Suspended</Status>', 403, 501]) assert.equal(await store.isVersioned(), false);
+  answer = 500;
+  await assert.rejects(store.isVersioned(), { code: 'bucket-unavailable' });
+});
+
+test('a delete marker shows versioning to keys that may not read the settings', async (t) => {
+  const store = await storeWith(t, ({ method }, response) =>
+    method === 'DELETE'
+      ? response.writeHead(204, { 'x-amz-delete-marker': 'true' }).end()
+      : fail(response, 403, 'AccessDenied'),
+  );
+  await store.remove('x');
+  assert.equal(await store.isVersioned(), true);
+});

@@ -240,6 +240,6 @@ test('a survey names a table of another log, and one that keeps versions', async
   await log.save();
   assert.match((await surveyOf(log)).obstacle, /has no file of this log/);
   await log.run();
-  const place = { ...log.place, remove: async () => Object.assign(place, { isVersioned: true }) };
+  const place = { ...log.place, remove: async () => Object.assign(place, { isVersioned: async () => true }) };
   assert.match((await surveyOf({ ...log, place })).remaining.join(), /keeps versions/);
 });
