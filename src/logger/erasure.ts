@@ -5,12 +5,15 @@ import type { ErasurePlan, ErasureScope, ErasureState } from '../contract/index.
 import { LoggerError } from '../errors.ts';
 import {
   BEGIN_PACKS,
+  type Erasure,
   erasureIn,
   FORMAT,
   isSetAside,
   LOG_DIRECTORY,
+  needsRetiring,
   noteErasure,
   requestedIn,
+  withRetiredStarts,
 } from '../log/index.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
@@ -117,16 +120,38 @@ export class Eraser {
 
   /** Asks every member, so the answer does not depend on who led before. It names the last request's topic, unless `name` is given. */
   async state(name?: string): Promise<ErasureState> {
-    const { context, replicated, transport, searches, storage } = this.#parts;
+    const { replicated, storage } = this.#parts;
     await replicated.confirmLeadership();
     const { committed } = this.#log.tables;
     const erasure = erasureIn(committed);
     const topic = erasure?.topics.findLast((one) => one.name === (name ?? one.name));
     if (erasure === undefined || topic === undefined)
       return { topic: null, below: [], pending: [], remaining: [] };
-    const { id, remaining: inBucket } = erasure;
-    const pending = committed.bucket !== null && inBucket === undefined ? ['the bucket'] : [];
-    const remaining = [...(inBucket ?? []), ...(hasSkippedTombstones(erasure) ? [WAS_SKIPPED] : [])];
+    const { remaining: inBucket, retiredBelow = 0 } = erasure;
+    const { pending, silent } = await this.#askMembers(erasure);
+    const remaining = [
+      ...(inBucket ?? []),
+      ...(hasSkippedTombstones(erasure) ? [WAS_SKIPPED] : []),
+      ...silent,
+    ];
+    const { bucket } = committed;
+    const isRetiring = needsRetiring(erasure) && silent.length === 0;
+    if (bucket !== null && (inBucket === undefined || isRetiring || bucket.savedBelow < retiredBelow))
+      pending.push('the bucket');
+    pending.sort();
+    // The volumes keep their old segments until the bucket has a backup without the erased records.
+    const obstacle = this.#outage ?? storage.cleaner.erasureDamage;
+    if (obstacle && pending.length > 0)
+      remaining.push(`${pending.splice(0).join(', ')} must wait: ${obstacle}`);
+    return { topic: topic.name, below: Object.values(topic.starts), pending, remaining };
+  }
+
+  /** The ids of the loggers that are still erasing, and a sentence for each that does not answer. */
+  async #askMembers(erasure: Erasure): Promise<{ pending: string[]; silent: string[] }> {
+    const { context, replicated, transport, searches } = this.#parts;
+    const { id } = erasure;
+    const pending: string[] = [];
+    const silent: string[] = [];
     const connected = transport.connectedIds();
     const call = hasTombstones(erasure) ? 'has-erased-keys' : 'has-erased';
     const silence = hasTombstones(erasure) ? KEEPS_KEYS : IS_SILENT;
@@ -137,17 +162,27 @@ export class Eraser {
           ? id === this.#cleanedId && searches.hasErased(id)
           : transport.calls.call(peer, call, { id });
       const isDone = await Promise.resolve(reply).catch(() => null);
-      if (isDone === null) remaining.push(`${peer} ${connected.includes(peer) ? silence : IS_DOWN}`);
+      if (isDone === null) silent.push(`${peer} ${connected.includes(peer) ? silence : IS_DOWN}`);
       else if (!isDone) pending.push(peer);
     };
     await Promise.all(Array.from(new Set([...replicated.members.map((one) => one.id), ...connected]), ask));
-    pending.sort();
-    // The volumes keep their old segments until the bucket has a backup without the erased records.
-    const obstacle = this.#outage ?? storage.cleaner.erasureDamage;
-    if (obstacle && pending.length > 0)
-      remaining.push(`${pending.splice(0).join(', ')} must wait: ${obstacle}`);
-    return { topic: topic.name, below: Object.values(topic.starts), pending, remaining };
+    return { pending, silent };
   }
+
+  /** The leader's last step, once the bucket and all members are done. See `withRetiredStarts`. */
+  readonly retireStarts = async (): Promise<void> => {
+    const { replicated, storage } = this.#parts;
+    const log = this.#log;
+    const erasure = erasureIn(log.tables.committed);
+    if (replicated.role.kind !== 'leader' || erasure?.remaining === undefined || !needsRetiring(erasure))
+      return;
+    const { pending, silent } = await this.#askMembers(erasure);
+    if (pending.length + silent.length > 0 || erasureIn(log.tables.atEnd)?.id !== erasure.id) return;
+    // The progress overrides the fields of its request, in every release.
+    const progress = { ...erasure, topics: erasure.topics.map(withRetiredStarts) };
+    await storage.appends.command(noteErasure('progress', progress));
+    await storage.appends.command(noteErasure('progress', { ...progress, retiredBelow: log.end }));
+  };
 
   /** Deletes the logs that were set aside, but only once this logger's own log is current and has lost its old segments. */
   readonly cleanVolume = async (): Promise<void> => {

@@ -71,6 +71,9 @@ const FAULTS: Faults = {
     logger,
   ],
   'an erasure deletes a quarantine too early': [ERASER, " || replicated.catchUp !== 'current'", '', logger],
+  'a start is retired while a member is down': [ERASER, ' + silent.length > 0', ' > 0', logger],
+  'a start is retired while a member erases': [ERASER, 'pending.length + ', '', logger],
+  'a start is retired before the sweep': [ERASER, 'erasure?.remaining === undefined', '!erasure', logger],
   'an erasure deletes a later quarantine': [ERASER, '!== String(id)) {', "!== 'never') {", logger],
   'an erasure takes the partitions of pods.shop-2 for pods.shop': [
     REQUEST,

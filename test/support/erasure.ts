@@ -82,6 +82,7 @@ export const eraserFor = ({ log, appends, cleaner, bucket }, more = {}) =>
       get catchUp() {
         return more.catchUp ?? 'current';
       },
+      role: { kind: more.role ?? 'leader' },
       members: (more.members ?? ['self']).map((id) => ({ id })),
       confirmLeadership: async () => {},
     },

@@ -9,13 +9,14 @@ import { type Command, DEFAULT_TOPIC } from './commands.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
 export const ERASURE_SETTINGS = ['erasure.request', 'erasure.progress'];
+const RETIRED = 'retired:';
 
 /** All that was ever erased under one name. Version 0.6.0 writes and reads only the first three fields. */
 export interface ErasedTopic {
   readonly name: string;
   /** Deleted topics with this name that were created below this log offset are erased whole. 0 unless a person asked for that. */
   readonly at: LogOffset;
-  /** The end of the erased offsets, by the id of each partition that existed. The log and its bucket keep no bytes below it. */
+  /** The end of the erased offsets, by the id of each partition that existed. The log and its bucket keep no bytes below it. See `withRetiredStarts`. */
   readonly starts: Readonly<Record<string, TopicOffset>>;
   /** The offsets that were trimmed or named, by partition id. Tables keep the others below the start, which only expired. */
   readonly spans?: Readonly<Record<string, readonly OffsetSpan[]>>;
@@ -46,6 +47,8 @@ export interface Erasure {
   readonly hasAppliedTombstones?: boolean | undefined;
   /** Set once the bucket is swept: the copies that may remain there. */
   readonly remaining?: readonly string[];
+  /** Set once the starts are retired. A backup of the log up to this offset has them so. */
+  readonly retiredBelow?: LogOffset;
 }
 
 const parsed = remembered(({ given }: TopicSettings): Erasure | null => {
@@ -58,8 +61,32 @@ export const erasureIn = (tables: Pick<TopicSet, 'settingsOf'>): Erasure | undef
   parsed(tables.settingsOf(DEFAULT_TOPIC)) ?? undefined;
 
 /** The offset below which the records of the partition with this id are erased. */
-export const erasedBelow = (erasure: Erasure | undefined, id: string | null): TopicOffset =>
-  Math.max(0, ...(erasure?.topics ?? []).map(({ starts }) => starts[id ?? ''] ?? 0));
+export function erasedBelow(erasure: Erasure | undefined, id: string | null): TopicOffset {
+  if (erasure === undefined || id === null) return 0;
+  const retired = RETIRED + id;
+  return Math.max(0, ...erasure.topics.map(({ starts }) => starts[id] ?? starts[retired] ?? 0));
+}
+
+/** Whether tables keep records of this partition below its start. */
+const keepsExpired = ({ spans }: ErasedTopic, id: string): boolean =>
+  spans?.[id]?.some(({ from }) => from > 0) === true;
+
+/** Whether an export of 0.6.0 may still find a start in the log that makes it delete records which only expired. */
+export const needsRetiring = ({ topics, retiredBelow }: Erasure): boolean =>
+  retiredBelow === undefined &&
+  topics.some((topic) => Object.keys(topic.spans ?? {}).some((id) => keepsExpired(topic, id)));
+
+/**
+ * An export of 0.6.0 deletes all rows below a start, but loggers up to 0.7.0 need that start in order to erase. So once all have erased,
+ * it gets a key that no release looks up. They still report its value.
+ */
+export function withRetiredStarts(topic: ErasedTopic): ErasedTopic {
+  const starts = Object.entries(topic.starts).map(([id, start]) => [
+    keepsExpired(topic, id) ? RETIRED + id : id,
+    start,
+  ]);
+  return { ...topic, starts: Object.fromEntries(starts) };
+}
 
 /** The topics that this erasure works on: that of its request, and those of unfinished ones that it has replaced. */
 export const requestedIn = ({ id, topics }: Erasure): ErasedTopic[] =>

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
-import { ERASURE_SETTINGS, erasureIn, noteErasure, settingsOf } from '../../../src/log/index.ts';
+import {
+  DEFAULT_PLACE,
+  ERASURE_SETTINGS,
+  erasedBelow,
+  erasureIn,
+  noteErasure,
+  settingsOf,
+} from '../../../src/log/index.ts';
 import { withOwner } from '../../../src/service/ownership.ts';
 import { infoOf } from '../../../src/service/topics.ts';
 import { cleanedLog } from '../../support/cleaned-log.ts';
@@ -105,4 +112,39 @@ test('with tombstones, a member of 0.6.0 is named, and so is a step by a leader 
     /^a leader before 0.7.0 .*\nold does not answer. Before 0.7.0/,
   );
   assert.equal((await eraser.plan('default')).isRepeat, false);
+});
+
+test('a start above expired records is retired only when the bucket and every member are done', async () => {
+  const parts = await cleanedLog();
+  const { log, appends } = parts;
+  await parts.write(10);
+  await appends.command({ startAt: { ...DEFAULT_PLACE, offset: 4, asOf: log.end } });
+  await parts.deleteBelow(6);
+  let reply = async () => true;
+  const world = { members: ['older'], call: () => reply() };
+  const eraser = eraserFor(parts, world);
+  await eraser.begin('default');
+  const erasure = () => erasureIn(log.tables.committed);
+  const [partition] = Object.keys(erasure().topics[0].starts);
+  const startForReleases = async (by = eraser) => {
+    await by.retireStarts();
+    return erasure().topics[0].starts[partition];
+  };
+  assert.equal(await startForReleases(), 6, 'the bucket is not swept');
+  await appends.command(noteErasure('progress', { id: erasure().id, below: log.end, remaining: [] }));
+  assert.equal(await startForReleases(eraserFor(parts, { ...world, role: 'follower' })), 6);
+  for (reply of [async () => false, async () => assert.fail()]) assert.equal(await startForReleases(), 6);
+  reply = async () => true;
+  assert.equal(await startForReleases(), undefined);
+  assert.deepEqual([erasedBelow(erasure(), partition), (await eraser.state()).below], [6, [6]]);
+
+  const { end } = log;
+  await eraser.retireStarts();
+  await eraser.begin('default');
+  assert.equal(log.end, end, 'neither is repeated');
+  await eraser.begin('other', { deleted: true });
+  assert.equal(await startForReleases(), undefined);
+  await parts.deleteBelow(7);
+  await eraser.begin('default');
+  assert.deepEqual(erasure().topics.at(-1).starts, { [partition]: 7 });
 });
