@@ -1,4 +1,4 @@
-// Lets patterns end in time, by counting only a part of each block once all would take too long. Unlike a search that times out, a sample
+// Lets patterns end in time, by counting only a part of each block once all would outlast the timeout. Unlike a search that times out, a sample
 // covers the whole period.
 import type { Block } from '../blocks/block.ts';
 import { NO } from '../filter/match-mask.ts';
@@ -6,8 +6,12 @@ import type { Range } from '../protocol/types.ts';
 
 /** At this stride, most pages of records stay unread. */
 const STRIDE_MAX = 1024;
-/** Shares of the timeout. The pace is not judged before the first, and the search aims to end at the second. */
-const SHARES = { warmUp: 1 / 6, goal: 2 / 3 } as const;
+/** Shares of the timeout. The pace is judged once it was measured for the first, and trusted from the second on. */
+const SHARES = { warmUp: 1 / 6, trusted: 1 / 2 } as const;
+/** A sample begins if the rest needs more than so many times the time that is left. A search often gains pace, and a sample is final. */
+const TOLERATED = { early: 2, trusted: 0.95 } as const;
+/** A sample aims to use this share of the time that is left at its start, since a thinned block still has its fixed costs. */
+const GOAL_SHARE = 0.6;
 
 export class Sample {
   readonly #timeoutMs: number;
@@ -16,6 +20,11 @@ export class Sample {
   #recordsLeft: number;
   /** The records that the search has passed, without the share that it has dropped. */
   #examined = 0;
+  /** The pace counts from the first block on. The newest records have no index, so they are slower and cannot be sampled. */
+  #pacedFromMs = 0;
+  #hasSeenBlock = false;
+  /** When the sample aims to end. Null until one is needed. */
+  #goalMs: number | null = null;
   /** The latest thinned block, and by row how many records each stands for. On the volume, a walk ends its block before the next begins. */
   #thinned: { readonly range: Range; readonly from: number; readonly weights: Uint16Array } | null = null;
   /** True once a row was dropped. */
@@ -28,11 +37,19 @@ export class Sample {
 
   /** Chooses the stride with which the rest ends in time, at the pace so far. */
   adapt(elapsedMs: number, recordsLeft: number): void {
-    this.#examined += (this.#recordsLeft - recordsLeft) / this.#stride;
+    if (this.#hasSeenBlock) this.#examined += (this.#recordsLeft - recordsLeft) / this.#stride;
+    else this.#pacedFromMs = elapsedMs;
     this.#recordsLeft = recordsLeft;
-    if (elapsedMs < SHARES.warmUp * this.#timeoutMs || this.#examined === 0) return;
-    const neededMs = (recordsLeft * elapsedMs) / this.#examined;
-    const leftMs = Math.max(1, SHARES.goal * this.#timeoutMs - elapsedMs);
+    const pacedMs = elapsedMs - this.#pacedFromMs;
+    if (pacedMs < SHARES.warmUp * (this.#timeoutMs - this.#pacedFromMs) || this.#examined === 0) return;
+    const neededMs = (recordsLeft * pacedMs) / this.#examined;
+    if (this.#goalMs === null) {
+      const untilTimeoutMs = this.#timeoutMs - elapsedMs;
+      const tolerated = elapsedMs < SHARES.trusted * this.#timeoutMs ? TOLERATED.early : TOLERATED.trusted;
+      if (neededMs <= tolerated * untilTimeoutMs) return;
+      this.#goalMs = elapsedMs + GOAL_SHARE * untilTimeoutMs;
+    }
+    const leftMs = Math.max(1, this.#goalMs - elapsedMs);
     this.#stride = Math.max(1, Math.min(STRIDE_MAX, Math.ceil(neededMs / leftMs)));
   }
 
@@ -46,6 +63,7 @@ export class Sample {
     runs: readonly (readonly [from: number, to: number, timeMs: number])[],
     range: Range,
   ): void {
+    this.#hasSeenBlock = true;
     if (this.#stride === 1 || block.from < range.partition.localFirst) return;
     const weights = new Uint16Array(block.rows);
     const group: number[] = [];
