@@ -17,11 +17,11 @@ For \`kubectl dlog\`, install the package globally: it has the program \`kubectl
 | \`--tail N\` | counts the programs' lines. The Events since the first of them are shown too: the newest N, or 20 if N is less |
 | repeated Events | are one row that ends with \`(12 times)\`, until their container prints a line. \`-f\` shows a repeat every five minutes. \`--json\` has every Event, except with \`--tail\`, where a row has \`repeats\` |
 | \`--plain\` | omits Events, so \`jq\` gets only what the programs wrote |
-| a query for Events | with \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like lines |
+| a query for Events | with \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like lines. \`--plain\` also prints them for \`reason\` and \`object\`, unless a program's line matches too |
 | [the states of pods](trouble.md#the-states-of-pods) | are printed only if the query has \`pod_state\` |
 | no kubeconfig | dlog uses the logger on this machine, such as that of \`npm start\`, unless a flag asks for Kubernetes |
 | a bare name | selects the pod or workload with exactly that name. A hint names the other pods that contain it |
-| \`-i\`, \`-e\`, \`-E\` | take RE2 expressions, as in stern. dlog applies \`-i\` and \`-e\` itself, to a line or a whole stack trace, so a query is faster |
+| \`-i\`, \`-e\`, \`-E\`, \`--exclude-pod\` | take RE2 expressions, as in stern. dlog applies \`-i\` and \`-e\` itself, to a line or a whole stack trace, so a query is faster |
 | flags without effect | \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` work |
 | a progress bar | shows its last state. \`--json\`, and \`--plain\` in a pipe, keep all its states |
 | a slow authorizer | dlog waits for [undecided namespaces](search.md#missing-topics) for half of \`--timeout\`, and then says that the output is incomplete |

@@ -16,4 +16,14 @@ export interface Correction {
   readonly keepsTheRest: (input: Input, before: Answer, now: Answer) => boolean;
 }
 
-export const CORRECTIONS: readonly Correction[] = [];
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    note: '`dlog logs --plain reason:OOMKilled` prints the Events again',
+    reason: 'The query names a field of Events, and Events match it, but dlog printed nothing and succeeded.',
+    example: { args: ['logs', '-n', 'depot', '--plain', 'reason:BackOff'] },
+    isWrong: ({ args = [] }, { rows }) =>
+      args[0] === 'logs' && args.includes('--plain') && args.includes('reason:BackOff') && rows.length === 0,
+    keepsTheRest: (_, before, now) =>
+      now.outcome === before.outcome && now.rows.every(({ reason }) => reason === 'BackOff'),
+  },
+];

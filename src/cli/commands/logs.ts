@@ -11,7 +11,7 @@ import { CliError } from '../failures.ts';
 import { all, listOf, name } from '../option-values.ts';
 import { type Filter, lineFilterOf, repeatFilter } from './logs-filters.ts';
 import * as matching from './matching.ts';
-import { kubectlQueryOf, labelTermsOf, oneOf, termsForBareName, withoutContainers } from './pod-query.ts';
+import { excluding, kubectlQueryOf, labelTermsOf, oneOf, termsForBareName } from './pod-query.ts';
 import { type Print, printerFor, printNew } from './search.ts';
 import { SearchPages } from './search-pages.ts';
 import { requestOf, requireComplete } from './stats.ts';
@@ -29,6 +29,8 @@ const TAIL_EVENTS = 20;
 /** A query with one of these terms asks for Events. */
 const EVENT_TERM =
   /\bstream\s*[:=]+\s*(?:\([^)]*)?["']?event|\b(?:exit_code|restart_count|pod_state|_cause)\s*[:=<>]/i;
+/** Programs may have these fields of Events too. A negated term asks for nothing. */
+const SHARED_TERM = /(?<![\w.!-]|\bNOT[\s(]+|[-!]\()(?:reason|object)\s*[:=]/i;
 const SIMILAR_PODS = { max: 5, withinMs: 3000 };
 
 const tailCount = (text: string): number => (text === '-1' ? ALL : wholeNumber(0, TAIL_MAX)(text));
@@ -46,6 +48,7 @@ const logsCommand = (dlog: Parent) =>
     .option('-A, --all-namespaces', 'all namespaces that you may read')
     .option('-c, --container <name>', 'only this container; repeatable (default: all)', listOf(name))
     .option('-E, --exclude-container <regex>', 'not the containers that match; repeatable', all(String))
+    .option('--exclude-pod <regex>', 'not the pods that match; repeatable', all(String))
     .option('-i, --include <regex>', 'only the lines that match; repeatable', all(String))
     .option('-e, --exclude <regex>', 'not the lines that match; repeatable', all(String))
     .addOption(new Option('-f, --follow', 'then print lines as they arrive').conflicts(['until', 'previous']))
@@ -82,7 +85,8 @@ const queryOf = ({ operands, options, podNamespaces, podSelector }: Invocation<L
   kubectlQueryOf(operands, [
     ...oneOf('namespace', podNamespaces),
     ...oneOf('container', options.container ?? []),
-    ...(options.excludeContainer ?? []).map(withoutContainers),
+    ...(options.excludeContainer ?? []).map((one) => excluding('container', '-E', one)),
+    ...(options.excludePod ?? []).map((one) => excluding('pod', '--exclude-pod', one)),
     ...(podSelector === undefined ? [] : labelTermsOf(podSelector)),
   ]);
 
@@ -100,7 +104,8 @@ async function logs(given: matching.SearchContext<LogsOptions>): Promise<void> {
     await matching.refuseContainer(given, typed.text, `write -c ${typed.text}, or '"${typed.text}"'`);
   const query = previous ? `${matches.query || '*'} AND (${await previousRunsOf(given)})` : matches.query;
   const context = { ...given, matches: { ...matches, query, fields: !plain && !invocation.json } };
-  const countsEvents = EVENT_TERM.test(typed.text);
+  const countsEvents =
+    EVENT_TERM.test(typed.text) || (plain && SHARED_TERM.test(typed.text) && (await matchesNoLine(context)));
   const view: View = {
     print: printerFor(context, { isPlain: plain, showsFields: true }),
     // The query stays as it is, because the loggers' hints quote it.
@@ -116,6 +121,23 @@ async function logs(given: matching.SearchContext<LogsOptions>): Promise<void> {
   if (!follow) return;
   const isNew = view.folds ? repeatFilter() : () => true;
   await printNew({ cursor }, (records) => view.print(records.filter(view.isWanted).filter(isNew)), context);
+}
+
+/** True if the query finds nothing that a program wrote. */
+async function matchesNoLine(context: matching.SearchContext): Promise<boolean> {
+  const query = `(${context.matches.query}) AND NOT stream:="event"`;
+  try {
+    for await (const { records } of new SearchPages(context, context.invocation.timeoutMs / 2).read({
+      query,
+      limit: 1,
+    }))
+      if (records.length > 0) return false;
+    return true;
+  } catch (error) {
+    // The search that follows reports a wrong query, in the user's own words.
+    if (error instanceof ClientError && error.code === 'invalid-query') return false;
+    throw error;
+  }
 }
 
 interface View {

@@ -38,14 +38,14 @@ function kubectlTermsFor(given: string): string | null {
 
 export const termsForBareName = (name: string): string => `pod:="${name}" OR workload:="${name}"`;
 
-/** stern's --exclude-container. A slash or a last backslash would end the query's expression at another place. */
-export function withoutContainers(expression: string): string {
+/** stern's --exclude-container and --exclude-pod. A slash or a last backslash would end the query's expression at another place. */
+export function excluding(field: 'container' | 'pod', flag: string, expression: string): string {
   if (!/^(?:[^/\\]|\\.)+$/.test(expression))
     throw new CliError(
       'usage',
-      `-E has ${JSON.stringify(expression)}: expected an expression for containers' names`,
+      `${flag} has ${JSON.stringify(expression)}: expected an expression for ${field}s' names`,
     );
-  return `NOT container:/${expression}/`;
+  return `NOT ${field}:/${expression}/`;
 }
 
 /** A name is that of a pod or of a workload. stern takes an expression, such as `.` or `^web-`. */

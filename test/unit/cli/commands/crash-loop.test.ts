@@ -109,3 +109,22 @@ test("the watcher's states of pods are printed only for a query that names them"
   assert.deepEqual(await outputs(), before);
   assert.equal(messagesIn((await dlog('logs pod_state:*')).output), 'waits');
 });
+
+test("--plain prints Events for a query by their fields, unless it finds a program's line", async (t) => {
+  const { url, dlog } = await crashLoop(t);
+  const killed = { msg: 'killed', reason: 'OOMKilled', object: 'Pod/cart' };
+  const refused = '{"msg":"refused","reason":"Failed"}';
+  await write(
+    url,
+    event(20, killed),
+    event(21, { msg: 'pull', reason: 'Failed' }),
+    lineAt(22, cart('server'), refused),
+  );
+  for (const [query, output] of Object.entries({
+    'reason:OOMKilled': `${JSON.stringify(killed)}\n`,
+    '--tail 1 deploy/cart object:Pod/cart': `${JSON.stringify(killed)}\n`,
+    'reason:Failed': `${refused}\n`,
+    '. killed NOT reason:Failed': '',
+  }))
+    assert.equal((await dlog(`logs --plain ${query}`)).output, output, query);
+});

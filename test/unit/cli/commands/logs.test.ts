@@ -74,6 +74,7 @@ describe('on the lines of two namespaces', () => {
       '-n=shop -l=tier=web --all-containers=true --all-pods --max-log-requests 9 --follow=false': ofCart,
       '-n shop -c=proxy --no-follow --ignore-errors': 'p0',
       '-n shop -E ^pro -E ork': 'c0 c1 c2',
+      '-A --exclude-pod mail --exclude-pod=-1$': `${ofCart} d10`,
       '-n shop -i ^c -i 0$ -e 2': 'c0 m0 p0',
       // The name of the pod is no part of its lines.
       '-n shop -e cart -e -c=x': 'c0 m0 c1 c2 p0',
