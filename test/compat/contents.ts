@@ -2,9 +2,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, relative } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { GetObjectCommand } from '@aws-sdk/client-s3';
 import type { ReleaseName } from '../support/releases.ts';
-import { BUCKET } from '../support/s3-server.ts';
+import { BUCKET, type S3Server } from '../support/s3-server.ts';
 
 /** The release that wrote each format first. */
 export const FORMATS: Readonly<Record<number, ReleaseName>> = {
@@ -106,9 +109,10 @@ export const FIRST_BATCH = {
   records: ['first', { key: 'k', value: 'ünï' }, { base64: '/wA=' }, ''],
 };
 
-const archiveOf = (format: number): URL => new URL(`./data/format-${format}.tar.br`, import.meta.url);
+const archiveOf = (format: number | string): URL =>
+  new URL(`./data/format-${format}.tar.br`, import.meta.url);
 
-export function pack(format: number, directory: string, names: readonly string[]): void {
+export function pack(format: number | string, directory: string, names: readonly string[]): void {
   const options = { maxBuffer: MAX_ARCHIVE_BYTES };
   const tar = execFileSync('tar', ['-cf', '-', '--numeric-owner', '-C', directory, ...names], options);
   // The highest quality takes minutes. The largest window finds the same records in log, bucket and contents.
@@ -119,7 +123,32 @@ export function pack(format: number, directory: string, names: readonly string[]
   writeFileSync(archiveOf(format), brotliCompressSync(tar, { params }));
 }
 
-export function unpack(format: number, directory: string): void {
+export function unpack(format: number | string, directory: string): void {
   const input = brotliDecompressSync(readFileSync(archiveOf(format)));
   execFileSync('tar', ['-xf', '-', '--no-same-owner', '-C', directory], { input });
+}
+
+/** Copies the objects under a URL into an archive's directory. */
+export async function download(s3: S3Server, url: string, directory: string): Promise<void> {
+  for (const Key of await s3.keys(url)) {
+    const { Body } = await s3.client.send(new GetObjectCommand({ Bucket: BUCKET, Key }));
+    const file = join(directory, 'bucket', Key);
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, await Body!.transformToByteArray());
+  }
+}
+
+/** Stores the archive's objects under a URL. */
+export async function upload(
+  s3: S3Server,
+  directory: string,
+  writtenUrl: string,
+  url: string,
+): Promise<string> {
+  const objects = join(directory, 'bucket', new URL(writtenUrl).pathname);
+  for (const entry of await readdir(objects, { recursive: true, withFileTypes: true })) {
+    const file = join(entry.parentPath, entry.name);
+    if (entry.isFile()) await s3.write(`${basename(url)}/${relative(objects, file)}`, await readFile(file));
+  }
+  return url;
 }

@@ -3,10 +3,8 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { after, before, describe, it, type TestContext, test } from 'node:test';
-import { zstdDecompressSync } from 'node:zlib';
-import { parquetReadObjects } from 'hyparquet';
 import { INDEX_VERSION, TIMES_VERSION } from '../../src/search/blocks/block.ts';
 import { runCli } from '../support/cli.ts';
 import { testConsul } from '../support/consul.ts';
@@ -15,6 +13,7 @@ import { collectedRequest } from '../support/ingest.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { S3Server } from '../support/s3-server.ts';
+import { filesOf, rowsOf, valuesIn } from '../support/table-rows.ts';
 import {
   appendAs,
   BUCKET_FORMAT,
@@ -30,6 +29,7 @@ import {
   PODS_FORMAT,
   settingsOf,
   unpack,
+  upload,
 } from './contents.ts';
 import { withFieldsOf } from './kept.ts';
 
@@ -93,27 +93,6 @@ async function unpacked(t: TestContext, format: number, environment: Record<stri
   return { loggers, logger, directory, written };
 }
 
-/** The content of each file of a table, by its path. */
-async function filesOf(table: string): Promise<Map<string, Buffer>> {
-  const paths = (await readdir(table, { recursive: true })).filter((path) => path.endsWith('.parquet'));
-  return new Map(
-    await Promise.all(paths.map(async (path) => [path, await readFile(join(table, path))] as const)),
-  );
-}
-
-/** By topic, the rows of a table in the order of their offsets. */
-async function rowsOf(files: ReadonlyMap<string, Buffer>) {
-  const how = { utf8: false, compressors: { ZSTD: (page) => zstdDecompressSync(page) } };
-  const rows = [];
-  for (const [path, bytes] of files)
-    for (const row of await parquetReadObjects({ file: Uint8Array.from(bytes).buffer, ...how }))
-      rows.push({ ...row, topic: /^topic=([^/]+)/.exec(path)[1], offset: Number(row.offset) });
-  return Map.groupBy(
-    rows.sort((one, other) => one.offset - other.offset),
-    ({ topic }) => topic,
-  );
-}
-
 /** The release's erasure counts as complete, and today's export has neither undone nor widened it. */
 async function assertStaysErased({ api }: LoggerProcess, table: string): Promise<void> {
   const topic = `pods.${LEAK.namespace}`;
@@ -122,11 +101,7 @@ async function assertStaysErased({ api }: LoggerProcess, table: string): Promise
     return state.pending.length === 0 && state;
   });
   assert.deepEqual([erasure.topic, erasure.below, erasure.remaining], [topic, [1], []]);
-  const rows = (await rowsOf(await filesOf(table))).get(topic);
-  assert.deepEqual(
-    rows.map(({ value }) => Buffer.from(value).toString()),
-    [LEAK.kept],
-  );
+  assert.deepEqual(await valuesIn(table, topic), [LEAK.kept]);
 }
 
 /** A search leaves a file for each block that it has fetched. Blocks of another version are not read. */
@@ -156,16 +131,6 @@ describe('with its bucket', () => {
     s3 = await S3Server.start();
   });
   after(() => s3?.close());
-
-  /** Stores the archive's objects under a URL. */
-  async function upload(directory: string, writtenUrl: string, url: string): Promise<string> {
-    const objects = join(directory, 'bucket', new URL(writtenUrl).pathname);
-    for (const entry of await readdir(objects, { recursive: true, withFileTypes: true })) {
-      const file = join(entry.parentPath, entry.name);
-      if (entry.isFile()) await s3.write(`${basename(url)}/${relative(objects, file)}`, await readFile(file));
-    }
-    return url;
-  }
 
   /** Collects a line of an old and of a new namespace. The release's table must then get each missing line once, and keep its files. */
   async function assertContinuesTable(
@@ -225,7 +190,7 @@ describe('with its bucket', () => {
       const { loggers, logger, directory, written } = await unpacked(t, format, s3.environment);
       logger.start(undefined, {
         ...settingsOf(format),
-        DLOG_BUCKET_URL: await upload(directory, bucketUrlOf(format), bucketUrlOf(format)),
+        DLOG_BUCKET_URL: await upload(s3, directory, bucketUrlOf(format), bucketUrlOf(format)),
       });
       await loggers.inSync();
       await assertServes(t, logger, written);
@@ -242,7 +207,7 @@ describe('with its bucket', () => {
     it(`format ${format} is restored from a copy of its backup`, async (t) => {
       const { loggers, logger, directory, written } = await unpacked(t, format, s3.environment);
       await logger.wipe();
-      const url = await upload(directory, bucketUrlOf(format), s3.newUrl());
+      const url = await upload(s3, directory, bucketUrlOf(format), s3.newUrl());
       logger.start(undefined, { ...settingsOf(format), DLOG_BUCKET_URL: url, DLOG_RESTORE_FROM: url });
       await loggers.inSync();
       await assertServes(t, logger, written);

@@ -2,11 +2,10 @@
 // what that release serves of it. Run it once for each new format; the stored ones never change.
 import assert from 'node:assert/strict';
 import { existsSync, globSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { runCli } from '../support/cli.ts';
 import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
@@ -17,7 +16,7 @@ import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { podLogRequests } from '../support/pod-logs.ts';
 import { release } from '../support/releases.ts';
-import { BUCKET, S3Server } from '../support/s3-server.ts';
+import { S3Server } from '../support/s3-server.ts';
 import {
   appendAs,
   BUCKET_FORMAT,
@@ -25,6 +24,7 @@ import {
   CLUSTER,
   collect,
   contentsOf,
+  download,
   exportOf,
   FIRST_BATCH,
   FORMATS,
@@ -269,14 +269,6 @@ const FORMAT_9_PATHS = [
   '/search/values?topic=pods*&field=message&q=password',
 ];
 
-async function download(server: S3Server, to: string): Promise<void> {
-  for (const Key of await server.keys(bucketUrlOf(format))) {
-    const { Body } = await server.client.send(new GetObjectCommand({ Bucket: BUCKET, Key }));
-    await mkdir(dirname(join(to, Key)), { recursive: true });
-    await writeFile(join(to, Key), await Body!.transformToByteArray());
-  }
-}
-
 const format = Number(process.argv[2]);
 const name = FORMATS[format];
 if (name === undefined) throw new Error(`expected a format: ${Object.keys(FORMATS).join(', ')}`);
@@ -334,6 +326,6 @@ const paths = [
 ];
 await writeFile(join(directory, 'contents.json'), JSON.stringify(await contentsOf(logger.api, paths)));
 await logger.terminate();
-if (s3) await download(s3, join(directory, 'bucket'));
+if (s3) await download(s3, bucketUrlOf(format), directory);
 const folders = ['bucket', 'table'].filter((folder) => existsSync(join(directory, folder)));
 pack(format, directory, [basename(logger.dataDir), 'contents.json', ...folders]);

@@ -1,0 +1,92 @@
+// 0.7.0 has no format of its own, but stores more in format 9: receipts, erasures that spare expired rows, and `_erased/` in tables.
+// Its archive also has its cursors. This is what write-release-data.ts and release-data.test.ts share.
+import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { runCli } from '../support/cli.ts';
+import { testConsul } from '../support/consul.ts';
+import { Loggers, type Owner } from '../support/loggers.ts';
+import { BUCKET, type S3Server } from '../support/s3-server.ts';
+import { CLUSTER } from './contents.ts';
+import type { Version } from './versions.ts';
+
+export const ARCHIVE = '9-by-0.7.0';
+export const BUCKET_URL = `s3://${BUCKET}/${CLUSTER}-0.7.0`;
+const TOKENS = { admin: 'the-token-of-the-admin', team: 'the-token-of-the-team' };
+
+/** One logger that has not started. The team may read every topic but `pods.bank`. */
+export async function installationOf(owner: Owner, version: Version, s3: S3Server) {
+  const loggers = await Loggers.make(owner, {
+    consulUrls: (await testConsul(owner)).urls,
+    count: 1,
+    main: version.logger,
+    access: { token: TOKENS.admin },
+    nodeArguments: ['--import', new URL('../support/wrong-clock.js', import.meta.url).href],
+    environment: { ...s3.environment, DLOG_CLUSTER: CLUSTER, DLOG_BUCKET_URL: BUCKET_URL },
+  });
+  const [logger] = loggers.all;
+  const directory = dirname(logger.dataDir);
+  const [tokens, clocks, table] = ['tokens', 'clocks', 'table'].map((name) => join(directory, name));
+  for (const folder of [tokens, clocks]) await mkdir(folder);
+  for (const role of ['read', 'produce', 'operate']) await writeFile(join(tokens, role), TOKENS.admin);
+  await writeFile(
+    join(tokens, 'read.team'),
+    `${TOKENS.team} topics=pods,pods.shop,pods.mail,orders,users,wide`,
+  );
+
+  /** Resolves with the rows of the answer. */
+  async function call(request: string, body?: object, { as = 'admin', ...more } = {}) {
+    const [method, path] = request.split(' ');
+    const headers = {
+      authorization: `Bearer ${TOKENS[as]}`,
+      ...(body && { 'content-type': 'application/json' }),
+      ...more,
+    };
+    const answer = await fetch(new URL(path, `${logger.api}/api/v1/`), {
+      method,
+      headers,
+      body: JSON.stringify(body),
+    });
+    const text = await answer.text();
+    assert.ok(answer.ok, `${request}: ${text}`);
+    return (text.match(/.+/g) ?? []).map((row) => JSON.parse(row));
+  }
+
+  async function dlog(args: readonly string[], main = version.dlog): Promise<void> {
+    const environment = { ...s3.environment, DLOG_TOKEN: TOKENS.admin, DLOG_URL: logger.api };
+    const { code, errors } = await runCli(args, { main, environment });
+    assert.equal(code, 0, errors);
+  }
+
+  return {
+    logger,
+    directory,
+    table,
+    call,
+    dlog,
+    async start(nowMs: number, main?: string) {
+      await writeFile(join(clocks, logger.id), String(nowMs - Date.now()));
+      logger.start(main, { DLOG_API_TOKENS_DIR: tokens, TEST_CLOCKS: clocks });
+      await loggers.inSync();
+    },
+    collect: (request: object) =>
+      call('POST /v1/logs', request, { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' }),
+    valuesAt: async (path: string, as = 'admin') =>
+      (await call(`GET ${path}`, undefined, { as })).flatMap(({ value }) => value ?? []),
+    async exportTable(main?: string) {
+      await call('POST backups');
+      await dlog(
+        [
+          'bucket',
+          'export',
+          BUCKET_URL,
+          '--format=parquet',
+          `--to=${table}`,
+          '--topic=orders',
+          '--topic=users',
+        ],
+        main,
+      );
+    },
+  };
+}
