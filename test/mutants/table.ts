@@ -13,6 +13,7 @@ import { ERASURE_MUTANTS } from './erasure.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
 import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
 import { MERGING_MUTANTS } from './merging.ts';
+import { OWNER_MUTANTS } from './owners.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { REPEAT_MUTANTS } from './repeats.ts';
@@ -402,6 +403,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...SEVERAL_TOPICS_MUTANTS,
   ...WIRING_MUTANTS,
   ...ACCESS_MUTANTS,
+  ...OWNER_MUTANTS,
   ...AUDIT_MUTANTS,
   ...CLEANER_MUTANTS,
   ...ERASURE_MUTANTS,

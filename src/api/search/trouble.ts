@@ -24,9 +24,11 @@ interface Shared {
 }
 
 /** Names the question and the lines that the caller may read. A deletion or an erasure changes it. */
-async function keyOf({ question }: TroubleRequest, scope: Scope): Promise<string> {
+export async function answerKeyOf({ question }: TroubleRequest, scope: Scope): Promise<string> {
   const topics = await mapInTurns(scope.topics, ({ topicId, name, partitions }) => {
-    const starts = partitions.map(({ offsets, erasedBelow }) => `${offsets.first} ${erasedBelow}`);
+    const starts = partitions.map(
+      ({ offsets, erasedBelow, keysErasedBy }) => `${offsets.first} ${erasedBelow} ${keysErasedBy}`,
+    );
     return `${topicId} ${scope.sinceMsOf(name)} ${starts}`;
   });
   return hash('sha256', JSON.stringify([question, 'patterns' in scope, topics]));
@@ -63,7 +65,7 @@ export function troubleHandlerOf(context: ApiContext) {
     wanted: TroubleRequest,
     left: AbortSignal,
   ): Promise<SearchTrouble> {
-    const key = await keyOf(wanted, scope);
+    const key = await answerKeyOf(wanted, scope);
     const known = recent.get(key);
     if (known !== undefined && performance.now() - known.startMs < wanted.maxAgeMs) {
       const answer = await unlessAborted(known.answer, left);

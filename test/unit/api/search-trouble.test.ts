@@ -13,15 +13,15 @@ async function setUp(t) {
     limits: { bodyBytes: 2 ** 20, recordBytes: 2 ** 16 },
   });
   await service.topics.create('pods', { settings: { 'otlp.format': 'line' } });
-  const headers = { 'content-type': 'application/json', 'dlog-topic': 'pods' };
-  const crash = (name: string) => {
+  const crash = (name: string, topic = 'pods') => {
+    const headers = { 'content-type': 'application/json', 'dlog-topic': topic };
     const { lines } = new PodStory(name, nowMs).writes(60, 'ERROR secret').exits(60, 1);
     return send(`${url}/v1/logs`, { headers, body: storyRequestOf(lines) });
   };
   const ask = async (more: string) =>
     JSON.parse((await send(`${url}/api/v1/search/trouble?topic=pods&${more}`)).text);
   await crash('cart');
-  return { url, crash, ask };
+  return { url, service, crash, ask };
 }
 
 test('callers who accept an older answer share one search, and others get a new one', async (t) => {
@@ -66,4 +66,19 @@ test('wrong parameters are refused, and extreme ones are answered', async (t) =>
   ] as const)
     assert.equal((await ask(period)).troubleCount, count, period);
   assert.equal((await ask('timeout=0')).complete, false);
+});
+
+test('callers whose topics differ in nothing but their lines share no answer', async (t) => {
+  const { url, service, crash } = await setUp(t);
+  for (const team of ['shop', 'bank']) {
+    await service.topics.create(team, { settings: { 'otlp.format': 'line' } });
+    await crash(team, team);
+    const { trouble } = JSON.parse(
+      (await send(`${url}/api/v1/search/trouble?topic=${team}&maxAge=30s`)).text,
+    );
+    assert.deepEqual(
+      trouble.map(({ workload }) => workload),
+      [team],
+    );
+  }
 });

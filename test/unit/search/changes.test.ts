@@ -162,6 +162,13 @@ describe('what changed', () => {
     assert.deepEqual(changes[0].workloads.map(json).sort(), [json({ workload: 'a "b" 1{} c' }), '{}']);
   });
 
+  it('keeps twins apart that differ only in their namespace or their workload', async () => {
+    const line = collected('cart', 1, 'ERROR broke');
+    const { changes } = await changesIn(line, line.replace('shop', 'bank'), line.replace('cart', 'mail'));
+    const places = changes[0].workloads.map(({ namespace, workload }) => `${namespace}/${workload}`);
+    assert.deepEqual(places.sort(), ['bank/cart', 'shop/cart', 'shop/mail']);
+  });
+
   it('keeps a single new error when memory is full, and calls nothing new that it may have forgotten', () => {
     const changes = new Changes(OUTPUT);
     const flood = Array.from({ length: 2000 }, (_, n) =>
