@@ -16,6 +16,7 @@ import { searchGauges } from '../src/logger/search.ts';
 import { createProducerMetrics } from '../src/producer/metrics.ts';
 import type { Searches } from '../src/search/index.ts';
 import { renderCli } from './cli-page.ts';
+import { withLayers } from './layers-table.ts';
 import { withTiers } from './tiers.ts';
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
@@ -135,6 +136,7 @@ const withScenarios = (page: string): string =>
 
 export const PAGES = {
   'CONTRIBUTING.md': () => withTiers(read('CONTRIBUTING.md')),
+  'docs/internals/architecture.md': () => withLayers(read('docs/internals/architecture.md')),
   'docs/internals/search.md': () => withScenarios(read('docs/internals/search.md')),
   'docs/reference/configuration.md': renderConfiguration,
   'docs/reference/metrics.md': renderMetrics,

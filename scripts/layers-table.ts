@@ -1,0 +1,51 @@
+// The table of layers in docs/internals/architecture.md, made from the rule that enforces them.
+import { LAYERS } from './imports.ts';
+
+const JOBS: Readonly<Record<string, string>> = {
+  cli: '`dlog`, with its MCP server',
+  stack: '`npm start`: Consul, loggers and a producer as local processes',
+  logger:
+    'the server. `logger/start.ts` assembles it, and `logger/driver/` carries out the effects of `replica`',
+  producer: 'the program that sends numbered messages',
+  secrets: "the chart's Job that generates Secrets",
+  events: "the watcher of Kubernetes' Events and pods",
+  api: "the HTTP API, with OTLP and Loki's API",
+  kafka: "Kafka's protocol",
+  export: 'the export to a Parquet table',
+  search: '[queries, fields and the index](search.md)',
+  service: "the interface that HTTP and Kafka's protocol both call",
+  leadership: "what follows [an election](failover.md), such as the pod's label",
+  cleaner: '[retention, compaction and merging](storage.md#the-cleaner)',
+  bucket: 'backups and old records in S3',
+  consul: 'epochs and membership in [Consul](consul.md)',
+  peers: 'the connections between loggers',
+  kubernetes: "the client of Kubernetes' API",
+  security: 'authentication, RBAC, the audit and TLS',
+  log: 'segments, recovery, and the [tables](storage.md) of producers, topics and groups',
+  replica: '[election and replication](protocol.md)',
+  groups: 'consumer groups',
+  verify: 'checks the guarantees from outside a logger',
+  load: 'the load generator',
+  client: 'the client library',
+  page: 'the web UI. It runs in the browser, and `dlog` shares its formatting of lines',
+  contract: "the API's JSON",
+  'config.ts': 'the environment variables',
+  batch: 'record batches',
+  lib: 'general utilities',
+  'errors.ts': 'the error codes',
+  'limits.ts': 'size limits that depend on each other',
+  'engine.ts': "V8's options",
+  'version.ts': "the program's version",
+};
+
+export function withLayers(page: string): string {
+  const rows = LAYERS.flatMap((layer, at) =>
+    Object.keys(layer).map((part) => {
+      if (JOBS[part] === undefined) throw new Error(`describe src/${part} in scripts/layers-table.ts`);
+      return `| ${LAYERS.length - at} | \`${part}\` | ${JOBS[part]} |\n`;
+    }),
+  );
+  const oldRows = /(?<=<!-- layers: made by npm run docs -->\n\n)(?:\|.*\n)+/;
+  if (!oldRows.test(page)) throw new Error('the page has no marked table of layers');
+  return page.replace(oldRows, () => `| layer | part | job |\n| --- | --- | --- |\n${rows.join('')}`);
+}
