@@ -22,6 +22,15 @@ jobs:
       - run: npm ci
       - run: npm run check
 
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: npm ci
+      - name: npm start, and a failover
+        run: npx node --test --test-name-pattern='replaces a killed leader|to npm itself' test/integration/stack/stack.test.ts
+
   landing:
     uses: ./.github/workflows/suites.yml
     with:

@@ -75,6 +75,7 @@ const hashicorpRelease = (base: string): Source => ({
 export function archiveName(system: string, machine: string): string {
   const os = { linux: 'linux', darwin: 'darwin' }[system];
   const arch = { x64: 'amd64', arm64: 'arm64' }[machine];
+  if (system === 'win32') throw new Error('on Windows, run this command inside WSL');
   if (!os || !arch) throw new Error(`there is no known release for ${system} on ${machine}`);
   return `consul_${CONSUL_VERSION}_${os}_${arch}.zip`;
 }

@@ -44,3 +44,15 @@ test('dlog downloads the Node that the tests run with', async () => {
   const { NODE_VERSION } = await import(`${root}bin/find-node.js`);
   assert.equal(NODE_VERSION, readJson('package-lock.json').packages['node_modules/node'].version);
 });
+
+test('npm start names WSL on Windows, and goes on elsewhere', () => {
+  const [, script] = manifest.scripts.prestart.split(' ');
+  const runOn = (platform: string) => {
+    const preload = `data:text/javascript,Object.defineProperty(process,'platform',{value:'${platform}'})`;
+    return spawnSync(process.execPath, ['--import', preload, script], { cwd: root, encoding: 'utf8' });
+  };
+  const { status, stderr } = runOn('win32');
+  assert.equal(status, 69);
+  assert.match(stderr, /use WSL/);
+  assert.equal(runOn('darwin').status, 0);
+});

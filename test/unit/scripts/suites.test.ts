@@ -80,6 +80,12 @@ test("GitHub's workflows run both tiers, with a job for each suite", () => {
   }
 });
 
+test('the job for macOS names tests that exist, because Node passes if none matches', () => {
+  const { run } = parse(readFileSync('.github/workflows/ci.yml', 'utf8')).jobs.macos.steps.at(-1);
+  const [, names, file] = /pattern='(.+)' (\S+)$/.exec(run);
+  for (const name of names.split('|')) assert.ok(readFileSync(file, 'utf8').includes(name), name);
+});
+
 test('the packages are those of the missing tools of a suite', () => {
   assert.equal(ask(['packages', 'release', 'shells'], { PATH: '' }), 'fish zsh');
   assert.equal(ask(['packages', 'landing', 'shells'], { PATH: '' }), '');

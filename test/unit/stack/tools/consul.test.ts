@@ -120,6 +120,7 @@ describe('the release', () => {
   it('has an archive for each supported platform', () => {
     assert.equal(archiveName('linux', 'x64'), `consul_${CONSUL_VERSION}_linux_amd64.zip`);
     assert.equal(archiveName('darwin', 'arm64'), `consul_${CONSUL_VERSION}_darwin_arm64.zip`);
+    assert.throws(() => archiveName('win32', 'x64'), /WSL/);
     assert.throws(() => archiveName('aix', 'ppc64'), /no known release for aix/);
   });
 
