@@ -1,4 +1,4 @@
-// An opened row: the line as the program wrote it, its source, its fields, and on demand those of its envelope.
+// An opened row: its text, fields and source, and on demand its envelope. A structured line is shown as its fields, with its text on demand.
 import { marked } from './cells.js';
 import { element } from './dom.js';
 import { momentMs, zone } from './format.js';
@@ -48,27 +48,41 @@ export function detailsOf(row) {
     { className: 'lines written' },
     ...textOf({ text: line, highlights: line === message ? highlights : [] }, LINE_CHARACTERS_MAX),
   );
-  if (!line.trimEnd().includes('\n')) addTrace(row, written);
+  const isOneLine = !line.trimEnd().includes('\n');
+  if (isOneLine) addTrace(row, written);
   const labels = Object.entries(source).map(([name, value]) => ({ name, value }));
   const [own, wrapping] = [
     shown.filter(({ envelope }) => !envelope),
     shown.filter(({ envelope }) => envelope),
   ];
-  const summary = element('summary', {}, `Labels and envelope (${wrapping.length})`);
+  const isStructured =
+    !row.isPlain &&
+    !isCut &&
+    isOneLine &&
+    own.length > 0 &&
+    !fields.some((field) => isWholeLine(field, line));
+  const signs = message === line && isFilterable('message', line) ? signsOf('message', line) : '';
   return [
     actions,
-    written,
+    isStructured ? '' : element('div', { className: 'whole' }, signs, written),
     ...listOf(own, ''),
     ...listOf(labels, 'labels'),
-    ...(wrapping.length === 0 ? [] : [element('details', {}, summary, ...listOf(wrapping, ''))]),
+    isStructured ? folded('The line as written', written) : '',
+    wrapping.length === 0 ? '' : folded(`Labels and envelope (${wrapping.length})`, ...listOf(wrapping, '')),
   ];
 }
 
+/** @param {string} title @param {Node[]} content */
+const folded = (title, ...content) => element('details', {}, element('summary', {}, title), ...content);
+
+/** The API cuts a long value. @param {Field} field @param {string} line */
+const isWholeLine = ({ name, value }, line) =>
+  value.trim() === line.trim() ||
+  (name === 'message' && (value.includes('\n') || value.length > 500) && line.startsWith(value));
+
 /** Whether the opened row shows this field already, as its line or its source. @param {Field} field @param {Row} row */
-const isRepeated = ({ name, value, envelope }, { line, source = {} }) =>
-  envelope
-    ? Object.hasOwn(source, name)
-    : name === 'message' && (value.includes('\n') || value.length > 500) && line.startsWith(value);
+const isRepeated = (field, { line, source = {} }) =>
+  isWholeLine(field, line) || (field.envelope && Object.hasOwn(source, field.name));
 
 /** The frames of a stack trace are dimmed, so that its errors stand out. @param {Marked} whole @param {number} max */
 function textOf({ text, highlights }, max) {
@@ -93,20 +107,25 @@ async function addTrace(row, node) {
   const text = [row, ...trace].map(({ message }) => message).join('\n');
   node.replaceChildren(...textOf({ text, highlights: row.highlights ?? [] }, LINE_CHARACTERS_MAX));
   node.classList.add('trace');
+  node.closest('details')?.setAttribute('open', '');
 }
 
 /** Nothing without fields. @param {readonly Field[]} fields @param {string} className */
 const listOf = (fields, className) =>
   fields.length === 0 ? [] : [element('dl', { className }, ...fields.map(fieldOf))];
 
+/** @param {string} name @param {string} value */
+function signsOf(name, value) {
+  const find = value.trim() !== '' && isFilterable(name, value) ? findButton(value, '', 'sign find') : '';
+  return element('span', { className: 'signs' }, ...filterSigns(name, value), find);
+}
+
 /** @param {Field} field */
 function fieldOf({ name, value, highlights = [] }) {
-  const find = value.trim() !== '' && isFilterable(name, value) ? findButton(value, '', 'sign find') : '';
-  const signs = element('span', { className: 'signs' }, ...filterSigns(name, value), find);
   return element(
     'div',
     {},
-    element('dt', {}, signs, element('bdi', {}, inOrder(name))),
+    element('dt', {}, signsOf(name, value), element('bdi', {}, inOrder(name))),
     element('dd', { className: 'lines' }, ...textOf({ text: value, highlights }, VALUE_CHARACTERS)),
   );
 }

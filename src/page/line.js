@@ -39,6 +39,8 @@ const LEVELS = {
 const TIME_NAMES =
   /^(?:_?time|@?timestamp|ts|asctime|datetime|timeMillis|@t|t\.\$date|__REALTIME_TIMESTAMP|observedTime)$/i;
 const LEVEL_NAMES = /^(?:@?level|level_?name|log[._]?level|lvl|severity\w*|@l)$/i;
+/** Level and date, time, thread, and the place in the source. */
+const KLOG_HEADER = /^[IWEF]\d{4} [\d:.]{8,18} +\d+ [^\s\]]+\] (?=.*\S)/s;
 /** These say little. */
 const NOT_IN_ROW = ['pid', 'v'];
 
@@ -140,6 +142,16 @@ export function shortMessage({ message, highlights = [], time, level, isPlain, f
   const whole = { text: message, highlights };
   const short = withoutLevel(withoutTime(whole, time), level);
   return short.text === '' ? whole : short;
+}
+
+/** A row without klog's header. `otherFields` then gives its place in the source. @param {Row} row @returns {Row} */
+export function withoutKlogHeader(row) {
+  const { message, highlights = [], fields = [] } = row;
+  const length = KLOG_HEADER.exec(message)?.[0].length;
+  if (length === undefined) return row;
+  const short = without({ text: message, highlights }, 0, length);
+  const others = fields.filter(({ value }) => !value.startsWith(message.slice(0, length)));
+  return { ...row, message: short.text, highlights: short.highlights, fields: others };
 }
 
 /**

@@ -15,7 +15,7 @@ import { findRows, slim } from './search.js';
 import { clearSidebar, loadSidebar, makeSidebar } from './sidebar.js';
 import { showSources } from './sources.js';
 import { loadChart, loadTable, makeStatistics, showChoices, showTable } from './statistics.js';
-import { loadTrouble, showTrouble } from './trouble.js';
+import { clearTrouble, expectTrouble, loadTrouble, makeTrouble } from './trouble.js';
 import { ALL_PODS, hasNamespaceTopics, PODS_TOPIC } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
@@ -27,7 +27,7 @@ const MAX_ROWS = 1000;
 const RETRY_MS = 2000;
 const GAPS = ['shared-topic', 'access-unavailable'];
 /** The hints that are shown although there are rows. */
-const BESIDE_ROWS = ['higher-level', 'audit-topic'];
+const BESIDE_ROWS = ['higher-level', 'longer-word', 'audit-topic'];
 const SUMMARY_MS = 5000;
 /** A change of only these properties of the view keeps the rows. */
 const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by', 'zone'];
@@ -69,6 +69,7 @@ export function makeLogs() {
     makeSidebar,
     makeStatistics,
     makeContext,
+    makeTrouble,
   ])
     make();
   makeDownloads(named);
@@ -123,8 +124,8 @@ export async function searchAgain() {
   showChoices();
   // A pick shows at once, before its counts arrive.
   showSources();
-  showTrouble(null);
-  if (topics.length === 0) return;
+  if (topics.length === 0) return clearTrouble();
+  expectTrouble(named());
   offerTopics(topics, chosenTopics(), named().topic);
   completeIn(named());
   lastSearch.atMs = loggerNow();
@@ -215,6 +216,7 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
 /** @param {Refused} error */
 function showRefusal({ message, position }) {
   showRows([]);
+  clearTrouble();
   clearSummaries();
   say(byId('log-incomplete'), '');
   state(position === null ? message : '', 'bad');

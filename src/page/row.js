@@ -3,8 +3,17 @@ import { marked, podOf } from './cells.js';
 import { detailsOf } from './details.js';
 import { element } from './dom.js';
 import { count, exactMoment, momentMs } from './format.js';
-import { fieldsNamed, inOrder, otherFields, repeatsText, shortMessage, writtenName } from './line.js';
+import {
+  fieldsNamed,
+  inOrder,
+  otherFields,
+  repeatsText,
+  shortMessage,
+  withoutKlogHeader,
+  writtenName,
+} from './line.js';
 import { currentView, toggledColumn, viewButton } from './navigation.js';
+import { failedStatusOf } from './requests.js';
 import { foldFrames } from './trace.js';
 import { ALL_PODS } from './view.js';
 
@@ -36,7 +45,7 @@ export function layoutOf(rows) {
       .map(([value]) => value);
   return {
     hasTopic: topic !== ALL_PODS && /[,*]/.test(topic),
-    hasLevel: rows.some(({ level }) => level !== undefined),
+    hasLevel: rows.some((row) => (row.level ?? failedStatusOf(row)) !== undefined),
     source: sources.length > 0 ? (hasService ? 'Source' : 'Pod') : hasService ? 'Service' : null,
     hasNamespace: ambiguous('workload', 'namespace').length > 0,
     sharedPods: ambiguous('pod', 'container').sort(),
@@ -59,12 +68,9 @@ export function headsOf({ hasTopic, hasLevel, source, columns }) {
   ];
 }
 
-/** @param {Row} row */
+/** @param {import('./line.js').Row} row */
 function messageOf(row) {
-  const lines = foldFrames(shortMessage({ ...row, message: row.drawn ?? row.message })).slice(
-    0,
-    MESSAGE_LINES + 1,
-  );
+  const lines = foldFrames(shortMessage(row)).slice(0, MESSAGE_LINES + 1);
   const pieces = lines.flatMap(({ text, highlights, folded }, at) => [
     at === 0 ? '' : '\n',
     ...marked(text, highlights, MESSAGE_CHARACTERS),
@@ -85,7 +91,8 @@ function sourceOf({ source, service = '', fields }, { hasNamespace, sharedPods }
 
 /** @param {Row} row @param {readonly string[]} columns */
 function textOf(row, columns) {
-  const others = otherFields(row, columns);
+  const short = withoutKlogHeader(row);
+  const others = otherFields(short, columns);
   const pairs = others.slice(0, ROW_FIELDS).flatMap(({ name, value, highlights: found }) => [
     ' ',
     element(
@@ -102,7 +109,7 @@ function textOf(row, columns) {
   return element(
     'div',
     {},
-    messageOf(row),
+    messageOf({ ...short, message: row.drawn ?? short.message }),
     ...pairs,
     others.length > ROW_FIELDS ? ' …' : '',
     repeatsText(row),
@@ -113,6 +120,8 @@ function textOf(row, columns) {
 export function rowOf(row, layout) {
   const { hasTopic, hasLevel, source, columns } = layout;
   const { topic, level, time } = row;
+  const status = level === 'error' || level === 'fatal' ? undefined : failedStatusOf(row);
+  const colour = status === undefined ? (level ?? 'none') : 'failed';
   const cell = (/** @type {string} */ className, /** @type {(Node | string)[]} */ ...content) =>
     element('td', { className }, ...content);
   const columnOf = (/** @type {string} */ name) => {
@@ -134,13 +143,13 @@ export function rowOf(row, layout) {
     'tr',
     { className: 'line' },
     cell('time', opener),
-    ...(hasLevel ? [cell('level', level ?? '')] : []),
+    ...(hasLevel ? [cell('level', [level, status].filter(Boolean).join(' '))] : []),
     ...(hasTopic ? [cell('source', element('bdi', { title: topic }, topic))] : []),
     ...(source === null ? [] : [cell('source', sourceOf(row, layout))]),
     ...columns.map(columnOf),
     cell('text', textOf(row, columns)),
   );
-  const made = element('tbody', { className: `row ${level ?? 'none'}-level` }, line);
+  const made = element('tbody', { className: `row ${colour}-level` }, line);
   made.dataset.offset = String(row.offset);
   line.addEventListener('click', ({ target }) => {
     // Selecting text ends with a click too.

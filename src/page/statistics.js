@@ -1,9 +1,11 @@
 // What is measured and how it is grouped: the choices above the chart, the chart's request, and the table of statistics.
 import { byId, element, fill, say } from './dom.js';
+import { withTerm } from './filters.js';
 import { count, measure } from './format.js';
 import { showPlot } from './histogram.js';
 import { inOrder } from './line.js';
 import { currentView, filterButton, go, isFilterable } from './navigation.js';
+import { withFailed } from './requests.js';
 import { summaryOf } from './search.js';
 import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX, statisticIn } from './series.js';
 
@@ -11,7 +13,11 @@ import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX, statisticIn } 
 /** @import { View } from './view.js' */
 
 const BUCKETS = 90;
+const BY_STATUS = { by: 'status', limit: 50, buckets: BUCKETS, timeout: '3s' };
 const GROUPS_MAX = 100;
+/** The sidebar's *Chart* groups by any other field. */
+const OFFERED_FIELDS_MAX = 15;
+const SOURCES = ['cluster', 'namespace', 'workload', 'pod', 'container', 'node', 'stream', 'service'];
 const MEASURES = ['sum', 'avg', 'min', ...PERCENTILES.map((percent) => `p${percent}`), 'max'];
 
 const [stat, field] = [byId('chart-stat', HTMLSelectElement), byId('chart-field', HTMLSelectElement)];
@@ -45,29 +51,50 @@ export function showChoices(found = fields) {
   for (const option of stat.options)
     option.disabled = option.value !== 'count' && view.field === '' && measurable().length === 0;
   stat.value = view.stat;
-  offer(field, measurable(), view.field, null);
+  offer(
+    field,
+    {
+      Fields: measurable()
+        .map(({ name }) => name)
+        .sort(),
+    },
+    view.field,
+    null,
+  );
   byId('chart-of').hidden = view.stat === 'count';
   const nothing = view.stat === 'count' ? 'level' : 'nothing';
   for (const [at, select] of groupings.entries())
-    offer(
-      select,
-      fields.filter(({ name }) => at > 0 || name !== nothing),
-      view.by[at] ?? '',
-      at === 0 ? nothing : 'nothing',
-    );
+    offer(select, groupable(), view.by[at] ?? '', at === 0 ? nothing : 'nothing');
   byId('chart-and').hidden = view.by.length < 2 && (!isTable || view.by.length === 0);
 }
 
-/** @param {HTMLSelectElement} select @param {SearchFields['fields']} all @param {string} chosen @param {string | null} nothing */
-function offer(select, all, chosen, nothing) {
-  const names = new Set(
-    [...all.map(({ name }) => name), chosen].filter((name) => name !== '' && name !== nothing),
+/** The source, and the most frequent of the lines' own fields. Most of the envelope only repeats the source. */
+function groupable() {
+  const own = fields.filter(
+    ({ name, envelope }) => !envelope && name !== 'message' && !SOURCES.includes(name),
+  );
+  return {
+    Source: SOURCES.filter((source) => fields.some(({ name }) => name === source)),
+    'Frequent fields': own
+      .slice(0, OFFERED_FIELDS_MAX)
+      .map(({ name }) => name)
+      .sort(),
+  };
+}
+
+/** @param {HTMLSelectElement} select @param {Record<string, string[]>} groups @param {string} chosen @param {string | null} nothing */
+function offer(select, groups, chosen, nothing) {
+  const optionOf = (/** @type {string} */ name) => element('option', { value: name }, inOrder(name));
+  const value = chosen === nothing ? '' : chosen;
+  const isOffered = value === '' || Object.values(groups).flat().includes(value);
+  const offered = Object.entries(groups).map(([label, names]) =>
+    element('optgroup', { label }, ...names.filter((name) => name !== nothing).map(optionOf)),
   );
   fill(select, [
     ...(nothing === null ? [] : [element('option', { value: '' }, nothing)]),
-    ...[...names].sort().map((name) => element('option', { value: name }, inOrder(name))),
+    ...(isOffered ? [] : [optionOf(value)]),
+    ...offered.filter((group) => group.hasChildNodes()),
   ]);
-  const value = names.has(chosen) ? chosen : '';
   if (select.value !== value) select.value = value;
 }
 
@@ -83,8 +110,16 @@ export async function loadChart(view, isRenewed, signal) {
     );
   }
   // The index alone has the counts by level.
-  const more = by === undefined || by === 'level' ? { buckets: BUCKETS } : grouped;
-  showPlot(plotOfCounts(await summaryOf('counts', view, more, signal), by ?? 'level'), isRenewed);
+  const isByLevel = by === undefined || by === 'level';
+  const more = isByLevel ? { buckets: BUCKETS } : grouped;
+  const answer = await summaryOf('counts', view, more, signal);
+  const plot = plotOfCounts(answer, by ?? 'level');
+  if (!isByLevel || !answer.buckets.some(({ counts }) => counts.none)) return showPlot(plot, isRenewed);
+  // Statuses take longer to count than levels, and the chart is right without them.
+  if (!isRenewed) showPlot(plot);
+  const withoutLevel = { ...view, q: withTerm(view.q, 'NOT level:*') };
+  const statuses = await summaryOf('counts', withoutLevel, BY_STATUS, signal).catch(() => null);
+  if (!signal.aborted) showPlot(statuses === null ? plot : withFailed(plot, statuses), true);
 }
 
 /** @param {View} view @param {AbortSignal} signal */

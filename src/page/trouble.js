@@ -1,6 +1,6 @@
 // The list of the workloads in trouble, and the chart's marks. The loggers decide the rows, so dlog and MCP show the same.
 import { loggerNow, messageOf } from './api.js';
-import { byId, element, fill, say } from './dom.js';
+import { byId, element, fill, onClick, say } from './dom.js';
 import { count, moment, shortMoment } from './format.js';
 import { showMarks } from './histogram.js';
 import { inOrder } from './line.js';
@@ -8,6 +8,7 @@ import { currentView, viewButton } from './navigation.js';
 import { nameOf } from './patterns.js';
 import { isHeld } from './rows.js';
 import { summaryOf } from './search.js';
+import { keyOf, saveSettings, settings } from './trouble-settings.js';
 import { addressOf, fixedPeriod } from './view.js';
 
 /** @import { SearchTrouble, TroubleRow } from '../contract/trouble.ts' */
@@ -20,15 +21,51 @@ const SOURCE_WORD =
   /^(?:|AND|OR|NOT|-?(?:cluster|namespace|workload|workload_kind|pod|container|node|service):.+)$/;
 /** Of the lines before a cause that is older than the view's range. */
 const LEAD_MS = 15 * 60_000;
+/** Below a list of this length, each record takes one line. */
+const LONG_ROWS_MIN = 3;
 
+/** @typedef {{ title: string, note: string, isComplete: boolean, rows: readonly TroubleRow[] }} List */
+/** @type {List} */
+const LOADING = { title: 'Looking for trouble…', note: '', isComplete: true, rows: [] };
+
+const list = byId('trouble');
+/** Null if the search has no list. @type {List | null} */
+let shown = null;
+let showsAll = false;
+let showsHidden = false;
 let dueMs = 0;
 /** The search that gave the marks. They stay while its query is narrowed, since rollouts do not match a query for lines. */
 let marked = { topic: '', q: '' };
 
+export function makeTrouble() {
+  onClick('trouble-title', () => {
+    saveSettings({ isFolded: !settings().isFolded });
+    draw();
+  });
+  onClick('trouble-all', () => {
+    showsAll = !showsAll;
+    draw();
+  });
+  onClick('trouble-hidden', () => {
+    showsHidden = !showsHidden;
+    saveSettings({ isFolded: false });
+    draw();
+    list.scrollTop = 0;
+  });
+}
+
+/** @param {View} view */
+const selectsOnlySources = ({ q }) => q.split(/[\s()]+/).every((word) => SOURCE_WORD.test(word));
+
+/** Empties the list but keeps its room, so that the lines do not move when the next one arrives. @param {View} view */
+export const expectTrouble = (view) => show(selectsOnlySources(view) ? LOADING : null);
+
+export const clearTrouble = () => show(null);
+
 /** Does not reject. @param {View} view @param {boolean} isRenewed @param {AbortSignal} signal */
 export async function loadTrouble(view, isRenewed, signal) {
   if (view.topic !== marked.topic || !view.q.startsWith(marked.q)) showMarks([]);
-  if (!view.q.split(/[\s()]+/).every((word) => SOURCE_WORD.test(word))) return showTrouble(null);
+  if (!selectsOnlySources(view)) return clearTrouble();
   if (isRenewed && (Date.now() < dueMs || isHeld())) return;
   dueMs = Date.now() + RENEWAL_MS;
   try {
@@ -36,27 +73,64 @@ export async function loadTrouble(view, isRenewed, signal) {
     // The rules need a period, and count a day in any case.
     const scope = view.since === 'all' && !view.until ? { ...view, since: '24h' } : view;
     const answer = await summaryOf('trouble', scope, { timeout: '20s', maxAge }, signal);
-    showTrouble(answer);
+    if (answer.matches === 0 && answer.complete) clearTrouble();
+    else
+      show({
+        title: titleOf(answer),
+        note: answer.checked,
+        isComplete: answer.complete,
+        rows: answer.trouble,
+      });
     marked = view;
     showMarks(answer.events);
   } catch (error) {
-    if (!signal.aborted) showHeading('Trouble is unknown', messageOf(error), false);
+    if (signal.aborted) return;
+    show({ title: 'Trouble is unknown', note: messageOf(error), isComplete: false, rows: shown?.rows ?? [] });
   }
 }
 
-/** Null hides the list. @param {SearchTrouble | null} answer */
-export function showTrouble(answer) {
-  fill(byId('trouble'), answer?.trouble.map(rowOf) ?? []);
-  if (answer === null || (answer.matches === 0 && answer.complete)) showHeading('', '', true);
-  else showHeading(titleOf(answer), answer.checked, answer.complete);
+/** @param {List | null} next */
+function show(next) {
+  shown = next;
+  draw();
 }
 
-/** @param {string} title @param {string} note @param {boolean} isComplete */
-function showHeading(title, note, isComplete) {
-  byId('trouble-head').hidden = title === '';
+function draw() {
+  const { isFolded, hidden, rowCount } = settings();
+  const { known = [], others = [] } = Object.groupBy(shown?.rows ?? [], (row) =>
+    hidden.includes(keyOf(row)) ? 'known' : 'others',
+  );
+  if (known.length === 0) showsHidden = false;
+  const rows = showsHidden ? [...known, ...others] : others;
+  const isLoading = shown === LOADING;
+  fill(
+    list,
+    rows.map((row) => rowOf(row, known.includes(row))),
+  );
+  list.ariaBusy = String(isLoading);
+  list.style.setProperty('--rows', String(rowCount));
+  const length = isFolded ? 0 : isLoading ? rowCount : rows.length;
+  list.hidden = length === 0;
+  byId('trouble-box').hidden = shown === null;
+  byId('trouble-box').classList.toggle('brief', isFolded || (length > 0 && !showsAll));
+  byId('trouble-box').classList.toggle('long', length >= LONG_ROWS_MIN);
+  if (shown === null) return;
+  if (!isLoading) saveSettings({ rowCount: others.length });
+  drawHeading(shown, isFolded, known.length);
+}
+
+/** @param {List} heading @param {boolean} isFolded @param {number} hiddenCount */
+function drawHeading({ title, note, isComplete }, isFolded, hiddenCount) {
   say(byId('trouble-title'), title);
+  byId('trouble-title').ariaExpanded = String(!isFolded);
+  say(byId('trouble-hidden'), `${count(hiddenCount)} hidden`);
+  byId('trouble-hidden').hidden = hiddenCount === 0;
+  byId('trouble-hidden').ariaExpanded = String(showsHidden);
   say(byId('trouble-note'), note);
+  byId('trouble-note').title = note;
   byId('trouble-note').className = isComplete ? 'quiet' : 'warn';
+  say(byId('trouble-all'), showsAll ? 'Show less' : 'Show all');
+  byId('trouble-all').hidden = list.hidden;
 }
 
 /** @param {SearchTrouble} answer */
@@ -81,11 +155,32 @@ function causeOf({ cause, example }) {
   const lines = cause.split('\n').map(inOrder);
   const href = `${addressOf({ ...example, topic: example.topic ?? null })}&context`;
   const title = `${lines.join('\n')}\n\nShow the lines around it`;
-  return element('a', { href, title }, ...lines.map((line) => element('bdi', {}, line)));
+  return element('a', { href, title }, element('span', {}, ...lines.map((line) => element('bdi', {}, line))));
 }
 
-/** @param {TroubleRow} row */
-function rowOf(row) {
+/** @param {string} key @param {string} name @param {boolean} isHidden */
+function hideButton(key, name, isHidden) {
+  const text = isHidden ? 'Unhide' : 'Hide';
+  const title = isHidden ? '' : 'Hide this kind of trouble of this workload, only in this browser';
+  const button = element(
+    'button',
+    { type: 'button', className: 'link', title, ariaLabel: `${text} ${name}` },
+    text,
+  );
+  button.addEventListener('click', () => {
+    const at = [...list.children].findIndex((row) => row.contains(button));
+    const others = settings().hidden.filter((one) => one !== key);
+    saveSettings({ hidden: isHidden ? others : [...others, key] });
+    draw();
+    // The focus would be lost with this button.
+    const next = list.children[at]?.lastElementChild;
+    (next instanceof HTMLElement ? next : byId('trouble-title')).focus();
+  });
+  return button;
+}
+
+/** @param {TroubleRow} row @param {boolean} isHidden */
+function rowOf(row, isHidden) {
   const { kind, problem, since, orEarlier, ended, rollout } = row;
   const name = nameOf(row) || '(no workload)';
   const badge = ended !== undefined ? 'ended' : row.new ? 'new' : '';
@@ -97,10 +192,10 @@ function rowOf(row) {
       { className: 'rollout', title: `After the rollout of ${moment(time)}` },
       `rollout ${shortMoment(time)}`,
     );
-  const colour = ended !== undefined ? 'none' : kind === 'silence' ? 'warn' : 'error';
+  const colour = isHidden || ended !== undefined ? 'none' : kind === 'silence' ? 'warn' : 'error';
   return element(
     'li',
-    {},
+    { className: isHidden ? 'known' : '' },
     element(
       'div',
       { className: `${colour}-level` },
@@ -115,5 +210,6 @@ function rowOf(row) {
       when,
       rollout === undefined ? '' : rolloutOf(rollout),
     ),
+    hideButton(keyOf(row), name, isHidden),
   );
 }

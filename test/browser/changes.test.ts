@@ -80,12 +80,13 @@ describe('what changed, on the page', () => {
     return page;
   }
 
-  it('names the workloads and causes of ten real failures on the first screen of their namespace', async (t) => {
+  it('names the workloads and causes of ten real failures on one screen', async (t) => {
     await sendDepotLogs(api, Date.now(), 'recorded');
     const page = await open(t, 'topic=recorded&q=namespace:="depot"', {
       viewport: { width: 1280, height: 800 },
     });
     await page.locator('#trouble li').first().waitFor();
+    await press(page, 'Show all');
     for (const { name, cause } of FAILURES) {
       const text = await page.locator('#trouble li', { hasText: `depot/${name}` }).innerText();
       assert.match(text, cause, name);
@@ -98,7 +99,7 @@ describe('what changed, on the page', () => {
   it('names each workload in trouble with its cause, crashed ones first, and leads to its lines', async (t) => {
     const page = await open(t, 'q=namespace:broken');
     await has(page, '#trouble-title', ['4 workloads in trouble']);
-    await has(page, '#trouble button', ['broken/resizer', 'broken/script', 'broken/cart', 'broken/mailer']);
+    await has(page, '#trouble .name', ['broken/resizer', 'broken/script', 'broken/cart', 'broken/mailer']);
     await has(page, '#trouble a', [
       'OOMKilled: Container app ran out of memory',
       'sh: report: not found',
@@ -106,8 +107,8 @@ describe('what changed, on the page', () => {
       'Its last line: delivered',
     ]);
     await has(page, '#trouble .crash', ['2× ran out of memory', '1× exited with code 1']);
-    await has(page, '#trouble li:has(.rollout) button', ['broken/cart']);
-    await has(page, '#trouble li:not(:has(.new)) button', ['broken/mailer']);
+    await has(page, '#trouble li:has(.rollout) .name', ['broken/cart']);
+    await has(page, '#trouble li:not(:has(.new)) .name', ['broken/mailer']);
     assert.equal(await page.locator('img').count(), 0);
     await assertAccessible(page);
     await page.getByRole('link', { name: 'sh: report: not found' }).click();
@@ -170,6 +171,6 @@ describe('what changed, on the page', () => {
       route.fulfill({ status: 503, json: { detail: 'busy' } }),
     );
     await search(page, '');
-    await has(page, '#trouble-head > *', ['Trouble is unknown', 'busy']);
+    await has(page, '#trouble-title, #trouble-note', ['Trouble is unknown', 'busy']);
   });
 });

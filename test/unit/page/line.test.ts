@@ -2,8 +2,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { csvLine } from '../../../src/page/csv.js';
-import { fieldsNamed, inOrder, otherFields, shortMessage, shortPod } from '../../../src/page/line.js';
+import {
+  fieldsNamed,
+  inOrder,
+  otherFields,
+  shortMessage,
+  shortPod,
+  withoutKlogHeader,
+} from '../../../src/page/line.js';
+import { STATUS_FIELDS, withFailed } from '../../../src/page/requests.js';
 import { plotOfCounts, roundUp } from '../../../src/page/series.js';
+import { STATUS_FIELDS as KNOWN_STATUSES } from '../../../src/search/filter/patterns.ts';
 
 const time = Date.UTC(2026, 11, 25, 10, 7, 9, 2);
 const row = (message: string, more = {}) => ({ message, time, level: 'error', isPlain: true, ...more });
@@ -33,6 +42,13 @@ describe('the message in a row', () => {
     'ERROR ',
   ])
     it(`keeps what the columns do not say: ${line}`, () => assert.equal(shortMessage(row(line)).text, line));
+
+  it("loses klog's header, unless nothing follows it", () => {
+    const header = 'E1225 10:07:09.002000       1 a.go:7] ';
+    const short = withoutKlogHeader(row(`${header}sync failed`, { highlights: [[43, 49]] }));
+    assert.deepEqual([short.message, short.highlights], ['sync failed', [[5, 11]]]);
+    assert.equal(withoutKlogHeader(row(header)).message, header);
+  });
 
   it('keeps its highlights on their words', () => {
     const { text, highlights } = shortMessage(
@@ -130,4 +146,29 @@ describe('the chart', () => {
       ],
     );
   });
+});
+
+describe('failed requests', () => {
+  const answer = (stepMs, counts, complete = true) => ({
+    stepMs,
+    complete,
+    buckets: counts.map((one, at) => ({ time: 1000 + at * stepMs, counts: one })),
+  });
+  const plot = plotOfCounts(answer(10, [{ none: 5, info: 1 }, { none: 2 }]), 'level');
+  const statuses = [{ 500: 1, 200: 1 }, { 503: 2 }, { 502: 3 }];
+
+  it('leave the grey bars without changing their sum, also if their buckets are narrower', () =>
+    assert.deepEqual(
+      withFailed(plot, answer(5, statuses)).series.map(({ name, values }) => `${name}: ${values}`),
+      ['5xx without level: 3,2', 'info: 1,0', 'no level: 2,0'],
+    ));
+
+  it('are not charted from an incomplete count', () =>
+    assert.equal(withFailed(plot, answer(5, statuses, false)), plot));
+
+  it('are recognized by each field that the loggers know', () =>
+    assert.deepEqual(
+      KNOWN_STATUSES.filter((name) => !STATUS_FIELDS.includes(name)),
+      [],
+    ));
 });

@@ -1,0 +1,162 @@
+// Tests the Logs view in a laptop's window, with the demo's logs: the list of trouble must leave room for readable lines.
+import assert from 'node:assert/strict';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import type { Browser, Page } from 'playwright-core';
+import { sharedConsul } from '../support/consul.ts';
+import { Loggers } from '../support/loggers.ts';
+import { sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
+import { assertAccessible, has, openPage, press, search, startBrowser } from './browser.ts';
+
+const LINES = [
+  'E0102 10:07:09.002000       1 sync.go:71] lease was lost',
+  '10.1.2.3 - - [02/Jan/2026:10:07:09 +0000] "GET /stock HTTP/1.1" 502 17',
+  '10.1.2.3 - - [02/Jan/2026:10:07:10 +0000] "GET /stock HTTP/1.1" 200 503',
+  '{"level":"info","msg":"stock answered","res":{"statusCode":504}}',
+  'java.net.SocketTimeoutException: no reply',
+  'java.util.concurrent.TimeoutException: too late',
+];
+
+/** How many of the elements can be seen from top to bottom. */
+const inSight = (page: Page, selector: string) =>
+  page.locator(selector).evaluateAll(
+    (all) =>
+      all.filter((one) => {
+        const { left, top, bottom } = one.getBoundingClientRect();
+        return [top + 2, bottom - 2].every((y) => one.contains(document.elementFromPoint(left + 20, y)));
+      }).length,
+  );
+
+describe('the Logs view on a laptop', () => {
+  const consul = sharedConsul();
+  const ends: (() => Promise<void>)[] = [];
+  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
+  let browser: Browser;
+  let api: string;
+  let otherApi: string;
+  before(async () => {
+    browser = await startBrowser(owner);
+    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 2 });
+    const leader = await loggers.inSync();
+    api = leader.api;
+    otherApi = loggers.others(leader)[0].api;
+    await sendPodLogs(api);
+    await sendDepotLogs(api);
+    await fetch(`${api}/api/v1/topics/mixed`, { method: 'PUT' });
+    await fetch(`${api}/api/v1/topics/mixed/lines`, { method: 'POST', body: LINES.join('\n') });
+  });
+  after(async () => {
+    for (const end of ends.reverse()) await end();
+  });
+
+  async function open(t: TestContext, address = 'topic=pods', shown = '#trouble li'): Promise<Page> {
+    const { page, errors } = await openPage(
+      browser,
+      `${api}/?${address}`,
+      { viewport: { width: 1366, height: 680 } },
+      shown,
+    );
+    t.after(async () => {
+      await page.context().close();
+      assert.deepEqual(errors, []);
+    });
+    return page;
+  }
+  const openMixed = (t: TestContext, query: string) =>
+    open(t, `topic=mixed&since=all&q=${query}`, '#log .row');
+
+  it('shows four rows of trouble and eight lines, and remembers that the list is folded', async (t) => {
+    const page = await open(t);
+    assert.equal(await inSight(page, '#trouble li'), 4);
+    assert.ok((await inSight(page, '#log .line')) >= 8);
+    await page.locator('#log-range').selectOption('custom');
+    assert.ok((await inSight(page, '#log .line')) >= 8, 'below the fields for the times');
+    await page.locator('#trouble-title').click();
+    await page.reload();
+    await page.getByRole('button', { name: /in trouble/, expanded: false }).waitFor();
+    assert.equal(await page.locator('#trouble').isVisible(), false);
+  });
+
+  it('keeps the lines in place while a long, short or empty list loads', async (t) => {
+    const page = await open(t);
+    const top = async () => (await page.locator('#results').boundingBox())?.y;
+    for (const query of ['', 'workload:=pricing', 'namespace:=ops']) {
+      await search(page, query);
+      await page.locator('#trouble[aria-busy=false]').waitFor({ state: 'attached' });
+      const loaded = await top();
+      const { promise, resolve } = Promise.withResolvers<void>();
+      await page.route('**/search/trouble?*', (route) => promise.then(() => route.continue()), { times: 1 });
+      await page.reload();
+      await page.locator('#log .row').first().waitFor();
+      await has(page, '#trouble-title', ['Looking for trouble…']);
+      assert.equal(await top(), loaded, query);
+      resolve();
+      await page.locator('#trouble[aria-busy=false]').waitFor({ state: 'attached' });
+    }
+  });
+
+  it('hides a known row in this browser only, also on another port, and counts it', async (t) => {
+    const page = await open(t);
+    const row = '#trouble .name:text-is("depot/pricing")';
+    await press(page, 'Hide depot/pricing');
+    assert.equal(await page.locator('#trouble :focus').textContent(), 'Hide');
+    await has(await open(t), row, ['depot/pricing']);
+    await page.goto(`${otherApi}/?topic=pods`);
+    await has(page, '#trouble-hidden:visible', ['1 hidden']);
+    await has(page, row, []);
+    await press(page, '1 hidden');
+    await assertAccessible(page);
+    await press(page, 'Unhide depot/pricing');
+    await has(page, `${row}, #trouble-hidden:visible`, ['depot/pricing']);
+  });
+
+  it('shows a hidden workload again when it has another kind of trouble', async (t) => {
+    const page = await open(t, 'topic=pods&q=workload:=pricing');
+    await press(page, 'Hide depot/pricing');
+    await has(page, '#trouble-title, #trouble-hidden, #trouble li', ['1 workload in trouble', '1 hidden']);
+    await page.route('**/search/trouble?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      json.trouble[0].kind = 'requests';
+      await route.fulfill({ json });
+    });
+    await page.reload();
+    await has(page, '#trouble .name', ['depot/pricing']);
+  });
+
+  it('offers few fields to group by, and keeps any other that a link names', async (t) => {
+    const other = 'resource.attributes.k8s.pod.uid';
+    const page = await open(t, `topic=pods&by=${other}`, '#line-fields summary');
+    const names = await page.locator('#chart-by option').allTextContents();
+    assert.ok(names.length <= 25 && names.includes('workload') && names.includes('status'), names.join());
+    assert.deepEqual(
+      names.filter((name) => name.startsWith('resource.')),
+      [other],
+    );
+    assert.equal(await page.locator('#chart-by').inputValue(), other);
+  });
+
+  it('marks requests with a 5xx in the rows and in the chart', async (t) => {
+    const page = await openMixed(t, 'stock');
+    await has(page, '#log .failed-level .level', ['info 504', '502']);
+    await has(page, '#levels > span:has(.failed-level, .none-level) .quiet', ['1', '1']);
+    await assertAccessible(page);
+  });
+
+  it("begins klog's row with its message, and shows the text once below an opened row", async (t) => {
+    const page = await openMixed(t, 'lease');
+    await has(page, '#log td.text', ['lease was lost source=sync.go:71']);
+    for (const text of ['lease was lost', 'stock answered']) {
+      await page.goto(`${api}/?topic=mixed&since=all&q=${text}`);
+      await page.locator('#log .opener').click();
+      assert.equal((await page.locator('.opened').innerText()).split(text).length - 1, 1);
+    }
+    await page.getByText('The line as written').click();
+    await has(page, '.written:visible', [LINES[3]]);
+  });
+
+  it('offers the query that also finds the longer name of an exception', async (t) => {
+    const page = await openMixed(t, 'TimeoutException');
+    await has(page, '#levels b', ['1 match']);
+    await press(page, 'Try *TimeoutException*');
+    await has(page, '#levels b', ['2 matches']);
+  });
+});
