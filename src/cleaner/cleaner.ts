@@ -114,6 +114,7 @@ export class Cleaner {
   /** Call it for each append of a client. It sets the pace of rewrites. */
   noteAppend(sizeBytes: number): void {
     this.#pacer.appendedBytes += sizeBytes;
+    this.#reclaimer.appendedMs = this.#parts.replicated.time.now();
   }
 
   /** The error for an append to a partition that keeps its records by its own settings, if there is no room for more. */

@@ -3,21 +3,24 @@
 import { LoggerError } from '../errors.ts';
 import { binarySearch } from '../lib/binary-search.ts';
 import { loopShare } from '../lib/loop-share.ts';
+import { isCrowded } from '../lib/volume.ts';
 import { erasureIn, FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../log/index.ts';
 import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
-import { type Due, type LogRetention, PACK_OVERHEAD_BYTES } from './policy.ts';
+import { type Due, type LogRetention, PACK_OVERHEAD_BYTES, sumOf } from './policy.ts';
 
 /** About what a pack takes in the snapshot of each later segment. */
 const PACK_LISTED_BYTES = 100;
 /** When space is short, this many bytes are copied to free one. Otherwise only one. */
 const COPIES_MAX = 7;
 /**
- * Merging leaves unwanted bytes all over the log, and with one copy they would double its size. So a merged log also gets `COPIES_MAX`, as
- * long as its copies average no more than this.
+ * Merging leaves unwanted bytes all over the log, and with one copy they double its size. So a merged log also gets `COPIES_MAX`, as long
+ * as its copies average no more than this. That holds only on a crowded volume, or while clients pause: under steady appends it would
+ * write each byte eight times, and send it to every follower.
  */
 const LEISURE_BYTES_PER_MS = 2 * 1024;
+const PAUSE_MS = 10_000;
 /** While a merged log is above its size. Copies do not count towards that, so only reclaiming brings the files back below it. */
 const COPIES_WHEN_MERGED = 3;
 /** Files that are this many times the log's size get `COPIES_MAX`, which pays before they reach 8/7 of it. */
@@ -129,6 +132,8 @@ export class Reclaimer {
   #fullAt: LogOffset = 0;
   /** As of the last step. With a bucket it is not measured. */
   unwantedBytes = 0;
+  /** The log time of the last append of a client. */
+  appendedMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: CleanerParts, packer: Packer) {
     this.#parts = parts;
@@ -171,11 +176,23 @@ export class Reclaimer {
     return this.#parts.log.tables.committed.format >= FORMAT.merged;
   }
 
+  /** Once the log has only these segments. Those before them are about to go. */
+  #isCrowded(segments: readonly SegmentSpan[]): boolean {
+    const { log } = this.#parts;
+    const { headroomBytes } = log;
+    const sizeBytes = sumOf(segments.map((segment) => segment.sizeBytes));
+    // The spare bytes are those beyond twice the headroom.
+    const freeBytes = log.spareBytes + 2 * headroomBytes + log.sizeBytes - sizeBytes;
+    return isCrowded({ sizeBytes, freeBytes, headroomBytes }, log.tables.committed.bucket !== null);
+  }
+
   #pays(segments: readonly (SegmentSpan & Wanted)[], due: Due, maxBytes: number, isTight: boolean): boolean {
     const { log, replicated, sizes } = this.#parts;
     const { reclaimMinBytes } = sizes;
     const restedMs = replicated.time.now() - (segments[0]?.maxTimestampMs ?? 0);
-    const leisureBytes = this.#isMerged ? restedMs * LEISURE_BYTES_PER_MS : 0;
+    const isPaused = replicated.time.now() - this.appendedMs >= PAUSE_MS;
+    const leisureBytes =
+      this.#isMerged && (isPaused || this.#isCrowded(segments)) ? restedMs * LEISURE_BYTES_PER_MS : 0;
     if (log.isNearlyFull) this.#fullAt = log.end;
     // Each step appends a command with all ends. If that looked like space to be won, reclaiming could go on for ever.
     const last = segments.at(-1);
@@ -193,7 +210,7 @@ export class Reclaimer {
     );
   }
 
-  /** With a bucket nothing is copied: segments go when they are due and saved, and one goes when space is short. */
+  /** With a bucket nothing is copied: segments go when they are due and saved, and one goes when the volume is crowded. */
   async #dropSaved(segments: readonly SegmentSpan[], below: LogOffset): Promise<boolean> {
     const { log, appends } = this.#parts;
     const {
@@ -203,7 +220,7 @@ export class Reclaimer {
     const [oldest] = segments;
     // Until the last segment that was allowed to go is gone, it still counts as used.
     const isShort = log.isTight && oldest?.base === log.first;
-    const dueBelow = Math.max(below, isShort ? oldest.end : 0);
+    const dueBelow = Math.max(below, isShort || this.#isCrowded(segments) ? (oldest?.end ?? 0) : 0);
     const firstKept = segments
       .slice(1)
       .findLast(({ base }) => base <= Math.min(dueBelow, bucket?.savedBelow ?? 0));

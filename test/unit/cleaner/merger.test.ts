@@ -337,6 +337,31 @@ test('a merged log frees an eighth of its size once it has rested', async () => 
   assert.ok(cleaner.figures.unwantedBytes < 1000);
 });
 
+test('while clients append, a merged log copies much to free little only on a crowded volume', async () => {
+  const { log, send, clock, clean, cleanLater, cleaner, appends } = await linesLog({
+    segmentSizeBytes: 16_384,
+  });
+  const { command } = appends;
+  // A logger deletes segments while the cleaner goes on.
+  appends.command = async (...commands) => {
+    await command(...commands);
+    await log.deleteBelow(log.tables.committed.packs.floor.offset);
+  };
+  await send(1500, 10);
+  await cleanLater();
+  await send(1200);
+  clock.nowMs += 2 * MINUTE_MS;
+  cleaner.noteAppend(1);
+  const { first } = log;
+  await clean();
+  assert.equal(log.first, first);
+  const { sizeBytes } = log;
+  log.limitToFollowers(1.27 * sizeBytes);
+  assert.equal(log.isTight, false);
+  await clean();
+  assert.ok(log.sizeBytes < sizeBytes);
+});
+
 test('the bucket gets merged batches, and reads and times find their records there', async () => {
   const { log, append, save, command, clean, cleaner, clock } = await savedLog();
   const partition = log.partition(DEFAULT_PLACE);

@@ -61,6 +61,19 @@ for (const [rule, settings, limits, first] of [
       assert.equal(partition.first, first);
     });
 
+test('saved segments leave a quarter of the capacity free, long before the volume is tight', async () => {
+  const { log, append, save, clean } = await savedLog({ sizes: { segmentSizeBytes: 10_000 } });
+  for (let count = 0; count < 50; count += 1) append(String(count).padEnd(9000));
+  await save();
+  const capacityBytes = log.sizeBytes / 0.85;
+  log.limitToFollowers(capacityBytes);
+  assert.equal(log.isTight, false);
+  for (let round = 0; round < 12; round += 1) await clean();
+  const share = log.sizeBytes / capacityBytes;
+  assert.ok(share > 0.72 && share <= 0.75, `the log has ${share} of its capacity`);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 0);
+});
+
 test('records that are not saved yet do not expire with the old ones in the bucket', async () => {
   const { append, clean, partition } = await droppedLog(minutes(0.5));
   append('young');
