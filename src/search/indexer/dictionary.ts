@@ -1,8 +1,8 @@
 // Numbers the different values of a column. It works on bytes, since to make a string of each value takes longer than all the rest.
 import { areSame, ByteView, commonBytes, copy, hashOf } from '../byte-view.ts';
 
-/** Beyond these, no value is added. */
-const BYTES_MAX = 2 * 1024 * 1024;
+/** Beyond these, no value is added. The size is what a full block may keep of one column (fields-writer.ts). */
+const BYTES_MAX = 5 * 1024 * 1024;
 const ENTRIES_MAX = 65_000;
 
 /** A key of `sortedEntries` has four bytes of its entry, how many that has left, and its number. These 51 bits fit into a double. */

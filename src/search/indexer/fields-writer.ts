@@ -19,7 +19,7 @@ import { framesOf } from './frames.ts';
 import { holeBounds, type Shape } from './shapes.ts';
 
 /** The limits of one dictionary before compression, and of all columns after it, as shares of the size of the records. */
-const SHARES = { dictionary: 1 / 5, columns: 1 / 16 } as const;
+const SHARES = { dictionary: 1 / 4, columns: 1 / 16 } as const;
 /** A column is common if at least one record in so many has it. */
 const COMMON_RARITY_MAX = 4;
 const SMALL_BYTES_PER_ROW = 1 / 64;
