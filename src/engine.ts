@@ -34,6 +34,9 @@ const CROWDED_CHECK_MS = 10;
 
 let plannedBytes = Number.POSITIVE_INFINITY;
 
+/** Null in a program that has not called `limitGarbage`. */
+export const plannedMemoryBytes = (): number | null => (Number.isFinite(plannedBytes) ? plannedBytes : null);
+
 /** Called again and again while the process is about to exceed its limit. They give up what can be rebuilt, and with `isExhausted` also if it is in use. */
 export const onMemoryCritical = new Set<(isExhausted: boolean) => void>();
 

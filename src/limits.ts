@@ -70,6 +70,9 @@ export const UNWRITTEN_MAX_BYTES = 256 * MiB;
 export const RECENT_BYTES = 4 * MiB;
 /** Free space that appends do not use. It is for promises, epoch entries, snapshots and indexes. */
 export const RESERVE_BYTES = 16 * MiB;
+
+/** Of the search index in the bucket. Beyond it, the oldest blocks make room for new ones. */
+export const ARCHIVED_BLOCKS_MAX = 99_000;
 /** The default. */
 export const SEGMENT_SIZE_BYTES = 128 * MiB;
 export const SEGMENT_MIN_BYTES = MiB;
@@ -78,7 +81,7 @@ const SEGMENTS_MIN = 4;
 /** Memory of a logger without records: Node with its heap, as measured (docs/reference/performance.md). */
 const BASE_MEMORY_BYTES = 128 * MiB;
 /** The chart's limit of memory, and the default of DLOG_MAX_PENDING_BYTES, which it is made for. */
-const USUAL_MEMORY_BYTES = 512 * MiB;
+export const USUAL_MEMORY_BYTES = 512 * MiB;
 const USUAL_PENDING_BYTES = 64 * MiB;
 /** An append is in memory as a body, as a batch, and as garbage. */
 const COPIES = 3;

@@ -1,13 +1,14 @@
 // Where the search index is kept in the bucket. Only src/search knows what the objects hold.
 import { queueOf } from '../lib/queues.ts';
+import { ARCHIVED_BLOCKS_MAX } from '../limits.ts';
 import type { Backup } from './backup.ts';
 import { originsOf } from './find.ts';
 import { folderOf } from './keys.ts';
 import type { Pointer } from './reader.ts';
 import { type Stores, unavailable } from './store.ts';
 
-/** Of all folders together. The search thread keeps each in memory. */
-const LISTED_MAX = 100_000;
+/** Of all folders together. The search thread keeps each in memory. The leader uploads new blocks before it deletes old ones. */
+const LISTED_MAX = ARCHIVED_BLOCKS_MAX + 1000;
 const USUAL_READ_BYTES = 256 * 1024;
 
 /** The last backup. `isWriter` if this logger leads, and has saved it into its own folder. */
@@ -20,7 +21,7 @@ export class IndexObjects {
   readonly #queues = { usual: queueOf('downloadIndex'), large: queueOf('downloadIndexLarge') };
   /** By folder, as of the last listing. */
   readonly #urls = new Map<string, string>();
-  /** Set while this log has more objects than a listing may have. */
+  /** Set while this log has as many objects as it may keep. */
   overflow: string | null = null;
 
   constructor(stores: Stores, last: () => Last | null, load: (pointer: Pointer) => Promise<Backup>) {
@@ -54,9 +55,10 @@ export class IndexObjects {
       left -= keys.length;
       listings.push({ folder, untilMs: timeMs, keys, isComplete: left > 0 });
     }
-    this.overflow = listings[0]?.isComplete
-      ? null
-      : `The search index in the bucket has reached its limit of ${LISTED_MAX} objects, for ${backup.partitions.length} partitions. Searches of old records become slower, and erasures wait`;
+    this.overflow =
+      (listings[0]?.keys.length ?? 0) < ARCHIVED_BLOCKS_MAX
+        ? null
+        : `The search index in the bucket has reached its limit of ${ARCHIVED_BLOCKS_MAX} objects, for ${backup.partitions.length} partitions. The oldest records lose their index, so searches of them become slower`;
     return listings;
   };
 

@@ -8,6 +8,7 @@ import type { WireTransport } from '../peers/index.ts';
 import { Searches, type SearchesOptions } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Check } from './health/checks.ts';
+import { blocksFrom } from './index-copies.ts';
 
 /** Repeated for loggers that have started since, or did not have the topic yet. */
 const TELL_MS = 5000;
@@ -43,6 +44,7 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
     log: out,
     reservedBytes: () => RESERVE_BYTES + log.headroomBytes,
     archive: parts.archive,
+    copyBlock: blocksFrom(transport),
     erasure() {
       const erasure = erasureIn(log.tables.committed);
       // Until its first step is done, the log still serves the records that tombstones have deleted.
@@ -54,6 +56,7 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
     for (const id of request?.ids ?? []) searches.indexTopic(id);
     return {};
   });
+  transport.calls.serve('index-block', async (request) => request && searches.blockPart(request, request.at));
   stack.defer(async () => {
     await searches.close();
     clearInterval(timer);

@@ -44,6 +44,21 @@ export interface CallTypes {
     request: Wanted & { readonly from: number };
     reply: { readonly base64: string; readonly isLast: boolean } | null;
   };
+  /** A logger with a gap in its search index asks for the block with this offset, from the byte `at` on. Null if the other one has none. */
+  'index-block': {
+    request: {
+      readonly version: number;
+      readonly name: string;
+      readonly offset: number;
+      readonly at: number;
+    };
+    reply: {
+      readonly from: number;
+      readonly to: number;
+      readonly sizeBytes: number;
+      readonly base64: string;
+    } | null;
+  };
   /** The leader asks whether a logger's volume is done with the erasure that has this id. */
   'has-erased': { request: { readonly id: number }; reply: boolean };
   /** The same for an erasure with tombstones. A logger of 0.6.0 keeps its index then, and does not know this call. */
@@ -84,6 +99,10 @@ export const CALL_SHAPES: Readonly<Record<CallKind, { readonly request: Check; r
   'read-copy': {
     request: object({ kind: oneOf('log', 'producers'), offset: whole, from: whole }),
     reply: nullable(object({ base64: string, isLast: flag })),
+  },
+  'index-block': {
+    request: object({ version: whole, name: text, offset: whole, at: whole }),
+    reply: nullable(object({ from: whole, to: whole, sizeBytes: whole, base64: string })),
   },
   'has-erased': { request: object({ id: whole }), reply: flag },
   'has-erased-keys': { request: object({ id: whole }), reply: flag },

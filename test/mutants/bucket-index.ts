@@ -59,5 +59,5 @@ export const BUCKET_INDEX_MUTANTS = mutantsOf({
   'a cut listing of the index counts as complete': [OBJECTS, 'left > 0', 'true', objects],
   'an index with other times bounds a period': [ARCHIVE, 'Number(times) !== TIMES_VERSION', 'false', archive],
   'an index of another version is read': [ARCHIVE, 'versions === VERSIONS', 'true', archive],
-  'fetched blocks fill the volume': [ARCHIVE, '!this.#indexes.hasRoom || ', '', archive],
+  'fetched blocks fill the volume': [ARCHIVE, 'fetched.limitTo(cacheBytes);', '', archive],
 });

@@ -139,8 +139,8 @@ export function loggerOf(given, options = {}) {
       });
       const hits = [];
       while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
-      const { progress, cursor, follow, isComplete } = run;
-      return { hits, ...progress, cursor, follow, isComplete, ...(await run.aggregation()) };
+      const { progress, cursor, follow, isComplete, skippedOffsets } = run;
+      return { hits, ...progress, cursor, follow, isComplete, skippedOffsets, ...(await run.aggregation()) };
     },
     [Symbol.dispose]: () => rmSync(directory, { recursive: true }),
   };

@@ -3,6 +3,7 @@ import { LoggerError } from '../../errors.ts';
 import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
+import { INDEX_BEHIND, reachOf } from '../search/coverage.ts';
 import { SearchRun } from '../search/run.ts';
 import type { Scope } from '../search/scope.ts';
 import { withSharedLines } from '../search/shared-lines.ts';
@@ -73,6 +74,7 @@ export class LokiQueries {
     throwIfRevoked(this.#left);
     // If the client has left instead, nobody reads this.
     if (this.#left.aborted) throw new LoggerError('shutting-down');
+    if (run.skippedOffsets > 0 && !this.warnings.includes(INDEX_BEHIND)) this.warnings.push(INDEX_BEHIND);
     return hits;
   }
 
@@ -86,11 +88,13 @@ export class LokiQueries {
     return performance.now() >= this.#endMs;
   }
 
-  #timeout(): LoggerError {
+  #timeout(run: SearchRun): LoggerError {
+    const reach = reachOf(run);
+    const covered = reach === '' ? '' : `. It has read the newest lines${reach}`;
     const seconds = this.#context.bounds.searchMs / 1000;
     return new LoggerError(
       'query-timeout',
-      `the query did not finish in ${seconds} s: select fewer lines or a shorter time`,
+      `the query did not finish in ${seconds} s: select fewer lines or a shorter time${covered}`,
     );
   }
 
@@ -103,7 +107,7 @@ export class LokiQueries {
     using run = await this.begin(logqlRequest, period);
     await this.slice(run);
     while (!run.isDone && !this.#isLate) await this.slice(run);
-    if (!run.isDone && !mayEndEarly) throw this.#timeout();
+    if (!run.isDone && !mayEndEarly) throw this.#timeout(run);
     if (!run.isDone)
       this.warnings.push('The time limit was reached: this list covers only the newest lines.');
     while (!run.isDone) await this.slice(run, true);
@@ -128,7 +132,7 @@ export class LokiQueries {
       }
     } while (!run.isDone && !this.#isLate);
     if (run.isDone) return hits;
-    if (hits.length === 0) throw this.#timeout();
+    if (hits.length === 0) throw this.#timeout(run);
     return this.#cut(hits, 'the time limit');
   }
 

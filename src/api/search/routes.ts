@@ -12,6 +12,7 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
+import { withCoverageHints } from './coverage.ts';
 import { committedIn } from './extents.ts';
 import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, TROUBLE, VALUES } from './operations.ts';
 import { mustAwaitReviews, nowOf } from './positions.ts';
@@ -84,14 +85,21 @@ async function aggregation(
   do await run.slice(inTime).next();
   while (!run.isDone && !inTime.aborted && performance.now() < endMs);
   throwIfRevoked(inTime);
-  const { progress, isComplete: complete } = run;
+  const { progress, skippedOffsets } = run;
+  const complete = run.isComplete && skippedOffsets === 0;
+  const searched = Math.max(0, progress.searched - skippedOffsets);
   reply.header('cache-control', 'no-store');
   const answer = await run.aggregation();
   const isEmpty = 'matches' in answer && answer.matches === 0;
   const found = await hintsOf(context.searches, scope, wanted, isEmpty, within(HINTS_MS, inTime));
   throwIfRevoked(inTime);
-  const hints = withScopeHints(found, scope, wanted.query, context.service);
-  return { ...answer, ...hints, complete: complete && scope.gap === null, ...progress };
+  const hints = withScopeHints(
+    withCoverageHints(found, run, !run.isDone),
+    scope,
+    wanted.query,
+    context.service,
+  );
+  return { ...answer, ...hints, complete: complete && scope.gap === null, ...progress, searched };
 }
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
@@ -177,10 +185,11 @@ async function sendRows(
   }
   const inHintsTime = within(HINTS_MS, left);
   const found = failure ? {} : await hintsOf(context.searches, scope, wanted, !run.hasHits, inHintsTime);
-  const hints = withScopeHints(found, scope, wanted.query, context.service);
+  const hints = withScopeHints(withCoverageHints(found, run, isLate), scope, wanted.query, context.service);
   // Clients follow cursors until an answer is complete, so a gap that lasts must let the next answer end.
   const end = endOf(run, isLate, failure, scope.gap !== null && wanted.positions === null);
-  response.end(jsonOf({ end: { ...end, ...(scope.gap && { partial: true }), ...hints } }));
+  const isPartial = scope.gap !== null || run.skippedOffsets > 0;
+  response.end(jsonOf({ end: { ...end, ...(isPartial && { partial: true }), ...hints } }));
 }
 
 const errorOf = (failure: LoggerError | null) =>

@@ -36,6 +36,9 @@ export class SearchRun implements Disposable {
   #formerReadBytes = 0;
   #hits = 0;
   #isDone = false;
+  /** See `Slice` for these two. */
+  reachedLogMs: number | undefined;
+  skippedOffsets = 0;
 
   /** Rejects with LoggerError: invalid-query, search-failed, not-ready, offset-out-of-range, offset-gone. */
   static async begin(searches: Searcher, scope: Scope, parsed: ParsedSearch): Promise<SearchRun> {
@@ -180,6 +183,8 @@ export class SearchRun implements Disposable {
       this.#tracker.move(this.#sent[at] as number, position);
     if (slice.frontierMs !== undefined) this.#tracker.reach(slice.frontierMs);
     this.#byTime = slice.byTime;
+    this.reachedLogMs = slice.reachedLogMs;
+    this.skippedOffsets = Math.max(this.skippedOffsets, slice.skippedOffsets ?? 0);
     this.#readBytes = this.#formerReadBytes + slice.readBytes;
     const wantsMore = 'limit' in output && this.#hits < output.limit && !isLate;
     if (slice.isDone && wantsMore && this.#rounds.waitingOffsets > 0) await this.#openRound();

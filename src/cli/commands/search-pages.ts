@@ -51,7 +51,9 @@ export class SearchPages {
     const gap = gapIn(hints);
     if (gap && !this.#hasGap) terminal.note(`dlog: this search is incomplete: ${gap.detail}`);
     this.#hasGap = gap !== undefined;
-    if (partial && !gap)
+    const behind = hints?.find(({ code }) => code === 'index-behind');
+    if (behind) terminal.note(`dlog: this search is incomplete: ${behind.detail}`);
+    else if (partial && !gap)
       terminal.note(
         'dlog: time ran out before all records were read, so matches may be missing; --since narrows the search',
       );

@@ -45,6 +45,11 @@ export function newestFirst(
     return taken.length > 0 ? taken : queue.splice(-1);
   };
   const isDone = (): boolean => queue.length === 0 || aggregator.isFull === true;
+  const reachedLogMs = (): number | undefined => {
+    const logMs = queue.reduce((latest, { walk }) => Math.max(latest, walk.frontierMs), 0);
+    // A walk that has not begun has no time.
+    return logMs > 0 && logMs < Number.MAX_SAFE_INTEGER ? logMs : undefined;
+  };
   let maxBytes = 0;
   const bounded = <Answer>(answer: Answer): Answer => {
     while (aggregator.sizeBytes > maxBytes) aggregator.shrink();
@@ -69,7 +74,7 @@ export function newestFirst(
       // They only show the progress.
       const positions = partitions.map(({ range }) => Math.min(range.low, range.high));
       for (const { walk, at } of queue) (positions[at] as number) += walk.offsetsLeft;
-      return { hits: [], positions, isDone: isDone() };
+      return { hits: [], positions, reachedLogMs: reachedLogMs(), isDone: isDone() };
     },
     aggregation: () => aggregator.result(isDone()),
   };

@@ -2,20 +2,18 @@
 //
 // An object's name is the head of its block, so one listing gives the offsets and times of a thousand blocks. A search reads a block from a
 // sparse file on the volume. A section that was never fetched has a wrong CRC there, and is then fetched.
-import { closeSync, constants, mkdirSync, openSync, writeSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
 import type { ArchiveCalls } from '../protocol/types.ts';
 import { type Block, blockOf, HEAD, type Head, INDEX_VERSION, TIMES_VERSION } from './block.ts';
 import type { Indexes } from './indexes.ts';
-import { attempt, removeFile } from './partition-index.ts';
 import { type Span, SpanList } from './spans.ts';
 
 export interface Archived extends Span {
   /** Of the log that wrote it. */
   readonly folder: string;
   readonly key: string;
+  readonly lastLogMs: number;
 }
 
 /** The objects of one partition. Those of another version of the index only give the times of their records. */
@@ -30,8 +28,6 @@ const KEY = /^((\d+)\.\d+)\/([^/]+)\/([\d._-]+)$/;
 const HEADS_MAX = 4096;
 const PAGE_BYTES = 4096;
 const FIRST_LISTING_MS = 5000;
-/** So the words of expired records leave the volume too. */
-const CACHED_MS = 60 * 60_000;
 
 /** `name` is that of the partition's index on the volume. */
 export function keyOf(name: string, head: Head): string {
@@ -48,8 +44,6 @@ export class Archive {
   readonly #calls: ArchiveCalls;
   readonly #indexes: Indexes;
   readonly #blocks = new LRUCache<string, Block>({ max: HEADS_MAX });
-  /** By path, the bytes that were fetched. */
-  #files: LRUCache<string, { sizeBytes: number }> | undefined;
   #listing: Promise<void> = Promise.resolve();
   #first: Promise<unknown> | undefined;
   /** By the name of an index. */
@@ -99,11 +93,11 @@ export class Archive {
   /** Ignores an object that no logger has written. */
   add(folder: string, key: string): void {
     const [, versions, times, name] = KEY.exec(key) ?? [];
-    const { from, to, maxMs } = headIn(key);
+    const { from, to, maxMs, lastLogMs } = headIn(key);
     if (name === undefined || !(from < to && maxMs >= 0)) return;
     const lists = this.lists.get(name) ?? { current: new SpanList(), other: new SpanList() };
     this.lists.set(name, lists);
-    const object = { from, to, folder, key };
+    const object = { from, to, folder, key, lastLogMs };
     this.size += 1;
     if (Number(times) !== TIMES_VERSION) this.needless.push(object);
     else this.needless.push(...lists[versions === VERSIONS ? 'current' : 'other'].add(object));
@@ -111,8 +105,10 @@ export class Archive {
 
   /** Its file is beside the blocks of its partition, and so is deleted with them. */
   blockOf({ key }: Archived): Block {
+    const known = this.#blocks.get(key);
+    if (known !== undefined) return known;
     const [, , , name = '', head] = KEY.exec(key) ?? [];
-    const block = this.#blocks.get(key) ?? {
+    const block = {
       ...blockOf(`${this.#indexes.directoryOf(name)}/${head}.part`, headIn(key)),
       key,
     };
@@ -122,35 +118,15 @@ export class Archive {
 
   /** Fetches these bytes of its file. False if the object is missing, or the volume has no room. Rejects with bucket-unavailable. */
   async fetch(object: Archived, from: number, to: number): Promise<boolean> {
-    const { path, sizeBytes: fileBytes } = this.blockOf(object);
-    this.#files ??= new LRUCache({
-      maxSize: this.#indexes.cacheBytes,
-      sizeCalculation: ({ sizeBytes }) => sizeBytes,
-      dispose: (_, evicted) => removeFile(evicted),
-      noDisposeOnSet: true,
-      ttl: CACHED_MS,
-      ttlAutopurge: true,
-    });
-    if (!this.#indexes.hasRoom || fileBytes > this.#files.maxSize) {
-      this.#files.clear();
-      return false;
-    }
+    const block = this.blockOf(object);
+    const { fetched, cacheBytes } = this.#indexes;
+    if (block.sizeBytes > cacheBytes) return false;
     const at = Math.max(0, from - (from % PAGE_BYTES));
-    const end = Math.min(fileBytes, PAGE_BYTES * Math.ceil(to / PAGE_BYTES));
+    const end = Math.min(block.sizeBytes, PAGE_BYTES * Math.ceil(to / PAGE_BYTES));
     const bytes = at < end ? await this.#calls.readArchive(object.folder, object.key, at, end - at) : null;
     if (bytes === null) return false;
-    const sizeBytes = Math.min(fileBytes, (this.#files.get(path)?.sizeBytes ?? 0) + end - at);
-    this.#files.set(path, { sizeBytes });
-    return attempt(() => writeAt(path, bytes, at)) !== null;
-  }
-}
-
-function writeAt(path: string, bytes: Uint8Array, at: number): void {
-  mkdirSync(dirname(path), { recursive: true });
-  const descriptor = openSync(path, constants.O_WRONLY | constants.O_CREAT);
-  try {
-    writeSync(descriptor, bytes, 0, bytes.length, at);
-  } finally {
-    closeSync(descriptor);
+    const isWritten = fetched.write(block, bytes, at);
+    fetched.limitTo(cacheBytes);
+    return isWritten;
   }
 }

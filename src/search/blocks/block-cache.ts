@@ -18,13 +18,13 @@ export function trimBlockCaches(): void {
 
 /** By the head of a block, which is a new object whenever its records change. */
 export class BlockCache<Value> {
-  readonly #maxBytes: number;
+  maxBytes: number;
   /** The least recently used first. */
   readonly #entries = new Map<object, Entry<Value>>();
   #sizeBytes = 0;
 
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.maxBytes = maxBytes;
     caches.push(this);
   }
 
@@ -41,7 +41,7 @@ export class BlockCache<Value> {
   set(head: object, value: Value, sizeBytes: number): Value {
     const usedMs = performance.now();
     this.#delete(head);
-    while (this.#sizeBytes + sizeBytes > this.#maxBytes) {
+    while (this.#sizeBytes + sizeBytes > this.maxBytes) {
       const [oldest] = this.#entries;
       if (oldest === undefined || oldest[1].usedMs > usedMs - RECENT_MS) return value;
       this.#delete(oldest[0]);

@@ -32,7 +32,10 @@ import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
 import { mapped } from './vectors.ts';
 import { endOfBuckets, type Locations, locationsOf } from './word-table.ts';
 
-/** Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. */
+/**
+ * Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. A new version must go on
+ * reading the blocks of the last release, or all loggers would rebuild at once: test/compat/index.test.ts checks that.
+ */
 export const INDEX_VERSION = 15;
 
 /** Stands for a line of this size or more. */
@@ -129,6 +132,17 @@ export function encodeHead(head: Head): Buffer {
   return sealed(bytes, 0);
 }
 
+const headIn = (numbers: Buffer): Head =>
+  Object.fromEntries(HEAD.map((name, at) => [name, numbers.readDoubleLE(NUMBER_BYTES * at)])) as Head;
+
+/** Of a whole file. Null if its head is damaged, or gives another size. */
+export function decodeHead(file: Buffer): Head | null {
+  if (file.length < HEAD_BYTES) return null;
+  const head = headIn(file.subarray(CRC_BYTES));
+  const isIntact = encodeHead(head).equals(file.subarray(0, HEAD_BYTES));
+  return isIntact && endOfBuckets(head) === file.length ? head : null;
+}
+
 export const blockOf = (path: string, head: Head): Block => ({
   ...head,
   path,
@@ -139,8 +153,7 @@ export const blockOf = (path: string, head: Head): Block => ({
 export function readBlock(path: string): Block {
   using file = new SectionReader(path);
   const bytes = file.read([0, HEAD_BYTES - CRC_BYTES, HEAD_BYTES - CRC_BYTES]);
-  const head = Object.fromEntries(HEAD.map((name, at) => [name, bytes.readDoubleLE(NUMBER_BYTES * at)]));
-  const block = blockOf(path, head as Head);
+  const block = blockOf(path, headIn(bytes));
   file.unchecked(block.sizeBytes - 1, 1);
   return block;
 }

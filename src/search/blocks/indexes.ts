@@ -3,9 +3,11 @@ import { hash } from 'node:crypto';
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LoggerError } from '../../errors.ts';
+import { type SearchShares, searchShares } from '../../lib/volume.ts';
 import type { PartitionState } from '../protocol/types.ts';
 import type { PartitionReader } from '../records/reader.ts';
 import { INDEX_VERSION } from './block.ts';
+import { FetchedFiles } from './fetched-files.ts';
 import type { Sizes } from './layout.ts';
 import { attempt, PartitionIndex } from './partition-index.ts';
 
@@ -21,14 +23,8 @@ export interface IndexOptions {
   readonly volume?: () => Volume;
 }
 
-const MiB = 1024 * 1024;
-/** Of the volume. The chart gives pods' lines half of it, and their index is about half as large as they are. */
-const SHARE_MAX = 0.3;
-/** With less room for records, blocks are deleted, and below twice as much none are written. */
-const ROOM_MIN_BYTES = 256 * MiB;
-/** The same on a small volume. */
-const ROOM_MIN_SHARE = 1 / 32;
-const CACHE_BYTES_MAX = 128 * MiB;
+/** Records that lost their blocks for lack of room are indexed again once the index may be this many times as large. */
+const REGAINED_FACTOR = 1.25;
 
 /** With other settings, lines have other levels and times. So the name changes, as after an erasure, and the former index is deleted. */
 export function nameOf({ topicId, index, reading, erasedBelow, keysErasedBy }: PartitionState): string {
@@ -44,7 +40,10 @@ export class Indexes {
   readonly #opened = new Map<string, PartitionIndex>();
   /** As of the last call of `makeRoom`. */
   #countedBytes = 0;
-  hasRoom = true;
+  #cacheBytes: number | undefined;
+  /** The limit for which blocks were last deleted. */
+  #shrunkToBytes = Number.POSITIVE_INFINITY;
+  readonly fetched = new FetchedFiles();
 
   constructor(options: IndexOptions) {
     this.#options = options;
@@ -54,6 +53,12 @@ export class Indexes {
   get sizeBytes(): number {
     let sum = 0;
     for (const index of this.#opened.values()) sum += index.sizeBytes;
+    return sum;
+  }
+
+  get offsets(): number {
+    let sum = 0;
+    for (const index of this.#opened.values()) sum += index.offsets;
     return sum;
   }
 
@@ -67,7 +72,9 @@ export class Indexes {
 
   /** For what searches fetch from the archive. */
   get cacheBytes(): number {
-    return Math.floor(Math.min(CACHE_BYTES_MAX, (ROOM_MIN_SHARE / 2) * this.#volume.sizeBytes));
+    if (this.#cacheBytes !== undefined) return this.#cacheBytes;
+    const { sizeBytes, freeBytes } = this.#volume;
+    return searchShares(sizeBytes, freeBytes).cacheBytes;
   }
 
   get #volume(): Volume {
@@ -132,17 +139,28 @@ export class Indexes {
   }
 
   /**
-   * Deletes the oldest blocks if the index is too large or the log needs the space. Returns whether more may be written. `addedBytes`
+   * Deletes the oldest blocks while the index exceeds its share of the volume. Returns whether more may be written. `addedBytes`
    * are those since the last call, and spare it a pass over all partitions.
    */
   makeRoom(reservedBytes = 0, addedBytes = Number.POSITIVE_INFINITY): boolean {
     const { sizeBytes, freeBytes } = this.#volume;
-    const roomBytes = freeBytes - reservedBytes;
-    const roomMinBytes = Math.min(ROOM_MIN_BYTES, ROOM_MIN_SHARE * sizeBytes);
+    const sharesNow = (): SearchShares =>
+      searchShares(sizeBytes, this.#countedBytes + this.fetched.sizeBytes + freeBytes - reservedBytes);
     this.#countedBytes += addedBytes;
-    if (this.#countedBytes > SHARE_MAX * sizeBytes) this.#countedBytes = this.sizeBytes;
-    let excessBytes = Math.max(roomMinBytes - roomBytes, this.#countedBytes - SHARE_MAX * sizeBytes);
-    while (excessBytes > 0) {
+    if (this.#countedBytes > sharesNow().indexBytes) this.#countedBytes = this.sizeBytes;
+    const { indexBytes, cacheBytes } = sharesNow();
+    this.#cacheBytes = cacheBytes;
+    this.fetched.limitTo(cacheBytes);
+    if (indexBytes > REGAINED_FACTOR * this.#shrunkToBytes) {
+      for (const index of this.#opened.values()) index.floor = 0;
+      this.#shrunkToBytes = Number.POSITIVE_INFINITY;
+    }
+    this.#shrinkTo(indexBytes);
+    return indexBytes > 0;
+  }
+
+  #shrinkTo(maxBytes: number): void {
+    while (this.#countedBytes > maxBytes) {
       const oldestMs = (index: PartitionIndex): number => index.blocks[0]?.lastLogMs ?? Number.MAX_VALUE;
       let index: PartitionIndex | undefined;
       for (const one of this.#opened.values()) if (!index || oldestMs(one) < oldestMs(index)) index = one;
@@ -151,10 +169,9 @@ export class Indexes {
       const beforeBytes = index.sizeBytes;
       index.remove(block);
       index.floor = block.to;
-      excessBytes -= beforeBytes - index.sizeBytes;
+      this.#countedBytes -= beforeBytes - index.sizeBytes;
+      this.#shrunkToBytes = maxBytes;
     }
-    this.hasRoom = roomBytes >= 2 * roomMinBytes;
-    return this.hasRoom;
   }
 }
 

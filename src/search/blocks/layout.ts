@@ -1,4 +1,5 @@
 // The sizes of a block, and how a column is stored: a dictionary of values in pages, and a code for each record.
+import { ARCHIVED_BLOCKS_MAX } from '../../limits.ts';
 import type { Section } from './sections.ts';
 import { PARTS } from './word-table.ts';
 
@@ -113,6 +114,9 @@ export const SIZES = {
   columns: 512,
   /** The most columns that one name gets. */
   repeats: 8,
+  /** A search reads so many records from before its period for lack of their blocks. That is about 1 GB of text. */
+  unindexedRows: 5_000_000,
+  archivedBlocks: ARCHIVED_BLOCKS_MAX,
 };
 export type Sizes = typeof SIZES;
 

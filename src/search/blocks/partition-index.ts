@@ -41,6 +41,10 @@ export class PartitionIndex {
     return this.#sizeBytes;
   }
 
+  get offsets(): number {
+    return this.blocks.reduce((sum, { from, to }) => sum + to - from, 0);
+  }
+
   #pathOf({ from, to }: Span): string {
     return `${this.#directory}/${String(from).padStart(16, '0')}-${to}.block`;
   }

@@ -3,23 +3,27 @@
 import { existsSync } from 'node:fs';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
-import { isMemoryShort, onMemoryCritical } from '../../engine.ts';
+import { isMemoryShort, onMemoryCritical, plannedMemoryBytes } from '../../engine.ts';
 import { LoggerError, messageOf } from '../../errors.ts';
 import { isReleasable } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { WIDE_SEARCHES } from '../../lib/queues.ts';
 import { eachInSteps, filterInTurns, inTurns, mapInTurns, type Steps } from '../../lib/turns.ts';
+import { USUAL_MEMORY_BYTES } from '../../limits.ts';
 import type { LoggerService, PartitionLog } from '../../service/index.ts';
 import { Calls } from '../protocol/calls.ts';
 import type {
   Aggregation,
   ArchiveCalls,
   ArchivePlace,
+  BlockPart,
+  CopyBlock,
   EngineCalls,
   IndexState,
   ReadBatches,
   SearchRequest,
   Slice,
+  WantedBlock,
 } from '../protocol/types.ts';
 import { OpenRanges } from './open-ranges.ts';
 import { stateOf } from './partition-state.ts';
@@ -34,6 +38,7 @@ export interface SearchesOptions {
   readonly reservedBytes?: () => number;
   /** Missing without a bucket. */
   readonly archive?: (ArchiveCalls & { place(): ArchivePlace | undefined }) | undefined;
+  readonly copyBlock?: CopyBlock;
   readonly erasure?: () => number | undefined;
   /** Called when `linesTopics` has grown. */
   readonly onLinesTopic?: () => void;
@@ -65,8 +70,12 @@ const TOPICS_PER_TICK = 300;
 const ITEMS_PER_MESSAGE = 256;
 /** No log that an older logger can follow has more. */
 const TOLD_LINE_TOPICS_MAX = 510;
-const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 96, maxYoungGenerationSizeMb: 12 };
-const NO_INDEX: IndexState = { sizeBytes: 0, lag: 0, isIndexing: false, problem: null };
+const MiB = 1024 * 1024;
+/** Of the logger's memory. The usual memory then holds the summaries of a full volume of the usual size. */
+const SUMMARIES_SHARE = 1 / 16;
+/** The old generation gets the size of the summaries on top. */
+const HEAP_MIB = { old: 88, young: 12 } as const;
+const NO_INDEX: IndexState = { sizeBytes: 0, lag: 0, indexed: 0, isIndexing: false, problem: null };
 
 interface Thread {
   readonly worker: Worker;
@@ -198,6 +207,11 @@ export class Searches {
     };
   }
 
+  /** For another logger. Null if there is no such block, or no thread. */
+  async blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | null> {
+    return (await this.#thread?.calls.call('blockPart', wanted, at).catch(() => null)) ?? null;
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     onMemoryCritical.delete(this.#freeMemory);
@@ -217,21 +231,25 @@ export class Searches {
   }
 
   #start(): Thread {
-    const { directory, archive } = this.#options;
+    const { directory, archive, copyBlock = async () => null } = this.#options;
+    const summariesBytes = SUMMARIES_SHARE * (plannedMemoryBytes() ?? USUAL_MEMORY_BYTES);
     const { port1, port2: port } = new MessageChannel();
     // Node runs either the TypeScript sources or the built JavaScript.
     const file = import.meta.url.endsWith('.ts')
       ? '../thread/search-thread.ts'
       : '../search/thread/search-thread.js';
     const worker = new Worker(new URL(file, import.meta.url), {
-      workerData: { port, directory, hasBucket: archive !== undefined },
+      workerData: { port, directory, hasBucket: archive !== undefined, summariesBytes },
       transferList: [port],
-      resourceLimits: RESOURCE_LIMITS,
+      resourceLimits: {
+        maxOldGenerationSizeMb: HEAP_MIB.old + Math.ceil(summariesBytes / MiB),
+        maxYoungGenerationSizeMb: HEAP_MIB.young,
+      },
       name: 'search',
     });
     const thread = {
       worker,
-      calls: new Calls<EngineCalls>(port1, { ...archive, read: this.#read }),
+      calls: new Calls<EngineCalls>(port1, { ...archive, read: this.#read, copyBlock }),
       hasStarted: false,
       unansweredTicks: 0,
       partialUpdates: 0,

@@ -82,6 +82,8 @@ export class Archiver {
   #notBeforeMs = 0;
   /** The names of partitions that could not be indexed. They wait for the next listing. */
   readonly #failed = new Set<string>();
+  /** While the archive is full, the log time of its oldest block. Older records get none, since it would be deleted at once. */
+  #fullFromMs: number | null = null;
   /** The id of the last erasure whose records this logger has removed from the archive. */
   erasure: number | undefined;
 
@@ -115,7 +117,9 @@ export class Archiver {
   async #listIfDue(update: IndexUpdate, place: ArchivePlace): Promise<void> {
     const reason = `${place.folder} ${place.isWriter} ${update.erasure}`;
     const ageMs = performance.now() - this.#listed.atMs;
-    if (reason === this.#listed.reason && ageMs < LISTING_MS) {
+    // The leader has deleted objects since a listing that was cut, so the next one shows more.
+    const isCut = place.isWriter && !this.#parts.archive.isComplete;
+    if (reason === this.#listed.reason && ageMs < LISTING_MS && !isCut) {
       const isWaiting = place.isWriter ? this.#failed.size > 0 : this.#gapsIn(wantedIn(update)).length > 0;
       if (!isWaiting) this.#relistingMs = RELISTING_MS;
       if (!isWaiting || ageMs < this.#relistingMs) return;
@@ -161,10 +165,26 @@ export class Archiver {
       for (const object of current.items)
         if (object.to <= first && current.remove(object)) needless.push(object);
     }
+    this.#dropOldest(folder);
     for (let object = needless.at(-1); object !== undefined; object = needless.at(-1)) {
       if (object.folder === folder) await this.#parts.calls.writeArchive(folder, object.key, null);
       needless.pop();
     }
+  }
+
+  /** Makes this log's oldest objects needless, as far as it has too many. */
+  #dropOldest(folder: string): void {
+    const { archive, sizes } = this.#parts;
+    this.#fullFromMs = null;
+    if (archive.size < sizes.archivedBlocks) return;
+    const lists = [...archive.lists.values()].flatMap(({ current, other }) => [current, other]);
+    const own = lists.flatMap(({ items }) => items.filter((object) => object.folder === folder));
+    if (own.length < sizes.archivedBlocks) return;
+    own.sort((one, other) => one.lastLogMs - other.lastLogMs);
+    const dropped = new Set(own.splice(0, own.length - sizes.archivedBlocks));
+    for (const list of lists) list.items = list.items.filter((object) => !dropped.has(object));
+    for (const object of dropped) archive.needless.push(object);
+    this.#fullFromMs = own[0]?.lastLogMs ?? null;
   }
 
   async #put(name: string, head: Head, bytes: Buffer, { folder }: ArchivePlace): Promise<void> {
@@ -181,6 +201,7 @@ export class Archiver {
       const { from, to, isFinal, lastLogMs } = block;
       const stays = isFinal === 1 || from < partition.localFirst || lastLogMs < place.untilMs - SETTLED_MS;
       if (!stays || lastLogMs >= place.untilMs || to <= partition.first) continue;
+      if (this.#fullFromMs !== null && lastLogMs <= this.#fullFromMs) continue;
       if (archive.lists.get(name)?.current.covers({ from: Math.max(from, partition.first), to })) continue;
       const bytes = attempt(() => readFileSync(block.path));
       if (bytes !== null) await this.#put(name, block, bytes, place);
@@ -195,7 +216,9 @@ export class Archiver {
       const local = indexes.opened(name);
       if (local === undefined || this.#failed.has(name)) return [];
       const gap = lastGapOf(partition, [local.list, archive.lists.get(name)?.current ?? local.list]);
-      return gap === null ? [] : { ...gap, partition };
+      if (gap === null) return [];
+      const isDropped = this.#fullFromMs !== null && gap.from === partition.first;
+      return isDropped ? [] : { ...gap, partition };
     });
   }
 

@@ -4,9 +4,10 @@ import { loopShare } from '../../lib/loop-share.ts';
 import type { Indexes } from '../blocks/indexes.ts';
 import { SIZES, type Sizes } from '../blocks/layout.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
-import type { IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
+import type { CopyBlock, IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { buildBlock } from './build.ts';
+import { Copier } from './copier.ts';
 import { type Indexed, lagOf, newestOf, olderOf, type Plan } from './plan.ts';
 
 /** A few new records get their block after so many updates, which come once a second. */
@@ -16,6 +17,8 @@ const UNSEARCHED_FACTOR = 12;
 const SEARCHED_MS = 5 * 60_000;
 /** For each update. Even the smallest block takes milliseconds, and hundreds of partitions may have a few new records. */
 const SHORT_BLOCKS_MAX = 4;
+/** Times `Sizes.firstRows`. A shorter gap is built in less time than another logger may take to answer. */
+const COPIED_GAP_FACTOR = 4;
 /** Retention and deletions are known at the next update, and a bucket reports its own trouble. */
 const PASSING = ['offset-gone', 'unknown-topic', 'not-ready', 'bucket-unavailable', 'bucket-damaged'];
 
@@ -43,6 +46,7 @@ export class Indexer {
   readonly #indexes: Indexes;
   readonly #read: ReadBatches;
   readonly #sizes: Sizes;
+  readonly #copier: Copier | undefined;
   /** For how many updates a few new records have waited. */
   readonly #waited = new WeakMap<PartitionIndex, number>();
   /** The updates since the last one with new records. */
@@ -53,16 +57,17 @@ export class Indexer {
   /** Those of the last pass. A partial update continues with them. */
   #served: IndexedPartition[] = [];
   #working: Promise<void> | null = null;
-  #state: Omit<IndexState, 'sizeBytes'> = { lag: 0, isIndexing: false, problem: null };
+  #state: Omit<IndexState, 'sizeBytes' | 'indexed'> = { lag: 0, isIndexing: false, problem: null };
 
-  constructor(indexes: Indexes, read: ReadBatches, sizes?: Partial<Sizes>) {
+  constructor(indexes: Indexes, read: ReadBatches, sizes?: Partial<Sizes>, copyBlock?: CopyBlock) {
     this.#indexes = indexes;
     this.#read = read;
     this.#sizes = { ...SIZES, ...sizes };
+    this.#copier = copyBlock && new Copier(copyBlock, COPIED_GAP_FACTOR * this.#sizes.firstRows);
   }
 
   get state(): IndexState {
-    return { ...this.#state, sizeBytes: this.#indexes.sizeBytes };
+    return { ...this.#state, sizeBytes: this.#indexes.sizeBytes, indexed: this.#indexes.offsets };
   }
 
   get isWorking(): boolean {
@@ -172,15 +177,16 @@ export class Indexer {
       return plan === null ? [] : { served, plan };
     });
     const [newest] = gaps.sort((a, b) => b.plan.logMs - a.plan.logMs);
-    if (newest !== undefined) await this.#write(pass, newest.served, newest.plan);
+    if (newest !== undefined) await this.#write(pass, newest.served, newest.plan, this.#copier);
     return newest !== undefined;
   }
 
-  async #write(pass: Pass, served: IndexedPartition, plan: Plan | null): Promise<boolean> {
+  async #write(pass: Pass, served: IndexedPartition, plan: Plan | null, copier?: Copier): Promise<boolean> {
     if (plan === null || pass.failed.has(served.partition)) return false;
     const beforeBytes = served.index.sizeBytes;
     try {
-      const { head, bytes } = await buildBlock(served.partition, served.reader, plan, this.#sizes);
+      const copy = copier && (await copier.blockAt(served, served.reader, plan.to - 1));
+      const { head, bytes } = copy ?? (await buildBlock(served.partition, served.reader, plan, this.#sizes));
       served.index.add(head, bytes);
     } catch (error) {
       noteFailure(pass, served.partition, error);

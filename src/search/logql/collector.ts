@@ -40,7 +40,7 @@ export function logqlCollector(
       scans.isLate = isLate && logqlRequest.kind !== 'samples';
       const step = await answering.next();
       if (step.done) answer = step.value;
-      return { hits: [], isDone: step.done === true };
+      return { hits: [], reachedLogMs: scans.reachedLogMs, isDone: step.done === true };
     },
     aggregation: () => answer,
   };

@@ -40,6 +40,8 @@ export class Scans {
   isLate = false;
   /** The answer has enough series: finish those that were begun, and begin no others. */
   isEnough = false;
+  /** Of the present walk: see `Slice`. */
+  reachedLogMs: number | undefined;
 
   constructor(partitions: readonly WalkParts[], roomBytes: () => number) {
     this.#partitions = partitions;
@@ -63,6 +65,11 @@ export class Scans {
     const work = newestFirst(partitions, collector as Aggregator, () =>
       Math.max(0, this.#roomBytes() - this.#heldBytes),
     );
-    while (!(await work.next(this.isOver, false)).isDone && !this.isLate) yield;
+    for (;;) {
+      const { isDone, reachedLogMs } = await work.next(this.isOver, false);
+      this.reachedLogMs = reachedLogMs;
+      if (isDone || this.isLate) return;
+      yield;
+    }
   }
 }

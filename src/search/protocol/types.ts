@@ -198,6 +198,10 @@ export interface Slice {
   readonly frontierMs?: number | undefined;
   /** In the order by time: the mark to continue after, and about how many offsets are left. 0 only if no match is. */
   readonly byTime?: { readonly after: SortKey | null; readonly left: number };
+  /** In an aggregation: all records with a later log time are covered. */
+  readonly reachedLogMs?: number | undefined;
+  /** About how many records without an index the search leaves out: see scan/unindexed.ts. */
+  readonly skippedOffsets?: number;
   readonly readBytes: number;
   /** True if nothing is left, or the limit is reached. */
   readonly isDone: boolean;
@@ -238,6 +242,24 @@ export interface ArchiveCalls {
   writeArchive(folder: string, key: string, bytes: Uint8Array | null): Promise<void>;
 }
 
+/** The block with this offset, in the index with this name. */
+export interface WantedBlock {
+  readonly version: number;
+  readonly name: string;
+  readonly offset: number;
+}
+
+/** Some bytes of a block's file, with the offsets and the size of the whole block. */
+export interface BlockPart {
+  readonly from: number;
+  readonly to: number;
+  readonly sizeBytes: number;
+  readonly base64: string;
+}
+
+/** Resolves with the file of another logger, or with null if none has one. */
+export type CopyBlock = (wanted: WantedBlock) => Promise<Uint8Array | null>;
+
 export interface IndexUpdate {
   /** Undefined while the log has no backup. */
   readonly archive?: ArchivePlace | undefined;
@@ -257,6 +279,8 @@ export interface IndexState {
   readonly sizeBytes: number;
   /** Offsets of the wanted topics that are not indexed. Some always wait for their block to fill. */
   readonly lag: number;
+  /** Offsets that have a block on the volume. */
+  readonly indexed: number;
   readonly isIndexing: boolean;
   /** Why indexing has stopped; null if it has not. */
   readonly problem: string | null;
@@ -283,6 +307,8 @@ export interface EngineCalls {
   indexedTimes(partitions: readonly PartitionState[]): Promise<(FoundTimes | null)[]>;
   /** `batches` has those of several partitions, with these sizes. Null for batches that cannot be decoded. */
   batchTimes(batches: Uint8Array, sizes: readonly number[]): Promise<(FoundTimes | null)[]>;
+  /** For another logger, from the byte `at` on. */
+  blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | null>;
   /** Frees the garbage of earlier work, unless more is in progress. */
   shrink(): Promise<void>;
 }

@@ -147,6 +147,7 @@ export class TimeSearch implements Collector {
   #piecesOf(parts: WalkParts): Piece[] {
     const { isBackward, sinceMs } = this.#window;
     const { low, high, frontierMs, times = [] } = parts.range;
+    const { aheadMs = AHEAD_MS_MAX } = parts;
     const pieces: Piece[] = [];
     let lastLogMs = (isBackward ? frontierMs : undefined) ?? Number.MAX_SAFE_INTEGER;
     for (const { from, to, block } of parts.index.piecesOf({ from: low, to: high })) {
@@ -156,7 +157,7 @@ export class TimeSearch implements Collector {
           pieces.push({ kind: 'block', parts, from, to, boundMs: isBackward ? block.maxMs : block.minMs });
       } else
         for (const span of partsOfGap({ from, to }, times, this.#window)) {
-          const boundMs = isBackward ? Math.min(lastLogMs + AHEAD_MS_MAX, span.maxMs) : span.minMs;
+          const boundMs = isBackward ? Math.min(lastLogMs + aheadMs, span.maxMs) : span.minMs;
           pieces.push({ kind: 'gap', parts, from: span.from, to: span.to, boundMs });
         }
       // The archive may have thousands of older blocks.
@@ -241,7 +242,7 @@ export class TimeSearch implements Collector {
     if (!walk.isDone) await walk.step(this.#sinkOf(parts));
     if (walk.isDone) return;
     if (!this.#request.isBackward) return this.#add({ ...piece, walk, from: walk.position });
-    const boundMs = Math.min(piece.boundMs, walk.frontierMs + AHEAD_MS_MAX);
+    const boundMs = Math.min(piece.boundMs, walk.frontierMs + (parts.aheadMs ?? AHEAD_MS_MAX));
     this.#add({ kind, parts, from, to: walk.position, boundMs, walk });
   }
 

@@ -26,6 +26,8 @@ export interface WalkParts extends Searched {
   readonly reader: PartitionReader;
   /** About how many records the search will need of this partition, if that is known. */
   readonly expectedRecords?: number;
+  /** Set if the search allows less than AHEAD_MS_MAX: see unindexed.ts. */
+  readonly aheadMs?: number;
 }
 
 /** Lines are tested as bytes, and `mask` gets their verdicts. The walk itself stays where it is until none is `untested`. */
@@ -133,13 +135,16 @@ export class Walk {
     if (this.#state.kind === 'idle') this.#passBlocksOutsidePeriod();
   }
 
+  /** Whether all records that are left were stored too early to match. */
+  get #isBeforePeriod(): boolean {
+    const { request, aheadMs = AHEAD_MS_MAX } = this.#parts;
+    return this.#isBackward && this.frontierMs < Math.max(request.sinceMs - aheadMs, this.#readableSinceMs);
+  }
+
   #nextState(sink: IndexSink): State {
     const { request, index } = this.#parts;
     const left = this.#left;
-    if (
-      this.#isBackward &&
-      left.frontierMs < Math.max(request.sinceMs - AHEAD_MS_MAX, this.#readableSinceMs)
-    ) {
+    if (this.#isBeforePeriod) {
       left.to = left.from;
       return IDLE;
     }
@@ -175,7 +180,7 @@ export class Walk {
   /** All in one step, so that a short period costs little in a long log. */
   #passBlocksOutsidePeriod(): void {
     const { request, index } = this.#parts;
-    while (!this.isDone) {
+    while (!this.isDone && !this.#isBeforePeriod) {
       const block = index.blockAt(this.#left.offset);
       if (block === null || !isOutside(block, request)) return;
       this.#leave(block);

@@ -1,6 +1,7 @@
 // Reads the summary of a block (blocks/summary-layout.ts). A search treats its streams as it treats rows: it gives each a verdict, and
 // counts them by their fields. The streams of recently used blocks stay in memory, so most searches open no file for them.
 
+import { BoundedCache } from '../../lib/bounded-cache.ts';
 import { type Block, isField, type OpenBlock } from '../blocks/block.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import { type SlotsLayout, slotStartMs, UNKNOWN_BYTES } from '../blocks/summary-layout.ts';
@@ -25,11 +26,36 @@ interface Streams {
 }
 
 const kept = new BlockCache<Streams>(10 * 1024 * 1024);
-/** What each takes of the memory, roughly. */
-const BYTES = { list: 400, text: 32, character: 2 } as const;
 
-const bytesOf = (texts: Coded['values']): number =>
-  texts.reduce<number>((sum, text) => sum + BYTES.text + BYTES.character * (text?.length ?? 0), BYTES.list);
+export function keepSummariesUpTo(maxBytes: number): void {
+  kept.maxBytes = maxBytes;
+}
+
+/** What each takes of the memory, roughly. */
+const BYTES = { list: 400, reference: 8, text: 24, character: 2 } as const;
+/** The page asks for one after another. To open a block costs more than to decode all of them. */
+const SIDEBAR_FIELDS = ['namespace', 'workload', 'pod'];
+
+/** Most blocks have the same names of fields and pods as their neighbours. */
+const knownTexts = new BoundedCache<string>(1024 * 1024);
+
+/** The same texts, in the copies that other blocks already hold, and the memory that the list adds. */
+function shared<Text extends string | null | undefined>(
+  own: readonly Text[],
+): { texts: Text[]; sizeBytes: number } {
+  let sizeBytes = BYTES.list + BYTES.reference * own.length;
+  const texts = own.map((text) => {
+    if (typeof text !== 'string') return text;
+    const known = knownTexts.get(text);
+    if (known !== undefined) return known as Text;
+    const textBytes = BYTES.text + BYTES.character * text.length;
+    sizeBytes += textBytes;
+    // A slice would keep its whole page in memory.
+    const copy = structuredClone(text);
+    return knownTexts.set(copy, copy, textBytes) as Text;
+  });
+  return { texts, sizeBytes };
+}
 
 function readStreams(block: OpenBlock): Streams | null {
   const { summary } = block.contents;
@@ -37,17 +63,17 @@ function readStreams(block: OpenBlock): Streams | null {
   const totals = new Uint32Array(new Uint8Array(block.read(summary.streams)).buffer);
   const count = totals.length / 3;
   const layouts = block.columns.map(({ layout }) => layout);
-  const names = [...new Set(layouts.filter(isField).map(({ name }) => name))];
-  const labels = block.sourceColumns.flatMap(({ layout }) => labelOfField(layout.name) ?? []);
+  const names = shared([...new Set(layouts.filter(isField).map(({ name }) => name))]);
+  const labels = shared(block.sourceColumns.flatMap(({ layout }) => labelOfField(layout.name) ?? []));
   const streams = {
     firstRows: totals.subarray(0, count),
     lines: totals.subarray(count, 2 * count),
     bytes: totals.subarray(2 * count),
     slots: summary.slots,
-    names: layouts.some(({ role }) => role === 'rest') ? null : names,
-    labels,
+    names: layouts.some(({ role }) => role === 'rest') ? null : names.texts,
+    labels: labels.texts,
     fields: new Map(),
-    sizeBytes: totals.byteLength + bytesOf(names) + bytesOf(labels),
+    sizeBytes: totals.byteLength + names.sizeBytes + labels.sizeBytes,
   };
   return kept.set(block.head, streams, streams.sizeBytes);
 }
@@ -90,11 +116,19 @@ export class Summary {
   coded(field: string): Coded | null {
     const known = this.#streams.fields.get(field);
     if (known !== undefined) return known;
+    // In an archived block, each field may cost a request.
+    const isInSidebar = SIDEBAR_FIELDS.includes(field) && this.head.key === undefined;
+    for (const one of isInSidebar ? SIDEBAR_FIELDS : [field]) this.#keep(one);
+    return this.#streams.fields.get(field) ?? null;
+  }
+
+  #keep(field: string): void {
+    const streams = this.#streams;
     const coded = this.#read(field);
-    this.#streams.fields.set(field, coded);
-    this.#streams.sizeBytes += bytesOf([field, ...(coded?.values ?? [])]) + (coded?.codes?.byteLength ?? 0);
-    kept.set(this.head, this.#streams, this.#streams.sizeBytes);
-    return coded;
+    const { texts: values, sizeBytes } = shared(coded?.values ?? []);
+    streams.fields.set(field, coded && { ...coded, values });
+    streams.sizeBytes += sizeBytes + BYTES.character * field.length + (coded?.codes?.byteLength ?? 0);
+    kept.set(this.head, streams, streams.sizeBytes);
   }
 
   #read(field: string): Coded | null {

@@ -20,12 +20,15 @@ import type { PartitionIndex } from '../blocks/partition-index.ts';
 import { SearchedIndex } from '../blocks/searched-index.ts';
 import { queryOf } from '../filter/query.ts';
 import { Archiver } from '../indexer/archiver.ts';
+import { blockPartOf } from '../indexer/copier.ts';
 import { Indexer } from '../indexer/indexer.ts';
 import { logqlCollector } from '../logql/collector.ts';
 import type {
   Aggregation,
   ArchiveCalls,
+  BlockPart,
   Collector,
+  CopyBlock,
   EngineCalls,
   FoundTimes,
   IndexState,
@@ -35,6 +38,7 @@ import type {
   ReadBatches,
   SearchRequest,
   Slice,
+  WantedBlock,
 } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { TimeSearch } from '../scan/by-time.ts';
@@ -42,6 +46,7 @@ import { ContextSearch } from '../scan/context.ts';
 import { timesInBatches, timesInIndex } from '../scan/event-times.ts';
 import { hitMakerOf } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
+import { offsetsToSkip, SHORT_AHEAD_MS } from '../scan/unindexed.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { TroubleSearch } from '../trouble/collector.ts';
 
@@ -53,6 +58,7 @@ const AGGREGATIONS_BYTES_MAX = 32 * 1024 * 1024;
 interface Search {
   readonly collector: Collector;
   readonly readers: readonly PartitionReader[];
+  readonly skippedOffsets: number;
 }
 
 export class Engine implements EngineCalls {
@@ -63,6 +69,7 @@ export class Engine implements EngineCalls {
   readonly #addedRanges = new Map<number, readonly Range[]>();
   readonly #addedPartitions: PartitionState[] = [];
   readonly #sliceMs: number;
+  readonly #unindexedRows: number;
   readonly #archive: Archive | undefined;
   readonly indexer: Indexer;
   readonly archiver: Archiver | undefined;
@@ -70,12 +77,17 @@ export class Engine implements EngineCalls {
   /** `sliceMs` is for tests. */
   constructor(
     read: ReadBatches,
-    options: IndexOptions & { readonly archive?: ArchiveCalls; readonly sliceMs?: number },
+    options: IndexOptions & {
+      readonly archive?: ArchiveCalls;
+      readonly copyBlock?: CopyBlock;
+      readonly sliceMs?: number;
+    },
   ) {
     this.#sliceMs = options.sliceMs ?? SLICE_MS;
     this.#read = read;
     this.#indexes = new Indexes(options);
-    this.indexer = new Indexer(this.#indexes, read, options.sizes);
+    this.indexer = new Indexer(this.#indexes, read, options.sizes, options.copyBlock);
+    this.#unindexedRows = options.sizes?.unindexedRows ?? SIZES.unindexedRows;
     const { archive: calls, sizes } = options;
     if (calls === undefined) return;
     const archive = new Archive(calls, this.#indexes);
@@ -115,7 +127,10 @@ export class Engine implements EngineCalls {
       partitions.push({ request, query, range, reader, index });
     }
     const readers = partitions.map(({ reader }) => reader);
-    this.#searches.set(id, { collector: await this.#collectorOf(request, partitions), readers });
+    const skippedOffsets = await offsetsToSkip(request, partitions, this.#unindexedRows);
+    const walked =
+      skippedOffsets > 0 ? partitions.map((parts) => ({ ...parts, aheadMs: SHORT_AHEAD_MS })) : partitions;
+    this.#searches.set(id, { collector: await this.#collectorOf(request, walked), readers, skippedOffsets });
   }
 
   #searchedIndexOf(partition: PartitionState, local: PartitionIndex): SearchedIndex {
@@ -209,10 +224,14 @@ export class Engine implements EngineCalls {
   }
 
   async next(id: number, isLate = false): Promise<Slice> {
-    const { collector, readers } = this.#search(id);
+    const { collector, readers, skippedOffsets } = this.#search(id);
     const endMs = performance.now() + this.#sliceMs;
     const slice = await collector.next(() => performance.now() > endMs, isLate);
-    return { ...slice, readBytes: readers.reduce((sum, reader) => sum + reader.readBytes, 0) };
+    return {
+      ...slice,
+      skippedOffsets,
+      readBytes: readers.reduce((sum, reader) => sum + reader.readBytes, 0),
+    };
   }
 
   async aggregation(id: number): Promise<Aggregation> {
@@ -221,6 +240,10 @@ export class Engine implements EngineCalls {
 
   async close(id: number): Promise<void> {
     this.#searches.delete(id);
+  }
+
+  async blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | null> {
+    return blockPartOf(this.#indexes, wanted, at);
   }
 
   async shrink(): Promise<void> {

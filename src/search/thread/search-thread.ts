@@ -2,13 +2,15 @@
 import { setPriority } from 'node:os';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import { Calls } from '../protocol/calls.ts';
-import type { ArchiveCalls, ReadBatches } from '../protocol/types.ts';
+import type { ArchiveCalls, CopyBlock, ReadBatches } from '../protocol/types.ts';
+import { keepSummariesUpTo } from '../summaries/summary.ts';
 import { Engine } from './engine.ts';
 
-const { port, directory, hasBucket } = workerData as {
+const { port, directory, hasBucket, summariesBytes } = workerData as {
   port: MessagePort;
   directory: string;
   hasBucket: boolean;
+  summariesBytes: number;
 };
 
 /** Two fifths of another thread's share. Outside a container all programs compete with it, and with less, searches time out on a busy machine. */
@@ -22,6 +24,8 @@ if (process.platform === 'linux')
     // The logger was started with a lower one.
   }
 
+keepSummariesUpTo(summariesBytes);
+
 const archive: ArchiveCalls = {
   listArchive: () => calls.call('listArchive'),
   readArchive: (...parameters) => calls.call('readArchive', ...parameters),
@@ -29,6 +33,7 @@ const archive: ArchiveCalls = {
 };
 const engine = new Engine((...parameters) => calls.call('read', ...parameters), {
   directory,
+  copyBlock: (wanted) => calls.call('copyBlock', wanted),
   ...(hasBucket && { archive }),
 });
-const calls: Calls<ArchiveCalls & { read: ReadBatches }> = new Calls(port, engine);
+const calls: Calls<ArchiveCalls & { read: ReadBatches; copyBlock: CopyBlock }> = new Calls(port, engine);

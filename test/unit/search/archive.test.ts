@@ -1,11 +1,12 @@
 // The index in the bucket: what it spares a new volume, and that it never gives another answer than the records.
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { queryRange } from '../../../src/api/loki/answers.ts';
 import { LoggerError } from '../../../src/errors.ts';
+import { Archive } from '../../../src/search/blocks/archive.ts';
 import { TIMES_VERSION } from '../../../src/search/blocks/block.ts';
 import { SpanList } from '../../../src/search/blocks/spans.ts';
 import { Random, SEED } from '../../support/random.ts';
@@ -205,6 +206,54 @@ test('a full volume caches nothing, and the records answer', async () => {
   assert.equal((await logger.search(COUNTS)).matches, LINES);
   assert.deepEqual(logger.files(), []);
 });
+
+test('a crowded volume still fetches blocks, and keeps only its share of them', async () => {
+  using logger = await archived();
+  Object.assign(logger.volume, { sizeBytes: 4_000_000, freeBytes: 40_000 });
+  await logger.index();
+  for (let hour = 0; hour < 200; hour += 10) {
+    const period = { sinceMs: START_MS + hour * HOUR_MS + 1, untilMs: START_MS + (hour + 10) * HOUR_MS + 1 };
+    assert.partialDeepStrictEqual(await logger.search({ ...COUNTS, ...period }), {
+      matches: 100,
+      readBytes: 0,
+    });
+  }
+  assert.ok(logger.files().reduce((sum, path) => sum + statSync(path).size, 0) <= 10_000);
+  logger.volume.freeBytes = 0;
+  await logger.index();
+  assert.deepEqual(logger.files(), []);
+});
+
+test('a count of the last hour looks at no block from before the last day', async (t) => {
+  using logger = await archived();
+  const { mock } = t.mock.method(Archive.prototype, 'blockOf');
+  assert.equal((await logger.search({ ...COUNTS, sinceMs: logger.topic.logMs })).matches, 10);
+  const lowest = Math.min(...mock.calls.map(({ result }) => result.to));
+  assert.ok(lowest >= LINES - 350, `it went back to offset ${lowest}`);
+});
+
+for (const isOnVolume of [true, false])
+  test(`at its limit, the oldest blocks make room for those ${isOnVolume ? 'of the volume' : 'of new gaps'}`, async (t) => {
+    const topic = new ModelTopic(1);
+    using logger = loggerOf(topic, { sizes: { ...SIZES, archivedBlocks: 10 } });
+    const { mock } = t.mock.method(logger.archive, 'writeArchive');
+    for (let to = 500; to <= LINES; to += 500) {
+      append(topic, to - 500, to);
+      if (isOnVolume) await logger.index();
+      topic.partition(0).bucketBelow = to;
+      await logger.index();
+      await logger.upload();
+    }
+    await logger.upload();
+    assert.equal(logger.archive.objects.size, 10);
+    const writes = mock.callCount();
+    await logger.restart().index();
+    await logger.upload();
+    assert.equal(mock.callCount(), writes, 'what was deleted is not written again');
+    const newest = await logger.wipe().search({ ...COUNTS, sinceMs: topic.logMs });
+    assert.partialDeepStrictEqual(newest, { matches: 10, readBytes: 0 });
+    assert.equal((await logger.search(COUNTS)).matches, LINES);
+  });
 
 test("a restored log uses its origin's blocks only up to its backup, and changes none of them", async () => {
   using original = await archived();

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { blocksFrom } from '../../../src/logger/index-copies.ts';
+
+const WANTED = { version: 1, name: 'topic.0', offset: 5 };
+const FILE = Buffer.from('0123456789');
+const partAt = (at: number) => ({
+  from: 0,
+  to: 9,
+  sizeBytes: 10,
+  base64: FILE.toString('base64', at, at + 4),
+});
+
+function copying(peers) {
+  const asked: string[] = [];
+  const clock = { ms: 0 };
+  const call = async (id, _kind, { at }) => {
+    if (at === 0) asked.push(id);
+    return peers[id](at);
+  };
+  const copy = blocksFrom({ calls: { call }, connectedIds: () => Object.keys(peers) }, () => clock.ms);
+  return { asked, clock, copy: () => copy(WANTED) };
+}
+
+test('a block comes in parts, and the next one from the same logger', async () => {
+  const { asked, copy } = copying({ empty: () => null, whole: partAt });
+  assert.deepEqual([await copy(), await copy()], [FILE, FILE]);
+  assert.deepEqual(asked, ['empty', 'whole', 'whole']);
+});
+
+test('a logger that does not answer is left alone for a minute', async () => {
+  const { asked, clock, copy } = copying({ older: () => Promise.reject(new Error('no reply')) });
+  assert.deepEqual([await copy(), await copy(), asked.length], [null, null, 1]);
+  clock.ms += 60_000;
+  assert.deepEqual([await copy(), asked.length], [null, 2]);
+});
+
+for (const [what, reply] of Object.entries({
+  'is replaced meanwhile': (at) => ({ ...partAt(at), to: at === 0 ? 9 : 20 }),
+  'is deleted meanwhile': (at) => (at === 0 ? partAt(0) : null),
+  'ends early': (at) => ({ ...partAt(at), sizeBytes: 11 }),
+  'is too large': (at) => ({ ...partAt(at), sizeBytes: 2 ** 24 + 1, base64: 'A'.repeat(2 ** 20) }),
+}))
+  test(`a block that ${what} gives no copy`, async () => {
+    assert.equal(await copying({ peer: reply }).copy(), null);
+  });

@@ -1,0 +1,256 @@
+// The index when room is short, when it is being rebuilt, and when its blocks are full.
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { queryRange } from '../../../src/api/loki/answers.ts';
+import { withCoverageHints } from '../../../src/api/search/coverage.ts';
+import { SearchRun } from '../../../src/api/search/run.ts';
+import { INDEX_VERSION } from '../../../src/search/blocks/block.ts';
+import { nameOf } from '../../../src/search/blocks/indexes.ts';
+import { queryOf } from '../../../src/search/filter/query.ts';
+import { stateOf } from '../../../src/search/index.ts';
+import { Summary } from '../../../src/search/summaries/summary.ts';
+import { collectedBatches } from '../../support/ingest.ts';
+import { Random } from '../../support/random.ts';
+import { indexed } from '../../support/search-block.ts';
+import { ALWAYS, askerOf, damage, loggerOf, NEVER, rows } from '../../support/search-engine.ts';
+import { ModelTopic, START_MS } from '../../support/search-model.ts';
+
+const MINUTE_MS = 60_000;
+const SIZES = { blockBytes: 5000, tailBytes: 1, partBytes: 500, firstRows: 5 };
+const COUNTS = { query: '', output: { kind: 'counts', buckets: 7, span: [] } };
+
+/** Ten lines a minute. */
+function append(topic, minutes: number, laterMs = MINUTE_MS) {
+  for (let minute = 0; minute < minutes; minute += 1) {
+    const value = JSON.stringify({ time: topic.logMs + laterMs, msg: 'the order was paid' });
+    topic.append([{ partition: 0, laterMs, codec: 'none', records: Array(10).fill({ value }) }]);
+  }
+  return topic;
+}
+
+const topicOf = (minutes: number, laterMs?: number) => append(new ModelTopic(1), minutes, laterMs);
+const contentsOf = (logger) => logger.files().map((path) => readFileSync(path));
+
+describe('with little room', () => {
+  /** The index and the free space share `room.bytes`. */
+  function crowded(topic, room) {
+    const logger = loggerOf(topic, { sizes: SIZES });
+    logger.volume.sizeBytes = 1_000_000;
+    const get = () => room.bytes - logger.engine.indexer.state.sizeBytes;
+    Object.defineProperty(logger.volume, 'freeBytes', { get });
+    return logger;
+  }
+
+  it('old blocks give way to new ones, and come back with the room', async () => {
+    const topic = topicOf(200);
+    const room = { bytes: 30_000 };
+    using logger = crowded(topic, room);
+    for (let round = 0; round < 3; round += 1) {
+      append(topic, 30);
+      await logger.index();
+      assert.partialDeepStrictEqual(logger.engine.indexer.state, { lag: 0, problem: null });
+      assert.ok(
+        logger
+          .files()
+          .at(-1)
+          .endsWith(`-${topic.partition(0).offsets.commit}.block`),
+      );
+      assert.ok(logger.engine.indexer.state.sizeBytes <= room.bytes / 4);
+    }
+    assert.ok((await logger.search(COUNTS)).readBytes > 0);
+    room.bytes = 500_000;
+    await logger.index();
+    await logger.index();
+    assert.partialDeepStrictEqual(await logger.search(COUNTS), { matches: 2900, readBytes: 0 });
+  });
+});
+
+describe('while only the newest blocks exist', () => {
+  const NEWEST = { query: '', output: { kind: 'rows-by-time', limit: 20, after: null } };
+
+  /** Five hours of lines. The first one states the time of the last ones. */
+  async function rebuilding(unindexedRows: number, laterMs = MINUTE_MS) {
+    const topic = new ModelTopic(1);
+    const value = JSON.stringify({ time: topic.logMs + 300 * MINUTE_MS, msg: 'ahead' });
+    topic.append([{ partition: 0, laterMs: 0, codec: 'none', records: [{ value }] }]);
+    const logger = loggerOf(append(topic, 300, laterMs), { sizes: { ...SIZES, unindexedRows } });
+    await logger.index();
+    for (const path of logger.files().slice(0, -4)) rmSync(path);
+    return Object.assign(logger.restart(), { sinceMs: topic.logMs - MINUTE_MS });
+  }
+
+  it('the newest rows and counts come from those, and say so', async () => {
+    using logger = await rebuilding(1000);
+    const { readBytes: allBytes, matches } = await logger.search(COUNTS);
+    const newest = await logger.search(NEWEST);
+    const counted = await logger.search({ ...COUNTS, sinceMs: logger.sinceMs });
+    assert.deepEqual(
+      newest.hits.map(({ offset }) => offset),
+      Array.from({ length: 20 }, (_, at) => 3000 - at),
+    );
+    assert.deepEqual([matches, counted.matches], [3001, 20]);
+    for (const { readBytes, skippedOffsets } of [newest, counted]) {
+      assert.ok(readBytes < allBytes / 10);
+      assert.ok(skippedOffsets > 2500 && skippedOffsets < 3000, `${skippedOffsets}`);
+    }
+  });
+
+  it('a search stays exact if it can read the day before its period', async () => {
+    using few = await rebuilding(3000);
+    assert.partialDeepStrictEqual(await few.search({ ...COUNTS, sinceMs: few.sinceMs }), {
+      matches: 21,
+      skippedOffsets: 0,
+    });
+    assert.ok((await few.search(NEWEST)).hits.some(({ offset }) => offset === 0));
+    using slow = await rebuilding(1000, 20 * MINUTE_MS);
+    assert.equal((await slow.search(NEWEST)).skippedOffsets, 0);
+  });
+
+  it("stored order and LogQL's samples stay exact, and its lines come with a warning", async () => {
+    using logger = await rebuilding(1000);
+    const { sinceMs } = logger;
+    assert.equal((await logger.search({ query: '', output: rows(99), sinceMs })).hits.length, 21);
+    const period = { start: `${sinceMs}000000`, end: `${sinceMs + 2 * MINUTE_MS}000000`, step: '60' };
+    const ask = (query) => askerOf(logger)(queryRange, { ...period, query });
+    assert.equal(
+      (await ask('sum(count_over_time({service_name=~".+"} |= "ahead" [1m]))')).data.result.length,
+      1,
+    );
+    assert.match((await ask('{service_name=~".+"}')).warnings.join(), /index lacks many older records/);
+  });
+});
+
+it('a count that ends early says how far back it is whole, and how to narrow it', async () => {
+  using logger = loggerOf(topicOf(300), { sliceMs: -1 });
+  using run = await SearchRun.begin(logger, logger.scope, {
+    ...COUNTS,
+    ...ALWAYS,
+    isBackward: true,
+    positions: null,
+  });
+  await run.slice(NEVER).next();
+  const { matches } = await run.aggregation();
+  const [{ code, detail }] = withCoverageHints({}, run, true).hints;
+  const [, searched, time] =
+    /after (\d+) of 3,000 records, back to those stored at (\S+)\. Choose a shorter/.exec(detail);
+  assert.deepEqual([code, Number(searched)], ['time-limit', matches]);
+  const { matches: later } = await logger.search({ ...COUNTS, sinceMs: Date.parse(time) + 1 });
+  assert.ok(later <= matches && matches <= later + 10);
+});
+
+describe("another logger's blocks", () => {
+  /** A logger without an index, beside `source`. `change` may alter each copy. */
+  function beside(source, topic, change = (bytes) => bytes) {
+    const copyBlock = async (wanted) => {
+      const part = await source.engine.blockPart(wanted, 0);
+      return part && change(Buffer.from(part.base64, 'base64'));
+    };
+    // Its own blocks have another size, so they cannot be taken for copies.
+    return loggerOf(topic, { sizes: { ...SIZES, blockBytes: 3000 }, copyBlock });
+  }
+
+  async function sourceOf(topic) {
+    const source = loggerOf(topic, { sizes: SIZES });
+    await source.index();
+    return source;
+  }
+
+  const copiesIn = (logger, source): number =>
+    contentsOf(logger).filter((own) => contentsOf(source).some((other) => other.equals(own))).length;
+
+  it('fill an empty index, and answer without the records', async () => {
+    const topic = topicOf(200);
+    using source = await sourceOf(topic);
+    append(topic, 3);
+    using logger = beside(source, topic);
+    await logger.index();
+    assert.ok(copiesIn(logger, source) >= source.files().length - 3 && source.files().length > 20);
+    const found = await logger.search({ ...COUNTS, query: 'paid' });
+    assert.partialDeepStrictEqual(found, { matches: 2030, readBytes: 0 });
+  });
+
+  for (const [what, own, change] of [
+    ['describe other records', () => topicOf(60, 2 * MINUTE_MS)],
+    ['are cut off', () => topicOf(60), (bytes) => bytes.subarray(0, -1)],
+    ['are empty', () => topicOf(60), () => Buffer.alloc(0)],
+    ['have a damaged head', () => topicOf(60), (bytes) => bytes.fill(0, 36, 52)],
+  ])
+    it(`are not taken if they ${what}`, async () => {
+      using source = await sourceOf(topicOf(60));
+      const topic = own();
+      using alone = beside({ engine: { blockPart: () => null } }, topic);
+      using logger = beside(source, topic, change);
+      await alone.index();
+      await logger.index();
+      assert.deepEqual(contentsOf(logger), contentsOf(alone));
+    });
+
+  it("are not taken beyond this logger's commit", async () => {
+    using source = await sourceOf(topicOf(60));
+    using logger = beside(source, topicOf(33));
+    await logger.index();
+    assert.partialDeepStrictEqual(logger.engine.indexer.state, { indexed: 330, lag: 0, problem: null });
+  });
+
+  it('are built from the records once they have proved damaged', async () => {
+    const topic = topicOf(60);
+    using source = await sourceOf(topic);
+    using logger = beside(source, topic, (bytes) => bytes.fill(1, 200));
+    await logger.index();
+    assert.equal((await logger.search(COUNTS)).matches, 600);
+    await logger.index();
+    assert.partialDeepStrictEqual(await logger.search(COUNTS), { matches: 600, readBytes: 0 });
+  });
+
+  it('do not replace the blocks below a gap', async () => {
+    const topic = topicOf(200);
+    using source = loggerOf(topic, { sizes: SIZES });
+    using logger = beside(source, topic);
+    await logger.index();
+    await source.index();
+    const files = logger.files();
+    damage(files, 'delete', 20);
+    await logger.restart().index();
+    assert.deepEqual(logger.files().slice(0, 20), files.slice(0, 20));
+  });
+
+  it('are given only for the same version, settings and erasures, and with all their records', async () => {
+    const topic = topicOf(0);
+    const records = Array.from({ length: 5 }, (_, at) => ({ value: 'paid', isCompacted: at === 1 }));
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records }]);
+    using source = await sourceOf(topic);
+    const state = stateOf(topic.partition(0));
+    const partOf = (changed = {}) =>
+      source.engine.blockPart({ version: INDEX_VERSION, name: nameOf(state), offset: 2, ...changed }, 0);
+    assert.partialDeepStrictEqual(await partOf(), { from: 0, to: 5 });
+    assert.equal(await partOf({ version: INDEX_VERSION + 1 }), null);
+    assert.equal(await partOf({ name: nameOf({ ...state, erasedBelow: 1 }) }), null);
+    topic.partition(0).compact();
+    await source.wipe().index();
+    assert.equal(await partOf(), null);
+  });
+});
+
+describe('a block', () => {
+  it('that is full of varied text decides a word without its records', async () => {
+    const random = new Random(1);
+    const words = 'connection refused upstream request backend session timeout retrying closed'.split(' ');
+    const sentence = () => Array.from({ length: 200 }, () => random.pick(words)).join(' ');
+    // Their dictionary has 4 MB, a fifth of the block.
+    const messages = Array.from({ length: 2400 }, sentence);
+    const lines = Array.from({ length: 11_000 }, (_, at) => `${messages[at % messages.length]} job${at}`);
+    using full = await indexed(lines.map((line) => ({ value: Buffer.from(line) })));
+    assert.equal(full.check(queryOf('refused')), 0);
+  });
+
+  it("is opened once for all of the sidebar's lists", async (t) => {
+    const resource = { 'k8s.namespace.name': 'shop', 'k8s.pod.name': 'web-0', 'k8s.statefulset.name': 'web' };
+    const [batch] = collectedBatches([{ resource, nanos: BigInt(START_MS) * 1_000_000n, line: 'paid' }]);
+    using one = await indexed(batch);
+    const valuesOf = (field) => Summary.of(one.block).coded(field).values.filter(Boolean);
+    assert.deepEqual(valuesOf('namespace'), ['shop']);
+    const { mock } = t.mock.method(one.block, 'columnsOf');
+    assert.deepEqual([valuesOf('workload'), valuesOf('pod'), mock.callCount()], [['web'], ['web-0'], 0]);
+  });
+});
