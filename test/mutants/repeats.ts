@@ -2,17 +2,22 @@
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
 const ATTEMPT = 'src/api/ingest/repeats/attempt.ts';
+const CONTAINER = 'src/api/ingest/repeats/container.ts';
+const INGEST = 'src/api/ingest/ingest.ts';
 const INHERITED = 'src/api/ingest/repeats/inherited.ts';
 const OVERLAP = 'src/api/ingest/repeats/overlap.ts';
 const RECEIPTS = 'src/api/ingest/repeats/receipts.ts';
 const SENDERS = 'src/api/ingest/repeats/senders.ts';
 const SIGNATURE = 'src/api/ingest/repeats/signature.ts';
+const UNMATCHED = 'src/api/ingest/repeats/unmatched.ts';
 
 const repeats = unit('api/ingest/repeats');
+const random = unit('api/ingest/repeats-random');
+const twins = unit('api/ingest/repeats-twins');
 
 const FAULTS: Faults = {
   'a receipt counts before its commit': [RECEIPTS, 'last.lastOffset >= log.offsets.commit', 'false', repeats],
-  'a part of a request counts as all': [RECEIPTS, 'last.epoch === COMPLETE', 'true', repeats],
+  'a part of a request counts as all': [RECEIPTS, 'epoch === COMPLETE', 'true', repeats],
   'the main topic’s receipt comes first': [
     ATTEMPT,
     '    return [...batches.filter(',
@@ -25,7 +30,7 @@ const FAULTS: Faults = {
     'this.parts.overlapOf(run) ?? new Overlap()',
     repeats,
   ],
-  'one copy cancels many': [OVERLAP, 'unmatched.splice(from, to - from);', '', repeats],
+  'one copy cancels many': [UNMATCHED, 'to = at;', '', repeats],
   'an inherited line cancels both copies': [OVERLAP, ' || matched.includes(signature)', '', repeats],
   'ambiguous inherited lines cancel a copy': [INHERITED, 'seed)) === 1', 'seed)) > 0', repeats],
   'a write that is stored in part cancels its rest': [
@@ -36,6 +41,29 @@ const FAULTS: Faults = {
   ],
   'equal texts differ by 20 bits of their times': [SIGNATURE, '(seed ^ lowNanos)', 'seed', repeats],
   'a failed request leaves no doubt': [SENDERS, 'sender.doubtfulRequests = DOUBTFUL_REQUESTS;', '', repeats],
+  'a repeat notes lines that were paired': [ATTEMPT, 'offeredBefore.has(index)', 'true', random],
+  'a repeat notes no lines': [ATTEMPT, 'offeredBefore.has(index)', 'false', random],
+  'an older receipt alone drops lines': [
+    ATTEMPT,
+    'inherited.hasEqual(this.#log, source, text)',
+    'true',
+    repeats,
+  ],
+  'an old line’s second copy completes a write': [INHERITED, 'end.latest) > 0', 'end.latest) !== 0', repeats],
+  'a write after a step of the clock counts as complete': [
+    INHERITED,
+    'end.latest) < 0',
+    'end.latest) > 0',
+    repeats,
+  ],
+  'a request outlasts its epoch': [INGEST, 'attempt.parts.epoch !== service.cluster.epoch', 'false', repeats],
+  'repeats ignore the topic': [INGEST, '[main.topicId, ', '[', twins],
+  'repeats ignore the partition': [INGEST, 'job.partition, job.sender', 'job.sender', twins],
+  'repeats ignore the sender': [INGEST, ', job.sender]', ']', twins],
+  'inherited lines ignore the sender': [INHERITED, 'Number(BigInt.asUintN(32, sender)) ^ ', '', twins],
+  'repeats ignore the pod’s uid': [CONTAINER, "'k8s.pod.uid',", '', twins],
+  'repeats ignore the container': [CONTAINER, "'k8s.container.name',", '', twins],
+  'repeats ignore the restart count': [CONTAINER, "'k8s.container.restart_count',", '', twins],
 };
 
 export const REPEAT_MUTANTS = mutantsOf(FAULTS);

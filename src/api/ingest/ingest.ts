@@ -139,6 +139,8 @@ async function storeBody(
   });
   if (compresses && !service.cluster.storesCompressed)
     throw new LoggerError('not-ready', 'a logger that is too old for compressed batches has just joined');
+  // This logger may lead again. It would then find these lines neither in its memory nor among the earlier leaders'.
+  if (attempt && attempt.parts.epoch !== service.cluster.epoch) throw new LoggerError('not-leader');
   const batches = attempt?.withReceipts(stored, log) ?? stored;
   const result =
     stored.length === 0

@@ -66,6 +66,9 @@ interface Shared {
 const takesLines = ({ destination, origin, scope }: Shared): boolean =>
   destination.takesLines && origin.header.length + scope.length <= LABEL_MAX_BYTES;
 
+const isCompared = (reading: Reading | null, { destination, origin }: Shared): boolean =>
+  origin.container !== null && destination.repeats?.compares(reading) === true;
+
 /** What a compact line has besides its time and text. */
 interface Fields {
   /** `otlp.fields` */
@@ -148,7 +151,7 @@ class Logs {
     const split = (shared !== null && takesLines(shared) && item.split?.()) || null;
     const known = split && knownFields.get(split.fingerprint);
     if (shared === null || !known || !isLine(split)) return this.#decodeRecord(item, split, shared);
-    if ((known.reading !== null && this.#mustWait(split, shared)) || this.#endsStep())
+    if (this.#mustWait(split, known.reading, shared) || this.#endsStep())
       return this.#addInNextStep(split, known, shared);
     this.#addNewLine(split, known, shared);
     return null;
@@ -175,8 +178,8 @@ class Logs {
 
   *#addDecoded(sent: LogRecord, split: SplitRecord | null, shared: Shared): Steps<void> {
     const { record, reading } = withoutReader(sent);
-    const text = takesLines(shared) || reading !== null ? (split ?? timedTextOf(record)) : null;
-    if (reading !== null && isLine(text) && this.#mustWait(text, shared)) yield;
+    const text = takesLines(shared) || isCompared(reading, shared) ? (split ?? timedTextOf(record)) : null;
+    if (isLine(text) && this.#mustWait(text, reading, shared)) yield;
     const header = text && takesLines(shared) ? fieldsHeaderOf(record) : null;
     if (isLine(text) && header !== null && header.length <= LABEL_MAX_BYTES) {
       const fields = { header, reading };
@@ -192,8 +195,9 @@ class Logs {
   }
 
   /** True if the step must end before `#newPartOf`. */
-  #mustWait(text: TimedText, { destination }: Shared): boolean {
-    this.#router.waiting = destination.repeats?.preparation(text) ?? null;
+  #mustWait(text: TimedText, reading: Reading | null, shared: Shared): boolean {
+    if (!isCompared(reading, shared)) return false;
+    this.#router.waiting = shared.destination.repeats?.preparation(text, reading) ?? null;
     return this.#router.waiting !== null;
   }
 
@@ -204,7 +208,8 @@ class Logs {
   #newPartOf(text: TimedText, reading: Reading | null, shared: Shared): TimedText | null {
     const { repeats } = shared.destination;
     const { container } = shared.origin;
-    if (repeats && reading && container) return repeats.newPartOf(this.#index, text, reading, container);
+    if (container && repeats?.compares(reading))
+      return repeats.newPartOf(this.#index, text, reading, container);
     return this.#isNew(shared) ? text : null;
   }
 

@@ -1,8 +1,7 @@
 // A log record as JSON: what people look for comes first, and unset fields are left out. It is written as text, because an object would
 // round 64-bit integers, reorder keys, and drop repeated ones and `__proto__`.
-import { hash } from 'node:crypto';
 import { TOKEN } from '../../../contract/json-reader.ts';
-import type { Container } from '../repeats/attempt.ts';
+import { type Container, containerOf } from '../repeats/container.ts';
 import type { Reading } from '../repeats/overlap.ts';
 import type {
   AnyValue,
@@ -37,8 +36,8 @@ const NO_BYTES = Buffer.alloc(0);
 export function originOf({ resource, schemaUrl }: Decoded['ResourceLogs']): Origin {
   const attributes = resource?.attributes ?? [];
   // Of a repeated attribute, a search shows the last.
-  const nameOf = (name: string): string =>
-    attributes.findLast(({ key }) => key === name)?.value?.stringValue?.toString() ?? '';
+  const attribute = (name: string) => attributes.findLast(({ key }) => key === name)?.value;
+  const nameOf = (name: string): string => attribute(name)?.stringValue?.toString() ?? '';
   const service = text('service', attributes.find(({ key }) => key === 'service.name')?.value?.stringValue);
   const members =
     attributesOf(resource ?? {}) +
@@ -47,14 +46,12 @@ export function originOf({ resource, schemaUrl }: Decoded['ResourceLogs']): Orig
   const [namespace, pod] = [nameOf('k8s.namespace.name'), nameOf('k8s.pod.name')];
   const key = pod ? `${namespace}/${pod}/${nameOf('k8s.container.name')}` : nameOf('service.name');
   const shared = { service, resource: sharedMember('resource', members) };
-  const keyBytes = key ? unpooled(key) : null;
-  const run = `${key}/${nameOf('k8s.pod.uid')}/${nameOf('k8s.container.restart_count')}`;
   return {
     ...shared,
     namespace,
     isHeartbeat: nameOf('dlog.heartbeat') !== '',
-    key: keyBytes,
-    container: pod && keyBytes ? { key: keyBytes, run: hash('sha256', run, 'base64') } : null,
+    key: key ? unpooled(key) : null,
+    container: pod ? containerOf((name) => anyOf(attribute(name))) : null,
     header: resourceHeaderOf(shared, NO_BYTES),
   };
 }

@@ -1,39 +1,43 @@
 // One attempt to store a collector's request. It decides which records the log has already, and gives the others their receipts.
 import type { OfferedBatch, PartitionLog } from '../../../service/index.ts';
-import type { InheritedLines } from './inherited.ts';
-import { Overlap, type Reading, type TimedText } from './overlap.ts';
-import { type RequestId, readReceipt, writeReceipt } from './receipts.ts';
-
-export interface Container {
-  /** namespace/pod/container */
-  readonly key: Buffer;
-  /** Differs for each pod of that name, and after each restart. */
-  readonly run: string;
-}
+import type { Container } from './container.ts';
+import { type InheritedLines, sourceOf } from './inherited.ts';
+import { type InLog, Overlap, type Reading, type TimedText } from './overlap.ts';
+import { type InheritedReceipts, type RequestId, readReceipt, writeReceipt } from './receipts.ts';
 
 /** Takes the records for one partition, in the request's order. `index` counts all records of the request. */
 export interface RepeatFilter {
-  /** For a record of a single reader. */
-  isNew(index: number): boolean;
+  /** Whether a container's line must go through `newPartOf`. `reading` is null if a single reader sends it. */
+  compares(reading: Reading | null): boolean;
   /** Null, or what must be awaited before `newPartOf`. */
-  preparation(text: TimedText): (() => Promise<void>) | null;
-  /** For a record that two readers may send. */
-  newPartOf(index: number, text: TimedText, reading: Reading, container: Container): TimedText | null;
+  preparation(text: TimedText, reading: Reading | null): (() => Promise<void>) | null;
+  newPartOf(index: number, text: TimedText, reading: Reading | null, container: Container): TimedText | null;
+  /** For any other record. */
+  isNew(index: number): boolean;
 }
 
 interface AttemptParts {
   readonly id: RequestId;
+  /** The only one in which its decisions hold. */
+  readonly epoch: number;
   /** False if no earlier attempt of the request can be in the log. */
   readonly mayBeStored: boolean;
+  /** The `firstCopies` of this leader's last attempt of the request that offered batches. */
+  readonly offeredBefore: ReadonlySet<number>;
   /** False if both readers' copies are stored. */
   readonly comparesLines: boolean;
   readonly inherited: InheritedLines;
+  readonly receipts: InheritedReceipts;
   readonly overlapOf: (run: string) => Overlap | undefined;
 }
 
 export class Attempt {
   /** The changed copies, by run. */
   readonly overlaps = new Map<string, Overlap>();
+  /** The indexes of the records of two readers that this leader stores, in this attempt or an earlier one. */
+  readonly firstCopies: number[] = [];
+  /** Whether its batches may have reached the log. */
+  hasOffered = false;
   readonly parts: AttemptParts;
   readonly #filters = new Map<PartitionLog, PartitionFilter>();
 
@@ -67,6 +71,7 @@ export class Attempt {
     batches: readonly Batch[],
     main: PartitionLog,
   ): Batch[] {
+    this.hasOffered = true;
     for (const batch of batches)
       writeReceipt(batch, this.parts.id, this.filterOf(batch.log).advance(batch.count));
     return [...batches.filter(({ log }) => log !== main), ...batches.filter(({ log }) => log === main)];
@@ -76,7 +81,10 @@ export class Attempt {
 class PartitionFilter implements RepeatFilter {
   readonly #attempt: Attempt;
   readonly #log: PartitionLog;
+  /** From the sender's last receipt. */
   readonly #storedBelow: number;
+  /** From an older receipt. Null until the first line's time has told where to look for one. */
+  #probablyStoredBelow: number | null = null;
   /** The indexes of the records that have passed. One that is then rejected for its size makes the receipts too low, which is safe. */
   readonly #passed: number[] = [];
   #batched = 0;
@@ -85,6 +93,7 @@ class PartitionFilter implements RepeatFilter {
     this.#attempt = attempt;
     this.#log = log;
     this.#storedBelow = attempt.parts.mayBeStored ? readReceipt(log, attempt.parts.id) : 0;
+    if (this.#storedBelow > 0) this.#probablyStoredBelow = 0;
   }
 
   isNew(index: number): boolean {
@@ -93,22 +102,40 @@ class PartitionFilter implements RepeatFilter {
     return true;
   }
 
-  preparation({ timeMs }: TimedText): (() => Promise<void>) | null {
-    const { inherited } = this.#attempt.parts;
-    return inherited.covers(this.#log, timeMs) ? null : () => inherited.load(this.#log, timeMs);
+  compares(reading: Reading | null): boolean {
+    return reading !== null || this.#probablyStoredBelow !== 0;
   }
 
-  newPartOf(index: number, text: TimedText, reading: Reading, { key, run }: Container): TimedText | null {
-    if (!this.#attempt.parts.comparesLines) return this.isNew(index) ? text : null;
-    const overlap = this.#attempt.overlapOf(run);
-    if (index < this.#storedBelow) {
-      // The other reader's copy may still come.
-      overlap.newPartOf(text, reading, 'attempted');
-      return null;
-    }
-    const isInherited = this.#attempt.parts.inherited.hasOne(this.#log, key, reading, text);
-    const part = overlap.newPartOf(text, reading, isInherited ? 'inherited' : 'nothing');
-    return part !== null && this.isNew(index) ? part : null;
+  preparation(text: TimedText, reading: Reading | null): (() => Promise<void>) | null {
+    const { inherited, receipts, id } = this.#attempt.parts;
+    const log = this.#log;
+    if (this.#probablyStoredBelow === null && !receipts.covers(log, text.timeMs))
+      return async () => {
+        await receipts.load(log, text.timeMs);
+        await this.preparation(text, reading)?.();
+      };
+    this.#probablyStoredBelow ??= receipts.read(log, id);
+    if (!this.compares(reading) || inherited.covers(log, text.timeMs)) return null;
+    return () => inherited.load(log, text.timeMs);
+  }
+
+  newPartOf(index: number, text: TimedText, reading: Reading | null, container: Container): TimedText | null {
+    const inLog = this.#inLog(index, text, reading, container);
+    const isPaired = reading !== null && this.#attempt.parts.comparesLines;
+    const part = isPaired ? this.#attempt.overlapOf(container.run).newPartOf(text, reading, inLog) : text;
+    if (part === null || inLog === 'settled') return null;
+    if (isPaired) this.#attempt.firstCopies.push(index);
+    return this.isNew(index) ? part : null;
+  }
+
+  #inLog(index: number, text: TimedText, reading: Reading | null, container: Container): InLog {
+    const { offeredBefore, inherited, id } = this.#attempt.parts;
+    // What a failed attempt has stored is noted only now, because the other reader's copy may still come.
+    if (index < this.#storedBelow) return offeredBefore.has(index) ? 'nothing' : 'settled';
+    const source = sourceOf(id.sender, container.crc);
+    if (index < (this.#probablyStoredBelow ?? 0) && inherited.hasEqual(this.#log, source, text))
+      return 'settled';
+    return reading !== null && inherited.hasOne(this.#log, source, reading, text) ? 'inherited' : 'nothing';
   }
 
   /** Returns the index of the first record that follows the next batch, or Infinity. */

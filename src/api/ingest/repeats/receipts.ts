@@ -7,6 +7,7 @@
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS, stampProducer } from '../../../batch/index.ts';
 import { LoggerError } from '../../../errors.ts';
 import type { OfferedBatch, PartitionLog } from '../../../service/index.ts';
+import { type Finder, Tails } from './tails.ts';
 
 export interface RequestId {
   readonly sender: bigint;
@@ -15,6 +16,9 @@ export interface RequestId {
 }
 
 const COMPLETE = 0;
+const BUDGET = { records: 200_000, bytes: 64 * 1024 * 1024 };
+
+const recordsIn = (epoch: number): number => (epoch === COMPLETE ? Infinity : epoch);
 
 /** The partition needs none of the request's first `records` once it has this batch. Infinity stands for all. */
 export function writeReceipt(
@@ -35,5 +39,38 @@ export function readReceipt(log: PartitionLog, { sender, hash }: RequestId): num
   if (last?.lastSequence !== hash) return 0;
   if (last.lastOffset >= log.offsets.commit)
     throw new LoggerError('not-ready', 'the first attempt of this request is not committed yet');
-  return last.epoch === COMPLETE ? Infinity : last.epoch;
+  return recordsIn(last.epoch);
+}
+
+/** The `records` of receipts, by `keyOf`. */
+type Receipts = Map<number, number>;
+
+/** 53 bits, which a number holds exactly. */
+const keyOf = ({ sender, hash }: RequestId): number =>
+  Number(BigInt.asUintN(22, sender)) * SEQUENCE_MODULUS + hash;
+
+function receiptFinder(): Finder<Receipts> {
+  const receipts: Receipts = new Map();
+  return {
+    async add({ producer, count }, batch) {
+      if (producer !== null) {
+        const hash = (producer.sequence + count - 1) % SEQUENCE_MODULUS;
+        receipts.set(keyOf({ sender: producer.id, hash }), recordsIn(producer.epoch));
+      }
+      return batch.length;
+    },
+    finish: () => (receipts.size > 0 ? receipts : null),
+  };
+}
+
+/** The receipts in earlier leaders' batches, for a request that arrives after later ones have replaced its receipt in the table. */
+export class InheritedReceipts extends Tails<Receipts> {
+  constructor(epoch: number) {
+    super(epoch, BUDGET, receiptFinder);
+  }
+
+  /** As `readReceipt`. Among so many receipts, another request may have this hash, so the result alone must drop no record. */
+  read(log: PartitionLog, id: RequestId): number {
+    return this.foundIn(log).reduce((most, receipts) => Math.max(most, receipts.get(keyOf(id)) ?? 0), 0);
+  }
 }

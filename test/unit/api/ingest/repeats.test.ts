@@ -1,101 +1,37 @@
 // Collectors' requests against the real service and log. test/shippers/order.test.ts has the real Collector.
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { Recent } from '../../../../src/api/ingest/repeats/recent.ts';
-import { plainBatches, readHeader, recordsOf } from '../../../../src/batch/index.ts';
+import { batchesOf, plainBatches, readHeader, SEQUENCE_MODULUS } from '../../../../src/batch/index.ts';
 import { LoggerError } from '../../../../src/errors.ts';
-import { send, startApi, until } from '../../../support/api.ts';
-import { field } from '../../../support/ingest.ts';
+import { startApi, until } from '../../../support/api.ts';
+import {
+  by,
+  numbered,
+  requestOf,
+  SMALL_BATCHES,
+  setUp,
+  textsOf,
+} from '../../../support/collector-requests.ts';
 import { Random, SEED } from '../../../support/random.ts';
-import { BEGAN_MS } from '../../../support/test-logger.ts';
 
-interface Sent {
-  readonly text: string;
-  /** Nanoseconds after BEGAN_MS. */
-  readonly at?: number;
-  readonly reader?: string;
-  readonly namespace?: string;
-  readonly pod?: string;
-  readonly stream?: string;
-  readonly isTimeShared?: boolean;
-}
-
-const pair = (id: number, key: string, value: string) => field(id, field(1, key), field(2, field(1, value)));
-
-function time(id: number, nanos: number): Buffer {
-  const bytes = Buffer.alloc(9, (id << 3) | 1);
-  bytes.writeBigUInt64LE(BigInt(BEGAN_MS) * 1_000_000n + BigInt(nanos), 1);
-  return bytes;
-}
-
-let observed = 0;
-
-function resourceLogsOf(sent: Sent) {
-  const { text, at = 0, reader, namespace = 'shop', pod = 'web', stream = 'stdout' } = sent;
-  const names = Object.entries({ namespace, pod, container: 'app' });
-  observed += 1;
-  const record = [time(1, at), field(5, field(1, text)), pair(6, 'log.iostream', stream), time(11, observed)];
-  if (reader) record.push(pair(6, 'dlog.reader', reader));
-  if (sent.isTimeShared) record.push(pair(6, 'dlog.shared_time', 'true'));
-  const resource = field(1, ...names.map(([kind, name]) => pair(1, `k8s.${kind}.name`, name)));
-  return field(1, resource, field(2, field(2, ...record)));
-}
-
-const requestOf = (...lines: Sent[][]) => Buffer.concat(lines.flat().map(resourceLogsOf));
-const by = (reader: string, lines: Sent[]) => lines.map((line) => ({ ...line, reader }));
-const numbered = (count: number) => Array.from({ length: count }, (_, at) => ({ text: `line ${at}`, at }));
-const textsOf = (lines: Sent[]) => lines.map(({ text }) => text);
-
-async function setUp(t, format: string, settings = {}) {
-  const api = await startApi(t, { limits: { bodyBytes: 2 ** 22 }, pending: { maxPendingBytes: 2 ** 23 } });
-  const { logger, service } = api;
-  await service.topics.create('pods', { settings: { 'otlp.format': format, ...settings } });
-  const post = async (body: Buffer, more = {}, { url } = api) => {
-    const headers = {
-      'content-type': 'application/x-protobuf',
-      'dlog-topic': 'pods',
-      'dlog-sender': 'a',
-      ...more,
-    };
-    return (await send(`${url}/v1/logs`, { body, headers })).status;
+/** Two requests with different lines, whose hashes agree in the 31 bits of a receipt. It takes about 60,000 tries. */
+function requestsWithOneReceipt(): Buffer[] {
+  const template = requestOf([{ text: '########' }]);
+  const textAt = template.indexOf('########');
+  const bodyOf = (number: number) => {
+    const body = Buffer.from(template);
+    body.write(String(number), textAt);
+    return body;
   };
-  const batches = () =>
-    service.topics
-      .named('pods')
-      .partition(0)
-      .readBatches(0, 2 ** 24);
-  const failOver = async () => {
-    logger.follow(null);
-    await logger.leadAgain();
-  };
-  return {
-    api,
-    logger,
-    post,
-    batches,
-    failOver,
-    store: async (...lines: Sent[][]) => assert.equal(await post(requestOf(...lines)), 200),
-    /** The request's first batches reach the log, but its sender gets no success. */
-    async storePartly(body: Buffer, count: number, more = {}) {
-      const { proposeAll } = logger.replicated;
-      logger.replicated.proposeAll = async (all) => {
-        if (count > 0) await proposeAll(all.slice(0, count));
-        throw new LoggerError('outcome-unknown');
-      };
-      await post(body, more);
-      logger.replicated.proposeAll = proposeAll;
-    },
-    async stored() {
-      const values = Array.from(
-        recordsOf(await plainBatches(await batches(), Infinity)),
-        ({ value }) => `${value}`,
-      );
-      return format === 'line' ? values : values.map((value) => JSON.parse(value).message ?? '');
-    },
-  };
+  const seen = new Map<number, number>();
+  for (let number = 0; ; number += 1) {
+    const bits = Number.parseInt(hash('sha256', bodyOf(number)).slice(0, 8), 16) % SEQUENCE_MODULUS;
+    if (seen.has(bits)) return [seen.get(bits), number].map(bodyOf);
+    seen.set(bits, number);
+  }
 }
-
-const SMALL_BATCHES = { 'max.message.bytes': '1024' };
 
 for (const format of ['line', 'json']) {
   describe(`a repeated request, in the form ${format}`, () => {
@@ -109,6 +45,31 @@ for (const format of ['line', 'json']) {
       assert.equal(await post(body, {}, follower), 200);
       assert.deepEqual(await stored(), ['line 0', 'line 1', 'later']);
       assert.ok(readHeader((await batches())[0], 0).producer);
+    });
+
+    test('is stored once if it reaches a later leader after many later ones', async (t) => {
+      const { post, store, stored, failOver } = await setUp(t, format, SMALL_BATCHES);
+      const lines = numbered(60).map((line) => ({ ...line, stream: line.at % 2 ? 'stderr' : 'stdout' }));
+      const body = requestOf(lines.slice(0, 40));
+      await post(body);
+      for (const line of lines.slice(40)) {
+        if (line.at % 7 === 0) await failOver();
+        await store([line]);
+      }
+      assert.equal(await post(body), 200);
+      assert.deepEqual(await stored(), textsOf(lines));
+    });
+
+    test('differs from an older request with the same receipt', async (t) => {
+      const { post, store, stored, batches, failOver } = await setUp(t, format);
+      const [older, newer] = requestsWithOneReceipt();
+      await post(older);
+      await store([{ text: 'between' }]);
+      await failOver();
+      await post(newer);
+      assert.equal((await stored()).length, 3);
+      const receipts = Array.from(batchesOf(Buffer.concat(await batches())), ({ header }) => header.producer);
+      assert.deepEqual(receipts[2], receipts[0]);
     });
 
     test('differs from equal lines that were read again, or that another or no sender names', async (t) => {
@@ -250,24 +211,40 @@ for (const format of ['line', 'json']) {
       assert.deepEqual(await stored(), textsOf(lines));
     });
 
-    test('give each line once and in order, through random leads, lost answers and failovers', async (t) => {
-      const { post, storePartly, stored, failOver } = await setUp(t, format, SMALL_BATCHES);
-      const random = new Random(SEED);
-      // Several lines share a time, and the clock steps back.
-      const lines = numbered(800).map(({ text, at }) => ({ text, at: Math.floor((at % 300) / 20) }));
-      const unsent = [by('first', lines), by('all', lines)];
-      while (unsent.flat().length > 0) {
-        const body = requestOf(
-          ...[1, 2, 3].map(() => random.pick(unsent).splice(0, random.pick([1, 5, 30]))),
-        );
-        while (random.chance(0.5)) {
-          await storePartly(body, random.pick([0, 1, 2, Infinity]));
-          if (random.chance(0.5)) await failOver();
-        }
-        assert.equal(await post(body), 200);
-      }
-      assert.deepEqual(await stored(), textsOf(lines), `SEED=${SEED}`);
+    test('keep equal texts whose times agree in their low bits or remainders', async (t) => {
+      const { store, stored } = await setUp(t, format);
+      const later = [2 ** 20, 2 ** 32, 1_048_573, 1e6, 1e9].map((at) => ({ text: 'same', at }));
+      await store(by('first', [{ text: 'same' }]), by('all', later));
+      assert.equal((await stored()).length, 1 + later.length);
     });
+
+    for (const failures of [0, 1])
+      test(`cancel nothing with a line that the former leader has paired, in repeat ${failures + 1}`, async (t) => {
+        const { post, store, storePartly, stored, failOver } = await setUp(t, format, SMALL_BATCHES);
+        const same = (count: number) => Array(count).fill({ text: 'same', isTimeShared: true });
+        await store(by('all', same(5)));
+        const body = requestOf(by('first', same(100)));
+        await storePartly(body, 1);
+        await failOver();
+        if (failures > 0) await storePartly(body, 1);
+        assert.equal(await post(body), 200);
+        await store(by('all', same(195)));
+        const missing = 200 - (await stored()).length;
+        assert.ok(missing <= 0, `${missing} lines are missing`);
+      });
+
+    for (const at of [0, 2])
+      test(`keep the rest of a write behind the second copy of one with ${at ? 'a later' : 'an earlier'} time`, async (t) => {
+        const { store, stored, failOver } = await setUp(t, format);
+        const old = { text: 'old', at, isTimeShared: true };
+        const same = { text: 'same', at: 1, isTimeShared: true };
+        await store(by('first', [old, old, same]));
+        await failOver();
+        await store(by('all', [old]));
+        await failOver();
+        await store(by('first', [same]));
+        assert.deepEqual(await stored(), textsOf([old, old, same, old, same]));
+      });
   });
 }
 
@@ -283,6 +260,20 @@ test('a repeat adds the namespaces that are missing, also if it routes them else
   await topics.delete('pods.b');
   assert.equal(await post(body, routed), 200);
   assert.deepEqual([await stored(), topics.named('pods.a').partition(0).offsets.commit], [['none', 'b'], 1]);
+});
+
+test('a request that outlasts its epoch is paired with the other reader’s copy', async (t) => {
+  const { api, post, stored, failOver } = await setUp(t, 'line');
+  const route = t.mock.method(api.service.topics, 'route');
+  // The logger loses and regains the leadership while the request waits for a namespace's topic.
+  route.mock.mockImplementationOnce(async (parent) => {
+    await failOver();
+    return parent;
+  });
+  const lines = numbered(3);
+  for (const reader of ['first', 'all'])
+    assert.equal(await post(requestOf(by(reader, lines)), { 'dlog-topic': 'pods.{namespace}' }), 200);
+  assert.deepEqual([api.service.cluster.epoch, await stored()], [2, textsOf(lines)]);
 });
 
 test('the lines of an oversized request are stored without comparing them', async (t) => {
