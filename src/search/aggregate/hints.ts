@@ -23,6 +23,8 @@ import { copyOf, newestFirst } from './aggregator.ts';
 
 /** For one small search. A step covers a block of the index or one read, and `records` are those that have to be parsed. */
 const BUDGETS = { proof: { steps: 300, records: 2000 }, names: { steps: 20, records: 1000 } } as const;
+/** Wildcards are slow even with the index, and correct queries wait for them too. Their search ends when it has passed both limits. */
+const WILDCARD_LIMITS = { offsets: 20_000, ms: 20 };
 const READ_BYTES_MAX = 1024 * 1024;
 const TERMS_MAX = 8;
 const HINTS_MAX = 3;
@@ -39,7 +41,10 @@ const ALWAYS_KNOWN = ['level', 'service', 'message', PATTERN_FIELD, CAUSE_FIELD]
 /** Yields between two steps. */
 type Steps<Result> = AsyncGenerator<void, Result>;
 type FieldTerm = Term & { readonly field: string };
-type Budget = (typeof BUDGETS)[keyof typeof BUDGETS] & { readonly period?: Period | undefined };
+type Budget = (typeof BUDGETS)[keyof typeof BUDGETS] & {
+  readonly period?: Period | undefined;
+  readonly limits?: typeof WILDCARD_LIMITS | undefined;
+};
 type Found = 'some' | 'none' | 'none so far';
 
 /** How other tools write a range, alternatives or a wildcard, and the same here. */
@@ -98,15 +103,22 @@ class Diagnosis {
     const readBytes = (): number => parts.reduce((sum, { reader }) => sum + reader.readBytes, 0);
     const maxBytes = readBytes() + READ_BYTES_MAX;
     const mayGoOn = (): boolean => records < budget.records && readBytes() < maxBytes && !isFull();
+    const { limits } = budget;
+    const startMs = performance.now();
     for (let steps = 0; steps < budget.steps && mayGoOn(); steps += 1) {
-      if ((await collector.next(() => true, false)).isDone)
-        return parts.every(({ range: { partition } }) => partition.localFirst <= partition.first);
+      const { isDone, positions = [] } = await collector.next(() => true, false);
+      if (isDone) return parts.every(({ range: { partition } }) => partition.localFirst <= partition.first);
+      const offsets = parts.reduce(
+        (sum, { range }, at) => sum + range.high - (positions[at] ?? range.high),
+        0,
+      );
+      if (limits && offsets > limits.offsets && performance.now() - startMs > limits.ms) break;
       yield;
     }
     return false;
   }
 
-  async *#find(syntax: Syntax, period?: Period): Steps<Found> {
+  async *#find(syntax: Syntax, period?: Period, limits?: Budget['limits']): Steps<Found> {
     let isFound = false;
     const take = (): boolean => {
       isFound = true;
@@ -119,6 +131,7 @@ class Diagnosis {
     const isComplete = yield* this.#walk(syntax, { take, takeRows }, () => isFound, {
       ...BUDGETS.proof,
       period,
+      limits,
     });
     return isFound ? 'some' : isComplete ? 'none' : 'none so far';
   }
@@ -188,7 +201,8 @@ class Diagnosis {
     const query = withWildcards(this.#text, words);
     if (words.length === 0 || !isValid(query)) return;
     const missed: Syntax = { kind: 'not', operand: syntax };
-    const found = yield* this.#find({ kind: 'and', operands: [queryOf(query).syntax, missed] }, period);
+    const operands = [queryOf(query).syntax, missed];
+    const found = yield* this.#find({ kind: 'and', operands }, period, WILDCARD_LIMITS);
     // In a long log, the small search seldom reaches a rare line.
     const isPossible = found === 'none so far' && isEmpty && words.some(({ text }) => isCamelCase(text));
     if (found !== 'some' && !isPossible) return;

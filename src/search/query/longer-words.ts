@@ -2,8 +2,8 @@
 import { isSourceField } from '../fields/source.ts';
 import { type Syntax, wantedTermsOf } from './syntax.ts';
 
-/** Shorter words are inside too many others. */
-const WORD = /^\p{L}[\p{L}\p{N}]{2,99}$/u;
+/** Shorter words are inside too many others, and one with three digits is rather an id. */
+const WORD = /^(?!(?:\D*\d){3})\p{L}[\p{L}\p{N}]{2,99}$/u;
 /** With more, the query is rather a pasted message, whose words are whole. */
 const WORDS_MAX = 3;
 const EXCEPTION = /\b(?:[A-Z]\w{0,90}Error|\w{0,90}Exception)\b/;
