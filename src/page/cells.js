@@ -22,6 +22,12 @@ export function marked(text, highlights = [], max) {
   return [...pieces, inOrder(shown.slice(at)) + (text.length > max ? '…' : '')];
 }
 
+/** Splits off the end that tells pods apart, such as `x7k2p` or `master-2`, so that it is never cut. @param {string} name @returns {[string, string]} */
+function splitEnd(name) {
+  const [, start = name, end = ''] = /^(.+?-)(\w{1,8}-\d{1,3}|\w{1,5})$/s.exec(name) ?? [];
+  return [start, end];
+}
+
 /** A pod keeps its colour in every search. @param {string} pod */
 function colourOf(pod) {
   let hash = 0;
@@ -34,7 +40,8 @@ function colourOf(pod) {
  * @param {NonNullable<Row['source']>} source @param {{ hasNamespace?: boolean, hasContainer?: boolean }} [shown]
  */
 export function podOf({ namespace, workload, pod = '', container }, { hasNamespace, hasContainer } = {}) {
-  const [start, end] = shortPod({ pod, workload });
+  const short = shortPod({ pod, workload });
+  const [start, end] = short[1] === '' ? splitEnd(pod) : short;
   const title = inOrder([namespace, pod, container].filter(Boolean).join(' / '));
   const quiet = (/** @type {string} */ text) => element('span', { className: 'quiet' }, inOrder(text));
   return element(
@@ -48,14 +55,14 @@ export function podOf({ namespace, workload, pod = '', container }, { hasNamespa
 }
 
 /**
- * A value in the sidebar, over a bar. A long one is cut in the middle, since the names of pods differ at their ends.
+ * A value in the sidebar, over a bar. A long one is cut in the middle.
  * @param {string} value @param {{ matches: number, highest: number, isExact: boolean }} amount
  */
 export function counted(value, { matches, highest, isExact }) {
   const bar = element('i');
   bar.style.width = `${Math.min(100, Math.round((100 * matches) / highest))}%`;
   const text = inOrder(value || '(empty)');
-  const [, start = text, end = ''] = /^(.+-)(\w{1,5})$/s.exec(text) ?? [];
+  const [start, end] = splitEnd(text);
   const number = element('span', { className: 'count' }, `${isExact ? '' : '≥ '}${count(matches)}`);
   return [bar, element('bdi', { title: text }, element('span', {}, start), end), ' ', number];
 }

@@ -26,7 +26,7 @@ const LONG_ROWS_MIN = 3;
 
 /** @typedef {{ title: string, note: string, isComplete: boolean, rows: readonly TroubleRow[] }} List */
 /** @type {List} */
-const LOADING = { title: 'Looking for trouble…', note: '', isComplete: true, rows: [] };
+const LOADING = { title: 'Checking the workloads…', note: '', isComplete: true, rows: [] };
 
 const list = byId('trouble');
 /** Null if the search has no list. @type {List | null} */

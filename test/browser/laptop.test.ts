@@ -87,7 +87,7 @@ describe('the Logs view on a laptop', () => {
       await page.route('**/search/trouble?*', (route) => promise.then(() => route.continue()), { times: 1 });
       await page.reload();
       await page.locator('#log .row').first().waitFor();
-      await has(page, '#trouble-title', ['Looking for trouble…']);
+      await has(page, '#trouble-title', ['Checking the workloads…']);
       assert.equal(await top(), loaded, query);
       resolve();
       await page.locator('#trouble[aria-busy=false]').waitFor({ state: 'attached' });
