@@ -39,7 +39,9 @@ describe('Consul in the chart', () => {
       assert.equal(server.bootstrap_expect, replicas);
       // Otherwise autopilot can remove a server that is returning with a new address. With `node drain` in
       // test/faults, it then never came back.
-      assert.deepEqual(serverConfig(objects, 'bootstrap.json'), { autopilot: { min_quorum: replicas } });
+      assert.deepEqual(serverConfig(objects, 'bootstrap.json'), {
+        autopilot: { min_quorum: replicas, server_stabilization_time: '1s' },
+      });
       assert.deepEqual(server.retry_join, [statefulSet.serviceName]);
       const service = spec<Service>(objects, 'Service', String(statefulSet.serviceName));
       assert.equal(service.clusterIP, 'None');

@@ -52,13 +52,19 @@ for (const [name, earlier] of await earlierCharts())
         }
       });
 
-    it('changes nothing in Consul’s pods but the command, if Consul’s version stays the same', async () => {
+    it('changes nothing in Consul’s pods but their scripts and /tmp, if Consul’s version stays the same', async () => {
       const [before, after] = await Promise.all(
         [earlier, chartDirectory].map((chart) => template(chart, ['--set', 'consul.image.tag=1.19.2'])),
       );
       const pod = (objects: readonly Manifest[] = []) =>
         spec<Workload>(objects, 'StatefulSet', 'demo-distributed-logger-consul').template;
-      Object.assign(onlyContainer(pod(after)), { command: onlyContainer(pod(before)).command });
+      for (const template of [pod(before), pod(after)]) {
+        const container = onlyContainer(template);
+        Object.assign(container, { command: null, lifecycle: null });
+        container.readinessProbe.exec = null;
+        container.volumeMounts = container.volumeMounts.filter(({ mountPath }) => mountPath !== '/tmp');
+        template.spec.volumes = template.spec.volumes.filter(({ name }) => name !== 'temporary');
+      }
       assert.deepEqual(pod(after), pod(before));
     });
   });

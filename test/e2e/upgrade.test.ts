@@ -1,6 +1,6 @@
 // Installs each release with its own image and chart, upgrades it under load with --reuse-values, and rolls back. The producer
 // must keep sending, each number must be in the log once and in order, the loggers must be replaced one at a time and keep
-// their identity. Consul restarts meanwhile, because its command changes.
+// their identity. Consul restarts meanwhile, because its pod changes.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -29,4 +29,4 @@ data:
     { "telemetry": { "prometheus_retention_time": "1m", "disable_hostname": true } }
   # Consul reads this only when it is set up, so it is not part of the checksum that restarts the servers.
   bootstrap.json: |
-    { "autopilot": { "min_quorum": 3 } }
+    { "autopilot": { "min_quorum": 3, "server_stabilization_time": "1s" } }

@@ -9,13 +9,11 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.8.0"
   annotations:
-    checksum/pod: 041b30c542761ab52e92036e4a21d6c63961028ae0453e2291e04b9114cf4f27
+    checksum/pod: fae21b08e012116a9f71239252eeb34477c3df92feff6913e0869e51cb2a6264
 spec:
   replicas: 3
   serviceName: distributed-logger-consul
   podManagementPolicy: Parallel
-  # A server with a new address is ready before it votes again: autopilot watches it for 10 s first.
-  minReadySeconds: 20
   updateStrategy:
     type: RollingUpdate
   selector:
@@ -97,20 +95,32 @@ spec:
               containerPort: 8301
               protocol: UDP
           # A Raft leader hands over before it stops. Writes then pause for 20 ms instead of 2.7 s (measured).
+          # A server that the others can spare then leaves, since gossip refuses a failed member's new address for 30 s. The call would
+          # last until the agent exits, which kills the hook, and the others have heard of it long before.
           lifecycle:
             preStop:
               exec:
                 command:
                   - /bin/sh
                   - -c
-                  - if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader; fi
+                  - |
+                    api() { curl --silent --max-time 2 --header "X-Consul-Token: $CONSUL_HTTP_TOKEN" http://127.0.0.1:8500/v1/"$@"; }
+                    health=`api operator/autopilot/health`
+                    if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader; fi
+                    case $health in *'"FailureTolerance":'[1-9]*) api agent/leave --request PUT --max-time 3; esac
+                    exit 0
           # Without a leader the answer is 200 with an empty name, so the status code alone is not enough.
+          # A server that has left returns without a vote, and the next drain must wait for that. ACLs may hide the votes.
           readinessProbe:
             exec:
               command:
                 - /bin/sh
                 - -c
-                - curl --silent --fail --max-time 2 http://127.0.0.1:8500/v1/status/leader | grep -q ':8300'
+                - |
+                  api() { curl --silent --max-time 2 --header "X-Consul-Token: $CONSUL_HTTP_TOKEN" http://127.0.0.1:8500/v1/"$@"; }
+                  api status/leader --fail | grep -q ':8300' || exit 1
+                  read -r id < /consul/data/node-id
+                  api operator/raft/configuration --write-out ' %{http_code}' | grep -q -e "$id"'[^}]*"Voter":true' -e ' 403$'
             periodSeconds: 3
             timeoutSeconds: 3
             failureThreshold: 2
@@ -139,16 +149,14 @@ spec:
             - name: config
               mountPath: /consul/config
               readOnly: true
-            - name: temporary
+            # `consul snapshot` and the server behind it write temporary files. An emptyDir would make `kubectl drain` refuse.
+            - name: data
+              subPath: tmp
               mountPath: /tmp
       volumes:
         - name: config
           configMap:
             name: distributed-logger-consul
-        # `consul snapshot` and the server behind it write temporary files.
-        - name: temporary
-          emptyDir:
-            sizeLimit: 256Mi
   volumeClaimTemplates:
     -
       apiVersion: v1

@@ -14,8 +14,6 @@ spec:
   replicas: {{ .Values.consul.replicas }}
   serviceName: {{ include "distributed-logger.fullname" . }}-consul
   podManagementPolicy: Parallel
-  # A server with a new address is ready before it votes again: autopilot watches it for 10 s first.
-  minReadySeconds: 20
   updateStrategy:
     type: {{ .Values.rollout.strategy }}
   selector:
@@ -115,20 +113,32 @@ spec:
               containerPort: 8301
               protocol: UDP
           # A Raft leader hands over before it stops. Writes then pause for 20 ms instead of 2.7 s (measured).
+          # A server that the others can spare then leaves, since gossip refuses a failed member's new address for 30 s. The call would
+          # last until the agent exits, which kills the hook, and the others have heard of it long before.
           lifecycle:
             preStop:
               exec:
                 command:
                   - /bin/sh
                   - -c
-                  - if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader; fi
+                  - |
+                    {{- include "distributed-logger.consulApi" . | nindent 20 }}
+                    health=`api operator/autopilot/health`
+                    if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader; fi
+                    case $health in *'"FailureTolerance":'[1-9]*) api agent/leave --request PUT --max-time 3; esac
+                    exit 0
           # Without a leader the answer is 200 with an empty name, so the status code alone is not enough.
+          # A server that has left returns without a vote, and the next drain must wait for that. ACLs may hide the votes.
           readinessProbe:
             exec:
               command:
                 - /bin/sh
                 - -c
-                - curl --silent --fail --max-time 2 http://127.0.0.1:8500/v1/status/leader | grep -q ':8300'
+                - |
+                  {{- include "distributed-logger.consulApi" . | nindent 18 }}
+                  api status/leader --fail | grep -q ':8300' || exit 1
+                  read -r id < /consul/data/node-id
+                  api operator/raft/configuration --write-out ' %{http_code}' | grep -q -e "$id"'[^}]*"Voter":true' -e ' 403$'
             periodSeconds: 3
             timeoutSeconds: 3
             failureThreshold: 2
@@ -149,7 +159,9 @@ spec:
             - name: config
               mountPath: /consul/config
               readOnly: true
-            - name: temporary
+            # `consul snapshot` and the server behind it write temporary files. An emptyDir would make `kubectl drain` refuse.
+            - name: data
+              subPath: tmp
               mountPath: /tmp
             {{- if .Values.consul.tls.secretName }}
             {{- include "distributed-logger.secretMount" "tls" | nindent 12 }}
@@ -164,10 +176,6 @@ spec:
         - name: config
           configMap:
             name: {{ include "distributed-logger.fullname" . }}-consul
-        # `consul snapshot` and the server behind it write temporary files.
-        - name: temporary
-          emptyDir:
-            sizeLimit: 256Mi
         {{- with .Values.consul.tls.secretName }}
         {{- include "distributed-logger.secretVolume" (list "tls" . list) | nindent 8 }}
         {{- end }}
