@@ -227,6 +227,13 @@ export const loggerSettings = {
     /^[\x21-\x7e]*$/,
     'a label selector or nothing',
   ),
+  consulPodSelector: text(
+    'DLOG_CONSUL_POD_SELECTOR',
+    '',
+    "Label selector of Consul's servers in this namespace, to notice when one node holds their majority",
+    /^[\x21-\x7e]*$/,
+    'a label selector or nothing',
+  ),
   collectedNodes: text(
     'DLOG_COLLECTED_NODES',
     '',
@@ -369,7 +376,7 @@ export const loggerSettings = {
     'DLOG_LINGER_MS',
     250,
     [0, 60 * seconds],
-    'How long a stopping leader still redirects clients after it has handed over',
+    'How long a stopping leader still redirects clients after it has handed over and, on Kubernetes, the leader Service has moved',
   ),
   shutdownTimeoutMs: time(
     'DLOG_SHUTDOWN_TIMEOUT_MS',

@@ -28,6 +28,8 @@ export interface Panel {
   readonly about: string;
   /** One of Grafana's units; none for plain numbers. */
   readonly unit?: string;
+  /** 0 gives a count whole numbers on its axis. */
+  readonly decimals?: number;
   /** The colours of a stat, each from this value on. Without them it is neutral, so green always means that something was checked. */
   readonly colors?: readonly (readonly [from: number, color: string])[];
   /** The states of a timeline. */
@@ -57,6 +59,8 @@ const SIZES = {
 } as const satisfies Record<Panel['kind'], { perLine: number; h: number }>;
 /** Few enough that a single bar is wide enough to see. */
 const BARS_MAX = 60;
+/** A shorter axis of a count would get ticks between the whole numbers. */
+const COUNT_AXIS_MIN = 5;
 
 const DATASOURCE = { type: 'prometheus', uid: '$datasource' };
 const LOGS_DATASOURCE = { type: 'loki', uid: '$logs' };
@@ -190,7 +194,7 @@ const logsPanelOf = ({ title, about, logql }: LogsRow): Json<Grafana.Panel> => (
 });
 
 function panelOf(panel: Panel): Json<Grafana.Panel> {
-  const { kind, title, about, unit = 'short' } = panel;
+  const { kind, title, about, unit = 'short', decimals } = panel;
   const { field, ...look } = LOOKS[kind](panel);
   return {
     title,
@@ -204,7 +208,7 @@ function panelOf(panel: Panel): Json<Grafana.Panel> {
       range: kind !== 'stat',
       instant: kind === 'stat',
     })),
-    fieldConfig: { defaults: { unit, ...field }, overrides: [] },
+    fieldConfig: { defaults: { unit, ...(decimals !== undefined && { decimals }), ...field }, overrides: [] },
     ...look,
   };
 }
@@ -237,8 +241,15 @@ const LOOKS: Record<Panel['kind'], (panel: Panel) => Look> = {
       legend: LEGEND,
     } satisfies Json<Timeline.Options>,
   }),
-  graph: () =>
-    timeSeries({ drawStyle: 'line', fillOpacity: 8, lineWidth: 1, showPoints: 'never', spanNulls: false }),
+  graph: ({ decimals }) =>
+    timeSeries({
+      drawStyle: 'line',
+      fillOpacity: 8,
+      lineWidth: 1,
+      showPoints: 'never',
+      spanNulls: false,
+      ...(decimals === 0 && { axisSoftMax: COUNT_AXIS_MIN }),
+    }),
   bars: () => ({
     ...timeSeries({ drawStyle: 'bars', fillOpacity: 70, lineWidth: 0, stacking: { mode: 'normal' } }),
     maxDataPoints: BARS_MAX,

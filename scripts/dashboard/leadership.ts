@@ -30,13 +30,23 @@ const PAUSES = loggers('leadership_write_pause_seconds');
 const LAST_CHANGE = `topk(1, ${maxBy(CHANGE_LABELS, STARTS)})`;
 
 /** Prometheus learns of a change only after it, so each step of a graph looks at all the time shown. */
-const ofEachChange = (selected: string): string =>
-  maxBy(CHANGE_LABELS, `last_over_time(${selected}[$__range] @ end())`);
+const inAllTimeShown = (selected: string): string => `last_over_time(${selected}[$__range] @ end())`;
+const ofEachChange = (selected: string): string => maxBy(CHANGE_LABELS, inAllTimeShown(selected));
 const CHANGES_IN_STEP = `($__interval_ms / 1000 > (time() - ${ofEachChange(STARTS)} >= 0))`;
+
+const FAULTS = loggers('leadership_fault_info');
+/** Replaces the reason `unfit` by the fault, where the loggers know it. */
+function explained(changes: string, faults = FAULTS): string {
+  const withFault = `(${changes}) * on (epoch) group_left (fault) ${maxBy('epoch, fault', faults)}`;
+  return `label_replace(${withFault}, "reason", "$1", "fault", "(.*)") or on (epoch) (${changes})`;
+}
 
 const HEARD = loggers('node_heard_timestamp_seconds');
 /** Seconds for each node. A new leader has heard none yet, so what earlier leaders heard counts too. */
 const SILENCES = `(time() - ${maxBy('collected_node', `max_over_time(${HEARD}[5m])`)} and on (collected_node) ${HEARD})`;
+
+const criticalNodes = (comparison: '=' | '!='): string =>
+  loggers('critical_node_pods', `,pod_to_delete${comparison}""`);
 
 /** A stat that shows a label of its series. */
 const named = (title: string, about: string, label: string, expr: string): Panel => ({
@@ -77,9 +87,9 @@ const answers: Panel[] = [
   stat('Leading for', 'Time since the leader last changed.', `time() - max(${STARTS})`, 's'),
   named(
     'Why it changed',
-    'The earlier leader was stopped (shutdown), was told to hand over (transfer), had a fault or no route from the Service (unfit), crashed (connection-lost), hung or was cut off (silent), or lost its majority (stepped-down).',
+    'The earlier leader was stopped (shutdown), was told to hand over (transfer), crashed (connection-lost), hung or was cut off (silent), or lost its majority (stepped-down). Any other text is a fault for which it handed over, such as kubelet-hung, disk-full or pod-unready.',
     'reason',
-    LAST_CHANGE,
+    explained(LAST_CHANGE),
   ),
   stat(
     'Writes paused for',
@@ -97,6 +107,20 @@ const answers: Panel[] = [
       [0, 'green'],
       [1, 'red'],
     ],
+  },
+  {
+    ...named(
+      'Majority on one node',
+      'A node whose loss would stop writes or failovers, and the pod to delete once another node is schedulable. No pod is named if there are too few nodes. Outside Kubernetes, nodes are unknown.',
+      'answer',
+      firstOf(
+        `0 * label_join(${criticalNodes('!=')}, "answer", ": delete ", "critical_node", "pod_to_delete")`,
+        `label_replace(${criticalNodes('=')}, "answer", "$1", "critical_node", "(.*)")`,
+        labelled(`group(${ROUTED})`, 'answer', 'no'),
+        labelled('vector(2)', 'answer', 'unknown'),
+      ),
+    ),
+    colors: BAD_GOOD_UNKNOWN,
   },
 ];
 
@@ -135,7 +159,10 @@ export const overview: Row = {
       'Writes interrupted',
       'One bar for each change of the leader: how long no append could be committed, and why it changed. A leader that has just started cannot know the pause.',
       's',
-      query(maxBy('reason', `${ofEachChange(PAUSES)} and ${CHANGES_IN_STEP}`), '{{reason}}'),
+      query(
+        maxBy('reason', explained(`${ofEachChange(PAUSES)} and ${CHANGES_IN_STEP}`, inAllTimeShown(FAULTS))),
+        '{{reason}}',
+      ),
     ),
     graph(
       'Records a second',
@@ -143,13 +170,16 @@ export const overview: Row = {
       'short',
       query(`sum(${rate(loggers('records_appended_total'))})`, 'records'),
     ),
-    graph(
-      'Nodes whose lines arrive',
-      'Up to ten silent nodes are named. Empty without the collector.',
-      'short',
-      query(`sum(${NODE_SILENT_SECONDS} >= bool ${SILENCES})`, 'nodes'),
-      query(`sgn(topk(10, ${SILENCES} > ${NODE_SILENT_SECONDS}))`, '{{collected_node}} is silent'),
-    ),
+    {
+      ...graph(
+        'Nodes whose lines arrive',
+        'Up to ten silent nodes are named. Empty without the collector.',
+        'short',
+        query(`sum(${NODE_SILENT_SECONDS} >= bool ${SILENCES})`, 'nodes'),
+        query(`sgn(topk(10, ${SILENCES} > ${NODE_SILENT_SECONDS}))`, '{{collected_node}} is silent'),
+      ),
+      decimals: 0,
+    },
   ],
 };
 
@@ -200,6 +230,6 @@ export const leadership: Row = {
 export const MARKS: readonly Mark[] = [
   {
     title: 'Leader changed',
-    query: query(`1000 * ${maxBy(CHANGE_LABELS, STARTS)}`, '{{leader}} leads: {{reason}}'),
+    query: query(`1000 * ${maxBy(CHANGE_LABELS, explained(STARTS))}`, '{{leader}} leads: {{reason}}'),
   },
 ];

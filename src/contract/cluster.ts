@@ -55,6 +55,7 @@ export const WARNING_CODES = [
   'backup-ignored',
   'restore-blocked',
   'node-silent',
+  'majority-on-one-node',
 ] as const;
 export type WarningCode = (typeof WARNING_CODES)[number];
 
@@ -91,6 +92,19 @@ const OPENING = object({
 });
 export interface Opening extends ValueOf<typeof OPENING> {}
 
+export const PLACED_COMPONENTS = ['logger', 'consul'] as const;
+
+const CRITICAL_NODE = object({
+  node: text,
+  component: {
+    enum: PLACED_COMPONENTS,
+    description: "Without the loggers' majority, appends stop. Without Consul's, no logger can take over",
+  },
+  pods: { type: 'array', items: text, description: "That component's pods on the node" },
+  podToDelete: { ...textOrNull, description: 'Null if there are too few nodes to spread the pods' },
+});
+export interface CriticalNode extends ValueOf<typeof CRITICAL_NODE> {}
+
 export const STATUS = object(
   {
     id: text,
@@ -121,6 +135,12 @@ export const STATUS = object(
       ...countOrNull,
       description: 'How many more members may fail before appends stop; null if unknown',
     },
+    criticalNodes: {
+      type: 'array',
+      items: CRITICAL_NODE,
+      description:
+        'The Kubernetes nodes that hold so many loggers or Consul servers that the rest is no majority. Omitted if none is known',
+    },
     consul: object({ reachable: flag, address: textOrNull, session: textOrNull, error: textOrNull }),
     label: object({ enabled: flag, wanted: role, observed: textOrNull, inSync: flag, error: textOrNull }),
     bucket: BUCKET,
@@ -136,7 +156,7 @@ export const STATUS = object(
         'What needs an operator, on this logger and on those connected to it. Older loggers omit it',
     },
   },
-  ['warnings', 'bucket', 'open'],
+  ['warnings', 'bucket', 'open', 'criticalNodes'],
 );
 export interface Status extends ValueOf<typeof STATUS> {}
 
@@ -200,33 +220,53 @@ export const LEADERSHIP_REASONS = [
 ] as const;
 export type LeadershipReason = (typeof LEADERSHIP_REASONS)[number];
 
-export const LEADERSHIP_EPOCH = object({
-  epoch: positive,
-  leader: { ...textOrNull, description: 'Null if no logger remembers who led' },
-  start: {
-    ...countOrNull,
-    description:
-      'Its first log position, not an offset of a topic; null while the log of this logger does not have it',
+/** What was wrong with a leader that handed over as `unfit`. Also the label of a metric. */
+export const LEADER_FAULTS = [
+  'kubelet-hung',
+  'pod-unready',
+  'pod-deleted',
+  'label-refused',
+  'api-unreachable',
+  'no-endpoint',
+  'log-damaged',
+  'disk-full',
+] as const;
+export type LeaderFault = (typeof LEADER_FAULTS)[number];
+
+export const LEADERSHIP_EPOCH = object(
+  {
+    epoch: positive,
+    leader: { ...textOrNull, description: 'Null if no logger remembers who led' },
+    start: {
+      ...countOrNull,
+      description:
+        'Its first log position, not an offset of a topic; null while the log of this logger does not have it',
+    },
+    time: { type: ['integer', 'null'], format: 'int64', description: 'Milliseconds since 1970' },
+    seen: {
+      ...flag,
+      description:
+        'True if `time` is when the leadership began, false if it is that of the first record of the epoch',
+    },
+    reason: {
+      enum: [...LEADERSHIP_REASONS, null],
+      description: 'Why the leadership began; null if unknown',
+    },
+    withoutLeaderMs: {
+      ...countOrNull,
+      description: 'How long there was no leader before it, as the new leader saw it; null if unknown',
+    },
+    withoutWritesMs: {
+      ...countOrNull,
+      description: 'How long no append could be committed; null if unknown, and until they can',
+    },
+    fault: {
+      ...text,
+      description: `With the reason unfit, the earlier leader's fault, if it reported one. Later versions may add to these: ${LEADER_FAULTS.join(', ')}`,
+    },
   },
-  time: { type: ['integer', 'null'], format: 'int64', description: 'Milliseconds since 1970' },
-  seen: {
-    ...flag,
-    description:
-      'True if `time` is when the leadership began, false if it is that of the first record of the epoch',
-  },
-  reason: {
-    enum: [...LEADERSHIP_REASONS, null],
-    description: 'Why the leadership began; null if unknown',
-  },
-  withoutLeaderMs: {
-    ...countOrNull,
-    description: 'How long there was no leader before it, as the new leader saw it; null if unknown',
-  },
-  withoutWritesMs: {
-    ...countOrNull,
-    description: 'How long no append could be committed; null if unknown, and until they can',
-  },
-});
+  ['fault'],
+);
 export interface LeadershipEpoch extends ValueOf<typeof LEADERSHIP_EPOCH> {}
 
 export const HISTORY = object({

@@ -48,6 +48,7 @@ const HTTP_SERVER_ERROR = 500;
 export type KubernetesOperation =
   | 'pods_list'
   | 'pod_patch'
+  | 'pod_evict'
   | 'endpointslices_list'
   | 'event_create'
   | 'statefulset_get'
@@ -140,9 +141,11 @@ export class ApiClient {
   }
 
   /** The pods that the selector matches. */
-  async listPods(signal: AbortSignal): Promise<readonly V1Pod[]> {
+  async listPods(
+    signal: AbortSignal,
+    labelSelector = this.#options.podSelector ?? '',
+  ): Promise<readonly V1Pod[]> {
     const { core, namespace } = await this.loaded();
-    const { podSelector: labelSelector = '' } = this.#options;
     const { items } = await this.call('pods_list', `list pods in namespace ${namespace}`, signal, (options) =>
       core.listNamespacedPod({ namespace, labelSelector }, options),
     );
@@ -150,18 +153,24 @@ export class ApiClient {
   }
 
   /** The pods of this cluster of loggers. */
-  async pods(signal: AbortSignal): Promise<readonly Pod[]> {
+  async loggerPods(signal: AbortSignal): Promise<readonly V1Pod[]> {
     const { statefulSet = '' } = this.#options;
-    const pods = (await this.listPods(signal)).map(podOf);
-    return statefulSet === '' ? pods : pods.filter(({ name }) => name.replace(/-\d+$/, '') === statefulSet);
+    const pods = await this.listPods(signal);
+    if (statefulSet === '') return pods;
+    return pods.filter(({ metadata }) => metadata?.name?.replace(/-\d+$/, '') === statefulSet);
   }
 
-  /** The names of the pods that the leader Service routes to. */
+  async pods(signal: AbortSignal): Promise<readonly Pod[]> {
+    return (await this.loggerPods(signal)).map(podOf);
+  }
+
+  /**
+   * The names of the pods that the leader Services of this namespace route to. The pods' selector cannot narrow that down, because Argo CD
+   * rewrites a Service's `app.kubernetes.io/instance`.
+   */
   async leaderEndpoints(signal: AbortSignal): Promise<readonly string[]> {
     const { namespace } = await this.loaded();
-    const query = new URLSearchParams({
-      labelSelector: `${this.#options.podSelector},${LEADER_SERVICE_LABEL}`,
-    });
+    const query = new URLSearchParams({ labelSelector: LEADER_SERVICE_LABEL });
     const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?${query}`;
     const { items } = await this.send<V1EndpointSliceList>('endpointslices_list', path, null, signal);
     // A slice without endpoints has null there, and an endpoint without the condition counts as ready.
@@ -190,6 +199,18 @@ export class ApiClient {
       timeoutMs,
     );
     return podOf(patched);
+  }
+
+  /** Deletes exactly this pod, and no successor of the same name, if its PodDisruptionBudget allows that. */
+  async evict({ name, uid }: Pick<Pod, 'name' | 'uid'>, signal: AbortSignal): Promise<void> {
+    const { namespace } = await this.loaded();
+    const eviction = {
+      apiVersion: 'policy/v1',
+      kind: 'Eviction',
+      metadata: { name },
+      deleteOptions: { preconditions: { uid } },
+    };
+    await this.send('pod_evict', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, eviction, signal);
   }
 
   /** An event that exists already counts as created. */

@@ -1,7 +1,7 @@
 // A logger's pod as this program reads and patches it. src/leadership/labels.ts decides the patches.
 
 export const ROLE_LABEL = 'distributed-logger/role';
-/** The leader Service has this label besides those of the pods, and Kubernetes copies both to its EndpointSlices. */
+/** The leader Service has this label, and Kubernetes copies it to its EndpointSlices. */
 export const LEADER_SERVICE_LABEL = 'distributed-logger/service=leader';
 export const EPOCH_ANNOTATION = 'distributed-logger/epoch';
 

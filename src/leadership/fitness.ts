@@ -1,6 +1,7 @@
 // A leader hands over if the leader Service does not route to it, if its log is damaged, or if its volume is full and those of a majority
 // are not. The faults rank in that order. No leader leaves for a member with a worse fault, so two checks never pass leadership back and forth.
 import type { Logger as PinoLogger } from 'pino';
+import type { LeaderFault } from '../contract/index.ts';
 import { messageOf } from '../errors.ts';
 import { every } from '../lib/periodic.ts';
 import { majorityOf } from '../replica/index.ts';
@@ -48,8 +49,9 @@ type Successors = () => readonly (string | null)[];
 
 interface Check {
   readonly everyMs: number;
+  readonly fault: () => LeaderFault | undefined;
   /** For log lines. */
-  readonly fault: () => string;
+  readonly text: () => string;
   readonly successors: Successors;
 }
 
@@ -59,15 +61,26 @@ export function watchFitness(parts: FitnessParts, signal: AbortSignal, repeat = 
   const checks: readonly Check[] = [
     {
       everyMs: ROUTE_CHECK_MS,
-      fault: () => `a pod that the leader Service cannot rely on (${unrouted.cause})`,
+      fault: () => unrouted.fault,
+      text: () => `a pod that the leader Service cannot rely on (${unrouted.cause})`,
       successors: () => unrouted.successors(),
     },
-    { everyMs: VOLUME_CHECK_MS, fault: () => 'a damaged log', successors: successorsOfDamaged(parts) },
-    { everyMs: VOLUME_CHECK_MS, fault: () => 'a full volume', successors: successorsOfFull(parts) },
+    {
+      everyMs: VOLUME_CHECK_MS,
+      fault: () => 'log-damaged',
+      text: () => 'a damaged log',
+      successors: successorsOfDamaged(parts),
+    },
+    {
+      everyMs: VOLUME_CHECK_MS,
+      fault: () => 'disk-full',
+      text: () => 'a full volume',
+      successors: successorsOfFull(parts),
+    },
   ];
   for (const check of checks) {
     const onRefused = (error: unknown): void =>
-      parts.out.warn(`Leadership stays with ${check.fault()}: ${messageOf(error)}`);
+      parts.out.warn(`Leadership stays with ${check.text()}: ${messageOf(error)}`);
     repeat(check.everyMs, handOver(check, parts), onRefused, signal);
   }
 }
@@ -116,7 +129,10 @@ function capacityWorthHandover({ sizeBytes, capacityBytes, headroomBytes }: Volu
 }
 
 /** Returns the periodic work: a transfer, if the check names successors. It rejects with the first refusal of a series. */
-function handOver({ successors, fault }: Check, { replicated, out }: FitnessParts): () => Promise<void> {
+function handOver(
+  { successors, fault, text }: Check,
+  { replicated, out }: FitnessParts,
+): () => Promise<void> {
   let tries = 0;
   return async () => {
     const candidates = successors();
@@ -126,12 +142,12 @@ function handOver({ successors, fault }: Check, { replicated, out }: FitnessPart
     }
     if (replicated.state.leading?.transfer) return;
     const isFirst = tries === 0;
-    if (isFirst) out.info({ event: 'unfit' }, `Handing over because of ${fault()}`);
+    if (isFirst) out.info({ event: 'unfit' }, `Handing over because of ${text()}`);
     // A candidate may accept and then fail to take over, so each attempt begins with another one.
     const first = tries % candidates.length;
     tries += 1;
     try {
-      await transferToAny([...candidates.slice(first), ...candidates.slice(0, first)], replicated);
+      await transferToAny([...candidates.slice(first), ...candidates.slice(0, first)], replicated, fault());
     } catch (error) {
       if (isFirst) throw error;
     }
@@ -142,11 +158,12 @@ function handOver({ successors, fault }: Check, { replicated, out }: FitnessPart
 async function transferToAny(
   candidates: readonly (string | null)[],
   replicated: Pick<Replicated, 'transfer'>,
+  fault: LeaderFault | undefined,
 ): Promise<void> {
   let refusal: unknown;
   for (const candidate of candidates) {
     try {
-      await replicated.transfer(candidate, 'unfit');
+      await replicated.transfer(candidate, 'unfit', fault);
       return;
     } catch (error) {
       refusal = error;

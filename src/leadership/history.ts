@@ -4,7 +4,17 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { recordsOf } from '../batch/index.ts';
 import { LEADERSHIP_REASONS, type LeadershipEpoch } from '../contract/index.ts';
-import { type FieldsOf, nullable, object, oneOf, positive, text, time, whole } from '../lib/shapes.ts';
+import {
+  type FieldsOf,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  positive,
+  text,
+  time,
+  whole,
+} from '../lib/shapes.ts';
 import type { EpochEntry, Log } from '../log/index.ts';
 
 /** Number of epochs that are kept and returned: the last ones. */
@@ -12,7 +22,10 @@ const MAX_EPOCHS = 100;
 /** In the data directory. */
 const FILE = 'leaderships.json';
 
-export type Leadership = Pick<LeadershipEpoch, 'epoch' | 'reason' | 'withoutLeaderMs' | 'withoutWritesMs'> & {
+export type Leadership = Pick<
+  LeadershipEpoch,
+  'epoch' | 'reason' | 'fault' | 'withoutLeaderMs' | 'withoutWritesMs'
+> & {
   readonly leader: string;
   /** When it began, in milliseconds since 1970. */
   readonly time: number;
@@ -23,6 +36,7 @@ const LEADERSHIP: FieldsOf<Leadership> = {
   leader: text,
   time,
   reason: nullable(oneOf(...LEADERSHIP_REASONS)),
+  fault: optional(text),
   withoutLeaderMs: nullable(whole),
   withoutWritesMs: nullable(whole),
 };

@@ -25,6 +25,7 @@ export {
 } from './reactions.ts';
 export { Reports } from './reports.ts';
 export type { Role, TransferReason } from './role.ts';
+export { untilUnrouted } from './route-departure.ts';
 export { watchRoute } from './route-watch.ts';
 export { ROUTE_OBSTACLES, Routing } from './routing.ts';
 export { ElectionStopwatch, type StopwatchHooks } from './stopwatch.ts';

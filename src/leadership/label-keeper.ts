@@ -21,10 +21,12 @@ import type { PodsRead } from './route-report.ts';
 
 /** How long `start` waits for the label. */
 const START_MAX_MS = 3000;
-/** How long a former leader keeps its label if no successor removes it. Longer than any wait between the attempts of a new leader. */
+/** How long a former leader keeps its label if it knows no successor. Longer than any wait between the attempts of a new leader. */
 const SUCCESSOR_MS = 2000;
 /** Admission webhooks can hold a patch for up to 30 s, and the API server gives up after 34 s. */
 const SLOW_PATCH_TIMEOUT_MS = 35_000;
+/** How long it keeps the label for a known successor, whose first patch may time out and whose second may be slow. */
+const KNOWN_SUCCESSOR_MS = SLOW_PATCH_TIMEOUT_MS + 5000;
 const QUICK_PATCH_MS = 1000;
 const LAST_EVENTS_MAX_MS = 1000;
 /** Short, because a new leader needs its label soon after the API server is back. */
@@ -48,10 +50,10 @@ export interface LabelKeeper {
   /** Labels the own pod `leader`, and removes that label from pods of lower epochs. */
   lead(epoch: number): void;
   /**
-   * Labels the own pod `follower`. A former leader keeps its label until a successor removes it, or for 2 s, so that the leader Service
-   * always has an endpoint.
+   * Labels the own pod `follower`. A former leader keeps its label until a successor has one, so that the leader Service always has an
+   * endpoint. Unless it knows a leader to redirect to, it waits for only 2 s.
    */
-  follow(): void;
+  follow(knowsLeader?: boolean): void;
   /** Creates a Kubernetes event as soon as the API server answers. */
   record(change: LoggerChange): void;
   state(): LabelState;
@@ -104,6 +106,8 @@ export class PodLabelKeeper implements LabelKeeper {
    * connections until kube-proxy applies the next change, which takes a second by default.
    */
   #awaitsSuccessor = false;
+  #knowsLeader = false;
+  #ledUntilMs = Number.NEGATIVE_INFINITY;
   #isRefused = false;
   /**
    * True from a patch without an answer until a quick one. The usual deadline is short, to leave a dead connection soon. But a slow webhook
@@ -135,8 +139,10 @@ export class PodLabelKeeper implements LabelKeeper {
     this.#change({ role: 'leader', epoch });
   }
 
-  follow(): void {
+  follow(knowsLeader = false): void {
+    this.#knowsLeader = knowsLeader;
     if (this.#wanted.role === 'follower') return;
+    this.#ledUntilMs = performance.now();
     this.#events.record({ reason: 'LeaderLost', epoch: this.#wanted.epoch });
     this.#awaitsSuccessor = true;
     this.#change({ role: 'follower' });
@@ -180,6 +186,12 @@ export class PodLabelKeeper implements LabelKeeper {
     return this.#pods.find((pod) => pod.name === this.#options.podName);
   }
 
+  get #keepsLabel(): boolean {
+    if (this.#awaitsSuccessor) return true;
+    const isOnlyEndpoint = this.#pods.filter(({ role }) => role === 'leader').length === 1;
+    return isOnlyEndpoint && this.#knowsLeader && performance.now() - this.#ledUntilMs < KNOWN_SUCCESSOR_MS;
+  }
+
   #change(wanted: WantedRole): void {
     this.#wanted = wanted;
     this.#actFirst = true;
@@ -220,7 +232,7 @@ export class PodLabelKeeper implements LabelKeeper {
       if (!actsFirst) this.#pods = await this.#read(signal);
       const { patches, supersededBy } = await this.#compare(wanted, signal);
       if (patches.length > 0) this.#setInSync(false);
-      if (wanted.role === 'follower' && this.#own?.role === 'leader' && this.#awaitsSuccessor) {
+      if (wanted.role === 'follower' && this.#own?.role === 'leader' && this.#keepsLabel) {
         this.#awaitsSuccessor = false;
         return 'waiting';
       }

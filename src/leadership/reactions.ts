@@ -15,7 +15,7 @@ import type { ElectionTimes, LeadershipBegun } from './stopwatch.ts';
 const CATALOG_AFTER_MS = 500;
 
 export interface RoleParts {
-  readonly label: { lead(epoch: number): void; follow(): void };
+  readonly label: { lead(epoch: number): void; follow(knowsLeader: boolean): void };
   readonly catalog: { set(role: 'leader' | 'follower'): void };
   readonly metrics: {
     readonly leaderChanges: { inc(): void };
@@ -54,7 +54,7 @@ export function reactToRole({
       label.lead(role.epoch);
       out.info({ event: 'leading', epoch: role.epoch }, `Leading in epoch ${role.epoch}`);
     } else {
-      label.follow();
+      label.follow(role.leader !== null);
       if (role.leader)
         out.info(
           { event: 'following', epoch: role.epoch, leader: role.leader.id },

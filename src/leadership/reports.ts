@@ -2,7 +2,13 @@
 // leaderships and warnings of each one. They also tell the leader how large their logs can grow, and whether the Service
 // could route to them. The protocol does not need any of it.
 
-import type { LeadershipReason, MemberStatus, Warning } from '../contract/index.ts';
+import {
+  LEADER_FAULTS,
+  type LeaderFault,
+  type LeadershipReason,
+  type MemberStatus,
+  type Warning,
+} from '../contract/index.ts';
 import {
   type FieldsOf,
   flag,
@@ -30,6 +36,7 @@ interface Report {
   readonly leaderships?: readonly Leadership[];
   /** The leader is about to hand over, for this reason. */
   readonly transfer?: TransferReason;
+  readonly fault?: LeaderFault;
   /** The sender's own. Left out if there are none, so the earlier ones become stale. */
   readonly warnings?: readonly Warning[];
   readonly capacity?: Capacity;
@@ -64,6 +71,7 @@ const WARNING: FieldsOf<Warning> = { code: text, logger: text, message: text, si
 const isWarnings = listOf(object(WARNING), WARNINGS_MAX) as Guard<readonly Warning[]>;
 const isCapacity = object({ logger: text, bytes: whole }) as Guard<Capacity>;
 const isTransfer = oneOf('transfer', 'shutdown', 'unfit') as Guard<TransferReason>;
+const isFault = oneOf(...LEADER_FAULTS) as Guard<LeaderFault>;
 
 export interface ReportParts {
   readonly id: string;
@@ -85,6 +93,7 @@ export class Reports {
   #view: (View & { readonly receivedMs: number }) | null = null;
   /** Why the leader handed over, as it reported. */
   #transfer: TransferReason = 'transfer';
+  #fault: LeaderFault | null = null;
   /** By the logger that sent them. */
   readonly #warnings = new Map<string, { readonly list: readonly Warning[]; readonly receivedMs: number }>();
   readonly #capacities = new Map<string, { readonly bytes: number; readonly receivedMs: number }>();
@@ -152,13 +161,19 @@ export class Reports {
   /** This logger leads. Returns the reason, which may be more exact than the given one. */
   leads({ epoch, reason, withoutLeaderMs, withoutWritesMs }: LeadershipBegun): LeadershipReason {
     const exact = reason === 'transfer' ? this.#transfer : reason;
-    this.#learn(epoch, this.#parts.id, { reason: exact, withoutLeaderMs, withoutWritesMs });
+    const fault = exact === 'unfit' ? this.#fault : null;
+    this.#learn(epoch, this.#parts.id, {
+      reason: exact,
+      ...(fault && { fault }),
+      withoutLeaderMs,
+      withoutWritesMs,
+    });
     return exact;
   }
 
   /** This logger is about to hand over. The report arrives before the request to take over. */
-  handsOver(transfer: TransferReason): void {
-    this.#parts.transport.report({ transfer } satisfies Report);
+  handsOver(transfer: TransferReason, fault?: LeaderFault): void {
+    this.#parts.transport.report({ transfer, ...(fault && { fault }) } satisfies Report);
   }
 
   /** Call this every second. */
@@ -185,10 +200,13 @@ export class Reports {
   /** Ignores what it does not understand, which may come from a later version. */
   #receive(report: unknown): void {
     if (!isObject(report)) return;
-    const { view, leaderships, transfer, warnings, capacity, route } = report;
+    const { view, leaderships, transfer, fault, warnings, capacity, route } = report;
     if (isView(view)) this.#view = { ...view, receivedMs: this.#parts.nowMs() };
     this.#parts.history.learn(leadershipsIn(leaderships));
-    if (isTransfer(transfer)) this.#transfer = transfer;
+    if (isTransfer(transfer)) {
+      this.#transfer = transfer;
+      this.#fault = isFault(fault) ? fault : null;
+    }
     if (isWarnings(warnings)) this.#keep(warnings);
     if (isCapacity(capacity)) this.#keepCapacity(capacity);
     if (isRouteReport(route)) this.#keepRoute(route);

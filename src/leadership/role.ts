@@ -1,5 +1,5 @@
 // A logger's role, as the parts above the replication core see it.
-import type { LeaderAddress, LeadershipReason, MemberStatus } from '../contract/index.ts';
+import type { LeaderAddress, LeaderFault, LeadershipReason, MemberStatus } from '../contract/index.ts';
 import type { State } from '../replica/index.ts';
 
 /** A logger leads in one epoch or follows. A follower may know the established leader. */
@@ -18,5 +18,5 @@ export interface Replicated {
   /** Why no leader can be elected; null if there is one, or if no obstacle is known. */
   readonly obstacle: string | null;
   onRole(handler: (role: Role, reason: string) => void): void;
-  transfer(to: string | null, reason: TransferReason): Promise<unknown>;
+  transfer(to: string | null, reason: TransferReason, fault?: LeaderFault): Promise<unknown>;
 }

@@ -1,5 +1,6 @@
-// A leader that the Service does not route to, or soon will not, hands over to a member that it can route to. Without such a member it
-// stays. A wrong judgement costs an ordinary transfer, so safety never depends on Kubernetes.
+// A leader that the Service does not route to, or whose pod or kubelet has a fault, hands over to a member without such faults. If there is
+// none, it stays. A wrong judgement costs an ordinary transfer, so safety never depends on Kubernetes.
+import type { LeaderFault } from '../contract/index.ts';
 import type { Replicated } from './role.ts';
 import type { RoutableMember, RouteObstacle, Routing } from './routing.ts';
 
@@ -27,6 +28,15 @@ const WAITS_MS: Readonly<Record<Cause, number | null>> = {
   'no-endpoint': 60_000,
 };
 
+const FAULTS: Readonly<Partial<Record<Cause, LeaderFault>>> = {
+  unready: 'pod-unready',
+  terminating: 'pod-deleted',
+  'label-refused': 'label-refused',
+  'api-unreachable': 'api-unreachable',
+  'kubelet-silent': 'kubelet-hung',
+  'no-endpoint': 'no-endpoint',
+};
+
 /**
  * A fault may follow the leadership, as when its load makes probes time out. So each handover of a logger doubles the time for
  * which it must lead before the next one.
@@ -37,7 +47,7 @@ const PROVEN_MS = 2 * 60_000;
 
 export interface RouteHandoverParts {
   readonly replicated: Pick<Replicated, 'role'>;
-  readonly routing: Pick<Routing, 'obstacle' | 'isKubeletSilent' | 'probePeriodMs' | 'routable'>;
+  readonly routing: Pick<Routing, 'obstacle' | 'podFault' | 'isKubeletSilent' | 'probePeriodMs' | 'routable'>;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
 }
@@ -61,6 +71,11 @@ export class RouteHandover {
     return this.#cause;
   }
 
+  /** The cause as the history of leaderships names it. */
+  get fault(): LeaderFault | undefined {
+    return this.#cause === null ? undefined : FAULTS[this.#cause];
+  }
+
   /** The ids of the members that should lead instead, the preferred first. Call this several times a second, also on a follower. */
   successors(): readonly string[] {
     const { replicated, routing } = this.#parts;
@@ -71,7 +86,8 @@ export class RouteHandover {
     const cause = kind === 'leader' ? this.#leadersCause() : null;
     if (cause !== this.#cause) this.#candidatesSinceMs.clear();
     this.#cause = cause;
-    if (kind === 'leader' && routing.obstacle === null && nowMs - this.#leadership.sinceMs >= PROVEN_MS) {
+    const isWell = routing.obstacle === null && !routing.podFault;
+    if (kind === 'leader' && isWell && nowMs - this.#leadership.sinceMs >= PROVEN_MS) {
       this.#handovers = 0;
       this.#noEndpointEpoch = null;
     }
@@ -84,7 +100,8 @@ export class RouteHandover {
 
   /** `no-endpoint` comes last, because it waits longest. */
   #leadersCause(): Cause | null {
-    const { obstacle, isKubeletSilent } = this.#parts.routing;
+    const { obstacle, podFault, isKubeletSilent } = this.#parts.routing;
+    if (podFault) return podFault;
     if (obstacle !== null && obstacle !== 'no-endpoint' && WAITS_MS[obstacle] !== null) return obstacle;
     if (isKubeletSilent) return 'kubelet-silent';
     const hasTried = this.#noEndpointEpoch !== null && this.#noEndpointEpoch !== this.#leadership.epoch;

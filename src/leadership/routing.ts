@@ -1,6 +1,6 @@
-// Judges the outcome of the label: does the leader Service route to this leader, and to which members could it route? A Service routes to
-// the pods that have its label, are ready, and are not being deleted. This file makes no call: route-watch.ts and the label keeper read
-// Kubernetes, and route-handover.ts decides when to hand over.
+// Judges the outcome of the label: does the leader Service route to this leader, and to which members could it route? The chart's Service
+// routes to the pods that have its label. Without publishNotReadyAddresses, they must also be ready and not being deleted. This file makes
+// no call: route-watch.ts and the label keeper read Kubernetes, and route-handover.ts decides when to hand over.
 import { KubeletProbes } from './kubelet-probes.ts';
 import type { LabelKeeper } from './label-keeper.ts';
 import type { Replicated } from './role.ts';
@@ -100,17 +100,25 @@ export class Routing {
   /** Null if the Service routes to this leader as far as any member knows, and unless `isJudged`. */
   get obstacle(): RouteObstacle | null {
     if (!this.isJudged) return null;
-    const { label, podName, nowMs } = this.#parts;
+    const { label, podName } = this.#parts;
     const pod = this.#ownPod;
-    const isStarting = nowMs() < this.#startingUntilMs;
-    if (pod?.isTerminating) return 'terminating';
-    if (pod?.isReady === false && !isStarting) return 'unready';
+    if (pod?.role === 'leader' && !this.#cannotRead && this.#endpoints?.includes(podName)) return null;
+    if (this.podFault !== null) return this.podFault;
     if (pod?.role !== 'leader') {
       if (label.isRefused) return 'label-refused';
       return this.#cannotRead ? 'api-unreachable' : 'unlabelled';
     }
     if (!pod.isReady) return 'starting';
     return this.#endpoints === null || this.#endpoints.includes(podName) ? null : 'no-endpoint';
+  }
+
+  /** A reason to hand over even while the Service routes to this leader. */
+  get podFault(): 'terminating' | 'unready' | null {
+    const pod = this.#ownPod;
+    const isStarting = this.#parts.nowMs() < this.#startingUntilMs;
+    if (pod?.isTerminating) return 'terminating';
+    if (pod?.isReady === false && !isStarting) return 'unready';
+    return null;
   }
 
   get isKubeletSilent(): boolean {

@@ -172,7 +172,7 @@ function driverOf(
     onMembers: reportMembers({ label, metrics, out }),
     onLeadership: (begun) => reportLeadership({ metrics, out }, { ...begun, reason: reports.leads(begun) }),
     preferredSuccessors,
-    onTransfer: (reason) => reports.handsOver(reason),
+    onTransfer: (reason, fault) => reports.handsOver(reason, fault),
     onNote: (text) => out.info(text),
     onFatal: (cause) => die(EXIT_SOFTWARE, `Replication cannot continue: ${messageOf(cause)}`),
   });

@@ -1,69 +1,119 @@
-// An orderly stop. A leader hands over, then redirects clients to its successor for a moment longer, so that
+// An orderly stop. A leader hands over, then redirects clients to its successor until the leader Service has moved, so that
 // none finds a closed port. A pod that is removed by scaling down waits until it has been removed from the
 // members. With a bucket, a logger also waits for a last backup.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger as PinoLogger } from 'pino';
 import type { LoggerConfig } from '../config.ts';
 import { messageOf } from '../errors.ts';
-import type { WantedMembers } from '../kubernetes/index.ts';
+import type { ApiClient, WantedMembers } from '../kubernetes/index.ts';
+import { type LabelKeeper, untilUnrouted } from '../leadership/index.ts';
 import type { Appends, Service } from '../service/index.ts';
 import type { Backups } from './backups.ts';
 import type { ReplicationDriver } from './driver/index.ts';
 
-/** Fractions of `shutdownTimeoutMs`. */
+/** Fractions of `shutdownTimeoutMs`. The handover comes first, and the other waits run side by side. */
+const SUCCESSOR_SHARE = 0.2;
+const RETRIED_HANDOVER_SHARE = 0.4;
 const REMOVAL_SHARE = 0.4;
 const BACKUP_SHARE = 0.4;
-const SUCCESSOR_SHARE = 0.2;
+/** Counted from the signal. The rest is left for the requests in progress, and for closing the log. */
+const REDIRECT_SHARE = 0.8;
 const SUCCESSOR_POLL_MS = 5;
+const HANDOVER_RETRY_MS = 250;
 const REMOVAL_POLL_MS = 500;
 
 interface ShutdownParts {
-  readonly config: Pick<LoggerConfig, 'id' | 'shutdownTimeoutMs' | 'lingerMs'>;
+  readonly config: Pick<LoggerConfig, 'id' | 'podName' | 'shutdownTimeoutMs' | 'lingerMs'>;
   readonly service: Pick<Service, 'cluster'>;
   readonly appends: Pick<Appends, 'close'>;
   readonly backups: Pick<Backups, 'beforeStop'>;
   readonly replicated: Pick<ReplicationDriver, 'role' | 'members' | 'state' | 'onRole' | 'transfer'>;
+  /** Null outside Kubernetes. */
+  readonly api: Pick<ApiClient, 'pods' | 'leaderEndpoints'> | null;
+  readonly label: Pick<LabelKeeper, 'state'>;
   readonly wantedMembers: Pick<WantedMembers, 'ids' | 'refresh'>;
   readonly out: PinoLogger;
 }
 
 /** Returns the function that stops the logger. */
 export function prepareShutdown(parts: ShutdownParts): () => Promise<void> {
-  const { replicated } = parts;
+  const { config, service, appends, backups, replicated } = parts;
   let leads = replicated.role.kind === 'leader';
   let ledUntilMs = Number.NEGATIVE_INFINITY;
   replicated.onRole(({ kind }) => {
     if (leads) ledUntilMs = performance.now();
     leads = kind === 'leader';
   });
-  return () => shutdown(parts, performance.now() - ledUntilMs);
+  return async () => {
+    const redirectUntilMs = performance.now() + config.shutdownTimeoutMs * REDIRECT_SHARE;
+    service.cluster.beginShutdown();
+    // First, because clients wait for a leader, and a leader that is scaled away is removed by its successor.
+    if (leads) await handOver(parts);
+    const redirecting = redirectClients(parts, ledUntilMs, redirectUntilMs);
+    // Until then, an append that has already been admitted must get a redirect, not a refusal.
+    const refuseAppends = (): void => void redirecting.then(() => appends.close());
+    await Promise.all([
+      redirecting,
+      backups.beforeStop(config.shutdownTimeoutMs * BACKUP_SHARE, refuseAppends),
+      untilRemoved(parts),
+    ]);
+  };
 }
 
-async function shutdown(parts: ShutdownParts, sinceLeadingMs: number): Promise<void> {
-  const { config, service, appends, backups, replicated } = parts;
-  service.cluster.beginShutdown();
-  // First, because clients wait for a leader, and a leader that is scaled away is removed by its successor.
-  if (replicated.role.kind === 'leader') await handOver(parts);
-  // A leader that sees the deletion of its pod may hand over just before the signal arrives.
-  else if (sinceLeadingMs < config.lingerMs) await sleep(config.lingerMs - sinceLeadingMs);
-  const saving = backups.beforeStop(config.shutdownTimeoutMs * BACKUP_SHARE, () => appends.close());
-  await Promise.all([saving, untilRemoved(parts)]);
-}
+const follows = ({ role }: ShutdownParts['replicated']): boolean =>
+  role.kind === 'follower' && role.leader !== null;
 
-async function handOver({ config, replicated, out }: ShutdownParts): Promise<void> {
-  try {
-    if (!replicated.state.leading?.transfer) {
-      const { to, epoch } = await replicated.transfer(null, 'shutdown');
-      out.info({ event: 'handing-over', to, epoch }, `Handing over to ${to}`);
+const hasPeers = ({ config, replicated }: ShutdownParts): boolean =>
+  replicated.members.some(({ id, connected }) => id !== config.id && connected);
+
+/** On Kubernetes a failed transfer is repeated: a drain may have evicted Consul's own leader at the same moment. */
+async function handOver(parts: ShutdownParts): Promise<void> {
+  const { config, replicated, api, out } = parts;
+  const share = api === null ? SUCCESSOR_SHARE : RETRIED_HANDOVER_SHARE;
+  const deadlineMs = performance.now() + config.shutdownTimeoutMs * share;
+  for (;;) {
+    try {
+      return await transferOnce(parts, deadlineMs);
+    } catch (error) {
+      if (api === null || !hasPeers(parts) || performance.now() >= deadlineMs) {
+        out.warn(`Cannot hand over leadership: ${messageOf(error)}`);
+        return;
+      }
     }
-  } catch (error) {
-    out.warn(`Cannot hand over leadership: ${messageOf(error)}`);
-    return;
+    await sleep(HANDOVER_RETRY_MS);
+    if (follows(replicated)) return;
   }
-  const deadlineMs = performance.now() + config.shutdownTimeoutMs * SUCCESSOR_SHARE;
-  const succeeded = (): boolean => replicated.role.kind === 'follower' && replicated.role.leader !== null;
-  while (!succeeded() && performance.now() < deadlineMs) await sleep(SUCCESSOR_POLL_MS);
-  if (succeeded()) await sleep(config.lingerMs);
+}
+
+/** Resolves when this logger knows its successor. */
+async function transferOnce(parts: ShutdownParts, deadlineMs: number): Promise<void> {
+  const { replicated, out } = parts;
+  if (!replicated.state.leading?.transfer) {
+    const { to, epoch } = await replicated.transfer(null, 'shutdown');
+    out.info({ event: 'handing-over', to, epoch }, `Handing over to ${to}`);
+  }
+  while (!follows(replicated)) {
+    const wasGivenUp = replicated.state.leading?.transfer === null;
+    if (wasGivenUp || !hasPeers(parts) || performance.now() >= deadlineMs)
+      throw new Error('no successor took over');
+    await sleep(SUCCESSOR_POLL_MS);
+  }
+}
+
+/** Also for a logger that handed over before the signal, as a leader does that sees the deletion of its pod. */
+async function redirectClients(parts: ShutdownParts, ledUntilMs: number, deadlineMs: number): Promise<void> {
+  const { config, replicated, api, label } = parts;
+  if (!follows(replicated)) return;
+  let routedUntilMs = ledUntilMs;
+  const hasLedLately = performance.now() - ledUntilMs < config.shutdownTimeoutMs;
+  if (api !== null && (hasLedLately || label.state().observed === 'leader')) {
+    const waitMs = Math.max(0, Math.floor(deadlineMs - config.lingerMs - performance.now()));
+    const canRedirect = (): boolean => hasPeers(parts);
+    await untilUnrouted({ api, podName: config.podName, canRedirect }, AbortSignal.timeout(waitMs));
+    routedUntilMs = performance.now();
+  }
+  // No API shows when the proxies have applied a change, so this part is a timer.
+  await sleep(Math.max(0, routedUntilMs + config.lingerMs - performance.now()));
 }
 
 /** Returns at once unless this pod is scaled away. */

@@ -5,7 +5,7 @@ import pino from 'pino';
 import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/index.ts';
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
-import type { BucketStatus } from '../contract/index.ts';
+import type { BucketStatus, CriticalNode } from '../contract/index.ts';
 import { isPodTopic } from '../contract/rbac.ts';
 import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
@@ -50,6 +50,7 @@ import { createGauges, fileSystemOf } from './metrics/gauges.ts';
 import { apiMetrics, createMetrics, kafkaMetrics, kubernetesHooks, onRecovered } from './metrics/metrics.ts';
 import { watchStalls } from './metrics/stalls.ts';
 import { RecentStats } from './metrics/stats.ts';
+import { keepPlacement } from './placement/index.ts';
 import { Printer } from './printer.ts';
 import { scrubberOf, scrubMetrics } from './scrub/index.ts';
 import { memoryCheck, startSearches } from './search.ts';
@@ -166,6 +167,7 @@ async function build(
     appends: storage.appends,
     budgetProblem: storage.budgetProblem,
     bucket: () => bucketStatus(),
+    criticalNodes: keepPlacement(context, kubernetes.api, cluster, stack),
   });
   const defaultTopic = (): string => agreements.defaultTopic.name;
   const backups: Backups = new Backups(context, cluster, bucket, () => bucketStatus());
@@ -199,6 +201,8 @@ async function build(
     backups,
     appends: storage.appends,
     replicated,
+    api: kubernetes.api,
+    label,
     wantedMembers: kubernetes.wantedMembers,
     out,
   });
@@ -265,7 +269,10 @@ function serviceOf(
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
   { format, defaultTopic, profiles }: Agreements,
-  stored: Pick<Storage, 'appends' | 'budgetProblem'> & { readonly bucket: () => BucketStatus | null },
+  given: Pick<Storage, 'appends' | 'budgetProblem'> & {
+    readonly bucket: () => BucketStatus | null;
+    readonly criticalNodes: () => readonly CriticalNode[];
+  },
 ): Service {
   if (config.printRecords)
     new Printer({
@@ -308,7 +315,7 @@ function serviceOf(
     label: () => label.state(),
     damage: () => opened.log.damage,
     warnings: () => [...health.warnings, ...reports.warnings],
-    ...stored,
+    ...given,
     defaultTopic,
     format: () => opened.log.format,
     formatObstacle: (level, cause) => format.obstacle(level, cause),
@@ -380,6 +387,7 @@ async function serve(
     groups: service.groups,
     history: cluster.history,
     nodes,
+    criticalNodes: () => service.cluster.status().criticalNodes ?? [],
     disk: () => fileSystemOf(config.dataDir),
     nowMs: realClock.now,
   });

@@ -16,7 +16,10 @@ const REASONS = {
 };
 
 /** @param {LeadershipEpoch} epoch */
-const reasonOf = ({ reason }) => (reason ? (REASONS[reason] ?? reason.replaceAll('-', ' ')) : null);
+function reasonOf({ reason, fault }) {
+  const code = fault ?? reason;
+  return code ? (REASONS[code] ?? code.replaceAll('-', ' ')) : null;
+}
 /** @param {unknown} value */
 const isNumber = (value) => typeof value === 'number';
 

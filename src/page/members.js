@@ -72,7 +72,17 @@ function fact(name, value, { more = '', className = '' } = {}) {
 }
 
 /** @param {Status} status */
-function facts({ leader, epoch, offsets, consul, label, members, toleratedLosses, damage }) {
+function facts({
+  leader,
+  epoch,
+  offsets,
+  consul,
+  label,
+  members,
+  toleratedLosses,
+  criticalNodes = [],
+  damage,
+}) {
   const connected = members.filter((member) => member.connected).length;
   const losses = quorum(connected, members.length, toleratedLosses);
   return [
@@ -81,6 +91,11 @@ function facts({ leader, epoch, offsets, consul, label, members, toleratedLosses
     fact('Committed', count(offsets.commit), { more: commitText(offsets, leader) }),
     ...(damage === null ? [] : [fact('Log', '⚠ damaged', { className: 'word bad', more: damage })]),
     fact('Connected members', `${connected} of ${members.length}`, losses),
+    ...criticalNodes.map(({ node, component, podToDelete }) =>
+      fact(component === 'logger' ? 'Writes depend on node' : 'Failovers depend on node', node, {
+        className: podToDelete === null ? 'word' : 'word warn',
+      }),
+    ),
     fact('Consul', ...consulFact(consul)),
     fact('Pod label', ...labelFact(label)),
   ];

@@ -60,7 +60,7 @@ class Wire implements WireTransport {
   readonly #boot = randomUUID();
   readonly #targets: Targets;
   #handlers: TransportHandlers | null = null;
-  #reported: (report: unknown) => void = () => {};
+  readonly #reportHandlers: ((report: unknown) => void)[] = [];
   #profiled: (id: string, profile: Profile) => void = () => {};
   #minFormat = 1;
   #closed = false;
@@ -204,7 +204,7 @@ class Wire implements WireTransport {
   }
 
   onReport(handler: (report: unknown) => void): void {
-    this.#reported = handler;
+    this.#reportHandlers.push(handler);
   }
 
   setHeartbeat(heartbeat: Heartbeat): void {
@@ -355,7 +355,7 @@ class Wire implements WireTransport {
     const { type, report, profile } = fields;
     if (type === KEEPALIVE.type) {
       if (payload.length > 0) throw new MalformedFrame('a keepalive with payload');
-      if (report !== undefined) this.#reported(report);
+      if (report !== undefined) for (const handle of this.#reportHandlers) handle(report);
       if (isProfile(profile)) this.#profiled(link.peer.id, profile);
       this.calls.receive(link, fields);
       return;

@@ -1,6 +1,7 @@
 // What a logger shows of its place in the cluster, and what operators ask of the cluster.
 import type {
   BucketStatus,
+  CriticalNode,
   LeaderAddress,
   LeadershipEpoch,
   MemberStatus,
@@ -39,6 +40,7 @@ export interface ClusterParts
   readonly damage: () => string | null;
   readonly warnings: () => readonly Warning[];
   readonly bucket?: () => BucketStatus | null;
+  readonly criticalNodes?: () => readonly CriticalNode[];
   /** The format level of the data directory. */
   readonly format: () => number;
 }
@@ -64,6 +66,7 @@ export class ClusterAccess implements Cluster {
     const { id, cluster, version, replicated, consul, label, damage } = this.#parts;
     const members = this.#parts.members();
     const bucket = this.#parts.bucket?.();
+    const criticalNodes = this.#parts.criticalNodes?.() ?? [];
     const { role } = replicated;
     return {
       id,
@@ -82,6 +85,7 @@ export class ClusterAccess implements Cluster {
       label: label(),
       warnings: this.#parts.warnings(),
       ...(bucket && { bucket }),
+      ...(criticalNodes.length > 0 && { criticalNodes }),
     };
   }
 

@@ -125,7 +125,7 @@ describe('the loggers in the chart', () => {
     assert.equal(statefulSet(objects).template.metadata.labels?.['distributed-logger/role'], undefined);
     const leader = spec<Service>(objects, 'Service', `${name}-leader`);
     assert.equal(leader.selector['distributed-logger/role'], 'leader');
-    assert.equal(leader.publishNotReadyAddresses, undefined);
+    assert.equal(leader.publishNotReadyAddresses, true);
     const { 'distributed-logger/role': _, ...loggers } = leader.selector;
     assert.deepEqual(spec<Service>(objects, 'Service', name).selector, loggers);
     assert.deepEqual(spec<Service>(objects, 'Service', `${name}-headless`).selector, loggers);

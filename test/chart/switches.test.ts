@@ -48,7 +48,9 @@ async function objects(values: Values): Promise<Map<string, string>> {
   for (const document of (await renderText({ values })).split(/^---$/m)) {
     const kind = /^kind: (.*)$/m.exec(document)?.[1];
     const name = /^ {2}name: (.*)$/m.exec(document)?.[1];
-    if (kind && name) found.set(`${kind}/${name.replace(fullname, '')}`, document);
+    // Some features make all objects name this namespace, which operations.test.ts checks.
+    const text = document.replace(/^ {2}namespace: "default"\n/m, '');
+    if (kind && name) found.set(`${kind}/${name.replace(fullname, '')}`, text);
   }
   return found;
 }

@@ -517,6 +517,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
       'ClusterRoleBinding/default:-collector',
       'ClusterRole/default:-nodes',
       'ClusterRoleBinding/default:-nodes',
+      'Role/',
       SETTINGS,
       LOGGERS,
     ],

@@ -36,6 +36,8 @@ const groupLag = (topic: string): string =>
 const wanted =
   'kube_statefulset_replicas{job="kube-state-metrics",namespace="default",statefulset="distributed-logger"}';
 const otherWanted = wanted.replace('statefulset="distributed-logger"', 'statefulset="other"');
+const criticalNode = (pod: string): string =>
+  name('critical_node_pods', LEADER, `,critical_node="a",majority_of="logger",pod_to_delete="${pod}"`);
 const stuck = name('leadership_lost_total', LEADER, ',reason="stuck"');
 
 const always = (value: number): string => `${value}+0x${STEPS}`;
@@ -45,6 +47,11 @@ const growing = (perStep: number, from = 0): string => `${from}${perStep < 0 ? '
 function since(minutes: number, then: number, before: number): string {
   const steps = minutes * STEPS_PER_MINUTE;
   return `${before}+0x${STEPS - steps - 1} ${then}+0x${steps}`;
+}
+/** Absent before the last `minutes`. */
+function appeared(minutes: number, value: number): string {
+  const steps = minutes * STEPS_PER_MINUTE;
+  return `_x${STEPS - steps} ${value}+0x${steps}`;
 }
 /** No longer scraped for the last `minutes`. */
 function gone(minutes: number, before: number): string {
@@ -192,6 +199,7 @@ const stalled = about('CommitStalled');
 const slow = about('SlowFsync');
 const consul = about('ConsulUnreachable');
 const consulLeader = about('ConsulNoLeader');
+const oneNode = about('MajorityOnOneNode');
 const consulQuorum = about('ConsulQuorumAtRisk');
 const clock = about('ClockWrong');
 const timeAhead = about('LogTimeAhead');
@@ -284,6 +292,10 @@ export const CASES: readonly AlertCase[] = [
     5,
   ),
   quorum(0, 'there is only one logger, by choice', {}, 1),
+
+  oneNode(1, 'two loggers have shared a node for 5 minutes', { [criticalNode(first)]: appeared(5, 2) }),
+  oneNode(0, 'they share it during a short drain', { [criticalNode(first)]: appeared(4, 2) }),
+  oneNode(0, 'there is only one node, by choice', { [criticalNode('')]: always(3) }),
 
   lagging(1, '10,001 records behind for 5 minutes', {
     [follower('lag_records', first)]: since(5, 10_001, 3),

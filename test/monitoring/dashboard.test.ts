@@ -124,3 +124,41 @@ test('an event counts once, through the start of Prometheus, failed scrapes and 
     shows('Leaderships lost', [{}, one, {}, {}, {}, {}, one, {}]),
   );
 });
+
+test('a change is explained by the fault of the earlier leader, where there was one', () => {
+  const start = (epoch: number, reason: string) =>
+    `leadership_start_timestamp_seconds epoch="${epoch}",leader="a",reason="${reason}"`;
+  return check(
+    [
+      logger('a', {
+        [start(1, 'unfit')]: '1 1 1',
+        [start(2, 'unfit')]: '_ 2 2',
+        'leadership_fault_info epoch="2",fault="kubelet-hung"': '_ 1 1',
+        [start(3, 'shutdown')]: '_ _ 3',
+      }),
+    ],
+    shows('Why it changed', [
+      { 'reason="unfit"': 1 },
+      { 'reason="kubelet-hung"': 2 },
+      { 'reason="shutdown"': 3 },
+    ]),
+  );
+});
+
+test('a node with a majority is named, and is red only if a pod can move', () =>
+  check(
+    [
+      logger('a', {
+        epoch: '1 1 1 1',
+        leader_routed: '1 1 1 stale',
+        'critical_node_pods critical_node="n",pod_to_delete="b"': '_ 2 stale',
+        'critical_node_pods critical_node="n"': '_ _ 3 stale',
+      }),
+    ],
+    shows('Majority on one node', [
+      { 'answer="no"': 1 },
+      { 'answer="n: delete b"': 0 },
+      { 'answer="n"': 3 },
+      { 'answer="unknown"': 2 },
+    ]),
+  ));

@@ -13,6 +13,7 @@ extraObjects:
     kind: BackendTLSPolicy
     metadata:
       name: '{{ include "distributed-logger.fullname" . }}'
+      namespace: '{{ .Release.Namespace }}'
     spec:
       targetRefs:
         - group: ""

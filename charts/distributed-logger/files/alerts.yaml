@@ -113,6 +113,21 @@ groups:
             Only {{ $value }} members take part, at most a bare majority. Without a majority, nothing can be appended.
           runbook_url: <runbooks>/quorum-at-risk.md
 
+      - alert: DistributedLoggerMajorityOnOneNode
+        expr: |-
+          max by (namespace, logger_cluster, critical_node, majority_of, pod_to_delete) (
+            distributed_logger_critical_node_pods{<loggers>,pod_to_delete!=""}
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.logger_cluster }} cannot lose the node {{ $labels.critical_node }}"
+          description: >-
+            Without that node, the {{ $labels.majority_of }} pods have no majority. Once another node is schedulable, delete the pod
+            {{ $labels.pod_to_delete }}.
+          runbook_url: <runbooks>/majority-on-one-node.md
+
       - alert: DistributedLoggerFollowerLagging
         expr: |-
           distributed_logger_follower_lag_records{<loggers>} > <followerLagRecords>

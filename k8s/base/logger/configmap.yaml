@@ -15,6 +15,7 @@ data:
   DLOG_CONSUL_URLS: "http://distributed-logger-consul-0.distributed-logger-consul:8500,http://distributed-logger-consul-1.distributed-logger-consul:8500,http://distributed-logger-consul-2.distributed-logger-consul:8500"
   DLOG_KUBERNETES: "on"
   DLOG_POD_SELECTOR: "app.kubernetes.io/component=logger,app.kubernetes.io/instance=distributed-logger,app.kubernetes.io/name=distributed-logger"
+  DLOG_CONSUL_POD_SELECTOR: "app.kubernetes.io/component=consul,app.kubernetes.io/instance=distributed-logger,app.kubernetes.io/name=distributed-logger"
   DLOG_STATEFULSET: "distributed-logger"
   DLOG_LOG_LEVEL: "info"
   DLOG_PRINT_RECORDS: "true"

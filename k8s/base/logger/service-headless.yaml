@@ -10,6 +10,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.8.0"
     distributed-logger/service: headless
+    distributed-logger/statefulset: distributed-logger
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,4 +1,4 @@
-# Only the leader, selected by the label that the loggers set on their pods. Never with publishNotReadyAddresses.
+# Only the leader, selected by the label that the loggers set on their pods.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,6 +12,8 @@ metadata:
     distributed-logger/service: leader
 spec:
   type: ClusterIP
+  # The election knows better than the kubelets whether the leader is well, and a stopping leader redirects until its label has moved.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: distributed-logger
     app.kubernetes.io/instance: distributed-logger

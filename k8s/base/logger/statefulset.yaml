@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.8.0"
   annotations:
-    checksum/pod: f681e29a3dd295fa2335de3caa73b01cf332094d0ab305834fa133fdda36a989
+    checksum/pod: 8eb7373e19d3e59baef183b6d01f10bed23796078e7bbe8fcc6f915bf0a9e5b1
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -34,7 +34,7 @@ spec:
         distributed-logger/statefulset: distributed-logger
       annotations:
         kubectl.kubernetes.io/default-container: logger
-        checksum/config: 2d1bc46aac833f0124773da414a24c72a3d90ece5c3c8f0b2bcce8160c8d25c3
+        checksum/config: d97e24040e6d508ef76ca1a5cb614bfbb4579e90faefca75c84a2085a3507c21
     spec:
       serviceAccountName: distributed-logger
       automountServiceAccountToken: true

@@ -89,6 +89,18 @@ groups:
         for: 2m
         labels:
           severity: critical
+      - alert: DistributedLoggerMajorityOnOneNode
+        annotations:
+          description: Without that node, the {{ $labels.majority_of }} pods have no majority. Once another node is schedulable, delete the pod {{ $labels.pod_to_delete }}.
+          runbook_url: docs/how-to/runbooks/majority-on-one-node.md
+          summary: "{{ $labels.logger_cluster }} cannot lose the node {{ $labels.critical_node }}"
+        expr: |-
+          max by (namespace, logger_cluster, critical_node, majority_of, pod_to_delete) (
+            distributed_logger_critical_node_pods{job="distributed-logger",logger_cluster="distributed-logger",pod_to_delete!=""}
+          )
+        for: 5m
+        labels:
+          severity: warning
       - alert: DistributedLoggerFollowerLagging
         annotations:
           description: According to {{ $labels.pod }}, the follower is far behind, or its log has not been compared with the leader's. It does not help to commit new records.

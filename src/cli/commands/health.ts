@@ -168,7 +168,10 @@ export function quorumText(status: Status): string {
     losses === 0
       ? 'one more loss stops writes'
       : `writes survive ${losses === 1 ? 'one more loss' : `${losses} more losses`}`;
-  return `${connected} of ${members.length} members connected, ${rest}`;
+  const nodes = [...new Set(status.criticalNodes?.map(({ node }) => node))];
+  const exception =
+    losses > 0 && nodes.length > 0 ? `, but a majority depends on node ${nodes.join(' and on ')}` : '';
+  return `${connected} of ${members.length} members connected, ${rest}${exception}`;
 }
 
 /** The state of the cluster in a line that changes only when an operator should know. */

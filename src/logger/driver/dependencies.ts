@@ -1,5 +1,6 @@
 // The driver's dependencies, as small interfaces: the product passes the real ones, the simulation its own.
 import type { Register, Sessions } from '../../consul/index.ts';
+import type { LeaderFault } from '../../contract/index.ts';
 import type { MembersChange, StopwatchHooks, TransferReason } from '../../leadership/index.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log, StateFile } from '../../log/index.ts';
@@ -29,7 +30,7 @@ export interface DriverOptions extends StopwatchHooks {
   /** A transfer without a target chooses one of these ids, unless none of them follows. */
   readonly preferredSuccessors?: () => readonly string[];
   /** Called before a transfer begins. */
-  readonly onTransfer?: (reason: TransferReason) => void;
+  readonly onTransfer?: (reason: TransferReason, fault?: LeaderFault) => void;
   /** Logs one line. Rarely called. */
   readonly onNote?: (text: string) => void;
   /** Continuing could lose records, so the process must end. Called at most once, after the driver has stopped. */

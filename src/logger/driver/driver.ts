@@ -2,7 +2,7 @@
 // processes one event after another, sends bytes to the followers, and holds the appends that wait.
 
 import type { ProducerStamp } from '../../batch/index.ts';
-import type { AppendResult, MemberStatus } from '../../contract/index.ts';
+import type { AppendResult, LeaderFault, MemberStatus } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { ElectionStopwatch, MemberWatch } from '../../leadership/index.ts';
 import {
@@ -189,9 +189,10 @@ export class ReplicationDriver implements ReplicatedLog {
   async transfer(
     to: string | null,
     reason: TransferReason = 'transfer',
+    fault?: LeaderFault,
   ): Promise<{ epoch: number; to: string }> {
     if (this.role.kind !== 'leader') throw new LoggerError('not-leader');
-    this.#options.onTransfer?.(reason);
+    this.#options.onTransfer?.(reason, fault);
     return this.#requests.transfer(to, this.#options.preferredSuccessors?.());
   }
 

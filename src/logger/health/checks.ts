@@ -1,5 +1,5 @@
 // The states in which appends fail or soon will. Each check describes its state, or returns null. watch.ts reports them.
-import type { Status, WarningCode } from '../../contract/index.ts';
+import type { CriticalNode, Status, WarningCode } from '../../contract/index.ts';
 import { type LabelKeeper, ROUTE_OBSTACLES, type Routing } from '../../leadership/index.ts';
 import { grouped } from '../../lib/text.ts';
 import { RESERVE_BYTES } from '../../limits.ts';
@@ -89,6 +89,23 @@ export const routeCheck = (
     const { error } = label.state();
     const detail = error === null ? '' : ` (${error})`;
     return `The leader Service does not route to the leader, ${id}: ${ROUTE_OBSTACLES[obstacle]}${detail}`;
+  },
+});
+
+export const placementCheck = (criticalNodes: () => readonly CriticalNode[]): Check => ({
+  code: 'majority-on-one-node',
+  runbook: 'majority-on-one-node.md',
+  namesCause: true,
+  find() {
+    const avoidable = criticalNodes().filter(({ podToDelete }) => podToDelete !== null);
+    const sentences = avoidable.map(({ node, component, pods, podToDelete }) => {
+      const risk =
+        component === 'logger'
+          ? 'loggers, so its loss stops writes'
+          : 'Consul servers, so its loss stops failovers';
+      return `Node ${node} holds ${pods.length} ${risk}: once another node is schedulable, delete the pod ${podToDelete}`;
+    });
+    return sentences.length === 0 ? null : sentences.join('. ');
   },
 });
 

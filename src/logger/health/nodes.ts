@@ -1,12 +1,11 @@
 // Finds the nodes whose lines do not arrive. Each collector prints a heartbeat every minute, and sends it on from its log file.
 import type { V1Node, V1Taint } from '@kubernetes/client-node';
 import { type ApiClient, pagesOf } from '../../kubernetes/index.ts';
+import { CONDITION_TAINTS } from '../placement/nodes.ts';
 
 const LIST_EVERY_MS = 60_000;
 /** Enough for a new node to start its collector. */
 const SILENT_MS = 5 * 60_000;
-/** Kubernetes sets these taints while a node is cordoned or in trouble. They evict no pod of a DaemonSet. */
-const CONDITION_TAINTS = 'node.kubernetes.io/';
 
 interface ExpectedNode {
   readonly firstListedMs: number;
@@ -70,6 +69,7 @@ async function collectedNodes(api: ApiClient, selector: string, tolerated: strin
 }
 
 function admitsCollector({ key, value = '', effect }: V1Taint, tolerated: string): boolean {
+  // The taints of a node's conditions evict no pod of a DaemonSet.
   if (effect === 'PreferNoSchedule' || key.startsWith(CONDITION_TAINTS)) return true;
   return tolerated.split(',').some((toleration) => {
     const patterns = toleration.split(/[=:]/);

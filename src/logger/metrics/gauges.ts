@@ -2,6 +2,7 @@
 import { statfs } from 'node:fs/promises';
 import type { Api } from '../../api/index.ts';
 import type { Election } from '../../consul/index.ts';
+import type { CriticalNode } from '../../contract/index.ts';
 import type { Kubernetes } from '../../kubernetes/index.ts';
 import {
   type LabelKeeper,
@@ -47,6 +48,7 @@ export interface GaugedParts {
   readonly groups: Pick<Groups, 'highestLags'>;
   readonly history: Pick<LeadershipHistory, 'known'>;
   readonly nodes: Pick<NodesCheck, 'silences'>;
+  readonly criticalNodes: () => readonly CriticalNode[];
   readonly disk: () => Promise<FileSystem>;
   /** The clock of `replicated`. */
   readonly nowMs: () => number;
@@ -72,15 +74,14 @@ export function createGauges(instruments: Instruments, parts: GaugedParts): void
 /** One series for each change. A counter would miss an election before a pod's first scrape, and a histogram has no exact pause. */
 function historyGauges({ readEach }: Instruments, { replicated, history }: GaugedParts): void {
   const labelNames = ['epoch', 'leader', 'reason'];
-  const secondsOf = (field: 'time' | 'withoutWritesMs') => {
+  const shown = (): LeadershipHistory['known'] => {
     const known = replicated.role.kind === 'leader' ? history.known : [];
-    return known
-      .toSorted((one, other) => one.epoch - other.epoch)
-      .slice(-LEADERSHIPS_SHOWN)
-      .flatMap(({ epoch, leader, reason, [field]: ms }) =>
-        reason === null || ms === null ? [] : [[String(epoch), leader, reason, ms / 1000] as const],
-      );
+    return known.toSorted((one, other) => one.epoch - other.epoch).slice(-LEADERSHIPS_SHOWN);
   };
+  const secondsOf = (field: 'time' | 'withoutWritesMs') =>
+    shown().flatMap(({ epoch, leader, reason, [field]: ms }) =>
+      reason === null || ms === null ? [] : [[String(epoch), leader, reason, ms / 1000] as const],
+    );
   const scope = `On the leader, for the last ${LEADERSHIPS_SHOWN} leaderships`;
   readEach('leadership_start_timestamp_seconds', `${scope}: when it began`, labelNames, () =>
     secondsOf('time'),
@@ -91,15 +92,31 @@ function historyGauges({ readEach }: Instruments, { replicated, history }: Gauge
     labelNames,
     () => secondsOf('withoutWritesMs'),
   );
+  readEach(
+    'leadership_fault_info',
+    `${scope}: 1, with the fault for which the earlier leader handed over; only if the reason is unfit`,
+    ['epoch', 'fault'],
+    () => shown().flatMap(({ epoch, fault }) => (fault ? [[String(epoch), fault, 1] as const] : [])),
+  );
 }
 
-function nodeGauges({ readEach }: Instruments, { nodes }: GaugedParts): void {
+function nodeGauges({ readEach }: Instruments, { nodes, replicated, criticalNodes }: GaugedParts): void {
   // Not `node`, which many configurations of Prometheus set to the node of the scraped pod.
   readEach(
     'node_heard_timestamp_seconds',
     'On the leader, for each node that should have a collector: when its last line or heartbeat arrived; 0 if none has in this leadership',
     ['collected_node'],
     () => nodes.silences().map(([node, ms]) => [node, ms === null ? 0 : (Date.now() - ms) / 1000] as const),
+  );
+  readEach(
+    'critical_node_pods',
+    'On the leader, for each node whose loss leaves the loggers or Consul without a majority: their pods on it. No pod_to_delete if there are too few nodes to spread them',
+    ['critical_node', 'majority_of', 'pod_to_delete'],
+    () =>
+      (replicated.role.kind === 'leader' ? criticalNodes() : []).map(
+        ({ node, component, pods, podToDelete }) =>
+          [node, component, podToDelete ?? '', pods.length] as const,
+      ),
   );
 }
 

@@ -65,14 +65,14 @@ const CHARTS = {
     }));
     return { kind: 'StatusHistoryChart', spec: { mappings, legend: { position: 'bottom' } } };
   },
-  timeseries({ unit, min, custom }) {
+  timeseries({ unit, min, decimals, custom }) {
     const style =
       custom.drawStyle === 'bars'
         ? { display: 'bar', stack: 'all' }
         : { areaOpacity: custom.fillOpacity / 100 };
     const spec = {
       legend: { position: 'bottom' },
-      yAxis: { format: { unit: UNITS[unit] }, min },
+      yAxis: { format: { unit: UNITS[unit], decimalPlaces: decimals }, min, max: custom.axisSoftMax },
       visual: { ...style, pointRadius: 0, palette: { mode: 'categorical' } },
     };
     return { kind: 'TimeSeriesChart', spec };

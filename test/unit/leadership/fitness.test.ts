@@ -157,3 +157,17 @@ test('the space for packs is no room, except for a leader that lacks it', async 
   assert.deepEqual(await after(5, 200, { b: 256, c: 256 }), []);
   assert.deepEqual(await after(3, 100, { b: 256, c: 256 }), ['b']);
 });
+
+test('a handover names its fault', async (t) => {
+  const faults = [];
+  const { log, routing, tick } = watched(t, async (_, reason, fault) => void faults.push([reason, fault]));
+  log.damage = 'segment 0';
+  await tick();
+  log.damage = null;
+  Object.assign(routing, { podFault: 'unready', routable: [{ id: 'b' }] });
+  await tick();
+  assert.deepEqual(faults, [
+    ['unfit', 'log-damaged'],
+    ['unfit', 'pod-unready'],
+  ]);
+});

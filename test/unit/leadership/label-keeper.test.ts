@@ -348,6 +348,21 @@ test('a former leader waits for its successor also after an outage of the API se
   assert.deepEqual(double.labelled, [['a', 'b'], ['b']]);
 });
 
+test('a former leader keeps its label for as long as the patch of a known successor takes', async () => {
+  await using double = await cluster(['a'], ['b']);
+  await using a = new Driven(double, 'a');
+  await using b = new Driven(double, 'b');
+  await Promise.all([a.keeper.start(), b.keeper.start()]);
+  a.keeper.lead(1);
+  await until('in sync', () => a.keeper.state().inSync);
+  double.labelled.length = 0;
+  a.keeper.follow(true);
+  await slowly(2500);
+  b.keeper.lead(2);
+  await until('the new leader is in sync', () => b.keeper.state().inSync);
+  assert.deepEqual(double.labelled, [['a', 'b'], ['b']]);
+});
+
 test('a former leader without a successor removes its label after a while', async () => {
   await using double = await cluster(['a']);
   await using a = new Driven(double, 'a');

@@ -14,7 +14,7 @@ function parts() {
       calls.push([name, ...args].join(' '));
     };
   const onRole = reactToRole({
-    label: { lead: say('label leader'), follow: say('label follower') },
+    label: { lead: say('label leader'), follow: say('label follower, knows a leader:') },
     catalog: { set: say('catalog') },
     metrics: {
       leaderChanges: { inc: say('leader changed') },
@@ -33,7 +33,7 @@ test('a leader that steps down changes its label at once, and the catalog later'
   onRole({ kind: 'leader', epoch: 1 }, 'leading');
   assert.deepEqual(calls.splice(0), ['catalog leader', 'label leader 1', 'leader changed']);
   onRole({ kind: 'follower', epoch: 2, leader: null }, 'higher-epoch');
-  assert.deepEqual(calls.splice(0), ['lost: higher-epoch', 'label follower']);
+  assert.deepEqual(calls.splice(0), ['lost: higher-epoch', 'label follower, knows a leader: false']);
   for (const run of later) run();
   assert.deepEqual(calls, ['catalog follower']);
 });

@@ -95,6 +95,21 @@ test('the reason for a handover reaches the successor before it leads', () => {
   assert.deepEqual(other.history.known, successor.history.known);
 });
 
+test('the fault of an unfit leader explains only the leadership that its handover began', () => {
+  const { leader, followers } = led('a', 'b');
+  const [{ reports, history }] = followers;
+  leader.reports.handsOver('unfit', 'disk-full');
+  reports.leads({ epoch: 4, reason: 'transfer', withoutLeaderMs: 3, withoutWritesMs: 5 });
+  reports.leads({ epoch: 5, reason: 'silent', withoutLeaderMs: 3, withoutWritesMs: 5 });
+  assert.deepEqual(
+    history.known.slice(-2).map(({ reason, fault }) => [reason, fault]),
+    [
+      ['unfit', 'disk-full'],
+      ['silent', undefined],
+    ],
+  );
+});
+
 test('leaderships are sent after a change and to a new link, and not again', () => {
   const { followers } = led('a', 'b');
   const [{ reports, replicated, sent }] = followers as [Logger];

@@ -194,3 +194,12 @@ test('outside Kubernetes there is no obstacle and no report', () => {
   label.lastRead = null;
   assert.deepEqual([routing.obstacle, routing.report(), routing.preferred], [null, undefined, ['b', 'c']]);
 });
+
+test('a leader with an unready pod counts as routed while the Service lists it, and still prefers to leave', () => {
+  const { a, b, c, routing, after } = leader();
+  routing.sawEndpoints(['a', 'leader-of-another-release']);
+  for (const pod of [a, b, c]) pod.isReady = false;
+  assert.deepEqual([after(60), routing.obstacle], [[], null]);
+  b.isReady = true;
+  assert.deepEqual([after(1), routing.obstacle], [['b'], null]);
+});

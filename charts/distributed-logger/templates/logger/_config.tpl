@@ -8,6 +8,9 @@ DLOG_BEAT_PORT: "9091"
 DLOG_CONSUL_URLS: {{ include "distributed-logger.consulUrls" . | quote }}
 DLOG_KUBERNETES: "on"
 DLOG_POD_SELECTOR: {{ include "distributed-logger.podSelector" . | quote }}
+{{- if .Values.consul.enabled }}
+DLOG_CONSUL_POD_SELECTOR: {{ include "distributed-logger.podSelector" . | replace "component=logger" "component=consul" | quote }}
+{{- end }}
 DLOG_STATEFULSET: {{ $fullname | quote }}
 DLOG_LOG_LEVEL: {{ .Values.logger.logLevel | quote }}
 DLOG_PRINT_RECORDS: {{ .Values.logger.printRecords | quote }}

@@ -21,6 +21,22 @@ rules:
       - {{ $fullname }}-{{ $index }}
       {{- end }}
     verbs: [patch]
+  {{- /* The leader evicts only if it may list nodes, which comes with the collector. With OnDelete, an eviction would also upgrade the pod. */}}
+  {{- if and .Values.collector.enabled (eq .Values.rollout.strategy "RollingUpdate") }}
+  # To spread the pods again after a drain has left a majority on one node.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    resourceNames:
+      {{- range $index := until (int .Values.logger.maxReplicas) }}
+      - {{ $fullname }}-{{ $index }}
+      {{- end }}
+      {{- if .Values.consul.enabled }}
+      {{- range $index := until (int .Values.consul.replicas) }}
+      - {{ $fullname }}-consul-{{ $index }}
+      {{- end }}
+      {{- end }}
+    verbs: [create]
+  {{- end }}
   # To check that the leader Service routes to the leader.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]

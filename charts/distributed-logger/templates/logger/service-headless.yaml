@@ -8,6 +8,7 @@ metadata:
   labels:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
     distributed-logger/service: headless
+    distributed-logger/statefulset: {{ include "distributed-logger.fullname" . }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

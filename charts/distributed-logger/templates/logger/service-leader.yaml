@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-# Only the leader, selected by the label that the loggers set on their pods. Never with publishNotReadyAddresses.
+# Only the leader, selected by the label that the loggers set on their pods.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,6 +14,8 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.leaderService.type }}
+  # The election knows better than the kubelets whether the leader is well, and a stopping leader redirects until its label has moved.
+  publishNotReadyAddresses: true
   {{- with .Values.leaderService.ipFamilyPolicy }}
   ipFamilyPolicy: {{ . }}
   {{- end }}

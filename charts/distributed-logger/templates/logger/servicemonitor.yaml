@@ -14,7 +14,8 @@ spec:
   # The headless Service has each logger once, ready or not. Unready ones are scraped too.
   selector:
     matchLabels:
-      {{- include "distributed-logger.selectorLabels" (list . "logger") | nindent 6 }}
+      # Not app.kubernetes.io/instance, which Argo CD rewrites on a Service.
+      distributed-logger/statefulset: {{ include "distributed-logger.fullname" . }}
       distributed-logger/service: headless
   endpoints:
     - port: http

@@ -68,10 +68,11 @@ async function leaderParts(t: TestContext) {
     election: { reachable: () => ({ reachable: true, error: null }), registerReadable: true },
     history: {
       known: [
-        { epoch: 3, leader: 'a', reason: 'unfit', time: 9000, withoutWritesMs: 250 },
+        { epoch: 3, leader: 'a', reason: 'unfit', fault: 'disk-full', time: 9000, withoutWritesMs: 250 },
         { epoch: 2, leader: 'b', reason: 'start', time: 1000, withoutWritesMs: null },
       ],
     },
+    criticalNodes: () => [{ node: 'n', component: 'logger', pods: ['a', 'b'], podToDelete: 'b' }],
     nodes: {
       silences: () => [
         ['heard', 60_000],
@@ -141,12 +142,14 @@ test('a leader shows the last changes of the leader, and when it heard each node
   const { scrape } = await scraped(t);
   t.mock.method(Date, 'now', () => 100_000);
   const shown = [...(await scrape())].filter(([name]) =>
-    /^(leadership_(start|write)|node_heard)_/.test(name),
+    /^(critical_node|leadership_(fault|start|write)|node_heard)_/.test(name),
   );
   assert.deepEqual(Object.fromEntries(shown), {
     'leadership_start_timestamp_seconds{epoch="2",leader="b",reason="start"}': 1,
     'leadership_start_timestamp_seconds{epoch="3",leader="a",reason="unfit"}': 9,
     'leadership_write_pause_seconds{epoch="3",leader="a",reason="unfit"}': 0.25,
+    'leadership_fault_info{epoch="3",fault="disk-full"}': 1,
+    'critical_node_pods{critical_node="n",majority_of="logger",pod_to_delete="b"}': 2,
     'node_heard_timestamp_seconds{collected_node="heard"}': 40,
     'node_heard_timestamp_seconds{collected_node="unheard"}': 0,
   });
