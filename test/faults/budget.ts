@@ -33,8 +33,6 @@ export interface Budget {
 }
 
 export const routeTimesOf = (arena: Arena, struckMs: number, epoch: number) =>
-  // Kubernetes can take a healthy leader out of the Service again: up to a minute after an outage of the API
-  // server, it marks the pods of nodes whose heartbeats it has missed as not ready.
   eventually(`a leader after epoch ${epoch} is routed to`, RECOVERY_MS, async () => {
     const labelledMs = arena.routes.labelledMs(struckMs, epoch);
     const routedMs = arena.routes.settledMs(struckMs, epoch);

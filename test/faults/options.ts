@@ -41,6 +41,7 @@ const SHORT: readonly string[] = [
   "all of Consul's volumes wiped",
   'volume restored under its old uid, a follower',
   'kubectl rollout restart',
+  'webhook delays patches 5 s + all nodes drained in turn',
   'flood, rotations and short Jobs + SIGSTOP of the leader',
   'API server stopped + SIGKILL of the leader',
 ];

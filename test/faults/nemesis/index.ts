@@ -2,6 +2,7 @@
 import type { Fault } from '../fault.ts';
 import { CLOCKS } from './clocks.ts';
 import { DISKS } from './disks.ts';
+import { DRAINS } from './drains.ts';
 import { FLOODS } from './floods.ts';
 import { LINKS } from './links.ts';
 import { NODES } from './nodes.ts';
@@ -23,6 +24,7 @@ export const FAULTS: readonly Fault[] = [
   ...PASTS,
   ...CLOCKS,
   ...ROLLOUTS,
+  ...DRAINS,
   ...FLOODS,
 ];
 

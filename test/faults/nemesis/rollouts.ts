@@ -1,6 +1,5 @@
-// Operations by administrators: rolling restarts and upgrades, scaling, and draining a node.
+// Operations by administrators: rolling restarts and upgrades, and scaling.
 import { historyNow } from '../../../src/verify/index.ts';
-import { run } from '../../support/cluster.ts';
 import { IMAGE } from '../../support/kube-stack.ts';
 import { type Arena, LOGGER_COUNT } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';
@@ -39,27 +38,6 @@ async function scale(arena: Arena): Promise<Strike> {
   });
 }
 
-async function drain(arena: Arena): Promise<Strike> {
-  const { node } = await arena.leader();
-  const pods = '--pod-selector=app.kubernetes.io/name=distributed-logger';
-  return strike({
-    target: node,
-    newLeader: true,
-    make: async () => {
-      const began = historyNow();
-      await run(
-        'kubectl',
-        ['drain', node, pods, '--delete-emptydir-data', '--ignore-daemonsets', ROLLED_OUT],
-        LONG,
-      );
-      return began;
-    },
-    heal: async () => {
-      await run('kubectl', ['uncordon', node]);
-    },
-  });
-}
-
 /**
  * The image tag to upgrade to: UPGRADE_TAG, or the same image under a new tag, which needs the lab. If that
  * tag is already installed, returns the original one.
@@ -95,5 +73,4 @@ export const ROLLOUTS: readonly Fault[] = [
     },
   },
   { name: 'kubectl scale 3 to 5 to 3', needs: 'kubectl', goal: ROLLING, alone: true, prepare: scale },
-  { name: "node drain, the leader's", needs: 'kubectl', goal: ROLLING, alone: true, prepare: drain },
 ];

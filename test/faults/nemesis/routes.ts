@@ -7,17 +7,16 @@ import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../../src/kubernetes/index.ts';
 import { historyNow } from '../../../src/verify/index.ts';
 import { eventually } from '../../support/cluster.ts';
 import { apiCall } from '../../support/kube-proxy.ts';
-import { API_PORT, LOGGERS, NAME, RECOVERY_MS } from '../../support/kube-stack.ts';
+import { API_PORT, LOGGERS, NAME, RECOVERY_MS, RELEASE } from '../../support/kube-stack.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';
 import { apiServerAddresses, cutLinks } from './links.ts';
 import { freeze } from './pods.ts';
+import { APPLY_MS, slowWebhook, webhookOf } from './webhooks.ts';
 
-/** Longer than a logger needs to notice, and shorter than Kubernetes does. */
-const ALL_HUNG_MS = 25_000;
 const WEBHOOK_SECONDS = 10;
-/** For the API server and kube-proxy to apply a change. */
-const APPLY_MS = 3000;
+/** Longer than a leader needs to warn of a missing route. */
+const WARNED_MS = 12_000;
 /** A retry that Kubernetes had planned before these attempts must fail too. */
 const STALL = { attempts: 8, apartMs: 100, pendingRetryMs: 20_000 };
 
@@ -66,63 +65,29 @@ async function hangAllKubelets(arena: Arena): Promise<Strike> {
   return strike({
     target: arena.nodes.join(', '),
     make: () => each('hang').then(historyNow),
-    during: () => sleep(ALL_HUNG_MS).then(() => routedIn(arena, epoch)),
+    during: async () => {
+      await arena.namespace.kubectl([
+        'wait',
+        'pods',
+        `--selector=${LOGGERS}`,
+        '--for=condition=Ready=false',
+        '--timeout=100s',
+      ]);
+      await routedIn(arena, epoch);
+    },
     heal: () => each('wake'),
   });
 }
 
-/** The webhook accepts connections and never answers. The frozen leader stays ready for a while, like one on a lost node. */
 async function freezeBehindWebhook(arena: Arena): Promise<Strike> {
   const { name, epoch } = await arena.leader();
-  const { namespace } = arena;
   const frozen = await freeze(arena, name, true);
-  const server = createServer((socket) =>
-    socket
-      .on('error', () => {})
-      .resume()
-      .unref(),
-  );
-  return {
+  return slowWebhook(arena, WEBHOOK_SECONDS, {
     ...frozen,
     holdMs: 0,
-    make: async () => {
-      await once(server.listen(0, '127.0.0.1'), 'listening');
-      await namespace.apply(webhookOf(namespace.name, (server.address() as AddressInfo).port));
-      await sleep(APPLY_MS);
-      return frozen.make();
-    },
     during: () => routedIn(arena, epoch + 1),
-    heal: async () => {
-      server.close();
-      await namespace.kubectl([
-        'delete',
-        'mutatingwebhookconfiguration',
-        namespace.name,
-        '--ignore-not-found',
-      ]);
-      await frozen.heal();
-    },
-  };
+  });
 }
-
-const webhookOf = (namespace: string, port: number, more: object = {}) => ({
-  apiVersion: 'admissionregistration.k8s.io/v1',
-  kind: 'MutatingWebhookConfiguration',
-  metadata: { name: namespace },
-  webhooks: [
-    {
-      name: 'slow.faults.example',
-      clientConfig: { url: `https://127.0.0.1:${port}/` },
-      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
-      rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['pods'] }],
-      timeoutSeconds: WEBHOOK_SECONDS,
-      failurePolicy: 'Ignore',
-      sideEffects: 'None',
-      admissionReviewVersions: ['v1'],
-      ...more,
-    },
-  ],
-});
 
 async function transfer(arena: Arena, address: string, to: string): Promise<void> {
   const answer = await fetch(`http://${address}:${API_PORT}/api/v1/leader/transfer`, {
@@ -239,21 +204,52 @@ async function breakSelector(arena: Arena): Promise<Strike> {
   });
 }
 
+/** As Argo CD does when it tracks objects by label. Kubernetes copies a Service's labels to its EndpointSlices. */
+async function relabelService(arena: Arena): Promise<Strike> {
+  const { name } = await arena.leader();
+  const label = async (instance: string): Promise<void> => {
+    await arena.namespace.kubectl([
+      'label',
+      'service',
+      `${NAME}-leader`,
+      `app.kubernetes.io/instance=${instance}`,
+      '--overwrite',
+    ]);
+  };
+  return strike({
+    target: `${NAME}-leader`,
+    make: () => label('application').then(historyNow),
+    during: async () => {
+      await sleep(WARNED_MS);
+      const { warnings } = await arena.stack.status(name);
+      assert.deepEqual(
+        warnings.filter(({ code }) => code === 'leader-not-routed'),
+        [],
+      );
+    },
+    heal: () => label(RELEASE),
+  });
+}
+
 const UNREADY = JSON.stringify({ status: { conditions: [{ type: 'Ready', status: 'False' }] } });
 const UNNOTICED = { gapMs: 500, noFailure: true, alwaysRouted: true };
 const within = (ms: number) => ({ gapMs: ms, routedMs: ms, plain: { longestMs: ms } });
 
 export const ROUTES: readonly Fault[] = [
   { name: "kubelet hangs, the leader's", goal: UNNOTICED, prepare: (arena) => hangLeadersKubelet(arena) },
-  { name: 'kubelets hang 25 s, all at once', goal: UNNOTICED, prepare: hangAllKubelets },
+  {
+    name: 'kubelets hang until their pods are unready, all at once',
+    goal: UNNOTICED,
+    prepare: hangAllKubelets,
+  },
   {
     name: 'pod unready, the leader',
-    goal: within(3000),
+    goal: UNNOTICED,
     prepare: (arena) => hangLeadersKubelet(arena, ['patch', '--subresource=status', '--patch', UNREADY]),
   },
   {
     name: 'pod stays Terminating, the leader',
-    goal: within(3000),
+    goal: UNNOTICED,
     prepare: (arena) => hangLeadersKubelet(arena, ['delete', '--wait=false']),
   },
   {
@@ -264,5 +260,6 @@ export const ROUTES: readonly Fault[] = [
   { name: 'new leader cut from the API server', goal: within(10_000), prepare: cutNewLeader },
   { name: "epoch annotation above the log's", goal: UNNOTICED, prepare: raiseAnnotations },
   { name: 'EndpointSlice controller backs off', prepare: stallEndpoints },
+  { name: 'Service relabelled', goal: UNNOTICED, prepare: relabelService },
   { name: 'selector of the Service broken', prepare: breakSelector },
 ].map((fault) => ({ ...fault, needs: 'lab', alone: true }));
