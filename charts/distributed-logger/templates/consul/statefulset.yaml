@@ -112,9 +112,9 @@ spec:
             - name: serf-udp
               containerPort: 8301
               protocol: UDP
-          # A Raft leader hands over before it stops. Writes then pause for 20 ms instead of 2.7 s (measured).
-          # A server that the others can spare then leaves, since gossip refuses a failed member's new address for 30 s. The call would
+          # A server that the others can spare leaves, since gossip refuses a failed member's new address for 30 s. That call would
           # last until the agent exits, which kills the hook, and the others have heard of it long before.
+          # In both cases a Raft leader hands over first. Writes then pause for 20 ms instead of 2.7 s (measured).
           lifecycle:
             preStop:
               exec:
@@ -123,9 +123,11 @@ spec:
                   - -c
                   - |
                     {{- include "distributed-logger.consulApi" . | nindent 20 }}
-                    health=`api operator/autopilot/health`
-                    if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader; fi
-                    case $health in *'"FailureTolerance":'[1-9]*) api agent/leave --request PUT --max-time 3; esac
+                    if api operator/autopilot/health | grep -q '"FailureTolerance":[1-9]'; then
+                      api agent/leave --request PUT --max-time 3
+                    elif consul info | grep -q '^\s*leader = true'; then
+                      consul operator raft transfer-leader
+                    fi
                     exit 0
           # Without a leader the answer is 200 with an empty name, so the status code alone is not enough.
           # A server that has left returns without a vote, and the next drain must wait for that. ACLs may hide the votes.
