@@ -1,14 +1,16 @@
-// An index outlives an upgrade while INDEX_VERSION stays, so today's queries must find the same in the blocks of the last release as in
-// the records.
+// An index must outlive an upgrade, also one that raises INDEX_VERSION: otherwise all loggers would rebuild theirs at once. So today's
+// engine must use the blocks of the last release, and find the same in them as in the records.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { SOURCE_NAMES } from '../../src/contract/search.ts';
-import { INDEX_VERSION } from '../../src/search/blocks/block.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { Summary } from '../../src/search/summaries/summary.ts';
 import { RELEASES, release } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
+import { loggerOf } from '../support/search-engine.ts';
+import { ModelTopic } from '../support/search-model.ts';
 
 const linesOf = (path) =>
   readFileSync(new URL(path, import.meta.url), 'utf8')
@@ -18,7 +20,6 @@ const lines = linesOf('queries/lines.txt');
 const queries = linesOf('queries/matches.txt').flatMap((row) => /^(\S.*) → (?!refused)/.exec(row)?.[1] ?? []);
 
 const last = await release(RELEASES.at(-1));
-const skip = (await last.import('search/blocks/block.ts')).INDEX_VERSION !== INDEX_VERSION && 'it is rebuilt';
 const writtenBy = {
   ...(await last.import('search/indexer/block-writer.ts')),
   ...(await last.import('search/records/records.ts')),
@@ -29,7 +30,7 @@ const blockOf = (texts) =>
     { writtenBy },
   );
 
-test('the index of the last release contradicts no query and no value of a source', { skip }, async () => {
+test('the index of the last release contradicts no query and no value of a source', async () => {
   using one = await blockOf(lines);
   assert.ok(queries.length > 100);
   for (const text of queries) one.check(queryOf(text), text);
@@ -37,10 +38,29 @@ test('the index of the last release contradicts no query and no value of a sourc
   assert.equal(one.check(queryOf('cluster:="pg-main"')), 0, 'no record must be read');
 });
 
-test("its summary answers for a name unless a line's own field counts", { skip }, async () => {
+test("its summary answers for a name unless a line's own field counts", async () => {
   const [unnamed, named] = lines.filter((line) => line.includes('pg-main'));
   using hidden = await blockOf([named, 'plain']);
   assert.deepEqual(Summary.of(hidden.block).coded('cluster').values.filter(Boolean), ['eu']);
   using shown = await blockOf([named, unnamed]);
   assert.equal(Summary.of(shown.block).coded('cluster'), null);
 });
+
+for (const place of ['on the volume', 'in the bucket'])
+  test(`its blocks ${place} answer after the upgrade, without a rebuild`, async () => {
+    const topic = new ModelTopic(1);
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: Array(50).fill({ value: 'paid' }) }]);
+    if (place === 'in the bucket') topic.partition(0).bucketBelow = 50;
+    using folder = mkdtempDisposableSync(`${tmpdir()}/dlog-index-`);
+    const directory = folder.path;
+    using logger = loggerOf(topic, { directory });
+    const { Engine } = await last.import('search/thread/engine.ts');
+    const options = { directory, archive: logger.archive, volume: () => logger.volume };
+    logger.engine = new Engine((...wanted) => topic.read(...wanted), options);
+    await logger.index();
+    await logger.upload();
+    const found = await logger
+      .restart()
+      .search({ query: 'paid', output: { kind: 'counts', buckets: 1, span: [] } });
+    assert.partialDeepStrictEqual(found, { matches: 50, readBytes: 0 });
+  });
