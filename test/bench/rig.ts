@@ -22,6 +22,8 @@ export interface RigOptions {
   readonly nodeArguments?: readonly string[];
   /** Runs the sources without a build, for tests that measure nothing. */
   readonly sources?: boolean;
+  /** The logger of another build. */
+  readonly main?: string;
 }
 
 /** Node options for each logger, such as `--cpu-prof --cpu-prof-dir=profiles` to profile it. */
@@ -79,11 +81,12 @@ export class Rig implements AsyncDisposable {
     access,
     nodeArguments = [],
     sources = false,
+    main: given,
   }: RigOptions = {}): Promise<Rig> {
     const ends: (() => Promise<void>)[] = [];
     const owner = { after: (end: () => Promise<void>) => void ends.unshift(end), diagnostic: () => {} };
     try {
-      const main = sources ? null : built();
+      const main = sources ? null : (given ?? built());
       const consul = await testConsul(owner);
       const loggers = await Loggers.start(owner, {
         consulUrls: consul.urls,
