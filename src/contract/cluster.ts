@@ -48,6 +48,7 @@ export const WARNING_CODES = [
   'log-damaged',
   'log-set-aside',
   'memory-short',
+  'index-behind',
   'bucket-unusable',
   'bucket-damaged',
   'bucket-index-full',

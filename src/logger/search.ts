@@ -2,6 +2,7 @@
 // of topics that get lines tells the others, which then index them too.
 import type { Logger as PinoLogger } from 'pino';
 import type { Instruments } from '../lib/metrics.ts';
+import { grouped } from '../lib/text.ts';
 import { RESERVE_BYTES } from '../limits.ts';
 import { erasureIn, type SharedLog } from '../log/index.ts';
 import type { WireTransport } from '../peers/index.ts';
@@ -12,6 +13,9 @@ import { blocksFrom } from './index-copies.ts';
 
 /** Repeated for loggers that have started since, or did not have the topic yet. */
 const TELL_MS = 5000;
+/** Far more than the newest lines, which always wait for their blocks. To scan so many takes seconds. */
+const BEHIND_RECORDS = 1_000_000;
+const BEHIND_MS = 5000;
 
 export interface SearchParts {
   readonly dataDir: string;
@@ -72,6 +76,19 @@ export const memoryCheck = (searches: Pick<Searches, 'lacksMemory'>): Check => (
     searches.lacksMemory
       ? 'The memory limit is too low for this load, so searches fail, and indexing and erasures wait. Raise it by half, such as from 512 to 768 MiB'
       : null,
+});
+
+export const indexCheck = (id: string, searches: Pick<Searches, 'index'>): Check => ({
+  code: 'index-behind',
+  runbook: 'index-behind.md',
+  afterMs: BEHIND_MS,
+  find() {
+    const { problem, lag, indexed } = searches.index;
+    if (problem !== null) return `${id} does not index new records, so its searches take longer: ${problem}`;
+    if (lag < BEHIND_RECORDS) return null;
+    const percent = Math.floor((100 * indexed) / (indexed + lag));
+    return `${id} is building its search index, the newest records first: ${percent} % done, ${grouped(lag)} records left`;
+  },
 });
 
 export function searchGauges({ read }: Instruments, searches: Pick<Searches, 'index'>): void {

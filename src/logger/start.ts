@@ -53,7 +53,7 @@ import { RecentStats } from './metrics/stats.ts';
 import { keepPlacement } from './placement/index.ts';
 import { Printer } from './printer.ts';
 import { scrubberOf, scrubMetrics } from './scrub/index.ts';
-import { memoryCheck, startSearches } from './search.ts';
+import { indexCheck, memoryCheck, startSearches } from './search.ts';
 import { prepareShutdown } from './shutdown.ts';
 import { Storage, type StorageParts } from './storage.ts';
 import { keepUp } from './upkeep.ts';
@@ -354,7 +354,7 @@ async function serve(
     },
     stack,
   );
-  context.health.add(memoryCheck(searches));
+  context.health.add(memoryCheck(searches), indexCheck(context.config.id, searches));
   storage.getsLines = (id) => searches.getsLines(id ?? service.topics.default.topicId);
   const eraser = new Eraser({ ...cluster, context, service, searches, storage });
   storage.runner.start({ name: 'Erasure on this volume', everyMs: 1000, work: eraser.cleanVolume });

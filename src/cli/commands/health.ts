@@ -121,13 +121,15 @@ export function problemsIn(statuses: Statuses): string[] {
     ...(missing.length === 0 ? [] : [`not connected: ${missing.map(({ id }) => id).join(', ')}`]),
     ...(missing.length > 0 && lossesOf(view) === 0 ? ['one more loss stops writes'] : []),
     ...statuses.flatMap(ownProblems),
-    ...warningsIn(statuses, HARMLESS),
+    ...warningsIn(statuses, [...HARMLESS, ...SLOWING]),
   ];
 }
 
 /** These are found above at once, and also for older loggers, which report no warnings. */
 const DERIVED: readonly string[] = ['no-leader', 'quorum-at-risk'] satisfies WarningCode[];
 const DERIVED_IF_ASKED: readonly string[] = ['log-damaged', 'consul-unreachable'] satisfies WarningCode[];
+/** These only slow down searches, and their messages keep changing. `dlog status` shows them. */
+const SLOWING: readonly string[] = ['index-behind'] satisfies WarningCode[];
 /** The summary shows these, but the cluster is healthy: a folder in quarantine outlasts the damage that it holds. */
 const HARMLESS: readonly string[] = ['log-set-aside'] satisfies WarningCode[];
 
@@ -177,7 +179,7 @@ export function quorumText(status: Status): string {
 /** The state of the cluster in a line that changes only when an operator should know. */
 export function summaryOf(status: Status): string {
   const { epoch, leader } = status;
-  const problems = [...ownProblems(status), ...warningsIn([status])];
+  const problems = [...ownProblems(status), ...warningsIn([status], SLOWING)];
   return [
     leader ? `${leader.id} leads in epoch ${epoch}` : 'no leader',
     ...(leader ? [quorumText(status)] : []),

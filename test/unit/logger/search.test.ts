@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { pino } from 'pino';
 import { createInstruments } from '../../../src/lib/metrics.ts';
 import { RESERVE_BYTES } from '../../../src/limits.ts';
-import { startSearches } from '../../../src/logger/search.ts';
+import { indexCheck, startSearches } from '../../../src/logger/search.ts';
 import { Calls } from '../../../src/search/protocol/calls.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 import { until } from '../../support/until.ts';
@@ -57,4 +57,12 @@ test('a logger indexes the topics that another one names, and names them to all 
     ['logger-1', 'lines-topics', { ids }],
     ['logger-2', 'lines-topics', { ids }],
   ]);
+});
+
+test('the status shows a stopped index and the progress of a rebuild, but not the usual wait of new lines', () => {
+  const warningOf = (index) =>
+    indexCheck('a', { index: { problem: null, indexed: 1_000_000, ...index } }).find();
+  assert.equal(warningOf({ lag: 50_000 }), null);
+  assert.match(warningOf({ lag: 3_000_000 }), /^a is building .*: 25 % done, 3,000,000 records left$/);
+  assert.match(warningOf({ lag: 1, problem: 'no room' }), /^a does not index new records.*: no room$/);
 });
