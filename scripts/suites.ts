@@ -154,10 +154,11 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     setup: 'test/support/prepare.ts',
     nodeOptions: ROOMY_HEAP,
     short: {
-      about: "today's loggers beside those of the releases, and the reference against a running logger",
-      minutes: 1,
+      about:
+        "today's loggers beside those of the releases, the reference against a running logger, and full volumes",
+      minutes: 2,
       tools: ['kcat', 'pip'],
-      files: 'test/integration/{upgrade/*,logger/references}.test.ts',
+      files: 'test/integration/{upgrade/*,logger/references,logger/full-volume}.test.ts',
     },
   },
   kafka: {
