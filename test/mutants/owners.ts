@@ -71,6 +71,13 @@ export const OWNER_MUTANTS = {
     ['token'],
     'token.slice(0, -1)',
   ),
+  ...without(
+    'security/reviews.ts',
+    'security/twins',
+    'last = JSON.stringify(subject)',
+    ['subject'],
+    'subject?.user',
+  ),
   ...without('security/rights.ts', 'security/twins', 'const leases = this.#leases[role]', ['role'], "'read'"),
   ...without(
     'security/rights.ts',

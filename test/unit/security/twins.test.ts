@@ -1,10 +1,14 @@
+import { mock } from 'node:test';
 import { Audit } from '../../../src/security/audit.ts';
 import { AuditTrail } from '../../../src/security/audit-trail.ts';
+import { RETRY_MS, VALID_MS } from '../../../src/security/lease.ts';
 import { Reviews } from '../../../src/security/reviews.ts';
 import { digestOf } from '../../../src/security/tokens.ts';
 import { testTwins } from '../../support/twins.ts';
 
 const now = () => 0;
+const SUBJECT = { user: 'ada', uid: '1', groups: ['all', 'shop'], extra: { scopes: ['full'] } };
+const OTHER_SUBJECT = { user: 'bob', uid: '2', groups: ['all', 'bank'], extra: { scopes: ['info'] } };
 const LONG = 'e'.repeat(900);
 
 testTwins(
@@ -19,15 +23,10 @@ testTwins(
   },
 );
 
-testTwins(
-  'the rights of subjects',
-  { user: 'ada', uid: '1', groups: ['all', 'shop'], extra: { scopes: ['full'] } },
-  { user: 'bob', uid: '2', groups: ['all', 'bank'], extra: { scopes: ['info'] } },
-  (first, second) => {
-    const reviews = new Reviews({ now });
-    return reviews.rightsOf(first) === reviews.rightsOf(second);
-  },
-);
+testTwins('the rights of subjects', SUBJECT, OTHER_SUBJECT, (first, second) => {
+  const reviews = new Reviews({ now });
+  return reviews.rightsOf(first) === reviews.rightsOf(second);
+});
 
 testTwins(
   'the reviews of one subject',
@@ -35,20 +34,34 @@ testTwins(
   { role: 'produce', topic: 'pods.bank' },
   async (first, second) => {
     let isGranting = true;
+    let nowMs = 0;
     const reviewer = {
       reviewAccess: async (_, attributes) => isGranting && /shop|bank/.test(JSON.stringify(attributes)),
       createdMs: async () => 1,
     };
-    const rights = new Reviews({ now, reviewer, namespace: 'logs', topics: () => [] }).rightsOf({
+    const rights = new Reviews({ now: () => nowMs, reviewer, namespace: 'logs', topics: () => [] }).rightsOf({
       user: 'ada',
       groups: [],
     });
     await rights.prepare({ roles: [first.role], names: [first.topic], patterns: [] });
     isGranting = false;
     await rights.prepare({ roles: [second.role], names: [second.topic], patterns: [] });
+    // The permissions are made from the answers again.
+    nowMs += RETRY_MS;
     return rights.current().allows([second.role], second.topic);
   },
 );
+
+testTwins('the subjects that one token has in turn', SUBJECT, OTHER_SUBJECT, async (...subjects) => {
+  let nowMs = 0;
+  const reviews = new Reviews({ now: () => nowMs, reviewer: { reviewToken: async () => subjects.shift() } });
+  const rightsOf = mock.method(reviews, 'rightsOf').mock;
+  const login = reviews.identityOf('token', 'digest', '10.0.0.1');
+  await login.prepare();
+  nowMs += VALID_MS;
+  await login.prepare();
+  return rightsOf.callCount() === 1;
+});
 
 const USE = { name: 'ada', address: '10.0.0.1', action: 'read', outcome: 'ok', topics: ['pods.shop'] };
 const OTHERS = {
