@@ -200,6 +200,36 @@ const CALLS_SINCE_0_6: readonly Call[] = [
   ['POST /api/v1/erasure?topic=*'],
 ];
 
+const EXIT = {
+  level: 'error',
+  reason: 'Error',
+  msg: 'Error: Container app exited with code 1',
+  exit_code: 1,
+  restart_count: 3,
+};
+const CRASH = {
+  ...COLLECTED,
+  scopeLogs: [
+    {
+      logRecords: [
+        {
+          body: { stringValue: JSON.stringify(EXIT) },
+          attributes: [{ key: 'log.iostream', value: { stringValue: 'event' } }],
+        },
+      ],
+    },
+  ],
+};
+
+const CALLS_SINCE_0_7: readonly Call[] = [
+  ['POST /v1/logs', { resourceLogs: [CRASH] }, { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' }],
+  ['GET /api/v1/search/trouble?topic=pods*&q=namespace:shop&limit=5&maxAge=1s'],
+  ['GET /api/v1/search/trouble?maxAge=1h'],
+  ['GET /api/v1/erasure/plan?topic=parted'],
+  ['GET /api/v1/erasure/plan?topic=orders'],
+  ['GET /api/v1/erasure/plan?topic=orders&partition=0&from=0&through=0'],
+];
+
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
@@ -240,6 +270,13 @@ const COMMANDS_SINCE_0_6 = [
   'patterns -n shop --changed',
   'erase parted --yes',
   'erase',
+];
+const COMMANDS_SINCE_0_7 = [
+  'trouble -n shop',
+  'logs -n shop -i collected -e nothing -E proxy --all-containers=true',
+  'erase orders --through 0 --yes',
+  'erase mistyped --yes',
+  'raise-format 9 --yes',
 ];
 
 async function dlogAnswers({ dlog }: Version, api: string, commands: readonly string[]): Promise<string[]> {
@@ -295,6 +332,7 @@ export async function servedBy(
     ...since('d274a71d', CALLS_SINCE_0_4),
     ...since('1925b556', CALLS_SINCE_0_5),
     ...since('5fe409c4', CALLS_SINCE_0_6),
+    ...since('d237e23e', CALLS_SINCE_0_7),
   ];
   const loggers = await Loggers.start(owner, {
     consulUrls,
@@ -316,6 +354,7 @@ export async function servedBy(
     ...since('d274a71d', COMMANDS_SINCE_0_4),
     ...since('1925b556', COMMANDS_SINCE_0_5),
     ...since('5fe409c4', COMMANDS_SINCE_0_6),
+    ...since('d237e23e', COMMANDS_SINCE_0_7),
   ]);
   const scrape = async (url: string): Promise<string[]> => {
     const answer = await eventually(`${url} listens`, () => fetch(`${url}/metrics`).catch(() => null));
