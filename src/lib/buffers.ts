@@ -61,10 +61,11 @@ export class Arena {
   }
 }
 
-// A buffer of megabytes is promoted almost at once, and several become garbage during each full collection. So its last user frees it.
+// A large buffer is promoted almost at once, and several become garbage during each full collection. So its last user frees it.
 // That user cannot know whether others share it, as they do the log's recent batches: only its maker can.
 
-const RELEASED_MIN_BYTES = 2 * 1024 * 1024;
+/** Below the 1 MiB that Kafka's consumers fetch at a time. */
+const RELEASED_MIN_BYTES = 512 * 1024;
 const unshared = new WeakSet<ArrayBufferLike>();
 
 /** Allows `release` for a new buffer. Whoever gets it must pass it to one user only, or as a copy. */

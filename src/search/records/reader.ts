@@ -1,7 +1,7 @@
 // Reads the stored batches of one partition from the logger, and counts the bytes.
 import { type BatchHeader, batchesOf, hasColumns, readHeader } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
-import { isReleasable, releasable } from '../../lib/buffers.ts';
+import { releasable } from '../../lib/buffers.ts';
 import { USUAL_READING } from '../fields/reading.ts';
 import type { PartitionState, ReadBatches } from '../protocol/types.ts';
 import { Records } from './records.ts';
@@ -10,6 +10,8 @@ import { Records } from './records.ts';
 const recent: { readonly reader: PartitionReader; readonly header: BatchHeader; readonly bytes: Buffer }[] =
   [];
 const RECENT_MAX = 8;
+/** A read of this size is not kept, and its user frees it. */
+const LARGE_BYTES = 2 * 1024 * 1024;
 
 export class PartitionReader {
   readonly #read: ReadBatches;
@@ -54,10 +56,11 @@ export class PartitionReader {
     const { buffer, byteOffset, length } = await this.#read(topicId, index, offset, maxBytes);
     if (length === 0) throw new LoggerError('not-ready', `this logger does not have offset ${offset} now`);
     this.readBytes += length;
-    const batches = releasable(Buffer.from(buffer, byteOffset, length));
-    if (!hasColumns(batches) || isReleasable(batches)) {
+    const batches = Buffer.from(buffer, byteOffset, length);
+    const isLarge = length >= LARGE_BYTES;
+    if (!hasColumns(batches) || isLarge) {
       this.#turn = null;
-      return batches;
+      return isLarge ? releasable(batches) : batches;
     }
     this.#turn ??= Promise.resolve();
     for (const batch of batchesOf(batches))

@@ -22,6 +22,12 @@ test('a large buffer is released through any view, but only if its maker allows 
   assert.deepEqual([own.length, shared.length, small.length], [0, 2 ** 21, 11]);
 });
 
+test('a fetch of nearly 1 MiB is released', () => {
+  const fetched = releasable(Buffer.alloc(1_000_000));
+  release(fetched);
+  assert.equal(fetched.length, 0);
+});
+
 test('a buffer is released only after the last of its views is written', () => {
   const buffer = releasable(Buffer.alloc(2 ** 21));
   const pending: (() => void)[] = [];
