@@ -185,11 +185,11 @@ function showTicks() {
 }
 
 /** @param {Plot} plot */
-function totalOf({ matches, complete }) {
+function totalOf({ matches, complete, coverage }) {
   const text = `${count(matches)} ${matches === 1 ? 'match' : 'matches'}`;
   return complete
     ? element('b', {}, text)
-    : element('b', { className: 'warn' }, `At least ${text}: not all records were counted`);
+    : element('b', { className: 'warn' }, `At least ${text}: ${coverage || 'not all records were counted'}`);
 }
 
 /** @param {Series} series @param {Plot} plot */

@@ -3,6 +3,7 @@ import { loggerNow, messageOf, Refused } from './api.js';
 import { completeIn, makeCompletion } from './completion.js';
 import { makeContext, showContext } from './context.js';
 import { makeControls, offerTopics, showControls, showHints, showLayout, showMistake } from './controls.js';
+import { coverageOf, isAboutCoverage } from './coverage.js';
 import { byId, onClick, say, sleep } from './dom.js';
 import { makeDownloads } from './download.js';
 import { makeHistogram, showPlot } from './histogram.js';
@@ -194,10 +195,9 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
   gap = hints.find(({ code }) => GAPS.includes(code))?.detail ?? (cursor === null ? undefined : gap);
   cursor = gap !== undefined && searched === total ? null : next;
   const isIncomplete = partial || gap !== undefined || reason === 'timeout' || reason === 'error';
-  const why =
-    error?.detail ??
-    gap?.replace(/\.$/, '') ??
-    `time ran out after ${Math.floor((100 * searched) / Math.max(1, total))} % of the records`;
+  const percent = Math.floor((100 * searched) / Math.max(1, total));
+  const timedOut = `time ran out after ${percent} % of the records. Choose a shorter period or a namespace`;
+  const why = error?.detail ?? gap?.replace(/\.$/, '') ?? (coverageOf(hints).replace(/\.$/, '') || timedOut);
   const gaps = partial ? ' Matches may be missing between these.' : '';
   say(byId('log-incomplete'), isIncomplete ? `This search is incomplete: ${why}.${gaps}` : '');
   say(
@@ -208,7 +208,9 @@ function showEnd({ reason, cursor: next, searched, total, error, partial = false
   further.disabled = false;
   showEmpty(rowCount() === 0 && !isIncomplete ? chosenTopics() : null);
   showHints(
-    hints.filter(({ code }) => (rowCount() === 0 ? !GAPS.includes(code) : BESIDE_ROWS.includes(code))),
+    hints
+      .filter((hint) => !isAboutCoverage(hint))
+      .filter(({ code }) => (rowCount() === 0 ? !GAPS.includes(code) : BESIDE_ROWS.includes(code))),
   );
   state('');
 }

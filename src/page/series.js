@@ -1,4 +1,5 @@
 // Turns counts and statistics over time into what the chart draws.
+import { coverageOf } from './coverage.js';
 import { compact, count, measure } from './format.js';
 
 /** @import { SearchCounts, SearchStats } from '../contract/search.ts' */
@@ -21,6 +22,7 @@ import { compact, count, measure } from './format.js';
  * @property {(value: number) => string} shortFormat For the scale.
  * @property {number} matches
  * @property {boolean} complete
+ * @property {string} coverage Why it is not complete, if that is known.
  */
 
 /** From the bottom, where the few errors are easiest to see. */
@@ -37,7 +39,7 @@ const named = (field, value, at) => ({
 });
 
 /** @param {SearchCounts} answer @param {string} by @returns {Plot} */
-export function plotOfCounts({ stepMs, buckets, series: values, matches, complete }, by) {
+export function plotOfCounts({ stepMs, buckets, series: values, matches, complete, hints }, by) {
   const counted = (
     /** @type {(bucket: SearchCounts['buckets'][number]) => number | undefined} */ countIn,
   ) => {
@@ -54,7 +56,17 @@ export function plotOfCounts({ stepMs, buckets, series: values, matches, complet
     { ...named(by, null, 0), ...counted(({ missing }) => missing) },
   ].filter(({ total }) => total > 0);
   const times = buckets.map(({ time }) => time);
-  return { stepMs, times, series, isStacked: true, format: count, shortFormat: compact, matches, complete };
+  return {
+    stepMs,
+    times,
+    series,
+    isStacked: true,
+    format: count,
+    shortFormat: compact,
+    matches,
+    complete,
+    coverage: coverageOf(hints),
+  };
 }
 
 /** @param {Omit<SearchStats['groups'][number], 'by'>} measures @param {string} stat Such as `avg` or `p95`. */
@@ -63,7 +75,10 @@ export function statisticIn({ count: records, sum, avg, min, max, percentiles },
 }
 
 /** @param {SearchStats} answer @param {{ stat: string, field: string, by: string | undefined }} wanted @returns {Plot} */
-export function plotOfStatistics({ stepMs = 1, unit, groups, matches, complete }, { stat, field, by }) {
+export function plotOfStatistics(
+  { stepMs = 1, unit, groups, matches, complete, hints },
+  { stat, field, by },
+) {
   const series = groups.flatMap((group, at) => {
     const total = statisticIn(group, stat);
     const values = group.buckets?.map((bucket) => statisticIn(bucket, stat)) ?? [];
@@ -75,7 +90,17 @@ export function plotOfStatistics({ stepMs = 1, unit, groups, matches, complete }
   });
   const times = groups[0]?.buckets?.map(({ time }) => time) ?? [];
   const format = (/** @type {number} */ value) => measure(value, unit);
-  return { stepMs, times, series, isStacked: false, format, shortFormat: format, matches, complete };
+  return {
+    stepMs,
+    times,
+    series,
+    isStacked: false,
+    format,
+    shortFormat: format,
+    matches,
+    complete,
+    coverage: coverageOf(hints),
+  };
 }
 
 /** The least round number from `value` on whose half is round too, and whole if `isWhole`. @param {number} value @param {boolean} isWhole */

@@ -153,6 +153,25 @@ describe('the Logs view on a laptop', () => {
     await has(page, '.written:visible', [LINES[3]]);
   });
 
+  it("gives the logger's reason for incomplete rows and counts", async (t) => {
+    const page = await openMixed(t, 'lease');
+    const lacking = {
+      complete: false,
+      partial: true,
+      hints: [{ code: 'index-behind', detail: 'No index.' }],
+    };
+    await page.route(/search(?:\/counts\?|\?.*sort=time)/, async (route) => {
+      const last = JSON.parse((await (await route.fetch()).text()).trim().split('\n').at(-1));
+      const answer = last.end ? { end: { ...last.end, ...lacking } } : { ...last, ...lacking };
+      await route.fulfill({ body: `${JSON.stringify(answer)}\n` });
+    });
+    await press(page, 'Live');
+    await has(page, '#levels b', ['At least 1 match: No index.']);
+    assert.match(await page.locator('#log-incomplete').innerText(), /^This search is incomplete: No index\./);
+    await has(page, '#log-hints p', []);
+    await page.unrouteAll({ behavior: 'wait' });
+  });
+
   it('offers the query that also finds the longer name of an exception', async (t) => {
     const page = await openMixed(t, 'TimeoutException');
     await has(page, '#levels b', ['1 match']);

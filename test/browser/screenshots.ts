@@ -41,7 +41,7 @@ async function take(
   const { page } = await openPage(
     browser,
     url,
-    { viewport: { width, height: 780 }, colorScheme },
+    { viewport: { width, height: 820 }, colorScheme },
     '#role:visible, #token[open]',
   );
   if (await page.locator('#token').isVisible()) {
@@ -51,6 +51,7 @@ async function take(
   await page.locator('#levels b:visible, .uplot:visible, #topics-rows tr:visible').first().waitFor();
   if ((await page.locator('#log .row').count()) > 0)
     await page.locator('#line-fields summary').first().waitFor({ state: 'attached' });
+  await page.locator('#trouble[aria-busy=true]').waitFor({ state: 'detached' });
   await sleep(SETTLE_MS);
   const path = join(directory, `${name}.png`);
   await page.screenshot({ path });
