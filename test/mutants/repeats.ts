@@ -41,7 +41,7 @@ const FAULTS: Faults = {
   ],
   'equal texts differ by 20 bits of their times': [SIGNATURE, '(seed ^ lowNanos)', 'seed', repeats],
   'a failed request leaves no doubt': [SENDERS, 'sender.doubtfulRequests = DOUBTFUL_REQUESTS;', '', repeats],
-  'a repeat notes lines that were paired': [ATTEMPT, 'offeredBefore.has(index)', 'true', random],
+  'a repeat notes lines that were paired': [ATTEMPT, 'offeredBefore.has(index)', 'true', repeats],
   'a repeat notes no lines': [ATTEMPT, 'offeredBefore.has(index)', 'false', random],
   'an older receipt alone drops lines': [
     ATTEMPT,
