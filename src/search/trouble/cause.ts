@@ -8,13 +8,14 @@ export type Cause = Required<Pick<TroubleRow, 'cause' | 'example'>>;
 
 /** These say that something has failed. */
 const FAILURE_WORDS = 'failed|failure|fatal|panic|exception|cannot|could not|unable';
+/** These say that something is missing which the program needs. Neither load nor a user's mistake explains them. */
+const OUTAGE_WORDS =
+  'connection refused|unreachable|unavailable|no such host|no route to|no space|too many clients|too many connections|too many open|ECONNREFUSED|ENOTFOUND';
 /** These also say why. */
-const REASON_WORDS =
-  'refused|denied|forbidden|unauthorized|unreachable|unavailable|timed out|deadline exceeded|no such|no space|ECONNREFUSED|ENOTFOUND|ETIMEDOUT';
+const REASON_WORDS = `${OUTAGE_WORDS}|refused|denied|forbidden|unauthorized|timed out|deadline exceeded|no such|ETIMEDOUT`;
 /** Healthy programs write these too, so they count only among the last lines before a crash. */
 const CRASH_REASON_WORDS =
   "not (?:found|set|defined|permitted|exist|valid)|can't|couldn't|missing|invalid|unknown|unrecognized|undefined|unbound|unexpected|required|in use|out of|too many|expired";
-const STATUSES = ['500', '502', '503', '504'];
 
 /** A word does not count as the name of a setting or a counter, as in `failed=0`, `0 failed` and `--fatal-warnings`. */
 const anyWordOf = (words: string): RegExp =>
@@ -25,6 +26,9 @@ const anyWordOf = (words: string): RegExp =>
 
 const FAILURE = anyWordOf(`${FAILURE_WORDS}|${REASON_WORDS}|timeout(?![=:])`);
 const ERROR = anyWordOf('[a-z]*error');
+const OUTAGE = anyWordOf(OUTAGE_WORDS);
+/** It tells what will fail one day. */
+const NOTICE = /deprecat|\bwill (?:\w+ )?(?:be|become) (?:removed|fatal|an error)/i;
 const REASON = anyWordOf(`${REASON_WORDS}|${CRASH_REASON_WORDS}`);
 /** In an access log that has no known format, such as those of Django, morgan, Gin, Rails and PHP. */
 const FAILED_REQUEST =
@@ -32,20 +36,24 @@ const FAILED_REQUEST =
 /** A program that refuses its arguments prints its help, which may have any word. */
 const HELP = /^(?:usage|options|flags)\b/i;
 
-const phrasesOf = (words: readonly string[]): string => words.map((word) => `"${word}"`).join(' OR ');
-
-/** Warnings and lines without a level that may speak of a failure. `speaksOfFailure` is stricter. */
-export const COMPLAINTS = `NOT stream:=event AND (level:warn OR NOT level:>=trace) AND (message:(${phrasesOf(
-  `error|timeout|${FAILURE_WORDS}|${REASON_WORDS}`.split('|'),
-)}) OR NOT status:* AND message:(${phrasesOf(STATUSES)}))`;
+export const COMPLAINT_WORDS = `error|timeout|${FAILURE_WORDS}|${REASON_WORDS}`;
 
 const isError = ({ level }: Line): boolean => level === 'error' || level === 'fatal';
 
 /** Whether its text speaks of a failure. The name of its level does not count. */
 export const speaksOfFailure = ({ text, error, level }: Line): boolean =>
-  error !== '' || FAILURE.test(text) || FAILED_REQUEST.test(text) || (level === null && ERROR.test(text));
+  !NOTICE.test(text) &&
+  (error !== '' || FAILURE.test(text) || FAILED_REQUEST.test(text) || (level === null && ERROR.test(text)));
 
-export const isFailedRequest = ({ text }: Line): boolean => FAILED_REQUEST.test(text);
+/** "503 Service Unavailable" in an access log is only the name of a status. */
+export const isOutage = ({ text }: Line): boolean =>
+  OUTAGE.test(text) && !NOTICE.test(text) && !FAILED_REQUEST.test(text);
+
+/** A client has hung up, as probes and scanners do, or has asked for a file that is not there. */
+export const isClientsFault = ({ text }: Line): boolean =>
+  /handshake error from|\bclient (?:\w+ )?(?:closed|disconnected|aborted)|from client\b|context cancell?ed|no such file.*\bclient: /i.test(
+    text,
+  );
 
 export const causeOf = ({ text, example }: Line): Cause => ({
   cause: text || clipped(example.line),
@@ -91,6 +99,11 @@ const BURST_MS = 5 * SECOND_MS;
 const SURVIVED_MS = 5 * MINUTE_MS;
 const LAST_LINES = 3;
 
+/** It is empty, ends with a colon, or is plain text that names no reason. */
+const isHeading = (line: Line): boolean =>
+  /(?:^|:)$/.test(line.text) ||
+  (weightOf(line) === WEIGHT.error && !line.text.includes(': ') && line.text === line.example.line.trim());
+
 /** Joins an error that only announces its text, as Spring Boot's report does, with the lines of that text. */
 function withReportsJoined(lines: readonly Line[]): Line[] {
   const joined: Line[] = [];
@@ -101,7 +114,7 @@ function withReportsJoined(lines: readonly Line[]): Line[] {
       joined[joined.length - 1] = { ...head, text: clipped(`${head.text} ${line.text}`.trim()) };
     else {
       joined.push(line);
-      isOpen = weightOf(line) >= WEIGHT.error && /(?:^|:)$/.test(line.text);
+      isOpen = weightOf(line) >= WEIGHT.error && isHeading(line);
     }
   }
   return joined.filter(({ text }) => text !== '');

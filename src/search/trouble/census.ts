@@ -2,18 +2,15 @@
 // columns, so those are counted for the recent time, and for the history only where that shows failures.
 import type { SearchTrouble } from '../../contract/trouble.ts';
 import { compareTexts, copyOf } from '../aggregate/aggregator.ts';
-import { STATUS_FIELDS } from '../filter/patterns.ts';
-import { COMPLAINTS } from './cause.ts';
 import type { CountPlan } from './counter.ts';
 import { CRASHES, ROLLOUTS } from './events.ts';
-import { HIGH_SHARE, RISEN, UNPARSED_5XX_SHARE } from './floods.ts';
+import { COMPLAINTS, RECENT_COMPLAINTS } from './floods.ts';
+import { REQUEST_STATUS_FIELDS } from './requests.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { HOUR_MS, MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
+import { floodIn, NOISE } from './steady.ts';
+import { HOUR_MS, sumOf, type Timeline } from './timeline.ts';
 import { namesOf, type Signal, type Workload, type Workloads } from './workloads.ts';
 
-const COMPLAINTS_MS = 15 * MINUTE_MS;
-/** A failure that has just begun has a high share only in the last moments. */
-const LAST_MOMENTS_MS = MINUTE_MS;
 const MARKS_MAX = { workloads: 200, times: 100 } as const;
 
 function signalsOf(isEvent: boolean, level: string | null): Signal[] {
@@ -39,7 +36,7 @@ export class Census {
     this.#workloads = workloads;
     const { sinceMs, untilMs } = timeline.period;
     this.#requestsFrom = timeline.bucketOf(Math.min(sinceMs, untilMs - HOUR_MS));
-    this.#complaintsFrom = timeline.bucketOf(untilMs - COMPLAINTS_MS);
+    this.#complaintsFrom = timeline.bucketOf(untilMs - RECENT_COMPLAINTS.ms);
   }
 
   /** It finds the workloads, so it comes first. */
@@ -70,10 +67,10 @@ export class Census {
       const at = statuses.findIndex((status) => status !== null && /^[1-5]\d\d$/.test(status));
       const workload = at < 0 ? undefined : this.#workloads.find(identity);
       const isFailed = statuses[at]?.startsWith('5');
-      if (isFailed) workload?.statusFields.add(STATUS_FIELDS[at] as string);
+      if (isFailed) workload?.statusFields.add(REQUEST_STATUS_FIELDS[at] as string);
       return this.#workloads.adderOf(workload, isFailed ? ['requests', 'failedRequests'] : ['requests']);
     };
-    return { fields: STATUS_FIELDS, needsField: true, bucketOf: this.#timeline.bucketOf, adderOf };
+    return { fields: REQUEST_STATUS_FIELDS, needsField: true, bucketOf: this.#timeline.bucketOf, adderOf };
   }
 
   get #complaintsPlan(): CountPlan {
@@ -86,24 +83,21 @@ export class Census {
     const timeline = this.#timeline;
     const periodFrom = (bucket: number) => timeline.periodOf(bucket, timeline.length - 1);
     yield* this.#scans.count({ query: '', period: periodFrom(this.#requestsFrom) }, this.#requestsPlan);
-    const starts = [this.#complaintsFrom, timeline.bucketOf(timeline.period.untilMs - LAST_MOMENTS_MS)];
-    const mayComplain = (workload: Workload): boolean =>
-      starts.some((first) => shareOf(workload, 'unclear', 'lines', first) >= HIGH_SHARE.lines);
+    const mayComplain = ({ series: { unclear } }: Workload): boolean =>
+      unclear !== undefined && sumOf(unclear, this.#complaintsFrom) >= RECENT_COMPLAINTS.bucketsMin;
     const partitions = new Set(this.#workloads.all.filter(mayComplain).flatMap((one) => [...one.partitions]));
     const period = periodFrom(this.#complaintsFrom);
-    yield* this.#scans.count({ query: COMPLAINTS, period, partitions }, this.#complaintsPlan);
+    yield* this.#scans.count({ ...COMPLAINTS, period, partitions }, this.#complaintsPlan);
   }
 
+  /** Whether steady 5xx are usual shows only in a workload's earlier requests. */
   async *countEarlier(): Sliced<void> {
+    const timeline = this.#timeline;
+    const period = timeline.periodOf(0, this.#requestsFrom - 1);
     for (const workload of this.#workloads.all) {
-      const before = (bucket: number) => ({ workload, period: this.#timeline.periodOf(0, bucket - 1) });
-      if (shareOf(workload, 'failedRequests', 'requests', this.#requestsFrom) >= 2 * RISEN.share)
-        yield* this.#scans.count({ query: '', ...before(this.#requestsFrom) }, this.#requestsPlan);
-      if (shareOf(workload, 'complaints', 'lines', this.#complaintsFrom) >= UNPARSED_5XX_SHARE)
-        yield* this.#scans.count(
-          { query: COMPLAINTS, ...before(this.#complaintsFrom) },
-          this.#complaintsPlan,
-        );
+      const { failedRequests: bad, requests: all } = workload.series;
+      if (bad && all && (sumOf(bad) >= NOISE.other * sumOf(all) || floodIn({ bad, all, timeline }, 0)))
+        yield* this.#scans.count({ query: '', workload, period }, this.#requestsPlan);
     }
   }
 
@@ -133,11 +127,4 @@ export class Census {
       })).sort((one, other) => compareTexts(JSON.stringify(one), JSON.stringify(other))),
     );
   }
-}
-
-/** From the bucket `first` on. */
-function shareOf({ series }: Workload, part: Signal, whole: Signal, first: number): number {
-  return series[part] && series[whole]
-    ? sumOf(series[part], first) / Math.max(1, sumOf(series[whole], first))
-    : 0;
 }

@@ -1,19 +1,15 @@
 // The output `trouble`: one row for each workload that is broken. It counts all lines from the index, lets the rules pick suspects from
 // those counts, and reads a few lines of each suspect. Each step has a share of the time, so an answer that is cut short still has causes.
-import {
-  TROUBLE_KINDS,
-  TROUBLE_PARAMETERS,
-  TROUBLE_UNKNOWN,
-  type TroubleRow,
-} from '../../contract/trouble.ts';
+import { TROUBLE_PARAMETERS, TROUBLE_UNKNOWN, type TroubleRow } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
-import { compareTexts } from '../aggregate/aggregator.ts';
 import type { Aggregation, Collector, OutputOf, SearchRequest, Slice } from '../protocol/types.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { Census } from './census.ts';
 import { crashes } from './crashes.ts';
 import { ROLLOUTS } from './events.ts';
-import { complaints, errors, failedRequests } from './floods.ts';
+import { complaints, errors } from './floods.ts';
+import { ranked, rankOf } from './ranking.ts';
+import { failedRequests } from './requests.ts';
 import type { Finding, Suspicion } from './rule.ts';
 import { CutShort, Scans, type Sliced } from './scans.ts';
 import { silence } from './silence.ts';
@@ -26,6 +22,9 @@ import { namesOf, selectorOf, type Workload, Workloads } from './workloads.ts';
 const RULES = [crashes, stuck, warnings, failedRequests, errors, complaints];
 /** The share of the timeout by which each step must have ended. */
 const DEADLINES = { levels: 0.4, recent: 0.6, earlier: 0.7, lines: 1 } as const;
+const LAG_MS_MAX = MINUTE_MS;
+/** Of the time that is left, a workload may take this share before the others have had their turn. */
+const TURN_SHARE = 0.25;
 const ROLLOUT_BEFORE_MS = 30 * MINUTE_MS;
 /** After so long without any line, the collectors may be what is broken. */
 const STALE_MS = 10 * MINUTE_MS;
@@ -33,8 +32,6 @@ const STALE_MS = 10 * MINUTE_MS;
 type Found = Finding & Pick<TroubleRow, 'rollout'>;
 
 const counted = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
-const rankOf = ({ kind, ended }: Finding): number =>
-  TROUBLE_KINDS.indexOf(kind) + (ended === undefined ? 0 : TROUBLE_KINDS.length);
 
 export class TroubleSearch implements Collector {
   readonly #output: OutputOf<'trouble'>;
@@ -71,19 +68,27 @@ export class TroubleSearch implements Collector {
     return { hits: [], isDone: this.#isDone, ...(this.#positions && { positions: this.#positions }) };
   }
 
-  async *#step(deadline: number, work: Sliced<void>): Sliced<void> {
+  /** Returns why the work was cut short, or null. */
+  async *#attempt(deadline: number, work: Sliced<void>): Sliced<string | null> {
     this.#scans.deadlineMs = this.#startMs + deadline * this.#output.timeoutMs;
     try {
       yield* work;
+      return null;
     } catch (error) {
       if (!(error instanceof CutShort)) throw error;
-      this.#gaps.add(error.message);
+      return error.message;
     }
+  }
+
+  async *#step(deadline: number, work: Sliced<void>): Sliced<void> {
+    const gap = yield* this.#attempt(deadline, work);
+    if (gap !== null) this.#gaps.add(gap);
   }
 
   async *#search(): Sliced<void> {
     yield* this.#step(DEADLINES.levels, this.#census.countLevels());
     this.#positions = this.#scans.positions;
+    this.#timeline.lagMs = Math.min(this.#quietMs, LAG_MS_MAX);
     // Lines that were not counted would look like silence.
     const knowsSilence = this.#gaps.size === 0 && !this.#workloads.hasOverflowed;
     yield* this.#step(DEADLINES.recent, this.#census.countRecent());
@@ -91,7 +96,14 @@ export class TroubleSearch implements Collector {
     const suspects = yield* this.#suspects(knowsSilence);
     if (suspects.splice(TROUBLE_PARAMETERS.limit.max).length > 0 || this.#workloads.hasOverflowed)
       this.#gaps.add('there are too many workloads, so choose a namespace');
-    for (const { workload, suspicions } of suspects)
+    const slow = [];
+    for (const suspect of suspects) {
+      const used = (performance.now() - this.#startMs) / this.#output.timeoutMs;
+      const turn =
+        suspect === suspects.at(-1) ? DEADLINES.lines : used + TURN_SHARE * (DEADLINES.lines - used);
+      if (yield* this.#attempt(turn, this.#examine(suspect.workload, suspect.suspicions))) slow.push(suspect);
+    }
+    for (const { workload, suspicions } of slow)
       yield* this.#step(DEADLINES.lines, this.#examine(workload, suspicions));
     yield* this.#step(DEADLINES.lines, this.#census.countMarks());
   }
@@ -125,15 +137,15 @@ export class TroubleSearch implements Collector {
       if (finding === null) continue;
       if (finding.ended === undefined) {
         worst = finding;
-        break;
-      }
-      if (finding.ended >= this.#timeline.period.sinceMs) worst ??= finding;
+        if (!finding.isFading) break;
+      } else if (finding.ended >= this.#timeline.period.sinceMs) worst ??= finding;
     }
     if (worst === null) {
       this.#found.delete(workload);
       return;
     }
     this.#found.set(workload, worst);
+    if (workload.field === 'pod') return;
     // The first line of a flood may be one of the usual errors, from just before the rollout.
     const blurMs = worst.kind === 'errors' || worst.kind === 'requests' ? MINUTE_MS : SECOND_MS;
     const untilMs = Math.min(worst.since + blurMs, this.#timeline.period.untilMs);
@@ -142,7 +154,7 @@ export class TroubleSearch implements Collector {
     if (rollouts !== null) this.#found.set(workload, { ...worst, rollout: rollouts.lastMs });
   }
 
-  #rowOf(workload: Workload, { term, severity: _, ...finding }: Found): TroubleRow {
+  #rowOf(workload: Workload, { term, severity: _, isFading: __, ...finding }: Found): TroubleRow {
     const shown = this.#workloads.shown(workload);
     const { period } = this.#timeline;
     const orEarlier = this.#timeline.bucketOf(finding.since) === 0;
@@ -202,16 +214,11 @@ export class TroubleSearch implements Collector {
   }
 
   aggregation(): Aggregation {
-    const ranked = [...this.#found].sort(
-      ([one, ofOne], [other, ofOther]) =>
-        rankOf(ofOne) - rankOf(ofOther) ||
-        ofOther.severity - ofOne.severity ||
-        compareTexts(selectorOf(one), selectorOf(other)),
-    );
+    const rows = ranked(this.#found);
     const { lines, events } = this.#census.totals;
     return {
-      trouble: ranked.slice(0, this.#output.limit).map(([workload, found]) => this.#rowOf(workload, found)),
-      troubleCount: ranked.length,
+      trouble: rows.slice(0, this.#output.limit).map(([workload, found]) => this.#rowOf(workload, found)),
+      troubleCount: rows.length,
       title: this.#title,
       checked: this.#checked,
       events: this.#census.marks,

@@ -133,6 +133,12 @@ async function* examine(
   return {
     ...draft,
     problem: `${grouped(draft.count)}× ${howOf(crash)}`,
+    // The kubelet at most doubles its wait, so the next crash of a loop is overdue by then.
+    isFading:
+      !isJob(workload) &&
+      states.of(newest) !== 'restarting' &&
+      timeline.ageMsOf(newest.timeMs) >
+        MINUTE_MS + 2 * (newest.timeMs - (isRepeated ? previous.timeMs : draft.since)),
     since: first?.firstMs ?? draft.since,
     ...((isOver || draft.ended !== undefined) && { ended: newest.timeMs }),
     ...(yield* causeOfCrash(scans, workload, crash, kill)),

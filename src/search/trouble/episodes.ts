@@ -10,26 +10,8 @@ export interface Episode {
   readonly meanGapMs: number;
 }
 
-export interface Flood extends Episode {
-  /** Of the bad lines among all. */
-  readonly share: number;
-  readonly perMinute: number;
-  readonly isOngoing: boolean;
-}
-
 /** A pause ends an episode of Events if it is longer than this, and than so many of the pauses after it. */
 const EVENTS_PAUSE = { ms: 35 * MINUTE_MS, factor: 3, msMax: 180 * MINUTE_MS } as const;
-const FLOOD = {
-  /** A shutdown or a start writes its errors at once, so a flood must fill several buckets. */
-  bucketsMin: 5,
-  linesMin: 10,
-  pauseMsMax: 15 * MINUTE_MS,
-  /** It goes on if its last line is at most so old, or so many of its usual gaps. */
-  recentMs: 2 * MINUTE_MS,
-  recentGaps: 3,
-  /** One that is over was trouble only if it lasted so long. */
-  endedMsMin: 5 * MINUTE_MS,
-} as const;
 
 /** The buckets that have any, the newest first. */
 export const filledIn = (series: Series): number[] =>
@@ -55,44 +37,4 @@ export function recurrenceIn(series: Series | undefined, timeline: Timeline): Ep
     longestMs = Math.max(longestMs, pauseMs);
   }
   return episodeOf(series, buckets.slice(0, length), timeline);
-}
-
-/** Of the stretches that end with the bucket `last`, the one whose bad lines exceed `share` the most. Gives its buckets with bad lines. */
-function stretchTo(last: number, bad: Series, all: Series, share: number, timeline: Timeline): number[] {
-  const buckets: number[] = [];
-  const best = { excess: 0, length: 0 };
-  let excess = 0;
-  for (let bucket = last; bucket >= 0 && excess >= 0; bucket -= 1) {
-    if (timeline.pauseMsBetween(bucket, buckets.at(-1) ?? last) > FLOOD.pauseMsMax) break;
-    excess += (bad[bucket] as number) - share * (all[bucket] as number);
-    if (bad[bucket] === 0) continue;
-    buckets.push(bucket);
-    if (excess >= best.excess) Object.assign(best, { excess, length: buckets.length });
-  }
-  const stretch = buckets.slice(0, best.length);
-  // A flood that begins late in a bucket has a low share there.
-  const before = (stretch.at(-1) ?? 0) - 1;
-  return bad[before] && !bad[before - 1] ? [...stretch, before] : stretch;
-}
-
-/** The latest lasting stretch in which at least `share` of all lines are bad, if it goes on or reaches into the period. */
-export function floodIn(bad: Series, all: Series, share: number, timeline: Timeline): Flood | null {
-  const filled = filledIn(bad);
-  for (const last of filled) {
-    const ageMs = timeline.ageMsOf(timeline.endMsOf(last));
-    const isInPeriod = timeline.endMsOf(last) > timeline.period.sinceMs;
-    if (!isInPeriod && ageMs > FLOOD.pauseMsMax) return null;
-    const buckets = stretchTo(last, bad, all, share, timeline);
-    if (buckets.length === 0) continue;
-    const episode = episodeOf(bad, buckets, timeline);
-    const { sinceMs, untilMs } = timeline.periodOf(episode.first, last);
-    const isRecent = ageMs <= Math.max(FLOOD.recentMs, FLOOD.recentGaps * episode.meanGapMs);
-    const isOngoing = ageMs <= FLOOD.pauseMsMax && (isRecent || sumOf(all, last + 1) === 0);
-    const isLasting = buckets.length >= FLOOD.bucketsMin && episode.count >= FLOOD.linesMin;
-    if (!isLasting || !(isOngoing || (isInPeriod && untilMs - sinceMs >= FLOOD.endedMsMin))) continue;
-    const perMinute = (episode.count * MINUTE_MS) / (untilMs - sinceMs);
-    const total = Math.max(episode.count, sumOf(all, episode.first, last));
-    return { ...episode, share: episode.count / total, perMinute, isOngoing };
-  }
-  return null;
 }

@@ -37,7 +37,10 @@ export interface Line {
   readonly text: string;
   /** That exception or error field, or empty. */
   readonly error: string;
+  readonly hasTrace: boolean;
   readonly pattern: string;
+  /** The first different words of `text` that the message itself has, without numbers and dates. */
+  readonly words: readonly string[];
   readonly fields: Partial<Record<(typeof KEPT_FIELDS)[number], string>>;
   readonly example: SearchPattern['example'];
 }
@@ -52,7 +55,14 @@ const LEADING_TIME =
 const FRAME = /^\s+(?:at|from|File) |^(?:goroutine \d|[Ss]tack (?:back)?trace|Traceback \(|#\d+ )/;
 /** The first line of a trace that says less than its exception. */
 const TRACE_HEADING = /^(?:Traceback \(|Exception in thread |Unhandled exception|thread '|\S+:\d+$)/;
+const EXCEPTION_NAME = /^[\w$.]*(?:Error|Exception)\b/;
+const ERROR_HEADING = /:$|\b\d+ (?:\w+ )?errors?\b/;
 const WORD = /[\p{L}\d]/u;
+const WORDS = /[\p{L}\p{N}\p{M}]+/gu;
+/** Neither a part of a date, nor one of an id that happens to have no digit. */
+const PLAIN_WORD =
+  /^(?!(?:mon|tue|wed|thu|fri|sat|sun|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|[a-f]+)$)[a-z]{3,40}$/;
+const WORDS_MAX = 12;
 
 export const clipped = (text: string): string =>
   text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX - 1).toWellFormed()}…` : text;
@@ -64,11 +74,26 @@ function withoutHeader(message: string): string {
   return endsBeforeText ? message.slice(format?.end) : message.replace(LEADING_TIME, '');
 }
 
+/** An error is cut after its first line. If that is only a heading, such as "2 errors occurred:", the reason is in the next ones. */
+function withContinuation(error: string, { values, message }: Entry): string {
+  if (!ERROR_HEADING.test(error)) return error;
+  const heading = `${error.split(' -> ').at(-1)}\n`;
+  const whole = [message, ...values].find((value) => value.includes(heading)) ?? '';
+  const from = whole.lastIndexOf(heading) + heading.length;
+  const lines = whole.slice(from, from + TEXT_CHARS_MAX).split('\n');
+  const firstFrame = lines.findIndex((line) => FRAME.test(line));
+  return [error, ...(firstFrame < 0 ? lines : lines.slice(0, firstFrame))]
+    .join(' ')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
+
 /** structlog writes a chain of exceptions as an array, in which each type belongs to the value at its index. */
 function errorOf(entry: Entry): string {
   const types = readerOf('exception.exc_type')(entry);
   const values = readerOf('exception.exc_value')(entry);
-  if (types.length === 0 || types.length !== values.length) return UNMASKED_CAUSES.ofEntry(entry);
+  if (types.length === 0 || types.length !== values.length)
+    return withContinuation(UNMASKED_CAUSES.ofEntry(entry), entry);
   const chain = types.map((type, at) => `${type}: ${values[at]}`);
   return chain.reverse().join(' -> ');
 }
@@ -86,6 +111,12 @@ function textOf({ message }: Entry, error: string): string {
   return error.includes(prose) ? error : `${prose.slice(0, TEXT_CHARS_MAX / 2)}: ${error}`;
 }
 
+function wordsOf(text: string, message: string): string[] {
+  const searchable = new Set(message.slice(0, READ_CHARS_MAX).toLowerCase().match(WORDS));
+  const words = [...new Set(text.toLowerCase().match(WORDS))];
+  return words.filter((word) => PLAIN_WORD.test(word) && searchable.has(word)).slice(0, WORDS_MAX);
+}
+
 export function lineOf(range: Range, entry: Entry, records: Records, recordIndex: number): Line {
   const error = copyOf(clipped(errorOf(entry)));
   const text = copyOf(clipped(textOf(entry, error).replace(/\s+/g, ' ').trim()));
@@ -100,6 +131,8 @@ export function lineOf(range: Range, entry: Entry, records: Records, recordIndex
     level: entry.level,
     text,
     error,
+    hasTrace: EXCEPTION_NAME.test(error),
+    words: wordsOf(text, readerOf('message')(entry)[0] ?? ''),
     pattern: maskOf(text).slice(0, PATTERN_CHARS),
     fields,
     example,

@@ -9,6 +9,8 @@ export interface Finding
   extends Pick<TroubleRow, 'kind' | 'problem' | 'count' | 'since' | 'ended' | 'cause' | 'example'> {
   /** The term that selects its lines among those of the workload. */
   readonly term?: string;
+  /** It may be over, so another finding that goes on takes its place. */
+  readonly isFading?: boolean;
   /** Orders findings of one kind: the worst has the highest. */
   readonly severity: number;
 }

@@ -9,6 +9,7 @@ import { TimeSearch } from '../scan/by-time.ts';
 import type { HitMaker } from '../scan/hits.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { Counter, type CountPlan } from './counter.ts';
+import { type LineFilter, narrowed } from './line-filter.ts';
 import { type Line, lineOf } from './lines.ts';
 import { selectorOf, type Workload } from './workloads.ts';
 
@@ -18,8 +19,7 @@ export type Sliced<Result> = AsyncGenerator<undefined, Result, void>;
 /** A scan has not ended, so the lack of a line proves nothing. The message says why, for people. */
 export class CutShort extends Error {}
 
-export interface Wanted {
-  readonly query: string;
+export interface Wanted extends LineFilter {
   readonly period: Period;
   /** Only its lines. */
   readonly workload?: Workload;
@@ -70,12 +70,14 @@ export class Scans {
     return selectsParts(this.#selection);
   }
 
-  #partitionsOf({ query: text, period, workload, partitions, isWhole }: Wanted): WalkParts[] {
+  #partitionsOf(wanted: Wanted): WalkParts[] {
+    const { query: text, period, workload, partitions, isWhole } = wanted;
     const operands = [parseQuery(workload ? selectorOf(workload) : ''), parseQuery(text)];
     // A named cluster may have a workload of the same name.
     if (workload?.cluster === null) operands.push(parseQuery('NOT cluster:*'));
     if (!isWhole) operands.unshift(this.#selection);
-    const query = compileAll({ kind: 'and', operands }, this.#request.query);
+    const compiled = compileAll({ kind: 'and', operands }, this.#request.query);
+    const query = narrowed(compiled, wanted, period);
     const request = { ...period, isBackward: true };
     return Array.from(partitions ?? workload?.partitions ?? this.#partitions.keys(), (partition) => ({
       ...(this.#partitions.get(partition) as WalkParts),

@@ -1,7 +1,9 @@
 // A workload that wrote steadily, has stopped writing, and still runs as far as its Events say.
 import { grouped } from '../../lib/text.ts';
+import { speaksOfFailure } from './cause.ts';
 import { filledIn } from './episodes.ts';
 import { eventsOf, OWN_LINES, STOP_REASONS, stops } from './events.ts';
+import { LINES_READ, mostly } from './floods.ts';
 import type { Line } from './lines.ts';
 import type { Finding, Suspicion } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
@@ -15,7 +17,7 @@ const SILENCE = { msMin: 10 * MINUTE_MS, pauses: 3 } as const;
 const STEADY = { bucketsMin: 4, msMin: 15 * MINUTE_MS, linesMin: 30, perMinuteMin: 0.5, share: 0.8 } as const;
 /** A pod may go on writing for so long after it was told to stop. */
 const SHUTDOWN_MS = 10 * MINUTE_MS;
-const LINES_READ = 5;
+const LAST_LINES = 5;
 /** Without Events, only its last words show that a program was stopped. */
 const FAREWELL = /\b(?:SIG(?:TERM|QUIT|INT)|shut(?:ting)? ?down|exiting|terminating|(?:good)?bye)\b/i;
 
@@ -36,6 +38,18 @@ function stillRuns({ fields: { pod } }: Line, events: readonly Line[]): boolean 
   const isStart = ({ fields }: Line): boolean => fields.reason === 'Started' && fields.pod === pod;
   const latest = events.find((event) => isStart(event) || stops(event, pod));
   return latest === undefined || isStart(latest);
+}
+
+/** Older buckets are so wide that bursts can fill them all. */
+async function* wroteSteadilyUntil(scans: Scans, workload: Workload, lastMs: number): Sliced<boolean> {
+  const minutes = new Set<number>();
+  const bucketOf = (timeMs: number): number => Math.floor(timeMs / MINUTE_MS);
+  const add = (timeMs: number): void => {
+    minutes.add(bucketOf(timeMs));
+  };
+  const period = { sinceMs: lastMs - STEADY.msMin, untilMs: lastMs + 1 };
+  yield* scans.count({ workload, query: OWN_LINES, period }, { fields: [], bucketOf, adderOf: () => add });
+  return minutes.size >= (STEADY.perMinuteMin * STEADY.msMin) / MINUTE_MS;
 }
 
 /** `neighbours` are the workloads of its namespace, itself included. */
@@ -75,13 +89,18 @@ export function silence(
     const lines = yield* scans.newest(LINES_READ, { workload, query: OWN_LINES, period });
     const [newest] = lines;
     if (newest === undefined) return null;
+    // A controller that writes only while something is amiss falls silent when all is well again.
+    if (mostly(lines, (line) => line.level === 'error' || line.level === 'warn' || speaksOfFailure(line)))
+      return null;
+    if (!(yield* wroteSteadilyUntil(scans, workload, newest.timeMs))) return null;
     const since = { ...timeline.period, sinceMs: newest.timeMs - SHUTDOWN_MS };
     const events = yield* eventsOf(scans, workload, ['Started', ...STOP_REASONS], since);
     const starts = events.filter(({ fields }) => fields.reason === 'Started');
     const states = yield* States.read(scans, workload, timeline, since.sinceMs);
     const runs = (seen: Line): boolean => states.of(seen) !== 'deleted' && stillRuns(seen, events);
-    if (![...lines, ...starts].some(runs)) return null;
-    if (starts.length === 0 && lines.some(({ text }) => FAREWELL.test(text))) return null;
+    if (![...lines.slice(0, LAST_LINES), ...starts].some(runs)) return null;
+    if (starts.length === 0 && lines.slice(0, LAST_LINES).some(({ text }) => FAREWELL.test(text)))
+      return null;
     const rate = Math.round(perMinute);
     return {
       kind: 'silence',

@@ -19,6 +19,8 @@ export const sumOf = (series: Series, first = 0, last = series.length - 1): numb
 export class Timeline {
   /** The period that the user asks about. Its end is the present for all rules. */
   readonly period: Period;
+  /** If no workload has a line of the last moments, those lines may still be on their way. */
+  lagMs = 0;
   /** The start of each bucket. */
   readonly #startsMs: number[] = [];
   #lastFound = 0;

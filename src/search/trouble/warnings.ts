@@ -1,7 +1,9 @@
 // Kubernetes' warnings that still hold, such as an image that cannot be pulled. A healthy rollout has warnings too, but they stop soon,
 // or a later Event shows that the pod has got past them. Where the watcher records the states of pods, those decide instead (stuck.ts).
 import { grouped } from '../../lib/text.ts';
+import type { Period } from '../protocol/types.ts';
 import { type Cause, causeOf, crashCauseOf } from './cause.ts';
+import type { CountPlan } from './counter.ts';
 import { containerOf, isJobDeleted, probeOf, runOf } from './crashes.ts';
 import { type Episode, recurrenceIn } from './episodes.ts';
 import { eventsOf, isProbeKill, STOP_REASONS, stops } from './events.ts';
@@ -42,13 +44,21 @@ const MEANINGS: readonly Meaning[] = [
   },
   { reasons: /^Evicted$/, problem: 'was evicted', until: 'Started' },
   { reasons: /^BackOff$/, problem: 'keeps restarting', hasState: true },
-  { reasons: /^Unhealthy$/, problem: 'fails its probe', hasState: true },
+  { reasons: /^(?:Unhealthy|ProbeError)$/, problem: 'fails its probe', hasState: true },
   { reasons: /^/, problem: 'Kubernetes warns' },
 ];
 const PROGRESS_REASONS = [...new Set(MEANINGS.flatMap(({ until }) => until ?? []))];
 
-const meaningOf = ({ fields }: Line): Meaning =>
-  MEANINGS.find(({ reasons }) => reasons.test(fields.reason ?? '')) as Meaning;
+const meaningOfReason = (reason: string): Meaning =>
+  MEANINGS.find(({ reasons }) => reasons.test(reason)) as Meaning;
+const meaningOf = ({ fields }: Line): Meaning => meaningOfReason(fields.reason ?? '');
+
+/** How long a warning can hold without a repeat. */
+function holdsMsOf({ until }: Meaning): number {
+  if (until === undefined) return RECURRING.meanGapMsMax;
+  if (until === 'Completed') return Number.POSITIVE_INFINITY;
+  return until === 'Started' ? REPEATED_MS.kubelet : REPEATED_MS.any;
+}
 
 /** `warnings` have one reason and one object, the newest first. `events` are those of progress and of removal. */
 function stillHolds(warnings: readonly Line[], events: readonly Line[], timeline: Timeline): boolean {
@@ -56,6 +66,7 @@ function stillHolds(warnings: readonly Line[], events: readonly Line[], timeline
   const { pod, container, reason } = newest.fields;
   const firstMs = (warnings.at(-1) as Line).timeMs;
   const ageMs = timeline.ageMsOf(newest.timeMs);
+  if (ageMs > holdsMsOf(meaningOf(newest))) return false;
   const { until } = meaningOf(newest);
   // Probes go on failing while a pod shuts down.
   const isRemoved = events.some((event) => event.timeMs >= newest.timeMs - MINUTE_MS && stops(event, pod));
@@ -68,7 +79,7 @@ function stillHolds(warnings: readonly Line[], events: readonly Line[], timeline
     const isLasting =
       recent.length >= RECURRING.countMin &&
       (spanMs >= RECURRING.spanMsMin || warnings.length === WARNINGS_READ);
-    return isLasting && ageMs <= Math.min(spanMs, REPEATED_MS.kubelet);
+    return isLasting && ageMs <= spanMs;
   }
   const isPast = events.some(
     ({ timeMs, fields }) =>
@@ -79,8 +90,7 @@ function stillHolds(warnings: readonly Line[], events: readonly Line[], timeline
   );
   if (isPast || until === 'Completed') return !isPast;
   // A warning about a container is no matter of waiting.
-  const hasWaited = container !== undefined || timeline.ageMsOf(firstMs) >= WAITING_MS;
-  return hasWaited && ageMs <= (until === 'Started' ? REPEATED_MS.kubelet : REPEATED_MS.any);
+  return container !== undefined || timeline.ageMsOf(firstMs) >= WAITING_MS;
 }
 
 function isSettledByStates(warning: Line, states: States): boolean {
@@ -119,6 +129,28 @@ export async function* causeOfWarning(
   return causeOf(fallback);
 }
 
+/** Asks only the index whether any warning can still hold. In a working cluster, most workloads have some that cannot. */
+async function* mayHold(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  period: Period,
+): Sliced<boolean> {
+  let may = false;
+  const adderOf: CountPlan['adderOf'] = (_, [reason]) => {
+    // A failed probe may have had its container killed.
+    const holdsMs = reason === 'Unhealthy' ? REPEATED_MS.kubelet : holdsMsOf(meaningOfReason(reason ?? ''));
+    return (timeMs) => {
+      may ||= timeline.ageMsOf(timeMs) <= holdsMs;
+    };
+  };
+  yield* scans.count(
+    { workload, query: WARNINGS, period },
+    { fields: ['reason'], bucketOf: (timeMs) => timeMs, adderOf },
+  );
+  return may;
+}
+
 async function* examine(
   scans: Scans,
   workload: Workload,
@@ -126,6 +158,7 @@ async function* examine(
   { first, last }: Episode,
 ): Sliced<Finding | null> {
   const period = timeline.periodOf(first, last);
+  if (!(yield* mayHold(scans, workload, timeline, period))) return null;
   const warnings = yield* scans.newest(WARNINGS_READ, { workload, query: WARNINGS, period });
   const oldest = warnings.at(-1);
   if (oldest === undefined) return null;

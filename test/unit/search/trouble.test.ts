@@ -70,6 +70,14 @@ describe('a crash', () => {
       [SPRING, '*****', 'Description:\n', 'Port 80 was taken.'],
       'Description: Port 80 was taken.',
     ],
+    'the line below a heading': [
+      ['Error while starting', 'The heap is too small'],
+      'Error while starting The heap is too small',
+    ],
+    'the lines of an error after its colon': [
+      [{ level: 'error', msg: 'no settings', err: 'bad YAML:\n  line 2: no field prot' }],
+      'no settings: bad YAML: line 2: no field prot',
+    ],
     'the reason before a bare end': [
       ['ERROR db: refused', 'FATAL exiting'],
       'ERROR db: refused\nFATAL exiting',
@@ -249,6 +257,9 @@ describe('a workload that does not crash', () => {
     'went with its namespace': [steady('one'), steady('two')],
     'is a Job that has finished': job().every(30, 2 * HOUR, HOUR, 'took 1'),
     'writes only at its start': app().every(1, HOUR, HOUR - 99, 'loading'),
+    'wrote in bursts until hours ago': app().every(600, 3 * HOUR, 2 * HOUR, (ago, story) =>
+      story.every(1, ago, ago - 20, 'found a disk'),
+    ),
     'works once an hour': app().every(HOUR, 9.9 * HOUR, 0, (ago, story) =>
       story.every(1, ago, ago - 20, 'took 1'),
     ),
