@@ -7,7 +7,7 @@ import { MINUTE_MS, SECOND_MS } from './timeline.ts';
 export type Cause = Required<Pick<TroubleRow, 'cause' | 'example'>>;
 
 /** These say that something has failed. */
-const FAILURE_WORDS = 'failed|failure|fatal|panic|exception|cannot|could not|unable';
+const FAILURE_WORDS = "failed|failure|fatal|panic|exception|cannot|can't|could not|couldn't|unable";
 /** These say that something is missing which the program needs. Neither load nor a user's mistake explains them. */
 const OUTAGE_WORDS =
   'connection refused|unreachable|unavailable|no such host|no route to|no space|too many clients|too many connections|too many open|ECONNREFUSED|ENOTFOUND';
@@ -30,9 +30,9 @@ const OUTAGE = anyWordOf(OUTAGE_WORDS);
 /** It tells what will fail one day. */
 const NOTICE = /deprecat|\bwill (?:\w+ )?(?:be|become) (?:removed|fatal|an error)/i;
 const REASON = anyWordOf(`${REASON_WORDS}|${CRASH_REASON_WORDS}`);
-/** In an access log that has no known format, such as those of Django, morgan, Gin, Rails and PHP. */
+/** In an access log that has no known format, such as those of Django, morgan, Gin, Rails and PHP, or in a sentence. */
 const FAILED_REQUEST =
-  /(?:\b[A-Z]{3,7} \/\S*(?: HTTP\/[\d.]+"?)?(?: ->?)?|\||\bCompleted) +50[0234](?!\S)| \[50[0234]\]:? [A-Z]{3,7} \//;
+  /(?:\b[A-Z]{3,7} \/\S*(?: HTTP\/[\d.]+"?)?(?: ->?)?|\||\bCompleted) +50[0234](?!\S)|\b(?:code|status|HTTP):? 50[0234]\b| \[50[0234]\]:? [A-Z]{3,7} \//;
 /** A program that refuses its arguments prints its help, which may have any word. */
 const HELP = /^(?:usage|options|flags)\b/i;
 
@@ -54,6 +54,10 @@ export const isClientsFault = ({ text }: Line): boolean =>
   /handshake error from|\bclient (?:\w+ )?(?:closed|disconnected|aborted)|from client\b|context cancell?ed|no such file.*\bclient: /i.test(
     text,
   );
+
+/** The peer works, but was slow or had another writer. The next attempt usually succeeds. */
+export const isTransient = ({ text }: Line): boolean =>
+  /\bread timed? ?out|\bconflict\b|has been modified|deadlock detected|throttl|too many requests/i.test(text);
 
 export const causeOf = ({ text, example }: Line): Cause => ({
   cause: text || clipped(example.line),
@@ -147,6 +151,11 @@ export function crashCauseOf(written: readonly Line[]): Cause | null {
   const before = recent[recent.indexOf(best) - 1];
   if (most === WEIGHT.error && before !== undefined && isReason(before))
     return causeOfAll([best, before], best);
+  // Shells and build tools only report that a step has failed, right after that step has said why.
+  if (most === WEIGHT.error && burst.length === 1 && best === last && best.level === null) {
+    const atOnce = lines.filter(({ level, timeMs }) => level === null && best.timeMs - timeMs <= AT_ONCE_MS);
+    return causeOfAll([best, ...atOnce.slice(-LAST_LINES)], best);
+  }
   const other = best === lastError ? burst.findLast((line) => line !== best && isError(line)) : lastError;
   return causeOfAll(other === undefined ? [best] : [best, other], best);
 }

@@ -1,6 +1,6 @@
 // Programs that run but fail at their work: one error, or one other line that speaks of a failure, repeats steadily.
 import { grouped } from '../../lib/text.ts';
-import { commonCauseOf, isClientsFault, isOutage, speaksOfFailure } from './cause.ts';
+import { commonCauseOf, isClientsFault, isOutage, isTransient, speaksOfFailure } from './cause.ts';
 import { filledIn } from './episodes.ts';
 import { OWN_LINES } from './events.ts';
 import { failuresIn, seriesOf } from './failures.ts';
@@ -54,6 +54,7 @@ export const mostly = (lines: readonly Line[], test: (line: Line) => boolean): b
 function noiseOf(lines: readonly Line[]): number {
   if (mostly(lines, isClientsFault)) return Number.POSITIVE_INFINITY;
   if (mostly(lines, isOutage)) return NOISE.outage;
+  if (mostly(lines, isTransient)) return NOISE.routine;
   return mostly(lines, ({ hasTrace }) => hasTrace) ? NOISE.trace : NOISE.other;
 }
 
@@ -71,7 +72,7 @@ function candidatesIn(sample: readonly Line[], filter: LineFilter) {
     ({ lines }) => lines.length >= Math.max(2, sample.length / 5),
   );
   if (frequent.length === 0 && sample.length > 0 && filter === ERRORS)
-    return [{ lines: sample, filter, noise: NOISE.mixed }];
+    return [{ lines: sample, filter, noise: NOISE.routine }];
   return frequent.map((failure) => ({ ...failure, noise: noiseOf(failure.lines) }));
 }
 

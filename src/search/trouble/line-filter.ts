@@ -21,7 +21,7 @@ export interface LineFilter {
 const wordPatternOf = (words: string): RegExp => new RegExp(`(?<![a-z\\d])(?:${words})(?![a-z\\d])`, 'i');
 
 const COMPLAINT = wordPatternOf(COMPLAINT_WORDS);
-const REQUEST = /[A-Z]{3} {1,8}"?\/|Completed /;
+const REQUEST = /[A-Z]{3} {1,8}"?\/|(?:Completed|code|status|HTTP):? /;
 const ERROR_FIELDS = ['err', 'error', 'err.message', 'error.message', 'exception'];
 const NO_ERROR = /^(?:null|<nil>|none|false)$/i;
 /** A dictionary may hide the status behind a placeholder, which only a query can resolve. */

@@ -56,7 +56,7 @@ const FRAME = /^\s+(?:at|from|File) |^(?:goroutine \d|[Ss]tack (?:back)?trace|Tr
 /** The first line of a trace that says less than its exception. */
 const TRACE_HEADING = /^(?:Traceback \(|Exception in thread |Unhandled exception|thread '|\S+:\d+$)/;
 const EXCEPTION_NAME = /^[\w$.]*(?:Error|Exception)\b/;
-const ERROR_HEADING = /:$|\b\d+ (?:\w+ )?errors?\b/;
+const ERROR_HEADING = /:$|\berrors\b|\b1 (?:\w+ )?error\b/;
 const WORD = /[\p{L}\d]/u;
 const WORDS = /[\p{L}\p{N}\p{M}]+/gu;
 /** Neither a part of a date, nor one of an id that happens to have no digit. */

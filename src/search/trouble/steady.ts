@@ -24,13 +24,13 @@ export interface Counts {
  * Busy programs always have some failures. Below this share of the lines, a failure is noise unless it has risen. Floods are looked for
  * at each of these shares, so that one stands out from the noise before and after it.
  */
-export const NOISE = { outage: 0.004, trace: 0.02, other: 0.1, mixed: 0.5 } as const;
+export const NOISE = { outage: 0.004, trace: 0.02, other: 0.1, routine: 0.5 } as const;
 /** A failure has risen if it is so many times as frequent as before. Within the noise, chance alone can double it. */
 export const RISEN = { aboveNoise: 2, withinNoise: 5 } as const;
 const STEADY = {
-  /** A shutdown or a start writes its errors at once, so a flood must fill several buckets. Fewer do if it fills each since it began. */
+  /** A shutdown or a start writes its errors at once, so a flood must fill several buckets. In its first minute, fewer do. */
   bucketsMin: 5,
-  adjacentMin: 3,
+  youngBucketsMin: 3,
   linesMin: 10,
   /** A pause ends it if it is as long as so many of its usual gaps, within these bounds. */
   gaps: 5,
@@ -79,12 +79,12 @@ function steadyIn(counts: Counts, share: number): Flood | null {
     const pauseMs = longestPauseMsOf(filled.slice(at), timeline);
     // A failure that came back had not ended, so an earlier pause may be longer.
     const buckets = stretchTo(last, counts, share, Math.min(2 * pauseMs, STEADY.pauseMsMax));
-    if (buckets.length < STEADY.adjacentMin) continue;
+    if (buckets.length < STEADY.youngBucketsMin) continue;
     const first = buckets.at(-1) as number;
     const count = sumOf(bad, first, last);
     const lengthMs = timeline.endMsOf(last) - timeline.startMsOf(first);
     const isOngoing = ageMs - timeline.lagMs < Math.min(pauseMs, lengthMs);
-    const isYoung = isOngoing && last - first < buckets.length;
+    const isYoung = isOngoing && lengthMs <= MINUTE_MS;
     if (buckets.length < STEADY.bucketsMin && !isYoung) continue;
     if (count < STEADY.linesMin || !(isOngoing || (isInPeriod && lengthMs >= STEADY.endedMsMin))) continue;
     const total = Math.max(count, sumOf(all, first, last));
@@ -93,12 +93,12 @@ function steadyIn(counts: Counts, share: number): Flood | null {
   return null;
 }
 
-/** Of the bad lines from the bucket `from` up to `first`. Two are added, since a few lines without a bad one say little. */
+/** Of the bad lines from the bucket `from` up to `first`. The share has two more, since a few lines without a bad one say little. */
 function earlierOf({ bad, all, timeline }: Counts, first: number, from = 0) {
   const begin = Math.min(first, Math.max(from, all.findIndex(Boolean)));
-  const count = sumOf(bad, begin, first - 1) + 2;
+  const count = sumOf(bad, begin, first - 1);
   const minutes = (timeline.startMsOf(first) - timeline.startMsOf(begin)) / MINUTE_MS;
-  return { share: count / sumOf(all, begin, first - 1), perMinute: count / minutes };
+  return { share: (count + 2) / sumOf(all, begin, first - 1), perMinute: count && count / minutes };
 }
 
 /** The longest flood, unless a later part of it is far worse: then that part has the cause, and the time that people look for. */
@@ -110,12 +110,14 @@ export function floodIn(counts: Counts, noise: number): Flood | null {
     // Among many good lines, a failure every few minutes is no flood.
     if (flood.share < NOISE.other && flood.perMinute < 1) continue;
     const earlier = earlierOf(counts, flood.first, chosen?.first);
-    const factor = share >= noise && chosen === null ? RISEN.aboveNoise : RISEN.withinNoise;
+    const factor = share >= Math.max(noise, NOISE.other) ? RISEN.aboveNoise : RISEN.withinNoise;
     // A share also rises when the other lines get fewer.
     const hasRisen =
       flood.share >= factor * earlier.share && flood.perMinute >= RISEN.aboveNoise * earlier.perMinute;
     const isAlwaysHigh = sumOf(counts.bad, 0, flood.last) >= noise * sumOf(counts.all, 0, flood.last);
-    if (hasRisen || (chosen === null && share >= noise && isAlwaysHigh)) chosen = flood;
+    // Noise just below its limit exceeds it now and then by chance.
+    const isHigh = share > noise || (share === noise && isAlwaysHigh);
+    if (hasRisen || (chosen === null && isHigh)) chosen = flood;
   }
   return chosen;
 }

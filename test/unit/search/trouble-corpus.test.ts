@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { storiesOf } from '../../fixtures/trouble/program.ts';
 import { END_MS, loggerWith, troubleOf } from '../../support/trouble.ts';
 
-for (const half of ['first', 'second'])
-  test(`of the ${half} half of the real programs, exactly the failing ones are listed, with their causes`, async () => {
-    const { PROGRAMS } = await import(`../../fixtures/trouble/${half}.ts`);
-    const recorded = await import(`../../fixtures/trouble/${half}.json`, { with: { type: 'json' } });
+for (const set of ['first', 'second', 'third'])
+  test(`of the ${set} set of the real programs, exactly the failing ones are listed, with their causes`, async () => {
+    const { PROGRAMS } = await import(`../../fixtures/trouble/${set}.ts`);
+    const recorded = await import(`../../fixtures/trouble/${set}.json`, { with: { type: 'json' } });
     using logger = loggerWith(storiesOf(PROGRAMS, recorded.default, END_MS));
     await logger.index();
     const { trouble } = await troubleOf(logger);

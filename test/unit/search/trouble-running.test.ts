@@ -63,6 +63,27 @@ describe('a failure that repeats', () => {
       /call/,
       25,
     ],
+    'has followed a wordy start': [
+      app()
+        .writes(600, ...Array(500).fill('INFO loading'))
+        .every(30, 599, 0, 'ERROR sync failed'),
+      /^20 errors/,
+      /sync/,
+      599,
+    ],
+    'takes over from a usual one with the same message': [
+      app()
+        .every(
+          20,
+          1800,
+          660,
+          lines({ level: 'error', msg: 'sync', error: 'conflict' }, ...Array(3).fill('INFO done')),
+        )
+        .every(5, 600, 0, lines({ level: 'error', msg: 'sync', error: 'forbidden' })),
+      /^\d+ errors/,
+      /forbidden/,
+      600,
+    ],
     'has no message': [
       app().every(10, 300, 0, lines({ level: 'error', what: 'disk full' })),
       /^30 errors/,
