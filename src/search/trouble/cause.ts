@@ -51,7 +51,7 @@ export const isOutage = ({ text }: Line): boolean =>
 
 /** A client has hung up, as probes and scanners do, or has asked for a file that is not there. */
 export const isClientsFault = ({ text }: Line): boolean =>
-  /handshake error from|\bclient (?:\w+ )?(?:closed|disconnected|aborted)|from client\b|context cancell?ed|no such file.*\bclient: /i.test(
+  /handshake error from|rejected connection|\bclient (?:\w+ )?(?:closed|disconnected|aborted)|from client\b|context cancell?ed|no such file.*\bclient: /i.test(
     text,
   );
 

@@ -108,7 +108,7 @@ export class TroubleSearch implements Collector {
     yield* this.#step(DEADLINES.lines, this.#census.countMarks());
   }
 
-  /** The worst first. What their counts show is found at once. */
+  /** The worst first, and those whose trouble has ended last. What their counts show is found at once. */
   async *#suspects(knowsSilence: boolean): Sliced<{ workload: Workload; suspicions: Suspicion[] }[]> {
     const suspects = [];
     const namespaces = Map.groupBy(
@@ -124,7 +124,9 @@ export class TroubleSearch implements Collector {
           .flatMap((one) => one.draft ?? [])
           .sort((one, other) => rankOf(one) - rankOf(other));
         if (draft !== undefined) this.#found.set(workload, draft);
-        if (suspicions.length > 0) suspects.push({ workload, suspicions, rank: all.findIndex(Boolean) });
+        const rank = all.findIndex((one) => one !== null && one.draft?.ended === undefined);
+        if (suspicions.length > 0)
+          suspects.push({ workload, suspicions, rank: rank < 0 ? all.length : rank });
         if (this.#scans.isOver()) yield;
       }
     return suspects.sort((one, other) => one.rank - other.rank);
