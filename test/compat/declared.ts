@@ -114,6 +114,9 @@ const OPERANDS: Readonly<Record<string, readonly string[]>> = {
   'kafka check': ['a:1'],
   'kafka forward': ['--kube'],
   restore: ['a'],
+  rebuild: ['a'],
+  erase: ['a'],
+  'raise-format': ['9'],
   completion: ['bash'],
 };
 /** Options that others need. */
