@@ -34,9 +34,9 @@ function foldUnit(character: string): string {
   return String.fromCharCode(lowers[code] as number);
 }
 
-/** The text in lower case. */
+/** The text in lower case. U+FFFD has no case, and stands for the placeholders in most entries of a dictionary. */
 export const fold = (text: string): string =>
-  /[\u0080-\uffff]/.test(text) ? text.replace(/[A-Z\u0080-\uffff]/g, foldUnit) : text.toLowerCase();
+  /[\u0080-\ufffc]/.test(text) ? text.replace(/[A-Z\u0080-\uffff]/g, foldUnit) : text.toLowerCase();
 
 /** Whether `text` contains `phrase`, and no word continues beyond its ends. Both are folded. */
 export function hasPhrase(text: string, phrase: string): boolean {

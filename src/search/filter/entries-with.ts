@@ -1,8 +1,8 @@
 // Finds the entries of a dictionary's page that may have a text, with one pass over its bytes.
 import { remembered } from '../../lib/bounded-cache.ts';
 import type { DictionaryPage } from '../blocks/column.ts';
-import { PLACEHOLDERS, placeholderOf } from '../blocks/layout.ts';
-import { ASCII_LETTERS, fold, hasPhrase } from '../words.ts';
+import { END, PLACEHOLDERS, placeholderOf } from '../blocks/layout.ts';
+import { ASCII_LETTERS, fold, hasPhrase, type Word } from '../words.ts';
 import type { Leaf } from './index-terms.ts';
 import { forRows, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
 
@@ -35,6 +35,25 @@ export function entriesWith(wanted: Wanted, page: DictionaryPage, entries: numbe
     pattern.lastIndex = page.starts[entry + 1] as number;
   }
   return marks ?? NO;
+}
+
+/** Sets the verdict of exactly those entries to YES that have this word of ASCII letters. No placeholder hides such a word. */
+export function markWord(word: Word, page: DictionaryPage, verdicts: Uint8Array): void {
+  const pattern = patternOf(word) as RegExp;
+  const { bytes, latin1 } = page;
+  const isBeyondAscii = (byte: number): boolean => byte >= 0x80 && byte !== END;
+  let entry = 0;
+  for (pattern.lastIndex = 0; pattern.test(latin1); ) {
+    const end = pattern.lastIndex;
+    const before = bytes[end - word.text.length - 1] ?? END;
+    const after = bytes[end] as number;
+    if (ASCII_LETTERS[before] !== 0 || ASCII_LETTERS[after] !== 0) continue;
+    const { starts } = page;
+    while ((starts[entry + 1] as number) <= end) entry += 1;
+    const mayContinue = isBeyondAscii(before) || isBeyondAscii(after);
+    if (!mayContinue || hasPhrase(fold(page.textOf(entry)), word.text)) verdicts[entry] = YES;
+    pattern.lastIndex = starts[entry + 1] as number;
+  }
 }
 
 function entriesWithPhrase(text: string, page: DictionaryPage, entries: number): Uint8Array {

@@ -8,7 +8,7 @@ import { mayContain, mayPlaceholderHide } from '../blocks/trigrams.ts';
 import { addMapped, isZero, rowsWith } from '../blocks/vectors.ts';
 import { pageBit } from '../blocks/word-table.ts';
 import { fold, type Word } from '../words.ts';
-import { entriesHiding, entriesWith } from './entries-with.ts';
+import { entriesHiding, entriesWith, markWord } from './entries-with.ts';
 import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
 import { addFitting, type Literal, type Occurrence } from './literal.ts';
 import { both, either, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
@@ -25,7 +25,7 @@ export interface BlockFilter {
 }
 
 /** Without `test` and `literal`, each value that has the index terms is unsure. */
-export type Probe = Pick<ValueTest, 'cost' | 'holdsWithPlaceholders' | 'literal'> & {
+export type Probe = Pick<ValueTest, 'cost' | 'holdsWithPlaceholders' | 'literal' | 'onlyWord'> & {
   readonly indexTerms: IndexTerms;
   readonly test: ValueTest['test'] | null;
 };
@@ -132,6 +132,11 @@ function filterPage(
 ): void {
   const { block, isOver } = filter;
   const { hasPlaceholders } = column.layout;
+  // A common word is in thousands of entries, and to decode and test each would take longer than all the rest.
+  if (probe.onlyWord !== undefined && !isOver()) {
+    if (mayBeIn(block, layout, probe.onlyWord)) markWord(probe.onlyWord, block.page(layout), table);
+    return;
+  }
   const candidates = candidatesIn(filter, column, layout, probe);
   if (candidates === NO) return;
   if (isOver()) return void table.fill(UNSURE);

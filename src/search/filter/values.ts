@@ -22,6 +22,8 @@ export interface ValueTest {
   readonly holdsWithPlaceholders?: boolean;
   /** A value passes exactly if it has this text. */
   readonly literal?: Literal | null;
+  /** Set for one word of ASCII letters: a value passes exactly if it has that word. */
+  readonly onlyWord?: Word | undefined;
   /** For the record of a matching value. Never a boolean. */
   readonly needles: Prefilter;
   /** A term without a field also tests lines as they were written: `text` leaves out those of JSON. */
@@ -65,6 +67,7 @@ export function valueTestOf(term: Term): ValueTest {
         testLine: term.test,
         holdsWithPlaceholders: false,
         literal: null,
+        onlyWord: undefined,
         cost: term.cost,
       };
     case 'range':
@@ -93,9 +96,11 @@ function textTest(text: string, isWhole: boolean, field: string | null): ValueTe
     return { test: (value) => test(value) || isInNetwork(value), words: [], needles: MAYBE, cost: 0 };
   const holdsWithPlaceholders = !text.includes(PLACEHOLDER);
   const literal = isWhole || isNumber ? null : Literal.phrase(phrase);
+  const words = wordsOf(phrase);
   return {
     test,
-    words: wordsOf(phrase),
+    words,
+    onlyWord: !isWhole && !isNumber && /^[a-z]+$/.test(phrase) ? words[0] : undefined,
     needles: needleOf(phrase, true),
     cost: 0,
     holdsWithPlaceholders,

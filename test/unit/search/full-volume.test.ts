@@ -244,6 +244,25 @@ describe('a block', () => {
     assert.equal(full.check(queryOf('refused')), 0);
   });
 
+  it('finds a word by its neighbours, also by those beyond ASCII', async () => {
+    const lines = [
+      'Refused',
+      'unrefused',
+      'refusedé',
+      'érefused',
+      '«refused»',
+      '拒refused',
+      'refusedé refused',
+      'refused7',
+    ];
+    const texts = Array.from({ length: 400 }, (_, at) => `${lines[at % lines.length]} job${at}`);
+    for (const values of [lines, texts]) {
+      using one = await indexed(values.map((line) => ({ value: Buffer.from(line) })));
+      assert.equal(one.block.columnsOf('message')[0].layout.hasPlaceholders, values === texts);
+      assert.equal(one.check(queryOf('refused')), 0);
+    }
+  });
+
   it("is opened once for all of the sidebar's lists", async (t) => {
     const resource = { 'k8s.namespace.name': 'shop', 'k8s.pod.name': 'web-0', 'k8s.statefulset.name': 'web' };
     const [batch] = collectedBatches([{ resource, nanos: BigInt(START_MS) * 1_000_000n, line: 'paid' }]);
