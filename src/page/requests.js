@@ -6,7 +6,8 @@ import { fieldsNamed } from './line.js';
 /** @import { Plot } from './series.js' */
 
 export const STATUS_FIELDS = `status status_code statusCode res.statusCode response_code DownstreamStatus
-  http.status_code http.response.status_code http.resp.status`.split(/\s+/);
+  http.status_code http.response.status_code http.resp.status http.status http_status httpRequest.status
+  response.status response_status`.split(/\s+/);
 
 const isFailed = (/** @type {string} */ status) => /^5\d\d$/.test(status);
 

@@ -12,7 +12,7 @@ import {
 } from '../../../src/page/line.js';
 import { STATUS_FIELDS, withFailed } from '../../../src/page/requests.js';
 import { plotOfCounts, roundUp } from '../../../src/page/series.js';
-import { STATUS_FIELDS as KNOWN_STATUSES } from '../../../src/search/filter/patterns.ts';
+import { REQUEST_STATUS_FIELDS } from '../../../src/search/trouble/requests.ts';
 
 const time = Date.UTC(2026, 11, 25, 10, 7, 9, 2);
 const row = (message: string, more = {}) => ({ message, time, level: 'error', isPlain: true, ...more });
@@ -168,7 +168,7 @@ describe('failed requests', () => {
 
   it('are recognized by each field that the loggers know', () =>
     assert.deepEqual(
-      KNOWN_STATUSES.filter((name) => !STATUS_FIELDS.includes(name)),
+      REQUEST_STATUS_FIELDS.filter((name) => !STATUS_FIELDS.includes(name)),
       [],
     ));
 });
