@@ -35,6 +35,7 @@ const STARTS = [
     '--',
   ],
   ...['https://', 'arn:', 'Auth::', 'self.', 'get_it(x', 'Config{', '{', '8080/', 'db-creds'],
+  ...['shop/tls-cert-000', '*false'],
 ];
 const NAMES = [
   'JWT_SECRET',

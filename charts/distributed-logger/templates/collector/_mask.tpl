@@ -11,11 +11,30 @@ string. A line that is no JSON afterwards becomes the message of a new object.
 {{- define "distributed-logger.maskProcessor" -}}
 {{- $mask := .Values.collector.mask | default dict -}}
 {{- $known := include "distributed-logger.knownSecrets" . | fromYaml -}}
-{{- $all := dict "f" list "p" list "t" list "w" list "c" list "hints" list "whole" list -}}
+{{- $all := dict "f" list "p" list "t" list "w" list "c" list "whole" list -}}
+{{- $hints := dict -}}
+{{- /* The expressions of c and whole, in the form of hints. */ -}}
+{{- $exact := dict -}}
 {{- range $mask.presets -}}
-{{- range $kind, $patterns := get $known . }}{{ $_ := set $all $kind (concat (get $all $kind) $patterns) }}{{ end -}}
+{{- $hints = merge $hints (get $known .).hints -}}
+{{- range $kind, $entries := omit (get $known .) "hints" -}}
+{{- range $entries -}}
+{{- $pattern := . -}}
+{{- if kindIs "slice" . -}}
+{{- $pattern = last . -}}
+{{- $_ := set $exact (first .) (append (get $exact (first .) | default list) $pattern) -}}
+{{- else if has $kind (list "c" "whole") -}}
+{{- $_ := set $exact (trimPrefix `\b` .) list -}}
 {{- end -}}
-{{- range $mask.fields }}{{ $_ := set $all "f" (append $all.f (regexReplaceAll `[-_.]` (lower .) `[-_.]?`)) }}{{ end -}}
+{{- $_ := set $all $kind (append (get $all $kind) $pattern) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- range $mask.fields -}}
+{{- $name := regexReplaceAll `[-_.]` (lower .) `[-_.]?` -}}
+{{- $_ := set $all "f" (append $all.f $name) -}}
+{{- $_ := set $hints $name list -}}
+{{- end -}}
 {{- $hasNames := or $mask.presets $mask.fields -}}
 {{- $m := "\ufdd0" -}}
 {{- $quote := `(?:\\*["'])?` -}}
@@ -42,19 +61,26 @@ string. A line that is no JSON afterwards becomes the message of a new object.
 # ParseJSON fails for text, and a logged error could quote the line.
 error_mode: silent
 log_statements:
-  # Most lines meet none of these. Go finds an expression quickly if it begins with a literal.
+  {{- if $hasNames }}
+  # Conditions cannot share a result, so statements look for the hints.
+  - statements:
+      - set(log.cache["lower"], ToLowerCase(log.body))
+      - {{ printf `set(log.attributes["dlog.has_hint"], true) where %s` (include "distributed-logger.maskHints" $hints) | quote }}
+  {{- end }}
+  # Most lines meet none of these.
   - conditions:
-      {{- range concat $all.f $all.hints }}
-      - {{ printf `IsMatch(ToLowerCase(log.body), %q)` . | quote }}
+      {{- if $hasNames }}
+      - log.attributes["dlog.has_hint"] != nil
       {{- end }}
-      {{- range concat $all.c $all.whole }}
-      - {{ printf `IsMatch(log.body, %q)` (trimPrefix `\b` .) | quote }}
+      {{- with $exact }}
+      - {{ include "distributed-logger.anyMatch" (list "log.body" .) | quote }}
       {{- end }}
       {{- range $mask.expressions }}
       {{- if mustRegexMatch . "" }}{{ fail (printf "collector.mask.expressions: %q matches the empty text" .) }}{{ end }}
       - {{ printf `IsMatch(log.body, %q)` . | replace "$" "$$" | quote }}
       {{- end }}
     statements:
+      - delete_key(log.attributes, "dlog.has_hint")
       - set(log.cache["before"], Len(ParseJSON(log.body)))
       {{- range $all.whole }}
       - {{ include "distributed-logger.replace" (list . `${1}***${2}`) }}
@@ -79,6 +105,7 @@ log_statements:
       {{- range concat $harmless $known.harmlessPlaces }}
       - {{ include "distributed-logger.replace" (list (. | replace "MARK" $m | replace "LINK" $link | replace "END" $end) `${1}${2}`) }}
       {{- end }}
+      - {{ include "distributed-logger.replace" (list (replace "MARK" $m $known.folderInList) (print `${1}${2}` $m "c")) }}
       {{- end }}
       {{- if $hasNames }}
       # An option of a command, also in a list, and the first of a tuple.
@@ -128,6 +155,36 @@ log_statements:
       - set(log.cache["after"], Len(ParseJSON(log.body))) where {{ $isBroken }}
       - {{ printf `set(log.body, String({"message": log.body})) where %s` $isBroken | quote }}
 {{- end -}}
+{{- end -}}
+
+{{/*
+The condition that a line has one of the hints, which it takes. These parts cover the places where the statements above mask a name's value:
+RANDOM follows a name of the kind w. VALUE follows one of the kind t, unless OPTION precedes that.
+*/}}
+{{- define "distributed-logger.maskHints" -}}
+{{- $filler := `(?:[\s"'\\,;\]]|\\n|%5d|\x1b\[[\d;]*m|[a-z]*value)*` -}}
+{{- $link := print $filler `(?:[:=]|%3d)` -}}
+{{- $random := `[\w+/%]*\d` -}}
+{{- $parts := dict
+  "RANDOM" (print $link `[=>]?` $filler $random)
+  "VALUE" (print `(?:` $link `| +(?:is +)?[\\"']*` $random `|[\\"']*(?: [^<>\n]*)?>)`)
+  "OPTION" `(?:(?:^|[\s"'\[])-|\(\\*["'])[\w.-]*` -}}
+{{- $condition := include "distributed-logger.anyMatch" (list `log.cache["lower"]` .) -}}
+{{- range $name, $part := $parts }}{{ $condition = replace $name (quote $part | trimAll `"`) $condition }}{{ end -}}
+{{- $condition -}}
+{{- end -}}
+
+{{/* The condition that a key matches, and one of its expressions if it has any. Takes (list "path" {key: [expression]}). */}}
+{{- define "distributed-logger.anyMatch" -}}
+{{- $conditions := list -}}
+{{- range $key, $expressions := last . -}}
+{{- $condition := printf "IsMatch(%s, %q)" (first $) $key -}}
+{{- $further := list -}}
+{{- range $expressions }}{{ $further = append $further (printf "IsMatch(%s, %q)" (first $) .) }}{{ end -}}
+{{- with $further }}{{ $condition = printf "%s and (%s)" $condition (join " or " .) }}{{ end -}}
+{{- $conditions = append $conditions $condition -}}
+{{- end -}}
+{{- join " or " $conditions -}}
 {{- end -}}
 
 {{/* A statement as a YAML string. The Collector reads $$ as a dollar sign. Takes (list "expression" "replacement" ["condition"]). */}}

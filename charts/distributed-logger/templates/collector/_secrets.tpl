@@ -1,70 +1,89 @@
 {{/*
 What the presets of collector.mask look for, as RE2 expressions. _mask.tpl explains the kinds p, t, w and c. A match of `whole` is masked
-but for its groups. `hints` must find each name in a line in lower case. Hints, c and `whole` run on every line, so each begins with a literal.
+but for its groups.
+
+`hints` spare most lines the statements. They must find, in lower case, each name whose value a statement could mask: a key must match, and
+then one of its expressions, if it has any. VALUE, RANDOM and OPTION are those of distributed-logger.maskHints.
+
+The keys of hints, c and `whole` run on every line, and Go is quick only if an expression begins with a rare literal. A pair has a text
+that every match contains, and then the expression. Pairs with the same text share one search for it.
 */}}
 {{- define "distributed-logger.knownSecrets" -}}
 passwords:
-  hints: ['pass(?:w|phrase|\b)', 'pwd\b', 'psk\b', 'secret\b', 'identified ']
+  hints:
+    pass: ['pass(?:w|phrase|\b)']
+    pwd: ['pwd\b']
+    psk: ['psk\b']
+    'identified ': []
+    'secret[^\w./-]': [secretVALUE, OPTIONsecret]
   p: ['pass(?:word|wd|phrase)(?:[-_]?confirm(?:ation)?)?', 'pwd', '\bpsk', '(?:\b|_|db|store|key|require)pass', 'identified (?:with \S+ )?by']
   t: [secret]
   c:
-    - 'mysql\w* +(?:[^\s|;&]+ +)*?-p'
-    - 'mariadb\S* +(?:[^\s|;&]+ +)*?-p'
-    - 'mongo\w* +(?:[^\s|;&]+ +)*?-p +'
-    - 'login +(?:[^\s|;&]+ +)*?-p +'
-    - 'sshpass +-p *'
-    - 'sqlcmd +(?:[^\s|;&]+ +)*?-P *'
-    - 'redis-cli +(?:[^\s|;&]+ +)*?-a +'
-    - 'ldap[a-z]+ +(?:[^\s|;&]+ +)*?-w +'
-    - 'curl +(?:[^\s|;&]+ +)*?(?:-u|--user)[ =]*\\?["'']?[^\s:"'']*:'
+    - [' -', 'mysql\w* +(?:[^\s|;&]+ +)*?-p']
+    - [' -', 'mariadb\S* +(?:[^\s|;&]+ +)*?-p']
+    - [' -', 'mongo\w* +(?:[^\s|;&]+ +)*?-p +']
+    - [' -', 'login +(?:[^\s|;&]+ +)*?-p +']
+    - [' -', 'sshpass +-p *']
+    - [' -', 'sqlcmd +(?:[^\s|;&]+ +)*?-P *']
+    - [' -', 'redis-cli +(?:[^\s|;&]+ +)*?-a +']
+    - [' -', 'ldap[a-z]+ +(?:[^\s|;&]+ +)*?-w +']
+    - [' -', 'curl +(?:[^\s|;&]+ +)*?(?:-u|--user)[ =]*\\?["'']?[^\s:"'']*:']
     - 'IDENTIFIED BY +'
-    - 'add_user +\S+ +'
-    - 'htpasswd +-\w*b\w* +\S+ +\S+ +'
+    - [_, 'add_user +\S+ +']
+    - [' -', 'htpasswd +-\w*b\w* +\S+ +\S+ +']
     - 'AUTH\\?" (?:\\?"[^"]*" )?'
   whole:
     # Anything but a port with a query, as in :8080?mail=ann@example.com.
-    - '(://[^\s:/@"\\]*:)(?:(?:\d*[^\s/"\\?\d]|\d?\?|\d+\?\w*[^\s/"\\\w=])[^\s/"\\]*|\d+(?:\?\w*)?)(@)'
-    - '(:)[^\s:"\\]+(@(?:tcp|unix)\()'
+    - ['@', '(://[^\s:/@"\\]*:)(?:(?:\d*[^\s/"\\?\d]|\d?\?|\d+\?\w*[^\s/"\\\w=])[^\s/"\\]*|\d+(?:\?\w*)?)(@)']
+    - ['@', '(:)[^\s:"\\]+(@(?:tcp|unix)\()']
     - '(echo +(?:-n +)?\\?["'']?)[^\s"''\\$|]+(\\?["'']? *\|[^|]*-password-stdin)'
-    - '(jdbc:oracle:\w+:\w+/)[^\s@"\\]+(@)'
+    - ['@', '(jdbc:oracle:\w+:\w+/)[^\s@"\\]+(@)']
 tokens:
-  hints: ['token\b', 'auth(?:orization)?["''\\]*\s*[:=,>\x1b]', 'key(?:[-_.]?(?:base|data))?\b', 'credentials?["''\\]*[:=]', 'sig(?:nature)?["''\\]*[:=]']
+  {{- $keys := list "api" "access" "secret" "private" "account" "app" "auth" "client" "encryption" "license" "master" "signing" "subscription" }}
+  hints:
+    'token[^\w./-]': [tokenVALUE, OPTIONtoken]
+    'key(?:[-_.]?(?:base|data))?[^\w./-]': ['\?key', '&key'{{ range $keys }}, '{{ . }}[-_.]?key'{{ end }}]
+    auth: [authRANDOM, 'authorization[^\w./-]']
+    'credentials?RANDOM': []
+    sig: ['sig(?:nature)?RANDOM']
   t:
     - token
     - authorization
-    - '(?:api|access|secret|private|account|app|auth|client|encryption|license|master|signing|subscription)[-_.]?key(?:[-_.]?(?:base|data))?'
+    - '(?:{{ join "|" $keys }})[-_.]?key(?:[-_.]?(?:base|data))?'
   w: [auth, 'credentials?', '\bsig', signature, '[?&]key']
   whole:
     - 'eyJ[\w-]{8,}\.[\w-]{8,}\.(?:[\w-]*\.[\w-])*[\w-]*'
     - '(uthorization: +)(?:Basic|Bearer|Token|ApiKey|Negotiate) +[^\s"''\\]+'
-    - '(earer +)(?:[\w.~+/-]{18}|[a-zA-Z]*\d[\w.~+/-]{8})[\w.~+/-]*=*'
+    - ['earer ', '(earer +)(?:[\w.~+/-]{18}|[a-zA-Z]*\d[\w.~+/-]{8})[\w.~+/-]*=*']
     # Shorter ones too, but not the error_description="…" of a challenge.
-    - '(earer +)[\w.~+/-]{16,}=*($|[^\w=\\"]|\\*"(?:$|\W))'
+    - ['earer ', '(earer +)[\w.~+/-]{16,}=*($|[^\w=\\"]|\\*"(?:$|\W))']
     - '(BEARER +)[\w.~+/-]{16,}=*'
     - '(ookie\\*"?[:=] ?\[?\\*"?[\w.-]+=)[^\s;"\\]+(?:; ?[\w.-]+=[^\s;"\\]*)*'
-    - '(://)[\w-]{20,}(@)'
+    - ['@', '(://)[\w-]{20,}(@)']
     - '(-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----)(?:[\w\s+/=:,]|-\w|\\+[nr/])+'
-    - '(hooks\.slack\.com/services/)[\w/-]{20,}'
+    - [hooks, '(hooks\.slack\.com/services/)[\w/-]{20,}']
     - '(/bot)\d{8,}:[\w-]{30,}'
-    - '(/api/webhooks/\d+/)[\w-]{20,}'
+    - [hooks, '(/api/webhooks/\d+/)[\w-]{20,}']
     # AWS, Google, GitHub, GitLab, Grafana, Slack, Stripe, OpenAI, Anthropic, Hugging Face, Vault, npm, PyPI, SendGrid, Docker, DigitalOcean, Shopify.
-    - 'A[KS]IA[A-Z\d]{16}\b'
+    - [IA, 'A[KS]IA[A-Z\d]{16}\b']
     - 'AIza[\w-]{30,}'
     - 'ya29\.[\w.-]{20,}'
     - 'GOCSPX-[\w-]{20,}'
-    - 'g(?:h[pousr]_|ithub_pat_|l(?:pat|rt|dt|ptt)-|lsa_|lc_)[\w=-]{20,}'
+    - [_, 'gh[pousr]_[\w=-]{20,}']
+    - [_, 'github_pat_[\w=-]{20,}']
+    - 'gl(?:(?:pat|rt|dt|ptt)-|sa_|c_)[\w=-]{20,}'
     - 'xox[abeprs]-[\w-]{10,}'
     - '\bsk(?:_(?:live|test)_\w{16,}|-(?:proj|ant|svcacct)-[\w-]{20,}|-[A-Za-z\d]{20,})'
-    - 'rk_(?:live|test)_[A-Za-z\d]{16,}'
-    - 'whsec_\w{20,}'
-    - 'hf_[A-Za-z\d]{30,}'
+    - [_, 'rk_(?:live|test)_[A-Za-z\d]{16,}']
+    - [_, 'whsec_\w{20,}']
+    - [_, 'hf_[A-Za-z\d]{30,}']
     - 'hv[sb]\.[\w-]{20,}'
-    - 'npm_[A-Za-z\d]{30,}'
+    - [_, 'npm_[A-Za-z\d]{30,}']
     - 'pypi-AgE[\w-]{20,}'
     - 'SG\.[\w-]{16,}\.[\w-]{20,}'
-    - 'dckr_pat_[\w-]{20,}'
-    - 'dop_v1_[a-f\d]{32,}'
-    - 'shp(?:at|ss|ca)_[a-f\d]{32}'
+    - [_, 'dckr_pat_[\w-]{20,}']
+    - [_, 'dop_v1_[a-f\d]{32,}']
+    - [_, 'shp(?:at|ss|ca)_[a-f\d]{32}']
 # A word with a digit after a letter, and one in which letters and digits alternate twice.
 mixed: '[^\s"''\\/=<>(]*[a-zA-Z][^\s"''\\/=<>(]*\d(?:[^\s"''\\/=]*[^\s"''\\/=,.)])?'
 random: '(?:\w[\w+/%]*)?(?:[A-Za-z]\d+[A-Za-z]+\d|\d[A-Za-z]+\d+[A-Za-z])[\w+/%=-]*'
@@ -73,11 +92,16 @@ random: '(?:\w[\w+/%]*)?(?:[A-Za-z]\d+[A-Za-z]+\d|\d[A-Za-z]+\d+[A-Za-z])[\w+/%=
 {{- $type := `(?:[A-Z][a-z]{2,})+(?:MARK.)?` }}
 {{- $call := `(?:\((?:[A-Za-z"''\\][\w ,.="''\\MARK-]*)?\)|\[[\w"''\\MARK-]+\])` }}
 {{- $path := `(?:/[a-z.][a-z\d._-]*(?:MARK.)?)` }}
+{{- /* A name of several words that goes on with numbers, or with a suffix that Kubernetes generates. Those have no vowels. */}}
+{{- $numbered := `[a-z]+\d?(?:MARK.)?[-.][a-z]+(?:MARK.)?(?:[-.](?:[a-z]+\d{0,3}|\d{1,4}|[bcdfghj-np-tv-xz24-9]{5,10})(?:MARK.)?)+` }}
+{{- $namespace := `[a-z]+\d{0,2}(?:-(?:[a-z]+\d{0,2}|\d{1,3}))*(?:MARK.)?/` }}
+{{- /* PWD is also ODBC's password, so the folder must have a usual root. */}}
+{{- $folder := `/(?:(?:app|builds?|code|data|etc|go|home|mnt|opt|root|run|src|srv|tmp|Users|usr|var|work|workspace)(?:/[\w.@+MARK-]+)*/?)?` }}
 # Values that are no secrets. _mask.tpl requires that `value` fits from quote to quote, or else to the end of the word. `name` limits a rule to some names.
 harmlessValues:
   # A state.
   - kinds: ptc
-    value: '\[?(?i:true|false|yes|no|on|off|null|nil|none|undefined|empty|(?:un|not ?)?set|missing|required|(?:in)?valid|incorrect|expired|(?:en|dis)abled|redacted|filtered|hidden|masked|ok|eof|str|string|timeout)\]?|\d+ bytes'
+    value: '\[?(?i:true|false|yes|no|on|off|null|nil|none|undefined|empty|(?:un|not ?)?set|missing|required|(?:in)?valid|incorrect|expired|(?:en|dis)abled|redacted|filtered|hidden|masked|ok|eof|str|string|timeout)\]?|\*(?:true|false)|\d+ bytes'
   # A placeholder or a variable.
   - kinds: ptc
     value: '\*+|\?|%[sv]|\$\d|\$[A-Z_]+|\$[{(][A-Za-z][\w.:-]+(?:MARK.)?[})]|<(?:[a-z _-]+|[A-Z _-]+)(?:MARK.)?>|\{\{[\w .|$MARK-]+\}\}'
@@ -97,11 +121,26 @@ harmlessValues:
   - kinds: t
     name: '(?:^|[^\w.-]|(?i:tls|pull|existing))[Ss]ecret'
     value: '[a-z]+\d?(?:[-/.](?:[a-z]+\d?|\d{1,2})(?:MARK.)?)+(?:-[a-z\d]{5})?'
+  # With numbers, it could be a passphrase. So it needs its namespace, or words that are only said of a Secret.
+  - kinds: t
+    name: '(?:^|[^\w.-]|(?i:tls|pull|existing))[Ss]ecret'
+    value: '{{ $namespace }}{{ $numbered }}'
+  - kinds: t
+    name: '(?i:(?:(?:missing|no such|(?:to|not) (?:find|get|fetch|mount|sync|delete)) |(?:tls|pull) ?|existing)secret)'
+    value: '{{ $numbered }}|{{ $namespace }}[a-z]+-\d{1,4}'
+  # A shell's working directory.
+  - kinds: p
+    name: '(?:^|[^\w.-]|\\n)(?:OLD)?PWD'
+    value: '{{ $folder }}'
+# The same before further variables. Nothing shows where their values end, so they are masked in its place.
+folderInList: '(\b(?:OLD)?PWD)MARKp(={{ $folder }}[;,][A-Z_]+(?:MARK.)?=)'
 # Places where no value follows a name. Each removes the mark between its groups. LINK joins a name and its value. A rule that looks at
 # a word goes on to a space or to END, the end of that word, because a secret can begin with any characters.
 harmlessPlaces:
   # A scope, a comparison, no value, and the end of a quoted prompt.
   - '()MARK[pt]((?:::(?:{{ $name }}|{{ $type }}))+(?:<\w+>|{{ $call }})?END| ===? |=\s+{{ $name }}=[^\s=]|LINK(?:""|\\"\\"|'''')(?:$|[\s,;)}])|[:=] ?\\?" {{ $name }}=)'
+  # An empty field of a structure in Go, before its sibling.
+  - '()MARK[pt](: (?:Bearer)?(?:Password|Secret|Token)(?:File|Path|Name|Ref):)'
   # The next option of a command.
   - '()MARK[pt]((?: +|\\*["''],? ?\\*["''])(?:-[A-Za-z]?END|--?[a-z][a-z.-]+END|--[a-z][a-z.-]+(?:MARK.)?=))'
   # The start of a sentence or of an expression.
