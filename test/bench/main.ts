@@ -26,6 +26,7 @@ import { overload } from './overload.ts';
 import { PAGE, withSections } from './page.ts';
 import { partitions } from './partitions.ts';
 import { capacity } from './pods/capacity.ts';
+import { collector } from './pods/collector.ts';
 import { events } from './pods/events.ts';
 import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
@@ -240,6 +241,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       log,
     }),
   trouble: () => trouble(podsText('1000')),
+  collector: () => collector(podsText('20'), whole('seconds', SECONDS, '20')),
   events: () => events(whole('pods', [1, 100_000], '20000')),
   export: () => tableExport(podsText('1000')),
   bulk: () =>

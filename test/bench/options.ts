@@ -24,6 +24,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   silent      [--megabytes N] [--topics N] [--seconds N] [--runs N] [--memory MIB]   1,000 living namespaces and N silent ones, against 40,
                                                              beside consumers, backups and searches; needs Java and Python
   trouble     [--megabytes N] [--logs FOLDER]                the list of workloads in trouble, with N MB in two hours and with a tenth
+  collector   [--megabytes N] [--seconds N] [--logs DIR]     a node's collector beside a bare one; builds for minutes, once
   events      [--pods N]                                     memory of the pod for Events in a large cluster
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
   bulk        [--megabytes N] [--seconds N] [--only pino,pods]   JSON lines in large bodies, beside VictoriaLogs
@@ -58,7 +59,7 @@ The first seconds of each work are not counted: 3, or --warmup.
 --peer measures another product in place of the loggers. It is downloaded on first use.
 --release f669eaa|f2165e4|052873f1|d274a71d|1925b556|5fe409c4|d237e23e measures that release's loggers, except in failover, and in throughput also its client.
 BASELINE=…/checkout makes compare use another built checkout in place of the releases.
-BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build.
+BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build, and BENCH_COLLECTOR=…/otelcol another Collector.
 figures, details, scale and compare pass other flags on to their works: --seconds 1 gives a quick trial.
 `;
 const EXIT_USAGE = 64;

@@ -16,6 +16,7 @@ import { median, type Quantiles, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
 import { capacityReport } from './pods/capacity.ts';
+import { collectorReport } from './pods/collector.ts';
 import { eventsReport } from './pods/events.ts';
 import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
@@ -322,6 +323,7 @@ const REPORTS = {
   backups: backupsReport,
   silent: silentReport,
   trouble: troubleReport,
+  collector: collectorReport,
   events: eventsReport,
   export: exportReport,
   ingest: ingestReport,

@@ -62,6 +62,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     bucket: five('bucket --mebibytes 200'),
     bulk: ['bulk --seconds 4'],
     namespaces: ['namespaces --megabytes 50'],
+    collector: ['collector'],
     events: ['events'],
     identity: ['identity --runs 20'],
     reviews: ['reviews'],

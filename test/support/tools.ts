@@ -24,6 +24,8 @@ export interface Manifest {
 export interface RenderOptions {
   readonly release?: string;
   readonly namespace?: string;
+  /** The directory of another chart than today's. */
+  readonly chart?: string;
   /** Chart values, as in a values file. */
   readonly values?: Readonly<Record<string, unknown>>;
 }
@@ -45,12 +47,17 @@ const rendered = new Map<string, Promise<string>>();
  * values.
  */
 export async function renderText(options: RenderOptions = {}): Promise<string> {
-  const { release = 'distributed-logger', namespace = 'default', values = {} } = options;
+  const {
+    release = 'distributed-logger',
+    namespace = 'default',
+    values = {},
+    chart = chartDirectory,
+  } = options;
   const settings = Object.entries(values).flatMap(([name, value]) => [
     '--set-json',
     `${name}=${JSON.stringify(value)}`,
   ]);
-  const parameters = ['template', release, chartDirectory, '--namespace', namespace, ...settings];
+  const parameters = ['template', release, chart, '--namespace', namespace, ...settings];
   const key = JSON.stringify(parameters);
   const text = rendered.get(key) ?? runHelm(parameters);
   rendered.set(key, text);
