@@ -18,36 +18,24 @@ Takes (list $ false) for the receiver of all lines, and (list $ true) for that o
       output: first-lines
 - {id: first-lines, type: noop}
 {{- else }}
-{{ include "distributed-logger.rotationOperators" "separate-streams" }}
+{{ include "distributed-logger.rotationOperators" "parse" }}
 {{- end }}
-# The operator container joins the parts of a line by their path alone, and would mix stdout and stderr. It reads only the end of the path.
-- id: separate-streams
-  type: add
-  if: body matches "^\\S+ stderr "
-  field: attributes["log.file.path"]
-  value: EXPR("/stderr" + attributes["log.file.path"])
 {{- if $root.Values.collector.dockerPath }}
 # Docker writes JSON. Other nodes may have another runtime.
-- id: mark-docker
+- id: parse
+  type: router
+  routes:
+    - expr: body not startsWith "{"
+      output: separate-streams
+  default: name-docker-stream
+- id: name-docker-stream
   type: add
-  if: body startsWith "{"
   field: attributes.docker
   value: EXPR(attributes["log.file.path"] + string(body contains `"stream":"stderr"`))
-{{- end }}
-# CRI-O gives all lines of one write the same time. It always writes a numeric zone, and containerd does only outside UTC.
-- id: mark-shared-time
-  type: add
-  if: {{ $number }} <= {{ $sharedLines }} && body matches `^\d\S+[+-]\d\d:\d\d `
-  field: attributes["dlog.shared_time"]
-  value: "true"
-# A record may have 1 MiB, as JSON. A longer line becomes several records.
-- type: container
-  max_log_size: 256KiB
-{{- if $root.Values.collector.dockerPath }}
-# The operator leaves Docker's parts apart. The last one has the line break.
+- {id: parse-docker, type: container}
+# That operator leaves Docker's parts apart. The last one has the line break.
 - id: join-docker-parts
   type: recombine
-  if: attributes.docker != nil
   source_identifier: attributes.docker
   is_last_entry: body endsWith "\n"
   combine_field: body
@@ -55,12 +43,36 @@ Takes (list $ false) for the receiver of all lines, and (list $ true) for that o
   max_log_size: 256KiB
 - id: trim-line-break
   type: add
-  if: body endsWith "\n"
   field: body
   value: EXPR(trimSuffix(body, "\n"))
+  output: sanitize_utf8
+{{- else }}
+- {id: parse, type: noop}
 {{- end }}
+# The operator container joins the parts of a line by their path alone, and would mix stdout and stderr. It reads only the end of the path.
+- id: separate-streams
+  type: add
+  if: body[indexOf(body, " ") + 1:] startsWith "stderr "
+  field: attributes["log.file.path"]
+  value: EXPR("/stderr" + attributes["log.file.path"])
+# CRI-O gives all lines of one write the same time. It always writes a numeric zone, and containerd does only outside UTC.
+- id: mark-shared-time
+  type: add
+  if: {{ $number }} <= {{ $sharedLines }} && body[:indexOf(body, " ") + 1] not endsWith "Z " && body matches `^\d\S+[+-]\d\d:\d\d `
+  field: attributes["dlog.shared_time"]
+  value: "true"
+# A record may have 1 MiB, as JSON. A longer line becomes several records.
+- type: container
+  max_log_size: 256KiB
 - type: sanitize_utf8
   field: body
+# Each operator costs time for each line, so other containers go around the filters. A batch has the lines of one file, and keeps its order.
+- id: find-own-containers
+  type: router
+  routes:
+    - expr: resource["k8s.container.name"] not in ["collector", "logger"]
+      output: filtered
+  default: drop-own-noise
 # Another receiver sends the heartbeats. The Collector also logs each as a new file, and each pause as an error.
 - id: drop-own-noise
   type: filter
@@ -80,6 +92,7 @@ Takes (list $ false) for the receiver of all lines, and (list $ true) for that o
     resource["k8s.pod.name"] matches "^{{ include "distributed-logger.fullname" $root }}-[0-9]+$" &&
     attributes["log.iostream"] == "stdout" &&
     (!(body startsWith `{"level":`) || body matches `^\{"level":30,"time":\d+,"id":"[^"]*","event":"audit",.*,"storedIn":"`)
+- {id: filtered, type: noop}
 {{- if $root.Values.collector.multiline }}
 {{ include "distributed-logger.collectorTraceOperators" . }}
 {{- end }}

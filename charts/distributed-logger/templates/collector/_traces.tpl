@@ -29,10 +29,12 @@ The patterns end with \z, since the Collector expands dollar signs.
   field: body
   value: 'EXPR(body == "" ? "\ufdd2" : "\ufdd1" + string(timestamp.UnixNano()) + " " + body)'
 # Indented lines, empty lines and the lines above continue a record. Some loggers indent a short level.
+# The first test only spares the usual lines the second.
 - id: join-traces
   type: recombine
   if: {{ quote $isText }}
   is_first_entry: >-
+    body matches `^(\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:|[IWEF]\d{4} )` ||
     body not matches `^(\s|\x{fdd2}|{{ $stamp }}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})` ||
     body matches `^ +(INFO|WARN) `
   combine_field: body
