@@ -13,22 +13,16 @@ string. A line that is no JSON afterwards becomes the message of a new object.
 {{- $known := include "distributed-logger.knownSecrets" . | fromYaml -}}
 {{- $all := dict "f" list "p" list "t" list "w" list "c" list "whole" list -}}
 {{- $hints := dict -}}
-{{- /* The expressions of c and whole, in the form of hints. */ -}}
-{{- $exact := dict -}}
 {{- range $mask.presets -}}
 {{- $hints = merge $hints (get $known .).hints -}}
 {{- range $kind, $entries := omit (get $known .) "hints" -}}
-{{- range $entries -}}
-{{- $pattern := . -}}
-{{- if kindIs "slice" . -}}
-{{- $pattern = last . -}}
-{{- $_ := set $exact (first .) (append (get $exact (first .) | default list) $pattern) -}}
-{{- else if has $kind (list "c" "whole") -}}
-{{- $_ := set $exact (trimPrefix `\b` .) list -}}
-{{- end -}}
-{{- $_ := set $all $kind (append (get $all $kind) $pattern) -}}
+{{- $_ := set $all $kind (concat (get $all $kind) $entries) -}}
 {{- end -}}
 {{- end -}}
+{{- /* The entries of c and whole, in the form of hints. */ -}}
+{{- $exact := dict -}}
+{{- range concat $all.c $all.whole -}}
+{{- $_ := set $exact (first .) (append (get $exact (first .) | default list) (last .)) -}}
 {{- end -}}
 {{- range $mask.fields -}}
 {{- $name := regexReplaceAll `[-_.]` (lower .) `[-_.]?` -}}
@@ -55,6 +49,9 @@ string. A line that is no JSON afterwards becomes the message of a new object.
 {{- $assigned := print $m `(?:[fpt]` $link `|p(?: +|\()|c)[\[bN]?` -}}
 {{- $word := printf `(?:>*[^\s"'\\>\x1b%[1]s]|\\[^"\n])(?:[^\s"\\\x1b%[1]s]|%[1]s[a-z]|\\[^"\n]|\\?"\w)*` $m -}}
 {{- $inString := `(?:[^"\\]|\\.)*` -}}
+{{- /* A statement whose expression begins with no literal is slow, and so gets a condition. */ -}}
+{{- $has := `IsMatch(log.body, %q)` -}}
+{{- $hasWord := `log.cache["has word"] == true` -}}
 {{- $isJson := `log.cache["before"] != nil` -}}
 {{- $isBroken := print $isJson ` and log.cache["after"] == nil` -}}
 {{- if or $hasNames $mask.expressions -}}
@@ -83,10 +80,10 @@ log_statements:
       - delete_key(log.attributes, "dlog.has_hint")
       - set(log.cache["before"], Len(ParseJSON(log.body)))
       {{- range $all.whole }}
-      - {{ include "distributed-logger.replace" (list . `${1}***${2}`) }}
+      - {{ include "distributed-logger.replace" (list (last .) `${1}***${2}` (printf $has (first .))) }}
       {{- end }}
       {{- range $all.c }}
-      - {{ include "distributed-logger.replace" (list . (print `${0}` $m "c")) }}
+      - {{ include "distributed-logger.replace" (list (last .) (print `${0}` $m "c")) }}
       {{- end }}
       {{- range $kind := list "f" "p" "t" "w" }}
       {{- with get $all $kind }}
@@ -103,9 +100,10 @@ log_statements:
       {{- $harmless = append $harmless (printf `(%s)MARK[%s]((?:LINK| +|>)?\[?(?:%s))` (.name | default "") .kinds $whole) }}
       {{- end }}
       {{- range concat $harmless $known.harmlessPlaces }}
-      - {{ include "distributed-logger.replace" (list (. | replace "MARK" $m | replace "LINK" $link | replace "END" $end) `${1}${2}`) }}
+      {{- $hasMark := printf $has (regexFind `\)MARK(?:\w|\[\w+\])` . | replace ")MARK" $m) }}
+      - {{ include "distributed-logger.replace" (list (. | replace "MARK" $m | replace "LINK" $link | replace "END" $end) `${1}${2}` $hasMark) }}
       {{- end }}
-      - {{ include "distributed-logger.replace" (list (replace "MARK" $m $known.folderInList) (print `${1}${2}` $m "c")) }}
+      - {{ include "distributed-logger.replace" (list (replace "MARK" $m $known.folderInList) (print `${1}${2}` $m "c") (printf $has "PWD")) }}
       {{- end }}
       {{- if $hasNames }}
       # An option of a command, also in a list, and the first of a tuple.
@@ -123,16 +121,17 @@ log_statements:
       - {{ include "distributed-logger.replace" (list (printf `(%s')(?:[^'\\\n]|\\+.|'')+` $assigned) `${1}***`) }}
       - {{ include "distributed-logger.replace" (list (printf `(%s[fp]=)\{[^}"\n]+\}` $m) `${1}***`) }}
       - {{ include "distributed-logger.replace" (list (printf `(%s[fpt](?:\\"|') *: *)\d+` $m) `${1}***`) }}
+      - {{ printf `set(log.cache["has word"], IsMatch(log.body, %q))` (print $m `(?:c|[fpt]` $toValue $sign `)`) | quote }}
       # A word, also after a scheme. It ends before closing punctuation, and only there for an option or a variable such as DB_PASSWORD.
-      - {{ include "distributed-logger.replace" (list (print $closing `|[bN]'\*{3}`) (print $m `-${0}`)) }}
-      - {{ include "distributed-logger.replace" (list (printf `((?i:authorization)(?:%[1]s[ft])+%[2]s\[?)[A-Za-z][\w-]*(?:%[1]s[a-z])* +%[3]s` $m $sign $word) `${1}***`) }}
-      - {{ include "distributed-logger.replace" (list (printf `((?:^|[^\w?&;,])[A-Z\d_]+(?:%[1]s[fpt])+%[2]s\[?|%[1]sc\[?)%[3]s` $m $sign $word) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list (print $closing `|[bN]'\*{3}`) (print $m `-${0}`) $hasWord) }}
+      - {{ include "distributed-logger.replace" (list (printf `((?i:authorization)(?:%[1]s[ft])+%[2]s\[?)[A-Za-z][\w-]*(?:%[1]s[a-z])* +%[3]s` $m $sign $word) `${1}***` $hasWord) }}
+      - {{ include "distributed-logger.replace" (list (printf `((?:^|[^\w?&;,])[A-Z\d_]+(?:%[1]s[fpt])+%[2]s\[?|%[1]sc\[?)%[3]s` $m $sign $word) `${1}***` $hasWord) }}
       # Another name may begin a query or a connection string, so its word also ends before a pair such as &grant_type=.
-      - {{ include "distributed-logger.replace" (list $namedPair (print $m `-${0}`)) }}
-      - {{ include "distributed-logger.replace" (list (printf `((?:^|[\s"'({])[\w.-]+(?:%s[fpt])+%s\[?)%s` $m $sign $word) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list $namedPair (print $m `-${0}`) $hasWord) }}
+      - {{ include "distributed-logger.replace" (list (printf `((?:^|[\s"'({])[\w.-]+(?:%s[fpt])+%s\[?)%s` $m $sign $word) `${1}***` $hasWord) }}
       # Within such a list, it ends before any pair.
-      - {{ include "distributed-logger.replace" (list $anyPair (print $m `-${0}`)) }}
-      - {{ include "distributed-logger.replace" (list (printf `(%s[fpt]%s%s\[?)%s` $m $toValue $sign $word) `${1}***`) }}
+      - {{ include "distributed-logger.replace" (list $anyPair (print $m `-${0}`) $hasWord) }}
+      - {{ include "distributed-logger.replace" (list (printf `(%s[fpt]%s%s\[?)%s` $m $toValue $sign $word) `${1}***` $hasWord) }}
       - {{ include "distributed-logger.replace" (list (print $m `[a-z-]`) "") }}
       {{- end }}
       {{- with $mask.expressions }}
@@ -167,7 +166,7 @@ RANDOM follows a name of the kind w. VALUE follows one of the kind t, unless OPT
 {{- $random := `[\w+/%]*\d` -}}
 {{- $parts := dict
   "RANDOM" (print $link `[=>]?` $filler $random)
-  "VALUE" (print `(?:` $link `| +(?:is +)?[\\"']*` $random `|[\\"']*(?: [^<>\n]*)?>)`)
+  "VALUE" (print `(?:` $link `| +(?:is +)?[\\"']*` $random `|[\\"']*(?: [^<>\n]*)?>.*</)`)
   "OPTION" `(?:(?:^|[\s"'\[])-|\(\\*["'])[\w.-]*` -}}
 {{- $condition := include "distributed-logger.anyMatch" (list `log.cache["lower"]` .) -}}
 {{- range $name, $part := $parts }}{{ $condition = replace $name (quote $part | trimAll `"`) $condition }}{{ end -}}

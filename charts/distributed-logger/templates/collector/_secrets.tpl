@@ -5,8 +5,8 @@ but for its groups.
 `hints` spare most lines the statements. They must find, in lower case, each name whose value a statement could mask: a key must match, and
 then one of its expressions, if it has any. VALUE, RANDOM and OPTION are those of distributed-logger.maskHints.
 
-The keys of hints, c and `whole` run on every line, and Go is quick only if an expression begins with a rare literal. A pair has a text
-that every match contains, and then the expression. Pairs with the same text share one search for it.
+Each entry of c and `whole` has a key too: a part of every match, which entries may share. All keys run on every line, and Go is quick
+only if they are literals or begin with one.
 */}}
 {{- define "distributed-logger.knownSecrets" -}}
 passwords:
@@ -15,7 +15,7 @@ passwords:
     pwd: ['pwd\b']
     psk: ['psk\b']
     'identified ': []
-    'secret[^\w./-]': [secretVALUE, OPTIONsecret]
+    'secret[^\w./-]': [secretVALUE, 'OPTIONsecret[ "''\\]']
   p: ['pass(?:word|wd|phrase)(?:[-_]?confirm(?:ation)?)?', 'pwd', '\bpsk', '(?:\b|_|db|store|key|require)pass', 'identified (?:with \S+ )?by']
   t: [secret]
   c:
@@ -28,21 +28,22 @@ passwords:
     - [' -', 'redis-cli +(?:[^\s|;&]+ +)*?-a +']
     - [' -', 'ldap[a-z]+ +(?:[^\s|;&]+ +)*?-w +']
     - [' -', 'curl +(?:[^\s|;&]+ +)*?(?:-u|--user)[ =]*\\?["'']?[^\s:"'']*:']
-    - 'IDENTIFIED BY +'
+    - [IDENTIFIED, 'IDENTIFIED BY +']
     - [_, 'add_user +\S+ +']
     - [' -', 'htpasswd +-\w*b\w* +\S+ +\S+ +']
-    - 'AUTH\\?" (?:\\?"[^"]*" )?'
+    - [AUTH, 'AUTH\\?" (?:\\?"[^"]*" )?']
   whole:
     # Anything but a port with a query, as in :8080?mail=ann@example.com.
     - ['@', '(://[^\s:/@"\\]*:)(?:(?:\d*[^\s/"\\?\d]|\d?\?|\d+\?\w*[^\s/"\\\w=])[^\s/"\\]*|\d+(?:\?\w*)?)(@)']
     - ['@', '(:)[^\s:"\\]+(@(?:tcp|unix)\()']
-    - '(echo +(?:-n +)?\\?["'']?)[^\s"''\\$|]+(\\?["'']? *\|[^|]*-password-stdin)'
+    - [echo, '(echo +(?:-n +)?\\?["'']?)[^\s"''\\$|]+(\\?["'']? *\|[^|]*-password-stdin)']
     - ['@', '(jdbc:oracle:\w+:\w+/)[^\s@"\\]+(@)']
 tokens:
   {{- $keys := list "api" "access" "secret" "private" "account" "app" "auth" "client" "encryption" "license" "master" "signing" "subscription" }}
   hints:
-    'token[^\w./-]': [tokenVALUE, OPTIONtoken]
-    'key(?:[-_.]?(?:base|data))?[^\w./-]': ['\?key', '&key'{{ range $keys }}, '{{ . }}[-_.]?key'{{ end }}]
+    'token[^\w./-]': [tokenVALUE, 'OPTIONtoken[ "''\\]']
+    'key(?:[-_.]?(?:base|data))?VALUE': ['\?key', '&key'{{ range $keys }}, '{{ . }}[-_.]?key'{{ end }}]
+    'key(?:[-_.]?(?:base|data))?[ "''\\]': ['OPTION(?:{{ join "|" $keys }})[-_.]?key']
     auth: [authRANDOM, 'authorization[^\w./-]']
     'credentials?RANDOM': []
     sig: ['sig(?:nature)?RANDOM']
@@ -52,35 +53,35 @@ tokens:
     - '(?:{{ join "|" $keys }})[-_.]?key(?:[-_.]?(?:base|data))?'
   w: [auth, 'credentials?', '\bsig', signature, '[?&]key']
   whole:
-    - 'eyJ[\w-]{8,}\.[\w-]{8,}\.(?:[\w-]*\.[\w-])*[\w-]*'
-    - '(uthorization: +)(?:Basic|Bearer|Token|ApiKey|Negotiate) +[^\s"''\\]+'
+    - [eyJ, 'eyJ[\w-]{8,}\.[\w-]{8,}\.(?:[\w-]*\.[\w-])*[\w-]*']
+    - [uthorization, '(uthorization: +)(?:Basic|Bearer|Token|ApiKey|Negotiate) +[^\s"''\\]+']
     - ['earer ', '(earer +)(?:[\w.~+/-]{18}|[a-zA-Z]*\d[\w.~+/-]{8})[\w.~+/-]*=*']
     # Shorter ones too, but not the error_description="…" of a challenge.
     - ['earer ', '(earer +)[\w.~+/-]{16,}=*($|[^\w=\\"]|\\*"(?:$|\W))']
-    - '(BEARER +)[\w.~+/-]{16,}=*'
-    - '(ookie\\*"?[:=] ?\[?\\*"?[\w.-]+=)[^\s;"\\]+(?:; ?[\w.-]+=[^\s;"\\]*)*'
+    - [BEARER, '(BEARER +)[\w.~+/-]{16,}=*']
+    - [ookie, '(ookie\\*"?[:=] ?\[?\\*"?[\w.-]+=)[^\s;"\\]+(?:; ?[\w.-]+=[^\s;"\\]*)*']
     - ['@', '(://)[\w-]{20,}(@)']
-    - '(-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----)(?:[\w\s+/=:,]|-\w|\\+[nr/])+'
+    - [BEGIN, '(-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----)(?:[\w\s+/=:,]|-\w|\\+[nr/])+']
     - [hooks, '(hooks\.slack\.com/services/)[\w/-]{20,}']
-    - '(/bot)\d{8,}:[\w-]{30,}'
+    - [/bot, '(/bot)\d{8,}:[\w-]{30,}']
     - [hooks, '(/api/webhooks/\d+/)[\w-]{20,}']
     # AWS, Google, GitHub, GitLab, Grafana, Slack, Stripe, OpenAI, Anthropic, Hugging Face, Vault, npm, PyPI, SendGrid, Docker, DigitalOcean, Shopify.
     - [IA, 'A[KS]IA[A-Z\d]{16}\b']
-    - 'AIza[\w-]{30,}'
-    - 'ya29\.[\w.-]{20,}'
-    - 'GOCSPX-[\w-]{20,}'
+    - [AIza, 'AIza[\w-]{30,}']
+    - [ya29, 'ya29\.[\w.-]{20,}']
+    - [GOCSPX, 'GOCSPX-[\w-]{20,}']
     - [_, 'gh[pousr]_[\w=-]{20,}']
     - [_, 'github_pat_[\w=-]{20,}']
-    - 'gl(?:(?:pat|rt|dt|ptt)-|sa_|c_)[\w=-]{20,}'
-    - 'xox[abeprs]-[\w-]{10,}'
-    - '\bsk(?:_(?:live|test)_\w{16,}|-(?:proj|ant|svcacct)-[\w-]{20,}|-[A-Za-z\d]{20,})'
+    - [gl, 'gl(?:(?:pat|rt|dt|ptt)-|sa_|c_)[\w=-]{20,}']
+    - [xox, 'xox[abeprs]-[\w-]{10,}']
+    - ['sk[-_]', '\bsk(?:_(?:live|test)_\w{16,}|-(?:proj|ant|svcacct)-[\w-]{20,}|-[A-Za-z\d]{20,})']
     - [_, 'rk_(?:live|test)_[A-Za-z\d]{16,}']
     - [_, 'whsec_\w{20,}']
     - [_, 'hf_[A-Za-z\d]{30,}']
-    - 'hv[sb]\.[\w-]{20,}'
+    - [hv, 'hv[sb]\.[\w-]{20,}']
     - [_, 'npm_[A-Za-z\d]{30,}']
-    - 'pypi-AgE[\w-]{20,}'
-    - 'SG\.[\w-]{16,}\.[\w-]{20,}'
+    - [pypi, 'pypi-AgE[\w-]{20,}']
+    - [SG, 'SG\.[\w-]{16,}\.[\w-]{20,}']
     - [_, 'dckr_pat_[\w-]{20,}']
     - [_, 'dop_v1_[a-f\d]{32,}']
     - [_, 'shp(?:at|ss|ca)_[a-f\d]{32}']
@@ -117,14 +118,10 @@ harmlessValues:
   # A measurement.
   - kinds: t
     value: '(?:-?\d+\.\d+(?:e-?\d+)?|-\d+|\d{1,3})(?:[nµm]?s|%)?'
-  # The name of a Secret in Kubernetes.
+  # The name of a Secret in Kubernetes. With numbers it could be a passphrase, so it then needs its namespace, or words that fit only a Secret.
   - kinds: t
     name: '(?:^|[^\w.-]|(?i:tls|pull|existing))[Ss]ecret'
-    value: '[a-z]+\d?(?:[-/.](?:[a-z]+\d?|\d{1,2})(?:MARK.)?)+(?:-[a-z\d]{5})?'
-  # With numbers, it could be a passphrase. So it needs its namespace, or words that are only said of a Secret.
-  - kinds: t
-    name: '(?:^|[^\w.-]|(?i:tls|pull|existing))[Ss]ecret'
-    value: '{{ $namespace }}{{ $numbered }}'
+    value: '[a-z]+\d?(?:[-/.](?:[a-z]+\d?|\d{1,2})(?:MARK.)?)+(?:-[a-z\d]{5})?|{{ $namespace }}{{ $numbered }}'
   - kinds: t
     name: '(?i:(?:(?:missing|no such|(?:to|not) (?:find|get|fetch|mount|sync|delete)) |(?:tls|pull) ?|existing)secret)'
     value: '{{ $numbered }}|{{ $namespace }}[a-z]+-\d{1,4}'
