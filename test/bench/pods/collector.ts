@@ -191,6 +191,7 @@ export async function collector(options: TextOptions, seconds: number) {
   });
   const idle = await costsOf(() => sleep(1000 * seconds));
   return {
+    build: process.env.BENCH_COLLECTOR ? 'the build in BENCH_COLLECTOR' : 'an optimized build',
     text: textName(options),
     megabytes: bytesOf(lines) / 1e6,
     lineBytes: bytesOf(lines) / lines.length,
@@ -218,7 +219,7 @@ export const collectorReport = (run: Awaited<ReturnType<typeof collector>>): Rep
     'peak, MiB': side.peakMiB,
   })),
   method:
-    `Processor time in one run of an optimized build, without the processor for pods' labels. ${CONTAINERS} containers print ${run.text} with ${shown(run.lineBytes)} bytes a line: ` +
+    `Processor time in one run of ${run.build}, without the processor for pods' labels. ${CONTAINERS} containers print ${run.text} with ${shown(run.lineBytes)} bytes a line: ` +
     `their first ${shown(SHARED_LINES)} lines each, a burst of ${shown(run.megabytes)} MB, steadily for ${run.seconds} s, and nothing for as long. ` +
     "The bare Collector only parses the runtime's format and exports, with its queue in memory.",
 });
