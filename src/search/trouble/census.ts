@@ -96,7 +96,8 @@ export class Census {
     const period = timeline.periodOf(0, this.#requestsFrom - 1);
     for (const workload of this.#workloads.all) {
       const { failedRequests: bad, requests: all } = workload.series;
-      if (bad && all && (sumOf(bad) >= NOISE.other * sumOf(all) || floodIn({ bad, all, timeline }, 0)))
+      if (bad === undefined || all === undefined) continue;
+      if (2 * sumOf(bad) >= NOISE.other * sumOf(all) || floodIn({ bad, all, timeline }, NOISE.other))
         yield* this.#scans.count({ query: '', workload, period }, this.#requestsPlan);
     }
   }

@@ -76,6 +76,12 @@ function candidatesIn(sample: readonly Line[], filter: LineFilter) {
   return frequent.map((failure) => ({ ...failure, noise: noiseOf(failure.lines) }));
 }
 
+/** Most workloads have some steady warning, and to count all of those for a day would take too long. */
+function isNoiseSince(first: number, counts: Counts, noise: number): boolean {
+  const all = counts.all.slice().fill(0, 0, first);
+  return sumOf(counts.bad) < noise * sumOf(all) && floodIn({ ...counts, all }, noise) === null;
+}
+
 /** `counts` has the lines that `filter` finds. The newest ones of `stretch` show which failures to count. */
 async function* examine(
   scans: Scans,
@@ -88,13 +94,15 @@ async function* examine(
   const areErrors = filter === ERRORS;
   const period = timeline.periodOf(stretch.first, stretch.last);
   const newest = yield* scans.newest(LINES_READ, { workload, ...filter, period });
-  // The summaries have given all errors of the history. Before its last hour, those stand in for one failure's.
-  const countedFrom = areErrors ? timeline.bucketOf(period.untilMs - HOUR_MS) : 0;
+  const countedFrom = timeline.bucketOf(period.untilMs - HOUR_MS);
   for (const failure of candidatesIn(areErrors ? newest : newest.filter(speaksOfFailure), filter)) {
     const { lines, noise } = failure;
     if (areErrors && floodIn(counts, noise)?.isOngoing !== stretch.isOngoing) continue;
-    const bad = yield* seriesOf(scans, workload, timeline, failure.filter, countedFrom);
-    bad.set(counts.bad.subarray(0, countedFrom));
+    let bad = yield* seriesOf(scans, workload, timeline, failure.filter, countedFrom);
+    // The summaries have given all errors of the history. Before its last hour, those stand in for one failure's.
+    if (areErrors) bad.set(counts.bad.subarray(0, countedFrom));
+    else if (isNoiseSince(countedFrom, { ...counts, bad }, noise)) continue;
+    else bad = yield* seriesOf(scans, workload, timeline, failure.filter, 0);
     const flood = floodIn({ ...counts, bad }, noise);
     if (flood === null || flood.last < countedFrom || (stretch.isOngoing && !flood.isOngoing)) continue;
     if (flood.perMinute < PER_MINUTE_MIN && !mostly(lines, speaksOfFailure)) continue;

@@ -43,7 +43,7 @@ const STEADY = {
 /** `filled` has the newest bucket first. The usual gap is one of the shorter ones, so that the time between two bursts is a pause. */
 function longestPauseMsOf(filled: readonly number[], timeline: Timeline): number {
   const gapsMs = filled
-    .slice(1, STEADY.linesMin)
+    .slice(1)
     .map((bucket, at) => timeline.endMsOf(filled[at] as number) - timeline.endMsOf(bucket))
     .sort((one, other) => one - other);
   const usualMs = gapsMs[Math.floor((gapsMs.length - 1) / 3)] ?? 0;
@@ -69,14 +69,14 @@ function stretchTo(last: number, { bad, all, timeline }: Counts, share: number, 
 }
 
 /** The latest steady stretch in which at least `share` of all lines are bad, if it goes on or reaches into the period. */
-function steadyIn(counts: Counts, share: number): Flood | null {
+function steadyIn(counts: Counts, filled: readonly number[], share: number): Flood | null {
   const { bad, all, timeline } = counts;
-  const filled = filledIn(bad);
   for (const [at, last] of filled.entries()) {
     const ageMs = timeline.ageMsOf(timeline.endMsOf(last));
     const isInPeriod = timeline.endMsOf(last) > timeline.period.sinceMs;
     if (!isInPeriod && ageMs > STEADY.pauseMsMax) return null;
-    const pauseMs = longestPauseMsOf(filled.slice(at), timeline);
+    if ((bad[last] as number) < share * (all[last] as number)) continue;
+    const pauseMs = longestPauseMsOf(filled.slice(at, at + STEADY.linesMin), timeline);
     // A failure that came back had not ended, so an earlier pause may be longer.
     const buckets = stretchTo(last, counts, share, Math.min(2 * pauseMs, STEADY.pauseMsMax));
     if (buckets.length < STEADY.youngBucketsMin) continue;
@@ -103,9 +103,11 @@ function earlierOf({ bad, all, timeline }: Counts, first: number, from = 0) {
 
 /** The longest flood, unless a later part of it is far worse: then that part has the cause, and the time that people look for. */
 export function floodIn(counts: Counts, noise: number): Flood | null {
+  if (sumOf(counts.bad) < STEADY.linesMin) return null;
+  const filled = filledIn(counts.bad);
   let chosen: Flood | null = null;
   for (const share of Object.values(NOISE)) {
-    const flood = steadyIn(counts, share);
+    const flood = steadyIn(counts, filled, share);
     if (flood === null || (chosen?.isOngoing && !flood.isOngoing)) continue;
     // Among many good lines, a failure every few minutes is no flood.
     if (flood.share < NOISE.other && flood.perMinute < 1) continue;
