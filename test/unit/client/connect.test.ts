@@ -210,7 +210,7 @@ describe('the dial option', () => {
         throw new Error('no way');
       },
       async () => {
-        await new Promise((resolve) => setTimeout(resolve, 150));
+        await until('the client has given up this attempt', () => details.length >= 2);
         late = new PassThrough();
         return late;
       },
