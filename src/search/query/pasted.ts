@@ -40,6 +40,8 @@ const FIRST_MARK = /^(?:[-!][^\s-]|not\s|level(?!=\w+ msg=")\s*[:=<>!])/;
 const ONE_TERM = /^(?:(?:[\w.]+:)?\/.*\/i?|(?:[\w.@-]+(?!:\s)\s*[:=]\s*|"":\s*)?""|"":\s*[\w.-]+)$/s;
 /** Signs of source code and data: `{"a":`, `"a"="b"`, `a => b`, `a["b`, `main(int` or a closing bracket first. */
 const CODE = /[{,]"[^"\s]+":|\w"=["{]|\s=>\s|\w\["|(?<!\b(?:and|or|not))(?<=[a-z])\((?![\w(]*\{)|^[\]}]/;
+/** Signs of a message: an item such as `1) no table`, the lines of a drawn tree, or a pair that was cut from a list, as in `level=10,`. */
+const LAYOUT = /^\d+\)\s[^()":]*$|^[\u2500-\u257f]|^\w+=\d+,$/;
 
 /** A wrong query is refused unless it has more ordinary words than this for each mark, and for an open quote or parenthesis. */
 const WORDS_PER = { mark: 6, opening: 3 } as const;
@@ -53,6 +55,7 @@ function readsAsText(text: string, isValid: boolean): boolean {
   const bare = text.replace(QUOTED, '""').replace(/^[<>]\s+/, '');
   if (text === '' || ONE_TERM.test(bare)) return false;
   if (isValid && !SPECIAL.test(text)) return hasSourcePairAmongText(text);
+  if (!isValid && LAYOUT.test(text)) return true;
   let [marks, words] = [0, 0];
   for (const { 0: word, index } of bare.matchAll(/\S+/g)) {
     const isMark = (index === 0 && FIRST_MARK.test(bare)) || MARKS.some((mark) => mark.test(word));
