@@ -38,6 +38,7 @@ import { search } from './pods/search.ts';
 import { SILENT_MAX } from './pods/silent/collectors.ts';
 import { silent } from './pods/silent/silent.ts';
 import { trouble } from './pods/trouble.ts';
+import { VOLUME_BYTES } from './pods/volume.ts';
 import { ready } from './ready.ts';
 import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
@@ -53,6 +54,8 @@ import { aligned } from './table.ts';
 import { throughput } from './throughput.ts';
 import { topics } from './topics.ts';
 import { machine, syncProbe, WARMUP_SECONDS } from './usage.ts';
+import { fillByIngest } from './volume/fill.ts';
+import { fullVolume } from './volume/work.ts';
 import { worstCase } from './worst-case/worst-case.ts';
 
 const SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGSTOP'] as const;
@@ -76,6 +79,13 @@ const podsText = (megabytes: string) => ({
 
 /** Standard output is kept for the result. */
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
+
+const volumeOf = () => ({
+  volumeBytes:
+    asked.flags.mebibytes === undefined ? VOLUME_BYTES : 2 ** 20 * whole('mebibytes', [256, 65_536]),
+  logs: asked.flags.logs,
+  log,
+});
 
 /** The names that `--only` lists; by default `all`. */
 function only(known: readonly string[], all = known): readonly string[] {
@@ -253,6 +263,8 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   ingest: () => ingestCost(podsText('200')),
   capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),
   history: () => history(podsText('5000')),
+  volume: () => fullVolume(volumeOf()),
+  fill: () => fillByIngest(volumeOf()),
   growth: () => growth(podsText('1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),
   'worst-case': () =>

@@ -37,6 +37,8 @@ import { stallsReport } from './stalls.ts';
 import type { Row } from './table.ts';
 import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
+import { fillReport } from './volume/fill.ts';
+import { fullVolumeReport } from './volume/work.ts';
 import type { worstCase } from './worst-case/worst-case.ts';
 
 export interface Report {
@@ -329,6 +331,8 @@ const REPORTS = {
   ingest: ingestReport,
   capacity: capacityReport,
   growth: growthReport,
+  volume: fullVolumeReport,
+  fill: fillReport,
   history: historyReport,
   arrival: arrivalReport,
   'worst-case': worstCases,

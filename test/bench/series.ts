@@ -51,6 +51,8 @@ export const SERIES: Readonly<Record<string, Series>> = {
     ],
     'peers-takeover': Object.values(TAKEOVERS),
     search: ['search --megabytes 200 --seconds 2'],
+    volume: ['volume'],
+    fill: ['fill --mebibytes 256'],
     history: ['history --megabytes 2000'],
     'kafka-tools': ['kafka'],
   },
@@ -144,7 +146,11 @@ export async function runSeries(series: Series, { measure, print, write }: Serie
     const seconds = Math.round((performance.now() - startMs) / 1000);
     print(`\n${name} (${seconds} s)\n\n${aligned(rows)}\n\n${caption}`.replaceAll('`', ''));
     if (failed.includes(name)) continue;
-    const quoted = rows.map((row) => ({ ...row, command: row.command && `\`${row.command}\`` }));
+    // Goals are for the terminal. The page states what was measured.
+    const quoted = rows.map(({ goal: _, ...row }) => ({
+      ...row,
+      command: row.command && `\`${row.command}\``,
+    }));
     const bars = CHARTS[name];
     await write({ name, table: bars ? barChart(rows, bars) : `${markdown(quoted)}\n\n${caption}` });
   }
