@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { SEGMENT_SIZE_BYTES } from '../../src/limits.ts';
 import { AGE_DAYS, BUDGET_BYTES, historyDays, VOLUME_BYTES } from '../bench/pods/volume.ts';
 import { get } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, render, renderText } from '../support/tools.ts';
@@ -89,7 +88,7 @@ test("the benchmark's days of history and the guide's table use the chart's shar
   );
   const parts = [...section.split('\n#')[0].matchAll(/\| ([\d.]+) GiB \|/g)].map(([, size]) => Number(size));
   const auditBytes = 4 * Number(settingsOf('__audit')['retention.bytes']);
-  const fixed = [BUDGET_BYTES, auditBytes, 0.3 * VOLUME_BYTES, 2 * SEGMENT_SIZE_BYTES];
+  const fixed = [BUDGET_BYTES, auditBytes, 0.3 * VOLUME_BYTES, 0.15 * VOLUME_BYTES];
   const rest = VOLUME_BYTES - fixed.reduce((sum, bytes) => sum + bytes);
   assert.deepEqual(
     parts,

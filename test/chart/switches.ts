@@ -566,12 +566,12 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   },
   'collector.mask.presets': ofCollector(
     ['tokens'],
-    String.raw`- IsMatch(log.body, "AIza[\\w-]{30,}")`,
+    /^- replace_pattern\(log\.body, ".*AIza/,
     COLLECTOR_SETTINGS,
   ),
   'collector.mask.fields': ofCollector(
     ['IBAN'],
-    '- IsMatch(ToLowerCase(log.body), "iban")',
+    /^- replace_pattern\(log\.body, "\(\(\?i:iban\)\)/,
     COLLECTOR_SETTINGS,
   ),
   'collector.mask.expressions': ofCollector(['pin.+$'], '- IsMatch(log.body, "pin.+$$")', COLLECTOR_SETTINGS),
