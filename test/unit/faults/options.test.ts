@@ -22,9 +22,14 @@ test('faults are selected by parts of their names, and the short form selects ex
   ]).faults;
   assert.deepEqual(
     chosen.map(({ name }) => name),
-    ["node drain, the leader's", 'container SIGKILL, the leader'],
+    [
+      "node drain, the leader's",
+      'nodes drained, all in turn',
+      'webhook delays patches 5 s + all nodes drained in turn',
+      'container SIGKILL, the leader',
+    ],
   );
-  assert.equal(optionsOf(['--short']).faults.length, 23);
+  assert.equal(optionsOf(['--short']).faults.length, 24);
 });
 
 test('impossible options are refused', () => {
