@@ -26,4 +26,12 @@ export const CORRECTIONS: readonly Correction[] = [
     keepsTheRest: (_, before, now) =>
       now.outcome === before.outcome && now.rows.every(({ reason }) => reason === 'BackOff'),
   },
+  {
+    note: 'are searched as text instead of being refused',
+    reason: 'A pasted message must find its line, but these were taken for mistyped queries.',
+    example: { query: '1) no table' },
+    isWrong: ({ query = '' }, { outcome }) =>
+      outcome === 'invalid-query' && /(^|[\s(])(\d\) |[│└]|level=10,)/.test(query),
+    keepsTheRest: (_, __, now) => now.outcome === 'ok' && now.rows.every((line) => /\d\) |[│└]/.test(line)),
+  },
 ];
