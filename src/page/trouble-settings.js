@@ -1,34 +1,33 @@
-// What a browser remembers about the list of trouble. It is a cookie, because `dlog page` takes a new port for each run, and local
+// What a person has chosen for the list of trouble. It is a cookie, because `dlog page` takes a new port for each run, and local
 // storage belongs to one port. Other servers on the host receive that cookie too, so it has hashes in place of workloads' names.
 
 /** @import { TroubleRow } from '../contract/trouble.ts' */
 /**
  * @typedef {object} Settings
  * @property {boolean} isFolded
- * @property {number} rowCount Of the last list. The next one reserves this much room while it loads.
  * @property {readonly string[]} hidden The keys of the hidden rows, the latest last.
  */
 
-const COOKIE = /(?:^|; )dlog-trouble=(folded|open)\.(\d{1,4})((?:\.\w{1,7})*)(?:;|$)/;
+const COOKIE = /(?:^|; )dlog-trouble=(folded|open)((?:\.\w{1,7})*)(?:;|$)/;
 const ATTRIBUTES = `path=/; max-age=${365 * 86_400}; samesite=strict`;
 /** The cookie then has less than 1 KB. */
 const HIDDEN_MAX = 100;
 
 /** For a first visit, and for a browser that refuses cookies. @type {Settings} */
-let inMemory = { isFolded: false, rowCount: 100, hidden: [] };
+let inMemory = { isFolded: false, hidden: [] };
 
 /** Reads the cookie each time, since another tab may have changed it. @returns {Settings} */
 export function settings() {
-  const [, state, rowCount, keys = ''] = COOKIE.exec(document.cookie) ?? [];
+  const [, state, keys = ''] = COOKIE.exec(document.cookie) ?? [];
   if (state === undefined) return inMemory;
-  return { isFolded: state === 'folded', rowCount: Number(rowCount), hidden: keys.split('.').slice(1) };
+  return { isFolded: state === 'folded', hidden: keys.split('.').slice(1) };
 }
 
 /** @param {Partial<Settings>} change */
 export function saveSettings(change) {
   inMemory = { ...settings(), ...change };
-  const { isFolded, rowCount, hidden } = inMemory;
-  const value = [isFolded ? 'folded' : 'open', rowCount, ...hidden.slice(-HIDDEN_MAX)].join('.');
+  const { isFolded, hidden } = inMemory;
+  const value = [isFolded ? 'folded' : 'open', ...hidden.slice(-HIDDEN_MAX)].join('.');
   // biome-ignore lint/suspicious/noDocumentCookie: the Cookie Store API needs HTTPS.
   document.cookie = `dlog-trouble=${value}; ${ATTRIBUTES}`;
 }

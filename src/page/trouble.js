@@ -32,6 +32,8 @@ const list = byId('trouble');
 /** Null if the search has no list. @type {List | null} */
 let shown = null;
 let showsAll = false;
+/** Of the last list, also before a reload. The next one reserves this much room while it loads. @type {number} */
+let rowCount = history.state?.troubleRows ?? 100;
 let showsHidden = false;
 let dueMs = 0;
 /** The search that gave the marks. They stay while its query is narrowed, since rollouts do not match a query for lines. */
@@ -96,7 +98,7 @@ function show(next) {
 }
 
 function draw() {
-  const { isFolded, hidden, rowCount } = settings();
+  const { isFolded, hidden } = settings();
   const { known = [], others = [] } = Object.groupBy(shown?.rows ?? [], (row) =>
     hidden.includes(keyOf(row)) ? 'known' : 'others',
   );
@@ -115,7 +117,10 @@ function draw() {
   byId('trouble-box').classList.toggle('brief', isFolded || (length > 0 && !showsAll));
   byId('trouble-box').classList.toggle('long', length >= LONG_ROWS_MIN);
   if (shown === null) return;
-  if (!isLoading) saveSettings({ rowCount: others.length });
+  if (!isLoading) {
+    rowCount = others.length;
+    history.replaceState({ troubleRows: rowCount }, '');
+  }
   drawHeading(shown, isFolded, known.length);
 }
 
