@@ -277,7 +277,9 @@ describe('monitoring', () => {
         .map(([, text]) => text ?? '')
         .filter(
           (text) =>
-            !/^distributed_logger_(label_(wanted|observed)_leader|leader_routed)/.test(text) && // only in pods
+            !/^distributed_logger_(label_(wanted|observed)_leader|leader_routed|critical_node_pods)/.test(
+              text,
+            ) && // only in pods
             !text.includes('job="distributed-logger-collector"') && // in test/shippers
             (hasLeaderMetric(consulVersion) || !text.startsWith('consul_server_isLeader')),
         );
