@@ -65,6 +65,27 @@ function modelArchive() {
   return archive;
 }
 
+const { threadCpuUsage } = process;
+let runningSlices = 0;
+
+/**
+ * A filter that has used up its CPU time gives way to a scan. In a process that many tests share, one garbage collection can take that long.
+ * So the thread's clock stands still during a slice, and what a search reads does not depend on time.
+ */
+async function withStoppedCpuClock(slice) {
+  if (runningSlices === 0) {
+    const usage = process.threadCpuUsage();
+    process.threadCpuUsage = () => usage;
+  }
+  runningSlices += 1;
+  try {
+    return await slice();
+  } finally {
+    runningSlices -= 1;
+    if (runningSlices === 0) process.threadCpuUsage = threadCpuUsage;
+  }
+}
+
 /** The engines of one logger, with blocks of a few records. It searches one topic, or a list as the parameter `topic` does. */
 export function loggerOf(given, options = {}) {
   const topics = [given].flat();
@@ -125,7 +146,7 @@ export function loggerOf(given, options = {}) {
       const [{ engine }, id] = [logger, ++lastId];
       await engine.open(id, request);
       return {
-        next: (isLate) => engine.next(id, isLate),
+        next: (isLate) => withStoppedCpuClock(() => engine.next(id, isLate)),
         aggregation: () => engine.aggregation(id),
         [Symbol.dispose]: () => engine.close(id),
       };
