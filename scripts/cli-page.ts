@@ -18,7 +18,6 @@ For \`kubectl dlog\`, install the package globally: it has the program \`kubectl
 | repeated Events | are one row that ends with \`(12 times)\`, until their container prints a line. \`-f\` shows a repeat every five minutes. \`--json\` has every Event, except with \`--tail\`, where a row has \`repeats\` |
 | \`--plain\` | omits Events, so \`jq\` gets only what the programs wrote |
 | a query for Events | with \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like lines. \`--plain\` also prints them for \`reason\` and \`object\`, unless a program's line matches too |
-| [the states of pods](trouble.md#the-states-of-pods) | are printed only if the query has \`pod_state\` |
 | no kubeconfig | dlog uses the logger on this machine, such as that of \`npm start\`, unless a flag asks for Kubernetes |
 | a bare name | selects the pod or workload with exactly that name. A hint names the other pods that contain it |
 | \`-i\`, \`-e\`, \`-E\`, \`--exclude-pod\` | take RE2 expressions, as in stern. dlog applies \`-i\` and \`-e\` itself, to a line or a whole stack trace, so a query is faster |

@@ -155,12 +155,13 @@ function viewOf({ query, example }) {
 
 /** @param {TroubleRow} row */
 function causeOf({ cause, example }) {
-  if (cause === undefined || example === undefined)
-    return element('p', {}, 'The cause was not read in time.');
+  if (cause === undefined) return element('p', {}, 'The cause was not read in time.');
   const lines = cause.split('\n').map(inOrder);
+  const text = element('span', {}, ...lines.map((line) => element('bdi', {}, line)));
+  if (example === undefined) return element('a', { title: lines.join('\n') }, text);
   const href = `${addressOf({ ...example, topic: example.topic ?? null })}&context`;
   const title = `${lines.join('\n')}\n\nShow the lines around it`;
-  return element('a', { href, title }, element('span', {}, ...lines.map((line) => element('bdi', {}, line))));
+  return element('a', { href, title }, text);
 }
 
 /** @param {string} key @param {string} name @param {boolean} isHidden */

@@ -1,4 +1,4 @@
-// Faults that show one namespace's lines to another team, or let a removed right live on.
+// Faults that show one namespace's lines to another team, show hidden lines, or let a removed right live on.
 import { mutantsOf, unit } from './faults.ts';
 
 const RIGHTS = 'src/security/rights.ts';
@@ -15,6 +15,7 @@ const reviews = unit('security/reviews');
 const living = unit('security/living-topics');
 const namespaces = unit('search/namespaces');
 const limited = unit('search/limited');
+const podStates = unit('search/pod-states');
 const undecided = unit('api/request/undecided');
 const recreated = unit('api/request/new-namespace');
 
@@ -64,6 +65,14 @@ export const ACCESS_MUTANTS = mutantsOf({
     'false',
     limited,
   ],
+  "a search finds a pod's state": [WALK, '!isPodState(entry)', 'true', podStates],
+  "the columns count a pod's state": [
+    PLAN,
+    'if (!seesPodStates) dropStateRows',
+    'if (false) dropStateRows',
+    podStates,
+  ],
+  "a summary counts a pod's state": [PLAN, '!dropStateStreams(summary, mask)', 'false', podStates],
   'a hint names a field of a late line': [PLAN, 'Math.min(firstLogMs, minMs)', 'firstLogMs', limited],
   'a new team reads late lines of the old one': [SINCE, 'timeMs < sinceMs', 'false', recreated],
   'a new team reads old lines with a later time': [SINCE, 'maxTimestampMs < sinceMs', 'false', recreated],

@@ -35,7 +35,7 @@ async function setUp(t, values = {}) {
       .map((row) => JSON.parse(row))
       .filter((row) => 'value' in row);
   };
-  const stored = (count: number, topic = 'pods', query = '-level:debug') =>
+  const stored = (count: number, topic = 'pods', query = '*') =>
     eventually(
       `${count} lines are stored`,
       () => search(topic, query).then((rows) => rows.length >= count && rows),
@@ -190,6 +190,21 @@ test('a stuck pod is in trouble until it recovers or is deleted, also while no w
     const { trouble } = await client.searchTrouble({ topics: ['pods'] });
     return trouble.map(({ workload, problem, cause }) => `${workload} ${problem}: ${cause}`);
   };
+  const readStates = async () => {
+    const records = await (await fetch(`${api}/api/v1/topics/pods/log?offset=earliest`)).text();
+    return (records.match(/.*pod_state\W.*/g) ?? [])
+      .map((text) => JSON.parse(text))
+      .map(
+        (one) =>
+          `${JSON.parse(one.value).resource.attributes['k8s.statefulset.name']} ${lineOf(one).pod_state}`,
+      );
+  };
+  const statesStored = (count: number) =>
+    eventually(
+      `${count} states are stored`,
+      () => readStates().then((states) => states.length >= count && states.sort()),
+      WAIT_MS,
+    );
   const waiting = { reason: 'CreateContainerConfigError', message: 'bad password=hunter22' };
   const podOf = (name: string, isReady = false) =>
     pod(`shop/${name}-0`, [containerStatus(0, isReady ? { running: {} } : { waiting })], {
@@ -204,7 +219,8 @@ test('a stuck pod is in trouble until it recovers or is deleted, also while no w
   const lastTimestamp = new Date(Date.now() - 60_000).toISOString();
   kube.put('events', event('shop/Pod/well-0', 'FailedMount', { type: 'Warning', lastTimestamp }));
   events.start();
-  await stored(4, 'pods', '*');
+  await statesStored(3);
+  await stored(1);
   const row = 'cannot start: Container app has not started: CreateContainerConfigError: bad password=***';
   assert.deepEqual(
     await listed(),
@@ -218,8 +234,7 @@ test('a stuck pod is in trouble until it recovers or is deleted, also while no w
     kube.put('pods', podOf('mended', true));
   });
   events.start();
-  const rows = await stored(5, 'pods', 'pod_state:*');
-  assert.deepEqual(rows.map((one) => `${one.source.workload} ${lineOf(one).pod_state}`).sort(), [
+  assert.deepEqual(await statesStored(5), [
     'gone deleted',
     'gone waiting',
     'mended ready',
@@ -227,4 +242,10 @@ test('a stuck pod is in trouble until it recovers or is deleted, also while no w
     'stuck waiting',
   ]);
   assert.deepEqual(await listed(), [`stuck ${row}`]);
+  const found = await stored(1);
+  assert.deepEqual(
+    found.map((one) => lineOf(one).reason),
+    ['FailedMount'],
+    'a search finds no state',
+  );
 });

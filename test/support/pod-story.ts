@@ -85,7 +85,8 @@ export class PodStory {
   is(ago: number, state: string, msg = `The pod is ${state}`, since = ago + 30): this {
     const time = new Date(this.#secondOf(since)).toISOString();
     const text = JSON.stringify({ level: 'debug', msg, pod_state: state, since: time });
-    const resource = /container app/i.test(msg) ? this.#container : this.#pod;
+    const about = /container app/i.test(msg) ? this.#container : this.#pod;
+    const resource = { ...about, 'k8s.pod.label.dlog:state': 'true' };
     this.lines.push({ timeMs: this.#secondOf(ago), resource, stream: 'event', text });
     return this;
   }

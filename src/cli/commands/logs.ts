@@ -27,8 +27,7 @@ const RUN = 'k8s.container.restart_count';
 /** --tail shows up to as many Events as lines, or else this many. */
 const TAIL_EVENTS = 20;
 /** A query with one of these terms asks for Events. */
-const EVENT_TERM =
-  /\bstream\s*[:=]+\s*(?:\([^)]*)?["']?event|\b(?:exit_code|restart_count|pod_state|_cause)\s*[:=<>]/i;
+const EVENT_TERM = /\bstream\s*[:=]+\s*(?:\([^)]*)?["']?event|\b(?:exit_code|restart_count|_cause)\s*[:=<>]/i;
 /** Programs may have these fields of Events too. A negated term asks for nothing. */
 const SHARED_TERM = /(?<![\w.!-]|\bNOT[\s(]+|[-!]\()(?:reason|object)\s*[:=]/i;
 const SIMILAR_PODS = { max: 5, withinMs: 3000 };
@@ -90,15 +89,10 @@ const queryOf = ({ operands, options, podNamespaces, podSelector }: Invocation<L
     ...(podSelector === undefined ? [] : labelTermsOf(podSelector)),
   ]);
 
-/** The watcher writes these for the list of trouble. They repeat what the Events say. */
-const isPodState = (record: FoundRecord): boolean => isEvent(record) && record.level === 'debug';
-
 async function logs(given: matching.SearchContext<LogsOptions>): Promise<void> {
   const { invocation, terminal, typed, matches } = given;
   const { follow, previous, plain = false, container, include, exclude } = invocation.options;
-  const passes = await lineFilterOf(include, exclude);
-  const showsStates = /\bpod_state\b/.test(typed.text);
-  const isWanted: Filter = (record) => (showsStates || !isPodState(record)) && passes(record);
+  const isWanted = await lineFilterOf(include, exclude);
   // kubectl takes the container as a second argument.
   if (container === undefined && invocation.operands[1] === typed.text)
     await matching.refuseContainer(given, typed.text, `write -c ${typed.text}, or '"${typed.text}"'`);

@@ -12,6 +12,7 @@ import type { Syntax } from '../query/syntax.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Summary } from '../summaries/summary.ts';
 import { Candidates, dropOutside, isWithin } from './candidates.ts';
+import { dropStateRows, dropStateStreams } from './pod-states.ts';
 
 /** Takes matches from the index. If a method throws DamagedBlock, it must have taken none. */
 export interface IndexSink {
@@ -34,6 +35,8 @@ export interface Searched {
   readonly request: Pick<SearchRequest, 'sinceMs' | 'untilMs' | 'isBackward'>;
   readonly query: WalkQuery;
   readonly range: Range;
+  /** Only for the list of trouble. */
+  readonly seesPodStates?: boolean;
 }
 
 export type BlockPlan =
@@ -61,9 +64,12 @@ function assertReadable(block: OpenBlock, range: Range): void {
 }
 
 /** The only way from a block's columns to a sink. */
-export function giveRows(sink: IndexSink, block: OpenBlock, mask: Uint8Array, range: Range): void {
+export function giveRows(sink: IndexSink, block: OpenBlock, mask: Uint8Array, searched: Searched): void {
+  const { range, seesPodStates } = searched;
   assertReadable(block, range);
-  sink.takeRows?.(block, mask, range);
+  if (sink.takeRows === undefined) return;
+  if (!seesPodStates) dropStateRows(block, mask);
+  if (has(mask, YES)) sink.takeRows(block, mask, range);
 }
 
 /** For the offsets `left`. Null if no record must be read. Throws DamagedBlock. */
@@ -91,7 +97,7 @@ export function planBlock(
   if (rowsToRead > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, rowsToRead));
   const tested = rowsToRead <= 0 && sink.countsRows ? linesToTest(block, query, mask) : null;
   if (tested !== null) return { kind: 'test', candidates: new Candidates(block.head, tested, request), mask };
-  if (has(mask, YES)) giveRows(sink, block, mask, range);
+  if (has(mask, YES)) giveRows(sink, block, mask, searched);
   if (hasNarrowed(request, period)) dropOutside(block, request, drop);
   if (!has(mask, YES) && !has(mask, UNSURE)) return null;
   return { kind: 'read', candidates: new Candidates(block.head, mask, request) };
@@ -100,7 +106,7 @@ export function planBlock(
 /** Whether the summary rules out the block, or gives the sink all its matches. */
 function isSettledBySummary(
   block: OpenBlock,
-  { query, request, range }: Searched,
+  { query, request, range, seesPodStates }: Searched,
   left: Span,
   sink: IndexSink,
 ): boolean {
@@ -111,6 +117,7 @@ function isSettledBySummary(
   const filtered = filter(summary);
   if (filtered === NO) return true;
   const mask = spread(filtered, summary.size);
+  if (!seesPodStates && !dropStateStreams(summary, mask)) return false;
   if (has(mask, UNSURE)) return false;
   if (!has(mask, YES)) return true;
   // A summary still counts the records that retention or compaction has removed.

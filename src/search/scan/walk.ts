@@ -13,6 +13,7 @@ import type { PartitionReader } from '../records/reader.ts';
 import type { Records } from '../records/records.ts';
 import { giveRows, hasNarrowed, type IndexSink, planBlock, type Searched } from './block-plan.ts';
 import { Candidates, isOutside, isWithin } from './candidates.ts';
+import { isPodState } from './pod-states.ts';
 import { spansToPrefetch } from './prefetch.ts';
 import { Scanner, STEP_MS } from './scanner.ts';
 
@@ -278,7 +279,7 @@ export class Walk {
     });
     if (untested.hasLeft(candidates)) return;
     // If that fails, the matches are read again.
-    if (has(mask, YES)) this.#withBlock(block, (open) => giveRows(sink, open, mask, this.#parts.range));
+    if (has(mask, YES)) this.#withBlock(block, (open) => giveRows(sink, open, mask, this.#parts));
     this.#state = this.#readOrLeave(new Candidates(block, mask, request));
   }
 
@@ -295,7 +296,7 @@ export class Walk {
 
   /** False if it ended early. */
   #take(records: Records, recordIndexes: readonly number[], sink: Sink): boolean {
-    const { query, request, range } = this.#parts;
+    const { query, request, range, seesPodStates } = this.#parts;
     const candidates = this.#candidates;
     const isSparse = candidates !== null && areSparse(recordIndexes, records);
     const prefilter = isSparse || candidates?.hasUnsure === false || query.prefilter;
@@ -304,8 +305,8 @@ export class Walk {
       if (!records.mayMatch(recordIndex, prefilter) || this.#isRuledOut(records, recordIndex)) continue;
       const offset = records.offsetAt(recordIndex);
       const entry = records.lazyEntryAt(recordIndex);
-      const isMatch =
-        entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs && query.matches(entry);
+      const isInPeriod = entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs;
+      const isMatch = isInPeriod && (seesPodStates || !isPodState(entry)) && query.matches(entry);
       // At once, since a scan that is postponed begins again with the first record that is left.
       this.#left.pass(offset, offset + 1);
       if ((isMatch && !sink.take(entry, records, recordIndex, range)) || performance.now() > endMs)

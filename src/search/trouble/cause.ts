@@ -4,7 +4,7 @@ import type { TroubleRow } from '../../contract/trouble.ts';
 import { clipped, type Line } from './lines.ts';
 import { MINUTE_MS, SECOND_MS } from './timeline.ts';
 
-export type Cause = Required<Pick<TroubleRow, 'cause' | 'example'>>;
+export type Cause = Required<Pick<TroubleRow, 'cause'>> & Pick<TroubleRow, 'example'>;
 
 /** These say that something has failed. */
 const FAILURE_WORDS = "failed|failure|fatal|panic|exception|cannot|can't|could not|couldn't|unable";
@@ -59,9 +59,10 @@ export const isClientsFault = ({ text }: Line): boolean =>
 export const isTransient = ({ text }: Line): boolean =>
   /\bread timed? ?out|\bconflict\b|has been modified|deadlock detected|throttl|too many requests/i.test(text);
 
-export const causeOf = ({ text, example }: Line): Cause => ({
+/** No search shows the state of a pod, so it has no context to link to. */
+export const causeOf = ({ text, example, isPodState }: Line): Cause => ({
   cause: text || clipped(example.line),
-  example,
+  ...(!isPodState && { example }),
 });
 
 /** How much a line says about a failure. An aside has a level below error. */
@@ -135,8 +136,8 @@ export function crashCauseOf(written: readonly Line[]): Cause | null {
   const recent = lines.filter(({ timeMs }) => last.timeMs - timeMs <= SURVIVED_MS);
   const lastError = recent.findLast((line) => weightOf(line) >= WEIGHT.error);
   if (lastError === undefined) {
-    const { cause, example } = causeOfAll(lines.slice(-LAST_LINES), last);
-    return { cause: `Its last lines: ${cause}`, example };
+    const { cause } = causeOfAll(lines.slice(-LAST_LINES), last);
+    return { cause: `Its last lines: ${cause}`, example: last.example };
   }
   const burst = recent.filter(
     (line) => lastError.timeMs - line.timeMs <= BURST_MS && weightOf(line) >= WEIGHT.error,

@@ -53,7 +53,7 @@ export class Census {
       if (workload && kind) workload.kind ??= copyOf(kind);
       const add = workloads.adderOf(workload, signals);
       return (timeMs, count) => {
-        this.totals[isEvent ? 'events' : 'lines'] += count;
+        if (!signals.includes('states')) this.totals[isEvent ? 'events' : 'lines'] += count;
         if (!isEvent) this.totals.newestMs = Math.max(this.totals.newestMs, timeMs);
         add(timeMs, count, 0);
       };

@@ -10,6 +10,7 @@ import { exceptionIn } from '../fields/traces.ts';
 import { UNMASKED_CAUSES } from '../filter/causes.ts';
 import type { Range } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
+import { isPodState } from '../scan/pod-states.ts';
 
 /** The collector gives each line the number of its container's run, and the id of its pod. */
 export const RUN_FIELD = 'k8s.container.restart_count';
@@ -38,6 +39,7 @@ export interface Line {
   /** That exception or error field, or empty. */
   readonly error: string;
   readonly hasTrace: boolean;
+  readonly isPodState: boolean;
   readonly pattern: string;
   /** The first different words of `text` that the message itself has, without numbers and dates. */
   readonly words: readonly string[];
@@ -132,6 +134,7 @@ export function lineOf(range: Range, entry: Entry, records: Records, recordIndex
     text,
     error,
     hasTrace: EXCEPTION_NAME.test(error),
+    isPodState: isPodState(entry),
     words: wordsOf(text, readerOf('message')(entry)[0] ?? ''),
     pattern: maskOf(text).slice(0, PATTERN_CHARS),
     fields,

@@ -83,6 +83,7 @@ export class Scans {
       ...(this.#partitions.get(partition) as WalkParts),
       query,
       request,
+      seesPodStates: true,
     }));
   }
 

@@ -113,7 +113,7 @@ test('assertions refuse a part of a mask, a code without an entry, an empty part
   await assert.rejects(indexed(records, { partBytes: 0 }), /ascend/);
   using one = await indexed(records);
   assert.throws(
-    () => giveRows({}, one.block, forRows(1, YES), { readableSinceMs: START_MS + 1 }),
+    () => giveRows({}, one.block, forRows(1, YES), { range: { readableSinceMs: START_MS + 1 } }),
     /predates/,
   );
 });

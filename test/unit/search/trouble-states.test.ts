@@ -24,6 +24,7 @@ describe('a stuck pod', () => {
       cause: WAITS,
       orEarlier: true,
     });
+    assert.equal((await rowOf(waiting(50 * HOUR))).example, undefined);
   });
 
   it('has its probe as the cause, or else its own lines', async () => {
@@ -62,7 +63,7 @@ describe('a stuck pod', () => {
   it('is guessed from warnings only if their watcher records no states', async () => {
     const story = app().every(60, 600, 0, PROBE);
     assert.match((await rowOf(story)).problem, /^fails its probe/);
-    for (const { resource } of story.lines) resource['dlog.pod_states'] = 'true';
+    for (const { resource } of story.lines) resource['dlog.pod_states'] = '';
     assert.deepEqual(await rowsOf(story), []);
   });
 });

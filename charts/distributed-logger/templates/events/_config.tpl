@@ -102,7 +102,8 @@ record has a resource of its own, which gets the attributes that the pod's own l
     {{- end }}
     - set(resource.attributes["k8s.pod.name"], {{ $about }}["name"]) where {{ $about }}["kind"] == "Pod"
     - set(resource.attributes["k8s.container.name"], ExtractPatterns({{ $about }}["fieldPath"], "[{](?P<name>.+)[}]")["name"]) where IsMatch({{ $about }}["fieldPath"], "ontainers[{].+[}]")
-    - set(resource.attributes["dlog.pod_states"], "true") where log.body["hasStates"] == true
+    # Without a value, which a search for words would find.
+    - set(resource.attributes["dlog.pod_states"], "") where log.body["hasStates"] == true
     - set(log.cache["level"], "info")
     - set(log.cache["level"], "warn") where {{ $event }}["type"] == "Warning"
     - set(log.cache["reason"], {{ $event }}["reason"])
@@ -116,7 +117,8 @@ record has a resource of its own, which gets the attributes that the pod's own l
   statements:
     - set(log.time, Time({{ $status }}["time"], {{ $rfc3339 }}))
     - set(resource.attributes["k8s.container.name"], {{ $status }}["container"]) where {{ $status }}["container"] != nil
-    # No level and no field of the other Events, so that queries for those do not find it.
+    # This label hides the line from searches (src/contract/pod-states.ts). For loggers of 0.7.0, it has no level or field of other Events.
+    - set(resource.attributes["k8s.pod.label.dlog:state"], "true")
     - set(log.cache["level"], "debug")
     - set(log.cache["pod_state"], {{ $status }}["state"])
     - set(log.cache["since"], {{ $status }}["since"])

@@ -98,18 +98,6 @@ test('the context of a crash has the last lines before it', async (t) => {
   ]);
 });
 
-test("the watcher's states of pods are printed only for a query that names them", async (t) => {
-  const { url, dlog } = await crashLoop(t);
-  const outputs = () =>
-    Promise.all(
-      ['logs', 'logs --json', 'logs --tail 2 stream:event'].map(async (line) => (await dlog(line)).output),
-    );
-  const before = await outputs();
-  await write(url, event(40, { level: 'debug', msg: 'waits', pod_state: 'restarting' }));
-  assert.deepEqual(await outputs(), before);
-  assert.equal(messagesIn((await dlog('logs pod_state:*')).output), 'waits');
-});
-
 test("--plain prints Events for a query by their fields, unless it finds a program's line", async (t) => {
   const { url, dlog } = await crashLoop(t);
   const killed = { msg: 'killed', reason: 'OOMKilled', object: 'Pod/cart' };
