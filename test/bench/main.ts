@@ -1,6 +1,5 @@
 // `npm run bench -- WORK`: measures real processes with a real Consul on this machine, and prints a table. With --json, it prints
 // one object per run.
-import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { PARTITIONS_MAX } from '../../src/limits.ts';
@@ -23,7 +22,7 @@ import { length } from './length.ts';
 import { goClient, natsFailover, natsLoad, nodeClient } from './nats/works.ts';
 import { asked, usage, whole } from './options.ts';
 import { overload } from './overload.ts';
-import { PAGE, withSections } from './page.ts';
+import { writeSection } from './page.ts';
 import { partitions } from './partitions.ts';
 import { capacity } from './pods/capacity.ts';
 import { collector } from './pods/collector.ts';
@@ -311,7 +310,7 @@ async function several(series: Series): Promise<void> {
     async write(section) {
       if (!asked.write) return;
       if (Object.hasOwn(OFF_PAGE, section.name)) log(`The page has no section ${section.name}.`);
-      else await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
+      else await writeSection(section);
     },
   });
   if (failed.length === 0) return;

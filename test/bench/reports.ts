@@ -47,6 +47,8 @@ export interface Report {
   readonly rows: readonly Row[];
   /** How many runs the figures come from, and what else a reader must know. */
   readonly method: string;
+  /** Columns, and rows by their `figure`, that only the terminal shows. So does a column `goal`. */
+  readonly diagnostics?: readonly string[];
 }
 
 type ResultOf<Run extends (...options: never[]) => unknown> = Awaited<ReturnType<Run>>;
@@ -84,12 +86,12 @@ const load = (title: string, result: LoadResult): Report =>
   });
 
 const failover = (result: Gaps & Partial<FailoverResult>): Report => ({
-  title: `Longest gap between two acknowledgements when the leader gets ${result.signal}${result.beside ? ' during searches, compaction and uploads' : ''}`,
+  title: `Longest pause between two acknowledgements when the leader gets ${result.signal}${result.beside ? ' during searches, compaction and uploads' : ''}`,
   rows: [
     {
       runs: result.runs,
-      'median gap, ms': result.medianMs,
-      'longest gap, ms': result.maxMs,
+      'median pause, ms': result.medianMs,
+      'longest pause, ms': result.maxMs,
       'requests that the client repeated': result.failedRequests && total(result.failedRequests),
       searches: result.beside?.searches,
       'rewritten, MiB': result.beside?.rewrittenMiB,
@@ -337,14 +339,17 @@ const REPORTS = {
   arrival: arrivalReport,
   'worst-case': worstCases,
   compare,
-  machine: (result: ResultOf<typeof machine>) =>
-    oneRun('This machine', {
+  machine: (result: ResultOf<typeof machine>) => ({
+    ...oneRun('This machine', {
       processor: result.processor,
       cores: result.cores,
       'memory, GiB': result.memoryGiB,
       Node: result.node,
       ...times(result.fsync, 'append of 1 KiB with fdatasync, '),
     }),
+    // The page has these in its table of versions and machines.
+    diagnostics: ['processor', 'cores', 'memory, GiB'],
+  }),
 };
 
 /** For each work, what it must resolve with. */

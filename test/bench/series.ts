@@ -14,6 +14,8 @@ const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const WORK_TIMEOUT_MS = 3_600_000;
 /** The work has its result, but a figure misses its goal. */
 export const EXIT_MISSED = 2;
+/** The columns of any report that only the terminal shows. */
+const TERMINAL_COLUMNS = ['goal', 'cores: other'];
 
 /** Commands by the name of their section. One that is repeated gives the medians of its runs. */
 export type Series = Readonly<Record<string, readonly string[]>>;
@@ -34,7 +36,7 @@ const TAKEOVERS = {
 
 /** The sections that the page shows as a chart. */
 const CHARTS: Readonly<Record<string, Bars>> = {
-  'peers-takeover': { names: Object.keys(TAKEOVERS), column: 'median gap, ms', aside: 'longest gap, ms' },
+  'peers-takeover': { names: Object.keys(TAKEOVERS), column: 'median pause, ms', aside: 'longest pause, ms' },
 };
 
 export const SERIES: Readonly<Record<string, Series>> = {
@@ -77,6 +79,8 @@ export const SERIES: Readonly<Record<string, Series>> = {
     'nats-node': ['throughput --warmup 2 --seconds 3 --peer nats.js'],
     client: ['compare --runs 3 --only client-1024,client-100'],
     packing: ['packing --mebibytes 128'],
+    sparse: ['sparse --mebibytes 200'],
+    recovery: ['recovery --mebibytes 256'],
     idle: ['idle --seconds 5'],
     'worst-cases': ['worst-case --bucket'],
   },
@@ -146,15 +150,23 @@ export async function runSeries(series: Series, { measure, print, write }: Serie
     const seconds = Math.round((performance.now() - startMs) / 1000);
     print(`\n${name} (${seconds} s)\n\n${aligned(rows)}\n\n${caption}`.replaceAll('`', ''));
     if (failed.includes(name)) continue;
-    // Goals are for the terminal. The page states what was measured.
-    const quoted = rows.map(({ goal: _, ...row }) => ({
-      ...row,
-      command: row.command && `\`${row.command}\``,
-    }));
+    const diagnostics = runs.flat().flatMap((report) => report.diagnostics ?? []);
     const bars = CHARTS[name];
-    await write({ name, table: bars ? barChart(rows, bars) : `${markdown(quoted)}\n\n${caption}` });
+    const table = bars ? barChart(rows, bars) : `${markdown(pageRows(rows, diagnostics))}\n\n${caption}`;
+    await write({ name, table });
   }
   return failed;
+}
+
+/** The page states what an operator can plan with, so it has neither goals nor diagnostics. */
+function pageRows(rows: readonly Row[], diagnostics: readonly string[]): Row[] {
+  const hidden = new Set([...TERMINAL_COLUMNS, ...diagnostics]);
+  return rows
+    .filter(({ figure }) => !hidden.has(String(figure)))
+    .map((row) => ({
+      ...Object.fromEntries(Object.entries(row).filter(([column]) => !hidden.has(column))),
+      command: row.command && `\`${row.command}\``,
+    }));
 }
 
 /** The rows of one command, with the median of each figure over its runs. */

@@ -1,28 +1,34 @@
 // Lays out rows of figures: aligned for a terminal, or as Markdown or a chart for the page.
 
-/** Numbers are shown with three significant digits. A cell without a value is empty. */
+/** Numbers are rounded, so give an exact count as a string. A cell without a value is empty. */
 export type Cell = string | number | undefined;
 /** Cells by the headings of their columns, which name the unit. */
 export type Row = Readonly<Record<string, Cell>>;
 
-const DIGITS = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
+const THREE_DIGITS = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
+const TWO_DIGITS = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 });
 const IS_FIGURE = /^([\d.,]+( \S+)?)?$/;
 
-export const shown = (cell: Cell): string => (typeof cell === 'number' ? DIGITS.format(cell) : (cell ?? ''));
+export const shown = (cell: Cell): string =>
+  typeof cell === 'number' ? THREE_DIGITS.format(cell) : (cell ?? '');
+
+/** For the page. A third digit of a measurement would not survive a second run. */
+export const published = (cell: Cell): string =>
+  typeof cell === 'number' ? TWO_DIGITS.format(cell) : (cell ?? '');
 
 /** The headings and the rows, without empty columns. A single row is turned into a list, which fits any screen. */
-function gridOf(rows: readonly Row[]): string[][] {
+function gridOf(rows: readonly Row[], format: (cell: Cell) => string): string[][] {
   const headings = [...new Set(rows.flatMap(Object.keys))].filter((heading) =>
     rows.some((row) => row[heading] !== undefined),
   );
   if (rows.length === 1)
-    return [['figure', 'value'], ...headings.map((heading) => [heading, shown(rows[0]?.[heading])])];
-  return [headings, ...rows.map((row) => headings.map((heading) => shown(row[heading])))];
+    return [['figure', 'value'], ...headings.map((heading) => [heading, format(rows[0]?.[heading])])];
+  return [headings, ...rows.map((row) => headings.map((heading) => format(row[heading])))];
 }
 
 /** Figures are aligned to the right, and text to the left. */
 export function aligned(rows: readonly Row[]): string {
-  const grid = gridOf(rows).slice(rows.length === 1 ? 1 : 0);
+  const grid = gridOf(rows, shown).slice(rows.length === 1 ? 1 : 0);
   const pads = (grid[0] ?? []).map((_, column) => {
     const cells = grid.map((line) => line[column] ?? '');
     const width = Math.max(...cells.map(({ length }) => length));
@@ -34,7 +40,7 @@ export function aligned(rows: readonly Row[]): string {
 }
 
 export function markdown(rows: readonly Row[]): string {
-  const [head = [], ...body] = gridOf(rows);
+  const [head = [], ...body] = gridOf(rows, published);
   return tableOf(head, body);
 }
 
@@ -52,7 +58,9 @@ export interface Bars {
 
 /** For Mermaid. The figures are in the labels, because a short bar cannot be read from the axis. */
 export function barChart(rows: readonly Row[], { names, column, aside }: Bars): string {
-  const labels = rows.map((row, at) => `"${names[at]}: ${shown(row[column])} (${shown(row[aside])})"`);
+  const labels = rows.map(
+    (row, at) => `"${names[at]}: ${published(row[column])} (${published(row[aside])})"`,
+  );
   const lengths = rows.map((row) => Math.round(Number(row[column])));
   return [
     '```mermaid',

@@ -9,10 +9,10 @@
 //   -- --write         writes the table in docs/reference/performance.md from them, unless a fault fails
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { availableParallelism, cpus, tmpdir, totalmem } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { PAGE, withSections } from '../bench/page.ts';
+import { thisMachine, writeSection } from '../bench/page.ts';
 import { Arena } from './arena.ts';
 import { runFailovers } from './failovers.ts';
 import type { Fault } from './fault.ts';
@@ -23,17 +23,13 @@ import type { Result } from './result.ts';
 import { assertNothingLost, healStanding, runFault } from './run-fault.ts';
 import { Views } from './views.ts';
 
-const BYTES_PER_GIB = 2 ** 30;
 const EXIT_SIGNAL = 130;
 const options = optionsOf(process.argv.slice(2));
-
-const machine = (): string =>
-  `All nodes of the cluster are on one machine (${availableParallelism()} cores of ${cpus()[0]?.model ?? 'an unknown kind'}, ${Math.round(totalmem() / BYTES_PER_GIB)} GiB)`;
 
 const form = options.failovers ? `--failovers ${options.failovers} ` : options.short ? '--short ' : '';
 const results: Result[] = [];
 const measured: Measurement = {
-  machine: machine(),
+  machine: thisMachine(),
   command: `npm run test:faults -- ${form}--write`,
   results: [],
 };
@@ -85,7 +81,7 @@ describe('faults', { concurrency: false }, () => {
     if (!options.write) return;
     // A failed fault has no row, so the table would say that nothing was lost.
     if (failures > 0) console.log('The page is not written, because a fault has failed');
-    else await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
+    else await writeSection({ ...section, machine: all.machine });
   });
 
   const strike = async (fault: Fault): Promise<void> => {

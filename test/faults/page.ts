@@ -1,6 +1,7 @@
 // Renders the faults of docs/reference/performance.md from the results of the suite. For several runs of a fault, it shows the
 // median and the longest time.
 import { median, quantile } from '../bench/numbers.ts';
+import { published, tableOf } from '../bench/table.ts';
 import type { Fault } from './fault.ts';
 import type { Result } from './result.ts';
 
@@ -12,8 +13,12 @@ export interface Measurement {
 
 const MS_PER_SECOND = 1000;
 
-const time = (ms: number): string =>
-  ms < MS_PER_SECOND ? `${Math.round(ms)} ms` : `${(ms / MS_PER_SECOND).toFixed(2)} s`;
+/** With two significant digits, as all figures of the page. */
+function time(ms: number): string {
+  const rounded = Number(Math.round(ms).toPrecision(2));
+  return rounded < MS_PER_SECOND ? `${rounded} ms` : `${published(rounded / MS_PER_SECOND)} s`;
+}
+
 const optionalTime = (ms: number | null): string => (ms === null ? '' : time(ms));
 const most = (values: readonly (number | null)[]): number | null => {
   const given = values.filter((value) => value !== null);
@@ -79,7 +84,7 @@ function tableRow({ fault, runs, failed }: Row): string {
   return `| ${cells.join(' | ')} |`;
 }
 
-const HEAD = ['| fault | runs | gap | label and route | plain client |', '| --- | --- | --- | --- | --- |'];
+const HEAD = ['| fault | runs | pause | label and route | plain client |', '| --- | --- | --- | --- | --- |'];
 
 const table = (rows: readonly Row[]): string => [...HEAD, ...rows.map(tableRow)].join('\n');
 
@@ -103,18 +108,18 @@ function linesVerdict(results: readonly Result[]): string {
   return `Of ${counted(inOrder + misordered + lost)} pods' lines: ${counted(lost)} lost, ${counted(repeated)} twice, ${counted(misordered)} out of order.`;
 }
 
-const section = ({ machine, command, results }: Measurement, table: string): string =>
+const section = ({ command, results }: Measurement, table: string): string =>
   [
     `${appendsVerdict(results)}\n${linesVerdict(results)}`,
     table,
-    `Command: \`${command}\`, with \`values-pods.yaml\`.\n${machine}.`,
+    `Command: \`${command}\`, with \`values-pods.yaml\`.`,
   ].join('\n\n');
 
 /** `faults` determines the order. Faults without a result are left out. */
 export const renderTable = (measured: Measurement, faults: readonly Fault[]): string =>
   section(measured, table(rowsOf(faults, measured.results)));
 
-/** The percentiles of the gap, for each kind of failover and for all. */
+/** The percentiles of the pause, for each kind of failover and for all. */
 export function renderFailovers(measured: Measurement): string {
   const { results } = measured;
   const kinds = [...Map.groupBy(results, ({ fault }) => fault)].toSorted(([a], [b]) => a.localeCompare(b));
@@ -125,6 +130,27 @@ export function renderFailovers(measured: Measurement): string {
     const routed = medianAndLongest(runs.map(({ budget }) => budget?.routedMs ?? null));
     return `| ${[name, runs.length, ...times, failed, routed].join(' | ')} |`;
   });
-  const head = '| failover | runs | median gap | p99 | longest | failed appends | label and route |';
+  const head = '| failover | runs | median pause | p99 | longest | failed appends | label and route |';
   return section(measured, [head, '| --- | --- | --- | --- | --- | --- | --- |', ...rows].join('\n'));
+}
+
+/** Each row has a setting of kube-proxy, and for each run the time during which new connections failed. */
+export function renderConnections(
+  timesMs: Readonly<Record<string, readonly number[]>>,
+  isChanging: boolean,
+): string {
+  const head = ['kube-proxy', 'runs', 'new connections fail for: median, longest'];
+  const rows = Object.entries(timesMs).map(([setting, times]) => [
+    setting,
+    String(times.length),
+    medianAndLongest(times),
+  ]);
+  const command = `npm run bench:service -- ${isChanging ? '--changing ' : ''}--write`;
+  return `${tableOf(head, rows)}\n\nCommand: \`${command}\`.`;
+}
+
+/** Each row has the name of a client of Kafka, and its pause with default and with short timeouts. */
+export function renderLostNode(rows: readonly (readonly string[])[]): string {
+  const head = ['client', 'with its default timeouts', 'with [shorter ones](kafka.md#failover)'];
+  return `${tableOf(head, rows)}\n\nCommand: \`npm run bench:lost-node -- --write\`. One run.`;
 }

@@ -1,12 +1,12 @@
 // `npm run bench:kafka`: how long each client's producer goes without an acknowledgement when the leader ends, and how many records
 // one without idempotence repeats. With --write, the table goes to docs/reference/performance.md.
 // BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build.
-import { readFile, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { median } from '../bench/numbers.ts';
-import { tableOf, withSections } from '../bench/page.ts';
+import { writeSection } from '../bench/page.ts';
 import { built } from '../bench/rig.ts';
+import { published, tableOf } from '../bench/table.ts';
 import { testConsul } from '../support/consul.ts';
 import type { Owner } from '../support/loggers.ts';
 import { CLIENTS, type KafkaClient, type Producing, produce } from './client.ts';
@@ -14,7 +14,6 @@ import { KafkaStack } from './stack.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGKILL'] as const;
 type Signal = (typeof SIGNALS)[number];
-const PAGE = new URL('../../docs/reference/performance.md', import.meta.url);
 const PAUSE_MS = 5;
 /** More than a run takes: the producers are stopped after the last signal. */
 const RECORDS = 1_000_000;
@@ -125,10 +124,12 @@ function tableFrom(all: readonly Row[], values: readonly string[]): string {
   ];
   const rows = all.map(({ client, gaps }) => [
     client.name,
-    ...SIGNALS.map((signal) => `${median(gaps[signal])} / ${Math.max(...gaps[signal])} ms`),
+    ...SIGNALS.map(
+      (signal) => `${published(median(gaps[signal]))} / ${published(Math.max(...gaps[signal]))} ms`,
+    ),
     CLIENTS.includes(client) ? SIGNALS.map((signal) => repeatsOf(client, signal, values)).join(' / ') : '',
   ]);
-  return `${tableOf(head, rows)}\n\n\`npm run bench:kafka -- --runs ${asked.runs}\`.`;
+  return `${tableOf(head, rows)}\n\nCommand: \`npm run bench:kafka -- --runs ${asked.runs}\`.`;
 }
 
 const ends: (() => Promise<void>)[] = [];
@@ -155,8 +156,7 @@ try {
   }
   const table = tableFrom(all, await stack.values());
   console.log(table);
-  if (asked.write)
-    await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [{ name: 'kafka', table }]));
+  if (asked.write) await writeSection({ name: 'kafka', table });
 } finally {
   for (const end of ends) await end();
 }

@@ -109,7 +109,8 @@ export const capacityReport = (run: Awaited<ReturnType<typeof capacity>>): Repor
       'cores at 100 GB a day, follower': run.at100.follower,
       'one logger on two cores, lines a second at most': run.alone.linesPerSecond,
       'one logger on two cores, GB of text a day at most': (run.alone.bytesPerSecond / 1e9) * SECONDS_PER_DAY,
-      'disk with the index, share of the text': run.diskBytes / run.textBytes,
+      'records and index, share of the text': run.diskBytes / run.textBytes,
+      'records alone, share of the text': (run.diskBytes - run.indexBytes) / run.textBytes,
       ...Object.fromEntries(
         GIGABYTES_PER_DAY.map((gigabytes) => [
           `days on 8 GiB at ${gigabytes} GB a day`,

@@ -231,7 +231,7 @@ export const historyReport = ({
 }: Awaited<ReturnType<typeof history>>): Report => ({
   title: 'A month in the bucket, on a new volume',
   rows: answers.map(({ name, found, ms, requests, bytes }) => ({
-    question: name,
+    query: name,
     lines: found,
     s: ms / 1000,
     requests,

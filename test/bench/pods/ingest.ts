@@ -59,13 +59,13 @@ export async function ingestCost(options: TextOptions) {
 }
 
 export const ingestReport = ({ text, megabytes, sizes }: Awaited<ReturnType<typeof ingestCost>>): Report => ({
-  title: "Processor time for pods' lines",
+  title: "CPU time for pods' lines",
   rows: sizes.map(({ name, goal, requestLines, requestBytes, own, peer }) => ({
     requests: name,
-    lines: requestLines,
-    KB: requestBytes / 1000,
-    'logger, s': own.ingestProcessorSeconds,
-    'VictoriaLogs, s': peer.ingestProcessorSeconds,
+    'lines a request': requestLines,
+    'KB a request': requestBytes / 1000,
+    'logger, CPU s': own.ingestProcessorSeconds,
+    'VictoriaLogs, CPU s': peer.ingestProcessorSeconds,
     ratio: own.ingestProcessorSeconds / peer.ingestProcessorSeconds,
     goal,
     "the logger's peak memory, MiB": own.peakMiB,

@@ -73,7 +73,7 @@ export function searchReport({
     logger: ours,
     VictoriaLogs: theirs,
     ratio: theirs && ours / theirs,
-    'ratio of processor time': processorRatio,
+    'ratio of CPU time': processorRatio,
   });
   const ratios = Object.entries(own.works).map(
     ([name, one]) => one.processorMs / peer.works[name].processorMs,
@@ -93,8 +93,8 @@ export function searchReport({
         row(`${name}, ms`, ms, peer.works[name].ms, processorMs / peer.works[name].processorMs),
       ),
       {
-        figure: 'the geometric mean of these questions',
-        'ratio of processor time': Math.exp(sum(ratios.map(Math.log)) / ratios.length),
+        figure: 'the geometric mean of these queries',
+        'ratio of CPU time': Math.exp(sum(ratios.map(Math.log)) / ratios.length),
       },
       row('p99 of 1,000 appends a second, ms', own.p99Ms.alone),
       row('the same beside four searches, ms', own.p99Ms.beside),

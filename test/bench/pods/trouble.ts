@@ -109,10 +109,10 @@ export const troubleReport = ({ text, sizes }: Awaited<ReturnType<typeof trouble
   rows: sizes.map((size) => ({
     'MB in two hours': size.megabytes,
     rows: size.rows,
-    'first list, ms of processor time': size.firstMs,
-    'later lists, ms': size.laterMs,
-    'five pages: list, % of a core': 100 * size.listCores,
-    'five pages: chart and sidebar, %': 100 * size.summaryCores,
+    'first list, CPU ms': size.firstMs,
+    'later lists, CPU ms': size.laterMs,
+    'five tabs: list, % of a core': 100 * size.listCores,
+    'five tabs: chart and sidebar, %': 100 * size.summaryCores,
   })),
-  method: `One logger with ${text} in 40 namespaces, and ${BROKEN} more workloads that are broken. The later lists are the median of ${RUNS}, none of them shared. The pages' requests are repeated for a minute, while no lines arrive.`,
+  method: `One logger with ${text} in 40 namespaces, and ${BROKEN} more workloads that are broken. The later lists are the median of ${RUNS}, none of them shared. Five tabs of the web UI repeat their requests for a minute, while no lines arrive.`,
 });

@@ -157,9 +157,9 @@ export function fillReport(run: Awaited<ReturnType<typeof fillByIngest>>): Repor
       row('the least free space then, %', 100 * own.full.freeShare),
       row('requests refused then', own.full.refusals),
       ...questions,
-      { figure: 'the geometric mean of these questions', ratio: meanRatio },
+      { figure: 'the geometric mean of these queries', ratio: meanRatio },
       row('peak memory, MiB', own.peakMiB, peer.peakMiB),
     ],
-    method: `A volume of ${shown(run.volumeBytes / 2 ** 20)} MiB with ${shown(textBytes / 1e6)} MB of ${run.text} in ${shown(run.lines)} lines, and then ${200 * FURTHER_SHARE} % more. Times are processor time, and each search is the median of five.`,
+    method: `A volume of ${shown(run.volumeBytes / 2 ** 20)} MiB with ${shown(textBytes / 1e6)} MB of ${run.text} in ${shown(run.lines)} lines, and then ${200 * FURTHER_SHARE} % more. Times are CPU time, and each search is the median of five.`,
   };
 }

@@ -15,6 +15,7 @@ import { makeSamples } from './samples.ts';
 import { SCALED_VOLUME_BYTES, secondsToIndexWithBucket, writtenShares } from './scaled.ts';
 
 const MiB = 2 ** 20;
+const ARCHIVE_COST = "what 99,000 blocks in the bucket add to an hour's count, s";
 
 export async function fullVolume(options: FillOptions) {
   using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-samples-`);
@@ -59,7 +60,7 @@ export function fullVolumeReport(run: Awaited<ReturnType<typeof fullVolume>>): R
       asked("the whole volume's sidebar", 'sidebar', 4),
       asked('that sidebar again', 'sidebarAgain', 2),
       asked('the count of a common word', 'word', 10),
-      row("what 99,000 blocks in the bucket add to an hour's count, s", archive.today, 0.2, archive.former),
+      row(ARCHIVE_COST, archive.today, 0.2, archive.former),
       row('a wiped logger is ready, s by the clock', wiped.catchUp),
       row('its newest 100 at that moment, s', wiped.newest, 3),
       row('its index is whole, further s by the clock', wiped.rebuild),
@@ -69,14 +70,15 @@ export function fullVolumeReport(run: Awaited<ReturnType<typeof fullVolume>>): R
         upgrade.failures.length + wiped.failures.length,
         0,
       ),
-      row('takeover, ms by the clock', run.takeoverMs),
-      row('takeover ÷ that of an empty log', run.takeoverMs / run.emptyTakeoverMs, 1.5),
+      row('failover, ms by the clock', run.takeoverMs),
+      row('failover ÷ that of an empty log', run.takeoverMs / run.emptyTakeoverMs, 1.5),
       row('peak memory, MiB', run.peakMiB),
       row('loggers out of memory', run.kills, 0),
       row('bytes written ÷ text', writes.today.written, 2, writes.former.written),
       row('of those, for merging and reclaiming', writes.today.packed, undefined, writes.former.packed),
       row('with a bucket, new lines are indexed, s by the clock', run.bucketSeconds, 60),
     ],
-    method: `Three loggers with volumes of ${shown(run.volumeBytes / MiB)} MiB hold ${shown(run.textBytes / 1e9)} GB of ${run.text} in ${shown(run.blocks)} blocks, and get 10 GB a day. ${limit}. Other times are processor time. The last three rows are from one logger with ${SCALED_VOLUME_BYTES / MiB} MiB.`,
+    method: `Three loggers with volumes of ${shown(run.volumeBytes / MiB)} MiB hold ${shown(run.textBytes / 1e9)} GB of ${run.text} in ${shown(run.blocks)} blocks, and get 10 GB a day. ${limit}. Other times are CPU time. The last three rows are from one logger with ${SCALED_VOLUME_BYTES / MiB} MiB.`,
+    diagnostics: ['0.7.0', ARCHIVE_COST],
   };
 }

@@ -1,15 +1,15 @@
 // `npm run bench:lost-node`: how long each of Kafka's producers stands still when the leader's node loses power, with its defaults and
 // with short timeouts. All run at once, on this machine, and reach the pods by their addresses. Needs IMAGE and LAB, as the faults do.
-//   -- --write   writes the rows to docs/reference/performance.md
+//   -- --write   writes the table to docs/reference/performance.md
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { writeSection } from '../../bench/page.ts';
 import { CLIENTS, type KafkaClient, type Producing, produce } from '../../kafka/client.ts';
 import { KAFKA_PORT } from '../../support/kube-stack.ts';
 import { Arena } from '../arena.ts';
 import { longestGap } from '../measure.ts';
 import { consulLeadsBeside } from '../nemesis/nodes.ts';
-import { medianAndLongest } from '../page.ts';
-import { report } from './rows.ts';
+import { medianAndLongest, renderLostNode } from '../page.ts';
 
 const TOPIC = 'numbers';
 const PAUSE_MS = 100;
@@ -75,8 +75,10 @@ try {
   try {
     const offMs = Date.now();
     const cells = await Promise.all(producers.map((producer) => standstill(producer, sinceMs, offMs)));
-    for (const [index, { name }] of clients.entries())
-      await report([name, ...cells.slice(2 * index, 2 * index + 2)], asked.write);
+    const rows = clients.map(({ name }, index) => [name, ...cells.slice(2 * index, 2 * index + 2)]);
+    const table = renderLostNode(rows);
+    console.log(table);
+    if (asked.write) await writeSection({ name: 'lost-node', table });
   } finally {
     await arena.machine.node('start', node);
   }

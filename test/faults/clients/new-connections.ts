@@ -3,10 +3,11 @@
 //   -- --only TEXT     faults whose name has this in it; may be repeated
 //   -- --changing      while another Service keeps changing
 //   -- --runs N        each so many times
-//   -- --write         writes the rows of SIGKILL to docs/reference/performance.md
+//   -- --write         writes the table of SIGKILL to docs/reference/performance.md
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { writeSection } from '../../bench/page.ts';
 import { eventually, type Namespace } from '../../support/cluster.ts';
 import { apiCall } from '../../support/kube-proxy.ts';
 import { RECOVERY_MS } from '../../support/kube-stack.ts';
@@ -14,12 +15,13 @@ import { Arena } from '../arena.ts';
 import type { Fault } from '../fault.ts';
 import type { Span } from '../measure.ts';
 import { PODS } from '../nemesis/pods.ts';
-import { medianAndLongest } from '../page.ts';
+import { renderConnections } from '../page.ts';
 import { failingMs, Prober } from './prober.ts';
-import { report } from './rows.ts';
 
 const NAMES = ['container SIGKILL, the leader', 'pod deleted, the leader', 'leadership transferred'];
 const SHORT_SYNC_PERIOD = '50ms';
+/** Those of the two nodes, in the order of their probers. */
+const SETTINGS = ['default', `\`minSyncPeriod: ${SHORT_SYNC_PERIOD}\``];
 /** Longer than kube-proxy's default minSyncPeriod: it has applied the last change, and will apply the next at once. */
 const QUIET_MS = 2200;
 /** Calls that are on their way fail too. */
@@ -78,18 +80,17 @@ try {
   for (const fault of faults) {
     const spans: Span[] = [];
     while (spans.length < Number(asked.runs)) spans.push(await strike(arena, fault));
-    const cells: string[] = [];
-    for (const prober of probers) {
-      const probes = await prober.probes(0);
-      const times = spans.map((span) => failingMs(probes, span));
-      console.error(`${fault.name}: ${times.join(' ')} ms`);
-      cells.push(medianAndLongest(times));
+    const timesMs: Record<string, number[]> = {};
+    for (const [index, setting] of SETTINGS.entries()) {
+      const probes = await probers[index].probes(0);
+      timesMs[setting] = spans.map((span) => failingMs(probes, span));
+      console.error(`${fault.name}: ${timesMs[setting].join(' ')} ms`);
     }
-    await report(
-      [`${fault.name}; ${asked.changing ? 'changing' : 'quiet'}`, spans.length, ...cells],
-      // The page says in a sentence that no connection fails after the other faults.
-      asked.write && fault.name.includes('SIGKILL'),
-    );
+    const table = renderConnections(timesMs, asked.changing);
+    console.log(`${fault.name}\n\n${table}\n`);
+    // The page says in a sentence that no connection fails after the other faults.
+    if (asked.write && fault.name.includes('SIGKILL'))
+      await writeSection({ name: asked.changing ? 'service-changing' : 'service', table });
   }
 } finally {
   ended.abort();

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PAGE, VERSION_LINE, withSections } from '../../bench/page.ts';
+import manifest from '../../../package.json' with { type: 'json' };
+import { PAGE, withSections } from '../../bench/page.ts';
 import { runSeries, SERIES, withFlags } from '../../bench/series.ts';
 import { aligned, barChart, markdown } from '../../bench/table.ts';
 
@@ -76,7 +77,7 @@ test('a chart has a bar for each row, on an axis from 0, and its figures in the 
   ];
   const lines = barChart(rows, { names: ['quick', 'slow'], column: 'p50', aside: 'max' }).split('\n');
   assert.deepEqual(lines.slice(-4, -1), [
-    '  x-axis ["quick: 25.4 (31)", "slow: 9,240 (9,900)"]',
+    '  x-axis ["quick: 25 (31)", "slow: 9,200 (9,900)"]',
     '  y-axis "p50 (max)" 0 --> 9240',
     '  bar [25, 9240]',
   ]);
@@ -108,15 +109,63 @@ test('the page has one place for each section, which names the command that writ
   assert.deepEqual(places.toSorted(), expected.toSorted());
 });
 
-test('each table and chart of the page is followed by its version', () => {
-  const [, ...tables] = readFileSync(PAGE, 'utf8').split(/^(?:\| --- |```mermaid)/m);
-  assert.ok(tables.length > 10);
-  for (const table of tables) assert.match(table.split(/^#/m)[0], /^Versions? \d+\.\d+\.\d+/m);
+test('the page gets two digits, and neither goals nor diagnostics, which the terminal shows', async () => {
+  const side = { seconds: 1, limitMiB: 512, failures: [] };
+  const figures = { partitions: 15_900, takeoverMs: 161, librdkafkaCores: -0.007 };
+  const result = {
+    work: 'silent',
+    text: 'text',
+    silent: 1,
+    runs: 1,
+    few: { ...side, figures },
+    many: { ...side, figures },
+  };
+  const outputs = [];
+  await runSeries(
+    { silent: ['silent'] },
+    {
+      measure: async () => result,
+      print: (text) => void outputs.push(text),
+      write: async ({ table }) => void outputs.push(table),
+    },
+  );
+  const [printed, written] = outputs;
+  assert.match(printed, /goal[\s\S]*-0\.007[\s\S]*161 .*1\.5 ×/);
+  assert.doesNotMatch(written, /goal|×|idle librdkafka/);
+  assert.match(written, /^\| partitions \| 15,900 \| 15,900 \|/m);
+  assert.match(written, /^\| failover after SIGKILL, ms \| 160 \| 160 \| 1 \|$/m);
 });
 
-test('writing a section replaces only its text, and a section without a place is an error', () => {
-  const pageWith = (text) => `before\n<!-- idle: x -->\n${text}<!-- end of idle -->\nafter\n`;
-  const idle = [{ name: 'idle', table: 'new' }];
-  assert.equal(withSections(pageWith('old\n'), idle), pageWith(`\nnew\n\n${VERSION_LINE}\n\n`));
+test('each part of the page that names a command records its version and machine, and the page lists them', () => {
+  const page = readFileSync(PAGE, 'utf8');
+  const measured = page.split(/^(?=#)/m).filter((part) => /\bCommands?: `/.test(part));
+  assert.ok(measured.length > 10);
+  for (const part of measured) assert.match(part, /^<!-- measured with \d+\.\d+\.\d+ on .+ -->$/m);
+  assert.equal(withSections(page, []), page);
+});
+
+test('writing a section replaces only its text and its origin, and a section without a place is an error', () => {
+  const place = (name, text) => `<!-- ${name}: x -->\n\n${text}\n\n<!-- end of ${name} -->`;
+  const origin = (version, machine) => `<!-- measured with ${version} on ${machine} -->`;
+  const pageWith = (idle, origins) =>
+    [
+      '# By hand',
+      origin('0.1.0', 'a laptop'),
+      '## No load',
+      place('idle', idle),
+      place('origins', origins),
+    ].join('\n\n');
+  const before = pageWith(`old\n\n${origin('0.1.0', 'a laptop')}`, 'old');
+  const idle = [{ name: 'idle', table: 'new', machine: 'a server' }];
+  const origins = [
+    '| version | machine | sections |',
+    '| --- | --- | --- |',
+    '| 0.1.0 | a laptop | [By hand](#by-hand) |',
+    `| ${manifest.version} | a server | [No load](#no-load) |`,
+  ];
+  assert.equal(
+    withSections(before, idle),
+    pageWith(`new\n\n${origin(manifest.version, 'a server')}`, origins.join('\n')),
+  );
   assert.throws(() => withSections('', idle), /no place for idle/);
 });

@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PAGE } from '../../bench/page.ts';
+import { PAGE, withSections } from '../../bench/page.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS, PAIRS } from '../../faults/nemesis/index.ts';
-import { missedGoals, renderFailovers, renderTable } from '../../faults/page.ts';
+import {
+  medianAndLongest,
+  missedGoals,
+  renderConnections,
+  renderFailovers,
+  renderLostNode,
+  renderTable,
+} from '../../faults/page.ts';
 import type { Result } from '../../faults/result.ts';
 
 const fault = (name: string, gapMs?: number): Fault => ({
@@ -57,6 +64,22 @@ test('shows the percentiles of each kind of failover and of all, and what became
 test('counts the unknown outcomes of a plain client', () => {
   const runs = [100, 300, 200].map((plainGapMs) => result('a', 10, { plainGapMs, plainUnknown: 1 }));
   assert.match(page(runs, [fault('a')]), /\| 200 ms, 300 ms; 3 unknown \|/);
+});
+
+test('a time has two digits, and the unit that fits after rounding', () => {
+  const times = [7.4, 228, 996, 1910, 61_410].map((ms) => medianAndLongest([ms]));
+  assert.deepEqual(times, ['7 ms', '230 ms', '1 s', '1.9 s', '61 s']);
+});
+
+test('the page has places for the tables of new connections and of a lost node', () => {
+  const timesMs = { default: [100, 300, 200] };
+  const text = withSections(readFileSync(PAGE, 'utf8'), [
+    { name: 'service', table: renderConnections(timesMs, false) },
+    { name: 'service-changing', table: renderConnections(timesMs, true) },
+    { name: 'lost-node', table: renderLostNode([['a client', '30 s', 'gives up']]) },
+  ]);
+  assert.equal(text.match(/^\| default \| 3 \| 200 ms, 300 ms \|$/gm)?.length, 2);
+  assert.match(text, /^\| a client \| 30 s \| gives up \|$/m);
 });
 
 test('a long gap or a failed call misses the goal', () => {
