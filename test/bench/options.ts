@@ -14,7 +14,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   topics      [--topics N] [--groups N] [--rate N] [--seconds N]   many topics and consumer groups
   partitions  [--partitions N] [--size BYTES] [--seconds N]  many partitions against one
   sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
-  search      [--megabytes N] [--logs FOLDER] [--seconds N]  pods' logs from the collector, beside VictoriaLogs
+  search      [--megabytes N] [--logs FOLDER] [--seconds N]  a week of pods' logs from the collector, beside VictoriaLogs
   capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  cores at 10 and 100 GB of them a day, and the most for one logger
   ingest      [--megabytes N] [--logs FOLDER]                their processor time in small and large requests, beside VictoriaLogs
   history     [--megabytes N] [--logs FOLDER]                a month in a bucket, searched from a new volume

@@ -1,11 +1,21 @@
 // How the programs in the pods write a message: as text, JSON, logfmt, or a web server's access log.
 import type { Random } from '../../support/random.ts';
 import type { Message } from './programs.ts';
+import { VARIED_FORMATS } from './varied-formats.ts';
 
-export type Format = 'text' | 'json' | 'logfmt' | 'access';
+export type Format = 'text' | 'json' | 'logfmt' | 'access' | keyof typeof VARIED_FORMATS;
 
 /** By the rank of a deployment, in turns. */
 export const FORMATS: readonly Format[] = ['text', 'json', 'logfmt', 'access', 'json', 'text'];
+export const FORMATS_OF_A_WEEK: readonly Format[] = [
+  'text',
+  'json',
+  'ingress',
+  'logfmt',
+  'nested',
+  'java',
+  'controller',
+];
 
 /** The request that a pod is serving. It lasts for a few lines. */
 export interface Request {
@@ -39,6 +49,8 @@ export function formatted(
   random: Random,
 ): Message {
   if (format === 'text') return message;
+  if (format !== 'json' && format !== 'logfmt' && format !== 'access')
+    return VARIED_FORMATS[format](message, time, request, random);
   const level = message.level ?? 'info';
   const status = random.chance(0.02) ? 500 : 200;
   const ms = random.below(1 + random.below(200));

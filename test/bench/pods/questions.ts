@@ -17,14 +17,19 @@ const UNCOMPARED = [
 ];
 const HOUR_MS = 3_600_000;
 
-const stepSeconds = ({ sinceMs, untilMs }: Terms): number => (untilMs - sinceMs > 3 * HOUR_MS ? 60 : 10);
+function stepSeconds({ sinceMs, untilMs }: Terms): number {
+  if (untilMs - sinceMs > 24 * HOUR_MS) return 3600;
+  return untilMs - sinceMs > 3 * HOUR_MS ? 60 : 10;
+}
 
 function loggerAt(api: string, topics: string, terms: Terms) {
   const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
   const search = (route: string, query: Query): Promise<string> =>
     textAt(`${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...query })}`);
   const loki = async (route: string, query: Query = {}) => {
-    const parameters = new URLSearchParams({ start: `${since}000000`, end: `${until}000000`, ...query });
+    // A step counts the lines before it, so the last lines need one more.
+    const end = terms.untilMs + 1000 * stepSeconds(terms);
+    const parameters = new URLSearchParams({ start: `${since}000000`, end: `${end}000000`, ...query });
     return JSON.parse(
       await textAt(`${api}/loki/api/v1/${route}?${parameters}`, { headers: { 'x-scope-orgid': topics } }),
     ).data;

@@ -1,4 +1,4 @@
-// Pods' logs from the collector, and the questions of the page and of Grafana, beside VictoriaLogs.
+// A week of pods' logs from the collector, and the questions of the page and of Grafana, beside VictoriaLogs.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
@@ -37,7 +37,8 @@ async function victoriaLogs(program: string, requests: readonly Buffer[], terms:
 }
 
 /** `seconds` is the time of the appends, alone and again beside searches. */
-export async function search(options: TextOptions, seconds: number) {
+export async function search(text: TextOptions, seconds: number) {
+  const options = { ...text, isWeek: true };
   const program = await findVictoriaLogs();
   const workload = new Workload(options);
   const [ours, theirs]: Buffer[][] = [[], []];
@@ -100,6 +101,6 @@ export function searchReport({
       row('the same beside four searches, ms', own.p99Ms.beside),
       row('peak memory, MiB', own.peakMiB, peer.peakMiB),
     ],
-    method: `${shown(textBytes / 1e6)} MB of ${text} in ${shown(lines)} lines. Each search is the median of five.`,
+    method: `${shown(textBytes / 1e6)} MB of ${text} in ${shown(lines)} lines, over a week. Each search is the median of five.`,
   };
 }

@@ -69,7 +69,7 @@ export function termsOf(workload: Workload, options: TextOptions): Terms {
     namespace,
     jsonNamespace: json.namespace,
     logfmtNamespace: busiestWith('logfmt').namespace,
-    accessNamespace: busiestWith('access').namespace,
+    accessNamespace: busiestWith(options.isWeek ? 'ingress' : 'access').namespace,
     word: nearest(all, WORD, 0.01, labels),
     phrase: nearest(all, PHRASE, 0.005, labels),
     address: nearest(all, ADDRESS, 0.0004, labels),

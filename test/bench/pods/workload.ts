@@ -1,7 +1,7 @@
 // The pods of a cluster that writes 10 GB a day, and what each node's collector finds when it polls: about 70 lines of 20 namespaces.
 import { Random, SEED } from '../../support/random.ts';
 import { RARE_WORD } from '../search/lines.ts';
-import { FORMATS, type Format, formatted, type Request, requestOf } from './formats.ts';
+import { FORMATS, FORMATS_OF_A_WEEK, type Format, formatted, type Request, requestOf } from './formats.ts';
 import { generatedPrograms, type Message, type Program, replayedPrograms } from './programs.ts';
 
 export interface TextOptions {
@@ -13,6 +13,11 @@ export interface TextOptions {
   readonly days?: number;
   /** The time between two requests of a node, if not the usual one. */
   readonly pollMs?: number;
+  /**
+   * Stretches the clock, and keeps the usual requests: the last 10 MB cover an hour, and the rest a week. So thousands of pods come and go,
+   * and the last hour is a small part of its blocks. The pods also write more formats.
+   */
+  readonly isWeek?: boolean;
 }
 
 export interface Pod {
@@ -46,9 +51,19 @@ export const BYTES_PER_MS = 10e9 / 86_400_000;
 const NAMESPACES = 40;
 const PODS = 300;
 const DEPLOYMENTS = 60;
-/** One pod is replaced so often. Those in even slots stay, so that questions can name them. */
+/** One pod is replaced so often, or in a week at each poll. Those in even slots stay, so that questions can name them. */
 const REPLACEMENT_MS = 10_000;
 const LINES_PER_RARE_WORD = 40_000;
+const HOUR_MS = 3_600_000;
+const WEEK_MS = 168 * HOUR_MS;
+const LAST_HOUR_BYTES = 10e6;
+
+/** How much of the stretched week has passed after so many bytes. */
+function msInWeek(bytes: number, allBytes: number): number {
+  const olderBytes = allBytes - Math.min(LAST_HOUR_BYTES, allBytes / 2);
+  if (bytes < olderBytes) return (bytes / olderBytes) * (WEEK_MS - HOUR_MS);
+  return WEEK_MS - (HOUR_MS * (allBytes - bytes)) / (allBytes - olderBytes);
+}
 
 export class Workload {
   /** The busiest first. */
@@ -63,19 +78,23 @@ export class Workload {
   readonly #namespaces: number;
   readonly #bytesPerMs: number;
   readonly #pollMs: number;
+  /** All text of a stretched week. Null for an even clock. */
+  readonly #weekBytes: number | null;
   /** By deployment. */
   readonly #hashes: readonly string[];
 
   /** The last line of `megabytes` is a few minutes old. */
-  constructor({ megabytes, logs, days, pollMs }: TextOptions, namespaces = NAMESPACES, pods = PODS) {
+  constructor({ megabytes, logs, days, pollMs, isWeek }: TextOptions, namespaces = NAMESPACES, pods = PODS) {
     const random = this.#random;
     this.#programs = logs === undefined ? generatedPrograms(random) : replayedPrograms(logs, random);
     this.#namespaces = namespaces;
     this.#bytesPerMs = days === undefined ? BYTES_PER_MS : (1e6 * megabytes) / (days * 86_400_000);
     this.#pollMs = pollMs ?? (days === undefined ? POLL_MS : SLOW_POLL_MS);
+    this.#weekBytes = isWeek ? 1e6 * megabytes : null;
     this.#hashes = Array.from({ length: Math.max(DEPLOYMENTS, namespaces) }, () => random.hex());
     this.pods = Array.from({ length: pods }, (_, slot) => this.#newPod(slot, pods));
-    this.startMs = 60_000 * Math.floor((Date.now() - (1.02e6 * megabytes) / this.#bytesPerMs) / 60_000 - 2);
+    const lengthMs = isWeek ? WEEK_MS : (1.02e6 * megabytes) / this.#bytesPerMs;
+    this.startMs = 60_000 * Math.floor((Date.now() - lengthMs) / 60_000 - 2);
     this.nowMs = this.startMs;
   }
 
@@ -98,6 +117,7 @@ export class Workload {
       'k8s.pod.label.helm.sh/chart': `${app}-1.${rank}.0`,
       'k8s.pod.label.pod-template-hash': this.#hashes[rank],
     };
+    const formats = this.#weekBytes === null ? FORMATS : FORMATS_OF_A_WEEK;
     return {
       slot,
       name,
@@ -105,18 +125,26 @@ export class Workload {
       node,
       attributes,
       write: this.#programs[rank % this.#programs.length](),
-      format: FORMATS[rank % FORMATS.length],
+      format: formats[rank % formats.length],
       weight: 1 / (rank + 2),
       request: requestOf(random),
     };
+  }
+
+  /** The time that the next poll covers. */
+  get #spanMs(): number {
+    if (this.#weekBytes === null) return this.#pollMs;
+    const endMs = this.startMs + msInWeek(this.textBytes + this.#bytesPerMs * this.#pollMs, this.#weekBytes);
+    return Math.max(this.#pollMs, Math.floor(endMs - this.nowMs));
   }
 
   /** Continues until the pods have written this much in all. */
   *polls(megabytes: number): Generator<Poll> {
     const random = this.#random;
     const weights = this.pods.reduce((sum, { weight }) => sum + weight, 0);
-    for (; this.textBytes < megabytes * 1e6; this.nowMs += this.#pollMs) {
-      if (this.nowMs % REPLACEMENT_MS === 0) {
+    while (this.textBytes < megabytes * 1e6) {
+      const spanMs = this.#spanMs;
+      if (this.#weekBytes !== null || this.nowMs % REPLACEMENT_MS === 0) {
         const slot = 2 * random.below(this.pods.length >> 1) + 1;
         this.pods[slot] = this.#newPod(slot, this.pods.length);
       }
@@ -126,11 +154,12 @@ export class Workload {
       for (const local of nodes.values()) {
         const pods = local.flatMap((pod) => {
           const length = Math.floor(2 * random.next() * linesPerWeight * pod.weight + random.next());
-          const times = Float64Array.from({ length }, () => random.below(this.#pollMs * 1e6)).sort();
+          const times = Float64Array.from({ length }, () => random.below(spanMs * 1e6)).sort();
           return length === 0 ? [] : [{ pod, lines: Array.from(times, (nanos) => this.#line(pod, nanos)) }];
         });
-        if (pods.length > 0) yield { atMs: this.nowMs + this.#pollMs, pods };
+        if (pods.length > 0) yield { atMs: this.nowMs + spanMs, pods };
       }
+      this.nowMs += spanMs;
     }
   }
 
