@@ -59,6 +59,7 @@ const SHARED = [
   'search/expression.ts',
   'search/byte-view.ts',
   'search/words.ts',
+  'search/anchors.ts',
 ];
 
 /** The relative imports of each file, as paths from src. */

@@ -129,10 +129,10 @@ export interface Word {
 }
 
 /** The length of a trace id. */
-const ID_CHARS = 32;
+export const ID_CHARS = 32;
 
 /** Stands for a line in which so many letters and digits may be no word of a value: a longer word, one beside an escape, or a name in JSON. */
-export const LONG_WORD: Word = { kind: 'word', text: '', hash: hashStep(FNV_BASIS, 1), hasDigit: true };
+export const LONG_WORD_HASH = hashStep(FNV_BASIS, 1);
 const LONG_RUN = new RegExp(
   String.raw`[a-z\d]{${ID_CHARS}}(?:[a-z\d\x80-\uffff]|\\+u|(?<=[\\\x80-\uffff].{${ID_CHARS}}))`,
   'iy',

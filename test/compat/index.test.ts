@@ -1,11 +1,15 @@
 // An index must outlive an upgrade, also one that raises INDEX_VERSION: otherwise all loggers would rebuild theirs at once. So today's
 // engine must use the blocks of the last release, and find the same in them as in the records.
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { SOURCE_NAMES } from '../../src/contract/search.ts';
+import { idFilterOf } from '../../src/search/filter/filter-id.ts';
+import { both, UNSURE } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
+import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
 import { Summary } from '../../src/search/summaries/summary.ts';
 import { RELEASES, release } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
@@ -44,6 +48,21 @@ test("its summary answers for a name unless a line's own field counts", async ()
   assert.deepEqual(Summary.of(hidden.block).coded('cluster').values.filter(Boolean), ['eu']);
   using shown = await blockOf([named, unnamed]);
   assert.equal(Summary.of(shown.block).coded('cluster'), null);
+});
+
+test('an id within a digest is found, whichever version has written a block or joined it', async () => {
+  const digests = Array.from({ length: 60 }, (_, n) => hash('sha256', String(n)));
+  const inputs = digests.map((digest) => ({ value: Buffer.from(`${'pulled '.repeat(30)}${digest}`) }));
+  const id = digests[5].slice(9, 41);
+  const query = {
+    matches: ({ line }) => line.includes(id),
+    prefilter: true,
+    filterBlock: (filter) => both(idFilterOf(id)(filter), UNSURE),
+  };
+  for (const versions of [{ writtenBy }, { writtenBy, joinedBy: { BlockWriter } }, { joinedBy: writtenBy }]) {
+    using one = await indexed(inputs, { ...versions, joinedRows: 20, partBytes: 500, budgetBytesMin: 1 });
+    assert.ok(one.check(query) > 0);
+  }
 });
 
 for (const place of ['on the volume', 'in the bucket'])

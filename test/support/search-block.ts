@@ -18,13 +18,14 @@ import { START_MS } from './search-model.ts';
 
 /**
  * `inputs` are those of `encodeBatch`, or a batch. With `joinedRows`, the records get small blocks of that size, which one block then takes
- * in as far as it can. `writtenBy` has the classes of the version that writes the blocks.
+ * in as far as it can. `writtenBy` has the classes of the version that writes the blocks, and `joinedBy` those of the one that takes them in.
  */
 export async function indexed(
   inputs,
   {
     joinedRows = Number.POSITIVE_INFINITY,
     writtenBy = { BlockWriter, Records },
+    joinedBy = writtenBy,
     reading = USUAL_READING,
     ...sizes
   } = {},
@@ -35,7 +36,7 @@ export async function indexed(
   const records = await Records.of(batch, readHeader(batch, 0), reading);
   const toWrite = await writtenBy.Records.of(batch, readHeader(batch, 0), reading);
   const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
-  const writerAt = (from) => new writtenBy.BlockWriter(from, { ...SIZES, ...sizes }, records.count);
+  const writerAt = (from, by = writtenBy) => new by.BlockWriter(from, { ...SIZES, ...sizes }, records.count);
   const written = (writer, from, to, isFinal) => {
     for (let recordIndex = from; recordIndex < to; recordIndex += 1) writer.add(toWrite, recordIndex);
     const known = { to, firstLogMs: 1, lastLogMs: 1, storedBytes: 1, batchBytesMax: 1, isFinal };
@@ -43,7 +44,7 @@ export async function indexed(
     return new OpenBlock(readBlock(`${directory}/block`));
   };
   const joined = () => {
-    const writer = writerAt(0);
+    const writer = writerAt(0, joinedBy);
     let from = 0;
     for (; from + joinedRows < records.count; from += joinedRows) {
       using small = written(writerAt(from), from, from + joinedRows, 0);

@@ -98,6 +98,8 @@ export interface Contents {
   readonly timeCharacters: string;
   readonly placeholderTrigrams: Section;
   readonly overflowTrigrams: Section;
+  /** Missing if 0.7.0 has indexed some of its records: the table of words then lacks their anchors (anchors.ts). */
+  readonly hasAnchors?: boolean;
 }
 
 /** The members of `Contents` and of its columns that have another key in the file. */

@@ -217,6 +217,10 @@ export class WordTableWriter {
   /** Spares most repeats. At first no slot has a key that belongs there. */
   readonly #recent = new Int32Array(4096).fill(-1, 0, 1);
 
+  get count(): number {
+    return this.#count;
+  }
+
   /** Leaves room for the words of the dictionaries. */
   get fill(): number {
     return this.#count / (KEYS_MAX / 2);

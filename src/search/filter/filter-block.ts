@@ -57,16 +57,23 @@ export const hasWords = (block: OpenBlock, words: readonly Word[]): boolean =>
   });
 
 /** For records with all these words, if one is in no dictionary and in few parts, as an id is. Otherwise null. */
-export function filterRare(block: OpenBlock, words: readonly Word[], partsMax = FEW_PARTS): MatchMask | null {
+export function filterRare(block: OpenBlock, words: readonly Word[]): MatchMask | null {
   // It stops at the first word that the block lacks. In an archived block, each look-up is a request.
   if (!hasWords(block, words)) return NO;
   const hidden = words.filter(({ hash }) => block.locationsOf(hash).pages === 0);
   const parts = hiddenIn(block, hidden);
-  if (parts === null || parts.length > partsMax) return null;
+  if (parts === null || parts.length > FEW_PARTS) return null;
   if (parts.length === 0) return NO;
   // Only a value that overflowed hides a word without a digit. Otherwise the table has taken it for another word.
   const hasOverflow = block.contents.columns.some((layout) => layout.hasOverflow && layout.role !== 'time');
   if (!hasOverflow && hidden.some(({ hasDigit }) => !hasDigit)) return NO;
+  return filterParts(block, parts);
+}
+
+/** UNSURE for the rows of these parts. */
+export function filterParts(block: OpenBlock, parts: Parts): MatchMask {
+  if (parts === null) return UNSURE;
+  if (parts.length === 0) return NO;
   const mask = forRows(block.head.rows);
   const starts = block.contents.parts;
   for (const part of parts) mask.fill(UNSURE, starts[part], starts[part + 1]);

@@ -1,17 +1,26 @@
-// Finds a trace id that is asked for as a substring, as Grafana's link from a trace does. A substring may be a part of a longer word, which
-// no table of words can find. So the table also has a mark for the parts with a line in which that could be so.
+// Finds a trace id that is asked for as a substring, as Grafana's link from a trace does. A substring may be a part of a longer word. So the
+// table of words also has a mark for the parts with a line in which that could be so, and the anchors of such lines (anchors.ts).
+import { anchorsIn, UNANCHORED_HASH } from '../anchors.ts';
 import type { OpenBlock } from '../blocks/block.ts';
-import { ID, LONG_WORD, wordsOf } from '../words.ts';
-import { filterRare } from './filter-block.ts';
-import { either, type MatchMask, YES } from './match-mask.ts';
+import { ID, LONG_WORD_HASH, wordsOf } from '../words.ts';
+import { type BlockFilter, filterLines, filterParts, filterRare } from './filter-block.ts';
+import { both, either, type MatchMask, NO, possible } from './match-mask.ts';
 
-/** Rules out rows whose line lacks the text, and gives YES if it knows nothing. Null unless the text has an id. Throws DamagedBlock. */
-export function idFilterOf(text: string): ((block: OpenBlock) => MatchMask) | null {
-  const words = wordsOf(ID.exec(text)?.[0] ?? '');
-  if (words.length === 0) return null;
-  return (block) => {
-    const asWord = filterRare(block, words);
-    const inLongWords = asWord === null ? null : filterRare(block, [LONG_WORD], Number.POSITIVE_INFINITY);
-    return asWord === null || inLongWords === null ? YES : either(asWord, inLongWords);
+function filterLongWords(block: OpenBlock, anchor: number): MatchMask {
+  const partsWith = (hash: number): MatchMask => filterParts(block, block.locationsOf(hash).parts);
+  const marked = partsWith(LONG_WORD_HASH);
+  if (marked === NO || !block.contents.hasAnchors) return marked;
+  return both(marked, either(partsWith(anchor), partsWith(UNANCHORED_HASH)));
+}
+
+/** Gives NO to rows whose line lacks the text, and YES to all others. Null unless the text has an id. The result throws DamagedBlock. */
+export function idFilterOf(text: string): ((filter: BlockFilter) => MatchMask) | null {
+  const id = ID.exec(text)?.[0] ?? '';
+  const [word] = wordsOf(id);
+  const [anchor] = anchorsIn(Buffer.from(id));
+  if (word === undefined || anchor === undefined) return null;
+  return (filter) => {
+    const asWord = filterRare(filter.block, [word]) ?? filterLines(filter, word, 'all');
+    return possible(either(asWord, filterLongWords(filter.block, anchor)));
   };
 }

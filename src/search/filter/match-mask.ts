@@ -57,6 +57,15 @@ export function opposite(mask: MatchMask): MatchMask {
   return mask;
 }
 
+/** Sets each UNSURE to YES. */
+export function possible(mask: MatchMask): MatchMask {
+  if (typeof mask === 'number') return mask === NO ? NO : YES;
+  const words = wordsOf(mask);
+  for (let at = 0, { length } = words; at < length; at += 1)
+    (words[at] as number) |= ((words[at] as number) & ONES) << 1;
+  return mask;
+}
+
 /** Sets each YES to NO. */
 export function dropSure(mask: Uint8Array): void {
   const words = wordsOf(mask);

@@ -1,11 +1,12 @@
 // What the columns of a block have in common: the words of their dictionaries, and the words and trigrams of text that is in none.
 // `replaceWords` is the hottest loop of the indexer, so it copies four bytes at a time until it meets a digit.
 
+import { ANCHORED_BYTES_MAX, anchorsIn, UNANCHORED_HASH } from '../anchors.ts';
 import { NOT_HEX, PLACEHOLDERS, placeholderOf, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
 import { TrigramWriter } from '../blocks/trigrams.ts';
 import { ALL_PARTS, pageLocation, WordTableWriter } from '../blocks/word-table.ts';
 import { ByteView, commonBytes } from '../byte-view.ts';
-import { ASCII_LETTERS, FNV_BASIS, hashStep, LONG_WORD, WordCursor } from '../words.ts';
+import { ASCII_LETTERS, FNV_BASIS, hashStep, LONG_WORD_HASH, WordCursor } from '../words.ts';
 
 export const VALUE_BYTES_MAX = 8 * 1024;
 
@@ -76,6 +77,8 @@ export class BlockTerms {
   /** The part of each row. */
   readonly parts: Uint8Array;
   pages = 0;
+  /** How many more keys anchors may add to the table of words. */
+  anchorsLeft = 0;
   /** By a short number and its length: 1 if the table has it. */
   readonly #hasShort = new Uint8Array((SHORT_DIGITS_MAX + 1) * 10 ** SHORT_DIGITS_MAX);
 
@@ -95,8 +98,15 @@ export class BlockTerms {
     this.addWords(bytes, start, to, pageLocation(page));
   }
 
-  addLongWord(row: number): void {
-    this.words.add(LONG_WORD.hash, this.parts[row] as number);
+  /** The text is a line, or the value with its long word. */
+  addLongWord(text: Uint8Array, row: number): void {
+    const { words } = this;
+    const part = this.parts[row] as number;
+    words.add(LONG_WORD_HASH, part);
+    const before = words.count;
+    const hasRoom = this.anchorsLeft > 0 && text.length <= ANCHORED_BYTES_MAX;
+    for (const hash of hasRoom ? anchorsIn(text) : [UNANCHORED_HASH]) words.add(hash, part);
+    this.anchorsLeft -= words.count - before;
   }
 
   addWords(bytes: Uint8Array, from: number, to: number, location: number): void {

@@ -32,6 +32,9 @@ const CELLS_MAX = 2 ** 21;
 /** The wanted and the largest size of the table of words, as shares of the size of the records. */
 const SHARES = { words: 1 / 48, wordsMax: 1 / 8 } as const;
 
+/** With more anchors, as for Base64, the table of words could outgrow its share. */
+const BYTES_PER_ANCHOR_MIN = 48;
+
 /** What only the reader of the log knows of a block. */
 export type BlockStats = Record<
   'to' | 'firstLogMs' | 'lastLogMs' | 'storedBytes' | 'batchBytesMax' | 'isFinal',
@@ -55,6 +58,7 @@ export class BlockWriter {
   #minMs = Number.MAX_SAFE_INTEGER;
   #maxMs = 0;
   #plainBytes = 0;
+  #hasAnchors = true;
 
   /** The block takes offsets in [from, to). Arrays for a full block would cost a small one more than its records do. */
   constructor(from: number, sizes: Sizes, to = from + ROWS_MAX) {
@@ -115,6 +119,7 @@ export class BlockWriter {
     if (!terms.words.addTable(block.head, block.file, parts)) return false;
     for (const set of ['placeholderTrigrams', 'overflowTrigrams'] as const)
       terms[set].addSet(block.trigrams(set));
+    this.#hasAnchors &&= block.contents.hasAnchors === true;
     this.#lineBytes.set(block.lineBytes, firstRow);
     this.#row = firstRow + rows - 1;
     this.#records += records;
@@ -174,6 +179,7 @@ export class BlockWriter {
     this.#terms.parts[row] = this.#partFor(row, sizeBytes, recordIndex === 0);
     this.#records += 1;
     this.#plainBytes += sizeBytes;
+    this.#terms.anchorsLeft += sizeBytes / BYTES_PER_ANCHOR_MIN;
     this.#minMs = Math.min(this.#minMs, timeMs);
     this.#maxMs = Math.max(this.#maxMs, timeMs);
     this.#lineBytes[row] = Math.min(lineBytes, LINE_BYTES_MAX);
@@ -181,7 +187,8 @@ export class BlockWriter {
 
   /** Notes what LogQL must know of a line beyond its fields. */
   #addNotes(entry: Entry, records: Records, recordIndex: number): void {
-    if (hasLongWord(withoutColours(entry.line), entry.names)) this.#terms.addLongWord(this.#row);
+    const line = withoutColours(entry.line);
+    if (hasLongWord(line, entry.names)) this.#terms.addLongWord(Buffer.from(line), this.#row);
     if (entry.level === 'fatal' && isCritical(records.entryAt(recordIndex)))
       this.#fields.addRecognized(CRITICAL_FIELD, 'critical');
   }
@@ -224,6 +231,7 @@ export class BlockWriter {
       times,
       columns: [...columns, ...level],
       summary,
+      ...(this.#hasAnchors && { hasAnchors: true }),
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(

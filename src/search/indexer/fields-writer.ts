@@ -109,7 +109,7 @@ export class FieldsWriter {
         const from = holeBounds[2 * hole] as number;
         const to = holeBounds[2 * hole + 1] as number;
         column.add(page, from, to, row);
-        if (hasLongWordIn(page.bytes, from, to)) this.#terms.addLongWord(row);
+        if (hasLongWordIn(page.bytes, from, to)) this.#terms.addLongWord(page.bytes.subarray(from, to), row);
       } else if (code !== null && !column.hasPlaceholders) column.addCode(code, row);
       else {
         column.addText(target.text, row);

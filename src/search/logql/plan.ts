@@ -215,7 +215,7 @@ function narrowedByIds(query: WalkQuery, text: string): WalkQuery {
   const filterId = idFilterOf(text);
   if (filterId === null) return query;
   const filterBlock: Query['filterBlock'] = (filter) =>
-    joined(true, [() => filterId(filter.block), () => query.filterBlock(filter)], (next) => next());
+    joined(true, [filterId, query.filterBlock], (next) => next(filter));
   return { ...query, syntax: undefined, filterBlock };
 }
 

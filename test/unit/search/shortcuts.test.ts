@@ -1,5 +1,6 @@
 // What LogQL gets from the index without reading records, and how long new records wait for a block.
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { query, queryRange } from '../../../src/api/loki/answers.ts';
@@ -27,6 +28,8 @@ test('the index never rules out a line that contains an id, whatever stands besi
     ' ',
     'a',
     '7',
+    '0123456789abcdef'.repeat(3),
+    'x'.repeat(20_000),
     'é',
     '中',
     '_',
@@ -61,7 +64,7 @@ test('the index never rules out a line that contains an id, whatever stands besi
         {
           matches: ({ line }) => line.includes(ID),
           prefilter: true,
-          filterBlock: ({ block }) => both(idFilterOf(ID)(block), UNSURE),
+          filterBlock: (filter) => both(idFilterOf(ID)(filter), UNSURE),
         },
         lines.at(-1),
       );
@@ -92,6 +95,23 @@ test("Grafana's link from a trace reads only the line with that id", async () =>
   const { result, reads } = await answered(lines, queryRange, { query: `{service_name=~".+"} |= "${ID}"` });
   assert.equal(result[0].values.length, 1);
   assert.ok(reads <= 2, `${reads} reads`);
+});
+
+test('it reads none of the lines with digests, unless one contains the id', async () => {
+  const digests = Array.from({ length: 300 }, (_, n) => hash('sha256', String(n)));
+  const lines = digests.map(
+    (digest) => `${'a step of the build has pulled its image, '.repeat(4)}sha256:${digest}`,
+  );
+  for (const [id, count] of [
+    [ID, 0],
+    [digests[150].slice(0, 32), 1],
+    [digests[150].slice(17, 49), 1],
+    [digests[150].slice(32), 1],
+  ]) {
+    const { result, reads } = await answered(lines, queryRange, { query: `{service_name=~".+"} |= "${id}"` });
+    assert.equal(result.flatMap(({ values }) => values).length, count);
+    assert.ok(reads <= 3, `${reads} reads for ${id}`);
+  }
 });
 
 for (const [parser, lineOf] of [
