@@ -20,19 +20,27 @@ export async function imageOf(part: 'collector' | 'consul'): Promise<string> {
   return `${repository}:${tag}`;
 }
 
-/** The lab has no registry, so it gets a Collector that is built here, under the name that the chart asks for. */
-export async function loadCollectorImage(lab: string): Promise<void> {
-  if (IMAGES_LOADED) return;
+async function loadCollector(lab: string, name: string, program: string): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-image-'));
   try {
     const file = join(directory, 'Dockerfile');
     await writeFile(file, 'FROM scratch\nCOPY otelcol /\nUSER 10001\nENTRYPOINT ["/otelcol"]\n');
-    await run(lab, ['image', await imageOf('collector'), dirname(await buildCollector()), file], {
-      timeoutMs: BUILD_TIMEOUT_MS,
-    });
+    await run(lab, ['image', name, dirname(program), file], { timeoutMs: BUILD_TIMEOUT_MS });
   } finally {
     await rm(directory, { recursive: true });
   }
+}
+
+/** The lab has no registry, so it gets a Collector that is built here, under the name that the chart asks for. */
+export async function loadCollectorImage(lab: string): Promise<void> {
+  if (!IMAGES_LOADED) await loadCollector(lab, await imageOf('collector'), await buildCollector());
+}
+
+/** For benchmarks. Resolves with its tag. */
+export async function loadOptimizedCollectorImage(lab: string): Promise<string> {
+  const name = `${await imageOf('collector')}-optimized`;
+  await loadCollector(lab, name, await buildCollector({ isOptimized: true }));
+  return name.slice(name.lastIndexOf(':') + 1);
 }
 
 export async function loadReleaseImage({
