@@ -2,7 +2,6 @@
 // thousand modules needs half a second of a core and 90 MiB, and a quarter of that for the bundle.
 export {
   ApiException,
-  AppsV1Api,
   CoreV1Api,
   KubeConfig,
   Observable,

@@ -7,13 +7,14 @@
 
 import type { RequestOptions } from 'node:https';
 import type {
-  AppsV1Api,
   ConfigurationOptions,
   CoreV1Api,
   KubeConfig,
   ObservableMiddleware,
   V1EndpointSliceList,
   V1Pod,
+  V1PodList,
+  V1StatefulSet,
 } from '@kubernetes/client-node';
 import type { buildConnector, Dispatcher } from 'undici';
 import { messageOf } from '../errors.ts';
@@ -104,13 +105,19 @@ export interface ClientOptions {
   readonly load: (kubeConfig: KubeConfig) => void;
 }
 
+interface SendOptions {
+  /** Resolves with the response's body as it arrives, and not with its JSON. */
+  readonly isStream?: boolean;
+  /** Names the call in its errors. */
+  readonly what?: string;
+}
+
 interface Loaded {
   readonly clientNode: ClientNode;
   readonly undici: typeof import('undici').default;
   readonly kubeConfig: KubeConfig;
   readonly namespace: string;
   readonly core: CoreV1Api;
-  readonly apps: AppsV1Api;
 }
 
 /** All calls reject with ApiServerError, or with the reason of their signal. */
@@ -140,15 +147,15 @@ export class ApiClient {
     this.#loading = this.loaded().then((loaded) => ({ ...loaded, namespace }));
   }
 
-  /** The pods that the selector matches. */
+  /** The pods that the selector matches. Their times are text, as the API server sends them. */
   async listPods(
     signal: AbortSignal,
     labelSelector = this.#options.podSelector ?? '',
   ): Promise<readonly V1Pod[]> {
-    const { core, namespace } = await this.loaded();
-    const { items } = await this.call('pods_list', `list pods in namespace ${namespace}`, signal, (options) =>
-      core.listNamespacedPod({ namespace, labelSelector }, options),
-    );
+    const { namespace } = await this.loaded();
+    const path = `/api/v1/namespaces/${namespace}/pods?${new URLSearchParams({ labelSelector })}`;
+    const what = `list pods in namespace ${namespace}`;
+    const { items } = await this.send<V1PodList>('pods_list', path, null, signal, { what });
     return items;
   }
 
@@ -228,10 +235,10 @@ export class ApiClient {
 
   /** `spec.replicas` of the StatefulSet. */
   async replicas(statefulSet: string, signal: AbortSignal): Promise<number> {
-    const { apps, namespace } = await this.loaded();
-    const { spec } = await this.call('statefulset_get', `get statefulset ${statefulSet}`, signal, (options) =>
-      apps.readNamespacedStatefulSet({ namespace, name: statefulSet }, options),
-    );
+    const { namespace } = await this.loaded();
+    const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${statefulSet}`;
+    const what = `get statefulset ${statefulSet}`;
+    const { spec } = await this.send<V1StatefulSet>('statefulset_get', path, null, signal, { what });
     // The API server's default.
     return spec?.replicas ?? 1;
   }
@@ -256,39 +263,29 @@ export class ApiClient {
       kubeConfig,
       namespace: this.#options.namespace ?? context?.namespace ?? 'default',
       core: kubeConfig.makeApiClient(clientNode.CoreV1Api),
-      apps: kubeConfig.makeApiClient(clientNode.AppsV1Api),
     };
   }
 
-  /** Posts an object, or gets one without it. For calls by the hundred: the package builds a dispatcher and reads files for each. */
+  /** Posts an object, or gets one without it. For frequent calls: the package builds a dispatcher and reads files for each. */
   send<T>(
     operation: KubernetesOperation,
     path: string,
     object: object | null,
     signal: AbortSignal,
-    isStream = false,
+    { isStream = false, what = `${object ? 'post' : 'get'} ${path}` }: SendOptions = {},
   ): Promise<T> {
-    return this.#attempt(
-      operation,
-      `${object ? 'post' : 'get'} ${path}`,
-      signal,
-      async (dispatcher, deadline) => {
-        const { clientNode, kubeConfig, undici } = await this.loaded();
-        const { statusCode, body } = await undici.request(
-          `${kubeConfig.getCurrentCluster()?.server}${path}`,
-          {
-            dispatcher,
-            signal: deadline,
-            method: object ? 'POST' : 'GET',
-            headers: { 'content-type': 'application/json', ...(await this.credentials()) },
-            body: object && JSON.stringify(object),
-          },
-        );
-        if (statusCode >= 300)
-          throw new clientNode.ApiException(statusCode, 'refused', await body.text(), {});
-        return (isStream ? body : await body.json()) as T;
-      },
-    );
+    return this.#attempt(operation, what, signal, async (dispatcher, deadline) => {
+      const { clientNode, kubeConfig, undici } = await this.loaded();
+      const { statusCode, body } = await undici.request(`${kubeConfig.getCurrentCluster()?.server}${path}`, {
+        dispatcher,
+        signal: deadline,
+        method: object ? 'POST' : 'GET',
+        headers: { 'content-type': 'application/json', ...(await this.credentials()) },
+        body: object && JSON.stringify(object),
+      });
+      if (statusCode >= 300) throw new clientNode.ApiException(statusCode, 'refused', await body.text(), {});
+      return (isStream ? body : await body.json()) as T;
+    });
   }
 
   /** The header fields of the kubeconfig's user: `Authorization` unless it has a certificate, and those of an impersonation. */

@@ -57,7 +57,9 @@ export async function* changesOf<T extends KubernetesObject>(
       list = null;
       const path = `/api/v1/${resource}?${WATCH}&resourceVersion=${position}`;
       let [decoder, rest] = [new TextDecoder(), ''];
-      for await (const chunk of await api.send<AsyncIterable<Buffer>>('list', path, null, signal, true)) {
+      for await (const chunk of await api.send<AsyncIterable<Buffer>>('list', path, null, signal, {
+        isStream: true,
+      })) {
         const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
         rest = lines.pop() ?? '';
         const changes = lines.map((line) => JSON.parse(line) as Change<T>);

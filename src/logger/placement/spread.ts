@@ -28,7 +28,7 @@ export const placedPodOf = ({ metadata, spec = { containers: [] }, status }: V1P
   isUp:
     !metadata?.deletionTimestamp &&
     status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
-  createdMs: metadata?.creationTimestamp?.getTime() ?? 0,
+  createdMs: new Date(metadata?.creationTimestamp ?? 0).getTime(),
   spec,
 });
 
