@@ -31,6 +31,9 @@ const GARBAGE_MIN_PART = 1 / 3;
 const PAUSE_FACTOR = 3;
 /** Large buffers come with few objects, so V8 may take hundreds of megabytes of them between two collections of its own. */
 const CROWDED_CHECK_MS = 10;
+/** Below the tight part, while the size hardly grows: a logger in use stays crowded for good. No burst gets critical in this time. */
+const STEADY_CHECK_MS = 50;
+const STEADY_GROWTH_BYTES = MiB;
 
 let plannedBytes = Number.POSITIVE_INFINITY;
 
@@ -75,13 +78,17 @@ export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_I
   /** The least size since the last forced collection. Not by V8's count: it has a buffer long before a request has filled it. */
   let leastBytes = Number.POSITIVE_INFINITY;
   let notBeforeMs = 0;
+  let lastBytes = 0;
   const adapt = (): void => {
     const part = residentPart();
     const sizeBytes = part * plannedBytes;
     const heap = getHeapStatistics();
-    const isCrowded = heap.external_memory >= CROWDED_BUFFERS_BYTES || part >= CROWDED_PART;
+    const hasManyBuffers = heap.external_memory >= CROWDED_BUFFERS_BYTES;
+    const isCrowded = hasManyBuffers || part >= CROWDED_PART;
     growHeapBy(isCrowded ? CROWDED_GROWTH_PERCENT : USUAL_GROWTH_PERCENT);
-    if (isCrowded) nextCheck.refresh();
+    const isSteady = !hasManyBuffers && part < TIGHT_PART && sizeBytes - lastBytes < STEADY_GROWTH_BYTES;
+    lastBytes = sizeBytes;
+    if (isCrowded) (isSteady ? steadyCheck : nextCheck).refresh();
     const isCritical = sizeBytes >= CRITICAL_PART * limitBytes;
     leastBytes = Math.min(leastBytes, sizeBytes);
     const grownBytes = sizeBytes - leastBytes;
@@ -97,6 +104,7 @@ export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_I
     notBeforeMs = performance.now() + PAUSE_FACTOR * (performance.now() - startMs);
   };
   const nextCheck = setTimeout(adapt, CROWDED_CHECK_MS).unref();
+  const steadyCheck = setTimeout(adapt, STEADY_CHECK_MS).unref();
   new PerformanceObserver(adapt).observe({ type: 'gc' });
 }
 
