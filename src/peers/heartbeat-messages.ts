@@ -59,6 +59,12 @@ export function decodeHeartbeat(frame: Frame): HeartbeatFrame {
 
 export const decodeEcho = (frame: Frame): Echo => decode(frame, 'echo', ECHO) as Echo;
 
+/**
+ * An unchanged heartbeat is repeated after so many periods of `heartbeatMs`. Only a leader's silence starts a failover, and the leader
+ * waits much longer for its followers.
+ */
+export const periodsBetween = ({ claim }: Heartbeat): number => (claim === null ? 2 : 1);
+
 /** A logger to send heartbeats to. Its heartbeat listener is at `beatPort` on the host of `peer`. */
 export interface HeartbeatTarget {
   readonly id: string;

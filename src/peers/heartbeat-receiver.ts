@@ -6,7 +6,7 @@ import type { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import type { Heartbeat } from '../replica/index.ts';
 import { Channel } from './channel.ts';
 import { type OwnHello, REFUSALS, refusalOf, shakeHands } from './handshake.ts';
-import { decodeHeartbeat, type Echo } from './heartbeat-messages.ts';
+import { decodeHeartbeat, type Echo, periodsBetween } from './heartbeat-messages.ts';
 import { HANDSHAKE_TIMEOUT_MS, HEARTBEAT_BUFFER_BYTES_MAX, HEARTBEAT_IDLE_MS } from './limits.ts';
 import type { TurnWatch } from './turn-watch.ts';
 
@@ -22,7 +22,8 @@ interface HeartbeatReceiverOptions {
 interface Connection {
   readonly id: string;
   readonly channel: Channel;
-  receivedMs: number;
+  /** When its next heartbeat counts as missed. */
+  overdueMs: number;
 }
 
 export class HeartbeatReceiver {
@@ -62,23 +63,24 @@ export class HeartbeatReceiver {
    */
   check(): void {
     const nowMs = performance.now();
-    const { heartbeatMs, missed } = this.#options;
-    for (const { id, channel, receivedMs } of this.#connections.values()) {
+    const { missed } = this.#options;
+    for (const { id, channel, overdueMs } of this.#connections.values()) {
       if (nowMs - channel.receivedMs > HEARTBEAT_IDLE_MS)
         channel.close('silent', `no heartbeat for ${HEARTBEAT_IDLE_MS} ms`);
-      else if (nowMs - receivedMs > 2 * heartbeatMs) missed(id, 1);
+      else if (nowMs > overdueMs) missed(id, 1);
     }
     this.#passOn();
   }
 
   #connected(id: string, uid: string, channel: Channel): void {
-    const connection: Connection = { id, channel, receivedMs: performance.now() };
+    const { heartbeatMs } = this.#options;
+    const connection: Connection = { id, channel, overdueMs: performance.now() + 2 * heartbeatMs };
     this.#connections.get(uid)?.channel.close('replaced', 'the same logger dialled again');
     this.#connections.set(uid, connection);
     channel.receive = (frame) => {
       const { beat: heartbeat, echoMs } = decodeHeartbeat(frame);
       if (echoMs !== null) channel.send({ type: 'echo', echoMs, wallMs: Date.now() } satisfies Echo);
-      connection.receivedMs = channel.receivedMs;
+      connection.overdueMs = channel.receivedMs + 2 * periodsBetween(heartbeat) * heartbeatMs;
       this.#waiting.set(uid, heartbeat);
       this.#passOn();
     };

@@ -3,7 +3,12 @@ import { type MessagePort, workerData } from 'node:worker_threads';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import type { Heartbeat } from '../replica/index.ts';
 import type { OwnHello } from './handshake.ts';
-import type { FromHeartbeatThread, HeartbeatSettings, ToHeartbeatThread } from './heartbeat-messages.ts';
+import {
+  type FromHeartbeatThread,
+  type HeartbeatSettings,
+  periodsBetween,
+  type ToHeartbeatThread,
+} from './heartbeat-messages.ts';
 import { HeartbeatReceiver } from './heartbeat-receiver.ts';
 import { HeartbeatSender } from './heartbeat-sender.ts';
 import { listen, REFUSED_TLS } from './sockets.ts';
@@ -45,8 +50,11 @@ async function run(data: HeartbeatSettings): Promise<void> {
     roundTrip: (trip) => post({ type: 'round-trip', trip }),
   });
   let heartbeat: Heartbeat | null = null;
+  let periodsLeft = 0;
   const send = (): void => {
-    if (heartbeat !== null && !watch.stuck) sender.send(heartbeat);
+    if (heartbeat === null || watch.stuck) return;
+    sender.send(heartbeat);
+    periodsLeft = periodsBetween(heartbeat);
   };
   channel.on('message', (message: ToHeartbeatThread) => {
     // A message proves that the main thread's event loop turns, just as its count does.
@@ -56,12 +64,14 @@ async function run(data: HeartbeatSettings): Promise<void> {
     else {
       const previous = heartbeat;
       heartbeat = message.heartbeat;
+      periodsLeft = 0;
       if (isUrgent(previous, heartbeat)) send();
     }
   });
   setInterval(() => {
     watch.look();
-    send();
+    periodsLeft -= 1;
+    if (periodsLeft <= 0) send();
     receiver.check();
   }, data.heartbeatMs);
   post({ type: 'listening', port: listener.port });

@@ -15,7 +15,7 @@ import { TurnCounter, turnCounts } from './turn-watch.ts';
 import type { TlsMaterial, WireLog, WireMetrics } from './types.ts';
 
 /** The event loop's turns are counted at least this often per `suspectMs`. */
-const TURNS_PER_SUSPECT = 8;
+const TURNS_PER_SUSPECT = 4;
 
 interface HeartbeatsOptions
   extends Pick<HeartbeatSettings, 'hello' | 'listen' | 'heartbeatMs' | 'suspectMs'> {

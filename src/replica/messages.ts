@@ -289,7 +289,7 @@ export type Message =
   | Confirm
   | Confirmed;
 
-/** The content of a heartbeat. Sent every `heartbeatMs` on a separate connection, and at once when it changes. */
+/** The content of a heartbeat. It is repeated on a separate connection, by a leader every `heartbeatMs`. */
 export interface Heartbeat {
   /** Highest epoch that the sender has promised. */
   readonly promisedEpoch: number;

@@ -2,7 +2,7 @@
 // one is tolerated.
 
 export interface Timings {
-  /** How often heartbeats are sent. */
+  /** How often a leader sends heartbeats. Waking up for them is a large part of an idle logger's cost. */
   readonly heartbeatMs: number;
   /** A leader that was silent for this long is lost. */
   readonly suspectMs: number;
@@ -45,7 +45,7 @@ export interface Timings {
 }
 
 export const DEFAULT_TIMINGS: Timings = {
-  heartbeatMs: 50,
+  heartbeatMs: 100,
   suspectMs: 400,
   leaderQuietMs: 1000,
   leaderStuckMs: 5000,
@@ -62,7 +62,7 @@ export const DEFAULT_TIMINGS: Timings = {
   retryMs: 200,
   lingerMs: 5000,
   calmMs: 300,
-  pauseMs: 200,
+  pauseMs: 250,
   confirmMs: 2000,
   caughtUpRecords: 4096,
 };

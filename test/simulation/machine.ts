@@ -8,7 +8,7 @@ import type { Coordinator } from '../../src/groups/index.ts';
 import type { Clock } from '../../src/lib/clock.ts';
 import { DEFAULT_TOPIC, type Log, type StateFile } from '../../src/log/index.ts';
 import { ReplicationDriver } from '../../src/logger/driver/index.ts';
-import type { Rules, Seed, Timings } from '../../src/replica/index.ts';
+import { DEFAULT_TIMINGS, type Rules, type Seed, type Timings } from '../../src/replica/index.ts';
 import type { Service } from '../../src/service/index.ts';
 import type { Survival } from '../support/memory-disk.ts';
 import { type Batch, type Checker, type Holder, Violation } from './checker.ts';
@@ -163,7 +163,13 @@ export class Machine implements Holder {
     const { id, network, consul, checker, timings } = this.#options;
     const self = { id, uid: log.uid, peer: peerOf(id) };
     const wall = (): number => START_MS + world.now * this.drift + this.clockAheadMs;
-    const transport = new SimulatedTransport(network, self, process, timings.heartbeatMs ?? 50, wall);
+    const transport = new SimulatedTransport(
+      network,
+      self,
+      process,
+      timings.heartbeatMs ?? DEFAULT_TIMINGS.heartbeatMs,
+      wall,
+    );
     this.transport = transport;
     const clock: Clock = {
       now: () => world.now * this.drift,

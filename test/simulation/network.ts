@@ -2,6 +2,7 @@
 // cuts in one or both directions. The two ends notice a break at different times, and some messages arrive
 // twice or from an earlier connection.
 
+import { periodsBetween } from '../../src/peers/heartbeat-messages.ts';
 import type { PeerAddress, Transport, TransportHandlers } from '../../src/peers/types.ts';
 import type { Heartbeat, Member, Message } from '../../src/replica/index.ts';
 import type { Owner, World } from './world.ts';
@@ -250,7 +251,8 @@ export class SimulatedTransport implements Transport {
 
   #keepSending(): void {
     this.#sendHeartbeats();
-    this.#network.world.after(this.#heartbeatMs, this.owner, () => this.#keepSending());
+    const periods = this.#heartbeat ? periodsBetween(this.#heartbeat) : 1;
+    this.#network.world.after(periods * this.#heartbeatMs, this.owner, () => this.#keepSending());
   }
 
   /** Heartbeats use a separate connection, so they can overtake messages. */

@@ -27,7 +27,7 @@ import { differenceFrom, firstToTell, Streams } from './streams.ts';
 
 export const TICK_MS = 10;
 /** Used while no timer of the core is due soon. Well below `pauseMs`, after which the core assumes that it was paused. */
-export const CALM_TICK_MS = 50;
+export const CALM_TICK_MS = 100;
 
 export class ReplicationDriver implements ReplicatedLog {
   readonly #options: DriverOptions;

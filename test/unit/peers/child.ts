@@ -11,7 +11,8 @@ const { id, peers, suspectMs } = JSON.parse(process.argv[2] ?? '') as {
 };
 const node = await Node.create({ after: () => {} }, id, { suspectMs });
 node.start(...peers);
-node.transport.setHeartbeat({ promisedEpoch: 1, claim: null, established: false });
+// As a leader, which sends one in every period.
+node.transport.setHeartbeat({ promisedEpoch: 1, claim: { epoch: 1, incarnation: 'i' }, established: true });
 // Exit with the parent.
 process.on('disconnect', () => process.exit());
 process.on('message', ({ blockMs, steps }: ToChild) => {

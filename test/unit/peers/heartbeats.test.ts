@@ -77,6 +77,17 @@ describe('heartbeats', () => {
     for (const ms of a.roundTripsMs) assert.ok(ms > 0 && ms < 10_000);
   });
 
+  it('of a follower are half as frequent as those of a leader', async (t) => {
+    const a = (await Node.create(t, 'a')).start();
+    const b = (await Node.create(t, 'b')).start(a.address);
+    const startMs = performance.now();
+    b.transport.setHeartbeat(QUIET_HEARTBEAT);
+    await until('heartbeats arrive', () => countOf(a, 'uid-b') >= 20);
+    // The first ones are sent at once, and a timer may be a millisecond early.
+    const leastMs = 16 * 2 * (HEARTBEAT_MS - 1);
+    assert.ok(performance.now() - startMs >= leastMs, `${performance.now() - startMs} ms`);
+  });
+
   it('report the clocks of other loggers, starting with the hello', async (t) => {
     const a = (await Node.create(t, 'a')).start();
     const b = (await Node.create(t, 'b')).start(a.address);
