@@ -410,11 +410,20 @@ export class VarintReader {
     const { bytes, limit } = this;
     if (length < 0 || length > limit - this.position) throw new RangeError(`a list has ${length} numbers`);
     const numbers = new Float64Array(length);
+    let { position } = this;
     for (let at = 0; at < length; at += 1) {
-      const byte = this.position < limit ? (bytes[this.position] as number) : CONTINUES;
-      if (byte < CONTINUES) this.position += 1;
-      numbers[at] = byte < CONTINUES ? (byte >>> 1) ^ -(byte & 1) : this.next();
+      const byte = position < limit ? (bytes[position] as number) : CONTINUES;
+      if (byte < CONTINUES) {
+        position += 1;
+        // Most lists are mostly zeros.
+        if (byte !== 0) numbers[at] = (byte >>> 1) ^ -(byte & 1);
+      } else {
+        this.position = position;
+        numbers[at] = this.next();
+        position = this.position;
+      }
     }
+    this.position = position;
     return numbers;
   }
 

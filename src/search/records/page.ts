@@ -7,7 +7,6 @@ import type { Needle } from './prefilter.ts';
 export const SEARCHED_BYTES_MAX = 1024 * 1024;
 /** A page is made into text in pieces of about this size. V8 allocates larger texts three times as slowly. */
 const PIECE_BYTES = 96 * 1024;
-const PIECES_MAX = 4;
 
 /** What can hide a needle: the escape of one of its characters or of a backslash, and the colours that are removed from a line. */
 const HIDING_ESCAPE = /\\u00(?:1b|(?!2[267bf]|3[cde]|60)[2-7])/iy;
@@ -25,12 +24,13 @@ export function patternOf(needle: Needle): RegExp {
 const isAlphanumeric = (byte: number): boolean =>
   (byte >= 0x30 && byte <= 0x39) || ((byte | 0x20) >= 0x61 && (byte | 0x20) <= 0x7a);
 
-/** Consecutive cells as text, and which of them contain each needle. */
+/** The cells that begin in the same PIECE_BYTES. Their text is not kept: V8 would copy it twice, and free it only in a full collection. */
 interface Piece {
   readonly from: number;
   readonly to: number;
-  readonly text: string;
-  readonly hiding: ReadonlySet<number>;
+  /** The cells that may hide a needle. */
+  hiding: readonly number[] | null;
+  /** Which cells contain each needle. */
   readonly marks: WeakMap<Needle, Uint8Array>;
 }
 
@@ -45,7 +45,7 @@ export class RecordPage {
   readonly #starts: Int32Array;
   readonly #cells: number;
   readonly #values: Values;
-  readonly #pieces: Piece[] = [];
+  readonly #pieces: (Piece | undefined)[] = [];
   #containing: WeakMap<Buffer, Uint8Array> | undefined;
 
   /** `starts` has where each cell begins, and where the last one ends. */
@@ -87,29 +87,26 @@ export class RecordPage {
     // A word may end where the searched part does.
     if (this.sizeOf(cell) > SEARCHED_BYTES_MAX) return true;
     const index = Math.floor(this.startOf(cell) / PIECE_BYTES);
-    // The lines of several sources are visited in turns, so a few pieces are kept.
-    const last = this.#pieces[index % PIECES_MAX];
-    const piece = last !== undefined && cell >= last.from && cell < last.to ? last : this.#pieceAt(index);
+    const piece = this.#pieces[index] ?? this.#pieceAt(index);
     const marks = piece.marks.get(needle) ?? this.#mark(piece, needle, needle.endsWord && !cutsWords);
     return marks[cell - piece.from] === 1;
   }
 
-  /** The cells that begin in the same PIECE_BYTES. */
   #pieceAt(index: number): Piece {
-    const edge = index * PIECE_BYTES;
-    const [from, to] = [edge, edge + PIECE_BYTES].map((at) =>
-      binarySearch(this.#cells, (cell) => this.startOf(cell) >= at),
+    const [from, to] = [index, index + 1].map((edge) =>
+      binarySearch(this.#cells, (cell) => this.startOf(cell) >= edge * PIECE_BYTES),
     ) as [number, number];
-    const start = this.startOf(from);
-    const text = this.bytes.toString(
-      'latin1',
-      start,
-      Math.min(this.startOf(to), edge + PIECE_BYTES + SEARCHED_BYTES_MAX),
-    );
-    const hiding = new Set<number>();
+    const piece = { from, to, hiding: null, marks: new WeakMap() };
+    this.#pieces[index] = piece;
+    return piece;
+  }
+
+  /** The text begins at the position `start`. */
+  #hidingIn(text: string, start: number): number[] {
+    const hiding: number[] = [];
     const hide = (at: number): number => {
       const found = binarySearch(this.#cells, (cell) => this.startOf(cell + 1) > start + at);
-      hiding.add(found);
+      hiding.push(found);
       return this.startOf(found + 1) - start;
     };
     for (let at = text.indexOf('\\u00'); at >= 0; ) {
@@ -117,17 +114,18 @@ export class RecordPage {
       at = text.indexOf('\\u00', HIDING_ESCAPE.test(text) ? hide(at) : at + 1);
     }
     for (let at = text.indexOf('\u001b['); at >= 0; ) at = text.indexOf('\u001b[', hide(at));
-    const piece = { from, to, text, hiding, marks: new WeakMap() };
-    this.#pieces[index % PIECES_MAX] = piece;
-    return piece;
+    return hiding;
   }
 
   #mark(piece: Piece, needle: Needle, endsWord: boolean): Uint8Array {
-    const marks = new Uint8Array(piece.to - piece.from);
-    for (const cell of piece.hiding) marks[cell - piece.from] = 1;
     const start = this.startOf(piece.from);
+    const textTo = Math.min(this.startOf(piece.to), start + PIECE_BYTES + SEARCHED_BYTES_MAX);
+    const text = this.bytes.toString('latin1', start, textTo);
+    const marks = new Uint8Array(piece.to - piece.from);
+    piece.hiding ??= this.#hidingIn(text, start);
+    for (const cell of piece.hiding) marks[cell - piece.from] = 1;
     const pattern = patternOf(needle);
-    for (let cell = piece.from; pattern.test(piece.text); ) {
+    for (let cell = piece.from; pattern.test(text); ) {
       const end = start + pattern.lastIndex;
       while (this.startOf(cell + 1) < end) cell += 1;
       const continues = endsWord && isAlphanumeric(this.bytes[end] ?? 0) && this.#isInValue(cell, end);

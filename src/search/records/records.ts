@@ -23,15 +23,26 @@ const LINE_FEED = 0x0a;
 /** Lines with a trace id each have their own. */
 const ORIGINS_MAX = 1024;
 
+/** Labels with this have an origin. */
+const POD_NAME = /"k8s\.pod\.name":"\w/;
+
 const originTestOf = remembered((needle: Needle) =>
   remembered((origin: Origin) => patternOf(needle).test(origin.values.join('\n'))),
 );
+
+/** Spares parsing the labels, which takes as long as to scan a hundred lines. A week has more pods than the cache of origins holds. */
+function bytesLack({ resource, fields }: LineLabels, needle: Needle): boolean {
+  const text = resource.toString('latin1') + fields.toString('latin1');
+  return POD_NAME.test(text) && !text.includes('\\') && !patternOf(needle).test(text);
+}
 
 export class Records implements Disposable {
   readonly count: number;
   readonly #table: Table;
   readonly #reading: Reading;
   readonly #origins = new Map<LineLabels, Origin | null>();
+  /** Whether the labels may have the needle. */
+  readonly #labelVerdicts = new Map<Needle, Map<LineLabels, boolean>>();
 
   static async of(stored: Buffer, header: BatchHeader, reading: Reading): Promise<Records> {
     const table = hasColumns(stored)
@@ -244,13 +255,27 @@ export class Records implements Disposable {
   }
 
   #mayHave(recordIndex: number, needle: Needle): boolean {
-    if (this.#table.labelsAt(recordIndex) !== null) {
-      const origin = this.originAt(recordIndex);
-      if (origin === null || originTestOf(needle)(origin)) return true;
-    }
+    if (this.#mayBeInLabels(recordIndex, needle)) return true;
     // A topic's pattern may cut a value out of a word, such as 12 out of 12ms.
     return this.#table
       .pageAt(recordIndex)
       .mayHave(this.#table.cellAt(recordIndex), needle, this.#reading.match !== null);
+  }
+
+  #mayBeInLabels(recordIndex: number, needle: Needle): boolean {
+    const labels = this.#table.labelsAt(recordIndex);
+    if (labels === null) return false;
+    let verdicts = this.#labelVerdicts.get(needle);
+    if (verdicts === undefined) {
+      verdicts = new Map();
+      this.#labelVerdicts.set(needle, verdicts);
+    }
+    const known = verdicts.get(labels);
+    if (known !== undefined) return known;
+    const origin = bytesLack(labels, needle) ? undefined : this.originAt(recordIndex);
+    const verdict = origin === null || (origin !== undefined && originTestOf(needle)(origin));
+    if (verdicts.size >= ORIGINS_MAX) verdicts.clear();
+    verdicts.set(labels, verdict);
+    return verdict;
   }
 }
