@@ -1,9 +1,11 @@
 // The fields of the matches, each with its most frequent values. A sample of many matches is counted in the columns of the index. The
 // values that have placeholders there, such as ids, then come from a few records, and their field is marked as not exact.
 import type { SearchFields } from '../../contract/search.ts';
+import { remembered } from '../../lib/bounded-cache.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { MISSING } from '../blocks/layout.ts';
+import { mapped } from '../blocks/vectors.ts';
 import { type Entry, isEnvelope } from '../fields/entry.ts';
 import { isSourceName } from '../fields/source.ts';
 import { NO, YES } from '../filter/match-mask.ts';
@@ -61,11 +63,15 @@ function countCodes(codes: Uint16Array): { code: number; count: number }[] {
 }
 
 /** A value counts once for each row, also if several columns have it. Without `withValues`, it reads no dictionary. Throws DamagedBlock. */
-function countedOf(columns: readonly Column[], rows: Uint16Array, withValues: boolean): Counted {
+function countedOf(
+  columns: readonly Column[],
+  codesOf: (column: Column) => Uint16Array,
+  withValues: boolean,
+): Counted {
   const counted: Counted = { rows: 0, values: [] };
   const earlier: { column: Column; codes: Uint16Array }[] = [];
   for (const column of columns) {
-    const codes = column.codesAt(rows);
+    const codes = codesOf(column);
     for (let at = 0; earlier.length > 0 && at < codes.length; at += 1) {
       if (codes[at] === MISSING || earlier.every((one) => one.codes[at] === MISSING)) continue;
       const isRepeat =
@@ -174,18 +180,38 @@ export class FieldList implements Aggregator {
     return new Uint16Array(rows);
   }
 
+  /** The places among the sampled rows, without those whose records are needed for the values that the index lacks. */
+  #placesToCount(
+    byName: readonly (readonly [string, readonly Column[]])[],
+    codesOf: (column: Column) => Uint16Array,
+    count: number,
+  ): Uint16Array {
+    const isParsed = new Uint8Array(count);
+    for (const [name, columns] of byName) {
+      let lacking = PARSED_VALUES - (this.#fields.get(name)?.counter.size ?? 0);
+      for (const column of columns) {
+        if (lacking <= 0 || !(column.layout.hasPlaceholders || column.layout.hasOverflow)) continue;
+        const codes = codesOf(column);
+        for (let place = 0; place < count && lacking > 0; place += 1) {
+          if (codes[place] === MISSING || isParsed[place] === 1) continue;
+          isParsed[place] = 1;
+          lacking -= 1;
+        }
+      }
+    }
+    return Uint16Array.from(isParsed.keys()).filter((place) => isParsed[place] === 0);
+  }
+
   takeRows(block: OpenBlock, mask: Uint8Array): void {
     if (!this.#usesColumns) return;
     const byName = [...columnsByName(block)];
-    let rows = this.#rowsToCount(block, mask);
-    for (const [name, columns] of byName) {
-      let lacking = PARSED_VALUES - (this.#fields.get(name)?.counter.size ?? 0);
-      for (const column of columns.filter(({ layout }) => layout.hasPlaceholders || layout.hasOverflow)) {
-        const codes = lacking > 0 ? column.codesAt(rows) : null;
-        if (codes !== null) rows = rows.filter((_, at) => codes[at] === MISSING || lacking-- <= 0);
-      }
-    }
-    if (rows.length === 0) return;
+    const sampled = this.#rowsToCount(block, mask);
+    if (sampled.length === 0) return;
+    const sampledCodes = remembered((column: Column) => column.codesAt(sampled));
+    const places = this.#placesToCount(byName, sampledCodes, sampled.length);
+    if (places.length === 0) return;
+    const rows = mapped(places, sampled);
+    const codesOf = (column: Column): Uint16Array => mapped(places, sampledCodes(column));
     const found = byName.map(([name, columns]) => {
       const isOwn = (column: Column): boolean =>
         !block.sourceColumns.includes(column) &&
@@ -194,7 +220,7 @@ export class FieldList implements Aggregator {
       // A field that is like an id in the newer blocks may repeat its values in this one.
       const repeats = columns.some(({ size }) => ID_REPEATS_MAX * size < block.head.rows);
       const withValues = known === undefined || !hasEnoughValues(known) || repeats;
-      return { name, isOwn: columns.some(isOwn), ...countedOf(columns, rows, withValues) };
+      return { name, isOwn: columns.some(isOwn), ...countedOf(columns, codesOf, withValues) };
     });
     for (const { name, isOwn, rows: count, values } of found.filter((one) => one.rows > 0)) {
       const field = this.#fieldOf(name);

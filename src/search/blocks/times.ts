@@ -16,7 +16,7 @@ export interface TimedPart {
   readonly to: number;
   readonly minMs: number;
   readonly maxMs: number;
-  /** Counted from the row `from`. Throws DamagedBlock. */
+  /** Counted from the row `from`. Do not change them. Throws DamagedBlock. */
   timesMs(): Float64Array;
 }
 
@@ -101,12 +101,16 @@ export function readTimes(
     const to = starts[part + 1] ?? rows;
     const at = BOUNDS_BYTES * part;
     const steps = (): Buffer => stepsIn(layout.steps[Math.floor(part / SECTION_PARTS)] as Section);
+    let timesMs: Float64Array | undefined;
     return {
       from,
       to,
       minMs: bounds.readDoubleLE(at),
       maxMs: bounds.readDoubleLE(at + NUMBER_BYTES),
-      timesMs: () => decodeTimes(steps().subarray(bounds.readDoubleLE(at + 2 * NUMBER_BYTES)), to - from),
+      timesMs() {
+        timesMs ??= decodeTimes(steps().subarray(bounds.readDoubleLE(at + 2 * NUMBER_BYTES)), to - from);
+        return timesMs;
+      },
     };
   });
 }

@@ -84,6 +84,7 @@ function withRules(maskRules: typeof RULES, line: string): string {
   return text;
 }
 
+/** The same text for equal lines, so a table needs no new hash of it. */
 function maskedLine(line: string): string {
   const text = withRules(EARLY_RULES, withoutDigits(line).trimEnd());
   const known = knownMasks.get(text);
@@ -92,7 +93,8 @@ function maskedLine(line: string): string {
   const key = ` ${text}`.slice(1);
   const masked = withRules(LATE_RULES, key)
     .replace(NAME, (name) => (ID.test(name) || isRandom(name) ? M : name))
-    .replace(NEIGHBOURS, M);
+    .replace(NEIGHBOURS, M)
+    .replaceAll(M, MASK);
   return knownMasks.set(key, masked, BYTES.entry + BYTES.character * (key.length + masked.length));
 }
 
@@ -109,8 +111,11 @@ export function maskOf(message: string): string {
   const end = text.indexOf('\n');
   let masked = maskedLine(end < 0 ? text : text.slice(0, end));
   const telling = end < 0 ? undefined : TELLING_LINES.map((one) => one.exec(text)?.[1]).find(Boolean);
-  if (telling !== undefined) masked = `${masked}${M}${maskedLine(telling)}`.replace(NEIGHBOURS, M);
-  masked = masked.replaceAll(M, MASK);
+  if (telling !== undefined)
+    masked = `${masked}${M}${maskedLine(telling)}`
+      .replaceAll(MASK, M)
+      .replace(NEIGHBOURS, M)
+      .replaceAll(M, MASK);
   if (masked.length <= MASKED_CHARS_MAX) return masked;
   const start = masked.slice(0, MASKED_CHARS_MAX).replace(/(?<=[ ,])[^ ,]*$|<_?$|[\ud800-\udbff]$/, '');
   return start + MASK;

@@ -4,12 +4,12 @@
 import { BoundedCache } from '../../lib/bounded-cache.ts';
 import { type Block, isField, type OpenBlock } from '../blocks/block.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
-import { type SlotsLayout, slotStartMs, UNKNOWN_BYTES } from '../blocks/summary-layout.ts';
-import { decodeTimes } from '../blocks/times.ts';
+import { type SlotsLayout, UNKNOWN_BYTES } from '../blocks/summary-layout.ts';
 import { labelOfField } from '../fields/source.ts';
 import { YES } from '../filter/match-mask.ts';
 import type { Period } from '../protocol/types.ts';
 import { type Coded, codedIn, type Keys } from './coded.ts';
+import { Slots } from './slots.ts';
 import { type BucketOf, Tally } from './tally.ts';
 
 /** What has been read of a summary. It depends on no query. */
@@ -149,7 +149,9 @@ export class Summary {
     const { lines, bytes, slots } = this.#streams;
     const tally = new Tally(keys);
     if (minMs < period.sinceMs || maxMs >= period.untilMs || bucketOf(minMs) !== bucketOf(maxMs))
-      return slots !== null && !withBytes && this.#addSlots(tally, slots, mask, period, bucketOf)
+      return slots !== null &&
+        !withBytes &&
+        new Slots(this.#block, slots).addTo(tally, mask, period, bucketOf)
         ? tally
         : null;
     for (let stream = 0, { length } = mask; stream < length; stream += 1) {
@@ -158,31 +160,5 @@ export class Summary {
       tally.add(stream, 0, minMs, lines[stream] as number, bytes[stream] as number);
     }
     return tally;
-  }
-
-  #addSlots(
-    tally: Tally,
-    slots: SlotsLayout,
-    mask: Uint8Array,
-    { sinceMs, untilMs }: Period,
-    bucketOf: BucketOf,
-  ): boolean {
-    const cells = this.#block.read(slots.cells);
-    let at = 0;
-    for (const slot of decodeTimes(this.#block.read(slots.numbers), slots.count)) {
-      const firstMs = Math.max(this.head.minMs, slotStartMs(slot, slots.widthMs));
-      const lastMs = Math.min(this.head.maxMs, slotStartMs(slot + 1, slots.widthMs) - 1);
-      const bucket = bucketOf(firstMs);
-      const isOutside = lastMs < sinceMs || firstMs >= untilMs;
-      const isCut = firstMs < sinceMs || lastMs >= untilMs || bucketOf(lastMs) !== bucket;
-      for (let stream = 0; ((cells[at] as number) | (cells[at + 1] as number)) !== 0; at += 2) {
-        stream += cells[at] as number;
-        if (mask[stream] !== YES || isOutside || cells[at + 1] === 0) continue;
-        if (isCut) return false;
-        tally.add(stream, bucket, firstMs, cells[at + 1] as number, 0);
-      }
-      at += 2;
-    }
-    return true;
   }
 }
