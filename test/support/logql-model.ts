@@ -239,7 +239,16 @@ const SUBSTRING = one(
   'stdout',
   'web-0',
 );
-const EXPRESSION = one('^\\{', 'ok"?$', 'time(out|r)', 'ms.:?\\d{2}', 'ERROR|level');
+const EXPRESSION = one(
+  '^\\{',
+  'ok"?$',
+  'time(out|r)',
+  'ms.:?\\d{2}',
+  'ERROR|level',
+  '(?i)error|TIME',
+  '(?i)OK',
+);
+const regExpOf = (text) => new RegExp(text.replace('(?i)', ''), text.includes('(?i)') ? 'i' : '');
 const lineFilter = fc
   .oneof(
     fc.tuple(one('|=', '|=', '!='), fc.array(SUBSTRING, { minLength: 1, maxLength: 2 })),
@@ -248,7 +257,7 @@ const lineFilter = fc
   .map(([sign, texts]) => ({
     text: `${sign} ${texts.map((text) => `\`${text}\``).join(' or ')}`,
     run: ({ line }) =>
-      texts.some((text) => (sign[1] === '~' ? new RegExp(text).test(line) : line.includes(text))) ===
+      texts.some((text) => (sign[1] === '~' ? regExpOf(text).test(line) : line.includes(text))) ===
       (sign[0] === '|'),
   }));
 

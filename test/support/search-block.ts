@@ -14,6 +14,7 @@ import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
 import { Records } from '../../src/search/records/records.ts';
 import { codedOf } from '../../src/search/summaries/coded.ts';
+import { fold } from '../../src/search/words.ts';
 import { START_MS } from './search-model.ts';
 
 /**
@@ -74,13 +75,18 @@ export async function indexed(
       }
       return mask.filter((verdict) => verdict === UNSURE).length;
     },
-    /** The same for LogQL's `|=`. */
+    /** The same for LogQL's `|=`, also in any case. */
     checkLineText(text) {
-      const matches = ({ line }) => withoutColours(line).includes(text);
-      return this.check(
-        { matches, prefilter: true, filterBlock: lineFilterOf(text) },
-        `|= ${JSON.stringify(text)}`,
-      );
+      const checkCase = (wanted, ignoresCase) => {
+        const matches = ({ line }) => (ignoresCase ? fold : String)(withoutColours(line)).includes(wanted);
+        const filterBlock = lineFilterOf({ text: wanted, ignoresCase });
+        return this.check(
+          { matches, prefilter: true, filterBlock },
+          `${ignoresCase ? '(?i)' : '|='} ${JSON.stringify(text)}`,
+        );
+      };
+      if (/^[^\u0080-\uffff]*$/.test(text)) checkCase(fold(text), true);
+      return checkCase(text, false);
     },
     /** Each value of the field that the index knows is right. Returns the number of records for which it knows none. */
     checkField(field) {

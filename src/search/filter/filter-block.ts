@@ -3,15 +3,16 @@
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { type ColumnLayout, FIRST_ENTRY, OVERFLOW, type PageLayout } from '../blocks/layout.ts';
-import type { Numbers } from '../blocks/numbers.ts';
 import { mayContain, mayPlaceholderHide } from '../blocks/trigrams.ts';
-import { addMapped, isZero, rowsWith } from '../blocks/vectors.ts';
+import { addMapped, isZero } from '../blocks/vectors.ts';
 import { pageBit } from '../blocks/word-table.ts';
-import { fold, type Word } from '../words.ts';
+import type { Word } from '../words.ts';
 import { entriesHiding, entriesWith, markWord } from './entries-with.ts';
-import { afterEscapes, type IndexTerms, type Leaf } from './index-terms.ts';
-import { addFitting, type Literal, type Occurrence } from './literal.ts';
-import { both, either, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
+import type { IndexTerms, Leaf } from './index-terms.ts';
+import type { KeptVerdicts } from './kept-verdicts.ts';
+import type { Literal } from './literal.ts';
+import { LiteralSearch } from './literal-search.ts';
+import { either, forRows, joined, type MatchMask, NO, spread, UNSURE, YES } from './match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from './pace.ts';
 import type { ValueTest } from './values.ts';
 
@@ -90,13 +91,13 @@ function mayBeInOverflow(block: OpenBlock, leaf: Leaf): boolean {
   return mayBeReplaced(block, leaf) || mayContain(block.trigrams('overflowTrigrams'), leaf.text);
 }
 
-const byLeaves = (indexTerms: IndexTerms, filterBlock: (leaf: Leaf) => MatchMask): MatchMask =>
+export const byLeaves = (indexTerms: IndexTerms, filterBlock: (leaf: Leaf) => MatchMask): MatchMask =>
   'parts' in indexTerms
     ? joined(indexTerms.kind === 'all', indexTerms.parts, (part) => byLeaves(part, filterBlock))
     : filterBlock(indexTerms);
 
 /** Those that every match has. */
-const wordsIn = (indexTerms: IndexTerms): Word[] =>
+export const wordsIn = (indexTerms: IndexTerms): Word[] =>
   indexTerms.kind === 'word'
     ? [indexTerms]
     : indexTerms.kind === 'all'
@@ -167,10 +168,10 @@ function filterPage(
   }
 }
 
-/** By code. `pending` has the entries on which the kept numbers of each row decide. */
+/** By code. `kept` has the verdicts that the kept numbers of each row decide. */
 interface Verdicts {
   readonly table: Uint8Array;
-  readonly pending: Map<number, readonly Occurrence[]>;
+  kept: KeptVerdicts | null;
 }
 
 /** The same as `filterPage`, for all pages. */
@@ -179,56 +180,34 @@ function findLiteral(
   column: Column,
   literal: Literal,
   indexTerms: IndexTerms,
-  { table, pending }: Verdicts,
+  verdicts: Verdicts,
 ): void {
-  const { hasPlaceholders, numbers, pages } = column.layout;
-  let pattern: RegExp | undefined;
+  const { hasPlaceholders, pages } = column.layout;
+  const mayBeHidden = (leaf: Leaf): boolean => hasPlaceholders && mayBeReplaced(block, leaf);
+  let search: LiteralSearch | undefined;
   let first = FIRST_ENTRY;
-  const take = (entry: number, occurrences: readonly Occurrence[]): void => {
-    const [{ verdict, numbers: wanted }] = occurrences as [Occurrence];
-    if (verdict === YES && wanted.length === 0) table[first + entry] = YES;
-    else if (numbers !== undefined && occurrences.some((one) => one.numbers.length > 0))
-      pending.set(first + entry, occurrences);
-    else table[first + entry] = hasPlaceholders ? IF_PLACEHOLDER : UNSURE;
-  };
   for (const layout of pages) {
-    const mayHave = (leaf: Leaf): MatchMask =>
-      (hasPlaceholders && mayBeReplaced(block, leaf)) || mayBeIn(block, layout, leaf) ? YES : NO;
-    if (isOver()) return void table.fill(UNSURE, first);
-    if (byLeaves(indexTerms, mayHave) !== NO) {
-      pattern ??= literal.patternFor(
-        (text) => hasPlaceholders && mayBeReplaced(block, { kind: 'fragment', text }),
-      );
-      literal.find(pattern, block.page(layout), take);
+    if (isOver()) return void verdicts.table.fill(UNSURE, first);
+    if (
+      byLeaves(indexTerms, (leaf) => (mayBeHidden(leaf) || mayBeIn(block, layout, leaf) ? YES : NO)) !== NO
+    ) {
+      search ??= new LiteralSearch(column, literal, (text) => mayBeHidden({ kind: 'fragment', text }));
+      const table = verdicts.table.subarray(first, first + layout.entries);
+      search.filterPage(block.page(layout), first, table, hasPlaceholders ? IF_PLACEHOLDER : UNSURE);
+      verdicts.kept = search.kept;
     }
     first += layout.entries;
   }
 }
 
-/** Adds the verdicts of the rows with these codes, in the parts that have the replaced words. */
-function addPending(
-  mask: Uint8Array,
-  column: Column,
-  pending: Verdicts['pending'],
-  ranges: readonly RowRange[],
-): void {
-  const { codes } = column;
-  const numbers = column.numbersOf(codes) as Numbers;
-  const sorted = new Uint8Array(mask.length);
-  const isFound = new Uint8Array(column.size);
-  for (const [code, occurrences] of pending)
-    for (const occurrence of occurrences)
-      if (addFitting(sorted, numbers, code, occurrence)) isFound[code] = 1;
-  if (isZero(isFound)) return;
-  const candidates = new Uint8Array(mask.length);
-  addMapped(candidates, codes, isFound);
+/** Adds the verdicts that kept numbers gave. An unsure one holds only in the parts that have the replaced words. */
+function addKept(mask: Uint8Array, kept: KeptVerdicts, ranges: readonly RowRange[]): void {
   let range = 0;
-  for (const row of rowsWith(candidates, 1, mask.length) as Uint16Array) {
+  kept.forEach((row, verdict) => {
     while (row >= (ranges[range] as RowRange).to) range += 1;
-    const verdict = sorted[(numbers.firsts[codes[row] as number] as number)++] as number;
     if (verdict === YES || (ranges[range] as RowRange).conditions & IF_PLACEHOLDER)
       (mask[row] as number) |= verdict;
-  }
+  });
 }
 
 function verdictsOf(filter: BlockFilter, column: Column, probe: Probe, isOfField: boolean): Verdicts {
@@ -241,7 +220,7 @@ function verdictsOf(filter: BlockFilter, column: Column, probe: Probe, isOfField
     byLeaves(probe.indexTerms, (leaf) => (mayBeInOverflow(filter.block, leaf) ? YES : NO)) !== NO
   )
     table[OVERFLOW] = IF_OVERFLOW;
-  const verdicts = { table, pending: new Map() };
+  const verdicts = { table, kept: null };
   if (probe.literal && (column.layout.hasPlaceholders || probe.test === null)) {
     findLiteral(filter, column, probe.literal, probe.indexTerms, verdicts);
     return verdicts;
@@ -299,7 +278,7 @@ function rowRangesOf(block: OpenBlock, indexTerms: IndexTerms): RowRange[] {
 }
 
 /** The pages that may have all words which every match has. */
-const pagesWithWords = (block: OpenBlock, indexTerms: IndexTerms): number =>
+export const pagesWithWords = (block: OpenBlock, indexTerms: IndexTerms): number =>
   wordsIn(indexTerms).reduce((pages, { hash }) => pages & block.locationsOf(hash).pages, -1);
 
 /** A shortcut for the hundreds of small columns that a block may have. */
@@ -320,16 +299,16 @@ export function filterColumns(
   const pages = pagesWithWords(block, probe.indexTerms);
   for (const column of columns) {
     if (isRuledOut(column.layout, pages)) continue;
-    const { table, pending } = verdictsOf(filter, column, probe, isOfField);
-    if (pending.size === 0 && isZero(table)) continue;
+    const { table, kept } = verdictsOf(filter, column, probe, isOfField);
+    if (!kept?.hasAny && isZero(table)) continue;
     const { codes: layout } = column.layout;
     if ('constant' in layout && table[layout.constant] === YES) return YES;
     const tables = new Map<number, Uint8Array | null>();
     let codes: Uint16Array | null = null;
     ranges ??= rowRangesOf(block, probe.indexTerms);
-    if (pending.size > 0) {
+    if (kept?.hasAny) {
       mask ??= forRows(block.head.rows);
-      addPending(mask, column, pending, ranges);
+      addKept(mask, kept, ranges);
     }
     for (const { from, to, conditions } of ranges) {
       if (!tables.has(conditions)) tables.set(conditions, resolved(table, conditions));
@@ -353,36 +332,4 @@ export function filterPresent({ block }: BlockFilter, columns: readonly Column[]
     addMapped(mask, codes, table);
   }
   return mask;
-}
-
-/** `unwrap` removes these. */
-const REMOVED_NAMES = 'log\nmsg\nmessage';
-
-/**
- * For a term that may span fields. Never YES: it only finds the records whose fields and frames together have
- * the index terms. With `text`, only rows with a frame count. With `all`, ordinary JSON does too.
- */
-export function filterLines(filter: BlockFilter, indexTerms: IndexTerms, lines: 'text' | 'all'): MatchMask {
-  const { block } = filter;
-  const frames = block.columns.filter(({ layout }) => layout.role === 'frame');
-  if (lines === 'text' && frames.length === 0) return NO;
-  const columns = block.columns.filter(
-    ({ layout }) => layout.role !== 'time' && layout.role !== 'recognized',
-  );
-  const rowsWith = (leaf: Leaf): MatchMask =>
-    filterColumns(filter, columns, { indexTerms: leaf, test: null, cost: 0 }, false);
-  if (lines === 'text')
-    return both(both(filterPresent(filter, frames), UNSURE), byLeaves(indexTerms, rowsWith));
-  const names = fold(`${REMOVED_NAMES}\n${block.columns.map(({ layout }) => layout.name).join('\n')}`);
-  const ofTimes = block.contents.timeCharacters.toLowerCase();
-  const inJson = (leaf: Leaf): MatchMask => {
-    if (leaf.neighbours === undefined) return rowsWith(leaf);
-    const { before, after } = leaf.neighbours;
-    const text = before === '' ? afterEscapes(leaf.text) : leaf.text;
-    // A needle has no quotes, so a name with the leaf also has its neighbours.
-    const isOutsideValues =
-      names.includes(before + text + after) || [...text].every((one) => ofTimes.includes(one));
-    return isOutsideValues ? UNSURE : rowsWith(text === leaf.text ? leaf : { kind: 'fragment', text });
-  };
-  return both(UNSURE, byLeaves(indexTerms, inJson));
 }

@@ -3,7 +3,8 @@
 import { anchorsIn, UNANCHORED_HASH } from '../anchors.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import { ID, LONG_WORD_HASH, wordsOf } from '../words.ts';
-import { type BlockFilter, filterLines, filterParts, filterRare } from './filter-block.ts';
+import { type BlockFilter, filterParts, filterRare } from './filter-block.ts';
+import { filterLines } from './filter-spanning.ts';
 import { both, either, type MatchMask, NO, possible } from './match-mask.ts';
 
 function filterLongWords(block: OpenBlock, anchor: number): MatchMask {

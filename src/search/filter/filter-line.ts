@@ -1,25 +1,36 @@
-// Answers LogQL's `|=` for all records of a block. The index has fields and not lines, so the spelling of each line (blocks/forms.ts)
+// Answers LogQL's `|=`, and a `|~` without operators, for all records of a block. The index has fields and not lines, so the spelling of each line (blocks/forms.ts)
 // says whether its fields decide.
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { ESCAPED_CONTROLS, type Spelling } from '../blocks/forms.ts';
 import { addMapped, isZero } from '../blocks/vectors.ts';
+import { pageBit } from '../blocks/word-table.ts';
 import { EXTRACTED } from '../fields/source.ts';
 import { needleOf } from '../records/prefilter.ts';
 import { fold, isLetterAt, wordsOf } from '../words.ts';
 import {
   type BlockFilter,
   filterColumns,
-  filterLines,
   filterPresent,
   hasWords,
   type Probe,
+  pagesWithWords,
 } from './filter-block.ts';
-import { allLeaves, fragmentsOf } from './index-terms.ts';
+import { filterLines, filterWholeWords } from './filter-spanning.ts';
+import { allLeaves, fragmentsOf, wholeWordsOf } from './index-terms.ts';
 import { Literal } from './literal.ts';
-import { both, either, forRows, joined, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
+import { both, either, forRows, joined, type MatchMask, NO, possible, UNSURE, YES } from './match-mask.ts';
 
 type Filter = (filter: BlockFilter) => MatchMask;
+
+/** What a line must contain. With `ignoresCase`, the text is ASCII in lower case. */
+export interface Substring {
+  readonly text: string;
+  readonly ignoresCase: boolean;
+}
+
+const isIn = (other: string, { text, ignoresCase }: Substring): boolean =>
+  (ignoresCase ? fold(other) : other).includes(text);
 
 /** Those at its ends may be parts of longer ones. */
 function innerWordsOf(text: string): ReturnType<typeof wordsOf> {
@@ -30,9 +41,14 @@ function innerWordsOf(text: string): ReturnType<typeof wordsOf> {
   return wordsOf(text.slice(from, to));
 }
 
-function probeOf(text: string): Probe {
+function probeOf({ text, ignoresCase }: Substring): Probe {
   const parts = [allLeaves(innerWordsOf(text)), fragmentsOf(needleOf(text, false))];
-  return { indexTerms: { kind: 'all', parts }, literal: Literal.substring(text), test: null, cost: 0 };
+  return {
+    indexTerms: { kind: 'all', parts },
+    literal: Literal.substring(text, ignoresCase),
+    test: null,
+    cost: 0,
+  };
 }
 
 const isUnescaped = (text: string): boolean => !/["\\\p{Cc}]|[^\S ]/u.test(text);
@@ -58,42 +74,48 @@ function maySpan(text: string, spelling: Spelling, block: OpenBlock): boolean {
 }
 
 /** The name of a column joins those of nested objects with dots, and may have got a suffix. */
-function inName(text: string, { layout: { name, envelope } }: Column): MatchMask {
-  if (!name.includes(text)) return NO;
-  return envelope === 'none' && !text.includes('.') && !name.endsWith(EXTRACTED) ? YES : UNSURE;
+function inName(wanted: Substring, { layout: { name, envelope } }: Column): MatchMask {
+  if (!isIn(name, wanted)) return NO;
+  return envelope === 'none' && !wanted.text.includes('.') && !name.endsWith(EXTRACTED) ? YES : UNSURE;
 }
 
-/** A shortcut for the hundreds of small columns that a block may have. `texts` have a character for each byte. */
+/** A shortcut for the hundreds of small columns that a block may have. `pattern` has a character for each byte. */
 function lacks(
   block: OpenBlock,
   { layout: { hasPlaceholders, hasOverflow, pages } }: Column,
-  texts: readonly string[],
+  pageBits: number,
+  pattern: RegExp,
 ): boolean {
   const [page] = pages;
   if (hasPlaceholders || hasOverflow || page === undefined || pages.length > 1) return false;
-  const { latin1 } = block.page(page);
-  return !texts.some((text) => latin1.includes(text));
+  return (pageBit(page.number) & pageBits) === 0 || !pattern.test(block.page(page).latin1);
 }
 
-function inFieldsOf(text: string): Filter {
-  const probe = probeOf(text);
+function bytesPatternOf(texts: readonly string[], ignoresCase: boolean): RegExp {
+  const sources = texts.map((text) => Buffer.from(text).toString('hex').replace(/../g, '\\x$&'));
+  return new RegExp(sources.join('|'), ignoresCase ? 'i' : '');
+}
+
+function inFieldsOf(wanted: Substring): Filter {
+  const { text, ignoresCase } = wanted;
+  const probe = probeOf(wanted);
   // The line `"a\nb"` has `nb`.
   const control = ESCAPED_CONTROLS[text.charAt(0)];
-  const afterEscape = control && control + text.slice(1);
-  const texts = [text, ...(afterEscape ? [afterEscape] : [])].map((one) =>
-    Buffer.from(one).toString('latin1'),
-  );
+  const afterEscape = control ? { text: control + text.slice(1), ignoresCase } : null;
+  const pattern =
+    probe.literal && bytesPatternOf(afterEscape ? [text, afterEscape.text] : [text], ignoresCase);
   const escapeProbe = afterEscape ? probeOf(afterEscape) : null;
   return (filter) => {
     const { columns } = filter.block;
+    const pageBits = pagesWithWords(filter.block, probe.indexTerms);
     const own = columns.filter(({ layout }) => isField(layout) && layout.envelope !== 'all');
     return joined(false, own, (column) => {
       const { name, role, envelope } = column.layout;
-      let present = inName(text, column);
-      if ((afterEscape && name.includes(afterEscape)) || (role === 'time' && mayBeInTime(text, filter.block)))
+      let present = inName(wanted, column);
+      if ((afterEscape && isIn(name, afterEscape)) || (role === 'time' && mayBeInTime(text, filter.block)))
         present = either(present, UNSURE);
       let mask = present === NO ? NO : both(filterPresent(filter, [column]), present);
-      if (role === 'time' || (probe.literal && lacks(filter.block, column, texts))) return mask;
+      if (role === 'time' || (pattern && lacks(filter.block, column, pageBits, pattern))) return mask;
       if (escapeProbe !== null)
         mask = either(mask, both(filterColumns(filter, [column], escapeProbe, false), UNSURE));
       return either(
@@ -104,9 +126,10 @@ function inFieldsOf(text: string): Filter {
   };
 }
 
-function inMessageOf(text: string): Filter {
-  const probe = probeOf(text);
-  const trimmed = text.trimEnd() === text ? null : probeOf(text.trimEnd());
+function inMessageOf(wanted: Substring): Filter {
+  const text = wanted.text.trimEnd();
+  const probe = probeOf(wanted);
+  const trimmed = text === wanted.text ? null : probeOf({ ...wanted, text });
   return (filter) => {
     const columns = filter.block.columns.filter(({ layout }) => layout.role === 'message');
     const mask = filterColumns(filter, columns, probe, false);
@@ -131,13 +154,17 @@ function rowsSpelled(column: Column, isWanted: (spelling: Spelling | null) => bo
 }
 
 /** Whether `Entry.line`, without colours, contains the text. The result throws DamagedBlock. */
-export function lineFilterOf(text: string): Filter {
+export function lineFilterOf(wanted: Substring): Filter {
+  const { text } = wanted;
   if (text === '') return () => YES;
-  const inMessage = inMessageOf(text);
-  const inFields = inFieldsOf(text);
-  const fragments = fragmentsOf(needleOf(text, false));
+  const inMessage = inMessageOf(wanted);
+  const inFields = inFieldsOf(wanted);
+  const needle = needleOf(text, false);
+  const fragments = fragmentsOf(needle);
+  const words = wholeWordsOf(needle);
   const inLines: Filter = (filter) => filterLines(filter, fragments, 'all');
-  return (filter) => {
+  const byWords: Filter = ({ block }) => possible(filterWholeWords(block, words) ?? YES);
+  const bySpelling: Filter = (filter) => {
     const { block } = filter;
     const filtersOf = (spelling: Spelling | null): Filter[] => {
       if (spelling === 'message') return [inMessage];
@@ -153,6 +180,7 @@ export function lineFilterOf(text: string): Filter {
       return own === NO || isZero(spelled) ? NO : both(own, one(filter));
     });
   };
+  return (filter) => joined(true, [byWords, bySpelling], (one) => one(filter));
 }
 
 /** YES for the rows of logfmt in which this phrase cannot span fields, so that their values decide. */

@@ -17,7 +17,15 @@ interface Neighbours {
 
 /** A leaf with `neighbours` comes from a needle, so a line of JSON may have it outside of its values. */
 export type Leaf = (Word | Fragment) & { readonly neighbours?: Neighbours };
-export type IndexTerms = Leaf | { readonly kind: 'all' | 'any'; readonly parts: readonly IndexTerms[] };
+
+export interface Group {
+  readonly kind: 'all' | 'any';
+  readonly parts: readonly IndexTerms[];
+  /** For the leaves of a needle: words and spaces in it that a line of JSON can have only within one of its strings. */
+  readonly phrase?: string | undefined;
+}
+
+export type IndexTerms = Leaf | Group;
 
 /** Any text may match. */
 export const NO_TERMS: IndexTerms = { kind: 'all', parts: [] };
@@ -27,7 +35,7 @@ const FRAGMENTS = /[a-z\d]{3,}/g;
 const LEAVES_MAX = 4;
 
 /** Requires the longest of these leaves, which rule out the most rows. */
-export const allLeaves = (leaves: readonly Leaf[]): IndexTerms => ({
+export const allLeaves = (leaves: readonly Leaf[]): Group => ({
   kind: 'all',
   parts: leaves.toSorted((a, b) => b.text.length - a.text.length).slice(0, LEAVES_MAX),
 });
@@ -45,10 +53,28 @@ function leafOf({ 0: text, index, input }: RegExpExecArray): Leaf {
   return isWord ? { ...(wordsOf(text)[0] as Word), neighbours } : { kind: 'fragment', text, neighbours };
 }
 
+/** All of a needle's leaves that are whole words. Each costs only a look-up. */
+export const wholeWordsOf = (needle: Prefilter): (Word & Leaf)[] =>
+  typeof needle === 'object' && needle.kind === 'needle'
+    ? Array.from(needle.text.matchAll(FRAGMENTS), leafOf).filter((leaf) => leaf.kind === 'word')
+    : [];
+
 export function fragmentsOf(needles: Prefilter): IndexTerms {
   if (typeof needles === 'boolean') return NO_TERMS;
   if (needles.kind !== 'needle') return { kind: needles.kind, parts: needles.parts.map(fragmentsOf) };
-  return allLeaves(Array.from(needles.text.matchAll(FRAGMENTS), leafOf));
+  return {
+    ...allLeaves(Array.from(needles.text.matchAll(FRAGMENTS), leafOf)),
+    phrase: phraseIn(needles.text),
+  };
+}
+
+const PHRASE = /(?<![a-z\d])[a-z\d]+(?: +[a-z\d]+)+/;
+/** Outside of its strings, JSON has punctuation between any two words. */
+function phraseIn(needle: string): string | undefined {
+  const found = PHRASE.exec(needle);
+  if (found === null) return undefined;
+  const phrase = neighbourOf(needle[found.index - 1]) === '' ? afterEscapes(found[0]).trimStart() : found[0];
+  return phrase.includes(' ') ? phrase : undefined;
 }
 
 /** The ends of JSON's escapes and of a terminal's colours. */

@@ -2,7 +2,6 @@
 // too. The kept numbers then decide row by row, so `status 503` and `10.0.3.17` need no record.
 import type { DictionaryPage } from '../blocks/column.ts';
 import { END, PLACEHOLDERS, placeholderOf, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
-import type { Numbers } from '../blocks/numbers.ts';
 import { ASCII_LETTERS, WordCursor } from '../words.ts';
 import { NO, UNSURE, YES } from './match-mask.ts';
 
@@ -35,6 +34,13 @@ const KEPT = String.fromCharCode(PLACEHOLDERS.kept);
 
 const escaped = (byte: number): string => `\\x${byte.toString(16).padStart(2, '0')}`;
 
+/** The text has a kept number at `to` or later. */
+function countKept(text: string, from: number, to: number): number {
+  let count = 0;
+  for (let at = text.indexOf(KEPT, from); at < to; at = text.indexOf(KEPT, at + 1)) count += 1;
+  return count;
+}
+
 function slotsOf(bytes: Buffer, isPhrase: boolean): Slot[] {
   const slots: Slot[] = [];
   for (const cursor = new WordCursor(); cursor.find(bytes, cursor.end, bytes.length); ) {
@@ -50,8 +56,8 @@ function slotsOf(bytes: Buffer, isPhrase: boolean): Slot[] {
     ];
     const fitting = new Uint8Array(own === PLACEHOLDERS.short ? 10 ** SHORT_DIGITS_MAX : 0);
     const wanted = `${opensLeft ? '' : ' '}${bytes.toString('latin1', from, to)}${opensRight ? '' : ' '}`;
-    for (let number = 0; number < fitting.length; number += 1)
-      fitting[number] = Number(` ${number} `.includes(wanted));
+    if (isOpen) for (const number of fitting.keys()) fitting[number] = Number(` ${number} `.includes(wanted));
+    else if (fitting.length > 0) fitting[Number(wanted)] = Number(` ${Number(wanted)} ` === wanted);
     const fragments = isOpen ? (bytes.toString('latin1', from, to).match(/[a-z\d]+/gi) ?? []) : [];
     slots.push({
       from,
@@ -68,57 +74,76 @@ export class Literal {
   readonly text: string;
   readonly #bytes: Buffer;
   readonly #isPhrase: boolean;
+  readonly #ignoresCase: boolean;
   readonly #slots: readonly Slot[];
+  readonly #keySlot: Slot | undefined;
+  /** Its last word that only one short number fits, since addresses differ at their ends. Null if it has none. */
+  readonly keyNumber: number | null;
   readonly #patterns = new Map<string, RegExp>();
 
   /** As `hasPhrase` finds a folded text. Null unless it is ASCII and has a digit: the entries alone decide on other words. */
   static phrase(text: string): Literal | null {
     return text.length <= BYTES_MAX && /^[ -~]*$/.test(text) && /\d/.test(text)
-      ? new Literal(text, true)
+      ? new Literal(text, true, true)
       : null;
   }
 
-  /** As `includes` finds it. Null if it is long, or cannot be told by its bytes. */
-  static substring(text: string): Literal | null {
+  /** As `includes` finds it. Null if it is long, or cannot be told by its bytes. With `ignoresCase`, it is ASCII in lower case. */
+  static substring(text: string, ignoresCase = false): Literal | null {
     const isPlain = text !== '' && text.isWellFormed() && !text.includes('\ufffd');
-    return isPlain && Buffer.byteLength(text) <= BYTES_MAX ? new Literal(text, false) : null;
+    return isPlain && Buffer.byteLength(text) <= BYTES_MAX ? new Literal(text, false, ignoresCase) : null;
   }
 
-  private constructor(text: string, isPhrase: boolean) {
+  private constructor(text: string, isPhrase: boolean, ignoresCase: boolean) {
     this.text = text;
+    this.#ignoresCase = ignoresCase;
     this.#bytes = Buffer.from(text);
     this.#isPhrase = isPhrase;
     this.#slots = slotsOf(this.#bytes, isPhrase);
+    this.#keySlot = this.#slots.findLast(
+      ({ fitting }) => fitting.includes(1) && fitting.indexOf(1) === fitting.lastIndexOf(1),
+    );
+    this.keyNumber = this.#keySlot?.fitting.indexOf(1) ?? null;
   }
 
   /** The flag `i` would also take placeholders for letters of Latin-1. */
   #sourceOf(from: number, to?: number): string {
     return Array.from(this.#bytes.subarray(from, to), (byte) =>
-      this.#isPhrase && byte >= 0x61 && byte <= 0x7a
+      this.#ignoresCase && byte >= 0x61 && byte <= 0x7a
         ? `[${escaped(byte)}${escaped(byte - 0x20)}]`
         : escaped(byte),
     ).join('');
   }
 
-  /** It has a group for the placeholder of each slot. `mayBeReplaced` says whether a replaced word of the block may contain a fragment. */
-  patternFor(mayBeReplaced: (fragment: string) => boolean): RegExp {
+  /**
+   * It has a group for the placeholder of each slot. `mayBeReplaced` says whether a replaced word of the block may contain a fragment.
+   * With `isKeyLost`, it matches only where `keyNumber` is no kept number.
+   */
+  patternFor(mayBeReplaced: (fragment: string) => boolean, isKeyLost = false): RegExp {
     const mayBeHidden = this.#slots.map(({ fragments }) => fragments.every(mayBeReplaced));
-    const key = mayBeHidden.join();
-    const pattern = this.#patterns.get(key) ?? this.#patternOf(mayBeHidden);
+    const key = [isKeyLost, mayBeHidden].join();
+    const pattern =
+      this.#patterns.get(key) ?? this.#patternOf(mayBeHidden, isKeyLost ? this.#keySlot : undefined);
     this.#patterns.set(key, pattern);
     return pattern;
   }
 
-  #patternOf(mayBeHidden: readonly boolean[]): RegExp {
+  #patternOf(mayBeHidden: readonly boolean[], lost: Slot | undefined): RegExp {
     let source = '';
     let end = 0;
-    for (const [slot, { from, to, placeholders }] of this.#slots.entries()) {
-      const own = this.#sourceOf(from, to);
-      source += this.#sourceOf(end, from);
-      source += mayBeHidden[slot] ? `(?:${own}|([${placeholders.map(escaped).join('')}]))` : `${own}()`;
-      end = to;
+    for (const [at, slot] of this.#slots.entries()) {
+      const own = this.#sourceOf(slot.from, slot.to);
+      const placeholders = slot.placeholders.filter((one) => slot !== lost || one !== PLACEHOLDERS.kept);
+      source += this.#sourceOf(end, slot.from);
+      source += mayBeHidden[at] ? `(?:${own}|([${placeholders.map(escaped).join('')}]))` : `${own}()`;
+      end = slot.to;
     }
     return new RegExp(source + this.#sourceOf(end), 'g');
+  }
+
+  /** Whether only kept numbers can confirm it in an entry with placeholders, which has no digit. */
+  get needsNumbers(): boolean {
+    return /\d/.test(this.text);
   }
 
   /** Whether a phrase may end with its byte `own` beside this one. */
@@ -127,11 +152,23 @@ export class Literal {
     return ASCII_LETTERS[neighbour] !== 0 ? NO : neighbour < ASCII ? YES : UNSURE;
   }
 
-  /** Calls `take` for each entry that may have the text. */
+  /** Calls `take` for each entry that the pattern matches. It is several times as fast as `find`. */
+  findRoughly(pattern: RegExp, page: DictionaryPage, take: (entry: number) => void): void {
+    let entry = 0;
+    for (pattern.lastIndex = 0; pattern.test(page.latin1); ) {
+      const { starts } = page;
+      while ((starts[entry + 1] as number) < pattern.lastIndex) entry += 1;
+      take(entry);
+      pattern.lastIndex = starts[entry + 1] as number;
+    }
+  }
+
+  /** Calls `take` for each entry that may have the text. With `wanted`, only for those with 1 there. */
   find(
     pattern: RegExp,
     page: DictionaryPage,
     take: (entry: number, occurrences: readonly Occurrence[]) => void,
+    wanted?: Uint8Array,
   ): void {
     const { latin1 } = page;
     pattern.lastIndex = 0;
@@ -139,6 +176,13 @@ export class Literal {
       const entry = page.entryAt(found.index);
       const from = page.starts[entry] as number;
       const to = page.starts[entry + 1] as number;
+      if (wanted?.[entry] === 0) {
+        const next = wanted.indexOf(1, entry);
+        if (next < 0) return;
+        pattern.lastIndex = page.starts[next] as number;
+        found = pattern.exec(latin1);
+        continue;
+      }
       let occurrences: readonly Occurrence[] = [];
       for (let tried = 0; found !== null && found.index < to; found = pattern.exec(latin1), tried += 1) {
         const one = this.#occurrenceOf(found, page.bytes, from);
@@ -158,9 +202,7 @@ export class Literal {
       this.#boundary(this.#bytes.at(-1) as number, bytes[found.index + found[0].length]);
     if (verdict === NO) return null;
     let at = 0;
-    if (found[0].includes(KEPT))
-      for (let before = entryFrom; before < found.index; before += 1)
-        if (bytes[before] === PLACEHOLDERS.kept) at += 1;
+    if (found[0].includes(KEPT)) at = countKept(found.input, entryFrom, found.index);
     const numbers: Occurrence['numbers'][number][] = [];
     this.#slots.forEach(({ fitting }, slot) => {
       if (found[slot + 1] === KEPT) numbers.push({ at: at++, fitting });
@@ -168,32 +210,4 @@ export class Literal {
     });
     return { verdict: verdict as Occurrence['verdict'], numbers };
   }
-}
-
-/** Adds the verdict to the rows with this code whose numbers fit the occurrence. `sorted` has the rows in the order of their codes. False if none fits. */
-export function addFitting(
-  sorted: Uint8Array,
-  { values, widths, starts, firsts }: Numbers,
-  code: number,
-  { verdict, numbers }: Occurrence,
-): boolean {
-  const width = widths[code] as number;
-  const end = firsts[code + 1] as number;
-  let isFound = false;
-  for (
-    let place = firsts[code] as number, start = starts[code] as number;
-    place < end;
-    place += 1, start += width
-  ) {
-    // Backward, since addresses differ at their ends.
-    let left = numbers.length;
-    for (; left > 0; left -= 1) {
-      const { at, fitting } = numbers[left - 1] as Occurrence['numbers'][number];
-      if (fitting[values[start + at] as number] === 0) break;
-    }
-    if (left > 0) continue;
-    (sorted[place] as number) |= verdict;
-    isFound = true;
-  }
-  return isFound;
 }

@@ -21,13 +21,13 @@ import { CAUSE_FIELD, CAUSES } from './causes.ts';
 import {
   type BlockFilter,
   filterColumns,
-  filterLines,
   filterPresent,
   filterRare,
   hasWords,
   type Probe,
 } from './filter-block.ts';
 import { filterWithinValues } from './filter-line.ts';
+import { filterLines } from './filter-spanning.ts';
 import { allLeaves, fragmentsOf, NO_TERMS } from './index-terms.ts';
 import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from './match-mask.ts';
 import { limited, UNLIMITED_STEPS_MAX } from './pace.ts';

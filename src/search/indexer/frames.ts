@@ -7,7 +7,7 @@ import { isLetterAt } from '../words.ts';
 const MISSES_MAX = 64;
 
 /**
- * Other JSON needs no frame: it has only names, values and escapes, which filter/filter-block.ts allows for. This has a prefix, a name without a
+ * Other JSON needs no frame: it has only names, values and escapes, which filter/filter-spanning.ts allows for. This has a prefix, a name without a
  * value, or an escape that gives the backslash of another.
  */
 const UNUSUAL_JSON = /^[^{]|"[\0- ]*:[\0- []*(?:\]|\{[\0- ]*\})|\\u005c/i;

@@ -2,14 +2,14 @@
 
 import { withoutColours } from '../fields/colours.ts';
 import type { BlockFilter } from '../filter/filter-block.ts';
-import { lineFilterOf } from '../filter/filter-line.ts';
+import { lineFilterOf, type Substring } from '../filter/filter-line.ts';
 import { both, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../filter/match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
 import { compileAll, type Query } from '../filter/query.ts';
 import type { Stage } from '../protocol/logql.ts';
 import type { Syntax } from '../query/syntax.ts';
 import type { Records } from '../records/records.ts';
-import { Compiler } from './stages.ts';
+import { Compiler, literalsIn } from './stages.ts';
 import { all, any, containing, expressionOf } from './terms.ts';
 
 export type LineStage = Extract<Stage, { kind: 'line' }>;
@@ -29,10 +29,34 @@ export const lineTerm = ({ texts, syntax }: LineStage): Syntax => any(texts.map(
 const isFoundInBytes = (text: string): boolean =>
   text !== '' && text.isWellFormed() && !text.includes('\ufffd');
 
+const IGNORES_CASE = '(?i)';
+/** Each takes a pass over the dictionaries. */
+const ALTERNATIVES_MAX = 8;
+/** Without case, k and s also match the Kelvin sign and the long s. */
+const FOLDS_WITHIN_ASCII = /^[^ks\u0080-\uffff]*$/i;
+
+/** Null unless the expression only lists texts, as Grafana's `(?i)error` does, or `warn|error`. */
+function substringsIn(expression: string): Substring[] | null {
+  const ignoresCase = expression.startsWith(IGNORES_CASE);
+  const texts = literalsIn(ignoresCase ? expression.slice(IGNORES_CASE.length) : expression);
+  if (texts === null || texts.length > ALTERNATIVES_MAX) return null;
+  if (!texts.every((text) => (ignoresCase ? FOLDS_WITHIN_ASCII.test(text) : text.isWellFormed())))
+    return null;
+  return texts.map((text) => ({ text: ignoresCase ? text.toLowerCase() : text, ignoresCase }));
+}
+
+/** A line passes the positive filter exactly if it has one of them. Null for other filters. */
+function substringsOf({ syntax, texts }: LineStage): Substring[] | null {
+  if (syntax === 'text') return texts.map((text) => ({ text, ignoresCase: false }));
+  if (syntax === 'pattern') return null;
+  const lists = texts.map(substringsIn);
+  return lists.every((list) => list !== null) ? lists.flat() : null;
+}
+
 interface Filter {
   readonly stage: LineStage;
   readonly like: Query;
-  /** One for each text. Null for expressions and patterns. */
+  /** One for each text. Null for patterns and most expressions. */
   readonly inIndex: readonly Query['filterBlock'][] | null;
   /** Whether a line has one of the texts. */
   readonly test: (line: string) => boolean;
@@ -51,7 +75,7 @@ export class LineFilters {
     this.#filters = stages.map((stage) => ({
       stage,
       like: compileAll(lineTerm(stage), ''),
-      inIndex: stage.syntax === 'text' ? stage.texts.map(lineFilterOf) : null,
+      inIndex: substringsOf(stage)?.map(lineFilterOf) ?? null,
       test: compiler.lineTest(stage),
       needles:
         stage.syntax === 'text' && stage.texts.every(isFoundInBytes)

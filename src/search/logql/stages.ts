@@ -44,9 +44,12 @@ export const COMPARISONS: Readonly<Record<Comparison, (one: number, other: numbe
   '<=': (one, other) => one <= other,
 };
 
-/** The texts that a matcher compares with, if it needs no expression. Grafana writes a choice of values as `a|b`. */
-export function literalsOf({ operator, value }: Matcher): string[] | null {
-  if (!operator.endsWith('~')) return [value];
+/** The texts that a matcher compares with, if it needs no expression. */
+export const literalsOf = ({ operator, value }: Matcher): string[] | null =>
+  operator.endsWith('~') ? literalsIn(value) : [value];
+
+/** Null unless the expression is only a choice of texts, which Grafana writes as `a|b`. */
+export function literalsIn(value: string): string[] | null {
   if (/[$()*+.?[\\\]^{}]/.test(value.replace(/\\[$()*+.?[\]^{}/-]/g, ''))) return null;
   return value.split('|').map((one) => one.replaceAll('\\', ''));
 }
@@ -184,6 +187,15 @@ export class Compiler {
   }
 
   #choice({ kind, labels }: Extract<Stage, { kind: 'drop' | 'keep' }>): Parser {
+    const choose = this.#chooser(kind, labels);
+    if (kind === 'keep' || !labels.every(isAboutErrors)) return choose;
+    // Grafana adds this stage to its queries. To list the labels of a row takes longer than most parsers do.
+    return (row) => {
+      if (row.label(ERROR) !== undefined || row.label(ERROR_DETAILS) !== undefined) choose(row);
+    };
+  }
+
+  #chooser(kind: 'drop' | 'keep', labels: readonly (string | Matcher)[]): Parser {
     const tests = labels.map((one): [string, Test] =>
       typeof one === 'string' ? [one, () => true] : [one.name, this.matcher(one)],
     );

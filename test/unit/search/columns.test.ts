@@ -92,6 +92,22 @@ describe('a block agrees with its records', () => {
       SEEDED,
     ));
 
+  it('on an expression whose words stand apart in other lines, which it then rules out', async () => {
+    const lines = [
+      '{"msg":"timed out after 5ms"}',
+      '{"a":"line\\nout after 7ms"}',
+      '{"out after 1ms":1}',
+      'step=out after=2ms',
+      '{"log":"{\\"msg\\":\\"out after 3ms\\"}","stream":"stdout"}',
+    ];
+    const apart = Array(20).fill('{"msg":"after 9ms","stream":"stdout","note":"out"}');
+    using all = await indexed(inputsOf([...lines, ...apart]));
+    for (const text of ['/out after \\d+ms/', '/nout after/', '/(?i)OUT AFTER/', '/=out after=/'])
+      all.check(queryOf(text), text);
+    using some = await indexed(inputsOf([lines[0], ...apart]));
+    assert.equal(some.check(queryOf('/out after \\d+ms/')), 0);
+  });
+
   it('on numbers, addresses and ids, in compact lines and in others', () => {
     const token = fc.constantFrom(
       ...[

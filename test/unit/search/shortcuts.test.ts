@@ -114,6 +114,32 @@ test('it reads none of the lines with digests, unless one contains the id', asyn
   }
 });
 
+test('the columns answer an expression that only lists texts, in any case', async () => {
+  const kinds = [
+    '{"msg":"An ERROR"}',
+    '{"Error":null}',
+    'msg=terrors',
+    'Error: no',
+    'fatal',
+    '{"msg":"fine"}',
+    'err or',
+  ];
+  const lines = Array.from({ length: 70 }, (_, n) => kinds[n % kinds.length]);
+  for (const [filter, expected] of [
+    ['|~ "(?i)error"', '40'],
+    ['!~ "(?i)Error|FATAL"', '20'],
+    ['|~ "Error|fatal"', '30'],
+  ]) {
+    const text = `sum(count_over_time({service_name=~".+"} ${filter} [1m]))`;
+    const { result, reads } = await answered(lines, query, { query: text });
+    assert.deepEqual([result.map(({ value }) => value[1]), reads], [[expected], 0], text);
+  }
+  const kelvin = await answered(['0 \u212a'], query, {
+    query: 'sum(count_over_time({service_name=~".+"} |~ "(?i)0 k" [1m]))',
+  });
+  assert.equal(kelvin.result[0].value[1], '1');
+});
+
 for (const [parser, lineOf] of [
   ['logfmt', (status, ms) => `level=info msg=served status=${status} ms=${ms}`],
   ['json', (status, ms) => JSON.stringify({ level: 'info', msg: 'served', status, ms })],
