@@ -50,7 +50,7 @@ export async function setUp(t, consulUrls: readonly string[], values = {}, more 
   const config = get(objects, 'ConfigMap', NAME)
     .data['config.yaml'].replaceAll('/var/log/pods', directory)
     // A busy machine would split traces.
-    .replaceAll(/(?<=force_flush_period: )\d(?=s)/g, (seconds) => String(4 * Number(seconds)))
+    .replaceAll(/(?<=force_flush_period: )\d+(?=m?s)/g, (period) => String(4 * Number(period)))
     .replaceAll('http://distributed-logger-leader.default.svc:8080', logger.api);
   await writeFile(join(directory, 'config.yaml'), withoutKubernetes(config, directory, port));
 

@@ -304,6 +304,32 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
   );
 });
 
+test('consecutive traces of Python stay apart, and only the first joins the line before it', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
+  const trace = (error: string) =>
+    `Traceback (most recent call last):\n  File "a.py", line 1, in f\n${error}`;
+  const link = '\n\nDuring handling of the above exception, another exception occurred:\n\n';
+  const traces = [
+    ...numbered('KeyError:', 3).map(trace),
+    ...numbered('requests.exceptions.ConnectionError:', 3).map(trace),
+    // print(traceback.format_exc()) adds an empty line.
+    ...numbered('Timeout:', 2).map((error) => `${trace(error)}\n`),
+    ...numbered('OSError:', 2).map((error) => trace(error) + link + trace('Exception: again')),
+  ];
+  const expected = { bare: traces, logged: [`ERROR failed\n${traces[0]}`, ...traces.slice(1), 'INFO done'] };
+  for (const [pod, records] of Object.entries(expected))
+    await node.write(`shop_${pod}`, allWritten(records.join('\n').split('\n')));
+  node.start();
+  for (const [pod, records] of Object.entries(expected)) {
+    const stored = await eventually(`the lines of ${pod} are stored`, async () => {
+      const rows = await node.search('pods', `k8s.pod.name:=${pod}`);
+      const found = rows.map(({ value }) => JSON.parse(value).message);
+      return found.join('\n').length >= records.join('\n').length && found;
+    });
+    assert.deepEqual(stored, records);
+  }
+});
+
 test('joining keeps empty lines, and a Java exception without frames takes no logger’s line', async (t) => {
   const node = await setUp(t, consul().urls, { multiline: true });
   const spaced = numbered('paid', 72).flatMap((msg) => ['', JSON.stringify({ msg })]);

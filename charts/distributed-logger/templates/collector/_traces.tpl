@@ -6,7 +6,8 @@ The patterns end with \z, since the Collector expands dollar signs.
 {{- $isText := `!(body startsWith "{" && body endsWith "}")` -}}
 {{- $traceback := `( +\+ Exception Group )?Traceback \(most recent call last\):` -}}
 {{- $java := list `Caused by:` `(\w+\.)+[\w\x24]*(Exception|Error|Throwable)(:| \(|\z)` -}}
-{{- $python := list `During handling of the above exception` `The above exception was the direct cause` `(future|task|handle): <` `(Current t|T)hread 0x` `Extension modules: ` `> File "` -}}
+{{- $chain := `(During handling of the above exception|The above exception was the direct cause)` -}}
+{{- $python := list $chain `(future|task|handle): <` `(Current t|T)hread 0x` `Extension modules: ` `> File "` -}}
 {{- $go := list `goroutine \d+ .*\]:\z` `\[signal SIG` `(panic|[\w/%-]+\.\S+)\((0x|\{|\.\.\.|\)).*\z` `created by \S+\.` `\.\.\.\d+ frames elided` -}}
 {{- $rust := list `stack backtrace:\z` `note: .*RUST_BACKTRACE` `fatal runtime error: stack overflow` -}}
 {{- $node := list `\}\z` `Node\.js v\d` `Require stack:\z` `- /\S+\.[cm]?[jt]s\z` `Emitted 'error' event` `-+ Native stack trace` `\d+: 0x[\da-f]{6}` -}}
@@ -20,8 +21,8 @@ The patterns end with \z, since the Collector expands dollar signs.
   if: attributes.original_path != nil && attributes.is_compressed == nil
   field: attributes["log.file.path"]
   value: EXPR(attributes["log.file.path"][:lastIndexOf(attributes["log.file.path"], ".log") + 4])
-# Python's trace may belong to the line before it or not, and recombine sees only one line. So its first line gets a noncharacter and
-# its time, with which divide-records can undo the joining.
+# Python's trace is first completed by itself, and then given to the line before it. Its first line gets a noncharacter and its time,
+# with which divide-records can undo that.
 # recombine would drop the empty lines at the start of a record, so they get another noncharacter.
 - id: mark-lines
   type: add
@@ -35,7 +36,7 @@ The patterns end with \z, since the Collector expands dollar signs.
   if: {{ quote $isText }}
   is_first_entry: >-
     body matches `^(\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:|[IWEF]\d{4} )` ||
-    body not matches `^(\s|\x{fdd2}|{{ $stamp }}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})` ||
+    body not matches `^(\s|\x{fdd2}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})` ||
     body matches `^ +(INFO|WARN) `
   combine_field: body
   force_flush_period: 1s
@@ -48,18 +49,29 @@ The patterns end with \z, since the Collector expands dollar signs.
   field: body
   value: EXPR(replace(body, "\ufdd2", ""))
 # Any text can follow Python's frames, the place of Rust's panic, and the file name or the marks with which Node begins a crash. A record
-# that ends with one of these takes the next record. The wait includes that of join-traces.
+# that ends with one of these, or with the link in a chain of Python's exceptions, takes the next record. The wait includes that of join-traces.
 - id: join-error-names
   type: recombine
   if: {{ quote $isText }}
   is_last_entry: >-
     body not matches `^((node:\S+|(file://)?/\S+\.[cm]?[jt]s):\d+|thread '.*panicked at \S+:)\z` &&
-    !(body contains "\n" && body matches `({{ $stamp }}Traceback \(most recent call last\):(\n+[ >].*)+\n?|\n\s*\^+\n+)\z`)
+    !(body contains "\n" && body matches `({{ $stamp }}Traceback \(most recent call last\):(\n+[ >].*)+\n?|\n{{ $chain }}.*\n+|\n\s*\^+\n+)\z`)
   combine_field: body
   force_flush_period: 3s
   max_log_size: 128KiB
 {{ include "distributed-logger.javaMessageOperators" $isText }}
-# Finds the last trace that does not continue a chain of exceptions, which an empty line would show.
+# A record takes one of Python's traces at most, and a trace takes none. The wait includes that of join-traces for the trace's last line.
+# An empty record must not wait, since recombine would drop it.
+- id: join-python-trace
+  type: recombine
+  if: {{ quote $isText }}
+  is_first_entry: body != "" && body not startsWith "\ufdd1"
+  combine_field: body
+  force_flush_period: 1500ms
+  max_log_size: 128KiB
+  max_batch_size: 2
+  max_unmatched_batch_size: 1
+# Finds that trace. The later ones of a chain follow an empty line.
 - id: find-trace
   type: regex_parser
   if: body contains "\n\ufdd1" && body matches `[^\n]\n{{ $stamp }}`
@@ -71,8 +83,8 @@ The patterns end with \z, since the Collector expands dollar signs.
   routes:
     - expr: >-
         attributes.trace != nil && (float(attributes.time) - timestamp.UnixNano() > 250e6 ||
-        attributes.trace matches `{{ $traceback }}\n.*, in (<module>|_run_module_as_main)\n` && (attributes.before contains "\ufdd1" ||
-        attributes.before not matches `^[WEF]\d{4} |(?i)^.{0,100}\b(warn|warning|error|critical|fatal)\b`))
+        attributes.trace matches `{{ $traceback }}\n.*, in (<module>|_run_module_as_main)\n` &&
+        attributes.before not matches `^[WEF]\d{4} |(?i)^.{0,100}\b(warn|warning|error|critical|fatal)\b`)
       output: copy-record
   default: remove-stamps
 - {id: copy-record, type: noop, output: [keep-before, take-trace-time]}
