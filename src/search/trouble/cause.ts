@@ -59,10 +59,12 @@ export const isClientsFault = ({ text }: Line): boolean =>
 export const isTransient = ({ text }: Line): boolean =>
   /\bread timed? ?out|\bconflict\b|has been modified|deadlock detected|throttl|too many requests/i.test(text);
 
+const shownOf = ({ text, details }: Line): string => (details ? clipped(`${text} (${details})`) : text);
+
 /** No search shows the state of a pod, so it has no context to link to. */
-export const causeOf = ({ text, example, isPodState }: Line): Cause => ({
-  cause: text || clipped(example.line),
-  ...(!isPodState && { example }),
+export const causeOf = (line: Line): Cause => ({
+  cause: line.text ? shownOf(line) : clipped(line.example.line),
+  ...(!line.isPodState && { example: line.example }),
 });
 
 /** How much a line says about a failure. An aside has a level below error. */
@@ -92,7 +94,7 @@ export function commonCauseOf(lines: readonly Line[]): Cause | null {
 }
 
 const causeOfAll = (lines: readonly Line[], { example }: Line): Cause => ({
-  cause: [...new Set(lines.map(({ text }) => text))].join('\n'),
+  cause: [...new Set(lines.map(shownOf))].join('\n'),
   example,
 });
 
@@ -104,9 +106,10 @@ const BURST_MS = 5 * SECOND_MS;
 const SURVIVED_MS = 5 * MINUTE_MS;
 const LAST_LINES = 3;
 
-/** It is empty, ends with a colon, or is plain text that names no reason. */
+/** It is empty, ends with a colon, is plain text that names no reason, or is an exception, whose message may go on. */
 const isHeading = (line: Line): boolean =>
   /(?:^|:)$/.test(line.text) ||
+  line.hasTrace ||
   (weightOf(line) === WEIGHT.error && !line.text.includes(': ') && line.text === line.example.line.trim());
 
 /** Joins an error that only announces its text, as Spring Boot's report does, with the lines of that text. */
@@ -125,6 +128,33 @@ function withReportsJoined(lines: readonly Line[]): Line[] {
   return joined.filter(({ text }) => text !== '');
 }
 
+/** No list has every word of failure. So any line may give the reason, unless its level says that all is well. */
+const mayGiveReason = (line: Line): boolean =>
+  line.level === null || line.level === 'warn' || weightOf(line) > WEIGHT.nothing;
+
+/** Of the errors of one failure. */
+function mostTellingOf(burst: readonly Line[]): Line {
+  const most = Math.max(...burst.map(weightOf));
+  const telling = burst.filter((line) => weightOf(line) === most);
+  // Of several errors without a reason, the first tends to be the cause and the others its effects.
+  return (most > WEIGHT.error ? telling.at(-1) : telling[0]) as Line;
+}
+
+/**
+ * The lines that lead to an error without a reason. Programs warn before they give up. Shells and build tools only report that a step
+ * has failed, right after that step has said why.
+ */
+function leadingTo(error: Line, lines: readonly Line[]): Line[] {
+  const isNear = ({ level, timeMs }: Line): boolean =>
+    level === null
+      ? error.level === null && error.timeMs - timeMs <= AT_ONCE_MS
+      : error.timeMs - timeMs <= BURST_MS;
+  return lines
+    .slice(0, lines.indexOf(error))
+    .filter(isNear)
+    .slice(1 - LAST_LINES);
+}
+
 /**
  * The last error of a run, else its last lines. Null if it printed nothing. The last error is often a mere "exiting", so the most
  * telling line of its burst comes before it. `written` has the oldest first.
@@ -133,30 +163,23 @@ export function crashCauseOf(written: readonly Line[]): Cause | null {
   const lines = withReportsJoined(written);
   const last = lines.at(-1);
   if (last === undefined) return null;
-  const recent = lines.filter(({ timeMs }) => last.timeMs - timeMs <= SURVIVED_MS);
-  const lastError = recent.findLast((line) => weightOf(line) >= WEIGHT.error);
+  const notable = lines.filter((line) => last.timeMs - line.timeMs <= SURVIVED_MS && mayGiveReason(line));
+  const lastWords = notable.filter(({ timeMs }) => last.timeMs - timeMs <= BURST_MS);
+  const errors = notable.filter((line) => weightOf(line) >= WEIGHT.error);
+  const lastError = errors.at(-1);
   if (lastError === undefined) {
-    const { cause } = causeOfAll(lines.slice(-LAST_LINES), last);
+    const shown = [...new Set([...lastWords, last])];
+    const { cause } = causeOfAll((lastWords.length > 0 ? shown : lines).slice(-LAST_LINES), last);
     return { cause: `Its last lines: ${cause}`, example: last.example };
   }
-  const burst = recent.filter(
-    (line) => lastError.timeMs - line.timeMs <= BURST_MS && weightOf(line) >= WEIGHT.error,
+  const burst = errors.filter(({ timeMs }) => lastError.timeMs - timeMs <= BURST_MS);
+  const best = mostTellingOf(burst);
+  const before = weightOf(best) === WEIGHT.error ? leadingTo(best, notable) : [];
+  const other = best === lastError ? burst.findLast(({ text }) => text !== best.text) : lastError;
+  // Without a level, the words alone have chosen, and the fatal line may have none of them.
+  const ending = best.level === null ? lastWords.at(-1) : undefined;
+  return causeOfAll(
+    [best, ...before, other, ending].filter((line) => line !== undefined),
+    best,
   );
-  const most = Math.max(...burst.map(weightOf));
-  const telling = burst.filter((line) => weightOf(line) === most);
-  // Of several errors without a reason, the first tends to be the cause and the others its effects.
-  const best = (most > WEIGHT.error ? telling.at(-1) : telling[0]) as Line;
-  // A program may give the reason a lower level than its effect.
-  const isReason = (line: Line): boolean =>
-    weightOf(line) === WEIGHT.aside && REASON.test(line.text) && best.timeMs - line.timeMs <= AT_ONCE_MS;
-  const before = recent[recent.indexOf(best) - 1];
-  if (most === WEIGHT.error && before !== undefined && isReason(before))
-    return causeOfAll([best, before], best);
-  // Shells and build tools only report that a step has failed, right after that step has said why.
-  if (most === WEIGHT.error && burst.length === 1 && best === last && best.level === null) {
-    const atOnce = lines.filter(({ level, timeMs }) => level === null && best.timeMs - timeMs <= AT_ONCE_MS);
-    return causeOfAll([best, ...atOnce.slice(-LAST_LINES)], best);
-  }
-  const other = best === lastError ? burst.findLast((line) => line !== best && isError(line)) : lastError;
-  return causeOfAll(other === undefined ? [best] : [best, other], best);
 }

@@ -39,6 +39,8 @@ export interface Line {
   /** That exception or error field, or empty. */
   readonly error: string;
   readonly hasTrace: boolean;
+  /** Without an error, the other members of a structured line: its message is often only a title. */
+  readonly details: string;
   readonly isPodState: boolean;
   readonly pattern: string;
   /** The first different words of `text` that the message itself has, without numbers and dates. */
@@ -54,11 +56,14 @@ const PATTERN_CHARS = 80;
 const READ_CHARS_MAX = 4096;
 const LEADING_TIME =
   /^\[?(?:\d{4}[-/]\d\d[-/]\d\d[T ])?\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d| UTC)?\]? +/;
-const FRAME = /^\s+(?:at|from|File) |^(?:goroutine \d|[Ss]tack (?:back)?trace|Traceback \(|#\d+ )/;
+const FRAME =
+  /^\s+(?:at|from|File) |^\s*\+?-{5}|^(?:goroutine \d|[Ss]tack (?:back)?trace|Traceback \(|#\d+ |Caused by: |note: run with )/;
 /** The first line of a trace that says less than its exception. */
 const TRACE_HEADING = /^(?:Traceback \(|Exception in thread |Unhandled exception|thread '|\S+:\d+$)/;
 const EXCEPTION_NAME = /^[\w$.]*(?:Error|Exception)\b/;
-const ERROR_HEADING = /:$|\berrors\b|\b1 (?:\w+ )?error\b/;
+/** Loggers add these to every line. */
+const USUAL_FIELD =
+  /^[@_]|(?:^|[._])(?:level|lvl|severity|time|timestamp|ts|pid|hostname|logger|caller|source|thread|service|v|(?:trace|span|req|request)_?id)(?:$|[._]|name)/i;
 const WORD = /[\p{L}\d]/u;
 const WORDS = /[\p{L}\p{N}\p{M}]+/gu;
 /** Neither a part of a date, nor one of an id that happens to have no digit. */
@@ -76,11 +81,12 @@ function withoutHeader(message: string): string {
   return endsBeforeText ? message.slice(format?.end) : message.replace(LEADING_TIME, '');
 }
 
-/** An error is cut after its first line. If that is only a heading, such as "2 errors occurred:", the reason is in the next ones. */
+/** An error is cut after its first line. That may be only a heading, such as "2 errors occurred:", with the reason in the next ones. */
 function withContinuation(error: string, { values, message }: Entry): string {
-  if (!ERROR_HEADING.test(error)) return error;
+  if (error === '') return error;
   const heading = `${error.split(' -> ').at(-1)}\n`;
-  const whole = [message, ...values].find((value) => value.includes(heading)) ?? '';
+  const whole = [message, ...values].find((value) => value.includes(heading));
+  if (whole === undefined) return error;
   const from = whole.lastIndexOf(heading) + heading.length;
   const lines = whole.slice(from, from + TEXT_CHARS_MAX).split('\n');
   const firstFrame = lines.findIndex((line) => FRAME.test(line));
@@ -108,9 +114,23 @@ function textOf({ message }: Entry, error: string): string {
     return TRACE_HEADING.test(heading) || error.includes(heading) ? error : `${error} (${heading})`;
   }
   const firstFrame = lines.findIndex((line) => FRAME.test(line));
-  const prose = (firstFrame > 0 ? lines.slice(0, firstFrame) : lines).join(' ');
-  if (prose.includes(error)) return prose;
+  const prose = (firstFrame < 0 ? lines : lines.slice(0, firstFrame)).join(' ');
+  // A quoted error has its own quotes escaped.
+  if (prose.includes(error) || prose.replaceAll('\\"', '"').includes(error)) return prose;
   return error.includes(prose) ? error : `${prose.slice(0, TEXT_CHARS_MAX / 2)}: ${error}`;
+}
+
+function detailsOf({ names, values, message, source, syntax, lineFrom, lineTo, timeField }: Entry): string {
+  if (syntax === null || source?.names.stream === 'event') return '';
+  const pairs: string[] = [];
+  for (let at = lineFrom; at < lineTo; at += 1) {
+    const name = names[at] as string;
+    const value = (values[at] as string).slice(0, TEXT_CHARS_MAX);
+    const isTelling =
+      at !== timeField && WORD.test(value) && !value.includes('\n') && !USUAL_FIELD.test(name);
+    if (isTelling && !message.includes(value)) pairs.push(`${name}=${value}`);
+  }
+  return pairs.join(' ');
 }
 
 function wordsOf(text: string, message: string): string[] {
@@ -134,6 +154,7 @@ export function lineOf(range: Range, entry: Entry, records: Records, recordIndex
     text,
     error,
     hasTrace: EXCEPTION_NAME.test(error),
+    details: error === '' ? copyOf(clipped(detailsOf(entry))) : '',
     isPodState: isPodState(entry),
     words: wordsOf(text, readerOf('message')(entry)[0] ?? ''),
     pattern: maskOf(text).slice(0, PATTERN_CHARS),

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { storiesOf } from '../../fixtures/trouble/program.ts';
 import { END_MS, loggerWith, troubleOf } from '../../support/trouble.ts';
 
-for (const set of ['first', 'second', 'third'])
+for (const set of ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'])
   test(`of the ${set} set of the real programs, exactly the failing ones are listed, with their causes`, async () => {
     const { PROGRAMS } = await import(`../../fixtures/trouble/${set}.ts`);
     const recorded = await import(`../../fixtures/trouble/${set}.json`, { with: { type: 'json' } });

@@ -165,7 +165,7 @@ describe('the cause of 5xx', () => {
         0,
         lines(...['dial: connection refused', 'served'].map((msg) => ({ msg, status: 502 }))),
       ),
-      /^dial: connection refused$/,
+      /^dial: connection refused \(status=502\)$/,
     ],
   };
   for (const [name, [story, cause]] of Object.entries(CAUSES))

@@ -61,7 +61,26 @@ describe('a crash', () => {
   const SPRING = '2026-01-31T12:00:00.000Z ERROR 1 --- [main] o.s.b.d.LoggingFailureAnalysisReporter   : \n';
   const exception = [{ exc_type: 'KeyError', exc_value: "'sku'" }];
   const CAUSES: Record<string, [lines: (string | object)[], cause: string]> = {
-    'an error without a level': [['cp: cannot stat x', 'cleaning up'], 'cp: cannot stat x'],
+    'an error without a level': [
+      ['starting', 'cp: cannot stat x: No such file', 'INFO cleaning up'],
+      'cp: cannot stat x: No such file',
+    ],
+    'also the last line, if no level tells which one was fatal': [
+      ['cache: cannot stat x', 'listening', 'the lease is taken'],
+      'cache: cannot stat x\nthe lease is taken',
+    ],
+    'the last line that no level calls harmless': [
+      ['the schema is old', 'INFO closed a', 'INFO closed b', 'INFO closed c'],
+      'Its last lines: the schema is old\nINFO closed c',
+    ],
+    'the warning before an error without a reason': [
+      ['WARN mq does not answer', 'INFO waiting', 'FATAL giving up'],
+      'FATAL giving up\nWARN mq does not answer',
+    ],
+    'the members of a structured error': [
+      [{ level: 'fatal', msg: 'bad settings', pid: 1, trace_id: 'a1', lacks: ['KEY'] }],
+      'bad settings (lacks=KEY)',
+    ],
     'the last lines': [
       ['one', 'two', 'three: 0 failed', 'four'],
       'Its last lines: two\nthree: 0 failed\nfour',
