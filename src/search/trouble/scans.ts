@@ -2,15 +2,18 @@
 import { LoggerError } from '../../errors.ts';
 import { type Aggregator, newestFirst } from '../aggregate/aggregator.ts';
 import { isSourceField } from '../fields/source.ts';
+import { joined } from '../filter/match-mask.ts';
 import { compileAll } from '../filter/query.ts';
 import type { Collector, Hit, PartitionState, Period, SearchRequest, Slice } from '../protocol/types.ts';
 import { invalidQuery, parseQuery, type Syntax } from '../query/syntax.ts';
+import type { WalkQuery } from '../scan/block-plan.ts';
 import { TimeSearch } from '../scan/by-time.ts';
 import type { HitMaker } from '../scan/hits.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { Counter, type CountPlan } from './counter.ts';
 import { type LineFilter, narrowed } from './line-filter.ts';
 import { type Line, lineOf } from './lines.ts';
+import { Masks } from './masks.ts';
 import { selectorOf, type Workload } from './workloads.ts';
 
 /** Work that yields whenever its slice of time is over. */
@@ -51,6 +54,7 @@ export class Scans {
   readonly #partitions: ReadonlyMap<PartitionState, WalkParts>;
   readonly #request: SearchRequest;
   readonly #selection: Syntax;
+  readonly #masks = new Masks();
   isOver: () => boolean = () => false;
   /** By `performance.now()`. */
   deadlineMs = 0;
@@ -72,11 +76,21 @@ export class Scans {
 
   #partitionsOf(wanted: Wanted): WalkParts[] {
     const { query: text, period, workload, partitions, isWhole } = wanted;
-    const operands = [parseQuery(workload ? selectorOf(workload) : ''), parseQuery(text)];
+    const selector = workload ? selectorOf(workload) : '';
+    const operands = [parseQuery(selector)];
     // A named cluster may have a workload of the same name.
     if (workload?.cluster === null) operands.push(parseQuery('NOT cluster:*'));
     if (!isWhole) operands.unshift(this.#selection);
-    const compiled = compileAll({ kind: 'and', operands }, this.#request.query);
+    const writer: Syntax = { kind: 'and', operands };
+    const content = parseQuery(text);
+    const filters = [
+      this.#masks.filterOf(`${isWhole ? 'all' : 'selected'} of ${selector}`, writer),
+      this.#masks.filterOf(text, content),
+    ];
+    const compiled: WalkQuery & { syntax: Syntax } = {
+      ...compileAll({ kind: 'and', operands: [writer, content] }, this.#request.query),
+      filterBlock: (filter) => joined(true, filters, (filterBlock) => filterBlock(filter)),
+    };
     const query = narrowed(compiled, wanted, period);
     const request = { ...period, isBackward: true };
     return Array.from(partitions ?? workload?.partitions ?? this.#partitions.keys(), (partition) => ({
@@ -105,7 +119,9 @@ export class Scans {
 
   /** The newest lines are counted first. The plan bounds its own memory. Throws CutShort. */
   async *count(wanted: Wanted, plan: CountPlan): Sliced<void> {
-    const counter: Omit<Aggregator, 'result' | 'shrink'> = Object.assign(new Counter(plan), { sizeBytes: 0 });
+    const counter: Omit<Aggregator, 'result' | 'shrink'> = Object.assign(new Counter(plan), {
+      sizeBytes: 0,
+    });
     yield* this.#run(newestFirst(this.#partitionsOf(wanted), counter as Aggregator, () => 0));
   }
 
