@@ -5,10 +5,9 @@
 //   -- --write         writes the table in docs/reference/performance.md
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { PAGE, withSections } from '../../bench/page.ts';
+import { writeSection } from '../../bench/page.ts';
 import { historyDays } from '../../bench/pods/volume.ts';
 import { textName } from '../../bench/pods/workload.ts';
 import { gaugeOf } from '../../bench/search/loggers.ts';
@@ -168,5 +167,4 @@ const table = [
   `Command: \`npm run bench:sizing${asked.logs ? ' -- --logs FOLDER' : ''}\`. One run of ${seconds} s at each rate, with ${textName(text)} from ${PODS} pods in ${NAMESPACES} namespaces. The records take ${rounded(storedShare)} of that text.`,
 ].join('\n\n');
 console.log(table);
-if (asked.write)
-  await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [{ name: 'sizing', table }]));
+if (asked.write) await writeSection({ name: 'sizing', table });
