@@ -11,7 +11,7 @@ import { writeSection } from '../../bench/page.ts';
 import { historyDays } from '../../bench/pods/volume.ts';
 import { textName } from '../../bench/pods/workload.ts';
 import { gaugeOf } from '../../bench/search/loggers.ts';
-import { shown, tableOf } from '../../bench/table.ts';
+import { published, tableOf } from '../../bench/table.ts';
 import { rssMiB, threadsMs } from '../../bench/usage.ts';
 import { eventually } from '../../support/cluster.ts';
 import { loadOptimizedCollectorImage } from '../../support/kube-images.ts';
@@ -40,7 +40,6 @@ const seconds = Number(asked.seconds);
 const bytesPerSecondAt = (gigabytesPerDay: number): number => (gigabytesPerDay * 1e9) / SECONDS_PER_DAY;
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
 const mean = (numbers: readonly number[]): number => sum(numbers) / numbers.length;
-const rounded = (figure: number): string => shown(Number(figure.toPrecision(2)));
 
 /** The running containers of the release. A logger's part is its role, and that of another container its name. */
 async function processesOf(stack: Stack, lab: Lab) {
@@ -109,12 +108,12 @@ function rowsOf(runs: readonly Awaited<ReturnType<typeof measure>>[], storedShar
     across((used) => {
       const cores = mean(figures(used, part, 'cores'));
       const mebibytes = Math.max(...figures(used, part, 'mebibytes'));
-      return `${rounded(cores)} cores, ${rounded(mebibytes)} MiB`;
+      return `${published(cores)} cores, ${published(mebibytes)} MiB`;
     });
   const total = (used) => {
     const cores = sum(used.map((one) => one.cores));
     const mebibytes = sum(used.map((one) => one.mebibytes));
-    return `${rounded(cores)} cores, ${rounded(mebibytes)} MiB`;
+    return `${published(cores)} cores, ${published(mebibytes)} MiB`;
   };
   return [
     ['the leader', ...cost('leader')],
@@ -125,11 +124,11 @@ function rowsOf(runs: readonly Awaited<ReturnType<typeof measure>>[], storedShar
     ['the whole install, with its small containers', ...across(total)],
     [
       'each follower receives, GB a day (extrapolated)',
-      ...across((used) => rounded(mean(figures(used, 'follower', 'receivedGBPerDay')))),
+      ...across((used) => published(mean(figures(used, 'follower', 'receivedGBPerDay')))),
     ],
     [
       'days on a default volume (extrapolated)',
-      ...across((_, gigabytes) => rounded(historyDays(gigabytes, storedShare))),
+      ...across((_, gigabytes) => published(historyDays(gigabytes, storedShare))),
     ],
   ];
 }
@@ -164,7 +163,7 @@ const head = [
 ];
 const table = [
   tableOf(head, rowsOf(runs, storedShare)),
-  `Command: \`npm run bench:sizing${asked.logs ? ' -- --logs FOLDER' : ''}\`. One run of ${seconds} s at each rate, with ${textName(text)} from ${PODS} pods in ${NAMESPACES} namespaces. The records take ${rounded(storedShare)} of that text.`,
+  `Command: \`npm run bench:sizing${asked.logs ? ' -- --logs FOLDER' : ''}\`. One run of ${seconds} s at each rate, with ${textName(text)} from ${PODS} pods in ${NAMESPACES} namespaces. The records take ${published(storedShare)} of that text.`,
 ].join('\n\n');
 console.log(table);
 if (asked.write) await writeSection({ name: 'sizing', table });
