@@ -36,6 +36,8 @@ interface Known {
   readonly createdAt: LogOffset;
   /** Of the first record. */
   oldestMs?: number;
+  /** The last `oldestMs` with earlier packs. Log times never fall, so no record is older. */
+  readonly formerOldestMs?: number | undefined;
   /** The partition was within this size at this commit offset. A round that began earlier may have gone by older settings. */
   fitted?: { readonly commit: TopicOffset; readonly keptBytes: number };
   /** The partition exceeded its share by this much, and yet had no whole batch to lose. */
@@ -204,9 +206,11 @@ export class Expiry {
 
   #knownOf(place: PartitionPlace): Known {
     const packs = this.#parts.log.partition(place).committed;
-    const known = this.#known.get(place.number);
-    if (known?.packs === packs && known.createdAt === place.createdAt) return known;
-    const fresh = { packs, createdAt: place.createdAt };
+    const last = this.#known.get(place.number);
+    const known = last?.createdAt === place.createdAt ? last : undefined;
+    if (known?.packs === packs) return known;
+    const formerOldestMs = known?.oldestMs ?? known?.formerOldestMs;
+    const fresh = { packs, createdAt: place.createdAt, formerOldestMs };
     this.#known.set(place.number, fresh);
     return fresh;
   }
@@ -216,6 +220,8 @@ export class Expiry {
     const first = log.partition(place).first;
     if (first >= log.tables.commitOf(place.number)) return first;
     const known = this.#knownOf(place);
+    // Each merge, cut and copy changes the packs, and to read the first record unpacks thousands of lines.
+    if ((known.formerOldestMs ?? -Infinity) + slackMs >= sinceMs) return first;
     known.oldestMs ??= readHeader(await readCommitted(this.#parts, place, first, 1), 0).maxTimestampMs;
     return known.oldestMs + slackMs >= sinceMs ? first : await log.partition(place).offsetAtTime(sinceMs);
   }

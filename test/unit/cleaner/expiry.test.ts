@@ -87,3 +87,19 @@ test('a logger without the retention that is in force gets segments and headroom
   await deleteBelow(1);
   assert.deepEqual([log.segmentCount, log.headroomBytes], [5, 2 * MiB]);
 });
+
+test('new packs cause no read until the first record may be old, and it then expires', async (t) => {
+  const { log, clock, cleaner, write, configure, pack } = await cleanedLog();
+  const old = await write(2);
+  clock.nowMs += 30_000;
+  await write(2);
+  await configure({ 'retention.ms': '60000' });
+  await cleaner.expire(NO_RETENTION);
+  await pack(0, 2, old);
+  const read = t.mock.method(Object.getPrototypeOf(log.partition(DEFAULT_PLACE)), 'readStored');
+  await cleaner.expire(NO_RETENTION);
+  assert.equal(read.mock.callCount(), 0);
+  clock.nowMs += 30_001;
+  await cleaner.expire(NO_RETENTION);
+  assert.equal(log.partition(DEFAULT_PLACE).first, 2);
+});
