@@ -35,10 +35,10 @@ function isConstant(codes: Uint16Array): boolean {
 
 /** A larger code would lose its high byte, or stand for no entry. */
 function assertBelow(codes: Uint16Array, size: number): void {
-  let highest = 0;
-  for (let row = 0, { length } = codes; row < length; row += 1)
-    highest = Math.max(highest, codes[row] as number);
-  assert(highest < size, "each code must be below its column's size");
+  const { length } = codes;
+  let row = 0;
+  while (row < length && (codes[row] as number) < size) row += 1;
+  assert(row === length, "each code must be below its column's size");
 }
 
 function highBytesOf(codes: Uint16Array): Uint8Array {

@@ -1,6 +1,7 @@
 // Collects the values of one column. They stay as they are while they repeat, or are numbers. Otherwise placeholders replace their words with digits,
 // and if they still vary too much, the rare ones overflow. The words that a dictionary loses so are hidden: see `BlockTerms`.
 
+import { free } from '../../lib/buffers.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import {
@@ -272,6 +273,7 @@ export class ColumnWriter {
         code,
       );
     }
+    free(entries.bytes);
   }
 
   usePlaceholders(): void {
@@ -332,7 +334,7 @@ export class ColumnWriter {
     return share * this.#dictionary.sizeBytes + bits / 8 + keptBytes;
   }
 
-  /** Writes the dictionary, and notes the page of each word. Returns the final code of each row. */
+  /** Writes the dictionary, notes the page of each word, and frees the entries. Returns the final code of each row. */
   finish(
     sections: SectionWriter,
     rows: number,
@@ -359,6 +361,8 @@ export class ColumnWriter {
       }
       pages.push({ number, entries: at - first, text: sections.add(text.bytes.subarray(0, size), 'text') });
     }
+    free(this.#dictionary.entries.bytes);
+    free(text.bytes);
     const codes = this.#codesOf(rows, finals);
     if (this.#kept === null || this.#keptCount === 0) return { pages, codes };
     const widths = new Uint16Array(this.size);

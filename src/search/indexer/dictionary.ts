@@ -1,4 +1,5 @@
 // Numbers the different values of a column. It works on bytes, since to make a string of each value takes longer than all the rest.
+import { free } from '../../lib/buffers.ts';
 import { areSame, ByteView, commonBytes, copy, hashOf } from '../byte-view.ts';
 
 /** Beyond these, no value is added. The size is what a full block may keep of one column (fields-writer.ts). */
@@ -144,6 +145,7 @@ export class Dictionary {
     if (end > this.entries.size) {
       const larger = Buffer.allocUnsafe(2 * end);
       larger.set(this.entries.bytes);
+      free(this.entries.bytes);
       this.entries = new ByteView(larger);
     }
     copy(view, from, this.entries.view, start, to - from);
