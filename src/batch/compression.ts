@@ -107,11 +107,15 @@ const ZSTD: Inflater = {
     engine.bytesWritten === bytes.length || EMPTY_FRAME.equals(bytes.subarray(engine.bytesWritten)),
 };
 
-function unzstdIfSmall(frame: Buffer, maxBytes: number): Buffer | null {
+/** The size that a zstd frame declares, if it may be decompressed on the event loop. Otherwise null. */
+export function inlineBytesOf(frame: Buffer): number | null {
   const sizeBytes = frame.length > INLINE_MAX_BYTES ? null : declaredBytes(frame);
-  return sizeBytes && sizeBytes <= Math.min(maxBytes, INLINE_MAX_PLAIN_BYTES)
-    ? unzstdExactly(frame, sizeBytes)
-    : null;
+  return sizeBytes && sizeBytes <= INLINE_MAX_PLAIN_BYTES ? sizeBytes : null;
+}
+
+function unzstdIfSmall(frame: Buffer, maxBytes: number): Buffer | null {
+  const sizeBytes = inlineBytesOf(frame);
+  return sizeBytes !== null && sizeBytes <= maxBytes ? unzstdExactly(frame, sizeBytes) : null;
 }
 
 function inflate(

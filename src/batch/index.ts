@@ -39,15 +39,13 @@ export {
 export { isMergeable, isMerged, mergedBatch, unmerged } from './merged.ts';
 export { type Fault, judgeCompressed, judgeOffered, type Offer, type OfferedLimits } from './offered.ts';
 export { countOf } from './originals.ts';
+export { inspectBatch, plainBatch, plainBatches, smallPlainBatch } from './plain.ts';
 export {
   ABSENT,
   CREATE_TIME_MAX_MS,
   countRecords,
   encodeBatch,
-  inspectBatch,
   NO_TIME,
-  plainBatch,
-  plainBatches,
   readBlob,
   recordsOf,
   type StoredRecord,

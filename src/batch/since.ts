@@ -4,7 +4,7 @@ import { crc32c } from '@node-rs/crc32';
 import type { Steps } from '../lib/turns.ts';
 import { FIELD, HEADER_SIZE_BYTES, stampBatch, writeHeader } from './batch.ts';
 import { LineReader } from './lines.ts';
-import { inspectBatch } from './records.ts';
+import { inspectBatch } from './plain.ts';
 import { KEYS_PER_STEP, thinned } from './thinned.ts';
 import type { BatchHeader } from './types.ts';
 

@@ -12,7 +12,8 @@ import { compressedBatch, ZSTD_LEVELS } from './compress.ts';
 import { CODEC } from './compression.ts';
 import { LineReader, OWN, standaloneLine } from './lines.ts';
 import { isMerged, mergedBatch, unmerged } from './merged.ts';
-import { ABSENT, plainBatch, readBlob, VarintReader } from './records.ts';
+import { plainBatch } from './plain.ts';
+import { ABSENT, readBlob, VarintReader } from './records.ts';
 
 export interface KeyedRecord {
   readonly offset: number;

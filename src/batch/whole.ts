@@ -19,7 +19,8 @@ import {
 } from './batch.ts';
 import { CODEC } from './compression.ts';
 import { LineReader, lineSize, mayOmitLabels, OWN, writeLine } from './lines.ts';
-import { inspectBatch, VarintReader, varintSize } from './records.ts';
+import { inspectBatch } from './plain.ts';
+import { VarintReader, varintSize } from './records.ts';
 import { Encoding } from './writer.ts';
 
 /** Each part of a batch costs a pass over all of it, so a reader's limit counts only from this size on. */

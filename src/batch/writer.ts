@@ -162,4 +162,19 @@ export class BatchWriter {
     writeHeader(batch, this.count, { ...options, createTimeMs: this.#createTimeMs });
     return batch;
   }
+
+  /** As `finish`, but the batch is always a copy. The writer is then empty, and keeps its memory for the next one. */
+  finishForReuse(options: BatchOptions): Buffer {
+    const batch = Buffer.from(this.#encoding.written);
+    writeHeader(batch, this.count, { ...options, createTimeMs: this.#createTimeMs });
+    this.#encoding.end = HEADER_SIZE_BYTES;
+    this.#createTimeMs = undefined;
+    this.#labels = null;
+    this.count = 0;
+    return batch;
+  }
+
+  get memoryBytes(): number {
+    return this.#encoding.bytes.length;
+  }
 }

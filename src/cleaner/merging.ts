@@ -11,8 +11,9 @@ import {
   isMerged,
   mergedBatch,
   plainBatch,
+  smallPlainBatch,
 } from '../batch/index.ts';
-import { Arena } from '../lib/buffers.ts';
+import { Arena, free } from '../lib/buffers.ts';
 import { inTurns, type Share } from '../lib/turns.ts';
 
 /** Every read of a merged batch copies it on the event loop. */
@@ -47,10 +48,9 @@ export class Merging {
   /** Takes the next batch. Resolves with those that are complete. */
   async add(batch: Buffer): Promise<Buffer[]> {
     if (this.#share.spent()) await this.#share.turn();
-    const unpacked = await this.#plainOf(batch);
+    const plain = await this.#plainOf(batch);
     const offsets = endOffsetOf(batch) - baseOffsetOf(this.#stored[0] ?? batch);
-    if (unpacked === null || offsets > OFFSETS_MAX) return [...(await this.finish()), Buffer.from(batch)];
-    const plain = this.#arena.copyOf(unpacked);
+    if (plain === null || offsets > OFFSETS_MAX) return [...(await this.finish()), Buffer.from(batch)];
     const complete = this.usesColumns ? await this.#addToColumns(plain) : [];
     this.#stored.push(isCompressed(batch) ? this.#arena.copyOf(batch) : plain);
     this.#plain.push(plain);
@@ -99,17 +99,30 @@ export class Merging {
     return merged.length < sizeOf(stored) ? [merged] : stored.map((batch) => Buffer.from(batch));
   }
 
-  /** Null if the batch stays as it is. A large compressed one would gain little, and its readers would get it without compression. */
+  /**
+   * The batch without compression, in the arena. Null if it stays as it is: a large compressed one would gain little, and its readers
+   * would get it without compression.
+   */
   async #plainOf(batch: Buffer): Promise<Buffer | null> {
-    if (!isCompressed(batch)) return batch.length <= PLAIN_MAX_BYTES && isMergeable(batch) ? batch : null;
+    if (!isCompressed(batch))
+      return batch.length <= PLAIN_MAX_BYTES && isMergeable(batch) ? this.#arena.copyOf(batch) : null;
     const mergedBytes = (this.usesColumns ? COLUMNS_FACTOR : 1) * this.#mergedBytes;
     if (isMerged(batch) || isFinal(batch) || batch.length >= mergedBytes / 8) return null;
+    const plain = smallPlainBatch(batch, this.#arena) ?? (await this.#decompressed(batch, mergedBytes / 4));
+    return plain !== null && plain.length < mergedBytes / 4 && isMergeable(plain) ? plain : null;
+  }
+
+  /** In the arena. Null unless it is valid, and smaller than `belowBytes`. */
+  async #decompressed(batch: Buffer, belowBytes: number): Promise<Buffer | null> {
     const plain = await plainBatch(batch).catch((error: unknown) => {
       // Earlier versions have stored malformed frames.
       if (error instanceof RangeError) return null;
       throw error;
     });
-    return plain !== null && plain.length < mergedBytes / 4 && isMergeable(plain) ? plain : null;
+    if (plain === null) return null;
+    const copy = plain.length < belowBytes ? this.#arena.copyOf(plain) : null;
+    free(plain);
+    return copy;
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { batchesOf, endOffsetOf, readHeader, thinned } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
+import { free, release } from '../lib/buffers.ts';
 import { erasureIn, type Pack, type PartitionPlace, type TopicOffset } from '../log/index.ts';
 import type { Merging } from './merging.ts';
 import { type CleanerParts, type Partition, readStored, SupersededError } from './parts.ts';
@@ -114,7 +115,11 @@ export class Packer {
     const maxTimestampMs = last ? readHeader(last, 0).maxTimestampMs : 0;
     const command = { ...place, asOf, from, to, sizeBytes, maxTimestampMs };
     const marks = { ...(draft.isThinned && { isThinned: true }), ...(order.merging && { isMerged: true }) };
-    await appends.pack({ ...command, ...marks }, Buffer.concat(batches));
+    // Left to V8, these buffers would cause a collection of the whole heap every few packs.
+    const joined = Buffer.concat(batches);
+    batches.forEach(release);
+    await appends.pack({ ...command, ...marks }, joined);
+    free(joined);
     const after = log.partition(place).committed;
     const isStored = after.packs.some(
       (pack) =>

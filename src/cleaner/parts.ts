@@ -50,7 +50,7 @@ export interface CleanerParts {
     readonly commit: LogOffset;
     readonly time: { now(): number; certainMs(): number };
   };
-  /** Both resolve once their batch is committed. */
+  /** Both resolve once their batch is committed. `pack` copies its batches. */
   readonly appends: {
     command(...commands: readonly Command[]): Promise<void>;
     pack(pack: NonNullable<Command['pack']>, batches: Buffer): Promise<void>;

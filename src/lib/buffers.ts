@@ -18,7 +18,7 @@ export function free(bytes: Buffer): void {
 export function freeWithRest(bytes: Buffer): void {
   if (bytes.length < FREED_MIN_BYTES) return;
   const { buffer } = bytes;
-  free(buffer.byteLength > Buffer.poolSize ? Buffer.from(buffer) : bytes);
+  free(buffer.byteLength === Buffer.poolSize ? bytes : Buffer.from(buffer));
 }
 
 /** For small buffers that wait in memory. Each would keep 64 KiB of Node's pool, of which other work has used the rest. */
@@ -33,8 +33,13 @@ export class Arena {
   #slab: Buffer | null = null;
   #usedBytes = 0;
 
+  /** Memory with any content. */
+  take(sizeBytes: number): Buffer {
+    return sizeBytes >= FREED_MIN_BYTES ? this.#allocate(sizeBytes) : this.#slice(sizeBytes);
+  }
+
   copyOf(bytes: Buffer): Buffer {
-    const copy = bytes.length >= FREED_MIN_BYTES ? this.#allocate(bytes.length) : this.#slice(bytes.length);
+    const copy = this.take(bytes.length);
     copy.set(bytes);
     return copy;
   }

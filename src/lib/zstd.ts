@@ -32,17 +32,21 @@ export function declaredBytes(frame: Buffer): number | null {
   return (descriptor & 0xc3) === 0x80 && frame.length >= at + 4 ? frame.readUInt32LE(at) : null;
 }
 
-/** Null unless all of `frame` gives exactly so many bytes. */
-export function unzstdExactly(frame: Buffer, plainBytes: number): Buffer | null {
+/** False unless all of `frame` fills `target` from `at` on, except for its last byte. That byte shows a frame that is longer. */
+export function unzstdInto(frame: Buffer, target: Buffer, at: number): boolean {
   context ??= createZstdDecompress().on('error', () => {});
-  // The extra byte shows a frame that is longer.
-  const plain = Buffer.allocUnsafe(plainBytes + 1);
-  context._handle?.writeSync?.(constants.ZSTD_e_end, frame, 0, frame.length, plain, 0, plain.length);
+  context._handle?.writeSync?.(constants.ZSTD_e_end, frame, 0, frame.length, target, at, target.length - at);
   const left = context._writeState;
-  if (!context.destroyed && left?.[0] === 1 && left[1] === 0) return plain.subarray(0, plainBytes);
+  if (!context.destroyed && left?.[0] === 1 && left[1] === 0) return true;
   context.destroy();
   context = null;
-  return null;
+  return false;
+}
+
+/** Null unless all of `frame` gives exactly so many bytes. */
+export function unzstdExactly(frame: Buffer, plainBytes: number): Buffer | null {
+  const plain = Buffer.allocUnsafe(plainBytes + 1);
+  return unzstdInto(frame, plain, 0) ? plain.subarray(0, plainBytes) : null;
 }
 
 /** `plainBytes` is the expected size, if that is known. Throws as `zstdDecompressSync`, also above `maxBytes`. */

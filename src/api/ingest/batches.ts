@@ -51,6 +51,26 @@ const RECORD_OVERHEAD_BYTES = 17;
 export const recordRoom = (batchBytes: number): number =>
   Math.max(1, batchBytes - HEADER_SIZE_BYTES - RECORD_OVERHEAD_BYTES);
 
+/** A request has a small batch for each namespace. A new buffer for each, which then grows, would make V8 collect its whole heap far more often. */
+const idleWriters: BatchWriter[] = [];
+const IDLE_WRITERS_MAX = 64;
+const IDLE_WRITER_BYTES_MAX = 64 * 1024;
+
+function takeWriter(expectedBytes: number): BatchWriter {
+  const idle = expectedBytes <= IDLE_WRITER_BYTES_MAX ? idleWriters.pop() : undefined;
+  return idle ?? new BatchWriter(expectedBytes);
+}
+
+/** Returns the batch. The caller must give up the writer. */
+function finishWriter(writer: BatchWriter, producer: ProducerStamp | null): Buffer {
+  const options = { timestampMs: 0, producer };
+  if (writer.memoryBytes > IDLE_WRITER_BYTES_MAX || idleWriters.length === IDLE_WRITERS_MAX)
+    return writer.finish(options);
+  const batch = writer.finishForReuse(options);
+  idleWriters.push(writer);
+  return batch;
+}
+
 export class Batches implements LineSink {
   /** Complete batches without compression, until they are taken. */
   readonly full: OfferedBatch[] = [];
@@ -102,7 +122,7 @@ export class Batches implements LineSink {
   #writerFor(sizeBytes: number): BatchWriter {
     if (this.#sizeBytes + sizeBytes > this.#maxBytes || this.#writer?.count === RECORDS_PER_APPEND_MAX)
       this.close();
-    this.#writer ??= new BatchWriter(this.#expectedBytes);
+    this.#writer ??= takeWriter(this.#expectedBytes);
     return this.#writer;
   }
 
@@ -112,7 +132,7 @@ export class Batches implements LineSink {
     const { count } = this.#writer;
     const producer = this.#nextStamp();
     requireSequences(producer, count);
-    this.full.push({ bytes: this.#writer.finish({ timestampMs: 0, producer }), count, producer });
+    this.full.push({ bytes: finishWriter(this.#writer, producer), count, producer });
     this.#writer = null;
     this.#sizeBytes = 0;
     this.#batches += 1;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
-import { free, releasable, release, writeAndRelease } from '../../../src/lib/buffers.ts';
+import { free, freeWithRest, releasable, release, writeAndRelease } from '../../../src/lib/buffers.ts';
 
 test('a large buffer is empty once it is freed', () => {
   const buffer = Buffer.alloc(100_000);
@@ -13,6 +13,15 @@ test('a part of a buffer is not freed, because other parts may be in use', () =>
   const whole = Buffer.alloc(100_000);
   free(whole.subarray(1));
   assert.equal(whole.length, 100_000);
+});
+
+test("the rest of a buffer's memory is freed with it, unless that is Node's pool", () => {
+  const own = Buffer.allocUnsafeSlow(Buffer.poolSize - 1).subarray(0, 20_000);
+  const pooled = Buffer.allocUnsafe(20_000);
+  assert.equal(pooled.buffer.byteLength, Buffer.poolSize);
+  freeWithRest(own);
+  freeWithRest(pooled);
+  assert.deepEqual([own.length, pooled.length], [0, 20_000]);
 });
 
 test('a large buffer is released through any view, but only if its maker allows it', () => {

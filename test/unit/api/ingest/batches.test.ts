@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { Batches, encode } from '../../../../src/api/ingest/batches.ts';
 import {
+  BatchWriter,
   compressedBatch,
   hasColumns,
   isCompressed,
@@ -42,6 +43,24 @@ test('a body is compressed well, but fast while another waits', async () => {
   assert.notEqual(small, fast);
   const crowded = await Promise.all(Array.from({ length: 6 }, sizeOf));
   assert.deepEqual([crowded[0], await sizeOf()], [fast, small]);
+});
+
+test('small batches share no bytes and no labels, although their writer is used again', () => {
+  const labels = { key: Buffer.from('pod'), resource: Buffer.from('{"a":1}'), fields: Buffer.from('{}') };
+  const lineOf = (text: string) => ({ labels, timeMs: 1.7e12, nanos: 0, value: Buffer.from(text) });
+  const texts = ['the first line', 'another', 'and one more, which is longer'];
+  const reused = texts.map((text) => {
+    const batches = new Batches(null, 100);
+    batches.addLine(lineOf(text));
+    batches.close();
+    return batches.full[0].bytes;
+  });
+  const fresh = texts.map((text) => {
+    const writer = new BatchWriter(100);
+    writer.addLine(lineOf(text));
+    return writer.finish({ timestampMs: 0, producer: null });
+  });
+  assert.deepEqual(reused, fresh);
 });
 
 test('a batch is freed once it is compressed, and kept if it does not shrink', async () => {
