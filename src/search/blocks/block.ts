@@ -103,26 +103,31 @@ export interface Contents {
 }
 
 /** The members of `Contents` and of its columns that have another key in the file. */
-const STORED_KEYS = Object.entries({
+const STORED_KEYS = {
   hasPlaceholders: 'isMasked',
   hasOverflow: 'hasUnknown',
   placeholderTrigrams: 'maskedTrigrams',
   overflowTrigrams: 'unknownTrigrams',
-});
+} as const;
 
-/** No field's name can pass for a key, since JSON escapes its quotes. A reviver would take several times as long. */
-const withKey = (json: string, from: string, to: string): string => json.replaceAll(`"${from}":`, `"${to}":`);
-
+/** No field's name can pass for a key, since JSON escapes its quotes. A replacer would take several times as long. */
 export function encodeContents(contents: Contents): Buffer {
   let json = JSON.stringify(contents);
-  for (const [member, stored] of STORED_KEYS) json = withKey(json, member, stored);
+  for (const [member, stored] of Object.entries(STORED_KEYS))
+    json = json.replaceAll(`"${member}":`, `"${stored}":`);
   return Buffer.from(json);
 }
 
+/** To replace the keys in the text would take half as long as to parse it. */
 function decodeContents(bytes: Buffer): Contents {
-  let json = bytes.toString();
-  for (const [member, stored] of STORED_KEYS) json = withKey(json, stored, member);
-  return JSON.parse(json);
+  const contents = JSON.parse(bytes.toString());
+  contents.placeholderTrigrams = contents[STORED_KEYS.placeholderTrigrams];
+  contents.overflowTrigrams = contents[STORED_KEYS.overflowTrigrams];
+  for (const column of [...contents.columns, ...contents.sources.columns, ...contents.sources.resource]) {
+    column.hasPlaceholders = column[STORED_KEYS.hasPlaceholders];
+    column.hasOverflow = column[STORED_KEYS.hasOverflow];
+  }
+  return contents;
 }
 
 const NUMBER_BYTES = 8;

@@ -12,7 +12,7 @@ const M = '\ufffd';
 
 /** Only this much of a line is looked at, which bounds the backtracking of the rules. */
 const READ_CHARS_MAX = 2048;
-const MASKED_CHARS_MAX = 240;
+export const MASKED_CHARS_MAX = 240;
 
 const DIGIT = /\d/g;
 

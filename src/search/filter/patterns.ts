@@ -5,7 +5,7 @@ import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { FIRST_ENTRY, MISSING, OVERFLOW } from '../blocks/layout.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
-import { maskOf } from '../fields/mask.ts';
+import { MASKED_CHARS_MAX, maskOf } from '../fields/mask.ts';
 import { needleOf } from '../records/prefilter.ts';
 import type { BlockFilter } from './filter-block.ts';
 import { forRows, type MatchMask, NO, UNSURE, YES } from './match-mask.ts';
@@ -30,8 +30,20 @@ export const STATUS_FIELDS =
   http.response.status_code`.split(/\s+/);
 
 const MESSAGE: Ingredient = { fields: ['message'], read: maskOf };
-const INGREDIENTS: readonly Ingredient[] = [
-  MESSAGE,
+/** The mask of a message that begins so shows the request, unless it is cut before the space after the path. */
+const ACCESS_LINE = /^[^"=\n]{0,100}"(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \/[^"\s]{0,100} HTTP\//;
+/** Masks make a text at most twice as long, so these characters are never cut. */
+const UNCUT_CHARS = MASKED_CHARS_MAX / 2 - 1;
+const isAccessLine = (message: string): boolean =>
+  (ACCESS_LINE.exec(message)?.[0].length ?? Infinity) <= UNCUT_CHARS;
+/** Stands for the mask of such a message. No mask has a control character. */
+const SOME_REQUEST = '"GET /\0';
+/** Nearly each line of an access log has its own entry, and its pattern does not use the mask. */
+const MESSAGE_UNLESS_REQUEST: Ingredient = {
+  fields: ['message'],
+  read: (value) => (isAccessLine(value) ? SOME_REQUEST : maskOf(value)),
+};
+const OF_REQUEST: readonly Ingredient[] = [
   {
     fields: STATUS_FIELDS,
     read: (value) => (/^[1-5]\d\d$/.test(value) ? value : value === '\ufffd' ? undefined : null),
@@ -56,7 +68,8 @@ type Values = readonly (string | null | undefined)[];
 function composed(values: Values, line: () => string | undefined): string | undefined {
   const [message, status, ...request] = values;
   if (message === undefined) return undefined;
-  if (values.length <= STATUS || status === null) return message ?? line();
+  const masked = (): string | undefined => (message === null || message === SOME_REQUEST ? line() : message);
+  if (values.length <= STATUS || status === null) return masked();
   if (status === undefined) return undefined;
   const [method, path] = request;
   const hasNoProse = message === null || message === '' || message[0] === '{';
@@ -64,7 +77,7 @@ function composed(values: Values, line: () => string | undefined): string | unde
     if (request.includes(undefined)) return undefined;
     if (method !== null && path !== null) return `${method} ${path} ${status}`;
   }
-  const text = message ?? line();
+  const text = masked();
   return text === undefined ? undefined : `${text} (${status})`;
 }
 
@@ -162,8 +175,12 @@ export function patternReaderOf(ingredients: readonly Ingredient[], compose = co
     );
     const patterns = new Map<number, string | undefined>();
     return (row) => {
+      // The first ingredient gets the low bits. Most keys are then small integers, which a map finds faster.
       let key = 0;
-      for (const one of indexed) key = key * VALUES_MAX.others + one.numberAt(row);
+      for (let at = indexed.length - 1; at >= 0; at -= 1)
+        key =
+          key * (at === 0 ? VALUES_MAX.first : VALUES_MAX.others) +
+          (indexed[at] as IndexedIngredient).numberAt(row);
       const known = patterns.get(key);
       if (known !== undefined || patterns.has(key) || patterns.size === VALUES_MAX.first) return known;
       const values = indexed.map((one) => one.values[one.numberAt(row)]);
@@ -176,7 +193,18 @@ export function patternReaderOf(ingredients: readonly Ingredient[], compose = co
   return { ofEntry: remembered(ofEntry), ofBlock: remembered(ofBlock) };
 }
 
-export const PATTERNS = patternReaderOf(INGREDIENTS);
+const QUICK = patternReaderOf([MESSAGE_UNLESS_REQUEST, ...OF_REQUEST]);
+/** For the lines that look like those of an access log, but lack its fields. */
+const THOROUGH = patternReaderOf([MESSAGE, ...OF_REQUEST]);
+
+export const PATTERNS: PatternReader = {
+  ofEntry: QUICK.ofEntry,
+  ofBlock(block) {
+    const quick = QUICK.ofBlock(block);
+    const thorough = THOROUGH.ofBlock(block);
+    return (row) => quick(row) ?? thorough(row);
+  },
+};
 /** Without the status of a request, so that the pieces of a pattern are in its lines, as Loki's filter for patterns needs. */
 export const MESSAGE_PATTERNS = patternReaderOf([MESSAGE]);
 
