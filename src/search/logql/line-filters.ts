@@ -3,7 +3,7 @@
 import { withoutColours } from '../fields/colours.ts';
 import type { BlockFilter } from '../filter/filter-block.ts';
 import { lineFilterOf, type Substring } from '../filter/filter-line.ts';
-import { both, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../filter/match-mask.ts';
+import { both, either, joined, type MatchMask, NO, opposite, UNSURE, YES } from '../filter/match-mask.ts';
 import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
 import { compileAll, type Query } from '../filter/query.ts';
 import type { Stage } from '../protocol/logql.ts';
@@ -32,20 +32,20 @@ const isFoundInBytes = (text: string): boolean =>
 const IGNORES_CASE = '(?i)';
 /** Each takes a pass over the dictionaries. */
 const ALTERNATIVES_MAX = 8;
-/** Without case, k and s also match the Kelvin sign and the long s. */
-const FOLDS_WITHIN_ASCII = /^[^ks\u0080-\uffff]*$/i;
+const ASCII = /^[^\u0080-\uffff]*$/;
+/** Without case, only these letters also match characters beyond ASCII: the Kelvin sign and the long s. */
+const OTHER_CASES = Object.entries({ k: '\u212a', s: '\u017f' });
 
 /** Null unless the expression only lists texts, as Grafana's `(?i)error` does, or `warn|error`. */
 function substringsIn(expression: string): Substring[] | null {
   const ignoresCase = expression.startsWith(IGNORES_CASE);
   const texts = literalsIn(ignoresCase ? expression.slice(IGNORES_CASE.length) : expression);
   if (texts === null || texts.length > ALTERNATIVES_MAX) return null;
-  if (!texts.every((text) => (ignoresCase ? FOLDS_WITHIN_ASCII.test(text) : text.isWellFormed())))
-    return null;
+  if (!texts.every((text) => (ignoresCase ? ASCII.test(text) : text.isWellFormed()))) return null;
   return texts.map((text) => ({ text: ignoresCase ? text.toLowerCase() : text, ignoresCase }));
 }
 
-/** A line passes the positive filter exactly if it has one of them. Null for other filters. */
+/** A line passes the positive filter if it has one of them. Null for other filters. */
 function substringsOf({ syntax, texts }: LineStage): Substring[] | null {
   if (syntax === 'text') return texts.map((text) => ({ text, ignoresCase: false }));
   if (syntax === 'pattern') return null;
@@ -53,11 +53,26 @@ function substringsOf({ syntax, texts }: LineStage): Substring[] | null {
   return lists.every((list) => list !== null) ? lists.flat() : null;
 }
 
+/** Whether a line has one of the stage's texts. `like` matches at least those lines. */
+function blockFilterOf(stage: LineStage, like: Query): Query['filterBlock'] {
+  const roughly: Query['filterBlock'] = (filter) => both(like.filterBlock(filter), UNSURE);
+  const substrings = substringsOf(stage);
+  if (substrings === null) return roughly;
+  const own = substrings.map(lineFilterOf);
+  const otherCases = OTHER_CASES.filter(([letter]) =>
+    substrings.some(({ text, ignoresCase }) => ignoresCase && text.includes(letter)),
+  ).map(([, text]) => lineFilterOf({ text, ignoresCase: false }));
+  return (filter) => {
+    const found = joined(false, own, (one) => one(filter));
+    const unusual = joined(false, otherCases, (one) => one(filter));
+    return unusual === NO ? found : either(found, both(unusual, roughly(filter)));
+  };
+}
+
 interface Filter {
   readonly stage: LineStage;
   readonly like: Query;
-  /** One for each text. Null for patterns and most expressions. */
-  readonly inIndex: readonly Query['filterBlock'][] | null;
+  readonly inIndex: Query['filterBlock'];
   /** Whether a line has one of the texts. */
   readonly test: (line: string) => boolean;
   /** The texts, if they can be looked for as bytes. */
@@ -72,28 +87,25 @@ export class LineFilters {
   /** Throws LoggerError: invalid-query. */
   constructor(stages: readonly LineStage[]) {
     const compiler = new Compiler();
-    this.#filters = stages.map((stage) => ({
-      stage,
-      like: compileAll(lineTerm(stage), ''),
-      inIndex: substringsOf(stage)?.map(lineFilterOf) ?? null,
-      test: compiler.lineTest(stage),
-      needles:
-        stage.syntax === 'text' && stage.texts.every(isFoundInBytes)
-          ? stage.texts.map((text) => Buffer.from(text))
-          : null,
-    }));
+    this.#filters = stages.map((stage) => {
+      const like = compileAll(lineTerm(stage), '');
+      const isInBytes = stage.syntax === 'text' && stage.texts.every(isFoundInBytes);
+      return {
+        stage,
+        like,
+        inIndex: blockFilterOf(stage, like),
+        test: compiler.lineTest(stage),
+        needles: isInBytes ? stage.texts.map((text) => Buffer.from(text)) : null,
+      };
+    });
     this.#lineBytesMax = UNLIMITED_STEPS_MAX / compiler.cost;
   }
 
   /** Throws DamagedBlock. */
   filterBlock(filter: BlockFilter): MatchMask {
-    return joined(true, this.#filters, ({ stage, like, inIndex }) => {
-      const found =
-        inIndex === null
-          ? both(like.filterBlock(filter), UNSURE)
-          : joined(false, inIndex, (one) => one(filter));
-      return stage.isNegated ? opposite(found) : found;
-    });
+    return joined(true, this.#filters, ({ stage, inIndex }) =>
+      stage.isNegated ? opposite(inIndex(filter)) : inIndex(filter),
+    );
   }
 
   /** Only a record in another form than the compact one is parsed, and only if its bytes may have a text. */

@@ -29,7 +29,8 @@ test('the index never rules out a line that contains an id, whatever stands besi
     'a',
     '7',
     '0123456789abcdef'.repeat(3),
-    'x'.repeat(20_000),
+    // More anchors than a block has room for.
+    Array.from({ length: 300 }, (_, n) => hash('sha256', String(n))).join(''),
     'é',
     '中',
     '_',
@@ -55,7 +56,7 @@ test('the index never rules out a line that contains an id, whatever stands besi
   );
   await fc.assert(
     fc.asyncProperty(frames, beside, beside, async (frame, before, after) => {
-      const lines = [...others, frame.replace('%', () => before + ID + after)];
+      const lines = [...others, before, frame.replace('%', () => before + ID + after)];
       using one = await indexed(
         lines.map((line) => ({ value: Buffer.from(line) })),
         { partBytes: 200, budgetBytesMin: 1 },
@@ -129,15 +130,26 @@ test('the columns answer an expression that only lists texts, in any case', asyn
     ['|~ "(?i)error"', '40'],
     ['!~ "(?i)Error|FATAL"', '20'],
     ['|~ "Error|fatal"', '30'],
+    ['|~ "(?i)RORS"', '10'],
   ]) {
     const text = `sum(count_over_time({service_name=~".+"} ${filter} [1m]))`;
     const { result, reads } = await answered(lines, query, { query: text });
     assert.deepEqual([result.map(({ value }) => value[1]), reads], [[expected], 0], text);
   }
-  const kelvin = await answered(['0 \u212a'], query, {
-    query: 'sum(count_over_time({service_name=~".+"} |~ "(?i)0 k" [1m]))',
-  });
-  assert.equal(kelvin.result[0].value[1], '1');
+});
+
+test('without case, it also finds the Kelvin sign and the long s', async () => {
+  const lines = [
+    'no tas\u212a',
+    '{"msg":"no ta\u017fk"}',
+    'a=1 ta\u017f\u212a=2',
+    'TASK',
+    'the \u212a alone',
+    'none',
+  ];
+  const text = 'sum(count_over_time({service_name=~".+"} |~ "(?i)task" [1m]))';
+  const { result } = await answered(lines, query, { query: text });
+  assert.equal(result[0].value[1], '4');
 });
 
 for (const [parser, lineOf] of [
