@@ -8,17 +8,15 @@ export const UNANCHORED_HASH = hashStep(FNV_BASIS, 2);
 /** Each character shifts the hash by four bits, so it forgets all but the last eight. */
 const HASHED_CHARS = 8;
 const HASHES_OF_ID = ID_CHARS - HASHED_CHARS + 1;
-/** A longer text gets no anchors. */
-export const ANCHORED_BYTES_MAX = 16 * 1024;
 
-/** By position, the hash of the characters that end there. */
-const hashes = new Int32Array(ANCHORED_BYTES_MAX);
+/** The hashes of the characters that end at the latest positions, in a ring. */
+const hashes = new Int32Array(ID_CHARS);
+const hashAt = (position: number): number => hashes[position % ID_CHARS] as number;
 
 /** Of the id that ends at this position, where its lowest hash is. */
 function lowestBefore(end: number): number {
   let lowest = end;
-  for (let at = end - 1; at > end - HASHES_OF_ID; at -= 1)
-    if ((hashes[at] as number) < (hashes[lowest] as number)) lowest = at;
+  for (let at = end - 1; at > end - HASHES_OF_ID; at -= 1) if (hashAt(at) < hashAt(lowest)) lowest = at;
   return lowest;
 }
 
@@ -30,12 +28,12 @@ export function anchorsIn(bytes: Uint8Array): number[] {
     const letter = ASCII_LETTERS[bytes[at] as number] as number;
     run = letter === 0 ? 0 : run + 1;
     hash = (hash << 4) ^ letter;
-    hashes[at] = Math.imul(hash, 0x9e3779b1);
+    hashes[at % ID_CHARS] = Math.imul(hash, 0x9e3779b1);
     if (run < ID_CHARS) continue;
     if (lowest < 0 || lowest <= at - HASHES_OF_ID) lowest = lowestBefore(at);
-    else if ((hashes[at] as number) < (hashes[lowest] as number)) lowest = at;
+    else if (hashAt(at) < hashAt(lowest)) lowest = at;
     else continue;
-    anchors.push(hashes[lowest] as number);
+    anchors.push(hashAt(lowest));
   }
   return anchors;
 }

@@ -1,7 +1,7 @@
 // What the columns of a block have in common: the words of their dictionaries, and the words and trigrams of text that is in none.
 // `replaceWords` is the hottest loop of the indexer, so it copies four bytes at a time until it meets a digit.
 
-import { ANCHORED_BYTES_MAX, anchorsIn, UNANCHORED_HASH } from '../anchors.ts';
+import { anchorsIn, UNANCHORED_HASH } from '../anchors.ts';
 import { NOT_HEX, PLACEHOLDERS, placeholderOf, SHORT_DIGITS_MAX } from '../blocks/layout.ts';
 import { TrigramWriter } from '../blocks/trigrams.ts';
 import { ALL_PARTS, pageLocation, WordTableWriter } from '../blocks/word-table.ts';
@@ -104,8 +104,7 @@ export class BlockTerms {
     const part = this.parts[row] as number;
     words.add(LONG_WORD_HASH, part);
     const before = words.count;
-    const hasRoom = this.anchorsLeft > 0 && text.length <= ANCHORED_BYTES_MAX;
-    for (const hash of hasRoom ? anchorsIn(text) : [UNANCHORED_HASH]) words.add(hash, part);
+    for (const hash of this.anchorsLeft > 0 ? anchorsIn(text) : [UNANCHORED_HASH]) words.add(hash, part);
     this.anchorsLeft -= words.count - before;
   }
 
