@@ -61,7 +61,7 @@ const BLOCK_GROWTH_BYTES_MAX = 2 * 1024 * 1024;
 /** A longer key is replaced by its digest. */
 const KEY_CHARS_MAX = 64;
 /** For the shortcut from the values in a block to their series. */
-const ADDERS_BYTES_MAX = 512 * 1024;
+const BY_VALUES_BYTES_MAX = 512 * 1024;
 
 const copied = (labels: Labels): Labels => labels.map(([name, value]) => [copyOf(name), copyOf(value)]);
 
@@ -79,8 +79,8 @@ class Series implements Collector {
   /** The kept labels, which many series share. */
   readonly #shared = new Map<string, Labels>();
   /** By the values of the indexed labels. Most blocks have the same series. */
-  readonly #adders = new Map<string, AddCell>();
-  #addersBytes = 0;
+  readonly #byValues = new Map<string, Sized | null>();
+  #byValuesBytes = 0;
   readonly byKey = new Map<string, Sized>();
   to: number;
   sizeBytes = 0;
@@ -106,8 +106,8 @@ class Series implements Collector {
 
   shrink(): void {
     if (this.to - this.#from === 1) refuseToShrink();
-    this.#adders.clear();
-    this.#addersBytes = 0;
+    this.#byValues.clear();
+    this.#byValuesBytes = 0;
     this.to -= Math.ceil((this.to - this.#from) / 4);
     for (const [key, { slot, sizeBytes }] of this.byKey)
       if (slot >= this.to && this.byKey.delete(key)) this.sizeBytes -= sizeBytes;
@@ -183,19 +183,25 @@ class Series implements Collector {
     cell.values.set(value, (cell.values.get(value) ?? 0) + count);
   }
 
-  readonly #adderOf = (values: readonly string[]): AddCell => {
+  /** The series with these values of the indexed labels. */
+  #seriesWith(values: readonly string[]): Sized | null {
     const key = values.length === 1 ? (values[0] as string) : JSON.stringify(values);
-    const known = this.#adders.get(key);
+    const known = this.#byValues.get(key);
     if (known !== undefined) return known;
-    const { indexed, unwrapped, bucketOf } = this.#gathering;
+    const { indexed } = this.#gathering;
     const series = this.#seriesOf(sorted(indexed?.map(([name], at) => [name, values[at] as string]) ?? []));
+    this.#byValuesBytes += BYTES.cell + 2 * key.length;
+    if (this.#byValuesBytes < BY_VALUES_BYTES_MAX) this.#byValues.set(copyOf(key), series);
+    return series;
+  }
+
+  readonly #adderOf = (values: readonly string[]): AddCell => {
+    const { unwrapped, bucketOf } = this.#gathering;
+    const series = this.#seriesWith(unwrapped ? values.slice(0, -1) : values);
     const value = (unwrapped && quantityIn(values.at(-1) as string, unwrapped.unit)) ?? 0;
-    const add: AddCell = (timeMs, count, bytes) => {
+    return (timeMs, count, bytes) => {
       if (series !== null) this.#add(series, bucketOf(timeMs), count, bytes, value);
     };
-    this.#addersBytes += BYTES.cell + 2 * key.length;
-    if (this.#addersBytes < ADDERS_BYTES_MAX) this.#adders.set(copyOf(key), add);
-    return add;
   };
 
   takeStreams(summary: Summary, mask: Uint8Array, period: Period): boolean {

@@ -15,6 +15,8 @@ const LOST_WORD = /[\xfc-\xfe]/;
 const PATTERN_CHARS_MAX = 256;
 const CAPTURE_CHARS_MAX = 256;
 const VALUES_MAX = 8192;
+/** If so many entries in a row decide no row, as where the column has given up its numbers, the others are not tried. */
+const VAIN_ENTRIES_MAX = 1024;
 
 /** A text of the pattern, between two captures. */
 interface Delimiter {
@@ -99,16 +101,21 @@ function addCaptures(
   const { codes } = column;
   const numbers = column.numbersOf(codes);
   const captures = new Array<Capture | null | undefined>(column.size);
-  for (let row = 0, { length } = codes; row < length; row += 1) {
+  let vainEntries = 0;
+  for (let row = 0, { length } = codes; row < length && vainEntries < VAIN_ENTRIES_MAX; row += 1) {
     const code = codes[row] as number;
     if (code < FIRST_ENTRY) continue;
     // The numbers of an entry's rows follow each other.
     const start = numbers?.starts[code] ?? 0;
     if (numbers !== null) numbers.starts[code] = start + (numbers.widths[code] as number);
     if (!isOwnMessage(row)) continue;
-    if (captures[code] === undefined) captures[code] = captureOf(code);
+    if (captures[code] === undefined) {
+      captures[code] = captureOf(code);
+      vainEntries += 1;
+    }
     const capture = captures[code];
     if (!capture || (numbers === null && capture.pieces.length > 1)) continue;
+    vainEntries = 0;
     let value = capture.pieces[0] as string;
     for (let piece = 1; piece < capture.pieces.length; piece += 1)
       value += `${numbers?.values[start + capture.numbersBefore + piece - 1]}${capture.pieces[piece]}`;

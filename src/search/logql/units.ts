@@ -18,8 +18,9 @@ function secondsOf(text: string): number | null {
   if (text === '0') return 0;
   if (text.length > CHARS_MAX || !DURATION.test(text)) return null;
   let nanos = 0;
-  for (const [, count, unit = ''] of text.matchAll(PARTS))
-    nanos += Math.round(Number(count) * Math.round(1e6 * (MS[unit] as number)));
+  // `matchAll` would copy the expression for each value.
+  for (let part = PARTS.exec(text); part !== null; part = PARTS.exec(text))
+    nanos += Math.round(Number(part[1]) * Math.round(1e6 * (MS[part[2] as string] as number)));
   return (text[0] === '-' ? -nanos : nanos) / 1e9;
 }
 
