@@ -65,6 +65,15 @@ test('an id within a digest is found, whichever version has written a block or j
   }
 });
 
+test("after a rollback, the last release finds an id within a digest in today's block", async () => {
+  const { OpenBlock, readBlock } = await last.import('search/blocks/block.ts');
+  const { idFilterOf: formerFilterOf } = await last.import('search/filter/filter-id.ts');
+  const digest = hash('sha256', 'image');
+  using one = await indexed([{ value: Buffer.from(`pulled ${digest}`) }]);
+  using block = new OpenBlock(readBlock(one.block.head.path));
+  assert.deepEqual([...formerFilterOf(digest.slice(9, 41))(block)], [UNSURE]);
+});
+
 for (const place of ['on the volume', 'in the bucket'])
   test(`its blocks ${place} answer after the upgrade, without a rebuild`, async () => {
     const topic = new ModelTopic(1);
