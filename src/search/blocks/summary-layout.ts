@@ -74,14 +74,20 @@ function totalsOf(streams: Uint16Array, count: number, lineBytes: Uint16Array): 
   return totals;
 }
 
-/** By slot, the stream of each of its rows. */
-function bySlot(streams: Uint16Array, timesMs: ArrayLike<number>, widthMs: number): Map<number, number[]> {
+/** By slot, the stream of each of its rows. Null if there are more than `slotsMax`. */
+function bySlot(
+  streams: Uint16Array,
+  timesMs: ArrayLike<number>,
+  widthMs: number,
+  slotsMax: number,
+): Map<number, number[]> | null {
   const slots = new Map<number, number[]>();
   let own: number[] = [];
   for (let row = 0, last = Number.NaN, { length } = streams; row < length; row += 1) {
     const slot = slotOf(timesMs[row] as number, widthMs);
     if (slot !== last) own = slots.get(slot) ?? [];
     if (own.push(streams[row] as number) === 1) slots.set(slot, own);
+    if (slots.size > slotsMax) return null;
     last = slot;
   }
   return slots;
@@ -108,8 +114,8 @@ function writeSlots(
   const cellsMax = CELLS_MIN + streams.length / 2;
   const lines = new Int32Array(STREAMS_MAX);
   for (const widthMs of WIDTHS_MS) {
-    const slots = bySlot(streams, timesMs, widthMs);
-    if (2 * slots.size > cellsMax) continue;
+    const slots = bySlot(streams, timesMs, widthMs, cellsMax / 2);
+    if (slots === null) continue;
     const numbers = [...slots.keys()].sort((one, other) => one - other);
     const cells: number[] = [];
     for (const slot of numbers)
