@@ -4,7 +4,6 @@
 //   -- --seconds N     measures each rate for so long
 //   -- --write         writes the table in docs/reference/performance.md
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { writeSection } from '../../bench/page.ts';
@@ -41,94 +40,96 @@ const bytesPerSecondAt = (gigabytesPerDay: number): number => (gigabytesPerDay *
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
 const mean = (numbers: readonly number[]): number => sum(numbers) / numbers.length;
 
-/** The running containers of the release. A logger's part is its role, and that of another container its name. */
-async function processesOf(stack: Stack, lab: Lab) {
+/** The first of these that a pod has names its part. */
+const PART_LABELS = ['distributed-logger/role', 'distributed-logger/collects', 'app.kubernetes.io/component'];
+
+/** The release's pods with their running processes. */
+async function podsOf(stack: Stack, lab: Lab) {
   const pods = await stack.namespace.pods('app.kubernetes.io/name=distributed-logger');
-  return pods.flatMap(({ metadata, status }) =>
-    status.containerStatuses
+  return pods.map(({ metadata: { labels }, status }) => ({
+    part: PART_LABELS.map((label) => labels[label]).find(Boolean),
+    pids: status.containerStatuses
       .filter(({ state }) => state.running)
-      .map(({ name, containerID }) => ({
-        part: metadata.labels['distributed-logger/role'] ?? name,
-        pid: lab.pidOf(containerID.replace(/^.*:\/\//, '')),
-      })),
-  );
+      .map(({ containerID }) => lab.pidOf(containerID.replace(/^.*:\/\//, ''))),
+  }));
 }
 
-/** All that the pod of this process has received, with the packets' headers. */
-const receivedBytes = (pid: number): number =>
-  Number(/^\s*eth0:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8'))?.[1]);
+/** What this logger has sent to the others and received from them. */
+async function peerBytesOf(stack: Stack, logger: string): Promise<number> {
+  const samples = (await stack.ask(logger, '/metrics')).matchAll(/^\w+_peer_bytes_total\{.*\} (\S+)$/gm);
+  return sum(Array.from(samples, ([, bytes]) => Number(bytes)));
+}
 
 async function measure(stack: Stack, lab: Lab) {
   const leader = await stack.agreedLeader();
-  const processes = await processesOf(stack, lab);
-  const before = processes.map(({ pid }) => ({ cpuMs: threadsMs(pid), bytes: receivedBytes(pid) }));
+  const pods = await podsOf(stack, lab);
+  const cpuMsOfPods = (): number[] => pods.map(({ pids }) => sum(pids.map((pid) => threadsMs(pid))));
+  const bytesBefore = await peerBytesOf(stack, leader.name);
+  const cpuMsBefore = cpuMsOfPods();
   const startMs = performance.now();
   await sleep(seconds * 1000);
   const tookMs = performance.now() - startMs;
-  const used = processes.map(({ part, pid }, at) => ({
-    part,
-    cores: (threadsMs(pid) - before[at].cpuMs) / tookMs,
-    mebibytes: rssMiB(pid),
-    receivedGBPerDay: ((receivedBytes(pid) - before[at].bytes) / 1e9 / (tookMs / 1000)) * SECONDS_PER_DAY,
+  const used = cpuMsOfPods().map((cpuMs, at) => ({
+    part: pods[at].part,
+    cores: (cpuMs - cpuMsBefore[at]) / tookMs,
+    mebibytes: sum(pods[at].pids.map(rssMiB)),
   }));
+  const bytesPerSecond = ((await peerBytesOf(stack, leader.name)) - bytesBefore) / (tookMs / 1000);
   assert.equal((await stack.agreedLeader()).epoch, leader.epoch, 'the leader has changed');
-  return used;
+  return { used, trafficGBPerDay: (bytesPerSecond * SECONDS_PER_DAY) / 1e9 };
 }
 
-async function assertCollectorsKeepUp(stack: Stack, nodes: readonly string[]): Promise<void> {
+/** Stops the writers. Resolves with the size of their records once they are merged, which is what the budget counts. */
+async function finish(stack: Stack, writers: Writers): Promise<number> {
   const { name } = await stack.agreedLeader();
-  for (const node of nodes) {
-    const query = new URLSearchParams({
-      topic: 'pods.team-*',
-      q: `node:=${node}`,
-      since: `${LAG_MAX_MS}ms`,
-    });
-    const { matches } = JSON.parse(await stack.ask(name, `/api/v1/search/counts?${query}`));
-    assert.ok(matches > 0, `the collector of ${node} is more than ${LAG_MAX_MS} ms behind`);
-  }
-}
-
-/** The size of the writers' records once they are merged, which is what the budget counts. */
-async function storedBytes(stack: Stack, { namespaces }: Writers): Promise<number> {
-  const { name } = await stack.agreedLeader();
+  const topics = () =>
+    Array.fromAsync(writers.namespaces, async (namespace) =>
+      JSON.parse(await stack.ask(name, `/api/v1/topics/pods.${namespace}`)),
+    );
+  writers.setRate(0);
+  await sleep(LAG_MAX_MS);
+  const inTime = sum((await topics()).map(({ commit }) => commit));
   await sleep(LAG_MAX_MS);
   await eventually('the batches are merged', RECOVERY_MS, async () =>
     gaugeOf(await stack.ask(name, '/metrics'), 'unmerged_bytes') === 0 ? true : undefined,
   );
-  const sizes: number[] = [];
-  for (const namespace of namespaces)
-    sizes.push(JSON.parse(await stack.ask(name, `/api/v1/topics/pods.${namespace}`)).usage.storedBytes);
-  return sum(sizes);
+  const stored = await topics();
+  assert.ok(inTime > 0, 'no line has arrived');
+  assert.equal(sum(stored.map(({ commit }) => commit)), inTime, 'the collectors have fallen behind');
+  return sum(stored.map(({ usage }) => usage.storedBytes));
 }
 
-function rowsOf(runs: readonly Awaited<ReturnType<typeof measure>>[], storedShare: number): string[][] {
-  const across = (cell) => runs.map((used, at) => cell(used, GIGABYTES_PER_DAY[at]));
-  const figures = (used, part, figure) => used.filter((one) => one.part === part).map((one) => one[figure]);
-  const cost = (part: string) =>
-    across((used) => {
-      const cores = mean(figures(used, part, 'cores'));
-      const mebibytes = Math.max(...figures(used, part, 'mebibytes'));
-      return `${published(cores)} cores, ${published(mebibytes)} MiB`;
-    });
-  const total = (used) => {
-    const cores = sum(used.map((one) => one.cores));
-    const mebibytes = sum(used.map((one) => one.mebibytes));
-    return `${published(cores)} cores, ${published(mebibytes)} MiB`;
-  };
+type Run = Awaited<ReturnType<typeof measure>>;
+
+/** `combine` makes one figure of those of the pods. */
+function costOf(used: Run['used'], combine: (figures: number[]) => number): string {
+  const cores = combine(used.map((pod) => pod.cores));
+  const mebibytes = combine(used.map((pod) => pod.mebibytes));
+  return `${published(cores)} cores, ${published(mebibytes)} MiB`;
+}
+
+function rowsOf(runs: readonly Run[], storedShare: number): string[][] {
+  const eachPod = (part: string): string[] =>
+    runs.map(({ used }) =>
+      costOf(
+        used.filter((pod) => pod.part === part),
+        mean,
+      ),
+    );
   return [
-    ['the leader', ...cost('leader')],
-    ['each of two followers', ...cost('follower')],
-    ['each of three Consul servers', ...cost('consul')],
-    ['each of three collectors', ...cost('collector')],
-    ["Events' watcher", ...cost('watcher')],
-    ['the whole install, with its small containers', ...across(total)],
+    ['the leader', ...eachPod('leader')],
+    ['each of two followers', ...eachPod('follower')],
+    ['each of three Consul servers', ...eachPod('consul')],
+    ['each of three collectors', ...eachPod('collector')],
+    ['the pod for Events', ...eachPod('events')],
+    ['all of these, the producer and the keeper of ACLs', ...runs.map(({ used }) => costOf(used, sum))],
     [
-      'each follower receives, GB a day (extrapolated)',
-      ...across((used) => published(mean(figures(used, 'follower', 'receivedGBPerDay')))),
+      'between the leader and both followers, GB a day (extrapolated)',
+      ...runs.map(({ trafficGBPerDay }) => published(trafficGBPerDay)),
     ],
     [
       'days on a default volume (extrapolated)',
-      ...across((_, gigabytes) => published(historyDays(gigabytes, storedShare))),
+      ...GIGABYTES_PER_DAY.map((gigabytes) => published(historyDays(gigabytes, storedShare))),
     ],
   ];
 }
@@ -153,10 +154,8 @@ for (const gigabytes of GIGABYTES_PER_DAY) {
   await sleep(WARMUP_SECONDS * 1000);
   runs.push(await measure(stack, lab));
   console.error(`${gigabytes} GB a day: ${JSON.stringify(runs.at(-1))}`);
-  if (gigabytes > 0) await assertCollectorsKeepUp(stack, nodes);
 }
-writers.setRate(0);
-const storedShare = (await storedBytes(stack, writers)) / writers.printedBytes;
+const storedShare = (await finish(stack, writers)) / writers.printedBytes;
 const head = [
   'part',
   ...GIGABYTES_PER_DAY.map((gigabytes) => (gigabytes ? `${gigabytes} GB a day` : 'idle')),
