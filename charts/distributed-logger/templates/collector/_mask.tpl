@@ -51,6 +51,7 @@ string. A line that is no JSON afterwards becomes the message of a new object.
 {{- $inString := `(?:[^"\\]|\\.)*` -}}
 {{- /* A statement whose expression begins with no literal is slow, and so gets a condition. */ -}}
 {{- $has := `IsMatch(log.body, %q)` -}}
+{{- $hasOption := print (printf $has (print `-[\w.-]*` $m `[fpt][ "'\\]`)) " or " (printf $has (print `\(\\*["'][\w.-]*` $m)) -}}
 {{- $hasWord := `log.cache["has word"] == true` -}}
 {{- $isJson := `log.cache["before"] != nil` -}}
 {{- $isBroken := print $isJson ` and log.cache["after"] == nil` -}}
@@ -85,9 +86,17 @@ log_statements:
       {{- range $all.c }}
       - {{ include "distributed-logger.replace" (list (last .) (print `${0}` $m "c")) }}
       {{- end }}
-      {{- range $kind := list "f" "p" "t" "w" }}
-      {{- with get $all $kind }}
-      - {{ include "distributed-logger.replace" (list (printf `((?i:%s))([^\w.-])` (join "|" .)) (print `${1}` $m $kind `${2}`)) }}
+      {{- $name := `((?i:%s))([^\w.-])` }}
+      {{- with $all.f }}
+      - {{ include "distributed-logger.replace" (list (printf $name (join "|" .)) (print `${1}` $m `f${2}`)) }}
+      {{- end }}
+      {{- if $mask.presets }}
+      - set(log.cache["lower"], ToLowerCase(log.body))
+      {{- end }}
+      {{- range $kind := list "p" "t" "w" }}
+      {{- range get $all $kind }}
+      {{- $hasKey := printf `IsMatch(log.cache["lower"], %q)` (first .) }}
+      - {{ include "distributed-logger.replace" (list (printf $name (last .)) (print `${1}` $m $kind `${2}`) $hasKey) }}
       {{- end }}
       {{- end }}
       {{- if $mask.presets }}
@@ -100,14 +109,16 @@ log_statements:
       {{- $harmless = append $harmless (printf `(%s)MARK[%s]((?:LINK| +|>)?\[?(?:%s))` (.name | default "") .kinds $whole) }}
       {{- end }}
       {{- range concat $harmless $known.harmlessPlaces }}
-      {{- $hasMark := printf $has (regexFind `\)MARK(?:\w|\[\w+\])` . | replace ")MARK" $m) }}
-      - {{ include "distributed-logger.replace" (list (. | replace "MARK" $m | replace "LINK" $link | replace "END" $end) `${1}${2}` $hasMark) }}
+      {{- $expression := . | replace "MARK" $m | replace "LINK" $link | replace "END" $end }}
+      {{- /* Without a name, the expression begins with the mark. Otherwise its condition is all from the mark on. */}}
+      {{- $fromMark := regexFind (print `\)` $m `(?:\w|\[\w+\])` (hasPrefix "()" . | ternary "" ".*")) $expression | trimPrefix ")" }}
+      - {{ include "distributed-logger.replace" (list $expression `${1}${2}` (printf $has $fromMark)) }}
       {{- end }}
       - {{ include "distributed-logger.replace" (list (replace "MARK" $m $known.folderInList) (print `${1}${2}` $m "c") (printf $has "PWD")) }}
       {{- end }}
       {{- if $hasNames }}
       # An option of a command, also in a list, and the first of a tuple.
-      - {{ include "distributed-logger.replace" (list (printf `((?:^|[\s"'\[])--?[\w.-]*%[1]s[fpt](?: +|\\*["'](?:, ?| ))|\(\\*["'][\w.-]*%[1]s[fpt]\\*["'], ?)(\S)` $m) (print `${1}` $m `c${2}`)) }}
+      - {{ include "distributed-logger.replace" (list (printf `((?:^|[\s"'\[])--?[\w.-]*%[1]s[fpt](?: +|\\*["'](?:, ?| ))|\(\\*["'][\w.-]*%[1]s[fpt]\\*["'], ?)(\S)` $m) (print `${1}` $m `c${2}`) $hasOption) }}
       # Members of JSON: a string or a number, and a list of strings.
       - {{ include "distributed-logger.replace" (list (printf `(%s[fpt]"(?:\s*,\s*"[A-Za-z]*[vV]alue")?\s*:\s*)(?:"%s"|-?\d[\d.eE+-]*)` $m $inString) `${1}"***"`) }}
       - {{ include "distributed-logger.replace" (list (printf `(%s[fpt]"\s*:\s*\[)\s*"%s"(?:\s*,\s*"%s")*` $m $inString $inString) `${1}"***"`) }}

@@ -5,8 +5,9 @@ but for its groups.
 `hints` spare most lines the statements. They must find, in lower case, each name whose value a statement could mask: a key must match, and
 then one of its expressions, if it has any. VALUE, RANDOM and OPTION are those of distributed-logger.maskHints.
 
-Each entry of c and `whole` has a key too: a part of every match, which entries may share. All keys run on every line, and Go is quick
-only if they are literals or begin with one.
+Each other entry has a key too: a part of every match, which entries may share. Go is quick only if a key is a literal or begins with one.
+The keys of c and `whole` run on every line. Those of the names run in lower case, on the lines with a hint. No two names of a kind may
+end at the same place, which would then get two marks.
 */}}
 {{- define "distributed-logger.knownSecrets" -}}
 passwords:
@@ -16,8 +17,13 @@ passwords:
     psk: ['psk\b']
     'identified ': []
     'secret[^\w./-]': [secretVALUE, 'OPTIONsecret[ "''\\]']
-  p: ['pass(?:word|wd|phrase)(?:[-_]?confirm(?:ation)?)?', 'pwd', '\bpsk', '(?:\b|_|db|store|key|require)pass', 'identified (?:with \S+ )?by']
-  t: [secret]
+  p:
+    - [pass, 'pass(?:word|wd|phrase)(?:[-_]?confirm(?:ation)?)?|(?:\b|_|db|store|key|require)pass']
+    - [pwd, pwd]
+    - [psk, '\bpsk']
+    - [identified, 'identified (?:with \S+ )?by']
+  t:
+    - ['secret[^\w.-]', secret]
   c:
     - [' -', 'mysql\w* +(?:[^\s|;&]+ +)*?-p']
     - [' -', 'mariadb\S* +(?:[^\s|;&]+ +)*?-p']
@@ -48,10 +54,15 @@ tokens:
     'credentials?RANDOM': []
     sig: ['sig(?:nature)?RANDOM']
   t:
-    - token
-    - authorization
-    - '(?:{{ join "|" $keys }})[-_.]?key(?:[-_.]?(?:base|data))?'
-  w: [auth, 'credentials?', '\bsig', signature, '[?&]key']
+    - ['token[^\w.-]', token]
+    - ['authorization[^\w.-]', authorization]
+    - ['key(?:[-_.]?(?:base|data))?[^\w.-]', '(?:{{ join "|" $keys }})[-_.]?key(?:[-_.]?(?:base|data))?']
+  w:
+    - ['auth[^\w.-]', auth]
+    - ['credentials?[^\w.-]', 'credentials?']
+    - ['sig(?:nature)?[^\w.-]', '\bsig|signature']
+    - ['\?key', '\?key']
+    - ['&key', '&key']
   whole:
     - [eyJ, 'eyJ[\w-]{8,}\.[\w-]{8,}\.(?:[\w-]*\.[\w-])*[\w-]*']
     - [uthorization, '(uthorization: +)(?:Basic|Bearer|Token|ApiKey|Negotiate) +[^\s"''\\]+']
