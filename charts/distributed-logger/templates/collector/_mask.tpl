@@ -109,10 +109,8 @@ log_statements:
       {{- $harmless = append $harmless (printf `(%s)MARK[%s]((?:LINK| +|>)?\[?(?:%s))` (.name | default "") .kinds $whole) }}
       {{- end }}
       {{- range concat $harmless $known.harmlessPlaces }}
-      {{- $expression := . | replace "MARK" $m | replace "LINK" $link | replace "END" $end }}
-      {{- /* Without a name, the expression begins with the mark. Otherwise its condition is all from the mark on. */}}
-      {{- $fromMark := regexFind (print `\)` $m `(?:\w|\[\w+\])` (hasPrefix "()" . | ternary "" ".*")) $expression | trimPrefix ")" }}
-      - {{ include "distributed-logger.replace" (list $expression `${1}${2}` (printf $has $fromMark)) }}
+      {{- $hasMark := printf $has (regexFind `\)MARK(?:\w|\[\w+\])` . | replace ")MARK" $m) }}
+      - {{ include "distributed-logger.replace" (list (. | replace "MARK" $m | replace "LINK" $link | replace "END" $end) `${1}${2}` $hasMark) }}
       {{- end }}
       - {{ include "distributed-logger.replace" (list (replace "MARK" $m $known.folderInList) (print `${1}${2}` $m "c") (printf $has "PWD")) }}
       {{- end }}
