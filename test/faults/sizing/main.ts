@@ -31,7 +31,7 @@ const LAG_MAX_MS = 10_000;
 const { values: asked } = parseArgs({
   options: {
     logs: { type: 'string' },
-    seconds: { type: 'string', default: '90' },
+    seconds: { type: 'string', default: '60' },
     write: { type: 'boolean', default: false },
   },
 });
@@ -82,9 +82,10 @@ async function measure(stack: Stack, lab: Lab) {
 /** Stops the writers. Resolves with the size of their records once they are merged, which is what the budget counts. */
 async function finish(stack: Stack, writers: Writers): Promise<number> {
   const { name } = await stack.agreedLeader();
-  const topics = () =>
-    Array.fromAsync(writers.namespaces, async (namespace) =>
-      JSON.parse(await stack.ask(name, `/api/v1/topics/pods.${namespace}`)),
+  const names = writers.namespaces.map((namespace) => `pods.${namespace}`);
+  const topics = async () =>
+    JSON.parse(await stack.ask(name, '/api/v1/topics?usage=true')).topics.filter((topic) =>
+      names.includes(topic.name),
     );
   writers.setRate(0);
   await sleep(LAG_MAX_MS);
