@@ -12,8 +12,22 @@ export interface Running {
 /** EX_SOFTWARE: an internal error, or a failure of the disk. */
 export const EXIT_SOFTWARE = 70;
 
+/** As a shell reports an end by SIGTERM. */
+const EXIT_TERMINATED = 143;
+const exitTerminated = (): never => process.exit(EXIT_TERMINATED);
+
+/**
+ * SIGTERM ends a program that is still starting. But a container's first process ignores a signal without a handler, and the kubelet
+ * would wait for the whole grace period. `runProgram` calls this; call it earlier if loading the program takes long.
+ */
+export function endOnSignalDuringStart(): void {
+  if (process.pid === 1 && !process.listeners('SIGTERM').includes(exitTerminated))
+    process.on('SIGTERM', exitTerminated);
+}
+
 /** Exits with 78 and a message for people if `start` rejects with ConfigError. */
 export async function runProgram(start: (environment: NodeJS.ProcessEnv) => Promise<Running>): Promise<void> {
+  endOnSignalDuringStart();
   let running: Running;
   try {
     running = await start(process.env);
@@ -33,6 +47,7 @@ export async function runProgram(start: (environment: NodeJS.ProcessEnv) => Prom
     () => process.exit(EXIT_SOFTWARE),
   );
   process.on('SIGTERM', stop);
+  process.off('SIGTERM', exitTerminated);
   process.on('SIGINT', stop);
   process.on('disconnect', () => stop('the parent process ended'));
 }

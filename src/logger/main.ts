@@ -1,11 +1,13 @@
 // The logger's program. It prepares V8 before it loads the other parts; start.ts builds and connects them.
 import { once } from 'node:events';
 import { loadWhole, startSmall, tuneCollector, tuneEngine } from '../engine.ts';
-import { runProgram } from '../lib/program.ts';
+import { endOnSignalDuringStart, runProgram } from '../lib/program.ts';
 import { spawnHeartbeatThread } from '../peers/spawn-thread.ts';
 
 /** The larger modules of Node that the logger and its libraries load. */
 const BUILTINS = ['assert', 'cluster', 'crypto', 'dns', 'fs/promises', 'http', 'http2', 'https', 'zlib'];
+
+endOnSignalDuringStart();
 
 // Node's modules come with compiled code, which V8 rejects once an option has changed. So both threads load them first.
 const thread = spawnHeartbeatThread();
