@@ -337,7 +337,7 @@ collector:
     pullPolicy: IfNotPresent
   # More of the Collector's configuration, which is merged over that of the chart. A list replaces the chart's.
   extraConfig: {}
-  # Requests and limits.
+  # Requests and limits. The requests fit a quiet node; for 3 GB of text a day on one node, request 100m and 128Mi.
   resources:
     requests:
       cpu: 25m
