@@ -10,17 +10,29 @@ const RESERVE_BYTES = 16 * 1024 * 1024;
 /** Longer than the steps of a file system's clock, and than it takes to write a block. */
 const SETTLED_MS = 2000;
 
-/** By path, the folders that hold only blocks. Those are written once, so the folder's time shows any change. */
+/** By folder, the sizes of its blocks. A full volume has thousands, and each is written once. */
+const blockSizes = new Map();
+/** By path, the folders that hold only blocks. The folder's time shows any change. */
 const settled = new Map();
 
-function usedBytes(path) {
-  const stats = fs.statSync(path, { throwIfNoEntry: false });
+const isSettled = (stats) => stats.mtimeMs < Date.now() - SETTLED_MS;
+
+function usedBytes(path, stats = fs.statSync(path, { throwIfNoEntry: false })) {
   if (!stats?.isDirectory()) return 512 * (stats?.blocks ?? 0);
   if (settled.get(path)?.mtimeMs === stats.mtimeMs) return settled.get(path).sizeBytes;
-  const names = namesIn(path);
-  const sizeBytes = names.reduce((sum, name) => sum + usedBytes(`${path}/${name}`), 0);
-  if (stats.mtimeMs < Date.now() - SETTLED_MS && names.every((name) => name.endsWith('.block')))
-    settled.set(path, { mtimeMs: stats.mtimeMs, sizeBytes });
+  const [names, known, blocks] = [namesIn(path), blockSizes.get(path), new Map()];
+  let sizeBytes = 0;
+  for (const name of names) {
+    let bytes = known?.get(name);
+    if (bytes === undefined) {
+      const file = fs.statSync(`${path}/${name}`, { throwIfNoEntry: false });
+      bytes = usedBytes(`${path}/${name}`, file);
+      if (file && name.endsWith('.block') && isSettled(file)) blocks.set(name, bytes);
+    } else blocks.set(name, bytes);
+    sizeBytes += bytes;
+  }
+  blockSizes.set(path, blocks);
+  if (isSettled(stats) && blocks.size === names.length) settled.set(path, { mtimeMs: stats.mtimeMs, sizeBytes });
   return sizeBytes;
 }
 

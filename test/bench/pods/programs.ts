@@ -73,6 +73,7 @@ const TIME_MARK = '\0';
 const TIME_OR_NUMBER = /(\0|(?<![a-zA-Z\d])(?=[a-f]*\d)[a-f\d]{3,}(?![a-zA-Z\d]))/;
 /** A number in a smaller share of the lines is an id. Others are ports, sizes and the like. */
 const ID_SHARE_MAX = 0.02;
+const DIGITS = '0123456789abcdef';
 
 export function replayedPrograms(folder: string, random: Random): Program[] {
   const programs = globSync('*.log', { cwd: folder })
@@ -97,25 +98,31 @@ function replayed(lines: readonly string[], random: Random): Program {
     String,
   );
   const isId = (part: string): boolean => (uses.get(part)?.length ?? 0) < ID_SHARE_MAX * lines.length;
+  const templates = split.map((parts) =>
+    parts.map((part, at) => (at % 2 === 1 && part !== TIME_MARK && isId(part) ? { id: part } : part)),
+  );
   return () => {
     const ids = new Map<string, string>();
     const renewed = (id: string): string => {
-      const radix = /[a-f]/.test(id) ? 16 : 10;
-      if (!ids.has(id))
-        ids.set(
-          id,
-          id.replace(/(?!^)./g, () => random.below(radix).toString(radix)),
-        );
+      if (!ids.has(id)) ids.set(id, likeId(id, random));
       return ids.get(id) as string;
     };
     let next = random.below(lines.length);
     return (time) => {
       next = (next + 1) % lines.length;
       if (next === 0) ids.clear();
-      const parts = split[next].map((part, at) =>
-        part === TIME_MARK ? time : at % 2 === 1 && isId(part) ? renewed(part) : part,
-      );
-      return { level: levels[next], text: parts.join('').trim() };
+      let text = '';
+      for (const part of templates[next])
+        text += typeof part !== 'string' ? renewed(part.id) : part === TIME_MARK ? time : part;
+      return { level: levels[next], text: text.trim() };
     };
   };
+}
+
+/** Another id with the same first digit, length and radix. */
+function likeId(id: string, random: Random): string {
+  const radix = /[a-f]/.test(id) ? 16 : 10;
+  let other = id[0];
+  while (other.length < id.length) other += DIGITS[random.below(radix)];
+  return other;
 }

@@ -35,7 +35,7 @@ function resourceOf(pod: Pod): Uint8Array {
 }
 
 /** VictoriaLogs reads no level from a line, so it gets its requests `withSeverity`. */
-export function requestOf({ atMs, pods }: Poll, withSeverity = false): Buffer {
+export function protobufOf({ atMs, pods }: Poll, withSeverity = false): Uint8Array {
   const writer = protobuf.Writer.create();
   let observed = BigInt(atMs) * 1_000_000n;
   for (const { pod, lines, reader } of pods) {
@@ -51,8 +51,12 @@ export function requestOf({ atMs, pods }: Poll, withSeverity = false): Buffer {
     }
     writer.ldelim().ldelim();
   }
+  return writer.finish();
+}
+
+export function requestOf(poll: Poll, withSeverity = false): Buffer {
   // A copy with its own memory: a view would keep zlib's whole chunk, or 64 KiB of Node's pool.
-  return Buffer.from(new Uint8Array(gzipSync(writer.finish(), { level: 1 })).buffer);
+  return Buffer.from(new Uint8Array(gzipSync(protobufOf(poll, withSeverity), { level: 1 })).buffer);
 }
 
 export async function requestsOf(polls: Iterable<Poll>): Promise<Buffer[]> {

@@ -65,6 +65,17 @@ function msInWeek(bytes: number, allBytes: number): number {
   return WEEK_MS - (HOUR_MS * (allBytes - bytes)) / (allBytes - olderBytes);
 }
 
+const lastMinute = { number: 0, text: '' };
+
+/** As `toISOString`, which would take a quarter of a line's time. */
+function isoOf(ms: number): string {
+  const number = Math.floor(ms / 60_000);
+  if (number !== lastMinute.number)
+    Object.assign(lastMinute, { number, text: new Date(ms).toISOString().slice(0, 17) });
+  const digits = String(100_000 + (ms % 60_000));
+  return `${lastMinute.text}${digits.slice(1, 3)}.${digits.slice(3)}Z`;
+}
+
 export class Workload {
   /** The busiest first. */
   readonly pods: Pod[];
@@ -165,7 +176,7 @@ export class Workload {
 
   #line(pod: Pod, afterNanos: number): Line {
     const random = this.#random;
-    const time = new Date(this.nowMs + Math.floor(afterNanos / 1e6)).toISOString();
+    const time = isoOf(this.nowMs + Math.floor(afterNanos / 1e6));
     let message = pod.write(pod.format === 'text' ? `${time.slice(0, 10)} ${time.slice(11, -1)}` : '');
     if (this.lines % LINES_PER_RARE_WORD === LINES_PER_RARE_WORD / 2)
       message = { ...message, text: `${message.text} ${RARE_WORD} skipped` };
