@@ -4,14 +4,23 @@ import type { Block } from '../blocks/block.ts';
 import { NO } from '../filter/match-mask.ts';
 import type { Range } from '../protocol/types.ts';
 
-/** At this stride, most pages of records stay unread. */
-const STRIDE_MAX = 1024;
+/** At this stride, most pages of a block's dictionaries stay unread. A full volume has thousands of blocks, and time for no more. */
+const STRIDE_MAX = 16_384;
 /** Shares of the timeout. The pace is judged once it was measured for the first, and trusted from the second on. */
 const SHARES = { warmUp: 1 / 6, trusted: 1 / 2 } as const;
 /** A sample begins if the rest needs more than so many times the time that is left. A search often gains pace, and a sample is final. */
 const TOLERATED = { early: 2, trusted: 0.95 } as const;
 /** A sample aims to use this share of the time that is left at its start, since a thinned block still has its fixed costs. */
 const GOAL_SHARE = 0.6;
+
+/** The row of the candidate that follows so many others from `start` on. */
+function candidateAt(mask: Uint8Array, start: number, others: number): number {
+  for (let row = start, left = others; ; row += 1) {
+    if (mask[row] === NO) continue;
+    if (left === 0) return row;
+    left -= 1;
+  }
+}
 
 export class Sample {
   readonly #timeoutMs: number;
@@ -66,17 +75,15 @@ export class Sample {
     this.#hasSeenBlock = true;
     if (this.#stride === 1 || block.from < range.partition.localFirst) return;
     const weights = new Uint16Array(block.rows);
-    const group: number[] = [];
     for (const [from, to] of runs)
-      for (let row = from; row < to; row += 1) {
-        if (mask[row] !== NO) group.push(row);
-        const isComplete = group.length === this.#stride || (row === to - 1 && group.length > 0);
-        if (!isComplete) continue;
-        const kept = group[Math.floor(Math.random() * group.length)] as number;
-        for (const other of group) if (other !== kept) mask[other] = NO;
-        weights[kept] = group.length;
-        this.isUsed ||= group.length > 1;
-        group.length = 0;
+      for (let start = from, end = from; start < to; start = end) {
+        let candidates = 0;
+        for (; end < to && candidates < this.#stride; end += 1) if (mask[end] !== NO) candidates += 1;
+        if (candidates === 0) continue;
+        const kept = candidateAt(mask, start, Math.floor(Math.random() * candidates));
+        mask.fill(NO, start, kept).fill(NO, kept + 1, end);
+        weights[kept] = candidates;
+        this.isUsed ||= candidates > 1;
       }
     this.#thinned = { range, from: block.from, weights };
   }

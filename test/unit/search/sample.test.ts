@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Sample } from '../../../src/search/aggregate/sample.ts';
-import { YES } from '../../../src/search/filter/match-mask.ts';
+import { NO, UNSURE, YES } from '../../../src/search/filter/match-mask.ts';
 
 const TIMEOUT_MS = 1000;
 const BLOCKS = 200;
@@ -58,4 +58,37 @@ test('patterns that would be late come from a sample, in time', () => {
     search((block) => (block < 100 ? 3 : 10)),
     'sampled',
   );
+});
+
+test('a search that is far too slow keeps only a few rows of a full block', () => {
+  const range = { partition: { localFirst: 0 } };
+  const sample = new Sample(TIMEOUT_MS, 1e8);
+  sample.thin({ from: 0, rows: 0 }, new Uint8Array(), [], range);
+  sample.adapt(500, 1e8 - 1000);
+  const mask = new Uint8Array(65_000).fill(YES);
+  sample.thin({ from: 0, rows: mask.length }, mask, [[0, mask.length, 0]], range);
+  assert.equal(mask.filter((one) => one === YES).length, 4);
+});
+
+test('a sample keeps one candidate of each group with its verdict, and the weights of a run add up to its candidates', () => {
+  const range = { partition: { localFirst: 0 } };
+  const sample = new Sample(TIMEOUT_MS, 10_000);
+  sample.thin({ from: 0, rows: 0 }, new Uint8Array(), [], range);
+  sample.adapt(500, 9000);
+  const verdicts = Uint8Array.from({ length: 1000 }, (_, row) => [YES, NO, UNSURE, NO, NO][row % 5]);
+  const mask = verdicts.slice();
+  const runs = [
+    [0, 333, 0],
+    [333, 335, 1],
+    [335, 1000, 2],
+  ];
+  sample.thin({ from: 0, rows: mask.length }, mask, runs, range);
+  const candidatesIn = (some, from, to) => [...some.keys()].slice(from, to).filter((row) => some[row] !== NO);
+  assert.ok(candidatesIn(mask).length < 40);
+  for (const row of candidatesIn(mask)) assert.equal(mask[row], verdicts[row]);
+  for (const [from, to] of runs)
+    assert.equal(
+      candidatesIn(mask, from, to).reduce((sum, row) => sum + sample.weightAt(range, row), 0),
+      candidatesIn(verdicts, from, to).length,
+    );
 });
