@@ -11,7 +11,8 @@ import { ONE_RUN, type Report, reportOf } from './reports.ts';
 import { aligned, type Bars, barChart, markdown, type Row } from './table.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
-const WORK_TIMEOUT_MS = 3_600_000;
+/** `fill` takes over two hours on two cores. */
+const WORK_TIMEOUT_MS = 5 * 3_600_000;
 /** The work has its result, but a figure misses its goal. */
 export const EXIT_MISSED = 2;
 /** The columns of any report that only the terminal shows. */
@@ -54,7 +55,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     'peers-takeover': Object.values(TAKEOVERS),
     search: ['search --megabytes 200 --seconds 2'],
     volume: ['volume'],
-    fill: ['fill --mebibytes 256'],
+    fill: ['fill'],
     history: ['history --megabytes 2000'],
     'kafka-tools': ['kafka'],
   },

@@ -1,6 +1,6 @@
 // What the page and Grafana ask a logger, each beside the same question in VictoriaLogs' language.
 import { RARE_WORD } from '../search/lines.ts';
-import { type Ask, linesOf, sum, type Timed, textAt } from '../search/work.ts';
+import { type Ask, linesOf, sum, type Timed, TimeLimitError, textAt } from '../search/work.ts';
 import type { Terms } from './terms.ts';
 
 type Query = Record<string, string>;
@@ -15,6 +15,8 @@ const UNCOMPARED = [
   "the last hour's fields",
   "the last hour's patterns",
 ];
+/** How rows, aggregations and LogQL say that their time was up. */
+const CUT_SHORT = /"reason":"timeout"|"time-limit"|"sampled":true|[Tt]he time limit was reached/;
 const HOUR_MS = 3_600_000;
 
 function stepSeconds({ sinceMs, untilMs }: Terms): number {
@@ -24,14 +26,19 @@ function stepSeconds({ sinceMs, untilMs }: Terms): number {
 
 function loggerAt(api: string, topics: string, terms: Terms) {
   const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
+  const whole = async (url: string, options?: RequestInit): Promise<string> => {
+    const text = await textAt(url, options);
+    if (CUT_SHORT.test(text)) throw new TimeLimitError(url);
+    return text;
+  };
   const search = (route: string, query: Query): Promise<string> =>
-    textAt(`${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...query })}`);
+    whole(`${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...query })}`);
   const loki = async (route: string, query: Query = {}) => {
     // A step counts the lines before it, so the last lines need one more.
     const end = terms.untilMs + 1000 * stepSeconds(terms);
     const parameters = new URLSearchParams({ start: `${since}000000`, end: `${end}000000`, ...query });
     return JSON.parse(
-      await textAt(`${api}/loki/api/v1/${route}?${parameters}`, { headers: { 'x-scope-orgid': topics } }),
+      await whole(`${api}/loki/api/v1/${route}?${parameters}`, { headers: { 'x-scope-orgid': topics } }),
     ).data;
   };
   const values = async (query: Query): Promise<[unknown, string][]> =>
@@ -177,10 +184,16 @@ export const loggerAsks = (api: string, topics: string, terms: Terms): Asks =>
   sideOf(pairsOf(api, topics, terms), 0);
 export const peerAsks = (url: string, terms: Terms): Asks => sideOf(pairsOf(url, '', terms), 1);
 
+export const isWhole = ({ found }: Timed): boolean => found !== null;
+
 /** Counts the questions for which the two sides found different numbers of lines, and prints them. Any fails the run. */
 export function differing(one: Record<string, Timed>, other: Record<string, Timed>): number {
   const names = Object.keys(one).filter(
-    (name) => !UNCOMPARED.includes(name) && one[name].found !== other[name].found,
+    (name) =>
+      !UNCOMPARED.includes(name) &&
+      isWhole(one[name]) &&
+      isWhole(other[name]) &&
+      one[name].found !== other[name].found,
   );
   for (const name of names) console.error(`${name}: ${one[name].found} lines against ${other[name].found}`);
   return names.length;

@@ -14,6 +14,7 @@ import {
   diskBytesOf,
   EXPRESSION,
   type Figures,
+  foundBy,
   linesOf,
   post,
   SUBSTRING,
@@ -147,7 +148,7 @@ export async function appendsBeside(
   // The searches take the questions in turn, so that the load has all kinds of them.
   let asked = 0;
   const searching = Array.from({ length: SEARCHES }, async () => {
-    while (!isOver) await (questions[asked++ % questions.length] as Ask)();
+    while (!isOver) await foundBy(questions[asked++ % questions.length] as Ask);
   });
   const measuring = p99(seconds).finally(() => {
     isOver = true;

@@ -31,7 +31,8 @@ export interface Timed {
   readonly ms: number;
   /** It says more than `ms` on a busy machine. */
   readonly processorMs: number;
-  readonly found: number;
+  /** Null after a time limit. The times are then lower bounds. */
+  readonly found: number | null;
 }
 
 export interface Figures {
@@ -42,18 +43,29 @@ export interface Figures {
 }
 
 const RUNS = 5;
+const SLOW_RUNS_MS = 15_000;
+/** In the errors of the logger and of VictoriaLogs. */
+const TIME_LIMIT = /did not finish in|maxQueryDuration/;
 const BODY_BYTES = 4 * 1024 * 1024;
 
-/** The median of five runs. */
+/** An answer that a product's time limit has cut short. */
+export class TimeLimitError extends Error {}
+
+/** Null after a time limit. */
+export const foundBy = (ask: Ask): Promise<number | null> =>
+  ask().catch((error) => (error instanceof TimeLimitError ? null : Promise.reject(error)));
+
+/** The median of five runs, or of fewer if they are slow. */
 export async function timed(ask: Ask, pid: number): Promise<Timed> {
   const runs: Timed[] = [];
-  while (runs.length < RUNS) {
+  while (runs.length < RUNS && sum(runs.map(({ ms }) => ms)) < SLOW_RUNS_MS) {
     const [fromProcessorMs, fromMs] = [threadsMs(pid), performance.now()];
-    const found = await ask();
+    const found = await foundBy(ask);
     runs.push({ found, ms: performance.now() - fromMs, processorMs: threadsMs(pid) - fromProcessorMs });
   }
   const of = (figure: keyof Timed): number => median(runs.map((run) => run[figure]));
-  return { ms: of('ms'), processorMs: of('processorMs'), found: of('found') };
+  const isCutShort = runs.some(({ found }) => found === null);
+  return { ms: of('ms'), processorMs: of('processorMs'), found: isCutShort ? null : of('found') };
 }
 
 export async function allTimed<Name extends string>(
@@ -68,7 +80,7 @@ export async function allTimed<Name extends string>(
 export async function textAt(url: string, options: RequestInit = {}): Promise<string> {
   const response = await fetch(url, options);
   const text = await response.text();
-  if (!response.ok) throw new Error(`${url}: ${text}`);
+  if (!response.ok) throw new (TIME_LIMIT.test(text) ? TimeLimitError : Error)(`${url}: ${text}`);
   return text;
 }
 

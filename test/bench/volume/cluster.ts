@@ -9,7 +9,7 @@ import { median } from '../numbers.ts';
 import { untilUnindexedBelow } from '../pods/store.ts';
 import { built, Rig } from '../rig.ts';
 import { peakMiB, processorSeconds } from '../usage.ts';
-import { limitMemory } from './memory-limit.ts';
+import { DEFAULT_MEMORY_BYTES, limitMemory } from './memory-limit.ts';
 import { prefill } from './prefill.ts';
 import type { Sample } from './samples.ts';
 import { SteadyLines } from './steady.ts';
@@ -21,7 +21,6 @@ export interface Setting {
   readonly log: (line: string) => void;
 }
 
-const MEMORY_BYTES = 512 * 2 ** 20;
 const TAKEOVERS = 5;
 const WARMUP_MS = 10_000;
 const CATCH_UP_MS = 1_800_000;
@@ -133,7 +132,7 @@ async function wipeOne(rig: Rig, lines: SteadyLines) {
 
 /** The loggers begin as `formerMain`. */
 export async function fullCluster({ volumeBytes, samples, logs, log }: Setting, formerMain: string) {
-  using limit = limitMemory(['logger-0', 'logger-1', 'logger-2'], MEMORY_BYTES);
+  using limit = limitMemory(['logger-0', 'logger-1', 'logger-2'], DEFAULT_MEMORY_BYTES);
   const { environment, nodeArguments } = onVolumesOf(volumeBytes);
   await using rig = await Rig.start({
     main: formerMain,

@@ -2,21 +2,24 @@
 // same questions. Then the logger alone goes on, past the point where it is full.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { request } from 'undici';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import { RESERVE_BYTES } from '../../../src/limits.ts';
-import { createPodsTopic, deliver, metricsAt, onVolumesOf } from '../../support/full-volume.ts';
+import { createPodsTopic, metricsAt, onVolumesOf } from '../../support/full-volume.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
-import { type Asks, differing, loggerAsks, peerAsks } from '../pods/questions.ts';
-import { requestOf, requestsOf, send } from '../pods/requests.ts';
-import { ALL_TOPICS, untilUnindexedBelow } from '../pods/store.ts';
+import { differing, isWhole, loggerAsks, peerAsks } from '../pods/questions.ts';
+import { protobufOf } from '../pods/requests.ts';
+import { ALL_TOPICS, BY_NAMESPACE, untilUnindexedBelow } from '../pods/store.ts';
 import { termsOf } from '../pods/terms.ts';
 import { FULL_POLL_MS, textName, Workload } from '../pods/workload.ts';
 import type { Report } from '../reports.ts';
 import { Rig } from '../rig.ts';
 import { type Peer, startVictoriaLogs } from '../search/victoria-logs.ts';
-import { allTimed, sum } from '../search/work.ts';
-import { type Row, shown } from '../table.ts';
+import { allTimed, sum, type Timed } from '../search/work.ts';
+import { type Cell, type Row, shown } from '../table.ts';
 import { diskWrittenBytes, peakMiB, processorSeconds, untilQuiet } from '../usage.ts';
+import { DEFAULT_MEMORY_BYTES, limitMemory } from './memory-limit.ts';
 
 export interface FillOptions {
   readonly volumeBytes: number;
@@ -25,37 +28,51 @@ export interface FillOptions {
 }
 
 const NODES = ['node-0', 'node-1', 'node-2', 'node-3'];
-const STEP_MEGABYTES = 5;
+const STEP_MEGABYTES = 20;
+const RETRY_MS = 100;
+const ATTEMPTS = 1200;
 /** Of the budget. */
 const NEARLY_FULL = 0.95;
 /** No text is stored in less. It dates the first line so that the last one is not in the future. */
 const STORED_SHARE_MIN = 0.04;
-/** Of the text that filled the volume: so much more until the log is in its lasting state, and then again to measure that. */
-const FURTHER_SHARE = 0.2;
+/** Of the text that filled the volume: so much more until the log is in its lasting state, and then to measure that. */
+const FURTHER_SHARES = { settling: 0.1, measured: 0.2 };
 /** The sender waits for an indexer that is further behind. Lines arrive far faster here than in a cluster. */
 const BACKLOG_RECORDS = 300_000;
-/** These read most lines. On a full volume they reach their time limit, or take a sample. */
-const SCANS = ['patterns', "the last hour's patterns", 'the start of an id', 'counts of an expression'];
 
-const withoutScans = (asks: Asks): Asks =>
-  Object.fromEntries(Object.entries(asks).filter(([name]) => !SCANS.includes(name)));
+/** Resolves with the number of refusals. With gzip and `fetch`, the sender would take more processor time than the logger. */
+async function post(url: string, body: Uint8Array, sender: string): Promise<number> {
+  const headers = {
+    'content-type': 'application/x-protobuf',
+    'dlog-topic': BY_NAMESPACE,
+    'dlog-sender': sender,
+  };
+  for (let refusals = 0; ; refusals += 1) {
+    const answer = await request(url, { method: 'POST', headers, body });
+    const text = await answer.body.text();
+    if (answer.statusCode < 300) return refusals;
+    if (refusals === ATTEMPTS) throw new Error(`${url}: ${text}`);
+    await sleep(RETRY_MS);
+  }
+}
 
 /** Sends the next lines, and resolves with the logger's metrics and refusals. */
 async function step(workload: Workload, { api }: LoggerProcess, peer?: Peer) {
-  const polls = [...workload.polls(workload.textBytes / 1e6 + STEP_MEGABYTES)];
-  const ours = await requestsOf(polls);
-  const theirs = peer ? polls.map((poll) => requestOf(poll, true)) : [];
-  const waiting = ours.values();
-  const failures: string[] = [];
+  const polls = workload.polls(workload.textBytes / 1e6 + STEP_MEGABYTES);
+  let refusals = 0;
+  // Each sender makes its next request while the others wait for their answers.
   const sendAs = async (node: string): Promise<void> => {
-    for (const body of waiting) failures.push(...(await deliver([api], body, node)));
+    for (const poll of polls) {
+      const [refused] = await Promise.all([
+        post(`${api}/v1/logs`, protobufOf(poll), node),
+        peer && post(`${peer.url}/insert/opentelemetry/v1/logs`, protobufOf(poll, true), node),
+      ]);
+      refusals += refused;
+    }
   };
-  await Promise.all([
-    ...NODES.map(sendAs),
-    peer && send(`${peer.url}/insert/opentelemetry/v1/logs`, '', theirs),
-  ]);
+  await Promise.all(NODES.map(sendAs));
   await untilUnindexedBelow(api, BACKLOG_RECORDS);
-  return { metrics: await metricsAt(api), failures };
+  return { metrics: await metricsAt(api), refusals };
 }
 
 /** Resolves with the bytes written for each byte of text, and the least share of the volume that was free. */
@@ -64,8 +81,8 @@ async function goOn(workload: Workload, logger: LoggerProcess, textBytes: number
   let freeShare = 1;
   let refusals = 0;
   while (workload.textBytes < from.textBytes + textBytes) {
-    const { metrics, failures } = await step(workload, logger);
-    refusals += failures.length;
+    const { metrics, refusals: refused } = await step(workload, logger);
+    refusals += refused;
     // small-volume.cjs adds the reserve to the volume.
     freeShare = Math.min(
       freeShare,
@@ -82,7 +99,13 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
   const workload = new Workload(text);
   using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-fill-`);
   await using peer = await startVictoriaLogs(await findVictoriaLogs(), directory.path);
-  await using rig = await Rig.start({ members: 1, ...onVolumesOf(volumeBytes) });
+  using limit = limitMemory(['logger-0'], DEFAULT_MEMORY_BYTES);
+  const { environment, nodeArguments } = onVolumesOf(volumeBytes);
+  await using rig = await Rig.start({
+    members: 1,
+    environment,
+    nodeArguments: [...nodeArguments, ...(limit?.nodeArguments ?? [])],
+  });
   const logger = await rig.leader();
   const { api, pid } = logger;
   await createPodsTopic(api, budgetBytes);
@@ -104,21 +127,22 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
     indexBytes,
     ingestProcessorSeconds: processorSeconds(pid),
     writtenBytes: diskWrittenBytes(pid),
-    works: await allTimed(withoutScans(loggerAsks(api, ALL_TOPICS, terms)), pid),
+    works: await allTimed(loggerAsks(api, ALL_TOPICS, terms), pid),
   };
   const theirs = {
     ...peerIngest,
     writtenBytes: diskWrittenBytes(peer.pid),
-    works: await allTimed(withoutScans(peerAsks(peer.url, terms)), peer.pid),
+    works: await allTimed(peerAsks(peer.url, terms), peer.pid),
     peakMiB: peakMiB(peer.pid),
   };
   log('The questions are answered. The logger goes on alone.');
-  await goOn(workload, logger, FURTHER_SHARE * textBytes);
-  const full = await goOn(workload, logger, FURTHER_SHARE * textBytes);
+  await goOn(workload, logger, FURTHER_SHARES.settling * textBytes);
+  const full = await goOn(workload, logger, FURTHER_SHARES.measured * textBytes);
   await untilUnindexedBelow(api, 1);
   return {
     text: textName(text),
     volumeBytes,
+    isLimited: limit !== null,
     lines,
     textBytes,
     own: { ...own, full, peakMiB: peakMiB(pid) },
@@ -135,10 +159,14 @@ export function fillReport(run: Awaited<ReturnType<typeof fillByIngest>>): Repor
     VictoriaLogs: theirs,
     ratio: theirs && ours / theirs,
   });
-  const questions = Object.entries(own.works).map(([name, { processorMs }]) =>
-    row(`${name}, ms`, processorMs, peer.works[name].processorMs),
-  );
-  const meanRatio = Math.exp(sum(questions.map(({ ratio }) => Math.log(ratio))) / questions.length);
+  const cellOf = (work: Timed): Cell => (isWhole(work) ? work.processorMs : 'time limit');
+  const questions = Object.entries(own.works).map(([name, ours]): Row => {
+    const theirs = peer.works[name];
+    const ratio = isWhole(ours) && isWhole(theirs) ? ours.processorMs / theirs.processorMs : undefined;
+    return { figure: `${name}, ms`, logger: cellOf(ours), VictoriaLogs: cellOf(theirs), ratio };
+  });
+  const ratios = questions.flatMap(({ ratio }) => ratio ?? []);
+  const meanRatio = Math.exp(sum(ratios.map(Math.log)) / ratios.length);
   return {
     title: 'A volume that ingest has filled',
     rows: [
@@ -157,9 +185,9 @@ export function fillReport(run: Awaited<ReturnType<typeof fillByIngest>>): Repor
       row('the least free space then, %', 100 * own.full.freeShare),
       row('requests refused then', own.full.refusals),
       ...questions,
-      { figure: 'the geometric mean of these queries', ratio: meanRatio },
+      { figure: 'the geometric mean of the queries that both finish', ratio: meanRatio },
       row('peak memory, MiB', own.peakMiB, peer.peakMiB),
     ],
-    method: `A volume of ${shown(run.volumeBytes / 2 ** 20)} MiB with ${shown(textBytes / 1e6)} MB of ${run.text} in ${shown(run.lines)} lines, and then ${200 * FURTHER_SHARE} % more. Times are CPU time, and each search is the median of five.`,
+    method: `A volume of ${shown(run.volumeBytes / 2 ** 20)} MiB with ${shown(textBytes / 1e6)} MB of ${run.text} in ${shown(run.lines)} lines, and then ${shown(100 * (FURTHER_SHARES.settling + FURTHER_SHARES.measured))} % more. ${run.isLimited ? 'A control group limits the logger to 512 MiB, and its page cache too. ' : ''}Times are CPU time. Each search is the median of five, or of those that begin within 15 s.`,
   };
 }

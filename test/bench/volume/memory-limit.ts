@@ -2,6 +2,9 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { sum } from '../search/work.ts';
 
+/** The chart's limit for a logger. */
+export const DEFAULT_MEMORY_BYTES = 512 * 2 ** 20;
+
 const VERSION = existsSync('/sys/fs/cgroup/memory')
   ? { root: '/sys/fs/cgroup/memory', limit: 'memory.limit_in_bytes', events: 'memory.oom_control' }
   : { root: '/sys/fs/cgroup', limit: 'memory.max', events: 'memory.events' };
