@@ -28,7 +28,8 @@ export interface FillOptions {
 }
 
 const NODES = ['node-0', 'node-1', 'node-2', 'node-3'];
-const STEP_MEGABYTES = 20;
+/** The text between two looks at the logger. Its first batches must not overshoot the budget of a small volume. */
+const STEP = { bytesMax: 20e6, budgetShare: 1 / 25 };
 const RETRY_MS = 100;
 const ATTEMPTS = 1200;
 /** Of the budget. */
@@ -57,8 +58,8 @@ async function post(url: string, body: Uint8Array, sender: string): Promise<numb
 }
 
 /** Sends the next lines, and resolves with the logger's metrics and refusals. */
-async function step(workload: Workload, { api }: LoggerProcess, peer?: Peer) {
-  const polls = workload.polls(workload.textBytes / 1e6 + STEP_MEGABYTES);
+async function step(workload: Workload, stepBytes: number, { api }: LoggerProcess, peer?: Peer) {
+  const polls = workload.polls((workload.textBytes + stepBytes) / 1e6);
   let refusals = 0;
   // Each sender makes its next request while the others wait for their answers.
   const sendAs = async (node: string): Promise<void> => {
@@ -76,12 +77,12 @@ async function step(workload: Workload, { api }: LoggerProcess, peer?: Peer) {
 }
 
 /** Resolves with the bytes written for each byte of text, and the least share of the volume that was free. */
-async function goOn(workload: Workload, logger: LoggerProcess, textBytes: number) {
+async function goOn(workload: Workload, stepBytes: number, logger: LoggerProcess, textBytes: number) {
   const from = { textBytes: workload.textBytes, writtenBytes: diskWrittenBytes(logger.pid) };
   let freeShare = 1;
   let refusals = 0;
   while (workload.textBytes < from.textBytes + textBytes) {
-    const { metrics, refusals: refused } = await step(workload, logger);
+    const { metrics, refusals: refused } = await step(workload, stepBytes, logger);
     refusals += refused;
     // small-volume.cjs adds the reserve to the volume.
     freeShare = Math.min(
@@ -95,6 +96,7 @@ async function goOn(workload: Workload, logger: LoggerProcess, textBytes: number
 
 export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
   const budgetBytes = volumeBytes / 2;
+  const stepBytes = Math.min(STEP.bytesMax, STEP.budgetShare * budgetBytes);
   const text = { megabytes: budgetBytes / STORED_SHARE_MIN / 1e6, logs, pollMs: FULL_POLL_MS };
   const workload = new Workload(text);
   using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-fill-`);
@@ -111,7 +113,7 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
   await createPodsTopic(api, budgetBytes);
   const peerIngest = await peer.ingest(async () => {
     for (let keptBytes = 0; keptBytes < NEARLY_FULL * budgetBytes; ) {
-      keptBytes = (await step(workload, logger, peer)).metrics.kept_bytes;
+      keptBytes = (await step(workload, stepBytes, logger, peer)).metrics.kept_bytes;
       log(
         `${shown(workload.textBytes / 1e6)} MB of text fill ${shown((100 * keptBytes) / budgetBytes)} % of the budget`,
       );
@@ -136,8 +138,8 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
     peakMiB: peakMiB(peer.pid),
   };
   log('The questions are answered. The logger goes on alone.');
-  await goOn(workload, logger, FURTHER_SHARES.settling * textBytes);
-  const full = await goOn(workload, logger, FURTHER_SHARES.measured * textBytes);
+  await goOn(workload, stepBytes, logger, FURTHER_SHARES.settling * textBytes);
+  const full = await goOn(workload, stepBytes, logger, FURTHER_SHARES.measured * textBytes);
   await untilUnindexedBelow(api, 1);
   return {
     text: textName(text),
