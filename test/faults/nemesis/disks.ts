@@ -16,7 +16,7 @@ import { loggerUrl } from '../load.ts';
 
 const FULL_MS = 10_000;
 const SLOW_MS = 20_000;
-const SMALL_DISK = '96M';
+const SMALL_DISK_BYTES = 96 * 2 ** 20;
 const ROOM_LEFT_BYTES = 64 * 1024;
 const FILL_ROUNDS = 5;
 /** Each sync takes several writes, for the journal and the data. */
@@ -86,11 +86,11 @@ export class OwnDisk {
     return this.#folder;
   }
 
-  async mount(): Promise<void> {
+  async mount(sizeBytes = SMALL_DISK_BYTES): Promise<void> {
     this.#work = await mkdtemp(join(tmpdir(), 'dlog-disk-'));
     const image = join(this.#work, 'image');
     const staging = join(this.#work, 'staging');
-    await run('truncate', ['--size', SMALL_DISK, image]);
+    await run('truncate', ['--size', String(sizeBytes), image]);
     await run('mkfs.ext4', ['-q', '-m', '0', image]);
     this.device = (await run('losetup', ['--find', '--show', image])).trim();
     await run('mkdir', [staging]);
@@ -112,6 +112,16 @@ export class OwnDisk {
       await run('find', [this.#folder, '-mindepth', '1', '-delete']);
       await run('cp', ['--archive', `${copy}/.`, this.#folder]);
     });
+    await this.#detach();
+  }
+
+  /** Unmounts without a copy, for a namespace that is about to be deleted. The logger keeps the file system until it ends. */
+  async discard(): Promise<void> {
+    await run('umount', ['--lazy', this.#folder]);
+    await this.#detach();
+  }
+
+  async #detach(): Promise<void> {
     await run('losetup', ['--detach', this.device]);
     await rm(this.#work, { recursive: true });
   }

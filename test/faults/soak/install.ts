@@ -11,11 +11,13 @@ export interface Installed {
   countObjects(): Promise<number>;
 }
 
+interface Values {
+  readonly logger: { readonly extraEnv?: readonly object[]; readonly [name: string]: unknown };
+  readonly bucket: object;
+}
+
 /** `cleanup` gets everything that must be removed afterwards, also if this fails. */
-export async function install(
-  { logger, bucket }: { readonly logger: object; readonly bucket: object },
-  cleanup: AsyncDisposableStack,
-): Promise<Installed> {
+export async function install({ logger, bucket }: Values, cleanup: AsyncDisposableStack): Promise<Installed> {
   const s3 = cleanup.adopt(await S3Server.start(S3_HOST), (server) => server.close());
   const url = s3.newUrl();
   const values = {
@@ -24,7 +26,7 @@ export async function install(
     consul: {},
     logger: {
       ...logger,
-      extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }],
+      extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }, ...(logger.extraEnv ?? [])],
     },
     kafka: { enabled: true },
     bucket: {

@@ -1,9 +1,12 @@
 // The steady soak's samples, and the check that they level off.
 import assert from 'node:assert/strict';
+import { RESERVE_BYTES } from '../../../src/limits.ts';
 import { median } from '../../bench/numbers.ts';
 import { BYTES_PER_MIB, FILES, MEMORY, valueIn } from '../gauges.ts';
 
 const SAMPLES_MIN = 15;
+/** With a bucket, the log frees space when three quarters of its room are used. */
+const FULL_SHARE_MIN = 0.6;
 
 /**
  * `growthMax` is the allowed growth from the middle third of the run to the last. What is never freed grows by 0.67. The sizes on disk and
@@ -18,12 +21,21 @@ const GAUGES = {
   timers: { title: 'timers', unit: 1, growthMax: 0.33 },
   index: { title: 'index KiB', unit: 1024, growthMax: 0.33 },
   log: { title: 'log MiB', unit: BYTES_PER_MIB, growthMax: 0.33 },
+  volume: { title: 'volume %', unit: 0.01, growthMax: 0.33 },
   objects: { title: 'objects', unit: 1, growthMax: 0.33 },
 };
 
 export type Sample = Record<keyof typeof GAUGES, number>;
 
 const NAMES = Object.keys(GAUGES) as (keyof Sample)[];
+
+/** Of the volume without the log's reserve, which is a large part of a small one. */
+function usedShare(metrics: string): number {
+  const sizeBytes = valueIn(metrics, 'distributed_logger_log_disk_size_bytes');
+  return (
+    (sizeBytes - valueIn(metrics, 'distributed_logger_log_disk_free_bytes')) / (sizeBytes - RESERVE_BYTES)
+  );
+}
 
 export const sampleOf = (metrics: string, objects: number): Sample => ({
   memory: valueIn(metrics, MEMORY),
@@ -33,6 +45,7 @@ export const sampleOf = (metrics: string, objects: number): Sample => ({
   timers: valueIn(metrics, 'nodejs_active_resources{type="Timeout"}'),
   index: valueIn(metrics, 'distributed_logger_search_index_bytes'),
   log: valueIn(metrics, 'distributed_logger_log_size_bytes'),
+  volume: usedShare(metrics),
   objects,
 });
 
@@ -53,5 +66,13 @@ export function assertLevel(samples: readonly Sample[]): string {
   const text = `growth from the middle third to the last: ${NAMES.map((name) => `${name} ${Math.round(100 * growthOf(name))} %`).join(', ')}`;
   const rising = NAMES.filter((name) => !(growthOf(name) <= GAUGES[name].growthMax));
   assert.ok(rising.length === 0, `not level: ${rising.join(', ')}; ${text}`);
+  return text;
+}
+
+/** Returns a line for the report. */
+export function assertFull(samples: readonly Sample[]): string {
+  const shares = samples.slice(Math.floor(samples.length / 3)).map(({ volume }) => volume);
+  const text = `after the first third, the volume was ${Math.round(100 * Math.min(...shares))} to ${Math.round(100 * Math.max(...shares))} % full`;
+  assert.ok(median(shares) >= FULL_SHARE_MIN, `the load has not filled the volume: ${text}`);
   return text;
 }

@@ -1,5 +1,5 @@
-// `npm run test:soak -- --steady`: the README's install under a steady load of every kind, with a failover every few minutes. The clients
-// run in this process, so it needs the lab, whose pods and Services this machine can reach.
+// `npm run test:soak -- --steady`: the README's install on full volumes, under a steady load of every kind, with a failover every few minutes.
+// The clients run in this process, so it needs the lab, whose pods and Services this machine can reach.
 //
 // A restart would hide a leak. So the first leader, the veteran, is never stopped: it only hands over and takes over. Its gauges must
 // level off.
@@ -12,10 +12,11 @@ import { API_PORT, KAFKA_PORT, NAME } from '../../support/kube-stack.ts';
 import type { Random } from '../../support/random.ts';
 import type { Arena } from '../arena.ts';
 import { BYTES_PER_MIB, MEMORY, valueIn } from '../gauges.ts';
+import { folderOf, OwnDisk } from '../nemesis/disks.ts';
 import { deletePods, kill } from '../nemesis/pods.ts';
 import { Containers } from './containers.ts';
 import { type Installed, install } from './install.ts';
-import { assertLevel, cellsOf, type Sample, sampleOf, TITLES } from './levels.ts';
+import { assertFull, assertLevel, cellsOf, type Sample, sampleOf, TITLES } from './levels.ts';
 import { followLines, searchLines, writerPod } from './lines.ts';
 import { BUDGET_BYTES_PER_MS, comeAndGo, eraseSecret, floodBudget } from './namespaces.ts';
 import { keepPageOpen } from './pages.ts';
@@ -28,8 +29,11 @@ const MINUTES_MIN = 8;
 const RETENTION_SHARE = 1 / 5;
 /** Of the retention. The group then reads from the bucket. */
 const LATE_GROUP_SHARE = 0.4;
-/** About a fifth of what the load appends, so that most readable records are only in the bucket. */
-const VOLUME_BYTES_PER_MS = 45;
+/** Of the retention. Two fifths of what the load appends, so that the volumes are full, and most readable records are only in the bucket. */
+const VOLUME_BYTES_PER_MS = 90;
+/** What does not shrink with a volume: the log's reserve and headroom, and the tables of the file system. */
+const VOLUME_BASE_BYTES = 32 * BYTES_PER_MIB;
+const SMALL_SEGMENTS = { name: 'DLOG_SEGMENT_SIZE_BYTES', value: String(BYTES_PER_MIB) };
 const SAMPLES = 60;
 const FAILOVERS_MIN = 6;
 const FAILOVER_EVERY_MS = 3 * MS_PER_MINUTE;
@@ -50,15 +54,17 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
   await using cleanup = new AsyncDisposableStack();
   const budget = { name: 'pods.*', settings: { 'budget.bytes': BUDGET_BYTES_PER_MS * retentionMs } };
   const values = {
-    logger: { topics: [...TOPICS, budget], retentionBytes: VOLUME_BYTES_PER_MS * retentionMs },
+    logger: { topics: [...TOPICS, budget], extraEnv: [SMALL_SEGMENTS] },
     bucket: { retentionMs, historyMs: Math.round(retentionMs / 4), backupMs: Math.round(retentionMs / 10) },
   };
   const installed = await install(values, cleanup);
   const { arena } = installed;
   const over = new AbortController();
   try {
-    const { name: veteran } = await arena.recovered();
     arena.machine.weighPods();
+    const containers = new Containers();
+    await limitVolumes(arena, VOLUME_BASE_BYTES + VOLUME_BYTES_PER_MS * retentionMs, containers, cleanup);
+    const { name: veteran } = await arena.recovered();
     const addresses = await addressesOf(arena);
     const { token } = arena.stack;
     const linesTopic = `pods.${arena.namespace.name}`;
@@ -79,10 +85,11 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
       random,
       signal: over.signal,
     };
-    const soak = { ...installed, scene, veteran, containers: new Containers() };
+    const soak = { ...installed, scene, veteran, containers };
     const samples: Sample[] = [];
     await runTasks(soak, samples);
     console.log(assertLevel(samples));
+    console.log(assertFull(samples));
     await compareLogs(arena, client, loaded);
     await checkContainers(soak);
   } catch (error) {
@@ -93,6 +100,23 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
     throw error;
   } finally {
     over.abort();
+  }
+}
+
+/** The lab's volumes are folders without a size, so each logger gets a file system of its own. */
+async function limitVolumes(
+  arena: Arena,
+  sizeBytes: number,
+  containers: Containers,
+  cleanup: AsyncDisposableStack,
+): Promise<void> {
+  await arena.recovered();
+  for (const pod of await arena.loggers()) {
+    const disk = new OwnDisk(arena, pod.name, await folderOf(arena, pod.name));
+    containers.expectEnd(pod.containers.get('logger') as string);
+    await disk.mount(sizeBytes);
+    cleanup.defer(() => disk.discard());
+    await arena.recovered();
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Containers } from '../../faults/soak/containers.ts';
-import { assertLevel } from '../../faults/soak/levels.ts';
+import { assertFull, assertLevel } from '../../faults/soak/levels.ts';
 import { Arrivals, assertAsPrinted, Tally } from '../../support/kube-lines.ts';
 import { recordOf } from '../../support/printers.ts';
 
@@ -14,6 +14,7 @@ describe('the levels of a soak', () => {
     timers: 20,
     index: 900,
     log: 30,
+    volume: 0.75,
     objects: 100,
   };
   const samplesOf = (name, valueAt) =>
@@ -36,6 +37,11 @@ describe('the levels of a soak', () => {
       () => assertLevel(samplesOf('objects', (at) => 5 * at + 10 * (at % 7))),
       /not level: objects;/,
     );
+  });
+
+  test('a volume must be full after the warm-up', () => {
+    assertFull(samplesOf('volume', (at) => Math.min(0.75, at / 20)));
+    assert.throws(() => assertFull(samplesOf('volume', () => 0.3)), /not filled the volume/);
   });
 
   test('an unused gauge and too few samples prove nothing', () => {
