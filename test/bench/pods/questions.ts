@@ -186,14 +186,10 @@ export const peerAsks = (url: string, terms: Terms): Asks => sideOf(pairsOf(url,
 
 export const isWhole = ({ found }: Timed): boolean => found !== null;
 
-/** Counts the questions for which the two sides found different numbers of lines, and prints them. Any fails the run. */
+/** Counts the questions for which the two sides found different numbers of lines or ran out of time, and prints them. Any fails the run. */
 export function differing(one: Record<string, Timed>, other: Record<string, Timed>): number {
   const names = Object.keys(one).filter(
-    (name) =>
-      !UNCOMPARED.includes(name) &&
-      isWhole(one[name]) &&
-      isWhole(other[name]) &&
-      one[name].found !== other[name].found,
+    (name) => !UNCOMPARED.includes(name) && (!isWhole(one[name]) || one[name].found !== other[name].found),
   );
   for (const name of names) console.error(`${name}: ${one[name].found} lines against ${other[name].found}`);
   return names.length;

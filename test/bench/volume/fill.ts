@@ -141,6 +141,10 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
   await goOn(workload, stepBytes, logger, FURTHER_SHARES.settling * textBytes);
   const full = await goOn(workload, stepBytes, logger, FURTHER_SHARES.measured * textBytes);
   await untilUnindexedBelow(api, 1);
+  // At this size, a time limit is a result. The table shows it.
+  const finished = Object.entries(own.works).filter(
+    ([name, ours]) => isWhole(ours) && isWhole(theirs.works[name]),
+  );
   return {
     text: textName(text),
     volumeBytes,
@@ -149,7 +153,7 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
     textBytes,
     own: { ...own, full, peakMiB: peakMiB(pid) },
     peer: theirs,
-    differing: differing(own.works, theirs.works),
+    differing: differing(Object.fromEntries(finished), theirs.works),
   };
 }
 
