@@ -123,7 +123,7 @@ function rowsOf(runs: readonly Run[], storedShare: number): string[][] {
     ['each of three Consul servers', ...eachPod('consul')],
     ['each of three collectors', ...eachPod('collector')],
     ['the pod for Events', ...eachPod('events')],
-    ['all of these, the producer and the keeper of ACLs', ...runs.map(({ used }) => costOf(used, sum))],
+    ['all pods of the install', ...runs.map(({ used }) => costOf(used, sum))],
     [
       'between the leader and both followers, GB a day (extrapolated)',
       ...runs.map(({ trafficGBPerDay }) => published(trafficGBPerDay)),
