@@ -23,6 +23,7 @@ import { type LoggerEvent, objectOf } from './events.ts';
 import {
   EPOCH_ANNOTATION,
   LEADER_SERVICE_LABEL,
+  metadataOf,
   type Pod,
   type PodPatch,
   parseEpoch,
@@ -187,16 +188,11 @@ export class ApiClient {
       .flatMap(({ targetRef }) => targetRef?.name ?? []);
   }
 
-  /** Changes a pod and returns it, unless it has changed since it was read: then the call fails, and `isStale` is true of the error. */
-  async patch({ pod, role, epoch }: PodPatch, signal: AbortSignal, timeoutMs?: number): Promise<Pod> {
+  /** Changes a pod and returns it. If the patch names a version that the pod no longer has, the call fails, and `isStale` is true of the error. */
+  async patch(patch: PodPatch, signal: AbortSignal, timeoutMs?: number): Promise<Pod> {
     const { clientNode, core, namespace } = await this.loaded();
-    const body = {
-      metadata: {
-        resourceVersion: pod.resourceVersion,
-        labels: { [ROLE_LABEL]: role },
-        ...(epoch > 0 ? { annotations: { [EPOCH_ANNOTATION]: String(epoch) } } : {}),
-      },
-    };
+    const { pod } = patch;
+    const body = { metadata: metadataOf(patch) };
     const patched = await this.call(
       'pod_patch',
       `patch pod ${pod.name}`,

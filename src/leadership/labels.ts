@@ -1,7 +1,7 @@
 // Compares the pod labels that a logger's role requires with those that the API server shows. Pure functions.
 //
 // The annotation holds the highest epoch whose leader has decided a pod's label. A leader writes its epoch to every pod of the cluster, also
-// where the label is right already. Each patch names the resourceVersion on which it was decided, so the API server then rejects late
+// where the label is right already. Each such patch names the resourceVersion on which it was decided, so the API server then rejects late
 // patches of an older leader, which finds the higher epoch when it reads the pods again.
 import type { Pod, PodPatch, PodRole } from '../kubernetes/index.ts';
 

@@ -251,6 +251,32 @@ describe('leader label on a real API server', () => {
     console.log(`from lead() to the EndpointSlice:     ${summary(routedMs)}`);
     assert.ok(!routes.seen.includes(''), `endpoints, one change after another: ${routes.seen.join(' | ')}`);
   });
+
+  test('a terminating pod loses the leader label although it has changed, and its replacement does not', async () => {
+    await Promise.all([...keepers.values()].map((each) => each.stop()));
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    const change = (metadata: object) =>
+      namespace.kubectl(['patch', 'pod/logger-0', '--type=merge', '--patch', JSON.stringify({ metadata })]);
+    const read = async () => (await api.pods(signal)).find(({ name }) => name === 'logger-0');
+    const leader = { labels: { 'distributed-logger/role': 'leader' } };
+    await change({ ...leader, finalizers: ['test.example/keep'] });
+    await namespace.kubectl(['delete', 'pod/logger-0', '--wait=false']);
+    const patch = { pod: await read(), role: 'follower', epoch: 200 };
+    try {
+      await change({ annotations: { changed: 'true' } });
+      assert.equal((await api.patch(patch, signal)).role, 'follower');
+    } finally {
+      await change({ finalizers: null });
+    }
+    await eventually(
+      'it is replaced',
+      DEADLINE_MS,
+      async () => (await read())?.isTerminating === false || undefined,
+    );
+    await change(leader);
+    await assert.rejects(api.patch(patch, signal), /uid/i);
+    assert.equal((await read()).role, 'leader');
+  });
 });
 
 function summary(values: readonly number[]): string {

@@ -107,7 +107,8 @@ export class KubeApiDouble extends FakeApiServer {
     const pod = this.#pods.get(name);
     if (pod === undefined) return failure(404, `pods "${name}" not found`);
     const { metadata } = JSON.parse(body) as { metadata: Partial<Metadata> };
-    if (metadata.resourceVersion !== pod.resourceVersion) {
+    if ((metadata.uid ?? pod.uid) !== pod.uid) return failure(422, 'metadata.uid: field is immutable');
+    if ((metadata.resourceVersion ?? pod.resourceVersion) !== pod.resourceVersion) {
       return failure(409, 'the object has been modified');
     }
     Object.assign(pod.labels, metadata.labels);

@@ -74,6 +74,21 @@ test('a patch fails as stale if the pod was changed or deleted since it was read
   await assert.rejects(client.patch({ pod: patched, role: 'follower', epoch: 3 }, never), isStale);
 });
 
+test('a terminating pod loses the leader label at any version, but gets it or an epoch only at the one read', async () => {
+  await using double = await kubeApi();
+  double.addPod('a', 'leader', 5);
+  const client = clientOf(double);
+  const [running] = await client.pods(never);
+  const pod = { ...running, isTerminating: true };
+  double.touch('a');
+  await assert.rejects(client.patch({ pod: running, role: 'follower', epoch: 6 }, never), isStale);
+  await assert.rejects(client.patch({ pod, role: 'leader', epoch: 6 }, never), isStale);
+  await assert.rejects(client.patch({ pod: { ...pod, uid: 'former' }, role: 'follower', epoch: 6 }, never));
+  assert.deepEqual(double.view(), { a: 'leader@5' });
+  await client.patch({ pod, role: 'follower', epoch: 4 }, never);
+  assert.deepEqual(double.view(), { a: 'follower@5' });
+});
+
 test('a call without an answer ends at its deadline and closes all connections', async () => {
   await using double = await kubeApi();
   double.addPod('a');
