@@ -32,8 +32,18 @@ export function written(line: string | Buffer, stream = 'stdout', time = TIME): 
   );
 }
 
+/** A busy machine would split traces. */
+export const withLongTimers = (config: string): string =>
+  config.replaceAll(/(?<=force_flush_period: )\d+(?=m?s)/g, (period) => String(4 * Number(period)));
+
 /** One logger, and the chart's Collector for it, without the processor that needs Kubernetes. */
-export async function setUp(t, consulUrls: readonly string[], values = {}, more = {}) {
+export async function setUp(
+  t,
+  consulUrls: readonly string[],
+  values = {},
+  more = {},
+  setTimers = withLongTimers,
+) {
   const environment = { DLOG_TOPICS: 'pods', DLOG_PRINT_RECORDS: 'true', DLOG_PRINT_RATE: '5', ...more };
   const loggers = await Loggers.start(t, { consulUrls, count: 1, environment });
   const logger = await loggers.inSync();
@@ -47,10 +57,8 @@ export async function setUp(t, consulUrls: readonly string[], values = {}, more 
   };
   t.after(() => stop('SIGKILL'));
   const directory = await directoryOf(t);
-  const config = get(objects, 'ConfigMap', NAME)
-    .data['config.yaml'].replaceAll('/var/log/pods', directory)
-    // A busy machine would split traces.
-    .replaceAll(/(?<=force_flush_period: )\d+(?=m?s)/g, (period) => String(4 * Number(period)))
+  const config = setTimers(get(objects, 'ConfigMap', NAME).data['config.yaml'])
+    .replaceAll('/var/log/pods', directory)
     .replaceAll('http://distributed-logger-leader.default.svc:8080', logger.api);
   await writeFile(join(directory, 'config.yaml'), withoutKubernetes(config, directory, port));
 

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { recordOf } from '../support/printers.ts';
-import { setUp, written } from './collector-node.ts';
+import { setUp, withLongTimers, written } from './collector-node.ts';
 
 const consul = sharedConsul();
 const WAIT_MS = 240_000;
@@ -53,6 +53,31 @@ for (const [runtime, format] of Object.entries(RUNTIMES))
     process.kill(node.pid(), 'SIGCONT');
     await assertStored(node, 'web', records);
   });
+
+/** The timer of join-traces ends between two reads, as in a collector that is behind. */
+function withOverdueTraces(config: string): string {
+  const timer = /(?<=force_flush_period: )\w+(?=\s+id: join-traces\n)/g;
+  assert.match(config, timer);
+  return withLongTimers(config).replaceAll(timer, '50ms');
+}
+
+test('a trace that is overdue between two reads stays whole and in its place', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true }, {}, withOverdueTraces);
+  const records = recordsOf('job', 3);
+  const lines = linesOf(records);
+  const cuts = [1, 2, 3, 4];
+  const writeAll = (linesAt: (cut: number) => string[]) =>
+    Promise.all(cuts.map((cut) => node.write(`shop_cut${cut}`, linesAt(cut).flatMap(RUNTIMES.containerd))));
+  // The Collector tells files apart by their first bytes.
+  await writeAll((cut) => [`starting ${cut}`]);
+  node.start();
+  await node.reaches('exporter_sent_log_records', 2 * cuts.length);
+  await writeAll((cut) => lines.slice(0, cut));
+  await sleep(1200);
+  await writeAll((cut) => lines.slice(cut));
+  for (const cut of cuts)
+    await t.test(`after line ${cut}`, () => assertStored(node, `cut${cut}`, [`starting ${cut}`, ...records]));
+});
 
 test('equal lines with one time of CRI-O both stay, through a new leader and a rotation', async (t) => {
   const node = await setUp(t, consul().urls, { clusterName: '007' });

@@ -62,10 +62,12 @@ The patterns end with \z, since the Collector expands dollar signs.
 {{ include "distributed-logger.javaMessageOperators" $isText }}
 # A record takes one of Python's traces at most, and a trace takes none. The wait includes that of join-traces for the trace's last line.
 # An empty record must not wait, since recombine would drop it.
+# Timers count from the read, so in a collector that is behind, join-traces may pass a record on just before its frames come. It takes those too.
 - id: join-python-trace
   type: recombine
   if: {{ quote $isText }}
-  is_first_entry: body != "" && body not startsWith "\ufdd1"
+  is_first_entry: >-
+    body != "" && body not matches `^(\x{fdd1}|\t| +at |{{ join "|" $java }})`
   combine_field: body
   force_flush_period: 1500ms
   max_log_size: 128KiB
@@ -113,9 +115,10 @@ records, up to the one with the frames. If no frames come, a line that begins li
 {{- /* 66,000 bytes. */ -}}
 {{- $padding := `repeat("\ufdd2", 22000)` -}}
 # recombine takes a test for the first record or for the last, but not both. So the last one is padded beyond max_log_size.
+# It begins with a frame if the timer of join-traces has ended before that frame was read.
 - id: pad-java-frames
   type: add
-  if: {{ printf `(body contains "\n\tat " || body contains "\n\t... ") && !(%s) && !%s` $beginsRecord $endsInMessage | quote }}
+  if: {{ printf `(body contains "\n\tat " || body contains "\n\t... " || body startsWith "\t") && !(%s) && !%s` $beginsRecord $endsInMessage | quote }}
   field: body
   value: EXPR(body + {{ $padding }})
 - id: join-java-messages
