@@ -8,7 +8,7 @@ import { startCli } from '../support/cli.ts';
 import { eventually } from '../support/cluster.ts';
 import { assertAsPrinted, type Printed, Tally } from '../support/kube-lines.ts';
 import { RECOVERY_MS, RELEASE } from '../support/kube-stack.ts';
-import { numberOf } from '../support/printers.ts';
+import { beginsRestOfTrace, numberOf } from '../support/printers.ts';
 import { programFile } from '../support/programs.ts';
 import type { Arena } from './arena.ts';
 import { createTeam, TICK } from './team.ts';
@@ -35,7 +35,7 @@ class View implements Disposable {
     const lines: string[] = [];
     const endRecord = () => this.tally.add(lines.splice(0).join('\n'));
     createInterface({ input: child.stdout }).on('line', (line) => {
-      if (line === TICK || numberOf(line) !== null) endRecord();
+      if (line === TICK || numberOf(line) !== null || beginsRestOfTrace(line, lines.at(-1))) endRecord();
       lines.push(line);
     });
     createInterface({ input: child.stderr }).on('line', (line) => console.log(`${this.name}: ${line}`));

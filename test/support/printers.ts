@@ -27,6 +27,15 @@ export function numberOf(line: string): { run: string; n: number } | null {
   return run ? { run, n: Number(n) } : null;
 }
 
+const LATER_TRACE_LINES = recordOf('job', 0).split('\n').slice(1);
+
+/** Whether a later line of a trace follows another line than it did in the pod. Other pods' records may lie between a divided trace's parts. */
+export function beginsRestOfTrace(line: string, previous = ''): boolean {
+  const at = LATER_TRACE_LINES.indexOf(line);
+  if (at < 0) return false;
+  return at === 0 ? !previous.startsWith('ERROR') : previous !== LATER_TRACE_LINES[at - 1];
+}
+
 /** So many records, with this pause after each. */
 type Phase = readonly [count: number, pauseMs: number];
 
