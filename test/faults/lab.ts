@@ -95,10 +95,7 @@ export class Lab {
   /** Kills the API server and returns a function that starts it again with the same arguments. */
   async stopApiServer(): Promise<() => void> {
     const [program = '', ...args] = await this.#kill('kube-apiserver');
-    return () => {
-      this.#start('kube-apiserver', program, args);
-      this.mendVolumes();
-    };
+    return () => this.#start('kube-apiserver', program, args);
   }
 
   /** Restarts a node's kube-proxy with this `minSyncPeriod`, or with its default. Its rules stay meanwhile. */

@@ -49,6 +49,7 @@ export async function withoutApiServer(arena: Arena, holdMs = AWAY_MS): Promise<
         if (historyNow() > endMs) throw new Error('the API server does not come back');
         await sleep(READY_POLL_MS);
       }
+      arena.machine.mendVolumes();
     },
   });
 }
