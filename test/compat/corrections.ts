@@ -16,22 +16,4 @@ export interface Correction {
   readonly keepsTheRest: (input: Input, before: Answer, now: Answer) => boolean;
 }
 
-export const CORRECTIONS: readonly Correction[] = [
-  {
-    note: '`dlog logs --plain reason:OOMKilled` prints the Events again',
-    reason: 'The query names a field of Events, and Events match it, but dlog printed nothing and succeeded.',
-    example: { args: ['logs', '-n', 'depot', '--plain', 'reason:BackOff'] },
-    isWrong: ({ args = [] }, { rows }) =>
-      args[0] === 'logs' && args.includes('--plain') && args.includes('reason:BackOff') && rows.length === 0,
-    keepsTheRest: (_, before, now) =>
-      now.outcome === before.outcome && now.rows.every(({ reason }) => reason === 'BackOff'),
-  },
-  {
-    note: 'are searched as text instead of being refused',
-    reason: 'A pasted message must find its line, but these were taken for mistyped queries.',
-    example: { query: '1) no table' },
-    isWrong: ({ query = '' }, { outcome }) =>
-      outcome === 'invalid-query' && /(^|[\s(])(\d\) |[│└]|level=10,)/.test(query),
-    keepsTheRest: (_, __, now) => now.outcome === 'ok' && now.rows.every((line) => /\d\) |[│└]/.test(line)),
-  },
-];
+export const CORRECTIONS: readonly Correction[] = [];

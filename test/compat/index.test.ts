@@ -24,10 +24,12 @@ const lines = linesOf('queries/lines.txt');
 const queries = linesOf('queries/matches.txt').flatMap((row) => /^(\S.*) → (?!refused)/.exec(row)?.[1] ?? []);
 
 const last = await release(RELEASES.at(-1));
-const writtenBy = {
-  ...(await last.import('search/indexer/block-writer.ts')),
-  ...(await last.import('search/records/records.ts')),
-};
+const withoutAnchors = await release('d237e23e');
+const writerOf = async (version) => ({
+  ...(await version.import('search/indexer/block-writer.ts')),
+  ...(await version.import('search/records/records.ts')),
+});
+const writtenBy = await writerOf(last);
 const blockOf = (texts) =>
   indexed(
     texts.map((text) => ({ value: Buffer.from(text) })),
@@ -59,15 +61,20 @@ test('an id within a digest is found, whichever version has written a block or j
     prefilter: true,
     filterBlock: (filter) => both(idFilterOf(id)(filter), UNSURE),
   };
-  for (const versions of [{ writtenBy }, { writtenBy, joinedBy: { BlockWriter } }, { joinedBy: writtenBy }]) {
+  const cases = [writtenBy, await writerOf(withoutAnchors)].flatMap((older) => [
+    { writtenBy: older },
+    { writtenBy: older, joinedBy: { BlockWriter } },
+    { joinedBy: older },
+  ]);
+  for (const versions of cases) {
     using one = await indexed(inputs, { ...versions, joinedRows: 20, partBytes: 500, budgetBytesMin: 1 });
     assert.ok(one.check(query) > 0);
   }
 });
 
-test("after a rollback, the last release finds an id within a digest in today's block", async () => {
-  const { OpenBlock, readBlock } = await last.import('search/blocks/block.ts');
-  const { idFilterOf: formerFilterOf } = await last.import('search/filter/filter-id.ts');
+test("after a rollback, 0.7.0 finds an id within a digest in today's block", async () => {
+  const { OpenBlock, readBlock } = await withoutAnchors.import('search/blocks/block.ts');
+  const { idFilterOf: formerFilterOf } = await withoutAnchors.import('search/filter/filter-id.ts');
   const digest = hash('sha256', 'image');
   using one = await indexed([{ value: Buffer.from(`pulled ${digest}`) }]);
   using block = new OpenBlock(readBlock(one.block.head.path));

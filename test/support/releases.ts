@@ -18,6 +18,7 @@ export const RELEASES = [
   '1925b556',
   '5fe409c4',
   'd237e23e',
+  '42ef1807',
 ] as const;
 export type ReleaseName = (typeof RELEASES)[number];
 

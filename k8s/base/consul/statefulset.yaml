@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: consul
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
   annotations:
     checksum/pod: 721931b78bb5d4b5feaaec4fcaeda35c9233bebcf0c660c2bbcad195626b3182
 spec:

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
   annotations:
-    checksum/pod: 8eb7373e19d3e59baef183b6d01f10bed23796078e7bbe8fcc6f915bf0a9e5b1
+    checksum/pod: 095d4b59de83177fd0989013519c5a913709d7546dd4b2590612dcb53a8e1cfa
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.8.0
+          image: distributed-logger:0.9.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:

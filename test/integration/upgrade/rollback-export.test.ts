@@ -21,7 +21,7 @@ before(async () => {
 });
 after(() => s3?.close());
 
-test("after an erasure beside the last release, each release's export keeps the expired rows", async (t) => {
+test("after an erasure beside 0.7.0, each release's export keeps the expired rows", async (t) => {
   const url = s3.newUrl();
   const environment = { ...s3.environment, DLOG_BUCKET_URL: url };
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment });
@@ -53,7 +53,7 @@ test("after an erasure beside the last release, each release's export keeps the 
   const erase = ['erase', '--table', table, '--url', loggers.others(older)[0].api];
   assert.match((await dlog([...erase, 'shop', '--through', '500'])).errors, /is down/);
   assert.notDeepEqual(await holders(filesIn(older.dataDir), SECRET), []);
-  older.start((await release(RELEASES.at(-1))).logger);
+  older.start((await release('d237e23e')).logger);
   await loggers.inSync();
   const { code, errors } = await dlog(erase);
   assert.equal(code, 0, errors);
