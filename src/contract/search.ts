@@ -104,11 +104,18 @@ export const SEARCH_ROW = object(
 );
 export interface SearchRow extends ValueOf<typeof SEARCH_ROW> {}
 
-export const SEARCH_PROGRESS = object({
-  searched: { ...count, description: 'Offsets that were searched or ruled out' },
-  total: { ...count, description: 'Offsets that this request covers' },
-  readBytes: { ...count, description: 'Bytes that were read from the log, as they are stored' },
-});
+export const SEARCH_PROGRESS = object(
+  {
+    searched: { ...count, description: 'Offsets that were searched or ruled out' },
+    total: { ...count, description: 'Offsets that this request covers' },
+    readBytes: { ...count, description: 'Bytes that were read from the log, as they are stored' },
+    reachedTime: {
+      ...time,
+      description: 'About how far a search has got that is not finished, if that is known',
+    },
+  },
+  ['reachedTime'],
+);
 export interface SearchProgress extends ValueOf<typeof SEARCH_PROGRESS> {}
 
 const FAILURE = object({ code: text, detail: text });
@@ -160,7 +167,7 @@ export const SEARCH_END = object(
     hints,
     ...SEARCH_PROGRESS.properties,
   },
-  ['partial', 'error', 'hints'],
+  ['partial', 'error', 'hints', 'reachedTime'],
 );
 export interface SearchEnd extends ValueOf<typeof SEARCH_END> {}
 
@@ -197,9 +204,14 @@ const exact = {
 const summary = {
   matches: { ...count, description: 'Records that match' },
   complete: { ...flag, description: 'False if topics are missing, or time sufficed only for the newest' },
+  cursor: {
+    ...text,
+    description: 'After a timeout: repeat the request with it to get numbers that cover more',
+  },
   hints,
   ...SEARCH_PROGRESS.properties,
 } as const;
+const OPTIONAL_IN_SUMMARY = ['cursor', 'hints', 'reachedTime'] as const;
 
 const stepMs = { ...positive, description: 'The width of each bucket' } as const;
 const bucketTime = { ...time, description: 'The start of the bucket, a multiple of `stepMs`' } as const;
@@ -233,7 +245,7 @@ export const SEARCH_COUNTS = object(
     exact,
     ...summary,
   },
-  ['series', 'exact', 'hints'],
+  ['series', 'exact', ...OPTIONAL_IN_SUMMARY],
 );
 export interface SearchCounts extends ValueOf<typeof SEARCH_COUNTS> {}
 
@@ -243,7 +255,7 @@ const values = {
   items: object({ value: text, count: positive }),
 } as const;
 
-export const SEARCH_VALUES = object({ values, exact, ...summary }, ['hints']);
+export const SEARCH_VALUES = object({ values, exact, ...summary }, OPTIONAL_IN_SUMMARY);
 export interface SearchValues extends ValueOf<typeof SEARCH_VALUES> {}
 
 const measures = {
@@ -286,7 +298,7 @@ export const SEARCH_STATS = object(
     percentileError: { ...number, description: 'The largest relative error of a percentile; 0 if exact' },
     ...summary,
   },
-  ['stepMs', 'hints'],
+  ['stepMs', ...OPTIONAL_IN_SUMMARY],
 );
 export interface SearchStats extends ValueOf<typeof SEARCH_STATS> {}
 
@@ -311,7 +323,7 @@ export const SEARCH_FIELDS = object(
     exact: { ...flag, description: 'False if there were too many different names: some fields are left out' },
     ...summary,
   },
-  ['hints'],
+  OPTIONAL_IN_SUMMARY,
 );
 export interface SearchFields extends ValueOf<typeof SEARCH_FIELDS> {}
 
@@ -369,7 +381,7 @@ export const SEARCH_PATTERNS = object(
     exact,
     ...summary,
   },
-  ['compared', 'sampled', 'hints'],
+  ['compared', 'sampled', ...OPTIONAL_IN_SUMMARY],
 );
 export interface SearchPatterns extends ValueOf<typeof SEARCH_PATTERNS> {}
 
@@ -403,7 +415,7 @@ export const SEARCH_CHANGES = object(
     exact,
     ...summary,
   },
-  ['hints'],
+  OPTIONAL_IN_SUMMARY,
 );
 export interface SearchChanges extends ValueOf<typeof SEARCH_CHANGES> {}
 

@@ -62,7 +62,7 @@ export const SEARCH_TROUBLE = object(
     hints: SEARCH_CHANGES.properties.hints,
     ...SEARCH_PROGRESS.properties,
   },
-  ['hints'],
+  ['hints', 'reachedTime'],
 );
 export interface SearchTrouble extends ValueOf<typeof SEARCH_TROUBLE> {}
 
