@@ -19,6 +19,7 @@ export {
 } from './kafka.ts';
 export {
   findAlertmanager,
+  findBusybox,
   findHelm,
   findKubeconform,
   findKubectl,

@@ -11,6 +11,7 @@ interface Installed {
 
 const TOOLS = {
   Alertmanager: { commands: ['prometheus-alertmanager'], packages: ['prometheus-alertmanager'] },
+  BusyBox: { commands: ['busybox'], packages: ['busybox'] },
   // Ubuntu has Chromium only as a snap, and GitHub's runners have Chrome.
   Chromium: {
     commands: ['chromium-headless-shell', 'google-chrome'],

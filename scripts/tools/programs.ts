@@ -25,6 +25,7 @@ export const findKubeconform = (): Promise<string> => findTool(kubeconform);
 export const findPrometheus = (): Promise<string> => findTool(prometheus);
 export const findPromtool = (): Promise<string> => findTool(promtool);
 export const findAlertmanager = (): Promise<string> => findTool(alertmanager);
+export const findBusybox = (): Promise<string> => findTool(busybox);
 export const findVmalert = (): Promise<string> => findTool(vmalert);
 export const findSyslogNg = (): Promise<string> => findTool(syslogNg);
 
@@ -112,6 +113,13 @@ const vmalert: Tool = {
   variable: 'VMALERT_BIN',
   install: 'vmalert (Debian: apt-get install victoria-metrics)',
   sources: [aptSource(['victoria-metrics'], ['vmalert'])],
+};
+
+const busybox: Tool = {
+  command: 'busybox',
+  variable: 'BUSYBOX_BIN',
+  install: 'BusyBox (Debian: apt-get install busybox)',
+  sources: [],
 };
 
 const syslogNg: Tool = {

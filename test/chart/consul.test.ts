@@ -42,7 +42,7 @@ describe('Consul in the chart', () => {
       assert.deepEqual(serverConfig(objects, 'bootstrap.json'), {
         autopilot: { min_quorum: replicas, server_stabilization_time: '1s' },
       });
-      assert.deepEqual(server.retry_join, [statefulSet.serviceName]);
+      assert.equal(statefulSet.serviceName, name);
       const service = spec<Service>(objects, 'Service', String(statefulSet.serviceName));
       assert.equal(service.clusterIP, 'None');
       assert.equal(service.publishNotReadyAddresses, true);
@@ -59,6 +59,7 @@ describe('Consul in the chart', () => {
     const server = serverConfig(objects);
     assert.deepEqual(server.performance, { raft_multiplier: 1 });
     assert.equal(server.leave_on_terminate, false);
+    assert.equal(server.reconnect_timeout, '876000h');
     const container = onlyContainer(spec<Workload>(objects, 'StatefulSet', name).template);
     assert.match(JSON.stringify(container.lifecycle), /transfer-leader/);
   });
@@ -85,7 +86,7 @@ describe('Consul in the chart', () => {
   it('may lose one server at a time', async () => {
     const objects = await render();
     const { selector } = spec<Workload>(objects, 'StatefulSet', name);
-    const budget = { maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector };
+    const budget = { maxUnavailable: 1, unhealthyPodEvictionPolicy: 'IfHealthyBudget', selector };
     assert.deepEqual(spec(objects, 'PodDisruptionBudget', name), budget);
   });
 

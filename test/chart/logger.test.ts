@@ -137,7 +137,7 @@ describe('the loggers in the chart', () => {
     assert.deepEqual(updateStrategy, { type: 'RollingUpdate' });
     assert.equal(minReadySeconds, 30);
     const { selector } = statefulSet(objects);
-    const budget = { maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector };
+    const budget = { maxUnavailable: 1, unhealthyPodEvictionPolicy: 'IfHealthyBudget', selector };
     assert.deepEqual(spec(objects, 'PodDisruptionBudget', name), budget);
   });
 

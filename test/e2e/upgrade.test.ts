@@ -8,13 +8,24 @@ import { CONSUL_VERSION } from '../../scripts/tools/index.ts';
 import { eventually } from '../support/cluster.ts';
 import { loadReleaseImage } from '../support/kube-images.ts';
 import { assertExactlyOnce, longestGapMs, numbersOf } from '../support/kube-numbers.ts';
-import { CHART, defaults, IMAGE, LOGGERS, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
+import {
+  CHART,
+  CONSUL,
+  defaults,
+  IMAGE,
+  LOGGERS,
+  RECOVERY_MS,
+  RELEASE,
+  Stack,
+} from '../support/kube-stack.ts';
 import { RELEASES, release } from '../support/releases.ts';
 
 const PROGRESS = 40;
 const WATCH_EVERY_MS = 500;
 const MAJORITY = 2;
 const WAIT = ['--wait', '--timeout', '5m'];
+/** A stopping Consul server of 0.7.0 keeps its vote, and one of 0.8.0 gives it up. */
+const WITH_THREE_SERVERS = ['d237e23e', '42ef1807'];
 
 interface Pod {
   readonly spec: { readonly containers: readonly { readonly image: string }[] };
@@ -64,6 +75,7 @@ async function change(stack: Stack, args: readonly string[], image: string): Pro
     const before = await stateAt(stack, PROGRESS);
     const fewest = await watched(stack, args);
     assert.ok(fewest >= MAJORITY, `only ${fewest} loggers were ready at a time`);
+    if ((await stack.namespace.pods(CONSUL)).length > 1) await stack.consulWhole();
     const { count } = await stateAt(stack, 0);
     const now = await stateAt(stack, count + PROGRESS);
     assert.deepEqual(now.images, [image, image, image]);
@@ -87,7 +99,8 @@ for (const name of RELEASES)
       const released = await release(name);
       const image = await loadReleaseImage(released);
       releasedImage = `${image.repository}:${image.tag}`;
-      const consul = { ...defaults.consul, replicas: 1, image: { tag: CONSUL_VERSION } };
+      const replicas = WITH_THREE_SERVERS.includes(name) ? 3 : 1;
+      const consul = { ...defaults.consul, replicas, image: { tag: CONSUL_VERSION } };
       stack = await Stack.install({ image, consul }, { chart: released.chart });
     });
     after(async () => {

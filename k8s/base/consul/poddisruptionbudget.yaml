@@ -10,8 +10,8 @@ metadata:
     app.kubernetes.io/version: "0.9.0"
 spec:
   maxUnavailable: 1
-  # A server is unready while it knows no leader. It is in no majority then, so a drain need not wait for it.
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  # The majority may need an unready server: on a busy node, its probe may merely have timed out.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       app.kubernetes.io/name: distributed-logger

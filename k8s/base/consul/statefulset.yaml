@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.9.0"
   annotations:
-    checksum/pod: 721931b78bb5d4b5feaaec4fcaeda35c9233bebcf0c660c2bbcad195626b3182
+    checksum/pod: be91d7aa6b67e59ed7a059bcccdbfd2cf34cfcd47ed6f48bce443aac179c71c4
 spec:
   replicas: 3
   serviceName: distributed-logger-consul
@@ -28,7 +28,8 @@ spec:
         app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/component: consul
       annotations:
-        checksum/config: b6c55879c809b1d249b97f0154809c5cfdb9261abd663046b8ee2da2dd5b97d3
+        checksum/config: 587e1ba6463e7195408534c2fa16918872cfcbe9a75d30cfed4cc141152aa2aa
+        kubectl.kubernetes.io/default-container: consul
     spec:
       serviceAccountName: distributed-logger-consul
       automountServiceAccountToken: false
@@ -59,21 +60,49 @@ spec:
               app.kubernetes.io/name: distributed-logger
               app.kubernetes.io/instance: distributed-logger
               app.kubernetes.io/component: consul
+      initContainers:
+        # The kubelet would create the folder for /tmp as root, which leaves it read-only on volumes that ignore fsGroup, such as NFS.
+        - name: create-tmp
+          image: hashicorp/consul:1.22.7
+          imagePullPolicy: IfNotPresent
+          command:
+            - /bin/sh
+            - -c
+            - |
+              [ -w /consul/data/tmp ] || rm -rf /consul/data/tmp
+              mkdir -p /consul/data/tmp
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: data
+              mountPath: /consul/data
       containers:
         - name: consul
           image: hashicorp/consul:1.22.7
           imagePullPolicy: IfNotPresent
           # From 1.15.3 on, a server refuses to start after seven days off. Older ones reject the setting, and a tag need not tell.
+          # A server joins only the others: it stops trying at its first success, and would stay alone if it reached only itself.
           command:
             - /bin/sh
             - -c
             - |
               case "`consul version`" in
                 'Consul v1.'[0-9].* | 'Consul v1.1'[0-4].* | 'Consul v1.15.'[0-2][!0-9]*) ;;
-                *)
-                  echo '{ "server_rejoin_age_max": "876000h" }' > /tmp/rejoin.json
-                  set -- -config-file=/tmp/rejoin.json "$@"
+                *) set -- "$@" '-hcl=server_rejoin_age_max = "876000h"'
               esac
+              for index in 0 1 2; do
+                [ "$index" = "${HOSTNAME##*-}" ] || set -- "$@" "-retry-join=distributed-logger-consul-$index.distributed-logger-consul"
+              done
               exec consul agent "$@"
             - consul
           args:
@@ -94,25 +123,16 @@ spec:
             - name: serf-udp
               containerPort: 8301
               protocol: UDP
-          # A server that the others can spare leaves, since gossip refuses a failed member's new address for 30 s. That call would
-          # last until the agent exits, which kills the hook, and the others have heard of it long before.
-          # In both cases a Raft leader hands over first. Writes then pause for 20 ms instead of 2.7 s (measured).
+          # A Raft leader hands over before it stops, which needs Consul 1.15. Writes then pause for 20 ms instead of 2.7 s (measured).
           lifecycle:
             preStop:
               exec:
                 command:
                   - /bin/sh
                   - -c
-                  - |
-                    api() { curl --silent --max-time 2 --header "X-Consul-Token: $CONSUL_HTTP_TOKEN" http://127.0.0.1:8500/v1/"$@"; }
-                    if api operator/autopilot/health | grep -q '"FailureTolerance":[1-9]'; then
-                      api agent/leave --request PUT --max-time 3
-                    elif consul info | grep -q '^\s*leader = true'; then
-                      consul operator raft transfer-leader
-                    fi
-                    exit 0
+                  - if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader || true; fi
           # Without a leader the answer is 200 with an empty name, so the status code alone is not enough.
-          # A server that has left returns without a vote, and the next drain must wait for that. ACLs may hide the votes.
+          # A server with a new volume has no vote at first, and the next drain must wait for it. ACLs may hide the votes.
           readinessProbe:
             exec:
               command:

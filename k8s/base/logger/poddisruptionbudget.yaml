@@ -10,8 +10,8 @@ metadata:
     app.kubernetes.io/version: "0.9.0"
 spec:
   maxUnavailable: 1
-  # A logger is unready until it has found a leader. No commit depends on it then, so a drain need not wait for it.
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  # The majority may need an unready logger: on a busy node, its probe may merely have timed out.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       app.kubernetes.io/name: distributed-logger

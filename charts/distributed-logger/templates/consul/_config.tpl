@@ -1,7 +1,8 @@
 {{/*
 The configuration of a Consul server. raft_multiplier 1 is what Consul recommends for production: elections take about
-a second instead of five. SIGTERM alone leaves a server a member (leave_on_terminate off), because the preStop hook
-decides whether the others can spare it. What the loggers do not use is off.
+a second instead of five. A server stays a voter when it stops (leave_on_terminate), however long it is away (reconnect_timeout):
+only a leader could give the vote back, and after the loss of a second server there is none.
+The container's command fills retry_join. What the loggers do not use is off.
 Consul takes 0.0.0.0 for all addresses, those of IPv6 too. With TLS, plain HTTP is left for the pod itself alone: for its probe, for `consul` in it, and for a port-forward.
 */}}
 {{- define "distributed-logger.consulConfig" -}}
@@ -10,10 +11,11 @@ Consul takes 0.0.0.0 for all addresses, those of IPv6 too. With TLS, plain HTTP 
   "bootstrap_expect": {{ .Values.consul.replicas }},
   "data_dir": "/consul/data",
   "client_addr": "0.0.0.0",
-  "retry_join": ["{{ include "distributed-logger.fullname" . }}-consul"],
+  "retry_join": [],
   "retry_interval": "1s",
   "performance": { "raft_multiplier": 1 },
   "leave_on_terminate": false,
+  "reconnect_timeout": "876000h",
   "ui_config": { "enabled": true },
   "connect": { "enabled": false },
   {{- if .Values.consul.tls.secretName }}
@@ -47,17 +49,12 @@ Consul takes 0.0.0.0 for all addresses, those of IPv6 too. With TLS, plain HTTP 
 {{- end -}}
 
 {{/*
-Autopilot keeps as many servers as there are pods. One that comes back with another address, as after a crash, is not taken into the
+Autopilot keeps as many servers as there are pods. One that comes back with another address, as each new pod does, is not taken into the
 gossip for half a minute; autopilot would remove it after twelve seconds, and the note of that can keep it out for good.
-A server that has left gets its vote back at autopilot's next round, instead of being watched for 10 s first.
+A server with a new volume gets its vote at autopilot's next round, instead of being watched for 10 s first.
 */}}
 {{- define "distributed-logger.consulBootstrap" -}}
 { "autopilot": { "min_quorum": {{ .Values.consul.replicas }}, "server_stabilization_time": "1s" } }
-{{- end -}}
-
-{{/* A shell function that calls the server in the same pod: api PATH [FLAGS OF CURL]. */}}
-{{- define "distributed-logger.consulApi" -}}
-api() { curl --silent --max-time 2 --header "X-Consul-Token: $CONSUL_HTTP_TOKEN" http://127.0.0.1:8500/v1/"$@"; }
 {{- end -}}
 
 {{/* "true" if Prometheus may read the metrics of the chart's own Consul. With ACLs it needs a token for that. */}}

@@ -9,8 +9,8 @@ metadata:
     {{- include "distributed-logger.labels" (list . "consul") | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # A server is unready while it knows no leader. It is in no majority then, so a drain need not wait for it.
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  # The majority may need an unready server: on a busy node, its probe may merely have timed out.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       {{- include "distributed-logger.selectorLabels" (list . "consul") | nindent 6 }}

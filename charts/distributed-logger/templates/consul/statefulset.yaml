@@ -26,6 +26,7 @@ spec:
 {{- end }}
 
 {{- define "distributed-logger.consulPod" }}
+{{- $name := print (include "distributed-logger.fullname" .) "-consul" }}
 {{- $management := .Values.consul.acl.managementSecret }}
 {{- $gossip := .Values.consul.gossip.keySecret }}
 {{- $hasSidecar := include "distributed-logger.aclIsSidecar" . }}
@@ -37,8 +38,8 @@ spec:
         {{- end }}
       annotations:
         checksum/config: {{ cat (include "distributed-logger.consulConfig" .) (ternary (include "distributed-logger.consulTelemetry" .) "" .Values.monitoring.enabled) (.Values.consul.extraConfig | default "") | trim | sha256sum }}
-        {{- if $hasSidecar }}
         kubectl.kubernetes.io/default-container: consul
+        {{- if $hasSidecar }}
         checksum/acl: {{ include "distributed-logger.aclConfig" . | sha256sum }}
         {{- end }}
         {{- with .Values.consul.podAnnotations }}
@@ -49,21 +50,43 @@ spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 30
       {{- include "distributed-logger.podSettings" (list . "consul" .Values.consul .Values.consul.podSecurityContext) | nindent 6 }}
+      initContainers:
+        # The kubelet would create the folder for /tmp as root, which leaves it read-only on volumes that ignore fsGroup, such as NFS.
+        - name: create-tmp
+          image: {{ include "distributed-logger.imageOf" (list . .Values.consul.image "") }}
+          imagePullPolicy: {{ .Values.consul.image.pullPolicy }}
+          command:
+            - /bin/sh
+            - -c
+            - |
+              [ -w /consul/data/tmp ] || rm -rf /consul/data/tmp
+              mkdir -p /consul/data/tmp
+          resources:
+            {{- toYaml .Values.consul.resources | nindent 12 }}
+          securityContext:
+            {{- toYaml (.Values.consul.containerSecurityContext | default dict) | nindent 12 }}
+          volumeMounts:
+            - name: data
+              mountPath: /consul/data
       containers:
         - name: consul
           image: {{ include "distributed-logger.imageOf" (list . .Values.consul.image "") }}
           imagePullPolicy: {{ .Values.consul.image.pullPolicy }}
           # From 1.15.3 on, a server refuses to start after seven days off. Older ones reject the setting, and a tag need not tell.
+          # A server joins only the others: it stops trying at its first success, and would stay alone if it reached only itself.
           command:
             - /bin/sh
             - -c
             - |
+              {{- if not (hasKey (.Values.consul.extraConfig | default dict) "server_rejoin_age_max") }}
               case "`consul version`" in
                 'Consul v1.'[0-9].* | 'Consul v1.1'[0-4].* | 'Consul v1.15.'[0-2][!0-9]*) ;;
-                *)
-                  echo '{ "server_rejoin_age_max": "876000h" }' > /tmp/rejoin.json
-                  set -- -config-file=/tmp/rejoin.json "$@"
+                *) set -- "$@" '-hcl=server_rejoin_age_max = "876000h"'
               esac
+              {{- end }}
+              for index in {{ until (int .Values.consul.replicas) | join " " }}; do
+                [ "$index" = "${HOSTNAME##*-}" ] || set -- "$@" "-retry-join={{ $name }}-$index.{{ $name }}"
+              done
               exec consul agent "$@"
             - consul
           args:
@@ -112,32 +135,23 @@ spec:
             - name: serf-udp
               containerPort: 8301
               protocol: UDP
-          # A server that the others can spare leaves, since gossip refuses a failed member's new address for 30 s. That call would
-          # last until the agent exits, which kills the hook, and the others have heard of it long before.
-          # In both cases a Raft leader hands over first. Writes then pause for 20 ms instead of 2.7 s (measured).
+          # A Raft leader hands over before it stops, which needs Consul 1.15. Writes then pause for 20 ms instead of 2.7 s (measured).
           lifecycle:
             preStop:
               exec:
                 command:
                   - /bin/sh
                   - -c
-                  - |
-                    {{- include "distributed-logger.consulApi" . | nindent 20 }}
-                    if api operator/autopilot/health | grep -q '"FailureTolerance":[1-9]'; then
-                      api agent/leave --request PUT --max-time 3
-                    elif consul info | grep -q '^\s*leader = true'; then
-                      consul operator raft transfer-leader
-                    fi
-                    exit 0
+                  - if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader || true; fi
           # Without a leader the answer is 200 with an empty name, so the status code alone is not enough.
-          # A server that has left returns without a vote, and the next drain must wait for that. ACLs may hide the votes.
+          # A server with a new volume has no vote at first, and the next drain must wait for it. ACLs may hide the votes.
           readinessProbe:
             exec:
               command:
                 - /bin/sh
                 - -c
                 - |
-                  {{- include "distributed-logger.consulApi" . | nindent 18 }}
+                  api() { curl --silent --max-time 2 --header "X-Consul-Token: $CONSUL_HTTP_TOKEN" http://127.0.0.1:8500/v1/"$@"; }
                   api status/leader --fail | grep -q ':8300' || exit 1
                   read -r id < /consul/data/node-id
                   api operator/raft/configuration --write-out ' %{http_code}' | grep -q -e "$id"'[^}]*"Voter":true' -e ' 403$'

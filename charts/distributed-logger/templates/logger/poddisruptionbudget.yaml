@@ -8,8 +8,8 @@ metadata:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # A logger is unready until it has found a leader. No commit depends on it then, so a drain need not wait for it.
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  # The majority may need an unready logger: on a busy node, its probe may merely have timed out.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       {{- include "distributed-logger.selectorLabels" (list . "logger") | nindent 6 }}
