@@ -111,7 +111,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       lane: 'first',
       flags: ['--without=simulation', '--without=integration'],
       minutes: 7,
-      tools: ['Go', 'kcat', 'pip'],
+      tools: ['BusyBox', 'Go', 'kcat', 'pip'],
     },
     files: ['test/{chart,compat,fuzz,integration,simulation}/**/*.test.ts', ...SLOW_UNITS, SEARCH_MODELS],
     // Each file may run a whole cluster. With more of them on two cores, leaders stall and are replaced.
@@ -348,6 +348,26 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     files: 'test/release/*.test.ts',
     concurrency: 1,
     timeoutMs: 25 * MINUTE_MS,
+  },
+  maintenance: {
+    whole: {
+      about:
+        "[200 random steps of maintenance](#maintenance), and the manual's steps for a lost Consul quorum",
+      tier: 'release',
+      lane: 'alone',
+      minutes: 60,
+      tools: ['Kubernetes', 'Go'],
+    },
+    files: 'test/maintenance/*.test.ts',
+    concurrency: 1,
+    bundled: true,
+    short: {
+      about: 'one short seed: a drain, a stall, a power failure and an uncordon',
+      minutes: 4,
+      tools: ['Kubernetes', 'Go'],
+      files: 'test/maintenance/sequences.test.ts',
+      environment: { SEQUENCES: '8783:4' },
+    },
   },
   // Its script starts this file itself, which has flags of its own.
   faults: {

@@ -14,6 +14,8 @@ const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 interface RunOptions {
   readonly input?: string;
   readonly timeoutMs?: number;
+  /** Ends the program, in place of the timeout. */
+  readonly signal?: AbortSignal;
 }
 
 /** Runs a program and returns its standard output. If it fails, throws with its standard error. */
@@ -23,7 +25,10 @@ export async function run(
   options: RunOptions = {},
 ): Promise<string> {
   const { input = '', timeoutMs = RUN_TIMEOUT_MS } = options;
-  const child = spawn(program, args, { stdio: 'pipe', signal: AbortSignal.timeout(timeoutMs) });
+  const child = spawn(program, args, {
+    stdio: 'pipe',
+    signal: options.signal ?? AbortSignal.timeout(timeoutMs),
+  });
   // A program may exit without reading its input; only its exit code counts.
   child.stdin.on('error', () => undefined);
   child.stdin.end(input);

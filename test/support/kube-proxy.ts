@@ -16,14 +16,15 @@ let running: Promise<string> | null = null;
 export async function apiCall(
   method: 'GET' | 'POST' | 'PATCH',
   path: string,
-  patch?: object,
+  payload?: object,
   headers: Record<string, string> = {},
 ): Promise<string> {
   running ??= start();
   const url = await running;
-  const content = patch && {
-    headers: { ...headers, 'content-type': 'application/merge-patch+json' },
-    body: JSON.stringify(patch),
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  const content = payload && {
+    headers: { ...headers, 'content-type': type },
+    body: JSON.stringify(payload),
   };
   const answer = await fetch(url + path, {
     method,

@@ -243,7 +243,7 @@ export class Stack implements AsyncDisposable {
   async consulWhole(): Promise<void> {
     await eventually('every Consul server has a vote', RECOVERY_MS, async () => {
       const pods = await this.namespace.pods<Pod>(CONSUL);
-      const text = await this.#askConsul('/v1/operator/autopilot/health');
+      const text = await this.askConsul('/v1/operator/autopilot/health');
       const { FailureTolerance, Servers } = JSON.parse(text) as {
         FailureTolerance: number;
         Servers: { Voter: boolean; Healthy: boolean; Address: string }[];
@@ -260,14 +260,14 @@ export class Stack implements AsyncDisposable {
 
   /** The Consul server that leads the others, as `server` knows it. */
   async consulLeader(server?: string): Promise<string> {
-    const address = await this.#askConsul('/v1/status/leader', server);
+    const address = await this.askConsul('/v1/status/leader', server);
     const pods = await this.namespace.pods<Pod>(CONSUL);
     const leader = pods.find(({ status }) => address.includes(`"${status.podIP}:`));
     assert.ok(leader, `no Consul pod has the address ${address}`);
     return leader.metadata.name;
   }
 
-  #askConsul(path: string, server = `${NAME}-consul-0`): Promise<string> {
+  askConsul(path: string, server = `${NAME}-consul-0`): Promise<string> {
     if (this.#consulToken === '') return this.namespace.httpGet(server, CONSUL_PORT, path);
     const proxy = `/api/v1/namespaces/${this.namespace.name}/pods/https:${server}:${CONSUL_TLS_PORT}/proxy`;
     return apiCall('GET', proxy + path, undefined, { 'x-consul-token': this.#consulToken });

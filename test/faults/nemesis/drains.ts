@@ -11,14 +11,14 @@ const UNNOTICED = { gapMs: 500, noFailure: true, alwaysRouted: true };
 const WEBHOOK_SECONDS = 5;
 
 /** The pods of the load stay, because they hold the recordings. */
-async function drain(node: string): Promise<void> {
+export async function drain(node: string, signal?: AbortSignal): Promise<void> {
   const pods = '--pod-selector=app.kubernetes.io/name=distributed-logger';
   const beganMs = historyNow();
-  await run('kubectl', ['drain', node, pods, '--ignore-daemonsets', '--timeout=5m'], { timeoutMs: 330_000 });
+  await run('kubectl', ['drain', node, pods, '--ignore-daemonsets', '--timeout=5m'], { signal });
   console.log(`${node} was drained in ${Math.round((historyNow() - beganMs) / 1000)} s`);
 }
 
-const uncordon = async (...nodes: string[]): Promise<void> => {
+export const uncordon = async (...nodes: string[]): Promise<void> => {
   await run('kubectl', ['uncordon', ...nodes]);
 };
 

@@ -59,8 +59,11 @@ test('.ci/run starts every lane, and only its first suite builds the bundles', (
     ask(['commands', 'landing', 'first']),
     'npm test\nnpm run test:rest -- --without=simulation --without=integration --no-build',
   );
-  assert.equal(ask(['commands', 'landing', 'alone']), '');
-  assert.equal(ask(['commands', 'release', 'alone']), 'npm run test:faults -- --short');
+  assert.equal(ask(['commands', 'landing', 'alone']), 'npm run test:maintenance -- --short --no-build');
+  assert.equal(
+    ask(['commands', 'release', 'alone']),
+    'npm run test:maintenance -- --no-build\nnpm run test:faults -- --short',
+  );
 });
 
 test("GitHub's workflows run both tiers, with a job for each suite", () => {

@@ -1,0 +1,88 @@
+// What is true of the loggers and of Consul's servers, beside what Kubernetes believes.
+import { apiCall } from '../support/kube-proxy.ts';
+import type { Stack } from '../support/kube-stack.ts';
+import type { Component } from './sequence.ts';
+
+export const MAJORITY = 2;
+
+export interface Member {
+  readonly name: string;
+  readonly uid: string;
+  /** Empty while the pod is not scheduled. */
+  readonly node: string;
+  /** Its pod is on a node with power, and is not being deleted. It may be starting or stalled. */
+  readonly runs: boolean;
+  /** It runs, and has its old volume or has become a member with its new one. */
+  readonly counts: boolean;
+  /** In Kubernetes' view. */
+  readonly isReady: boolean;
+  readonly isPending: boolean;
+}
+
+export const hasMajority = (members: readonly Member[]): boolean =>
+  members.filter(({ counts }) => counts).length >= MAJORITY;
+
+export class Members {
+  readonly poweredOff = new Set<string>();
+  readonly #stack: Stack;
+  /** For each pod that has not become a member since it lost its volume, its former identity. */
+  readonly #replaced = new Map<string, string | undefined>();
+
+  constructor(stack: Stack) {
+    this.#stack = stack;
+  }
+
+  async list(component: Component): Promise<Member[]> {
+    const pods = await this.#stack.namespace.pods(`app.kubernetes.io/component=${component}`);
+    const members = pods.map(({ metadata: { name, uid, deletionTimestamp }, spec, status }) => ({
+      name,
+      uid,
+      node: spec.nodeName ?? '',
+      runs: Boolean(spec.nodeName) && !this.poweredOff.has(spec.nodeName) && !deletionTimestamp,
+      isReady:
+        !deletionTimestamp && status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
+      isPending: status.phase === 'Pending',
+    }));
+    for (const { name, runs, isReady } of members) {
+      if (!this.#replaced.has(name) || !runs || !isReady) continue;
+      const identity = await this.#identity(component, name).catch(() => undefined);
+      if (identity && identity !== this.#replaced.get(name)) this.#replaced.delete(name);
+    }
+    return members.map((one) => ({ ...one, counts: one.runs && !this.#replaced.has(one.name) }));
+  }
+
+  /** Call this before the pod's volume is deleted. `peer` is another member that runs. */
+  async losesVolume(component: Component, name: string, peer: string): Promise<void> {
+    this.#replaced.set(name, await this.#identity(component, name, peer));
+  }
+
+  /** The identity under which the pod votes, as `peer` knows it. */
+  async #identity(component: Component, name: string, peer = name): Promise<string | undefined> {
+    if (component === 'logger')
+      return (await this.#stack.status(peer)).members.find(({ id }) => id === name)?.uid;
+    const { Servers } = JSON.parse(await this.#stack.askConsul('/v1/operator/raft/configuration', peer));
+    return Servers.find(({ Node, Voter }) => Node === name && Voter)?.ID;
+  }
+
+  /** Asks the API server without evicting the pod. */
+  async mayEvict(name: string): Promise<boolean> {
+    const path = `/api/v1/namespaces/${this.#stack.namespace.name}/pods/${name}/eviction?dryRun=All`;
+    try {
+      await apiCall('POST', path, { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } });
+      return true;
+    } catch (error) {
+      if (/: (404|409|429): /.test(error.message)) return false;
+      throw error;
+    }
+  }
+
+  /** Ties the pod's volume to its node. */
+  async makeVolumeLocal({ name, node }: Member): Promise<void> {
+    const claims = `/api/v1/namespaces/${this.#stack.namespace.name}/persistentvolumeclaims`;
+    const { spec } = JSON.parse(await apiCall('GET', `${claims}/data-${name}`));
+    const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }];
+    await apiCall('PATCH', `/api/v1/persistentvolumes/${spec.volumeName}`, {
+      spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
+    });
+  }
+}
