@@ -52,7 +52,7 @@ for (const [name, earlier] of await earlierCharts())
         }
       });
 
-    it('changes nothing in Consul’s pods but their scripts and /tmp, if Consul’s version stays the same', async () => {
+    it('changes nothing in Consul’s pods but their scripts, /tmp and how they rejoin, if Consul’s version stays the same', async () => {
       const [before, after] = await Promise.all(
         [earlier, chartDirectory].map((chart) => template(chart, ['--set', 'consul.image.tag=1.19.2'])),
       );
@@ -64,7 +64,18 @@ for (const [name, earlier] of await earlierCharts())
         container.readinessProbe.exec = null;
         container.volumeMounts = container.volumeMounts.filter(({ mountPath }) => mountPath !== '/tmp');
         template.spec.volumes = template.spec.volumes.filter(({ name }) => name !== 'temporary');
+        template.spec.initContainers = template.spec.initContainers?.find(
+          ({ name }) => name !== 'create-tmp',
+        );
+        for (const key of ['checksum/config', 'kubectl.kubernetes.io/default-container'])
+          delete template.metadata.annotations[key];
       }
+      const config = (objects) => ({
+        ...JSON.parse(find(objects, 'ConfigMap', 'demo-distributed-logger-consul').data['server.json']),
+        retry_join: null,
+        reconnect_timeout: null,
+      });
+      assert.deepEqual(config(after), config(before));
       assert.deepEqual(pod(after), pod(before));
     });
   });
