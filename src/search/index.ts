@@ -33,6 +33,7 @@ export {
   type OutputOf,
   type Period,
   type Range,
+  SHORT_AHEAD_MS,
   type Slice,
 } from './protocol/types.ts';
 

@@ -9,6 +9,7 @@ import { BUCKET_MUTANTS } from './bucket.ts';
 import { BUCKET_INDEX_MUTANTS } from './bucket-index.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
+import { COVERAGE_MUTANTS } from './coverage.ts';
 import { ERASURE_MUTANTS } from './erasure.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
 import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
@@ -401,6 +402,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...SPACE_MUTANTS,
   ...STALL_MUTANTS,
   ...SEVERAL_TOPICS_MUTANTS,
+  ...COVERAGE_MUTANTS,
   ...WIRING_MUTANTS,
   ...ACCESS_MUTANTS,
   ...OWNER_MUTANTS,

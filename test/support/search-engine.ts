@@ -9,6 +9,7 @@ import fc from 'fast-check';
 import { BOUNDS } from '../../src/api/bounds.ts';
 import { Parameters } from '../../src/api/loki/parameters.ts';
 import { LokiQueries } from '../../src/api/loki/queries.ts';
+import { coverageOf } from '../../src/api/search/coverage.ts';
 import { SearchRun } from '../../src/api/search/run.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { WorkQueue } from '../../src/lib/turns.ts';
@@ -155,13 +156,15 @@ export function loggerOf(given, options = {}) {
       using run = await SearchRun.begin(logger, logger.scope, {
         isBackward: true,
         positions: null,
+        timeoutMs: 600_000,
         ...ALWAYS,
         ...request,
       });
       const hits = [];
       while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
-      const { progress, cursor, follow, isComplete, skippedOffsets } = run;
-      return { hits, ...progress, cursor, follow, isComplete, skippedOffsets, ...(await run.aggregation()) };
+      const { progress, cursor, follow, isComplete } = run;
+      const coverage = coverageOf(run, { lacksTopics: false, hasTimedOut: false });
+      return { hits, ...progress, cursor, follow, isComplete, coverage, ...(await run.aggregation()) };
     },
     [Symbol.dispose]: () => rmSync(directory, { recursive: true }),
   };
@@ -170,13 +173,14 @@ export function loggerOf(given, options = {}) {
 
 /** Asks as Loki's API does, by default about the minute after noon. */
 export const askerOf =
-  (logger) =>
+  (logger, waitedMs = 0) =>
   async (answer, parameters, name = '') => {
     const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
     const queries = new LokiQueries(
       { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000 } },
       logger.scope,
       NEVER,
+      performance.now() - waitedMs,
     );
     const body = await answer({ given: await Parameters.of({ url }), queries, name, isCategorized: true });
     return typeof body === 'string' ? JSON.parse(body) : body;

@@ -1,6 +1,13 @@
 // Puts the questions of one request to the search thread, within the limits of a search.
 import { LoggerError } from '../../errors.ts';
-import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search/index.ts';
+import {
+  type Answers,
+  type Hit,
+  type LogqlRequest,
+  type Period,
+  type Positions,
+  SHORT_AHEAD_MS,
+} from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
 import { INDEX_BEHIND, reachOf } from '../search/coverage.ts';
@@ -13,6 +20,8 @@ export type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 
 /** The entries of an answer are held until it is whole, because its status comes first. */
 const ENTRIES_CHARS_MAX = 4 * 1024 * 1024;
+/** Grafana shows nothing before the whole answer. So while the index is behind, recent lines and lists wait only this long for older records. */
+const PATIENCE_MS = 2000;
 
 export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> | Span): Period => ({
   sinceMs: msOf(startNs),
@@ -35,6 +44,7 @@ export class LokiQueries {
   #needsAllTopics = false;
   readonly #left: AbortSignal;
   readonly #endMs: number;
+  readonly #hurryAtMs: number;
   /** Why the answer is not whole. Grafana shows them. */
   readonly warnings: string[] = [];
 
@@ -43,6 +53,7 @@ export class LokiQueries {
     this.#scope = scope;
     this.#left = left;
     if (scope.gap !== null) this.warnings.push(scope.gap.message);
+    this.#hurryAtMs = startMs + PATIENCE_MS;
     this.#endMs = startMs + context.bounds.searchMs;
   }
 
@@ -63,7 +74,7 @@ export class LokiQueries {
       ...period,
       isBackward,
       positions,
-      timeoutMs: 0,
+      timeoutMs: this.#hurryAtMs - performance.now(),
     } as const;
     return await SearchRun.begin(this.#context.searches, this.#scope, request);
   }
@@ -74,7 +85,7 @@ export class LokiQueries {
     throwIfRevoked(this.#left);
     // If the client has left instead, nobody reads this.
     if (this.#left.aborted) throw new LoggerError('shutting-down');
-    if (run.skippedOffsets > 0 && !this.warnings.includes(INDEX_BEHIND)) this.warnings.push(INDEX_BEHIND);
+    if (run.mayHaveSkipped && !this.warnings.includes(INDEX_BEHIND)) this.warnings.push(INDEX_BEHIND);
     return hits;
   }
 
@@ -86,6 +97,12 @@ export class LokiQueries {
 
   get #isLate(): boolean {
     return performance.now() >= this.#endMs;
+  }
+
+  /** True after the patience, if a list lacks only records from before its period that an index would rule out. */
+  #isOnlyIndexMissing({ isIndexBehind, reachedLogMs }: SearchRun, { sinceMs }: Period): boolean {
+    const hasReadRecent = reachedLogMs !== undefined && reachedLogMs < sinceMs - SHORT_AHEAD_MS;
+    return isIndexBehind && hasReadRecent && performance.now() >= this.#hurryAtMs;
   }
 
   #timeout(run: SearchRun): LoggerError {
@@ -106,10 +123,13 @@ export class LokiQueries {
   ): Promise<Answers[Kind]> {
     using run = await this.begin(logqlRequest, period);
     await this.slice(run);
-    while (!run.isDone && !this.#isLate) await this.slice(run);
+    const isEnough = (): boolean => mayEndEarly && this.#isOnlyIndexMissing(run, period);
+    while (!run.isDone && !this.#isLate && !isEnough()) await this.slice(run);
     if (!run.isDone && !mayEndEarly) throw this.#timeout(run);
     if (!run.isDone)
-      this.warnings.push('The time limit was reached: this list covers only the newest lines.');
+      this.warnings.push(
+        isEnough() ? INDEX_BEHIND : 'The time limit was reached: this list covers only the newest lines.',
+      );
     while (!run.isDone) await this.slice(run, true);
     return (await run.aggregation()) as Answers[Kind];
   }
@@ -130,6 +150,7 @@ export class LokiQueries {
         if (chars > maxChars && hits.length > 0) return this.#cut(hits, 'the size limit of an answer');
         hits.push(hit);
       }
+      if (run.mayHaveSkipped && run.hasReadRecent) return hits;
     } while (!run.isDone && !this.#isLate);
     if (run.isDone) return hits;
     if (hits.length === 0) throw this.#timeout(run);

@@ -1,4 +1,4 @@
-// Says which records an answer does not cover, and what the user can do about it.
+// Decides whether an answer is complete, from what its search has read. If not, hints say what is missing and what the user can do.
 import type { SearchHint } from '../../contract/search.ts';
 import { grouped } from '../../lib/text.ts';
 import type { SearchRun } from './run.ts';
@@ -15,16 +15,35 @@ export function reachOf({ reachedLogMs }: Pick<SearchRun, 'reachedLogMs'>): stri
   return Number.isNaN(time.getTime()) ? '' : `, back to those stored at ${time.toISOString()}`;
 }
 
-type Hints = { readonly hints?: readonly SearchHint[] };
+interface Ending {
+  /** The scope has a gap. */
+  readonly lacksTopics: boolean;
+  /** The search was stopped, and no cursor leads to the rest. */
+  readonly hasTimedOut: boolean;
+  /** The request had a cursor. */
+  readonly isContinued?: boolean;
+}
 
-/** `found` are the hints about the query itself. */
-export function withCoverageHints(found: Hints, run: SearchRun, hasTimedOut: boolean): Hints {
+export interface Coverage {
+  readonly complete: boolean;
+  /** Matches may be missing that the cursor does not lead to. Released clients end a search by time at such a page if it is empty. */
+  readonly partial: boolean;
+  readonly hints: readonly SearchHint[];
+}
+
+export function coverageOf(
+  run: SearchRun,
+  { lacksTopics, hasTimedOut, isContinued = false }: Ending,
+): Coverage {
+  const lacksRecords = run.mayHaveSkipped || hasTimedOut;
   const hints: SearchHint[] = [];
-  if (run.skippedOffsets > 0) hints.push({ code: 'index-behind', detail: INDEX_BEHIND });
+  if (lacksRecords && run.isIndexBehind) hints.push({ code: 'index-behind', detail: INDEX_BEHIND });
   if (hasTimedOut) {
     const { searched, total } = run.progress;
     const detail = `Time ran out after ${grouped(searched)} of ${grouped(total)} records${reachOf(run)}. ${ADVICE}`;
     hints.push({ code: 'time-limit', detail });
   }
-  return { hints: [...hints, ...(found.hints ?? [])] };
+  // Clients follow cursors until an answer is complete, so a gap that lasts must let the next answer end.
+  const complete = run.isComplete && !lacksRecords && (!lacksTopics || isContinued);
+  return { complete, partial: lacksRecords || lacksTopics, hints };
 }

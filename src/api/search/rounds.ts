@@ -76,6 +76,8 @@ export class Rounds {
   #added: number;
   /** In a search by time, each round covers a part of it. */
   #period: Period;
+  /** What `#period` was before the current round took its part. */
+  #formerPeriod: Period;
   /** The extents that need no search. */
   readonly skipped: Candidate[] = [];
 
@@ -94,6 +96,7 @@ export class Rounds {
     this.#isByTime = parsed.output.kind === 'rows-by-time';
     this.#sign = parsed.isBackward ? -1 : 1;
     this.#period = periodOf(parsed);
+    this.#formerPeriod = this.#period;
     // Each row may come from another partition, and a second round would read some batches again.
     const rows = 'limit' in parsed.output ? parsed.output.limit : 0;
     this.#added = Math.min(ADDED_MAX, Math.max(FEW_PARTITIONS, rows));
@@ -110,7 +113,12 @@ export class Rounds {
     return this.#waiting.reduce((sum, { extent }) => sum + extent.high - extent.low, 0);
   }
 
-  /** Call it when the round before is done. `hasOffsetsLeft` tells which of its candidates the search has not finished. */
+  /** In a search by time: the next round also covers the times of the current one. */
+  abandon(): void {
+    this.#period = this.#formerPeriod;
+  }
+
+  /** Call it when the round before is done or abandoned. `hasOffsetsLeft` tells which of its candidates the search has not finished. */
   next(hasOffsetsLeft: (candidate: Candidate) => boolean): Round {
     const kept = this.#current.filter((one) =>
       this.#isByTime ? this.#isInPeriod(one) : hasOffsetsLeft(one),
@@ -119,6 +127,7 @@ export class Rounds {
     this.#current = candidates;
     this.#added = Math.min(ADDED_MAX, GROWTH * this.#added);
     const { sinceMs, untilMs } = this.#period;
+    this.#formerPeriod = this.#period;
     const [next] = this.#waiting;
     if (next === undefined || !this.#isByTime)
       return { candidates, sinceMs, untilMs, horizonMs: next?.frontierMs };

@@ -12,7 +12,7 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
-import { withCoverageHints } from './coverage.ts';
+import { type Coverage, coverageOf } from './coverage.ts';
 import { committedIn } from './extents.ts';
 import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, TROUBLE, VALUES } from './operations.ts';
 import { mustAwaitReviews, nowOf } from './positions.ts';
@@ -85,22 +85,20 @@ async function aggregation(
   do await run.slice(inTime).next();
   while (!run.isDone && !inTime.aborted && performance.now() < endMs);
   throwIfRevoked(inTime);
-  const { progress, skippedOffsets } = run;
-  const complete = run.isComplete && skippedOffsets === 0;
-  const searched = Math.max(0, progress.searched - skippedOffsets);
+  const coverage = coverageOf(run, { lacksTopics: scope.gap !== null, hasTimedOut: !run.isDone });
   reply.header('cache-control', 'no-store');
   const answer = await run.aggregation();
   const isEmpty = 'matches' in answer && answer.matches === 0;
   const found = await hintsOf(context.searches, scope, wanted, isEmpty, within(HINTS_MS, inTime));
   throwIfRevoked(inTime);
-  const hints = withScopeHints(
-    withCoverageHints(found, run, !run.isDone),
-    scope,
-    wanted.query,
-    context.service,
-  );
-  return { ...answer, ...hints, complete: complete && scope.gap === null, ...progress, searched };
+  const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
+  return { ...answer, ...hints, complete: coverage.complete, ...run.progress };
 }
+
+/** `found` has the hints about the query itself. */
+const allHints = (coverage: Coverage, found: Pick<SearchEnd, 'hints'>) => ({
+  hints: [...coverage.hints, ...(found.hints ?? [])],
+});
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
 function begin(reply: FastifyReply, type: string): ServerResponse {
@@ -185,19 +183,26 @@ async function sendRows(
   }
   const inHintsTime = within(HINTS_MS, left);
   const found = failure ? {} : await hintsOf(context.searches, scope, wanted, !run.hasHits, inHintsTime);
-  const hints = withScopeHints(withCoverageHints(found, run, isLate), scope, wanted.query, context.service);
-  // Clients follow cursors until an answer is complete, so a gap that lasts must let the next answer end.
-  const end = endOf(run, isLate, failure, scope.gap !== null && wanted.positions === null);
-  const isPartial = scope.gap !== null || run.skippedOffsets > 0;
-  response.end(jsonOf({ end: { ...end, ...(isPartial && { partial: true }), ...hints } }));
+  const coverage = coverageOf(run, {
+    lacksTopics: scope.gap !== null,
+    hasTimedOut: isLate,
+    isContinued: wanted.positions !== null,
+  });
+  const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
+  const end = endOf(run, coverage, isLate, failure);
+  response.end(jsonOf({ end: { ...end, ...(coverage.partial && { partial: true }), ...hints } }));
 }
 
 const errorOf = (failure: LoggerError | null) =>
   failure && { error: { code: failure.code, detail: failure.message } };
 
-function endOf(run: SearchRun, isLate: boolean, failure: LoggerError | null, hasGap: boolean): SearchEnd {
+function endOf(
+  run: SearchRun,
+  { complete }: Coverage,
+  isLate: boolean,
+  failure: LoggerError | null,
+): SearchEnd {
   const { progress, isComplete, isDone, cursor, follow } = run;
-  const complete = isComplete && !hasGap;
   if (complete) return { complete, reason: 'complete', cursor: null, follow, ...progress };
   const reason = failure !== null ? 'error' : isDone && !isLate && !isComplete ? 'limit' : 'timeout';
   return {
@@ -205,7 +210,6 @@ function endOf(run: SearchRun, isLate: boolean, failure: LoggerError | null, has
     reason,
     cursor,
     follow,
-    ...(isLate && { partial: true }),
     ...errorOf(failure),
     ...progress,
   };

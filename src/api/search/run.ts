@@ -36,9 +36,12 @@ export class SearchRun implements Disposable {
   #formerReadBytes = 0;
   #hits = 0;
   #isDone = false;
-  /** See `Slice` for these two. */
+  readonly #startMs = performance.now();
+  /** See `Slice` for these four. */
   reachedLogMs: number | undefined;
-  skippedOffsets = 0;
+  isIndexBehind = false;
+  mayHaveSkipped = false;
+  hasReadRecent = false;
 
   /** Rejects with LoggerError: invalid-query, search-failed, not-ready, offset-out-of-range, offset-gone. */
   static async begin(searches: Searcher, scope: Scope, parsed: ParsedSearch): Promise<SearchRun> {
@@ -96,6 +99,7 @@ export class SearchRun implements Disposable {
             }
           : output,
       ...limits,
+      patienceMs: this.#startMs + this.#parsed.timeoutMs - performance.now(),
       ranges: opened.map(({ range }) => range),
     });
   }
@@ -127,7 +131,7 @@ export class SearchRun implements Disposable {
     return this.#isDone;
   }
 
-  /** True if nothing is left. */
+  /** True if nothing is left after the cursor. `coverageOf` decides whether an answer is complete. */
   get isComplete(): boolean {
     const { searched, total } = this.progress;
     return searched === total;
@@ -184,10 +188,15 @@ export class SearchRun implements Disposable {
     if (slice.frontierMs !== undefined) this.#tracker.reach(slice.frontierMs);
     this.#byTime = slice.byTime;
     this.reachedLogMs = slice.reachedLogMs;
-    this.skippedOffsets = Math.max(this.skippedOffsets, slice.skippedOffsets ?? 0);
+    this.isIndexBehind ||= slice.isIndexBehind === true;
+    this.mayHaveSkipped ||= slice.mayHaveSkipped === true;
+    this.hasReadRecent = slice.hasReadRecent === true;
     this.#readBytes = this.#formerReadBytes + slice.readBytes;
     const wantsMore = 'limit' in output && this.#hits < output.limit && !isLate;
-    if (slice.isDone && wantsMore && this.#rounds.waitingOffsets > 0) await this.#openRound();
+    const hasNextRound = wantsMore && this.#rounds.waitingOffsets > 0;
+    // The recent records of the waiting partitions come before the old ones of this round.
+    if (hasNextRound && this.hasReadRecent) this.#rounds.abandon();
+    if (hasNextRound && (slice.isDone || this.hasReadRecent)) await this.#openRound();
     else this.#isDone = slice.isDone;
   }
 

@@ -107,8 +107,10 @@ async function logs(given: matching.SearchContext<LogsOptions>): Promise<void> {
     countsEvents,
     folds: !countsEvents && !invocation.json,
   };
-  const { matched, printed, cursor } = await printStored(view, context);
-  if (matched === 0) await matching.noteNoMatch(context);
+  const pages = new SearchPages(context, invocation.timeoutMs / 2);
+  const { matched, printed, cursor } = await printStored(view, pages, context);
+  if (matched === 0 && !follow) pages.requireEnd();
+  if (matched === 0) await matching.noteNoMatch(context, { complete: pages.isComplete });
   else if (printed === 0 && plain && !countsEvents && !include && !exclude && invocation.options.tail !== 0)
     terminal.note('dlog: only Events match, which --plain omits unless the query has stream:event');
   if (!invocation.json) await explainName(given, matched > 0);
@@ -144,11 +146,10 @@ interface View {
 }
 
 /** Prints the lines so far. The returned cursor is for the later ones. */
-async function printStored(view: View, context: matching.SearchContext<LogsOptions>) {
+async function printStored(view: View, pages: SearchPages, context: matching.SearchContext<LogsOptions>) {
   const { invocation, terminal, matches } = context;
   const { tail, since } = invocation.options;
   const result = { matched: 0, printed: 0, cursor: '' };
-  const pages = new SearchPages(context, invocation.timeoutMs / 2);
   const find: Find<FoundRecord> = async function* (search) {
     for await (const page of pages.read({ ...search, sort: 'time' })) {
       // `pages` has reported a gap already.

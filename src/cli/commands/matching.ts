@@ -141,10 +141,14 @@ export async function refuseContainer(context: SearchContext, word: string, hint
 export const podsOf = ({ matches: { query }, typed: { text, at } }: SearchContext): string =>
   text === '' ? query || '*' : `${query.slice(0, at)}*${query.slice(at + text.length)}`;
 
-/** Says that nothing matches, and the likely reasons. */
-export async function noteNoMatch(context: SearchContext, hints: readonly SearchHint[] = []): Promise<void> {
+/** For a search without a match: gives the likely reasons. Only after a complete one does it say that nothing matches. */
+export async function noteNoMatch(
+  context: SearchContext,
+  { complete, hints }: { readonly complete: boolean; readonly hints?: readonly SearchHint[] | undefined },
+): Promise<void> {
   const { invocation, terminal, matches } = context;
   if (invocation.json) return;
+  if (!complete) return noteHints(context, hints);
   const names = matches.topics?.join(', ');
   // A pattern leaves out the topics that the caller may not read, which must not look like an empty log.
   const topics = names && `the topics ${names}${names.includes('*') ? ' that you may read' : ''}`;

@@ -87,7 +87,7 @@ export async function patterns(context: SearchContext<PatternsOptions>, placeOf?
     changed && !invocation.json && printTroubleFirst(context, placeOf),
   ]);
   if (invocation.json) terminal.out(jsonLine(found));
-  else if (found.matches + (found.compared?.matches ?? 0) === 0) await noteNoMatch(context, found.hints);
+  else if (found.matches + (found.compared?.matches ?? 0) === 0) await noteNoMatch(context, found);
   else {
     const tables = 'changes' in found ? changeTablesOf(found, placeOf) : [rowsOf(found)];
     const filled = tables.filter(({ length }) => length > 1);

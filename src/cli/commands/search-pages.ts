@@ -4,12 +4,15 @@ import type { SearchOptions, SearchPage } from '../../client/index.ts';
 import { gapIn } from '../../contract/search.ts';
 import { Deadline } from '../../lib/deadline.ts';
 import { grouped } from '../../lib/text.ts';
+import { CliError } from '../failures.ts';
 import { bar, ERASE_LINE } from '../progress.ts';
 import type { SearchContext } from './matching.ts';
 
 /** Most searches are over sooner, and a bar would only flicker. */
 const BAR_AFTER_MS = 200;
 const REVIEW_PAUSE_MS = 500;
+const TIME_RAN_OUT =
+  'time ran out before all records were read, so matches may be missing; --since narrows the search';
 
 type Wanted = SearchOptions & { readonly limit: number };
 
@@ -18,7 +21,9 @@ export class SearchPages {
   readonly #context: SearchContext;
   /** The time that is left to wait for Kubernetes' reviews. */
   #patienceMs: number;
-  #hasGap = false;
+  /** Why matches may be missing. Each reason is noted once. */
+  readonly #noted = new Set<string>();
+  #last: SearchPage | undefined;
 
   constructor(context: SearchContext, patienceMs = 0) {
     this.#context = context;
@@ -35,6 +40,7 @@ export class SearchPages {
         isUndecided = gapIn(page.hints)?.code === 'access-unavailable' && this.#patienceMs > 0;
         if (isUndecided) break;
         this.#noteMissing(page);
+        this.#last = page;
         yield page;
         limit -= page.records.length;
         cursor = page.cursor ?? undefined;
@@ -46,17 +52,27 @@ export class SearchPages {
     }
   }
 
+  /** Whether the pages so far have every match. */
+  get isComplete(): boolean {
+    return this.#last?.complete === true && this.#noted.size === 0;
+  }
+
+  /** For a search without a match. A script must not take one that gave up for one that found nothing. */
+  requireEnd(): void {
+    if (this.#last?.complete !== false) return;
+    throw new CliError('not-in-time', 'no match was found, but not all records were searched', {
+      hint: 'narrow the search with --since or --topic, or try again',
+    });
+  }
+
   #noteMissing({ hints, partial }: SearchPage): void {
-    const { terminal } = this.#context;
-    const gap = gapIn(hints);
-    if (gap && !this.#hasGap) terminal.note(`dlog: this search is incomplete: ${gap.detail}`);
-    this.#hasGap = gap !== undefined;
-    const behind = hints?.find(({ code }) => code === 'index-behind');
-    if (behind) terminal.note(`dlog: this search is incomplete: ${behind.detail}`);
-    else if (partial && !gap)
-      terminal.note(
-        'dlog: time ran out before all records were read, so matches may be missing; --since narrows the search',
-      );
+    const causes = [gapIn(hints), hints?.find(({ code }) => code === 'index-behind')];
+    const notes = causes.flatMap((cause) => (cause ? [`this search is incomplete: ${cause.detail}`] : []));
+    if (partial && notes.length === 0) notes.push(TIME_RAN_OUT);
+    for (const note of notes) {
+      if (!this.#noted.has(note)) this.#context.terminal.note(`dlog: ${note}`);
+      this.#noted.add(note);
+    }
   }
 }
 

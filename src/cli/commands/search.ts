@@ -155,7 +155,8 @@ async function printMatches(print: Print, context: SearchContext<SearchOptions>)
   let hints: SearchPage['hints'];
   const order = oldestFirst ? 'oldest' : 'newest';
   const limit = all ? Number.POSITIVE_INFINITY : last;
-  for await (const page of new SearchPages(context).read({ limit, order, sort })) {
+  const pages = new SearchPages(context);
+  for await (const page of pages.read({ limit, order, sort })) {
     const { records } = page;
     if (around === null) await print(records);
     else
@@ -168,10 +169,11 @@ async function printMatches(print: Print, context: SearchContext<SearchOptions>)
   }
   // The lines around a match read from top to bottom, so the matches do too.
   if (around !== null) await printInContext(oldestFirst ? places : places.reverse(), around, print, context);
+  if (found === 0) pages.requireEnd();
   if (invocation.json) return;
-  if (!isComplete)
+  if (!isComplete && found >= limit)
     terminal.note(`dlog: stopped at the ${order} ${grouped(found)}; -n or --all looks for more`);
-  if (found === 0) await noteNoMatch(context, hints);
+  if (found === 0) await noteNoMatch(context, { complete: pages.isComplete, hints });
   else noteHints(context, hints);
 }
 

@@ -192,7 +192,7 @@ async function stats(context: SearchContext<StatsOptions>): Promise<void> {
     ...timing,
   });
   if (invocation.json) terminal.out(jsonLine(found));
-  else if (found.groups.length === 0) await noteNoMatch(context, found.hints);
+  else if (found.groups.length === 0) await noteNoMatch(context, found);
   else {
     const names: Sort[] =
       percentiles === undefined
@@ -286,7 +286,7 @@ async function fields(context: SearchContext<OptionsOf<typeof fieldsCommand>>): 
   });
   const isSample = !all && !found.complete && found.matches === FIELD_SAMPLE;
   if (invocation.json) terminal.out(jsonLine(found));
-  else if (found.matches === 0) await noteNoMatch(context, found.hints);
+  else if (found.matches === 0) await noteNoMatch(context, found);
   else {
     const rows = found.fields.map(({ name, type, count, distinct, exact, values }) => [
       cut(name, VALUE_COLUMNS),

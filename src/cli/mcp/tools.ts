@@ -131,7 +131,8 @@ async function printMatches(context: SearchContext, { limit, order, cursor }: z.
   // A cursor grows with the number of topics, and a long one would be cut.
   const next = `${last.cursor}`.length < 800 ? `--cursor ${last.cursor}` : '--namespace or a shorter period';
   if (!last.complete) terminal.note(`incomplete: more lines may match; go on with ${next}`);
-  await (records.length === 0 && last.complete ? noteNoMatch : noteHints)(context, last.hints);
+  if (records.length > 0) noteHints(context, last.hints);
+  else await noteNoMatch(context, { complete: last.complete && !last.partial, hints: last.hints });
   terminal.note(`people open this search with dlog page ${quoted(searchOf(context))}`);
 }
 

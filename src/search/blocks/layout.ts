@@ -114,7 +114,7 @@ export const SIZES = {
   columns: 512,
   /** The most columns that one name gets. */
   repeats: 8,
-  /** A search reads so many records from before its period for lack of their blocks. That is about 1 GB of text. */
+  /** The index is behind if a search must read more records from before its period. That is about 1 GB of text. */
   unindexedRows: 5_000_000,
   archivedBlocks: ARCHIVED_BLOCKS_MAX,
 };

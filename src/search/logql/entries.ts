@@ -95,7 +95,7 @@ class DistinctRows implements Collector {
   }
 
   async next(isOver: () => boolean): Promise<Omit<Slice, 'readBytes'>> {
-    const { hits: found, byTime, isDone } = await this.#search.next(isOver, false);
+    const { hits: found, byTime, isDone, ...coverage } = await this.#search.next(isOver, false);
     const hits = found.filter((hit) => {
       const identity = identities.get(hit);
       return identity === undefined || (!this.#seen.has(identity) && this.#seen.add(identity));
@@ -103,7 +103,7 @@ class DistinctRows implements Collector {
     this.#left -= hits.length;
     const continues = isDone && this.#left > 0 && byTime !== undefined && byTime.left > 0;
     if (continues) this.#search = this.#begin(this.#left, byTime.after);
-    return { hits, isDone: isDone && !continues };
+    return { ...coverage, hits, isDone: isDone && !continues };
   }
 }
 

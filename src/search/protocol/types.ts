@@ -63,6 +63,8 @@ export interface Period {
  * what was stored long before that, even without an index. It allows for a local time that names no zone.
  */
 export const AHEAD_MS_MAX = 24 * 60 * 60_000;
+/** Nearly all lines are ahead by less: it is enough for the clocks of a cluster's nodes. */
+export const SHORT_AHEAD_MS = 60_000;
 
 /** A search for trouble counts at least this much time, however short its period is. */
 export const HISTORY_MS = 24 * 60 * 60_000;
@@ -175,6 +177,8 @@ export interface SearchRequest extends Period {
   readonly ranges: readonly Range[];
   /** A search in stored order ends before this log time, at which the records of other partitions may begin. */
   readonly horizonMs?: number | undefined;
+  /** While the index is behind, a search by time holds back too few rows for this long, and reads the older records. */
+  readonly patienceMs?: number;
 }
 
 export interface Hit {
@@ -200,8 +204,12 @@ export interface Slice {
   readonly byTime?: { readonly after: SortKey | null; readonly left: number };
   /** In an aggregation: all records with a later log time are covered. */
   readonly reachedLogMs?: number | undefined;
-  /** About how many records without an index the search leaves out: see scan/unindexed.ts. */
-  readonly skippedOffsets?: number;
+  /** See scan/unindexed.ts. This estimate explains an incomplete answer, and never decides that one is. */
+  readonly isIndexBehind?: boolean;
+  /** In the order by time: rows were sent although an unread record may precede them. The cursor would skip that record. */
+  readonly mayHaveSkipped?: boolean;
+  /** Also by time, while the index is behind: only records that state a time beyond SHORT_AHEAD_MS can still match. */
+  readonly hasReadRecent?: boolean;
   readonly readBytes: number;
   /** True if nothing is left, or the limit is reached. */
   readonly isDone: boolean;

@@ -2,6 +2,9 @@
 // block, so the search reads the most promising piece first, and sends a match once no unread piece can hold an earlier one.
 //
 // It keeps only the first few matches. When those are sent and others were dropped, it starts a new pass after the last one.
+//
+// While the index is behind (unindexed.ts), certainty may take minutes. The search then ranks gaps as if clocks were nearly right. It
+// sends rows by that rank once they fill the limit or its patience ends, and reports `mayHaveSkipped`.
 
 import { binarySearch } from '../../lib/binary-search.ts';
 import type { OpenBlock } from '../blocks/block.ts';
@@ -13,6 +16,7 @@ import {
   NO_NANOS,
   type OutputOf,
   type SearchRequest,
+  SHORT_AHEAD_MS,
   type Slice,
   type SortKey,
 } from '../protocol/types.ts';
@@ -31,6 +35,8 @@ interface Piece {
   readonly to: number;
   /** None of its events comes before this time in the order of the search. */
   readonly boundMs: number;
+  /** Only for a gap while the index is behind: then this is its bound, and `boundMs` is only likely. */
+  readonly sureMs?: number;
   /** Once it has begun. */
   walk?: Walk;
 }
@@ -49,6 +55,13 @@ const SLICE_BYTES = 256 * 1024;
 /** Such a gap takes one read. */
 const SHORT_GAP_OFFSETS = 256;
 
+/** For the newest first: lowers the bounds of a piece whose records were all stored by `logMs`. */
+function storedBy(piece: Piece, logMs: number): Piece {
+  const sureMs = Math.min(piece.sureMs ?? piece.boundMs, logMs + AHEAD_MS_MAX);
+  if (piece.kind === 'block' || piece.parts.hurryAtMs === undefined) return { ...piece, boundMs: sureMs };
+  return { ...piece, sureMs, boundMs: Math.min(piece.boundMs, logMs + SHORT_AHEAD_MS) };
+}
+
 const sizeOfAll = (hits: readonly Hit[]): number => hits.reduce((sum, hit) => sum + sizeOf(hit), 0);
 
 export class TimeSearch implements Collector {
@@ -59,6 +72,9 @@ export class TimeSearch implements Collector {
   readonly #sign: number;
   /** The millisecond that an older logger has begun to send in stored order. */
   readonly #begunMs: number | null;
+  /** See `WalkParts`. */
+  readonly #hurryAtMs: number | undefined;
+  #mayHaveSkipped = false;
   #left: number;
   /** All matches up to this mark are sent. */
   #after: SortKey | null;
@@ -84,6 +100,7 @@ export class TimeSearch implements Collector {
     this.#request = request;
     this.#hitOf = hitOf;
     this.#sign = request.isBackward ? -1 : 1;
+    this.#hurryAtMs = partitions[0]?.hurryAtMs;
     this.#left = output.limit;
     this.#after = output.after;
     this.#begunMs = output.after?.[1] === NO_NANOS ? output.after[0] : null;
@@ -105,7 +122,13 @@ export class TimeSearch implements Collector {
     }
     const left = this.#pieces.reduce((sum, { from, to }) => sum + to - from, this.#kept.length);
     const byTime = { after: this.#after, left: left + (this.#dropped === null ? 0 : 1) };
-    return { hits, byTime, isDone: this.#isDone };
+    const coverage = { mayHaveSkipped: this.#mayHaveSkipped, hasReadRecent: this.#hasReadRecent };
+    return { hits, byTime, ...coverage, isDone: this.#isDone };
+  }
+
+  get #hasReadRecent(): boolean {
+    const next = this.#pieces.at(-1);
+    return next?.sureMs !== undefined && this.#dropped === null && next.boundMs < this.#request.sinceMs;
   }
 
   /** Otherwise the matches so far are sent first, since a scan may take long and a bucket may fail. */
@@ -147,7 +170,6 @@ export class TimeSearch implements Collector {
   #piecesOf(parts: WalkParts): Piece[] {
     const { isBackward, sinceMs } = this.#window;
     const { low, high, frontierMs, times = [] } = parts.range;
-    const { aheadMs = AHEAD_MS_MAX } = parts;
     const pieces: Piece[] = [];
     let lastLogMs = (isBackward ? frontierMs : undefined) ?? Number.MAX_SAFE_INTEGER;
     for (const { from, to, block } of parts.index.piecesOf({ from: low, to: high })) {
@@ -157,8 +179,9 @@ export class TimeSearch implements Collector {
           pieces.push({ kind: 'block', parts, from, to, boundMs: isBackward ? block.maxMs : block.minMs });
       } else
         for (const span of partsOfGap({ from, to }, times, this.#window)) {
-          const boundMs = isBackward ? Math.min(lastLogMs + aheadMs, span.maxMs) : span.minMs;
-          pieces.push({ kind: 'gap', parts, from: span.from, to: span.to, boundMs });
+          const boundMs = isBackward ? span.maxMs : span.minMs;
+          const gap: Piece = { kind: 'gap', parts, from: span.from, to: span.to, boundMs };
+          pieces.push(isBackward ? storedBy(gap, lastLogMs) : gap);
         }
       // The archive may have thousands of older blocks.
       if (block?.key !== undefined && lastLogMs + AHEAD_MS_MAX < sinceMs) break;
@@ -237,13 +260,11 @@ export class TimeSearch implements Collector {
     if (this.#cutoff !== null) this.#filterAhead(isOver);
     const piece = this.#pieces.pop();
     if (piece === undefined) return;
-    const { kind, parts, from } = piece;
     const walk = this.#walkOf(piece);
-    if (!walk.isDone) await walk.step(this.#sinkOf(parts));
+    if (!walk.isDone) await walk.step(this.#sinkOf(piece.parts));
     if (walk.isDone) return;
     if (!this.#request.isBackward) return this.#add({ ...piece, walk, from: walk.position });
-    const boundMs = Math.min(piece.boundMs, walk.frontierMs + (parts.aheadMs ?? AHEAD_MS_MAX));
-    this.#add({ kind, parts, from, to: walk.position, boundMs, walk });
+    this.#add(storedBy({ ...piece, walk, to: walk.position }, walk.frontierMs));
   }
 
   #sinkOf({ range }: WalkParts): Sink {
@@ -279,18 +300,38 @@ export class TimeSearch implements Collector {
       this.#dropFrom((kept.at(-1) as Match).sortKey);
   }
 
+  /** No unread event comes before this time. Undefined if all are read. */
+  get #sureMs(): number | undefined {
+    const nextMs = this.#pieces.at(-1)?.boundMs;
+    if (nextMs === undefined || this.#hurryAtMs === undefined) return nextMs;
+    return this.#pieces.reduce((latest, { sureMs = 0 }) => Math.max(latest, sureMs), nextMs);
+  }
+
+  /** Whether rows may be sent by the likely bounds. */
+  get #isHurried(): boolean {
+    if (this.#hurryAtMs === undefined) return false;
+    const isFull = this.#dropped !== null || this.#kept.length >= this.#left;
+    return isFull || this.#mayHaveSkipped || performance.now() >= this.#hurryAtMs;
+  }
+
+  #countKeptBefore(timeMs: number | undefined): number {
+    const kept = this.#kept;
+    if (timeMs === undefined) return kept.length;
+    return binarySearch(kept.length, (at) => this.#sign * ((kept[at] as Match).sortKey[0] - timeMs) >= 0);
+  }
+
   /** Takes the matches that no unread piece can precede, or all of them, and moves `#after`. */
   #release(all: boolean): Hit[] {
-    const kept = this.#kept;
     const next = this.#pieces.at(-1);
-    const isUnsure = (at: number): boolean =>
-      !all && next !== undefined && this.#sign * ((kept[at] as Match).sortKey[0] - next.boundMs) >= 0;
-    const released = kept.splice(0, binarySearch(kept.length, isUnsure));
+    const sureMs = this.#sureMs;
+    const count = all ? this.#kept.length : this.#countKeptBefore(this.#isHurried ? next?.boundMs : sureMs);
+    this.#mayHaveSkipped ||= count > this.#countKeptBefore(sureMs);
+    const released = this.#kept.splice(0, count);
     for (const { hit } of released) this.#keptBytes -= sizeOf(hit);
     this.#left -= released.length;
     this.#after = released.at(-1)?.sortKey ?? this.#after;
     // Without a match, the cursor still moves up to the next piece. Not in a gap: a search from that cursor would read all of it again.
-    if (this.#dropped === null && next !== undefined && next.kind !== 'gap') {
+    if (this.#dropped === null && next?.kind === 'block' && next.boundMs === sureMs) {
       // The next round begins at the cursor, so it must not pass the start of this one.
       const { isBackward, sinceMs } = this.#request;
       const edgeMs = isBackward ? Math.max(next.boundMs + 1, sinceMs) : next.boundMs;

@@ -1,12 +1,10 @@
-// Keeps recent periods searchable while most of the index is missing, as after a lost volume. A line may state a time up to a day after
-// it was stored, so an exact search must read all records of the day before its period that have no block. If those are too many for
-// one request, the search allows a minute instead of that day, and its answer says so.
+// Detects that most of the index is missing, as after a lost volume. A line may state a time up to a day after it was stored, so an exact
+// search must read all records of the day before its period that have no block. If those are very many, the search reads the recent
+// records first, which were stored in its period or a minute before. It leaves none out, but by-time.ts may send rows early.
 import type { Span } from '../blocks/spans.ts';
-import { AHEAD_MS_MAX, type Output, type SearchRequest } from '../protocol/types.ts';
+import { AHEAD_MS_MAX, type Output, type SearchRequest, SHORT_AHEAD_MS } from '../protocol/types.ts';
 import type { WalkParts } from './walk.ts';
 
-/** Enough for the clocks of a cluster's nodes. */
-export const SHORT_AHEAD_MS = 60_000;
 /** Each gap costs a read, so those below this share of the limit are not counted. */
 const GAP_SHARE_MIN = 1 / 1000;
 
@@ -25,7 +23,7 @@ interface Gap extends Span {
   readonly lastLogMs: number;
 }
 
-/** The time of the oldest events that the search is sure to need. 0 if it must be exact. */
+/** The time of the oldest events that the search is sure to need. 0 if it never answers early. */
 function neededFromMs({ output, isBackward, sinceMs, untilMs, ranges }: SearchRequest): number {
   if (!isBackward) return 0;
   const knownMs = ranges.map(({ partition }) => partition.lastLogMs ?? 0).filter(Number.isFinite);
@@ -49,20 +47,20 @@ function* gapsOf(parts: WalkParts, sinceLogMs: number): Generator<Gap> {
   }
 }
 
-/** About how many records the search leaves out by allowing only SHORT_AHEAD_MS. 0 if they are at most `offsetsMax`: then it reads them. */
-export async function offsetsToSkip(
+/** Whether more than about `offsetsMax` records must be read only because they might state a time beyond SHORT_AHEAD_MS. */
+export async function isIndexBehind(
   request: SearchRequest,
   partitions: readonly WalkParts[],
   offsetsMax: number,
-): Promise<number> {
+): Promise<boolean> {
   const neededMs = neededFromMs(request);
-  if (neededMs === 0) return 0;
+  if (neededMs === 0) return false;
   const sinceLogMs = neededMs - AHEAD_MS_MAX;
   const untilLogMs = neededMs - SHORT_AHEAD_MS;
   const gaps = partitions
     .flatMap((parts) => [...gapsOf(parts, sinceLogMs)])
     .filter(({ from, to }) => to - from >= GAP_SHARE_MIN * offsetsMax);
-  if (gaps.reduce((sum, { from, to }) => sum + to - from, 0) <= offsetsMax) return 0;
+  if (gaps.reduce((sum, { from, to }) => sum + to - from, 0) <= offsetsMax) return false;
   let offsets = 0;
   for (const { from, to, parts, lastLogMs } of gaps) {
     // Retention may take a gap's first record at any moment, so its newer half gives the rate. The walk reports a failure.
@@ -71,5 +69,5 @@ export async function offsetsToSkip(
     const overlapMs = Math.min(lastLogMs, untilLogMs) - Math.max(lastLogMs - spanMs, sinceLogMs);
     if (overlapMs > 0) offsets += ((to - from) * overlapMs) / spanMs;
   }
-  return offsets > offsetsMax ? Math.round(offsets) : 0;
+  return offsets > offsetsMax;
 }

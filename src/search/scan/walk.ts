@@ -27,8 +27,8 @@ export interface WalkParts extends Searched {
   readonly reader: PartitionReader;
   /** About how many records the search will need of this partition, if that is known. */
   readonly expectedRecords?: number;
-  /** Set if the search allows less than AHEAD_MS_MAX: see unindexed.ts. */
-  readonly aheadMs?: number;
+  /** Set while the index is behind: the `performance.now()` at which `SearchRequest.patienceMs` ends. */
+  readonly hurryAtMs?: number;
 }
 
 /** Lines are tested as bytes, and `mask` gets their verdicts. The walk itself stays where it is until none is `untested`. */
@@ -138,8 +138,10 @@ export class Walk {
 
   /** Whether all records that are left were stored too early to match. */
   get #isBeforePeriod(): boolean {
-    const { request, aheadMs = AHEAD_MS_MAX } = this.#parts;
-    return this.#isBackward && this.frontierMs < Math.max(request.sinceMs - aheadMs, this.#readableSinceMs);
+    const { request } = this.#parts;
+    return (
+      this.#isBackward && this.frontierMs < Math.max(request.sinceMs - AHEAD_MS_MAX, this.#readableSinceMs)
+    );
   }
 
   #nextState(sink: IndexSink): State {

@@ -46,7 +46,7 @@ import { ContextSearch } from '../scan/context.ts';
 import { timesInBatches, timesInIndex } from '../scan/event-times.ts';
 import { hitMakerOf } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
-import { offsetsToSkip, SHORT_AHEAD_MS } from '../scan/unindexed.ts';
+import { isIndexBehind } from '../scan/unindexed.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { TroubleSearch } from '../trouble/collector.ts';
 
@@ -58,7 +58,7 @@ const AGGREGATIONS_BYTES_MAX = 32 * 1024 * 1024;
 interface Search {
   readonly collector: Collector;
   readonly readers: readonly PartitionReader[];
-  readonly skippedOffsets: number;
+  readonly isBehind: boolean;
 }
 
 export class Engine implements EngineCalls {
@@ -127,10 +127,10 @@ export class Engine implements EngineCalls {
       partitions.push({ request, query, range, reader, index });
     }
     const readers = partitions.map(({ reader }) => reader);
-    const skippedOffsets = await offsetsToSkip(request, partitions, this.#unindexedRows);
-    const walked =
-      skippedOffsets > 0 ? partitions.map((parts) => ({ ...parts, aheadMs: SHORT_AHEAD_MS })) : partitions;
-    this.#searches.set(id, { collector: await this.#collectorOf(request, walked), readers, skippedOffsets });
+    const isBehind = await isIndexBehind(request, partitions, this.#unindexedRows);
+    const hurryAtMs = performance.now() + (request.patienceMs ?? Number.POSITIVE_INFINITY);
+    const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
+    this.#searches.set(id, { collector: await this.#collectorOf(request, walked), readers, isBehind });
   }
 
   #searchedIndexOf(partition: PartitionState, local: PartitionIndex): SearchedIndex {
@@ -224,12 +224,12 @@ export class Engine implements EngineCalls {
   }
 
   async next(id: number, isLate = false): Promise<Slice> {
-    const { collector, readers, skippedOffsets } = this.#search(id);
+    const { collector, readers, isBehind } = this.#search(id);
     const endMs = performance.now() + this.#sliceMs;
     const slice = await collector.next(() => performance.now() > endMs, isLate);
     return {
       ...slice,
-      skippedOffsets,
+      isIndexBehind: isBehind,
       readBytes: readers.reduce((sum, reader) => sum + reader.readBytes, 0),
     };
   }

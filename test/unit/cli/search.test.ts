@@ -80,6 +80,21 @@ describe('dlog on a real log', () => {
     assert.match((await dlog(['search', '-n', '1'])).notes[0], /stopped at the newest 1;/);
   });
 
+  it('a search that gives up without a match fails, and does not say that nothing matches', async (t) => {
+    t.mock.method(LogClient.prototype, 'search', async function* () {
+      yield { records: [], complete: false, partial: true, cursor: 'same', follow: 'new' };
+    });
+    for (const args of [
+      ['search', '--sort', 'time'],
+      ['search', '--sort', 'time', '--json'],
+      ['logs', '.', '--tail', '1', '--topic', '*'],
+    ]) {
+      const ran = start([...args, 'declined']);
+      assert.equal((await ran.done)?.code, 'not-in-time');
+      assert.doesNotMatch(ran.notes.join(), /nothing matches|stopped at/);
+    }
+  });
+
   it('a wrong query is marked at its position', async () => {
     const ran = start(['search', 'level:error AND )']);
     assert.equal((await ran.done).code, 'invalid-query');

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { queryRange } from '../../../src/api/loki/answers.ts';
-import { withCoverageHints } from '../../../src/api/search/coverage.ts';
+import { labels, queryRange } from '../../../src/api/loki/answers.ts';
+import { coverageOf } from '../../../src/api/search/coverage.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { INDEX_VERSION } from '../../../src/search/blocks/block.ts';
 import { nameOf } from '../../../src/search/blocks/indexes.ts';
@@ -74,50 +74,91 @@ describe('while only the newest blocks exist', () => {
     const topic = new ModelTopic(1);
     const value = JSON.stringify({ time: topic.logMs + 300 * MINUTE_MS, msg: 'ahead' });
     topic.append([{ partition: 0, laterMs: 0, codec: 'none', records: [{ value }] }]);
-    const logger = loggerOf(append(topic, 300, laterMs), { sizes: { ...SIZES, unindexedRows } });
+    const logger = loggerOf(append(topic, 300, laterMs), { sizes: { ...SIZES, unindexedRows }, sliceMs: -1 });
     await logger.index();
     for (const path of logger.files().slice(0, -4)) rmSync(path);
     return Object.assign(logger.restart(), { sinceMs: topic.logMs - MINUTE_MS });
   }
 
-  it('the newest rows and counts come from those, and say so', async () => {
+  const WHOLE = { complete: true, partial: false, hints: [] };
+  const EARLY = { complete: false, partial: true, hints: [{ code: 'index-behind' }] };
+  const ALL_NEWEST = { query: '', output: { ...NEWEST.output, limit: 99 } };
+  const offsetsOf = ({ hits }) => hits.map(({ offset }) => offset);
+  const down = (from, length) => Array.from({ length }, (_, at) => from - at);
+
+  it('a full page of the newest rows comes from those, and says so', async () => {
     using logger = await rebuilding(1000);
-    const { readBytes: allBytes, matches } = await logger.search(COUNTS);
     const newest = await logger.search(NEWEST);
-    const counted = await logger.search({ ...COUNTS, sinceMs: logger.sinceMs });
-    assert.deepEqual(
-      newest.hits.map(({ offset }) => offset),
-      Array.from({ length: 20 }, (_, at) => 3000 - at),
-    );
-    assert.deepEqual([matches, counted.matches], [3001, 20]);
-    for (const { readBytes, skippedOffsets } of [newest, counted]) {
-      assert.ok(readBytes < allBytes / 10);
-      assert.ok(skippedOffsets > 2500 && skippedOffsets < 3000, `${skippedOffsets}`);
+    assert.deepEqual(offsetsOf(newest), down(3000, 20));
+    assert.ok(newest.readBytes < (await logger.search(COUNTS)).readBytes / 10);
+    assert.partialDeepStrictEqual(newest.coverage, EARLY);
+  });
+
+  it('counts and fewer rows wait for the older records', async () => {
+    using logger = await rebuilding(1000);
+    const { sinceMs } = logger;
+    const counted = await logger.search({ ...COUNTS, sinceMs });
+    assert.deepEqual([counted.matches, counted.coverage], [21, WHOLE]);
+    const found = await logger.search({ ...ALL_NEWEST, sinceMs });
+    assert.deepEqual([offsetsOf(found), found.coverage], [[...down(3000, 10), 0, ...down(2990, 10)], WHOLE]);
+  });
+
+  it('after the timeout fewer rows come early, and are not complete even once all is read', async () => {
+    using logger = await rebuilding(1000);
+    const found = await logger.search({ ...ALL_NEWEST, sinceMs: logger.sinceMs, timeoutMs: 0 });
+    assert.deepEqual([offsetsOf(found), found.searched], [down(3000, 20), 3001]);
+    assert.partialDeepStrictEqual(found.coverage, EARLY);
+  });
+
+  it('a search that has no row yet skips nothing', async () => {
+    using logger = await rebuilding(1000);
+    for (const sinceMs of [0, logger.sinceMs]) {
+      const found = await logger.search({ ...NEWEST, query: 'ahead', sinceMs, timeoutMs: 0 });
+      assert.deepEqual([offsetsOf(found), found.coverage], [[0], WHOLE]);
     }
   });
 
   it('a search stays exact if it can read the day before its period', async () => {
     using few = await rebuilding(3000);
-    assert.partialDeepStrictEqual(await few.search({ ...COUNTS, sinceMs: few.sinceMs }), {
-      matches: 21,
-      skippedOffsets: 0,
-    });
-    assert.ok((await few.search(NEWEST)).hits.some(({ offset }) => offset === 0));
+    assert.ok(offsetsOf(await few.search(NEWEST)).includes(0));
     using slow = await rebuilding(1000, 20 * MINUTE_MS);
-    assert.equal((await slow.search(NEWEST)).skippedOffsets, 0);
+    assert.equal((await slow.search(NEWEST)).coverage.partial, false);
   });
 
-  it("stored order and LogQL's samples stay exact, and its lines come with a warning", async () => {
+  it("the recent rows of many topics do not wait for one topic's old records", async () => {
+    const large = topicOf(600);
+    const small = Array.from({ length: 131 }, (_, at) => {
+      const topic = new ModelTopic(1, `small-${at}`);
+      const records = [{ value: at % 130 === 0 ? 'rare' : 'usual' }];
+      topic.append([{ partition: 0, laterMs: 600 * MINUTE_MS - at, codec: 'none', records }]);
+      return topic;
+    });
+    using logger = loggerOf([large, ...small], { sizes: { ...SIZES, unindexedRows: 1000 }, sliceMs: -1 });
+    await logger.index(small.flatMap(({ partitions }) => partitions));
+    const found = await logger.search({ query: 'rare', output: { ...NEWEST.output, limit: 2 } });
+    assert.deepEqual(
+      found.hits.map(({ members }) => JSON.parse(`{${members}}`).topic),
+      ['small-0', 'small-130'],
+    );
+    assert.ok(found.readBytes < (await logger.search(COUNTS)).readBytes / 2);
+  });
+
+  it("stored order and LogQL's samples stay exact, and its early lines and lists come with a warning", async () => {
     using logger = await rebuilding(1000);
     const { sinceMs } = logger;
     assert.equal((await logger.search({ query: '', output: rows(99), sinceMs })).hits.length, 21);
     const period = { start: `${sinceMs}000000`, end: `${sinceMs + 2 * MINUTE_MS}000000`, step: '60' };
-    const ask = (query) => askerOf(logger)(queryRange, { ...period, query });
+    const ask = (query, waitedMs = 5000, answer = queryRange) =>
+      askerOf(logger, waitedMs)(answer, { ...period, query });
     assert.equal(
       (await ask('sum(count_over_time({service_name=~".+"} |= "ahead" [1m]))')).data.result.length,
       1,
     );
     assert.match((await ask('{service_name=~".+"}')).warnings.join(), /index lacks many older records/);
+    assert.match((await ask('{service_name=~".+"}', 5000, labels)).warnings.join(), /index lacks/);
+    const patient = await ask('{service_name=~".+"}', -600_000);
+    assert.equal(patient.data.result.flatMap(({ values }) => values).length, 21);
+    assert.equal(patient.warnings, undefined);
   });
 });
 
@@ -131,7 +172,8 @@ it('a count that ends early says how far back it is whole, and how to narrow it'
   });
   await run.slice(NEVER).next();
   const { matches } = await run.aggregation();
-  const [{ code, detail }] = withCoverageHints({}, run, true).hints;
+  assert.equal(coverageOf(run, { lacksTopics: false, hasTimedOut: false }).complete, false);
+  const [{ code, detail }] = coverageOf(run, { lacksTopics: false, hasTimedOut: true }).hints;
   const [, searched, time] =
     /after (\d+) of 3,000 records, back to those stored at (\S+)\. Choose a shorter/.exec(detail);
   assert.deepEqual([code, Number(searched)], ['time-limit', matches]);
