@@ -230,9 +230,19 @@ export const loggerSettings = {
   consulPodSelector: text(
     'DLOG_CONSUL_POD_SELECTOR',
     '',
-    "Label selector of Consul's servers in this namespace, to notice when one node holds their majority",
+    "Label selector of Consul's servers in this namespace, to notice when one is missing, or one node holds their majority",
     /^[\x21-\x7e]*$/,
     'a label selector or nothing',
+  ),
+  evict: flag(
+    'DLOG_EVICT',
+    true,
+    'Whether the leader evicts a pod from a node that holds a majority, once another node is free',
+  ),
+  fewerNodes: flag(
+    'DLOG_FEWER_NODES',
+    false,
+    'Whether pods that were spread before are now meant to share nodes. Ends the warning unless a node is free',
   ),
   collectedNodes: text(
     'DLOG_COLLECTED_NODES',

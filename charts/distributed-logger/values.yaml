@@ -540,6 +540,12 @@ monitoring:
     labels:
       grafana_datasource: "1"
 
+placement:
+  # Let the leader evict a logger or Consul server from a node that holds their majority, once another node is free. Needs the collector. In a full cluster, a waiting pod may take the evicted pod's place and leave it Pending.
+  evict: true
+  # Set this if you have removed nodes for good, so that loggers or Consul servers must share one. It ends the warning majority-on-one-node.
+  fewerNodes: false
+
 rollout:
   # How an upgrade replaces loggers and Consul servers. RollingUpdate: one at a time. OnDelete: only those that you delete, as you need it while one is down (docs/how-to/upgrade.md).
   strategy: RollingUpdate
@@ -550,4 +556,4 @@ rollout:
 extraObjects: []
 
 # Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
-valuesRevision: 13
+valuesRevision: 14

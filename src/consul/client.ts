@@ -105,6 +105,13 @@ export interface Reachability {
   readonly error: string | null;
 }
 
+/** What one server knows by itself, also without a quorum. */
+export interface ServerView {
+  readonly url: string;
+  /** Null if it does not answer. `peers` counts the servers with and without a vote. */
+  readonly raft: { readonly hasLeader: boolean; readonly peers: number } | null;
+}
+
 export interface ConsulClient {
   /**
    * A consistent read. With `wait`, a blocking query, which returns once the index is above `wait.index`, or after
@@ -122,6 +129,8 @@ export interface ConsulClient {
   destroySession(id: string, options: CallOptions): Promise<void>;
   /** A consistent read of a catalog node and its services. */
   node(name: string, options: CallOptions): Promise<CatalogNode | null>;
+  /** Asks all servers at once. Needs no rights, never rejects, and leaves `reachability` as it is. */
+  servers(timeoutMs: number): Promise<ServerView[]>;
   readonly reachability: Reachability;
   /** Closes idle connections. */
   close(): void;

@@ -11,6 +11,7 @@ import type {
   ConsulClient,
   KvPair,
   Reachability,
+  ServerView,
   ServiceEntry,
   SessionSpec,
   TxnOperation,
@@ -48,6 +49,7 @@ export function createConsulClient({ urls, token, ca, onCall, onClock }: ConsulC
       );
     },
     node: (name, options) => ask(options, (server) => readNode(server, name, options)),
+    servers: (timeoutMs) => Promise.all(servers.map((server) => readView(server, timeoutMs))),
     get reachability() {
       return rotation.reachability;
     },
@@ -171,6 +173,21 @@ async function readNode(
   const services = Object.values(body.Services ?? {});
   if (!isTexts(meta) || !services.every(isService)) throw malformed(server, 'the catalog node');
   return { address: String(node.Address), meta, modifyIndex: node.ModifyIndex, services };
+}
+
+async function readView(server: ConsulEndpoint, timeoutMs: number): Promise<ServerView> {
+  const { url } = server;
+  try {
+    const [{ body: leader }, { body: peers }] = await Promise.all([
+      server.call({ timeoutMs }, (consul, common) => consul.status.leader(common)),
+      server.call({ timeoutMs }, (consul, common) => consul.status.peers(common)),
+    ]);
+    const hasLeader = typeof leader === 'string' && leader !== '';
+    // Consul may send null for an empty list.
+    return { url, raft: { hasLeader, peers: Array.isArray(peers) ? peers.length : 0 } };
+  } catch {
+    return { url, raft: null };
+  }
 }
 
 const isTexts = (value: unknown): value is Readonly<Record<string, string>> =>

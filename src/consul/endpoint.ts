@@ -105,7 +105,7 @@ export class ConsulEndpoint {
 
   /** Runs one call of the package. Resolves with body and index; rejects with ConsulError. */
   async call(
-    { timeoutMs, signal }: CallOptions,
+    { timeoutMs, signal }: Omit<CallOptions, 'operation'>,
     run: (library: Consul, common: CommonOptions) => Promise<unknown>,
   ): Promise<Reply> {
     if (signal?.aborted) throw this.#cancelled();

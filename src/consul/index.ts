@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { ConsulCatalogEntry } from './catalog-entry.ts';
-import type { CallReport, Reachability } from './client.ts';
+import type { CallReport, Reachability, ServerView } from './client.ts';
 import { createConsulClient } from './consul-client.ts';
 import type { ConsulAccess } from './endpoint.ts';
 import type { IdentityTaken } from './errors.ts';
@@ -11,13 +11,15 @@ import { ConsulRegister } from './register.ts';
 import { ConsulSessions } from './sessions.ts';
 import type { CatalogEntry, Register, Sessions } from './types.ts';
 
-export type { CallReport } from './client.ts';
+export type { CallReport, ServerView } from './client.ts';
 export { ConsulError, IdentityTaken, RegisterMalformed } from './errors.ts';
 export { parseRegister } from './register-value.ts';
 export type * from './types.ts';
 
 /** Catalog writes are not part of a takeover, so they may wait longer for a slow server. */
 const catalogTimeoutMs = 1000;
+/** Long enough that a busy server is not reported as missing. */
+const viewTimeoutMs = 2000;
 
 export interface ElectionOptions extends ConsulAccess {
   /** Base URLs of Consul servers or agents, tried in turn. */
@@ -44,6 +46,8 @@ export interface Election {
   readonly sessions: Sessions;
   readonly catalog: CatalogEntry;
   reachable(): Reachability;
+  /** Asks each server for its view. Never rejects. */
+  servers(): Promise<ServerView[]>;
   /** False while the key holds something other than a register. */
   readonly registerReadable: boolean;
   /** The time of day by the server that answered last, up to a second early; null before its first answer. */
@@ -73,6 +77,7 @@ export function createElection(options: ElectionOptions): Election {
       ...client.reachability,
       ...(register.problem && { error: register.problem.message }),
     }),
+    servers: () => client.servers(viewTimeoutMs),
     get registerReadable() {
       return register.problem === null;
     },

@@ -77,14 +77,19 @@ const BUCKET = object({
 });
 export interface BucketStatus extends ValueOf<typeof BUCKET> {}
 
+const runbook = { ...text, description: 'The page of the manual that says what to do' } as const;
+
 const WARNING = object({
   code: { ...text, description: `Later versions may add to these: ${WARNING_CODES.join(', ')}` },
   logger: { ...text, description: 'The logger that reports it' },
   message: text,
   since: { ...INT64, description: 'Milliseconds since 1970' },
-  runbook: { ...text, description: 'The page of the manual that says what to do' },
+  runbook,
 });
 export interface Warning extends ValueOf<typeof WARNING> {}
+
+const RISK = object({ message: text, runbook });
+export interface Risk extends ValueOf<typeof RISK> {}
 
 const OPENING = object({
   what: { ...text, description: 'api, kafka, metrics, replication, consul or output' },
@@ -102,7 +107,10 @@ const CRITICAL_NODE = object({
     description: "Without the loggers' majority, appends stop. Without Consul's, no logger can take over",
   },
   pods: { type: 'array', items: text, description: "That component's pods on the node" },
-  podToDelete: { ...textOrNull, description: 'Null if there are too few nodes to spread the pods' },
+  podToDelete: {
+    ...textOrNull,
+    description: 'Null if the install is meant to have too few nodes to spread the pods',
+  },
 });
 export interface CriticalNode extends ValueOf<typeof CRITICAL_NODE> {}
 
@@ -142,6 +150,12 @@ export const STATUS = object(
       description:
         'The Kubernetes nodes that hold so many loggers or Consul servers that the rest is no majority. Omitted if none is known',
     },
+    risks: {
+      type: 'array',
+      items: RISK,
+      description:
+        'Only with `inspect`: the loggers and Consul servers that are missing or have come to share a node, and why',
+    },
     consul: object({ reachable: flag, address: textOrNull, session: textOrNull, error: textOrNull }),
     label: object({ enabled: flag, wanted: role, observed: textOrNull, inSync: flag, error: textOrNull }),
     bucket: BUCKET,
@@ -157,7 +171,7 @@ export const STATUS = object(
         'What needs an operator, on this logger and on those connected to it. Older loggers omit it',
     },
   },
-  ['warnings', 'bucket', 'open', 'criticalNodes'],
+  ['warnings', 'bucket', 'open', 'criticalNodes', 'risks'],
 );
 export interface Status extends ValueOf<typeof STATUS> {}
 

@@ -81,6 +81,10 @@ export class ApiServerError extends Error {
 export const isStale = (error: unknown): boolean =>
   error instanceof ApiServerError && (error.status === HTTP_CONFLICT || error.status === HTTP_NOT_FOUND);
 
+/** True if the call was not carried out and may succeed later, such as an eviction that the PodDisruptionBudget forbids for now. */
+export const isPostponed = (error: unknown): boolean =>
+  error instanceof ApiServerError && error.status === HTTP_TOO_MANY_REQUESTS;
+
 export const isUnanswered = (error: unknown): boolean =>
   error instanceof ApiServerError && error.status === null;
 

@@ -7,7 +7,7 @@ const COMPONENT = 'distributed-logger';
 const WAITING_MAX = 16;
 const ATTEMPTS_MAX = 3;
 
-/** A change of this logger's leadership, or of the members under its leadership, or a state that needs an operator. */
+/** A change of this logger's leadership, or of the members under its leadership, an eviction, or a state that needs an operator. */
 export type LoggerChange =
   | { readonly reason: 'LeaderElected' | 'LeaderLost'; readonly epoch: number }
   | {
@@ -17,6 +17,7 @@ export type LoggerChange =
       /** Of the register with the change: a member may be added and removed several times in one epoch. */
       readonly revision: number;
     }
+  | { readonly reason: 'PodEvicted'; readonly message: string; readonly timeMs: number }
   | LoggerWarning;
 
 interface LoggerWarning {
@@ -33,6 +34,7 @@ export type LoggerEvent = LoggerChange & { readonly at: Date };
 /** Identifies a change. Valid in the name of a Kubernetes object. */
 function keyOf(change: LoggerChange): string {
   if (change.reason === 'Warning') return `${change.cause.toLowerCase()}.${change.timeMs}`;
+  if (change.reason === 'PodEvicted') return `podevicted.${change.timeMs}`;
   const { reason, epoch } = change;
   const key = `${reason.toLowerCase()}.${epoch}`;
   return 'member' in change ? `${key}.${change.revision}.${change.member}` : key;
@@ -56,6 +58,7 @@ export function objectOf(pod: Pod, event: LoggerEvent, namespace: string): CoreV
 }
 
 function describe(pod: Pod, change: Exclude<LoggerChange, LoggerWarning>): string {
+  if (change.reason === 'PodEvicted') return change.message;
   const { epoch } = change;
   switch (change.reason) {
     case 'LeaderElected':

@@ -1,5 +1,5 @@
 // The client for Kubernetes' API server: pods, events, reviews of access, and the members that the StatefulSet wants.
-export { ApiClient, ApiServerError, isRefusal, isStale, isUnanswered } from './client.ts';
+export { ApiClient, ApiServerError, isPostponed, isRefusal, isStale, isUnanswered } from './client.ts';
 export { createKubernetes, type Kubernetes, type KubernetesConfig, type KubernetesHooks } from './create.ts';
 export { EventRecorder, type LoggerChange, type MemberChange } from './events.ts';
 export { EPOCH_ANNOTATION, type Pod, type PodPatch, type PodRole, ROLE_LABEL } from './pods.ts';

@@ -5,7 +5,7 @@ import pino from 'pino';
 import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/index.ts';
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
-import type { BucketStatus, CriticalNode } from '../contract/index.ts';
+import type { BucketStatus } from '../contract/index.ts';
 import { isPodTopic } from '../contract/rbac.ts';
 import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
@@ -50,7 +50,7 @@ import { createGauges, fileSystemOf } from './metrics/gauges.ts';
 import { apiMetrics, createMetrics, kafkaMetrics, kubernetesHooks, onRecovered } from './metrics/metrics.ts';
 import { watchStalls } from './metrics/stalls.ts';
 import { RecentStats } from './metrics/stats.ts';
-import { keepPlacement } from './placement/index.ts';
+import { keepPlacement, type Placement } from './placement/index.ts';
 import { Printer } from './printer.ts';
 import { scrubberOf, scrubMetrics } from './scrub/index.ts';
 import { indexCheck, memoryCheck, startSearches } from './search.ts';
@@ -167,7 +167,7 @@ async function build(
     appends: storage.appends,
     budgetProblem: storage.budgetProblem,
     bucket: () => bucketStatus(),
-    criticalNodes: keepPlacement(context, kubernetes.api, cluster, stack),
+    ...keepPlacement(context, kubernetes, cluster, agreements, stack),
   });
   const defaultTopic = (): string => agreements.defaultTopic.name;
   const backups: Backups = new Backups(context, cluster, bucket, () => bucketStatus());
@@ -269,10 +269,8 @@ function serviceOf(
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
   { format, defaultTopic, profiles }: Agreements,
-  given: Pick<Storage, 'appends' | 'budgetProblem'> & {
-    readonly bucket: () => BucketStatus | null;
-    readonly criticalNodes: () => readonly CriticalNode[];
-  },
+  given: Pick<Storage, 'appends' | 'budgetProblem'> &
+    Placement & { readonly bucket: () => BucketStatus | null },
 ): Service {
   if (config.printRecords)
     new Printer({

@@ -5,6 +5,7 @@ import type {
   LeaderAddress,
   LeadershipEpoch,
   MemberStatus,
+  Risk,
   Stats,
   Status,
   Warning,
@@ -41,6 +42,7 @@ export interface ClusterParts
   readonly warnings: () => readonly Warning[];
   readonly bucket?: () => BucketStatus | null;
   readonly criticalNodes?: () => readonly CriticalNode[];
+  readonly inspect?: Cluster['inspect'];
   /** The format level of the data directory. */
   readonly format: () => number;
 }
@@ -87,6 +89,10 @@ export class ClusterAccess implements Cluster {
       ...(bucket && { bucket }),
       ...(criticalNodes.length > 0 && { criticalNodes }),
     };
+  }
+
+  async inspect(): Promise<readonly Risk[]> {
+    return (await this.#parts.inspect?.()) ?? [];
   }
 
   get epoch(): number {

@@ -7,6 +7,7 @@ import type {
   LeaderAddress,
   LeadershipEpoch,
   Membership,
+  Risk,
   Stats,
   Status,
   TopicUsage,
@@ -368,6 +369,8 @@ export interface Topics {
 /** This logger's place in its cluster, and what operators ask of the cluster. */
 export interface Cluster {
   status(): Status;
+  /** Asks Kubernetes and Consul's servers now. Takes a few seconds at most. */
+  inspect(): Promise<readonly Risk[]>;
   /** The epoch of the present leadership, as far as this logger knows. */
   readonly epoch: number;
   /** False while a member may be too old for compressed batches. It could not follow a log that has them. */

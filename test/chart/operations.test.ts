@@ -55,5 +55,6 @@ test('the loggers may evict only their own pods and their Consul’s, and none t
     ['0', '1', '2', 'consul-0', 'consul-1', 'consul-2'].map((suffix) => `${NAME}-${suffix}`),
   );
   assert.deepEqual(await evictable({ ...forPods, rollout: { strategy: 'OnDelete' } }), []);
+  assert.deepEqual(await evictable({ ...forPods, placement: { evict: false } }), []);
   assert.deepEqual(await evictable({}), []);
 });

@@ -774,6 +774,8 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: '- port: 16443',
     changes: [POLICY],
   },
+  'placement.evict': { value: false, line: 'DLOG_EVICT: "false"', changes: [SETTINGS, LOGGERS] },
+  'placement.fewerNodes': { value: true, line: 'DLOG_FEWER_NODES: "true"', changes: [SETTINGS, LOGGERS] },
   // It matters only where values are missing: reuse-values.test.ts.
   'rollout.strategy': { value: 'OnDelete', line: 'type: OnDelete', changes: [LOGGERS, CONSUL] },
   // Only with a running release: running.test.ts.

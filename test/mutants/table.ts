@@ -16,6 +16,7 @@ import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
 import { MERGING_MUTANTS } from './merging.ts';
 import { OWNER_MUTANTS } from './owners.ts';
 import { PACK_MUTANTS } from './packs.ts';
+import { PLACEMENT_MUTANTS } from './placement.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { REPEAT_MUTANTS } from './repeats.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
@@ -401,6 +402,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...STALL_MUTANTS,
+  ...PLACEMENT_MUTANTS,
   ...SEVERAL_TOPICS_MUTANTS,
   ...COVERAGE_MUTANTS,
   ...WIRING_MUTANTS,

@@ -349,3 +349,6 @@
 - collector:
     dockerPath: auto
     priority: 0
+- placement:
+    evict: true
+    fewerNodes: false

@@ -16,4 +16,10 @@ export const redactedStatus = ({ bucket: _, ...status }: Status, readsDefaultTop
     ...warning,
     message: `${warning.logger} reports ${warning.code}; ${HIDDEN}`,
   })),
+  ...(status.risks && {
+    risks: status.risks.map(({ runbook }) => ({
+      message: `${status.id} reports a risk; ${HIDDEN}`,
+      runbook,
+    })),
+  }),
 });

@@ -10,7 +10,7 @@ import { confirmLeadership, refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
 import { permissionsOf } from '../request/access.ts';
-import { duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
+import { choiceOf, duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
 import { anyTopic, inPath, named, OPEN } from '../request/rule.ts';
 import { partitionOf, withPartitions } from '../request/topics.ts';
 import { redactedStatus } from './redaction.ts';
@@ -60,12 +60,14 @@ function probe(state: { ok: boolean; reason: string }, reply: FastifyReply): { o
 
 export function statusRoutes(app: FastifyInstance, context: ApiContext): void {
   app.get('/api/v1/status', { config: { operation: GET_STATUS } }, async (request, reply) => {
-    const query = readQuery(request.query, ['wait', 'epoch-above']);
+    const query = readQuery(request.query, ['wait', 'epoch-above', 'inspect']);
+    const inspects = choiceOf('inspect', query.inspect ?? 'false', ['true', 'false']) === 'true';
     reply.header('cache-control', 'no-store');
     await waitForLeader(query, reply, context);
     const { cluster, topics } = context.service;
+    const risks = inspects && (await cluster.inspect());
     const [permissions, open] = [permissionsOf(request), context.openings()];
-    const status = { ...cluster.status(), ...(open.length > 0 && { open }) };
+    const status = { ...cluster.status(), ...(open.length > 0 && { open }), ...(risks && { risks }) };
     return permissions.seesTotals
       ? status
       : redactedStatus(status, permissions.onTopic(['read'], topics.default.name));
@@ -198,6 +200,10 @@ const GET_STATUS: Operation = {
       'With `wait`: wait for a leader of a higher epoch',
       whole(0, Number.MAX_SAFE_INTEGER),
     ),
+    parameter('query', 'inspect', "Ask Kubernetes and Consul's servers now, and add `risks`. May take 5 s", {
+      type: 'boolean',
+      default: false,
+    }),
   ],
   responses: { '200': json('As this logger sees it', STATUS) },
   errors: ['too-many-requests'],

@@ -2,8 +2,10 @@
 // version and connection to Consul.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LogClient } from '../../client/index.ts';
-import type { Status, WarningCode } from '../../contract/index.ts';
+import { ClientError, LogClient } from '../../client/index.ts';
+import { jsonCall } from '../../client/internal.ts';
+import type { Risk, Status, Warning, WarningCode } from '../../contract/index.ts';
+import { messageOf } from '../../errors.ts';
 import { deadlineSignal } from '../../lib/deadline.ts';
 import { VERSION } from '../../version.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
@@ -16,13 +18,15 @@ const ASK_TIMEOUT_MS = 2000;
 /** The first logger may also have been slow because it was down. */
 const DISTANCE_MAX_MS = 20_000;
 const WAIT_POLL_MS = 500;
+/** A logger may first have to finish another caller's inspection. */
+const INSPECT_TIMEOUT_MS = 8000;
 
 const healthCommand = (dlog: Parent) =>
   dlog
     .command('health')
     .summary('check the cluster; fails if something is wrong')
     .description(
-      'Asks every logger that it can reach. Exits with 0 if there is a leader, all members are connected, Consul answers, and no logger has a warning, such as a volume that is nearly full or a damaged log. Otherwise prints what is wrong and exits with 1.',
+      'Asks every logger that it can reach. Exits with 0 if there is a leader, all members are connected, Consul answers, and no logger has a warning, such as a volume that is nearly full or a damaged log. On Kubernetes, all loggers and Consul servers must also be ready, and spread over the nodes. Otherwise prints what is wrong and the pages with the steps, and exits with 1.',
     )
     .option('--wait', 'wait until nothing is wrong, for up to --timeout')
     .addHelpText('after', examples('dlog health', 'dlog health --wait --timeout 5m   # after an update'));
@@ -46,22 +50,60 @@ async function checkHealth(context: CommandContext<HealthOptions>): Promise<void
   const { wait } = invocation.options;
   const signal = deadlineOf(context);
   const { status, distanceMs } = await firstStatus(context, signal);
-  const withOthers = (first: Status) => statusOfEach(context, first, distanceMs);
-  let statuses = await withOthers(status);
-  while (wait && problemsIn(statuses).length > 0 && !signal.aborted) {
+  let found = await examine(context, status, distanceMs);
+  while (wait && found.problems.length > 0 && !signal.aborted) {
     await sleep(WAIT_POLL_MS, undefined, { signal }).catch(() => undefined);
     // If no logger answers any more, report the last known problems.
-    statuses = await context.client
+    found = await context.client
       .status({ signal })
-      .then(withOthers)
-      .catch(() => statuses);
+      .then((first) => examine(context, first, distanceMs))
+      .catch(() => found);
   }
   terminal.signal.throwIfAborted();
-  const problems = problemsIn(statuses);
+  const problems = found.problems.map(({ message }) => message);
   const healthy = problems.length === 0;
   if (invocation.json) terminal.out(jsonLine({ healthy, problems }));
-  else if (healthy) terminal.out(line(`healthy: ${summaryOf(viewOf(statuses))}`));
-  if (!healthy) throw new CliError('not-healthy', problems.join('; '));
+  else if (healthy) terminal.out(line(`healthy: ${summaryOf(found.view)}`));
+  if (healthy) return;
+  const hint = `the steps are in ${found.pages.join(', ')}`;
+  throw new CliError('not-healthy', problems.join('; '), { hint });
+}
+
+async function examine(context: CommandContext, first: Status, distanceMs: number) {
+  const [statuses, risks] = await Promise.all([
+    statusOfEach(context, first, distanceMs),
+    inspect(context, first, distanceMs),
+  ]);
+  const symptoms = problemsIn(statuses);
+  const causes = risks
+    .filter((risk) => !symptoms.some(({ message }) => message === risk.message))
+    .map(({ message, runbook }) => ({ message: `${message} (see ${runbook})`, runbook }));
+  return {
+    view: viewOf(statuses),
+    problems: [...symptoms, ...causes],
+    pages: [...new Set([...causes, ...symptoms].map(({ runbook }) => runbook))],
+  };
+}
+
+/** Has one logger ask Kubernetes and Consul's servers now. Outside Kubernetes, that can only explain why Consul fails. */
+async function inspect(
+  { client, terminal }: CommandContext,
+  first: Status,
+  distanceMs: number,
+): Promise<readonly Risk[]> {
+  if (!first.label.enabled && first.consul.reachable) return [];
+  const timeoutMs = INSPECT_TIMEOUT_MS + distanceMs;
+  const signal = AbortSignal.any([terminal.signal, deadlineSignal(timeoutMs)]);
+  const shape = { risks: (value: unknown) => value === undefined || Array.isArray(value) };
+  const call = jsonCall<Pick<Status, 'risks'>>('/api/v1/status?inspect=true', timeoutMs, shape);
+  try {
+    const { value } = await client.connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
+    return value.risks ?? [];
+  } catch (error) {
+    // Older loggers reject the parameter.
+    if (error instanceof ClientError && error.code === 'invalid-request') return [];
+    return [problem(`the pods and Consul were not inspected: ${messageOf(error)}`, 'quorum-at-risk')];
+  }
 }
 
 async function showVersion(context: CommandContext): Promise<void> {
@@ -112,17 +154,31 @@ async function statusOfEach(
 /** The leader's status, which knows most of the cluster, or any. */
 const viewOf = (statuses: Statuses): Status => statuses.find(({ role }) => role === 'leader') ?? statuses[0];
 
-export function problemsIn(statuses: Statuses): string[] {
+const problem = (message: string, page: string): Risk => ({
+  message,
+  runbook: `docs/how-to/runbooks/${page}.md`,
+});
+
+export function problemsIn(statuses: Statuses): Risk[] {
   const view = viewOf(statuses);
-  const { leader, obstacle, members } = view;
-  const missing = knowsMembers(view) ? members.filter(({ connected }) => !connected).sort(byId) : [];
+  const { leader, obstacle } = view;
   return [
-    ...(leader ? [] : [`there is no leader${obstacle ? `: ${obstacle}` : ''}`]),
-    ...(missing.length === 0 ? [] : [`not connected: ${missing.map(({ id }) => id).join(', ')}`]),
-    ...(missing.length > 0 && lossesOf(view) === 0 ? ['one more loss stops writes'] : []),
+    ...(leader ? [] : [problem(`there is no leader${obstacle ? `: ${obstacle}` : ''}`, 'no-leader')]),
+    ...memberProblems(view).map((message) => problem(message, 'quorum-at-risk')),
     ...statuses.flatMap(ownProblems),
     ...warningsIn(statuses, [...HARMLESS, ...SLOWING]),
   ];
+}
+
+function memberProblems(view: Status): string[] {
+  if (!knowsMembers(view)) return [];
+  const { members } = view;
+  const missing = members.filter(({ connected }) => !connected).sort(byId);
+  const atRisk = lossesOf(view) === 0 ? ['one more loss stops writes'] : [];
+  if (missing.length > 0) return [`not connected: ${missing.map(({ id }) => id).join(', ')}`, ...atRisk];
+  // A connected member counts only once the leader has compared their logs. On Kubernetes, one node may hold all that can be spared.
+  const spare = Math.floor((members.length - 1) / 2);
+  return lossesOf(view) < spare ? ['a connected member does not take part yet', ...atRisk] : [];
 }
 
 /** These are found above at once, and also for older loggers, which report no warnings. */
@@ -134,7 +190,7 @@ const SLOWING: readonly string[] = ['index-behind'] satisfies WarningCode[];
 const HARMLESS: readonly string[] = ['log-set-aside'] satisfies WarningCode[];
 
 /** Each logger also passes on those of the others, which may not be reachable from here. Its own are newer. */
-function warningsIn(statuses: Statuses, ignored: readonly string[] = []): string[] {
+function warningsIn(statuses: Statuses, ignored: readonly string[] = []): Warning[] {
   const asked = new Set(statuses.map(({ id }) => id));
   const found = statuses.flatMap(({ id, warnings = [] }) =>
     warnings.filter(({ code, logger }) => {
@@ -142,14 +198,18 @@ function warningsIn(statuses: Statuses, ignored: readonly string[] = []): string
       return logger === id ? !DERIVED_IF_ASKED.includes(code) : !asked.has(logger);
     }),
   );
-  return [...new Map(found.map(({ code, logger, message }) => [`${logger} ${code}`, message])).values()];
+  return [...new Map(found.map((warning) => [`${warning.logger} ${warning.code}`, warning])).values()];
 }
 
 /** Older loggers omit the damage. */
-const ownProblems = ({ id, damage, consul, label }: Status): string[] => [
-  ...(damage ? [`the log of ${id} is damaged: ${damage}`] : []),
-  ...(consul.reachable ? [] : [`${id} cannot reach Consul${consul.error ? `: ${consul.error}` : ''}`]),
-  ...(label.enabled && label.error ? [`the pod of ${id} cannot be labelled: ${label.error}`] : []),
+const ownProblems = ({ id, damage, consul, label }: Status): Risk[] => [
+  ...(damage ? [problem(`the log of ${id} is damaged: ${damage}`, 'log-damaged')] : []),
+  ...(consul.reachable
+    ? []
+    : [problem(`${id} cannot reach Consul${consul.error ? `: ${consul.error}` : ''}`, 'consul-unreachable')]),
+  ...(label.enabled && label.error
+    ? [problem(`the pod of ${id} cannot be labelled: ${label.error}`, 'label-mismatch')]
+    : []),
 ];
 
 /** Older followers know only their own connections. */
@@ -183,6 +243,6 @@ export function summaryOf(status: Status): string {
   return [
     leader ? `${leader.id} leads in epoch ${epoch}` : 'no leader',
     ...(leader ? [quorumText(status)] : []),
-    ...problems,
+    ...problems.map(({ message }) => message),
   ].join('; ');
 }

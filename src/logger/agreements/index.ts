@@ -32,6 +32,7 @@ export interface AgreementParts {
 
 export interface Agreements {
   readonly format: FormatGate;
+  readonly notes: PeerNotes;
   readonly defaultTopic: DefaultTopic;
   readonly profiles: MemberProfiles;
   /** Announces this logger's declared topics. Returns whether a majority of the members declares the same. */
@@ -110,5 +111,5 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     if (declares !== before) announce(notes.value.defaultName);
     return profiles.isMajority((profile) => profile.declares === declares);
   };
-  return { format, defaultTopic, profiles, declare };
+  return { format, notes, defaultTopic, profiles, declare };
 }

@@ -3,6 +3,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { isObject, membersIn, positive } from '../../lib/shapes.ts';
 import { type DefaultName, isDefaultName } from '../../peers/index.ts';
+import { type Histories, isHistories } from '../placement/history.ts';
 
 const FILE = 'peers.json';
 
@@ -12,6 +13,7 @@ export interface Notes {
   readonly defaultName: DefaultName | null;
   /** The highest level of the version that created the data directory, or of an earlier one that has run in the cluster. */
   readonly createdWithFormat?: number | undefined;
+  readonly placement?: Histories;
 }
 
 export class PeerNotes {
@@ -60,7 +62,7 @@ export class PeerNotes {
 }
 
 function notesIn(text: string): Notes {
-  const { maxFormats, defaultName, createdWithFormat } = membersIn(text);
+  const { maxFormats, defaultName, createdWithFormat, placement } = membersIn(text);
   const levels = Object.entries(isObject(maxFormats) ? maxFormats : {}).filter(([, level]) =>
     positive(level),
   );
@@ -68,5 +70,6 @@ function notesIn(text: string): Notes {
     maxFormats: new Map(levels as [string, number][]),
     defaultName: isDefaultName(defaultName) ? defaultName : null,
     ...(positive(createdWithFormat) && { createdWithFormat: createdWithFormat as number }),
+    ...(isHistories(placement) && { placement }),
   };
 }

@@ -96,18 +96,21 @@ export const placementCheck = (criticalNodes: () => readonly CriticalNode[]): Ch
   code: 'majority-on-one-node',
   runbook: 'majority-on-one-node.md',
   namesCause: true,
-  find() {
-    const avoidable = criticalNodes().filter(({ podToDelete }) => podToDelete !== null);
-    const sentences = avoidable.map(({ node, component, pods, podToDelete }) => {
-      const risk =
-        component === 'logger'
-          ? 'loggers, so its loss stops writes'
-          : 'Consul servers, so its loss stops failovers';
-      return `Node ${node} holds ${pods.length} ${risk}: once another node is schedulable, delete the pod ${podToDelete}`;
-    });
-    return sentences.length === 0 ? null : sentences.join('. ');
-  },
+  find: () => crowdingText(criticalNodes()),
 });
+
+/** Null if no pod should move. */
+export function crowdingText(criticalNodes: readonly CriticalNode[]): string | null {
+  const avoidable = criticalNodes.filter(({ podToDelete }) => podToDelete !== null);
+  const sentences = avoidable.map(({ node, component, pods, podToDelete }) => {
+    const risk =
+      component === 'logger'
+        ? 'loggers, so its loss stops writes'
+        : 'Consul servers, so its loss stops failovers';
+    return `Node ${node} holds ${pods.length} ${risk}: once another node is schedulable, delete the pod ${podToDelete}`;
+  });
+  return sentences.length === 0 ? null : sentences.join('. ');
+}
 
 export interface VolumeFacts {
   readonly id: string;

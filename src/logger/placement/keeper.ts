@@ -3,37 +3,42 @@
 import type { Logger as PinoLogger } from 'pino';
 import { type CriticalNode, PLACED_COMPONENTS } from '../../contract/index.ts';
 import { messageOf } from '../../errors.ts';
-import { type FieldsOf, isObject, listOf, nullable, object, oneOf, text, whole } from '../../lib/shapes.ts';
+import { isPostponed, type LoggerChange } from '../../kubernetes/index.ts';
+import { type FieldsOf, isObject, listOf, nullable, object, oneOf, text } from '../../lib/shapes.ts';
 import { MEMBERS_MAX } from '../../limits.ts';
 import type { WireTransport } from '../../peers/index.ts';
+import type { PeerNotes } from '../agreements/peer-notes.ts';
+import {
+  type Component,
+  type Histories,
+  type History,
+  isHistories,
+  isLater,
+  NEVER_SPREAD,
+  wasSpread,
+} from './history.ts';
 import type { ClusterNode } from './nodes.ts';
-import { type Crowding, findCrowding, freeNodesFor, isSpread, type PlacedPod } from './spread.ts';
+import {
+  type Crowding,
+  findCrowding,
+  freeNodesFor,
+  isRollingOut,
+  isSpread,
+  type PlacedPod,
+} from './spread.ts';
 
 export const LOOK_EVERY_MS = 3000;
 /** How long pods and free nodes must stay the same before an eviction. In a series of drains, the next one usually begins sooner. */
 const STEADY_MS = 15_000;
 /** The scheduler may put an evicted pod back, as when the free node has no room for it. */
 const EVICTIONS_MAX = 3;
-/** Without the list of nodes, pods that have shared a node for this long count as a deliberate install on few nodes. */
-const SPREAD_REMEMBERED_MS = 24 * 3_600_000;
-
-export type Component = CriticalNode['component'];
-
-/** All loggers report this to each other, so that it outlasts the restarts of a drain. */
-interface History {
-  /** When the pods were last seen spread, in milliseconds since 1970; 0 for never. */
-  readonly spreadMs: number;
-  /** Since then. */
-  readonly evictions: number;
-}
 
 interface Report {
-  readonly histories: Readonly<Record<Component, History>>;
+  readonly histories: Histories;
   /** Null from a follower. */
   readonly critical: readonly CriticalNode[] | null;
 }
 
-const HISTORY: FieldsOf<History> = { spreadMs: whole, evictions: whole };
 const CRITICAL: FieldsOf<CriticalNode> = {
   node: text,
   component: oneOf(...PLACED_COMPONENTS),
@@ -41,7 +46,7 @@ const CRITICAL: FieldsOf<CriticalNode> = {
   podToDelete: nullable(text),
 };
 const REPORT: FieldsOf<Report> = {
-  histories: object({ logger: object(HISTORY), consul: object(HISTORY) }),
+  histories: isHistories,
   critical: nullable(listOf(object(CRITICAL), MEMBERS_MAX)),
 };
 const isReport = object(REPORT) as (value: unknown) => value is Report;
@@ -55,12 +60,19 @@ export interface PlacementApi {
 }
 
 export interface PlacementParts {
-  readonly podName: string;
+  /** DLOG_EVICT and DLOG_FEWER_NODES. */
+  readonly settings: { readonly evict: boolean; readonly fewerNodes: boolean };
+  readonly notes: Pick<PeerNotes, 'value' | 'set'>;
   readonly api: PlacementApi;
   readonly transport: Pick<WireTransport, 'report' | 'onReport'>;
   readonly leads: () => boolean;
+  /** The leader's pod, which should stay where it is. */
+  readonly leader: () => string;
   /** True if all members take part. A logger's pod stays ready while it is cut off from the leader. */
   readonly isWhole: () => boolean;
+  /** True if an inspection misses no member. The pods of a lost node stay ready for most of a minute. */
+  readonly confirmWhole: () => Promise<boolean>;
+  readonly record: (event: LoggerChange) => void;
   readonly out: Pick<PinoLogger, 'info' | 'warn'>;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
@@ -70,23 +82,21 @@ export interface PlacementParts {
 
 interface Finding extends Crowding {
   readonly component: Component;
-  /** False if the pods have too few nodes to be spread. */
+  /** False if the pods are meant to have too few nodes to be spread. */
   readonly isAvoidable: boolean;
   readonly mayEvict: boolean;
 }
 
 export class PlacementKeeper {
   readonly #parts: PlacementParts;
-  readonly #histories: Record<Component, History> = {
-    logger: { spreadMs: 0, evictions: 0 },
-    consul: { spreadMs: 0, evictions: 0 },
-  };
+  #histories: Histories;
   #critical: readonly CriticalNode[] = [];
   /** The pod that could be evicted, and since when. */
   #candidate: { readonly uid: string; readonly sinceMs: number } | null = null;
 
   constructor(parts: PlacementParts) {
     this.#parts = parts;
+    this.#histories = parts.notes.value.placement ?? NEVER_SPREAD;
     parts.transport.onReport((report) => {
       if (isObject(report) && isReport(report.placement)) this.#receive(report.placement);
     });
@@ -95,6 +105,13 @@ export class PlacementKeeper {
   /** As a leader has last seen them. They stay while the API server does not answer. */
   get criticalNodes(): readonly CriticalNode[] {
     return this.#critical;
+  }
+
+  /** The critical nodes among these pods, if the pods were spread before and should be again. Needs no list of nodes. */
+  lostSpread(component: Component, pods: readonly PlacedPod[]): CriticalNode[] {
+    const crowdings = this.#observe(component, pods);
+    if (!this.#expectsSpread(component)) return [];
+    return crowdings.map((crowding) => criticalNodeOf({ ...crowding, component, isAvoidable: true }));
   }
 
   /** Call this every `LOOK_EVERY_MS`. Rejects if the pods or the nodes cannot be read. */
@@ -110,7 +127,7 @@ export class PlacementKeeper {
   }
 
   async #reconcile(): Promise<void> {
-    const { api, leads, isWhole, nowMs } = this.#parts;
+    const { api, leads, isWhole, confirmWhole, nowMs } = this.#parts;
     const earlier = this.#candidate;
     this.#candidate = null;
     const [loggers, servers] = await Promise.all([api.pods('logger'), api.pods('consul')]);
@@ -118,63 +135,93 @@ export class PlacementKeeper {
       ...(await this.#examine('logger', loggers)),
       ...(await this.#examine('consul', servers)),
     ];
-    this.#critical = findings.map(({ node, component, pods, toMove, isAvoidable }) => ({
-      node,
-      component,
-      pods: pods.map(({ name }) => name),
-      podToDelete: isAvoidable ? toMove.name : null,
-    }));
+    this.#critical = findings.map(criticalNodeOf);
     const finding = findings.find(({ mayEvict }) => mayEvict);
     const areAllUp = [...loggers, ...servers].every(({ isUp }) => isUp);
     if (finding === undefined || !areAllUp || !leads() || !isWhole()) return;
+    if (isRollingOut(loggers) || isRollingOut(servers)) return;
     const { uid } = finding.toMove;
     const sinceMs = earlier?.uid === uid ? earlier.sinceMs : nowMs();
-    if (nowMs() - sinceMs >= STEADY_MS) await this.#evict(finding);
-    else this.#candidate = { uid, sinceMs };
+    if (nowMs() - sinceMs < STEADY_MS) this.#candidate = { uid, sinceMs };
+    else if ((await confirmWhole()) && leads()) await this.#evict(finding);
+  }
+
+  #observe(component: Component, pods: readonly PlacedPod[]): Crowding[] {
+    const { leader, wallMs } = this.#parts;
+    if (isSpread(pods)) this.#remember(component, { spreadMs: Math.round(wallMs()), evictions: 0 });
+    return findCrowding(pods, leader());
+  }
+
+  /** The list of nodes cannot show that fewer are intended, because clouds delete the Node of a lost machine. */
+  #expectsSpread(component: Component): boolean {
+    return wasSpread(this.#histories[component]) && !this.#parts.settings.fewerNodes;
   }
 
   async #examine(component: Component, pods: readonly PlacedPod[]): Promise<Finding[]> {
-    const { api, podName, wallMs } = this.#parts;
-    if (isSpread(pods)) this.#histories[component] = { spreadMs: Math.round(wallMs()), evictions: 0 };
-    const crowdings = findCrowding(pods, podName);
+    const { api, settings } = this.#parts;
+    const crowdings = this.#observe(component, pods);
     if (crowdings.length === 0) return [];
-    const nodes = await api.nodes();
-    const { spreadMs, evictions } = this.#histories[component];
-    if (nodes === null) {
-      const isAvoidable = wallMs() - spreadMs < SPREAD_REMEMBERED_MS;
-      return crowdings.map((crowding) => ({ ...crowding, component, isAvoidable, mayEvict: false }));
-    }
+    const nodes = (await api.nodes()) ?? [];
+    const history = this.#histories[component];
     // Pods that were never spread may have local volumes on their node.
-    const mayMove = spreadMs > 0 && evictions < EVICTIONS_MAX;
+    const mayMove = settings.evict && wasSpread(history) && history.evictions < EVICTIONS_MAX;
     return crowdings.map((crowding) => {
       const free = freeNodesFor(crowding.toMove, pods, nodes);
       // If the free node turns out to have no room, the pod must be able to return.
       const canReturn = nodes.some(({ name, isSchedulable }) => name === crowding.node && isSchedulable);
       const mayEvict = mayMove && canReturn && free.some(({ isSchedulable }) => isSchedulable);
-      return { ...crowding, component, isAvoidable: free.length > 0, mayEvict };
+      const isAvoidable = this.#expectsSpread(component) || free.length > 0;
+      return { ...crowding, component, isAvoidable, mayEvict };
     });
   }
 
   async #evict({ component, node, toMove }: Finding): Promise<void> {
-    const { api, out } = this.#parts;
-    const { spreadMs, evictions } = this.#histories[component];
-    // Counted first, because a call without an answer may have been carried out.
-    this.#histories[component] = { spreadMs, evictions: evictions + 1 };
+    const { api, out, record, wallMs } = this.#parts;
+    const timeMs = Math.round(wallMs());
     try {
       await api.evict(toMove);
-      out.info({ event: 'evicted' }, `Evicted ${toMove.name}, so that no majority depends on ${node}`);
+      const message = `Evicted ${toMove.name}, so that no majority depends on ${node}`;
+      out.info({ event: 'evicted' }, message);
+      record({ reason: 'PodEvicted', message, timeMs });
     } catch (error) {
-      out.warn(`Cannot evict ${toMove.name} from ${node}: ${messageOf(error)}`);
+      if (isPostponed(error)) {
+        out.info(`The eviction of ${toMove.name} must wait: ${messageOf(error)}`);
+        return;
+      }
+      const message = `Cannot evict ${toMove.name} from ${node}: ${messageOf(error)}`;
+      out.warn(message);
+      record({ reason: 'Warning', cause: 'EvictionFailed', message, timeMs });
     }
+    // A failure counts too, because a call without an answer may have been carried out.
+    const { spreadMs, evictions } = this.#histories[component];
+    this.#remember(component, { spreadMs, evictions: evictions + 1 });
+  }
+
+  #remember(component: Component, history: History): void {
+    const before = this.#histories[component];
+    this.#histories = { ...this.#histories, [component]: history };
+    // The time alone changes with every look, and is not worth a write.
+    if (wasSpread(history) !== wasSpread(before) || history.evictions !== before.evictions)
+      this.#parts.notes.set({ placement: this.#histories });
   }
 
   #receive({ histories, critical }: Report): void {
     if (critical !== null && !this.#parts.leads()) this.#critical = critical;
     for (const component of PLACED_COMPONENTS)
       if (isLater(histories[component], this.#histories[component]))
-        this.#histories[component] = histories[component];
+        this.#remember(component, histories[component]);
   }
 }
 
-const isLater = (one: History, other: History): boolean =>
-  one.spreadMs === other.spreadMs ? one.evictions > other.evictions : one.spreadMs > other.spreadMs;
+const criticalNodeOf = ({
+  node,
+  component,
+  pods,
+  toMove,
+  isAvoidable,
+}: Omit<Finding, 'mayEvict'>): CriticalNode => ({
+  node,
+  component,
+  pods: pods.map(({ name }) => name),
+  podToDelete: isAvoidable ? toMove.name : null,
+});

@@ -11,6 +11,8 @@ export interface PlacedPod {
   /** Ready, and not being deleted. */
   readonly isUp: boolean;
   readonly createdMs: number;
+  /** Of its StatefulSet's template. */
+  readonly revision: string;
   readonly spec: V1PodSpec;
 }
 
@@ -29,8 +31,13 @@ export const placedPodOf = ({ metadata, spec = { containers: [] }, status }: V1P
     !metadata?.deletionTimestamp &&
     status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
   createdMs: new Date(metadata?.creationTimestamp ?? 0).getTime(),
+  revision: metadata?.labels?.['controller-revision-hash'] ?? '',
   spec,
 });
+
+/** A rollout may delete its next pod at any time, whatever the PodDisruptionBudget allows. */
+export const isRollingOut = (pods: readonly PlacedPod[]): boolean =>
+  new Set(pods.map(({ revision }) => revision)).size > 1;
 
 /** How many of the pods one node may hold. It is 0 for one or two pods, which survive no loss wherever they run. */
 const allowedPerNode = ({ length }: readonly PlacedPod[]): number => Math.max(0, length - majorityOf(length));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import type { ConsulError } from '../../../src/consul/index.ts';
 import { type ConsulCluster, type ConsulServer, sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -37,6 +38,21 @@ describe('three Consul servers', () => {
     done(await election.register.update(held, { ...claimOf('a', held), epoch: 1 }, session.id));
     assert.notEqual(election.reachable().address, leader.url);
     await session.destroy();
+  });
+
+  it('each show whether they have a leader, also without a quorum', async (t) => {
+    const election = electionOf(t, { urls: cluster.urls, cluster: 'views', id: 'a' });
+    const show = (...expected: unknown[]) =>
+      eventually('the servers show their state', async () =>
+        isDeepStrictEqual(
+          (await election.servers()).map(({ raft }) => raft),
+          expected,
+        ),
+      );
+    const led = { hasLeader: true, peers: 3 };
+    await show(led, led, led);
+    await Promise.all([cluster.servers[1].kill(), cluster.servers[2].pause()]);
+    await show({ hasLeader: false, peers: 3 }, null, null);
   });
 
   it('cost one deadline if one of them is frozen, and none afterwards', async (t) => {

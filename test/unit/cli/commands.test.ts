@@ -225,6 +225,23 @@ test('health fails with the problems; version shows those of dlog and of the log
   assert.deepEqual(JSON.parse(ran.output), { healthy: false, problems: ['there is no leader'] });
 });
 
+test('on Kubernetes, health fails for what an inspection finds, and names the pages', async (t) => {
+  const api = await startApi(t);
+  const { cluster } = api.logger.service;
+  const status = cluster.status();
+  cluster.status = () => ({ ...status, label: { ...status.label, enabled: true } });
+  assert.match((await dlog(api, ['health'])).output, /^healthy: /);
+  cluster.inspect = async () => [{ message: 'consul-1 is stopping', runbook: 'servers.md' }];
+  assert.equal((await failing(api, ['health'])).message, 'consul-1 is stopping (see servers.md)');
+  cluster.inspect = () => Promise.reject(new LoggerError('forbidden'));
+  assert.match((await failing(api, ['health'])).message, /were not inspected/);
+  // An older logger rejects the parameter.
+  cluster.inspect = () => Promise.reject(new LoggerError('invalid-request'));
+  assert.match((await dlog(api, ['health'])).output, /^healthy: /);
+  status.leader = null;
+  assert.equal((await failing(api, ['health'])).hint, 'the steps are in docs/how-to/runbooks/no-leader.md');
+});
+
 test('health --wait ends when the cluster is healthy, or after the timeout', async (t) => {
   const api = await startApi(t);
   api.logger.follow(null);

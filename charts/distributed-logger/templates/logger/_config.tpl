@@ -11,6 +11,12 @@ DLOG_POD_SELECTOR: {{ include "distributed-logger.podSelector" . | quote }}
 {{- if .Values.consul.enabled }}
 DLOG_CONSUL_POD_SELECTOR: {{ include "distributed-logger.podSelector" . | replace "component=logger" "component=consul" | quote }}
 {{- end }}
+{{- if not .Values.placement.evict }}
+DLOG_EVICT: "false"
+{{- end }}
+{{- if .Values.placement.fewerNodes }}
+DLOG_FEWER_NODES: "true"
+{{- end }}
 DLOG_STATEFULSET: {{ $fullname | quote }}
 DLOG_LOG_LEVEL: {{ .Values.logger.logLevel | quote }}
 DLOG_PRINT_RECORDS: {{ .Values.logger.printRecords | quote }}

@@ -22,7 +22,7 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- /* The leader evicts only if it may list nodes, which comes with the collector. With OnDelete, an eviction would also upgrade the pod. */}}
-  {{- if and .Values.collector.enabled (eq .Values.rollout.strategy "RollingUpdate") }}
+  {{- if and .Values.placement.evict .Values.collector.enabled (eq .Values.rollout.strategy "RollingUpdate") }}
   # To spread the pods again after a drain has left a majority on one node.
   - apiGroups: [""]
     resources: [pods/eviction]

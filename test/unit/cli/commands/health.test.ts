@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { problemsIn, summaryOf } from '../../../../src/cli/commands/health.ts';
+import { problemsIn as problemsWithPages, summaryOf } from '../../../../src/cli/commands/health.ts';
 import type { Status } from '../../../../src/contract/index.ts';
 import { TestLogger } from '../../../support/test-logger.ts';
 
+const problemsIn = (statuses) => problemsWithPages(statuses).map(({ message }) => message);
 const status = (await TestLogger.open()).service.cluster.status();
 
 /** A leader of as many members as `connected` has entries. */
@@ -32,6 +33,7 @@ test('each problem is a sentence', () => {
   const cases: readonly [Partial<Status>, string[]][] = [
     [{ leader: null, role: 'follower' }, ['there is no leader']],
     [{ leader: null, obstacle: 'no majority' }, ['there is no leader: no majority']],
+    [{ toleratedLosses: 0 }, ['a connected member does not take part yet', 'one more loss stops writes']],
     [{ damage: 'segment 7' }, ['the log of logger-0 is damaged: segment 7']],
     [
       { consul: { ...consul, reachable: false, error: 'refused' } },

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { quorumText } from '../../../../src/cli/commands/health.ts';
+import { ApiServerError } from '../../../../src/kubernetes/index.ts';
+import { PeerNotes } from '../../../../src/logger/agreements/peer-notes.ts';
 import { placementCheck } from '../../../../src/logger/health/checks.ts';
 import { LOOK_EVERY_MS, PlacementKeeper } from '../../../../src/logger/placement/keeper.ts';
 import { clusterNodeOf } from '../../../../src/logger/placement/nodes.ts';
@@ -19,35 +23,52 @@ function cluster(given = {}) {
     consul: 'abc',
     nodes: [...'abc'].map((name) => nodeOf(name)),
     down: '',
+    updated: '',
     leader: 'logger-0',
     isWhole: true,
+    allAnswer: true,
+    evict: true,
+    fewerNodes: false,
+    refusal: null,
     ...given,
   };
   let now = 1e12;
   const evicted = [];
+  const events = [];
   const keepers = new Map();
   const receivers = new Map();
   const api = {
     pods: async (component) =>
       [...world[component]].map((node, at) => {
         const name = `${component}-${at}`;
-        return { name, uid: name, node, isUp: name !== world.down, createdMs: at, spec: {} };
+        const revision = `${component}-${name === world.updated ? 'new' : 'old'}`;
+        return { name, uid: name, node, revision, isUp: name !== world.down, createdMs: at, spec: {} };
       }),
     nodes: async () => world.nodes,
-    evict: async ({ name }) => void evicted.push(name),
+    async evict({ name }) {
+      if (world.refusal) throw world.refusal;
+      evicted.push(name);
+    },
   };
-  const start = (podName: string) => {
+  /** Without `notes`, the logger has a new volume. */
+  const start = (podName: string, notes = { value: {}, set() {} }) => {
     const transport = {
       onReport: (receive) => receivers.set(podName, receive),
       report(report) {
         for (const [name, receive] of receivers) if (name !== podName) receive(structuredClone(report));
       },
     };
-    const roles = { leads: () => world.leader === podName, isWhole: () => world.isWhole };
+    const roles = {
+      leads: () => world.leader === podName,
+      leader: () => world.leader,
+      isWhole: () => world.isWhole,
+      confirmWhole: async () => world.allAnswer,
+    };
+    const outputs = { out: { info() {}, warn() {} }, record: (event) => events.push(event) };
     const clocks = { nowMs: () => now, wallMs: () => now };
     keepers.set(
       podName,
-      new PlacementKeeper({ podName, api, transport, out: { info() {} }, ...roles, ...clocks }),
+      new PlacementKeeper({ settings: world, notes, api, transport, ...outputs, ...roles, ...clocks }),
     );
   };
   start('logger-0');
@@ -60,7 +81,8 @@ function cluster(given = {}) {
     return evicted.splice(0);
   };
   const critical = (pod = world.leader) => keepers.get(pod).criticalNodes;
-  return { after, start, critical, warning: placementCheck(critical).find };
+  const lostSpread = async (pod) => keepers.get(pod).lostSpread('logger', await api.pods('logger'));
+  return { events, lostSpread, after, start, critical, warning: placementCheck(critical).find };
 }
 
 test('after a drain, both shared nodes are named at once, and the pods move one after the other', async () => {
@@ -83,6 +105,11 @@ for (const [obstacle, change] of Object.entries({
   'a logger is down': { down: 'logger-1' },
   'a Consul server is down': { down: 'consul-1' },
   'a ready logger does not take part': { isWhole: false },
+  'a ready Consul server does not answer': { allAnswer: false },
+  'the loggers are rolled out': { updated: 'logger-2' },
+  'Consul is rolled out': { updated: 'consul-2' },
+  'evictions are switched off': { evict: false },
+  'the third Node is deleted': { nodes: [nodeOf('a'), nodeOf('b')] },
   'nodes may not be listed': { nodes: null },
 }))
   test(`there is a warning, but no eviction, while ${obstacle}`, async () => {
@@ -114,16 +141,47 @@ test('an install on too few nodes has no warning, but its summary names the node
   }
 });
 
-test('without the list of nodes, a lost spread is remembered for a day, also through restarts of all', async () => {
+test('a lost spread outlasts failovers and new volumes, until fewer nodes are intended', async () => {
+  for (const nodes of [null, [nodeOf('a'), nodeOf('b')]]) {
+    const { after, start, warning, lostSpread, critical } = cluster();
+    await after(3);
+    start('logger-2');
+    await after(3, { logger: 'aba', leader: 'logger-2', nodes });
+    start('logger-0');
+    await after(100 * 86_400, { leader: 'logger-0' }, 86_400_000);
+    assert.match(warning(), /^Node a /);
+    assert.deepEqual(await lostSpread('logger-2'), critical());
+    await after(3, { fewerNodes: true });
+    assert.deepEqual([warning(), await lostSpread('logger-2')], [null, []]);
+  }
+});
+
+test("a follower's volume keeps the spread through a restart of all at once, and is not written for each look", async (t) => {
+  await using directory = await mkdtempDisposable(`${tmpdir()}/placement-`);
   const { after, start, warning } = cluster({ nodes: null });
-  await after(3);
-  start('logger-2');
-  await after(3, { logger: 'aba', leader: 'logger-2' });
+  const notes = await PeerNotes.load(directory.path, assert.ifError);
+  const { mock } = t.mock.method(notes, 'set');
+  start('logger-2', notes);
+  await after(600);
+  await notes.save();
+  assert.equal(mock.callCount(), 2);
   start('logger-0');
-  await after(23 * 3600, { leader: 'logger-0' }, 3_600_000);
-  assert.match(warning(), /^Node a /);
-  await after(2 * 3600, {}, 3_600_000);
-  assert.equal(warning(), null);
+  start('logger-2', await PeerNotes.load(directory.path, assert.ifError));
+  await after(6, { logger: 'aba', consul: 'abb' });
+  assert.match(warning(), /^Node a .* Node b /);
+});
+
+test('an eviction that the budget postpones is no attempt, and each attempt is an Event', async () => {
+  const { after, events } = cluster();
+  await after(3);
+  await after(600, { logger: 'aba', refusal: new ApiServerError('later', 429, null) });
+  assert.deepEqual(await after(18, { refusal: null }), ['logger-2']);
+  await after(600, { refusal: new ApiServerError('no answer', null, null) });
+  assert.deepEqual(
+    events.map(({ cause, reason }) => cause ?? reason),
+    ['PodEvicted', 'EvictionFailed', 'EvictionFailed'],
+  );
+  assert.equal(events[0].message, 'Evicted logger-2, so that no majority depends on a');
 });
 
 test('all leaders together give up after three evictions, and none evicts itself', async () => {
