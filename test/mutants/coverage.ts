@@ -3,7 +3,9 @@ import { mutantsOf, unit } from './faults.ts';
 
 const COVERAGE = 'src/api/search/coverage.ts';
 const BY_TIME = 'src/search/scan/by-time.ts';
+const STATES = 'src/search/scan/pod-states.ts';
 
+const states = unit('search/pod-states');
 const rebuild = unit('search/full-volume');
 
 export const COVERAGE_MUTANTS = mutantsOf({
@@ -20,6 +22,15 @@ export const COVERAGE_MUTANTS = mutantsOf({
     'performance.now() >= this.#hurryAtMs',
     'true',
     rebuild,
+  ],
+  "a member of a line passes for a pod's state": [STATES, 'isOnlyState(entry));', 'true);', states],
+  'the rows of the index trust an imitated state': [STATES, 'mask, codes, UNSURE', 'mask, codes, NO', states],
+  'a summary trusts an imitated state': [STATES, 'marks.codes, UNSURE', 'marks.codes, NO', states],
+  "a member of a line passes for LogQL's error": [
+    'src/search/logql/row.ts',
+    "name === ERROR ? 'stage' : ",
+    '',
+    states,
   ],
   'the times of an abandoned round are skipped': [
     'src/api/search/run.ts',

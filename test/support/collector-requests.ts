@@ -19,6 +19,7 @@ export interface Sent {
   readonly restarts?: string | number;
   readonly stream?: string;
   readonly isTimeShared?: boolean;
+  readonly sdk?: string;
 }
 
 const INT_VALUE_TAG = 3 << 3;
@@ -43,6 +44,7 @@ function resourceLogsOf(sent: Sent) {
     'k8s.pod.uid': sent.uid ?? '0a',
     'k8s.container.name': sent.container ?? 'app',
     'k8s.container.restart_count': sent.restarts ?? '0',
+    ...(sent.sdk && { 'telemetry.sdk.name': sent.sdk }),
   });
   observed += 1;
   const record = [time(1, at), field(5, field(1, text)), pair(6, 'log.iostream', stream), time(11, observed)];

@@ -264,6 +264,10 @@ export class OpenBlock implements Disposable {
 
   /** The columns with the values that `readerOf` gives for this field. */
   columnsOf(field: string): Column[] {
+    if (isCompactField(field))
+      return this.columns
+        .slice(this.contents.columns.length)
+        .filter(({ layout }) => compactField(layout.name) === field);
     const inLines = this.#columnsInLines(field);
     if (!isSourceField(field)) return inLines;
     const own = this.sourceColumns.filter(({ layout }) => layout.name === field);
@@ -305,6 +309,12 @@ function remainderOf(columns: Column[], winners: readonly Column[]): Column[] {
     .map((column) => column.without(winners))
     .filter(({ codes }) => codes.some((code) => code !== MISSING));
 }
+
+const COMPACT = '\0compact.';
+
+/** For `columnsOf`: a field of the resource, but only where a compact line's header has it. */
+export const compactField = (name: string): string => COMPACT + name;
+export const isCompactField = (field: string): boolean => field.startsWith(COMPACT);
 
 /** Whether its name is that of a field in the records. */
 export const isField = ({ role }: ColumnLayout): boolean =>

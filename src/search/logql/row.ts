@@ -39,7 +39,8 @@ function addTo(
   label: Label,
   known: (name: string) => Label | undefined,
 ): void {
-  const origin = known(name)?.origin;
+  // Only a stage may set the error. Otherwise a member of that name would hide its line from an alert, or make the alert fail.
+  const origin = name === ERROR ? 'stage' : known(name)?.origin;
   if (origin === undefined) labels.set(name, label);
   else if (origin !== label.origin && known(`${name}_extracted`)?.origin !== label.origin)
     labels.set(`${name}_extracted`, label);

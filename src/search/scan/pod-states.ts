@@ -1,30 +1,59 @@
 // Hides the states of pods from all searches but the list of trouble. They are stored among the lines of their namespace, so they have
 // the same rights, retention and erasure. A walk gives a sink records, rows of a block and streams of a summary: each has its test here.
+//
+// A compact line has the mark in a header, which its text cannot reach. In any other record, a member of the program's JSON can imitate
+// the mark. Such a record is hidden only if it holds nothing but a state, and the index cannot tell that.
 import { POD_STATE_LABEL } from '../../contract/pod-states.ts';
-import type { OpenBlock } from '../blocks/block.ts';
+import { compactField, type OpenBlock } from '../blocks/block.ts';
 import { MISSING } from '../blocks/layout.ts';
 import type { Entry } from '../fields/entry.ts';
+import { RESOURCE } from '../fields/shipped.ts';
 import { NO, UNSURE } from '../filter/match-mask.ts';
+import type { Records } from '../records/records.ts';
 import type { Summary } from '../summaries/summary.ts';
 
-const FIELD = `k8s.pod.label.${POD_STATE_LABEL}`;
+const MARK = `k8s.pod.label.${POD_STATE_LABEL}`;
+const COMPACT_MARK = compactField(RESOURCE + MARK);
 
-export const isPodState = ({ source }: Entry): boolean => source?.podLabels.has(POD_STATE_LABEL) === true;
+/** The fields of a state in OTLP's JSON form: those around its line, and those in it. */
+const WRAPPING_FIELD = /^(?:time|observedTime|severityNumber|service)$|^(?:attributes|resource|scope)\./;
+const LINE_FIELD = /^(?:level|msg|pod_state|since)$/;
+
+function isOnlyState({ text, wrapping, syntax, source, level, names, lineFrom, lineTo }: Entry): boolean {
+  const own = names.slice(lineFrom, lineTo);
+  return (
+    text.startsWith('{') &&
+    wrapping === 'otlp' &&
+    syntax === 'json' &&
+    source?.names.stream === 'event' &&
+    level === 'debug' &&
+    names.slice(0, lineFrom).every((name) => WRAPPING_FIELD.test(name)) &&
+    own.every((name) => LINE_FIELD.test(name)) &&
+    own.includes('pod_state')
+  );
+}
+
+export const isPodState = (entry: Entry, records: Records, recordIndex: number): boolean =>
+  entry.source?.podLabels.has(POD_STATE_LABEL) === true &&
+  (records.originAt(recordIndex) !== null || isOnlyState(entry));
 
 function restrict(mask: Uint8Array, codes: Uint16Array, verdict: number): void {
   for (let at = 0, { length } = codes; at < length; at += 1)
     if (codes[at] !== MISSING) (mask[at] as number) &= verdict;
 }
 
-/** Only a column of the sources proves that a row is a state. For another column, the record decides. Throws DamagedBlock. */
+/** Throws DamagedBlock. */
 export function dropStateRows(block: OpenBlock, mask: Uint8Array): void {
-  for (const { layout, codes } of block.columnsOf(FIELD))
-    restrict(mask, codes, layout.role === 'recognized' ? NO : UNSURE);
+  for (const { codes } of block.columnsOf(MARK)) restrict(mask, codes, UNSURE);
+  for (const { codes } of block.columnsOf(COMPACT_MARK)) restrict(mask, codes, NO);
 }
 
-/** False if the summary cannot tell which streams are states. Throws DamagedBlock. */
+/** False if the summary cannot tell which streams have the mark. Throws DamagedBlock. */
 export function dropStateStreams(summary: Summary, mask: Uint8Array): boolean {
-  const marks = summary.coded(FIELD);
-  if (marks?.codes) restrict(mask, marks.codes, NO);
-  return marks !== null;
+  const marks = summary.coded(MARK);
+  if (!marks?.codes) return marks !== null;
+  restrict(mask, marks.codes, UNSURE);
+  const compact = summary.coded(COMPACT_MARK);
+  if (compact?.codes) restrict(mask, compact.codes, NO);
+  return true;
 }

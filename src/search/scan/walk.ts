@@ -308,7 +308,8 @@ export class Walk {
       const offset = records.offsetAt(recordIndex);
       const entry = records.lazyEntryAt(recordIndex);
       const isInPeriod = entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs;
-      const isMatch = isInPeriod && (seesPodStates || !isPodState(entry)) && query.matches(entry);
+      const isMatch =
+        isInPeriod && (seesPodStates || !isPodState(entry, records, recordIndex)) && query.matches(entry);
       // At once, since a scan that is postponed begins again with the first record that is left.
       this.#left.pass(offset, offset + 1);
       if ((isMatch && !sink.take(entry, records, recordIndex, range)) || performance.now() > endMs)

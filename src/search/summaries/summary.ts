@@ -2,7 +2,7 @@
 // counts them by their fields. The streams of recently used blocks stay in memory, so most searches open no file for them.
 
 import { BoundedCache } from '../../lib/bounded-cache.ts';
-import { type Block, isField, type OpenBlock } from '../blocks/block.ts';
+import { type Block, isCompactField, isField, type OpenBlock } from '../blocks/block.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import { type SlotsLayout, UNKNOWN_BYTES } from '../blocks/summary-layout.ts';
 import { labelOfField } from '../fields/source.ts';
@@ -132,8 +132,10 @@ export class Summary {
   }
 
   #read(field: string): Coded | null {
-    if (this.#block.columnsOf(field).some(({ layout }) => layout.role !== 'recognized')) return null;
-    const { codes, values } = codedIn(this.#block.columnsOf(field), new Uint16Array(this.#streams.firstRows));
+    const columns = this.#block.columnsOf(field);
+    // Only these have one value in all rows of a stream.
+    if (!isCompactField(field) && columns.some(({ layout }) => layout.role !== 'recognized')) return null;
+    const { codes, values } = codedIn(columns, new Uint16Array(this.#streams.firstRows));
     return codes?.some((code) => values[code] === undefined) ? null : { codes, values, isComplete: true };
   }
 

@@ -25,6 +25,8 @@ export interface Identity {
 export const NAME_FIELDS = ['workload', 'pod', 'service'];
 /** The field `cluster` would also find what a program writes under that name. */
 const PLACE_FIELDS = [labelField('cluster'), 'namespace'];
+/** Likewise for `stream`, which marks Events. */
+export const SOURCE_STREAM = labelField('stream');
 const ABSENT: Coded = { codes: null, values: [null], isComplete: true };
 
 export interface CountPlan {

@@ -155,7 +155,7 @@ export function lineOf(range: Range, entry: Entry, records: Records, recordIndex
     error,
     hasTrace: EXCEPTION_NAME.test(error),
     details: error === '' ? copyOf(clipped(detailsOf(entry))) : '',
-    isPodState: isPodState(entry),
+    isPodState: isPodState(entry, records, recordIndex),
     words: wordsOf(text, readerOf('message')(entry)[0] ?? ''),
     pattern: maskOf(text).slice(0, PATTERN_CHARS),
     fields,

@@ -69,6 +69,10 @@ const takesLines = ({ destination, origin, scope }: Shared): boolean =>
 const isCompared = (reading: Reading | null, { destination, origin }: Shared): boolean =>
   origin.container !== null && destination.repeats?.compares(reading) === true;
 
+/** The same attributes give other fields if they come from an SDK. No fingerprint has a character beyond Latin-1. */
+const fieldsKeyOf = ({ fingerprint }: SplitRecord, { origin }: Shared): string =>
+  origin.isOfSdk ? `\u0100${fingerprint}` : fingerprint;
+
 /** What a compact line has besides its time and text. */
 interface Fields {
   /** `otlp.fields` */
@@ -149,7 +153,7 @@ class Logs {
   #addRecord(item: Encoded, shared: Shared | null): Steps<void> | null {
     this.#index += 1;
     const split = (shared !== null && takesLines(shared) && item.split?.()) || null;
-    const known = split && knownFields.get(split.fingerprint);
+    const known = split && shared && knownFields.get(fieldsKeyOf(split, shared));
     if (shared === null || !known || !isLine(split)) return this.#decodeRecord(item, split, shared);
     if (this.#mustWait(split, known.reading, shared) || this.#endsStep())
       return this.#addInNextStep(split, known, shared);
@@ -177,14 +181,18 @@ class Logs {
   }
 
   *#addDecoded(sent: LogRecord, split: SplitRecord | null, shared: Shared): Steps<void> {
-    const { record, reading } = withoutReader(sent);
+    const { record, reading } = shared.origin.isOfSdk ? { record: sent, reading: null } : withoutReader(sent);
     const text = takesLines(shared) || isCompared(reading, shared) ? (split ?? timedTextOf(record)) : null;
     if (isLine(text) && this.#mustWait(text, reading, shared)) yield;
     const header = text && takesLines(shared) ? fieldsHeaderOf(record) : null;
     if (isLine(text) && header !== null && header.length <= LABEL_MAX_BYTES) {
       const fields = { header, reading };
       if (split !== null)
-        knownFields.set(split.fingerprint, fields, BUFFER_BYTES + split.fingerprint.length + header.length);
+        knownFields.set(
+          fieldsKeyOf(split, shared),
+          fields,
+          BUFFER_BYTES + split.fingerprint.length + header.length,
+        );
       this.#addNewLine(text, fields, shared);
     } else if (isLine(text)) {
       const part = this.#newPartOf(text, reading, shared);

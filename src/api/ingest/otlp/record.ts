@@ -24,6 +24,8 @@ export interface Origin {
   readonly namespace: string;
   /** A collector's heartbeat has done its work when the request arrives, so it is not stored. */
   readonly isHeartbeat: boolean;
+  /** A program sends these records itself, so their attributes are content, and no marks of the collector. */
+  readonly isOfSdk: boolean;
   /** The key of its compact lines, and their header `otlp.resource` if they have no scope. */
   readonly key: Buffer | null;
   readonly header: Buffer;
@@ -50,6 +52,7 @@ export function originOf({ resource, schemaUrl }: Decoded['ResourceLogs']): Orig
     ...shared,
     namespace,
     isHeartbeat: nameOf('dlog.heartbeat') !== '',
+    isOfSdk: nameOf('telemetry.sdk.name') !== '',
     key: key ? unpooled(key) : null,
     container: pod ? containerOf((name) => anyOf(attribute(name))) : null,
     header: resourceHeaderOf(shared, NO_BYTES),

@@ -130,6 +130,13 @@ for (const format of ['line', 'json']) {
       assert.ok(!Buffer.concat(await plainBatches(await batches(), Infinity)).includes('dlog.reader'));
     });
 
+    test("cannot be imitated by the attributes of a program's own records", async (t) => {
+      const { store, stored } = await setUp(t, format);
+      for (const line of [{ text: 'collected' }, { text: 'own', sdk: 'opentelemetry' }])
+        await store(by('first', [line]), by('all', [line]));
+      assert.deepEqual(await stored(), ['collected', 'own', 'own']);
+    });
+
     test('lose nothing to a copy that was refused', async (t) => {
       const { logger, post, store, stored } = await setUp(t, format);
       const lines = numbered(3);
