@@ -8,6 +8,7 @@ import { currentView, viewButton } from './navigation.js';
 import { nameOf } from './patterns.js';
 import { isHeld } from './rows.js';
 import { summaryOf } from './search.js';
+import { groupsByCause } from './trouble-groups.js';
 import { keyOf, saveSettings, settings } from './trouble-settings.js';
 import { addressOf, fixedPeriod } from './view.js';
 
@@ -21,6 +22,8 @@ const SOURCE_WORD =
   /^(?:|AND|OR|NOT|-?(?:cluster|namespace|workload|workload_kind|pod|container|node|service):.+)$/;
 /** Of the lines before a cause that is older than the view's range. */
 const LEAD_MS = 15 * 60_000;
+/** So many workloads with the same cause share one row, until the user unfolds it. */
+const FOLDED_MIN = 3;
 /** Below a list of this length, each record takes one line. */
 const LONG_ROWS_MIN = 3;
 
@@ -35,6 +38,8 @@ let showsAll = false;
 /** Of the last list, also before a reload. The next one reserves this much room while it loads. @type {number} */
 let rowCount = history.state?.troubleRows ?? 100;
 let showsHidden = false;
+/** The keys of the rows whose groups the user has unfolded. @type {Set<string>} */
+const unfolded = new Set();
 let dueMs = 0;
 /** The search that gave the marks. They stay while its query is narrowed, since rollouts do not match a query for lines. */
 let marked = { topic: '', q: '' };
@@ -103,12 +108,10 @@ function draw() {
     hidden.includes(keyOf(row)) ? 'known' : 'others',
   );
   if (known.length === 0) showsHidden = false;
-  const rows = showsHidden ? [...known, ...others] : others;
+  const listed = groupsByCause(others).flatMap(rowsOfGroup);
+  const rows = showsHidden ? [...known.map((row) => rowOf(row, true)), ...listed] : listed;
   const isLoading = shown === LOADING;
-  fill(
-    list,
-    rows.map((row) => rowOf(row, known.includes(row))),
-  );
+  fill(list, rows);
   list.ariaBusy = String(isLoading);
   list.style.setProperty('--rows', String(rowCount));
   const length = isFolded ? 0 : isLoading ? rowCount : rows.length;
@@ -118,7 +121,7 @@ function draw() {
   byId('trouble-box').classList.toggle('long', length >= LONG_ROWS_MIN);
   if (shown === null) return;
   if (!isLoading) {
-    rowCount = others.length;
+    rowCount = listed.length;
     history.replaceState({ troubleRows: rowCount }, '');
   }
   drawHeading(shown, isFolded, known.length);
@@ -185,6 +188,37 @@ function hideButton(key, name, isHidden) {
   return button;
 }
 
+/** @param {readonly TroubleRow[]} group @param {boolean} isOpen */
+function foldButton(group, isOpen) {
+  const others = group.slice(1);
+  const title = others.map(nameOf).join('\n');
+  const button = element(
+    'button',
+    { type: 'button', className: 'link same', title, ariaExpanded: String(isOpen) },
+    `and ${count(others.length)} more with this cause`,
+  );
+  button.addEventListener('click', () => {
+    const at = [...list.children].findIndex((row) => row.contains(button));
+    for (const row of group)
+      if (isOpen) unfolded.delete(keyOf(row));
+      else unfolded.add(keyOf(row));
+    draw();
+    const drawn = list.children[at]?.querySelector('.same');
+    if (drawn instanceof HTMLElement) drawn.focus();
+  });
+  return button;
+}
+
+/** @param {readonly TroubleRow[]} group Workloads with the same cause. */
+function rowsOfGroup(group) {
+  const folds = group.length >= FOLDED_MIN && !showsAll;
+  const isOpen = !folds || group.some((row) => unfolded.has(keyOf(row)));
+  const rows = (isOpen ? group : group.slice(0, 1)).map((row) => rowOf(row, false));
+  if (folds) rows[0]?.firstElementChild?.append(foldButton(group, isOpen));
+  for (const row of rows.slice(1)) row.classList.add('alike');
+  return rows;
+}
+
 /** @param {TroubleRow} row @param {boolean} isHidden */
 function rowOf(row, isHidden) {
   const { kind, problem, since, orEarlier, ended, rollout } = row;
@@ -212,7 +246,7 @@ function rowOf(row, isHidden) {
     element(
       'p',
       {},
-      element('b', { className: kind }, problem),
+      element('b', { className: kind, title: problem }, problem),
       when,
       rollout === undefined ? '' : rolloutOf(rollout),
     ),

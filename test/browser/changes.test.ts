@@ -159,6 +159,23 @@ describe('what changed, on the page', () => {
     await has(page, '#levels b', ['55 matches']);
   });
 
+  it('folds workloads with the same cause into the row of their database', async (t) => {
+    const page = await open(t, 'q=served');
+    await page.route('**/search/trouble?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      const [first] = json.trouble;
+      const refused = (workload) => ({ ...first, workload, cause: `${workload}: Too many connections` });
+      json.trouble = [refused('cart'), first, refused('orders'), refused('mysql')];
+      await route.fulfill({ json });
+    });
+    await search(page, 'namespace:broken');
+    await has(page, '#trouble .name', ['broken/mysql', 'broken/resizer']);
+    await page.getByRole('button', { name: 'and 2 more with this cause' }).press('Enter');
+    await has(page, '#trouble .name', ['broken/mysql', 'broken/cart', 'broken/orders', 'broken/resizer']);
+    await page.keyboard.press('Enter');
+    await has(page, '#trouble .name', ['broken/mysql', 'broken/resizer']);
+  });
+
   it('does not look healthy when the answer is incomplete or fails', async (t) => {
     const page = await open(t, 'q=served');
     await page.route('**/search/trouble?*', async (route) => {

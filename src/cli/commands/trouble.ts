@@ -3,6 +3,7 @@ import { ClientError, type SearchPattern, type SearchTrouble, type TroubleRow } 
 import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
+import { groupsByCause, wordingOf } from '../../page/trouble-groups.js';
 import type { Invocation } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
@@ -74,8 +75,8 @@ export const nameOf = ({
 }: Pick<TroubleRow, 'cluster' | 'namespace' | 'workload'>): string =>
   [cluster, namespace, workload].filter(Boolean).join('/');
 
-function textOf(row: TroubleRow, placeOf?: PlaceOf): string {
-  const { problem, since, orEarlier, ended, rollout, example, query } = row;
+function headingOf(row: TroubleRow): string {
+  const { problem, since, orEarlier, ended, rollout } = row;
   const heading = [
     nameOf(row) || '(no workload)',
     ended !== undefined ? '[ended]' : row.new && '[new]',
@@ -84,14 +85,29 @@ function textOf(row: TroubleRow, placeOf?: PlaceOf): string {
     ended !== undefined && `until ${secondOf(ended)}`,
     rollout !== undefined && `after the rollout of ${secondOf(rollout)}`,
   ];
-  const causes = (row.cause ?? 'was not read in time').split('\n');
-  return [
-    heading.filter(Boolean).join('  '),
-    ...causes.map((cause, at) => `  ${at === 0 ? 'cause' : '     '}  ${cause}`),
-    `  query  ${query}${(example && placeOf?.(example)) ?? ''}`,
-  ]
-    .map(line)
-    .join('');
+  return heading.filter(Boolean).join('  ');
+}
+
+const causeLinesOf = ({ cause = 'was not read in time' }: TroubleRow): string[] =>
+  cause.split('\n').map((text, at) => `  ${at === 0 ? 'cause' : '     '}  ${text}`);
+
+function linesOf(row: TroubleRow, placeOf?: PlaceOf): string[] {
+  const { example, query } = row;
+  return [headingOf(row), ...causeLinesOf(row), `  query  ${query}${(example && placeOf?.(example)) ?? ''}`];
+}
+
+/** The first workload in full, and a line for each other one. Each wording of their cause is shown once. */
+function groupLinesOf([first, ...others]: readonly TroubleRow[], placeOf?: PlaceOf): string[] {
+  if (first === undefined) return [];
+  const lines = linesOf(first, placeOf);
+  const wordings = new Set([wordingOf(first)]);
+  if (others.length > 0) lines.push(`  and ${grouped(others.length)} more with this cause:`);
+  for (const row of others) {
+    const causes = wordings.has(wordingOf(row)) ? [] : causeLinesOf(row);
+    wordings.add(wordingOf(row));
+    lines.push(...[headingOf(row), ...causes].map((text) => `    ${text}`));
+  }
+  return lines;
 }
 
 /** The rows go to stdout, so a script sees none if nothing is wrong. */
@@ -102,7 +118,8 @@ export function printTrouble(
 ): void {
   const { podNamespaces } = invocation;
   const where = podNamespaces.length === 0 ? '' : ` in the namespace ${podNamespaces.join(', ')}`;
-  terminal.out(found.trouble.map((row) => textOf(row, placeOf)).join(''));
+  const groups = terminal.isScreen ? groupsByCause(found.trouble) : found.trouble.map((row) => [row]);
+  terminal.out(groups.flatMap((group) => groupLinesOf(group, placeOf).map(line)).join(''));
   terminal.note(`${found.title}${where}. ${found.checked}`);
   if (found.troubleCount > found.trouble.length)
     terminal.note(`dlog: these are the worst ${grouped(found.trouble.length)}; --limit prints more`);

@@ -5,10 +5,10 @@ import { compareTexts, copyOf } from '../aggregate/aggregator.ts';
 import { type CountPlan, SOURCE_STREAM } from './counter.ts';
 import { CRASHES, ROLLOUTS } from './events.ts';
 import { COMPLAINTS, RECENT_COMPLAINTS } from './floods.ts';
-import { REQUEST_STATUS_FIELDS } from './requests.ts';
+import { REQUEST_STATUS_FIELDS, requestFloodOf, requestsFromOf } from './requests.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { floodIn, NOISE } from './steady.ts';
-import { HOUR_MS, sumOf, type Timeline } from './timeline.ts';
+import { NOISE } from './steady.ts';
+import { sumOf, type Timeline } from './timeline.ts';
 import { namesOf, type Signal, type Workload, type Workloads } from './workloads.ts';
 
 const MARKS_MAX = { workloads: 200, times: 100 } as const;
@@ -34,8 +34,8 @@ export class Census {
     this.#scans = scans;
     this.#timeline = timeline;
     this.#workloads = workloads;
-    const { sinceMs, untilMs } = timeline.period;
-    this.#requestsFrom = timeline.bucketOf(Math.min(sinceMs, untilMs - HOUR_MS));
+    const { untilMs } = timeline.period;
+    this.#requestsFrom = requestsFromOf(timeline);
     this.#complaintsFrom = timeline.bucketOf(untilMs - RECENT_COMPLAINTS.ms);
   }
 
@@ -97,7 +97,7 @@ export class Census {
     for (const workload of this.#workloads.all) {
       const { failedRequests: bad, requests: all } = workload.series;
       if (bad === undefined || all === undefined) continue;
-      if (2 * sumOf(bad) >= NOISE.other * sumOf(all) || floodIn({ bad, all, timeline }, NOISE.other))
+      if (2 * sumOf(bad) >= NOISE.other * sumOf(all) || requestFloodOf(workload, timeline))
         yield* this.#scans.count({ query: '', workload, period }, this.#requestsPlan);
     }
   }

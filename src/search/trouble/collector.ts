@@ -15,11 +15,12 @@ import { CutShort, Scans, type Sliced } from './scans.ts';
 import { silence } from './silence.ts';
 import { stuck } from './stuck.ts';
 import { HOUR_MS, MINUTE_MS, SECOND_MS, Timeline } from './timeline.ts';
+import { failedUpstreams } from './upstreams.ts';
 import { warnings } from './warnings.ts';
 import { namesOf, selectorOf, type Workload, Workloads } from './workloads.ts';
 
 /** The worst first. A workload's row is its first finding that goes on, or else its first one. */
-const RULES = [crashes, stuck, warnings, failedRequests, errors, complaints];
+const RULES = [crashes, stuck, warnings, failedUpstreams, failedRequests, errors, complaints];
 /** The share of the timeout by which each step must have ended. */
 const DEADLINES = { levels: 0.4, recent: 0.6, earlier: 0.7, lines: 1 } as const;
 const LAG_MS_MAX = MINUTE_MS;
@@ -124,7 +125,9 @@ export class TroubleSearch implements Collector {
           .flatMap((one) => one.draft ?? [])
           .sort((one, other) => rankOf(one) - rankOf(other));
         if (draft !== undefined) this.#found.set(workload, draft);
-        const rank = all.findIndex((one) => one !== null && one.draft?.ended === undefined);
+        const rank = all.findIndex(
+          (one) => one !== null && !one.isUnlikely && one.draft?.ended === undefined,
+        );
         if (suspicions.length > 0)
           suspects.push({ workload, suspicions, rank: rank < 0 ? all.length : rank });
         if (this.#scans.isOver()) yield;

@@ -4,12 +4,12 @@ import { STATUS_FIELDS } from '../filter/patterns.ts';
 import { type Cause, causeOf, commonCauseOf, isOutage, speaksOfFailure } from './cause.ts';
 import { CRASHES, OWN_LINES } from './events.ts';
 import { type Failure, failuresIn, seriesOf } from './failures.ts';
-import { beginOf, draftOf, LINES_READ, percentOf } from './floods.ts';
+import { beginOf, draftOf, LINES_READ, mostly, percentOf } from './floods.ts';
 import type { Line } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { type Counts, type Flood, floodIn, NOISE, RISEN } from './steady.ts';
-import { MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
+import { type Counts, type Flood, floodIn, NOISE, RISEN, STEADY } from './steady.ts';
+import { HOUR_MS, MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
 /** The fields of patterns must stay as they are, since a saved query names its pattern. */
@@ -33,6 +33,7 @@ const OTHER_FAILURES = {
 const NEAR_MS = MINUTE_MS;
 /** This time before the 5xx shows which errors are usual. */
 const BEFORE_MS = 60 * MINUTE_MS;
+const PROBE = /kube-probe|\/(?:health|ready|readi|live|startup)(?:z|ness|y|check)?\b/i;
 
 /** `counts` has the lines of `failure`, and `flood` is that of the 5xx, which began at `sinceMs`. */
 function belongsTo(flood: Flood, sinceMs: number, failure: Failure, { bad, all, timeline }: Counts): boolean {
@@ -91,15 +92,46 @@ async function* otherCauseOf(
 
 const showsStatus = ({ text }: Line): boolean => /\b5\d\d\b/.test(text);
 
-export const failedRequests: Rule = (workload, timeline) => {
-  const { failedRequests: bad, requests: all } = workload.series;
-  const flood = bad && all && floodIn({ bad, all, timeline }, NOISE.other);
-  if (!flood) return null;
-  const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests`;
-  const terms = REQUEST_STATUS_FIELDS.filter((one) => workload.statusFields.has(one)).map(
+/** The error in the lines of failed requests, if they have one. */
+export const ownCauseOf = (lines: readonly Line[]): Cause | null =>
+  commonCauseOf(lines.filter((line) => line.error !== '' || isOutage(line)));
+
+/** The message of a structured request, such as "request completed", has neither path nor status. */
+export const requestCauseOf = (request: Line, lines: readonly Line[]): Cause =>
+  causeOf(showsStatus(request) ? request : { ...(lines.find(speaksOfFailure) ?? request), text: '' });
+
+/** The first bucket in which every workload's requests are counted. */
+export const requestsFromOf = ({ period, bucketOf }: Timeline): number =>
+  bucketOf(Math.min(period.sinceMs, period.untilMs - HOUR_MS));
+
+export function requestFloodOf({ series }: Workload, timeline: Timeline): Flood | null {
+  const { failedRequests: bad, requests: all } = series;
+  return bad && all ? floodIn({ bad, all, timeline, areRequests: true }, NOISE.other) : null;
+}
+
+/** Selects the 5xx of a workload that has some. */
+export function failedTermOf({ statusFields }: Workload): string {
+  const terms = REQUEST_STATUS_FIELDS.filter((one) => statusFields.has(one)).map(
     (one) => `${one}:[500 TO 599]`,
   );
-  const term = terms.length === 1 ? `${terms[0]}` : `(${terms.join(' OR ')})`;
+  return terms.length === 1 ? `${terms[0]}` : `(${terms.join(' OR ')})`;
+}
+
+/** A server that is starting fails its probes, and gets no other requests. */
+export function isSlowStart(
+  { isOngoing, first, last }: Flood,
+  lines: readonly Line[],
+  timeline: Timeline,
+): boolean {
+  const isShort = timeline.endMsOf(last) - timeline.startMsOf(first) < STEADY.endedMsMin;
+  return !isOngoing && isShort && mostly(lines, ({ example }) => PROBE.test(example.line));
+}
+
+export const failedRequests: Rule = (workload, timeline) => {
+  const flood = requestFloodOf(workload, timeline);
+  if (flood === null) return null;
+  const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests`;
+  const term = failedTermOf(workload);
   const draft = { ...draftOf('requests', problem, flood, timeline), term };
   return {
     draft,
@@ -107,14 +139,12 @@ export const failedRequests: Rule = (workload, timeline) => {
       const period = timeline.periodOf(flood.first, flood.last);
       const lines = yield* scans.newest(LINES_READ, { workload, query: term, period });
       const [request] = lines;
-      if (request === undefined) return null;
+      if (request === undefined || isSlowStart(flood, lines, timeline)) return null;
       const since = yield* beginOf(scans, workload, timeline, flood, { query: term });
-      const explained = lines.filter((line) => line.error !== '' || isOutage(line));
       const cause =
-        commonCauseOf(explained) ??
+        ownCauseOf(lines) ??
         (yield* otherCauseOf(scans, workload, timeline, flood, since, request)) ??
-        // The message of a structured request, such as "request completed", has neither path nor status.
-        causeOf(showsStatus(request) ? request : { ...(lines.find(speaksOfFailure) ?? request), text: '' });
+        requestCauseOf(request, lines);
       return { ...draft, since, ...cause };
     },
   };

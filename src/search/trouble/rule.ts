@@ -18,6 +18,8 @@ export interface Finding
 export interface Suspicion {
   /** What the counts show by themselves. It is listed if no time is left to read lines. */
   readonly draft?: Finding;
+  /** Many healthy workloads raise it too, so it does not move this one ahead of other suspects. */
+  readonly isUnlikely?: boolean;
   /** Null if nothing is wrong after all. Throws CutShort. */
   examine(scans: Scans): Sliced<Finding | null>;
 }

@@ -18,6 +18,8 @@ export interface Counts {
   readonly bad: Series;
   readonly all: Series;
   readonly timeline: Timeline;
+  /** A quiet program may write only errors for a while, but a server that fails all requests has an outage. */
+  readonly areRequests?: boolean;
 }
 
 /**
@@ -27,7 +29,7 @@ export interface Counts {
 export const NOISE = { outage: 0.004, trace: 0.02, other: 0.1, routine: 0.5 } as const;
 /** A failure has risen if it is so many times as frequent as before. Within the noise, chance alone can double it. */
 export const RISEN = { aboveNoise: 2, withinNoise: 5 } as const;
-const STEADY = {
+export const STEADY = {
   /** A shutdown or a start writes its errors at once, so a flood must fill several buckets. In its first minute, fewer do. */
   bucketsMin: 5,
   youngBucketsMin: 3,
@@ -39,6 +41,12 @@ const STEADY = {
   /** One that is over was trouble only if it lasted so long. */
   endedMsMin: 5 * MINUTE_MS,
 } as const;
+/** So many of the requests have failed for so long. That is trouble even after it has ended. */
+const OUTAGE = { shareMin: 0.9, msMin: MINUTE_MS } as const;
+
+/** Whether nearly all is bad. The first and the last bucket do not count, since they also have the time around the flood. */
+export const isTotal = ({ bad, all }: Counts, { first, last }: Pick<Flood, 'first' | 'last'>): boolean =>
+  sumOf(bad, first + 1, last - 1) >= OUTAGE.shareMin * sumOf(all, first + 1, last - 1);
 
 /** `filled` has the newest bucket first. The usual gap is one of the shorter ones, so that the time between two bursts is a pause. */
 function longestPauseMsOf(filled: readonly number[], timeline: Timeline): number {
@@ -68,6 +76,15 @@ function stretchTo(last: number, { bad, all, timeline }: Counts, share: number, 
   return bad[before] && !bad[before - 1] ? [...stretch, before] : stretch;
 }
 
+/** `buckets` are those with failures, the newest first. A few must be neighbours, or they are separate bursts on an idle server. */
+function isOutageIn(counts: Counts, buckets: readonly number[]): boolean {
+  const first = buckets.at(-1) as number;
+  const last = buckets[0] as number;
+  const isDense = buckets.length >= Math.min(STEADY.bucketsMin, last - first + 1);
+  const isLong = counts.timeline.pauseMsBetween(first, last) >= OUTAGE.msMin;
+  return counts.areRequests === true && isDense && isLong && isTotal(counts, { first, last });
+}
+
 /** The latest steady stretch in which at least `share` of all lines are bad, if it goes on or reaches into the period. */
 function steadyIn(counts: Counts, filled: readonly number[], share: number): Flood | null {
   const { bad, all, timeline } = counts;
@@ -85,8 +102,10 @@ function steadyIn(counts: Counts, filled: readonly number[], share: number): Flo
     const lengthMs = timeline.endMsOf(last) - timeline.startMsOf(first);
     const isOngoing = ageMs - timeline.lagMs < Math.min(pauseMs, lengthMs);
     const isYoung = isOngoing && lengthMs <= MINUTE_MS;
-    if (buckets.length < STEADY.bucketsMin && !isYoung) continue;
-    if (count < STEADY.linesMin || !(isOngoing || (isInPeriod && lengthMs >= STEADY.endedMsMin))) continue;
+    const isSteady = isYoung || buckets.length >= STEADY.bucketsMin;
+    const isOutage = isOutageIn(counts, buckets);
+    const wasLong = isInPeriod && (isOutage || lengthMs >= STEADY.endedMsMin);
+    if (count < STEADY.linesMin || !(isSteady || isOutage) || !(isOngoing || wasLong)) continue;
     const total = Math.max(count, sumOf(all, first, last));
     return { first, last, count, share: count / total, perMinute: (count * MINUTE_MS) / lengthMs, isOngoing };
   }

@@ -141,6 +141,58 @@ describe('a failure that repeats', () => {
     });
 });
 
+describe('a short outage', () => {
+  const server = (name: string, from: number, to: number, failed = access(503)) =>
+    app(name)
+      .every(5, from + 120, from, access(200))
+      .every(2, from, to, failed);
+  const recovered = (name, from, to, failed?) => server(name, from, to, failed).every(20, to, 0, access(200));
+
+  it('is listed as ended, unlike a blip, a partial failure and the probes of a slow start', async () => {
+    const rows = await rowsOf([
+      recovered('recent', 270, 90),
+      recovered('older', 1500, 1320),
+      server('abandoned', 270, 90),
+      recovered('blip', 130, 90),
+      recovered('partly', 270, 90).every(4, 270, 90, access(200)),
+      recovered('starting', 270, 90, access(503).replace('/cart', '/readyz')),
+    ]);
+    assert.deepEqual(
+      rows.map((row) => [row.workload, row.count, ageOf(row.since), ageOf(row.ended)]).sort(),
+      [
+        ['abandoned', 90, 270, 83],
+        ['older', 90, 1500, 1303],
+        ['recent', 90, 270, 83],
+      ],
+    );
+  });
+});
+
+describe('a service behind an ingress', () => {
+  const proxied = (name: string, status: number) =>
+    `${access(status)} "-" "curl/8" 80 0.001 [shop-${name}-80] [] 10.1.0.7:80 0 0.001 ${status} 4f2a`;
+  const ingress = () =>
+    app('ingress')
+      .every(1, 600, 0, proxied('web', 200))
+      .every(50, 600, 0, lines(proxied('flaky', 502), proxied('flaky', 200)));
+
+  it('is named if it fails all of its requests, with 3% of the traffic', async () => {
+    const row = await rowOf(ingress().every(30, 600, 0, proxied('cart', 503)));
+    assert.deepEqual(
+      [row.problem, ageOf(row.since), row.ended],
+      ['20× 5xx, 100% of requests to shop-cart-80', 600, undefined],
+    );
+    assert.match(row.query, /upstream:="shop-cart-80"/);
+  });
+
+  it('is not if it fails only some, or is hardly asked', async () => {
+    const story = ingress()
+      .every(5, 1500, 600, proxied('web', 200))
+      .every(120, 1500, 0, proxied('retired', 503));
+    assert.deepEqual(await rowsOf(story), []);
+  });
+});
+
 describe('the cause of 5xx', () => {
   const failing = () => app().every(20, 2400, 600, access(200)).every(10, 600, 0, access(503));
   const OLD = 'ERROR cannot send the metrics';

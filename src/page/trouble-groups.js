@@ -1,0 +1,49 @@
+// Puts the workloads with the same cause together, for the page and for dlog on a terminal. Programs get the rows in the loggers' order.
+
+/** @import { TroubleRow } from '../contract/trouble.ts' */
+
+/** A database that refuses its clients. It logs these words itself, and each driver wraps them differently. */
+const EXHAUSTED = /too many (?:connections|clients)|remaining connection slots|max number of clients/i;
+const DATABASE = /sql|maria|postgres|mongo|redis|valkey|database|db\b|\bpg/i;
+/** Callers in different languages have only the address in common. */
+const UNREACHABLE = /refused|unreachable|no route to|timed? ?out/i;
+const ADDRESS =
+  /(?<=\b(?:tcp|to|at|econnrefused|etimedout) |\/\/)(?:[a-z][\w.-]*|\d+(?:\.\d+){3}):\d{2,5}\b/i;
+/** Each pod has its own. */
+const LOOPBACK = /^(?:localhost|127\.)/;
+/** Times, ids and amounts. The group keeps addresses, and numbers that may be a status. */
+const VARYING = /(\b\d+(?:\.\d+){3}\b|(?<![\w.:,])[45]\d\d\b)|\b(?:\d\w*|[\da-f]{8,}\b)/g;
+
+/** Its cause without what differs between workloads that fail alike. @param {TroubleRow} row */
+export const wordingOf = ({ cause = '' }) => cause.replace(VARYING, (_, kept) => kept ?? '0');
+
+/** Null if the row names no cause that others could share. @param {TroubleRow} row */
+function sharedCauseOf(row) {
+  const { cause, kind, namespace } = row;
+  if (cause === undefined || kind === 'silence' || /^(?:It printed nothing|OOMKilled)/.test(cause))
+    return null;
+  const exhausted = EXHAUSTED.exec(cause)?.[0];
+  if (exhausted !== undefined) return exhausted.toLowerCase();
+  const address = UNREACHABLE.test(cause) ? ADDRESS.exec(cause)?.[0] : undefined;
+  if (address === undefined) return wordingOf(row);
+  if (LOOPBACK.test(address)) return null;
+  return address.includes('.') ? address : `${address} in ${namespace}`;
+}
+
+/** @param {TroubleRow} row */
+const isExhaustedDatabase = ({ cause = '', workload = '' }) =>
+  EXHAUSTED.test(cause) && DATABASE.test(workload);
+
+/** Each group takes the place of its worst row. @param {readonly TroubleRow[]} rows @returns {TroubleRow[][]} */
+export function groupsByCause(rows) {
+  /** @type {Map<unknown, TroubleRow[]>} */
+  const groups = new Map();
+  for (const row of rows) {
+    const cause = sharedCauseOf(row);
+    const key = cause === null ? row : JSON.stringify([row.cluster, row.ended === undefined, cause]);
+    groups.set(key, [...(groups.get(key) ?? []), row]);
+  }
+  return [...groups.values()].map((group) =>
+    group.sort((one, other) => Number(isExhaustedDatabase(other)) - Number(isExhaustedDatabase(one))),
+  );
+}

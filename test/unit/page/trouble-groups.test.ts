@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { printTrouble } from '../../../src/cli/commands/trouble.ts';
+import { groupsByCause } from '../../../src/page/trouble-groups.js';
+
+const rowOf = (workload: string, cause?: string, more = {}) => ({
+  ...{ namespace: 'shop', workload, kind: 'errors', problem: '9 errors', since: 0, query: workload },
+  cause,
+  ...more,
+});
+
+const ROWS = [
+  rowOf('cart', 'java.sql.SQLNonTransientConnectionException: Too many connections'),
+  rowOf('pricing', "KeyError: 'CHF'"),
+  rowOf('orders', 'java.sql.SQLNonTransientConnectionException: Too many connections'),
+  rowOf('mysql', '[Warning] Too many connections'),
+];
+
+test('causes are the same by their wording or their address', () => {
+  for (const [one, other, groups, more] of [
+    ['job 17 of 8f3a2b1c9 failed after 30ms', 'job 4 of c0ffee123 failed after 512ms', 1],
+    ['dial tcp 10.0.0.7:5432: connect: connection refused', 'connect ECONNREFUSED 10.0.0.7:5432', 1],
+    ['connect ECONNREFUSED 10.0.0.8:5432', 'connect ECONNREFUSED 10.0.0.7:5432', 2],
+    ['connect ECONNREFUSED 127.0.0.1:80', 'connect ECONNREFUSED 127.0.0.1:80', 2],
+    ['dial tcp db:5432: i/o timeout', 'dial tcp db:5432: i/o timeout', 2, { namespace: 'office' }],
+    ['got status 403', 'got status 503', 2],
+    ['no licence', 'no licence', 2, { ended: 1 }],
+    ['no licence', 'no licence', 2, { cluster: 'west' }],
+    ['It printed nothing before it ended.', 'It printed nothing before it ended.', 2],
+    [undefined, undefined, 2],
+  ])
+    assert.equal(groupsByCause([rowOf('a', one), rowOf('b', other, more)]).length, groups, one);
+});
+
+function printed(isScreen: boolean): string[] {
+  let output = '';
+  const terminal = { isScreen, out: (text) => (output += text), note: () => {} };
+  printTrouble({ invocation: { podNamespaces: [] }, terminal }, { trouble: ROWS });
+  return output
+    .replace(/ {2}since .*/g, '')
+    .trimEnd()
+    .split('\n');
+}
+
+test('a terminal gets a database with its clients, and a pipe the plain order', () => {
+  assert.deepEqual(printed(true), [
+    'shop/mysql  9 errors',
+    '  cause  [Warning] Too many connections',
+    '  query  mysql',
+    '  and 2 more with this cause:',
+    '    shop/cart  9 errors',
+    '      cause  java.sql.SQLNonTransientConnectionException: Too many connections',
+    '    shop/orders  9 errors',
+    'shop/pricing  9 errors',
+    "  cause  KeyError: 'CHF'",
+    '  query  pricing',
+  ]);
+  assert.deepEqual(
+    printed(false),
+    ROWS.flatMap(({ workload, cause }) => [
+      `shop/${workload}  9 errors`,
+      `  cause  ${cause}`,
+      `  query  ${workload}`,
+    ]),
+  );
+});
