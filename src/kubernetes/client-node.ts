@@ -5,6 +5,5 @@ export {
   CoreV1Api,
   KubeConfig,
   Observable,
-  PatchStrategy,
   PortForward,
 } from '@kubernetes/client-node';

@@ -21,13 +21,12 @@ import { messageOf } from '../errors.ts';
 import { deadlineSignal } from '../lib/deadline.ts';
 import { type LoggerEvent, objectOf } from './events.ts';
 import {
-  EPOCH_ANNOTATION,
   LEADER_SERVICE_LABEL,
-  metadataOf,
+  type LeaderEndpoints,
   type Pod,
   type PodPatch,
-  parseEpoch,
-  ROLE_LABEL,
+  patchRequest,
+  podOf,
 } from './pods.ts';
 
 type ClientNode = typeof import('./client-node.ts');
@@ -43,8 +42,11 @@ const MESSAGE_CHARS_MAX = 300;
 
 const HTTP_NOT_FOUND = 404;
 const HTTP_CONFLICT = 409;
+const HTTP_UNPROCESSABLE = 422;
 const HTTP_TOO_MANY_REQUESTS = 429;
 const HTTP_SERVER_ERROR = 500;
+/** The whole message for a JSON Patch whose test fails. An admission policy's denial has the same status, but names the policy. */
+const FAILED_TEST = 'the server rejected our request due to an error in our request';
 
 /** The `operation` label in metrics. */
 export type KubernetesOperation =
@@ -78,8 +80,11 @@ export class ApiServerError extends Error {
 }
 
 /** True if the object was changed or deleted since it was read. Read it again, then decide again. */
-export const isStale = (error: unknown): boolean =>
-  error instanceof ApiServerError && (error.status === HTTP_CONFLICT || error.status === HTTP_NOT_FOUND);
+export function isStale(error: unknown): boolean {
+  if (!(error instanceof ApiServerError)) return false;
+  if (error.status === HTTP_UNPROCESSABLE) return error.message.includes(FAILED_TEST);
+  return error.status === HTTP_CONFLICT || error.status === HTTP_NOT_FOUND;
+}
 
 /** True if the call was not carried out and may succeed later, such as an eviction that the PodDisruptionBudget forbids for now. */
 export const isPostponed = (error: unknown): boolean =>
@@ -177,32 +182,34 @@ export class ApiClient {
   }
 
   /**
-   * The names of the pods that the leader Services of this namespace route to. The pods' selector cannot narrow that down, because Argo CD
+   * The endpoints of all leader Services of this namespace. The pods' selector cannot narrow that down, because Argo CD
    * rewrites a Service's `app.kubernetes.io/instance`.
    */
-  async leaderEndpoints(signal: AbortSignal): Promise<readonly string[]> {
+  async leaderEndpoints(signal: AbortSignal): Promise<LeaderEndpoints> {
     const { namespace } = await this.loaded();
     const query = new URLSearchParams({ labelSelector: LEADER_SERVICE_LABEL });
     const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?${query}`;
     const { items } = await this.send<V1EndpointSliceList>('endpointslices_list', path, null, signal);
     // A slice without endpoints has null there, and an endpoint without the condition counts as ready.
-    return items
-      .flatMap(({ endpoints }) => endpoints ?? [])
-      .filter(({ conditions }) => conditions?.ready !== false)
-      .flatMap(({ targetRef }) => targetRef?.name ?? []);
+    const all = items.flatMap(({ endpoints }) => endpoints ?? []);
+    const names = (isReady: boolean): string[] =>
+      all
+        .filter(({ conditions }) => (conditions?.ready ?? true) === isReady)
+        .flatMap(({ targetRef }) => targetRef?.name ?? []);
+    return { routed: names(true), dropped: names(false) };
   }
 
-  /** Changes a pod and returns it. If the patch names a version that the pod no longer has, the call fails, and `isStale` is true of the error. */
+  /** Changes a pod and returns it. If the pod no longer meets the condition of `patchRequest`, the call fails, and `isStale` is true of the error. */
   async patch(patch: PodPatch, signal: AbortSignal, timeoutMs?: number): Promise<Pod> {
-    const { clientNode, core, namespace } = await this.loaded();
+    const { core, namespace } = await this.loaded();
     const { pod } = patch;
-    const body = { metadata: metadataOf(patch) };
+    const { contentType, body } = patchRequest(patch);
     const patched = await this.call(
       'pod_patch',
       `patch pod ${pod.name}`,
       signal,
       (options) => core.patchNamespacedPod({ namespace, name: pod.name, body }, options),
-      clientNode.PatchStrategy.MergePatch,
+      contentType,
       timeoutMs,
     );
     return podOf(patched);
@@ -397,22 +404,6 @@ function middlewareOf(
       return new Observable(Promise.resolve(request));
     },
     post: (response) => new Observable(Promise.resolve(response)),
-  };
-}
-
-function podOf({ metadata, status }: V1Pod): Pod {
-  const { name, uid, resourceVersion, labels, annotations, deletionTimestamp } = metadata ?? {};
-  // A patch without a resourceVersion would be unconditional.
-  if (!name || !uid || !resourceVersion)
-    throw new Error('the API server sent a pod without name, uid or resourceVersion');
-  return {
-    name,
-    uid,
-    resourceVersion,
-    role: labels?.[ROLE_LABEL] ?? null,
-    epoch: parseEpoch(annotations?.[EPOCH_ANNOTATION]),
-    isReady: status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
-    isTerminating: Boolean(deletionTimestamp),
   };
 }
 

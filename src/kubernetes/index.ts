@@ -2,7 +2,14 @@
 export { ApiClient, ApiServerError, isPostponed, isRefusal, isStale, isUnanswered } from './client.ts';
 export { createKubernetes, type Kubernetes, type KubernetesConfig, type KubernetesHooks } from './create.ts';
 export { EventRecorder, type LoggerChange, type MemberChange } from './events.ts';
-export { EPOCH_ANNOTATION, type Pod, type PodPatch, type PodRole, ROLE_LABEL } from './pods.ts';
+export {
+  EPOCH_ANNOTATION,
+  type LeaderEndpoints,
+  type Pod,
+  type PodPatch,
+  type PodRole,
+  ROLE_LABEL,
+} from './pods.ts';
 export { connectReviewer } from './reviewer.ts';
 export type { WantedMembers } from './wanted-members.ts';
 export { type Change, changesOf, pagesOf, WATCH_DEADLINE_MS } from './watch.ts';

@@ -1,5 +1,5 @@
 // A logger's pod as this program reads and patches it. src/leadership/labels.ts decides the patches.
-import type { V1ObjectMeta } from '@kubernetes/client-node';
+import type { V1Pod } from '@kubernetes/client-node';
 
 export const ROLE_LABEL = 'distributed-logger/role';
 /** The leader Service has this label, and Kubernetes copies it to its EndpointSlices. */
@@ -28,16 +28,58 @@ export interface PodPatch {
   readonly epoch: number;
 }
 
-/** The content of a merge patch. The API server rejects it if the pod has another `resourceVersion` or `uid`. */
-export function metadataOf({ pod, role, epoch }: PodPatch): V1ObjectMeta {
-  const labels = { [ROLE_LABEL]: role };
-  // A stopping leader must leave the Service before its port closes. The kubelet changes its pod meanwhile, and behind a slow webhook a
-  // conflict uses up the grace period. Without a version the patch may arrive late, so it leaves the epoch alone.
-  if (pod.isTerminating && pod.role === 'leader' && role === 'follower') return { uid: pod.uid, labels };
-  return {
+/** The names of the pods in the leader Services' EndpointSlices. */
+export interface LeaderEndpoints {
+  readonly routed: readonly string[];
+  /** Selected by a Service that leaves them out, because they are unready or terminating. */
+  readonly dropped: readonly string[];
+}
+
+export interface PatchRequest {
+  readonly contentType: string;
+  readonly body: object;
+}
+
+const pointerTo = (field: string, key: string): string => `/metadata/${field}/${key.replaceAll('/', '~1')}`;
+const ROLE_PATH = pointerTo('labels', ROLE_LABEL);
+const EPOCH_PATH = pointerTo('annotations', EPOCH_ANNOTATION);
+
+/** The API server rejects each of these requests if the pod was replaced, or has got another epoch, since it was read. */
+export function patchRequest({ pod, role, epoch }: PodPatch): PatchRequest {
+  // A former leader must leave the Service before its port closes. The kubelet changes the pod's version meanwhile, and behind a slow
+  // webhook a conflict uses up the grace period.
+  const unlabelsLeader = pod.role === 'leader' && role === 'follower' && pod.epoch > 0;
+  if (unlabelsLeader) {
+    const body = [
+      { op: 'test', path: '/metadata/uid', value: pod.uid },
+      { op: 'test', path: EPOCH_PATH, value: String(pod.epoch) },
+      { op: 'add', path: EPOCH_PATH, value: String(epoch) },
+      { op: 'add', path: ROLE_PATH, value: role },
+    ];
+    return { contentType: 'application/json-patch+json', body };
+  }
+  // Other pods may lack the annotation, and a JSON Patch cannot test for that.
+  const metadata = {
     resourceVersion: pod.resourceVersion,
-    labels,
+    labels: { [ROLE_LABEL]: role },
     ...(epoch > 0 ? { annotations: { [EPOCH_ANNOTATION]: String(epoch) } } : {}),
+  };
+  return { contentType: 'application/merge-patch+json', body: { metadata } };
+}
+
+export function podOf({ metadata, status }: V1Pod): Pod {
+  const { name, uid, resourceVersion, labels, annotations, deletionTimestamp } = metadata ?? {};
+  // A patch without a resourceVersion would be unconditional.
+  if (!name || !uid || !resourceVersion)
+    throw new Error('the API server sent a pod without name, uid or resourceVersion');
+  return {
+    name,
+    uid,
+    resourceVersion,
+    role: labels?.[ROLE_LABEL] ?? null,
+    epoch: parseEpoch(annotations?.[EPOCH_ANNOTATION]),
+    isReady: status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
+    isTerminating: Boolean(deletionTimestamp),
   };
 }
 

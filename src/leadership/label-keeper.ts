@@ -2,7 +2,6 @@
 // and looks again after `resyncMs`, or soon after a failure. So it does not matter which change was missed or which call was lost. A change
 // of role interrupts the loop, which then acts on the pods as last read: at worst one patch is rejected, while reading first always costs a
 // round trip.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../errors.ts';
 import {
   type ApiClient,
@@ -16,7 +15,8 @@ import {
   type PodRole,
 } from '../kubernetes/index.ts';
 import { backoffMs, jitteredMs } from '../lib/backoff.ts';
-import { type Comparison, compare, type WantedRole } from './labels.ts';
+import { type Clock, realClock, sleepOn } from '../lib/clock.ts';
+import { type Comparison, compare, keepsLabel, NEVER_LED, type WantedRole } from './labels.ts';
 import type { PodsRead } from './route-report.ts';
 
 /** How long `start` waits for the label. */
@@ -25,8 +25,6 @@ const START_MAX_MS = 3000;
 const SUCCESSOR_MS = 2000;
 /** Admission webhooks can hold a patch for up to 30 s, and the API server gives up after 34 s. */
 const SLOW_PATCH_TIMEOUT_MS = 35_000;
-/** How long it keeps the label for a known successor, whose first patch may time out and whose second may be slow. */
-const KNOWN_SUCCESSOR_MS = SLOW_PATCH_TIMEOUT_MS + 5000;
 const QUICK_PATCH_MS = 1000;
 const LAST_EVENTS_MAX_MS = 1000;
 /** Short, because a new leader needs its label soon after the API server is back. */
@@ -81,6 +79,8 @@ export interface LabelKeeperOptions {
   readonly hooks: LabelHooks;
   /** Resolves if a majority confirms that this logger still leads. Without it, a higher epoch on a pod always counts as a successor's. */
   readonly confirmLeadership?: () => Promise<void>;
+  readonly clock?: Clock;
+  readonly random?: () => number;
 }
 
 /** `api` is null outside a cluster. Makes no call yet. */
@@ -94,6 +94,7 @@ type Pass = 'settled' | 'again' | 'waiting' | 'failed';
 
 export class PodLabelKeeper implements LabelKeeper {
   readonly #options: LabelKeeperOptions;
+  readonly #clock: Clock;
   readonly #events: EventRecorder;
   readonly #ended = new AbortController();
   #interrupt = new AbortController();
@@ -101,13 +102,7 @@ export class PodLabelKeeper implements LabelKeeper {
   #wanted: WantedRole = { role: 'follower' };
   /** Set when the role changes: patch the pods as last read, then read them. */
   #actFirst = false;
-  /**
-   * True if the own leader label should stay until a successor has labelled itself. Without an endpoint, the leader Service refuses
-   * connections until kube-proxy applies the next change, which takes a second by default.
-   */
-  #awaitsSuccessor = false;
-  #knowsLeader = false;
-  #ledUntilMs = Number.NEGATIVE_INFINITY;
+  #succession = NEVER_LED;
   #isRefused = false;
   /**
    * True from a patch without an answer until a quick one. The usual deadline is short, to leave a dead connection soon. But a slow webhook
@@ -120,17 +115,18 @@ export class PodLabelKeeper implements LabelKeeper {
   #failures = 0;
   #inSync = false;
   #error: string | null = null;
-  /** Resolved exactly while `#inSync`. */
-  #settled = Promise.withResolvers<void>();
+  /** Aborted when the labels are first in sync. */
+  readonly #starting = new AbortController();
 
   constructor(options: LabelKeeperOptions) {
     this.#options = options;
+    this.#clock = options.clock ?? realClock;
     this.#events = new EventRecorder((pod, event, signal) => options.api.createEvent(pod, event, signal));
   }
 
   async start(): Promise<void> {
     this.#running ??= this.#run();
-    await Promise.race([this.#settled.promise, sleep(START_MAX_MS, undefined, { ref: false })]);
+    await sleepOn(this.#clock, START_MAX_MS, this.#starting.signal);
   }
 
   lead(epoch: number): void {
@@ -140,11 +136,11 @@ export class PodLabelKeeper implements LabelKeeper {
   }
 
   follow(knowsLeader = false): void {
-    this.#knowsLeader = knowsLeader;
+    if (knowsLeader !== this.#succession.knowsLeader)
+      this.#succession = { ...this.#succession, knowsLeader, hasWaited: false };
     if (this.#wanted.role === 'follower') return;
-    this.#ledUntilMs = performance.now();
+    this.#succession = { ledUntilMs: this.#clock.now(), knowsLeader, hasWaited: false };
     this.#events.record({ reason: 'LeaderLost', epoch: this.#wanted.epoch });
-    this.#awaitsSuccessor = true;
     this.#change({ role: 'follower' });
   }
 
@@ -186,12 +182,6 @@ export class PodLabelKeeper implements LabelKeeper {
     return this.#pods.find((pod) => pod.name === this.#options.podName);
   }
 
-  get #keepsLabel(): boolean {
-    if (this.#awaitsSuccessor) return true;
-    const isOnlyEndpoint = this.#pods.filter(({ role }) => role === 'leader').length === 1;
-    return isOnlyEndpoint && this.#knowsLeader && performance.now() - this.#ledUntilMs < KNOWN_SUCCESSOR_MS;
-  }
-
   #change(wanted: WantedRole): void {
     this.#wanted = wanted;
     this.#actFirst = true;
@@ -210,7 +200,7 @@ export class PodLabelKeeper implements LabelKeeper {
         this.#failures = pass === 'settled' || pass === 'waiting' ? 0 : this.#failures + 1;
         // Only once without a wait: a pod may change before every patch.
         if (pass === 'again' && this.#failures === 1) continue;
-        await sleep(this.#untilNextMs(pass), undefined, { signal });
+        await sleepOn(this.#clock, this.#untilNextMs(pass), signal);
       } catch (error) {
         // `#pass` handles all other errors itself.
         if (!signal.aborted) throw error;
@@ -219,10 +209,10 @@ export class PodLabelKeeper implements LabelKeeper {
   }
 
   #untilNextMs(pass: Pass): number {
-    const { resyncMs } = this.#options;
+    const { resyncMs, random } = this.#options;
     if (pass === 'waiting') return SUCCESSOR_MS;
-    if (pass === 'settled') return jitteredMs(resyncMs);
-    return backoffMs(this.#failures, { ...RETRY, maxMs: Math.min(resyncMs, RETRY.maxMs) });
+    if (pass === 'settled') return jitteredMs(resyncMs, random);
+    return backoffMs(this.#failures, { ...RETRY, maxMs: Math.min(resyncMs, RETRY.maxMs) }, random);
   }
 
   async #pass(wanted: WantedRole, signal: AbortSignal): Promise<Pass> {
@@ -232,8 +222,11 @@ export class PodLabelKeeper implements LabelKeeper {
       if (!actsFirst) this.#pods = await this.#read(signal);
       const { patches, supersededBy } = await this.#compare(wanted, signal);
       if (patches.length > 0) this.#setInSync(false);
-      if (wanted.role === 'follower' && this.#own?.role === 'leader' && this.#keepsLabel) {
-        this.#awaitsSuccessor = false;
+      if (
+        wanted.role === 'follower' &&
+        keepsLabel(this.#succession, this.#options.podName, this.#pods, this.#clock.now())
+      ) {
+        this.#succession = { ...this.#succession, hasWaited: true };
         return 'waiting';
       }
       const stale = await this.#patchAll(patches, signal);
@@ -266,7 +259,7 @@ export class PodLabelKeeper implements LabelKeeper {
 
   #failed(wanted: WantedRole, error: unknown): void {
     // A successor may not have reached the API server either.
-    this.#awaitsSuccessor = true;
+    this.#succession = { ...this.#succession, hasWaited: false };
     const own = this.#lastRead?.pods.find(({ name }) => name === this.#options.podName);
     const isLabelled = own !== undefined && this.#own?.role === 'leader';
     this.#isRefused = wanted.role === 'leader' && !isLabelled && isRefusal(error);
@@ -276,7 +269,7 @@ export class PodLabelKeeper implements LabelKeeper {
 
   async #read(signal: AbortSignal): Promise<readonly Pod[]> {
     const { api, podName } = this.#options;
-    const atMs = performance.now();
+    const atMs = this.#clock.now();
     const pods = await api.pods(signal);
     this.#lastRead = { pods, atMs };
     if (!pods.some((pod) => pod.name === podName))
@@ -306,16 +299,16 @@ export class PodLabelKeeper implements LabelKeeper {
   /** True if the pod has changed since it was read. */
   async #patch(patch: PodPatch, signal: AbortSignal): Promise<boolean> {
     const { api, hooks } = this.#options;
-    const startedMs = performance.now();
+    const startedMs = this.#clock.now();
     const ended = (result: 'ok' | 'conflict' | 'error') =>
-      hooks.onPatch({ result, seconds: (performance.now() - startedMs) / 1000 });
+      hooks.onPatch({ result, seconds: (this.#clock.now() - startedMs) / 1000 });
     try {
       const patched = await api.patch(
         patch,
         signal,
         this.#arePatchesSlow ? SLOW_PATCH_TIMEOUT_MS : undefined,
       );
-      if (performance.now() - startedMs < QUICK_PATCH_MS) this.#arePatchesSlow = false;
+      if (this.#clock.now() - startedMs < QUICK_PATCH_MS) this.#arePatchesSlow = false;
       this.#pods = this.#pods.map((pod) => (pod.name === patched.name ? patched : pod));
       ended('ok');
       return false;
@@ -333,8 +326,7 @@ export class PodLabelKeeper implements LabelKeeper {
   #setInSync(inSync: boolean): void {
     if (inSync === this.#inSync) return;
     this.#inSync = inSync;
-    if (inSync) this.#settled.resolve();
-    else this.#settled = Promise.withResolvers<void>();
+    if (inSync) this.#starting.abort();
     this.#options.hooks.onSync(inSync);
   }
 

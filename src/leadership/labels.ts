@@ -1,9 +1,12 @@
 // Compares the pod labels that a logger's role requires with those that the API server shows. Pure functions.
 //
 // The annotation holds the highest epoch whose leader has decided a pod's label. A leader writes its epoch to every pod of the cluster, also
-// where the label is right already. Each such patch names the resourceVersion on which it was decided, so the API server then rejects late
+// where the label is right already. Each patch names the version or the epoch on which it was decided, so the API server then rejects late
 // patches of an older leader, which finds the higher epoch when it reads the pods again.
 import type { Pod, PodPatch, PodRole } from '../kubernetes/index.ts';
+
+/** Longer than a successor needs whose first patch times out, and whose second one is held for as long as the API server allows. */
+const KNOWN_SUCCESSOR_MS = 40_000;
 
 /** The role that this logger has. */
 export type WantedRole =
@@ -39,6 +42,42 @@ export function compare(
     if (pod.epoch !== wanted.epoch || pod.role !== role) patches.push({ pod, role, epoch: wanted.epoch });
   }
   return { patches, supersededBy: null };
+}
+
+/** A follower's wait for the next leader's label. */
+export interface Succession {
+  /** When this process last led, in monotonic milliseconds. */
+  readonly ledUntilMs: number;
+  readonly knowsLeader: boolean;
+  /** It has given a successor time for one attempt, since the last change of leader and the last failed call. */
+  readonly hasWaited: boolean;
+}
+
+/** A leader label that an earlier container has left is removed at once. */
+export const NEVER_LED: Succession = {
+  ledUntilMs: Number.NEGATIVE_INFINITY,
+  knowsLeader: false,
+  hasWaited: true,
+};
+
+/**
+ * Whether a follower leaves the leader label on its pod for now. Without an endpoint, the Service refuses connections, while a former
+ * leader redirects them.
+ *
+ * Invariant: while a successor can be expected, a label yields only to one of a higher epoch. So of several former leaders, the latest stays.
+ */
+export function keepsLabel(
+  succession: Succession,
+  ownName: string,
+  pods: readonly Pod[],
+  nowMs: number,
+): boolean {
+  const labelled = pods.filter(({ role }) => role === 'leader');
+  const own = labelled.find(({ name }) => name === ownName);
+  if (own === undefined) return false;
+  if (!succession.hasWaited) return true;
+  if (labelled.some(({ epoch }) => epoch > own.epoch)) return false;
+  return succession.knowsLeader && nowMs - succession.ledUntilMs < KNOWN_SUCCESSOR_MS;
 }
 
 function stepDown(ownName: string, pods: readonly Pod[]): readonly PodPatch[] {

@@ -11,8 +11,8 @@ type Cause = RouteObstacle | 'kubelet-silent';
  * that time. Null: another leader would do no better.
  */
 const WAITS_MS: Readonly<Record<Cause, number | null>> = {
-  // One read shows all pods.
-  unready: 0,
+  // While the Service still routes to the pod. On a busy node, probes time out for a while, and a handover only adds load.
+  unready: 30_000,
   // A working kubelet sends SIGTERM meanwhile, and the shutdown hands over.
   terminating: 750,
   'label-refused': 1000,
@@ -47,7 +47,10 @@ const PROVEN_MS = 2 * 60_000;
 
 export interface RouteHandoverParts {
   readonly replicated: Pick<Replicated, 'role'>;
-  readonly routing: Pick<Routing, 'obstacle' | 'podFault' | 'isKubeletSilent' | 'probePeriodMs' | 'routable'>;
+  readonly routing: Pick<
+    Routing,
+    'obstacle' | 'podFault' | 'mayBeDropped' | 'isKubeletSilent' | 'probePeriodMs' | 'routable'
+  >;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
 }
@@ -108,9 +111,16 @@ export class RouteHandover {
     return obstacle === 'no-endpoint' && !hasTried ? obstacle : null;
   }
 
+  #waitMs(cause: Cause): number {
+    const { mayBeDropped, isKubeletSilent, probePeriodMs } = this.#parts.routing;
+    // One read shows all pods, so the followers' reports are not needed.
+    if (cause === 'unready' && (mayBeDropped || isKubeletSilent)) return 0;
+    return (WAITS_MS[cause] ?? 0) + (cause === 'kubelet-silent' ? probePeriodMs : 0);
+  }
+
   #steadyCandidates(cause: Cause, nowMs: number): readonly string[] {
-    const { routable, probePeriodMs } = this.#parts.routing;
-    const waitMs = (WAITS_MS[cause] ?? 0) + (cause === 'kubelet-silent' ? probePeriodMs : 0);
+    const { routable } = this.#parts.routing;
+    const waitMs = this.#waitMs(cause);
     const candidates = routable
       .filter((member) => mayHelp(member, cause))
       .sort((one, other) => Number(wasRefused(one)) - Number(wasRefused(other)));

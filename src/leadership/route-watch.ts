@@ -1,7 +1,7 @@
 // While this logger leads, reads the pods and the leader Service's endpoints for routing.ts. The label keeper's reads are not enough:
 // they pause while a slow webhook holds a patch. Polling needs no right to watch, and a dead connection fails within a call's deadline.
 import { type ApiClient, isRefusal } from '../kubernetes/index.ts';
-import { every } from '../lib/periodic.ts';
+import { type Clock, sleepOn } from '../lib/clock.ts';
 import type { Routing } from './routing.ts';
 
 const READS_PER_RESYNC = 3;
@@ -10,29 +10,42 @@ const REFUSED_PAUSE_MS = 60_000;
 
 export interface RouteWatchParts {
   readonly api: Pick<ApiClient, 'pods' | 'leaderEndpoints'>;
-  readonly routing: Pick<Routing, 'isJudged' | 'obstacle' | 'sawPods' | 'sawEndpoints'>;
+  readonly routing: Pick<Routing, 'isJudged' | 'obstacle' | 'podFault' | 'sawPods' | 'sawEndpoints'>;
+  readonly clock: Clock;
   readonly resyncMs: number;
 }
 
-/** Runs until `signal` aborts. */
-export function watchRoute({ api, routing, resyncMs }: RouteWatchParts, signal: AbortSignal): void {
-  let endpointsDueMs = 0;
+/** Runs until `signal` aborts. Never rejects. */
+export async function watchRoute(
+  { api, routing, clock, resyncMs }: RouteWatchParts,
+  signal: AbortSignal,
+): Promise<void> {
+  let routedUntilMs = 0;
+  let refusedUntilMs = 0;
   const readPods = async (): Promise<void> => {
-    if (!routing.isJudged) return;
-    const atMs = performance.now();
-    routing.sawPods({ pods: await api.pods(signal), atMs });
+    const atMs = clock.now();
+    const pods = await api.pods(signal).catch(() => null);
+    routing.sawPods(pods && { pods, atMs });
   };
   const readEndpoints = async (): Promise<void> => {
-    if (!routing.isJudged || performance.now() < endpointsDueMs) return;
-    routing.sawEndpoints(await api.leaderEndpoints(signal));
-    if (routing.obstacle === null) endpointsDueMs = performance.now() + resyncMs;
+    if (clock.now() < refusedUntilMs) return;
+    if (clock.now() < routedUntilMs && routing.podFault === null) return;
+    try {
+      routing.sawEndpoints(await api.leaderEndpoints(signal));
+      if (routing.obstacle === null) routedUntilMs = clock.now() + resyncMs;
+    } catch (error) {
+      // The last read stands. Otherwise a failing API server would make a missing endpoint look repaired.
+      if (!isRefusal(error)) return;
+      routing.sawEndpoints(null);
+      refusedUntilMs = clock.now() + REFUSED_PAUSE_MS;
+    }
   };
-  const onEndpointsError = (error: unknown): void => {
-    // The last read stands. Otherwise a failing API server would make a missing endpoint look repaired.
-    if (!isRefusal(error)) return;
-    routing.sawEndpoints(null);
-    endpointsDueMs = performance.now() + REFUSED_PAUSE_MS;
-  };
-  every(resyncMs / READS_PER_RESYNC, readPods, () => routing.sawPods(null), signal);
-  every(resyncMs / READS_PER_RESYNC, readEndpoints, onEndpointsError, signal);
+  while (!signal.aborted) {
+    const interval = sleepOn(clock, resyncMs / READS_PER_RESYNC, signal);
+    if (routing.isJudged) {
+      await readPods();
+      await readEndpoints();
+    }
+    await interval;
+  }
 }

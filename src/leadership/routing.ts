@@ -1,6 +1,7 @@
 // Judges the outcome of the label: does the leader Service route to this leader, and to which members could it route? The chart's Service
 // routes to the pods that have its label. Without publishNotReadyAddresses, they must also be ready and not being deleted. This file makes
 // no call: route-watch.ts and the label keeper read Kubernetes, and route-handover.ts decides when to hand over.
+import type { LeaderEndpoints } from '../kubernetes/index.ts';
 import { KubeletProbes } from './kubelet-probes.ts';
 import type { LabelKeeper } from './label-keeper.ts';
 import type { Replicated } from './role.ts';
@@ -26,6 +27,8 @@ export type RouteObstacle = keyof typeof ROUTE_OBSTACLES;
 
 /** How long Kubernetes may take to learn that a logger has become ready. */
 const STARTING_MS = 15_000;
+/** A busy node fails single reads. After failures for this long, the last read of the endpoints proves nothing. */
+const CUT_OFF_MS = 5000;
 /** A refusal of the label is forgotten once another leader has had its label for this long. */
 const REFUSAL_KEPT_MS = 10 * 60_000;
 
@@ -50,8 +53,10 @@ export class Routing {
   readonly #parts: RoutingParts;
   readonly #probes = new KubeletProbes();
   #watched: PodsRead | null = null;
-  #cannotRead = false;
-  #endpoints: readonly string[] | null = null;
+  /** Since when the leader's reads of the pods have failed. */
+  #failingSinceMs: number | null = null;
+  #endpoints: LeaderEndpoints | null = null;
+  #mayReadEndpoints = true;
   #isReady = false;
   /** Until then an unready pod only lags behind its logger, which has just become ready. */
   #startingUntilMs = Number.POSITIVE_INFINITY;
@@ -63,13 +68,15 @@ export class Routing {
 
   /** The leader has read the pods; null if that failed. */
   sawPods(read: PodsRead | null): void {
-    this.#cannotRead = read === null;
+    if (read === null) this.#failingSinceMs ??= this.#parts.nowMs();
+    else this.#failingSinceMs = null;
     this.#watched = read ?? this.#watched;
   }
 
-  /** The names of the pods that the Service routes to; null if this logger may not read them. */
-  sawEndpoints(podNames: readonly string[] | null): void {
-    this.#endpoints = podNames;
+  /** Null if this logger may not read them. */
+  sawEndpoints(endpoints: LeaderEndpoints | null): void {
+    this.#endpoints = endpoints;
+    this.#mayReadEndpoints = endpoints !== null;
   }
 
   probed(): void {
@@ -87,7 +94,7 @@ export class Routing {
     this.#rememberRefusal(nowMs);
     if (this.isJudged) return;
     // Only a leader refreshes these.
-    this.#cannotRead = false;
+    this.#failingSinceMs = null;
     this.#endpoints = null;
   }
 
@@ -102,14 +109,14 @@ export class Routing {
     if (!this.isJudged) return null;
     const { label, podName } = this.#parts;
     const pod = this.#ownPod;
-    if (pod?.role === 'leader' && !this.#cannotRead && this.#endpoints?.includes(podName)) return null;
+    if (pod?.role === 'leader' && !this.#cannotRead && this.#endpoints?.routed.includes(podName)) return null;
     if (this.podFault !== null) return this.podFault;
     if (pod?.role !== 'leader') {
       if (label.isRefused) return 'label-refused';
       return this.#cannotRead ? 'api-unreachable' : 'unlabelled';
     }
     if (!pod.isReady) return 'starting';
-    return this.#endpoints === null || this.#endpoints.includes(podName) ? null : 'no-endpoint';
+    return this.#endpoints === null || this.#endpoints.routed.includes(podName) ? null : 'no-endpoint';
   }
 
   /** A reason to hand over even while the Service routes to this leader. */
@@ -119,6 +126,17 @@ export class Routing {
     if (pod?.isTerminating) return 'terminating';
     if (pod?.isReady === false && !isStarting) return 'unready';
     return null;
+  }
+
+  /**
+   * Whether an unready pod may be costing this leader its route. It is not enough that the EndpointSlices lack the pod: they lack every
+   * new leader for a while.
+   */
+  get mayBeDropped(): boolean {
+    const { label, podName, nowMs } = this.#parts;
+    const isCutOff = this.#failingSinceMs !== null && nowMs() - this.#failingSinceMs >= CUT_OFF_MS;
+    if (isCutOff || !this.#mayReadEndpoints || label.isRefused) return true;
+    return this.#endpoints?.dropped.includes(podName) ?? false;
   }
 
   get isKubeletSilent(): boolean {
@@ -150,7 +168,9 @@ export class Routing {
     const followers = this.#parts.replicated.members
       .filter(({ role }) => role === 'follower')
       .map(({ id }) => id);
-    return this.obstacle === null ? followers.filter((id) => !isUnroutable(this.#podOf(id))) : followers;
+    // A failed patch is no excuse: it ends with the leadership, and a successor with a bad pod would then hand back.
+    if (this.obstacle !== null && isUnroutable(this.#ownPod)) return followers;
+    return followers.filter((id) => !isUnroutable(this.#podOf(id)));
   }
 
   /** Undefined outside Kubernetes. */
@@ -182,6 +202,10 @@ export class Routing {
     }
     const isLeaderLabelled = role.leader !== null && this.#podOf(role.leader.id)?.role === 'leader';
     if (nowMs < this.#refusedUntilMs && !isLeaderLabelled) this.#refusedUntilMs = nowMs + REFUSAL_KEPT_MS;
+  }
+
+  get #cannotRead(): boolean {
+    return this.#failingSinceMs !== null;
   }
 
   get #ownPod(): PodState | undefined {

@@ -1,12 +1,12 @@
 // An orderly stop. A leader hands over, then redirects clients to its successor until the leader Service has moved, so that
 // none finds a closed port. A pod that is removed by scaling down waits until it has been removed from the
 // members. With a bucket, a logger also waits for a last backup.
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger as PinoLogger } from 'pino';
 import type { LoggerConfig } from '../config.ts';
 import { messageOf } from '../errors.ts';
 import type { ApiClient, WantedMembers } from '../kubernetes/index.ts';
 import { type LabelKeeper, untilUnrouted } from '../leadership/index.ts';
+import { type Clock, sleepOn } from '../lib/clock.ts';
 import type { Appends, Service } from '../service/index.ts';
 import type { Backups } from './backups.ts';
 import type { ReplicationDriver } from './driver/index.ts';
@@ -24,7 +24,7 @@ const REMOVAL_POLL_MS = 500;
 
 interface ShutdownParts {
   readonly config: Pick<LoggerConfig, 'id' | 'podName' | 'shutdownTimeoutMs' | 'lingerMs'>;
-  readonly service: Pick<Service, 'cluster'>;
+  readonly service: { readonly cluster: Pick<Service['cluster'], 'beginShutdown'> };
   readonly appends: Pick<Appends, 'close'>;
   readonly backups: Pick<Backups, 'beforeStop'>;
   readonly replicated: Pick<ReplicationDriver, 'role' | 'members' | 'state' | 'onRole' | 'transfer'>;
@@ -32,20 +32,21 @@ interface ShutdownParts {
   readonly api: Pick<ApiClient, 'pods' | 'leaderEndpoints'> | null;
   readonly label: Pick<LabelKeeper, 'state'>;
   readonly wantedMembers: Pick<WantedMembers, 'ids' | 'refresh'>;
-  readonly out: PinoLogger;
+  readonly clock: Clock;
+  readonly out: Pick<PinoLogger, 'info' | 'warn'>;
 }
 
 /** Returns the function that stops the logger. */
 export function prepareShutdown(parts: ShutdownParts): () => Promise<void> {
-  const { config, service, appends, backups, replicated } = parts;
+  const { config, service, appends, backups, replicated, clock } = parts;
   let leads = replicated.role.kind === 'leader';
   let ledUntilMs = Number.NEGATIVE_INFINITY;
   replicated.onRole(({ kind }) => {
-    if (leads) ledUntilMs = performance.now();
+    if (leads) ledUntilMs = clock.now();
     leads = kind === 'leader';
   });
   return async () => {
-    const redirectUntilMs = performance.now() + config.shutdownTimeoutMs * REDIRECT_SHARE;
+    const redirectUntilMs = clock.now() + config.shutdownTimeoutMs * REDIRECT_SHARE;
     service.cluster.beginShutdown();
     // First, because clients wait for a leader, and a leader that is scaled away is removed by its successor.
     if (leads) await handOver(parts);
@@ -68,60 +69,60 @@ const hasPeers = ({ config, replicated }: ShutdownParts): boolean =>
 
 /** On Kubernetes a failed transfer is repeated: a drain may have evicted Consul's own leader at the same moment. */
 async function handOver(parts: ShutdownParts): Promise<void> {
-  const { config, replicated, api, out } = parts;
+  const { config, replicated, api, out, clock } = parts;
   const share = api === null ? SUCCESSOR_SHARE : RETRIED_HANDOVER_SHARE;
-  const deadlineMs = performance.now() + config.shutdownTimeoutMs * share;
+  const deadlineMs = clock.now() + config.shutdownTimeoutMs * share;
   for (;;) {
     try {
       return await transferOnce(parts, deadlineMs);
     } catch (error) {
-      if (api === null || !hasPeers(parts) || performance.now() >= deadlineMs) {
+      if (api === null || !hasPeers(parts) || clock.now() >= deadlineMs) {
         out.warn(`Cannot hand over leadership: ${messageOf(error)}`);
         return;
       }
     }
-    await sleep(HANDOVER_RETRY_MS);
+    await sleepOn(clock, HANDOVER_RETRY_MS);
     if (follows(replicated)) return;
   }
 }
 
 /** Resolves when this logger knows its successor. */
 async function transferOnce(parts: ShutdownParts, deadlineMs: number): Promise<void> {
-  const { replicated, out } = parts;
+  const { replicated, out, clock } = parts;
   if (!replicated.state.leading?.transfer) {
     const { to, epoch } = await replicated.transfer(null, 'shutdown');
     out.info({ event: 'handing-over', to, epoch }, `Handing over to ${to}`);
   }
   while (!follows(replicated)) {
     const wasGivenUp = replicated.state.leading?.transfer === null;
-    if (wasGivenUp || !hasPeers(parts) || performance.now() >= deadlineMs)
+    if (wasGivenUp || !hasPeers(parts) || clock.now() >= deadlineMs)
       throw new Error('no successor took over');
-    await sleep(SUCCESSOR_POLL_MS);
+    await sleepOn(clock, SUCCESSOR_POLL_MS);
   }
 }
 
 /** Also for a logger that handed over before the signal, as a leader does that sees the deletion of its pod. */
 async function redirectClients(parts: ShutdownParts, ledUntilMs: number, deadlineMs: number): Promise<void> {
-  const { config, replicated, api, label } = parts;
+  const { config, replicated, api, label, clock } = parts;
   if (!follows(replicated)) return;
   let routedUntilMs = ledUntilMs;
-  const hasLedLately = performance.now() - ledUntilMs < config.shutdownTimeoutMs;
+  const hasLedLately = clock.now() - ledUntilMs < config.shutdownTimeoutMs;
   if (api !== null && (hasLedLately || label.state().observed === 'leader')) {
-    const waitMs = Math.max(0, Math.floor(deadlineMs - config.lingerMs - performance.now()));
+    const waitMs = Math.max(0, Math.floor(deadlineMs - config.lingerMs - clock.now()));
     const canRedirect = (): boolean => hasPeers(parts);
-    await untilUnrouted({ api, podName: config.podName, canRedirect }, AbortSignal.timeout(waitMs));
-    routedUntilMs = performance.now();
+    await untilUnrouted({ api, clock, podName: config.podName, canRedirect }, waitMs);
+    routedUntilMs = clock.now();
   }
   // No API shows when the proxies have applied a change, so this part is a timer.
-  await sleep(Math.max(0, routedUntilMs + config.lingerMs - performance.now()));
+  await sleepOn(clock, Math.max(0, routedUntilMs + config.lingerMs - clock.now()));
 }
 
 /** Returns at once unless this pod is scaled away. */
-async function untilRemoved({ config, replicated, wantedMembers }: ShutdownParts): Promise<void> {
+async function untilRemoved({ config, replicated, wantedMembers, clock }: ShutdownParts): Promise<void> {
   // The last value is seconds old, and the pod may have been scaled away since.
   await wantedMembers.refresh();
   if (wantedMembers.ids === null || wantedMembers.ids.includes(config.id)) return;
-  const deadlineMs = performance.now() + config.shutdownTimeoutMs * REMOVAL_SHARE;
+  const deadlineMs = clock.now() + config.shutdownTimeoutMs * REMOVAL_SHARE;
   const isMember = (): boolean => replicated.members.some(({ id }) => id === config.id);
-  while (isMember() && performance.now() < deadlineMs) await sleep(REMOVAL_POLL_MS);
+  while (isMember() && clock.now() < deadlineMs) await sleepOn(clock, REMOVAL_POLL_MS);
 }

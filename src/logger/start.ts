@@ -204,6 +204,7 @@ async function build(
     api: kubernetes.api,
     label,
     wantedMembers: kubernetes.wantedMembers,
+    clock: realClock,
     out,
   });
 }

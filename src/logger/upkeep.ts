@@ -59,7 +59,8 @@ export function keepUp(
   everySecond(() => history.save(), logged('warn', 'The leadership history was not saved'), signal);
   everySecond(checkHealth(context, service, replicated), logged('error', 'Health was not checked'), signal);
   replicated.onRole(() => routing.update(service.cluster.ready().ok));
-  if (api !== null) watchRoute({ api, routing, resyncMs: config.labelResyncMs }, signal);
+  if (api !== null)
+    void watchRoute({ api, routing, clock: realClock, resyncMs: config.labelResyncMs }, signal);
   health.add(routeCheck(config.id, routing, label));
   watchFitness({ replicated, log: opened.log, reports, routing, nowMs: realClock.now, out }, signal);
   if (config.topics.length > 0 || config.topicsFile !== '') {

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiClient } from '../../src/kubernetes/client.ts';
+import { ApiClient, isStale } from '../../src/kubernetes/client.ts';
 import { StatefulSetMembers } from '../../src/kubernetes/wanted-members.ts';
 import { PodLabelKeeper } from '../../src/leadership/label-keeper.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
@@ -252,19 +252,24 @@ describe('leader label on a real API server', () => {
     assert.ok(!routes.seen.includes(''), `endpoints, one change after another: ${routes.seen.join(' | ')}`);
   });
 
-  test('a terminating pod loses the leader label although it has changed, and its replacement does not', async () => {
+  test('a terminating pod loses the leader label although it has changed, but not in a later epoch, nor its replacement', async () => {
     await Promise.all([...keepers.values()].map((each) => each.stop()));
     const signal = AbortSignal.timeout(DEADLINE_MS);
     const change = (metadata: object) =>
       namespace.kubectl(['patch', 'pod/logger-0', '--type=merge', '--patch', JSON.stringify({ metadata })]);
     const read = async () => (await api.pods(signal)).find(({ name }) => name === 'logger-0');
-    const leader = { labels: { 'distributed-logger/role': 'leader' } };
-    await change({ ...leader, finalizers: ['test.example/keep'] });
+    const leaderOf = (epoch: number) => ({
+      labels: { 'distributed-logger/role': 'leader' },
+      annotations: { 'distributed-logger/epoch': String(epoch) },
+    });
+    await change({ ...leaderOf(199), finalizers: ['test.example/keep'] });
     await namespace.kubectl(['delete', 'pod/logger-0', '--wait=false']);
     const patch = { pod: await read(), role: 'follower', epoch: 200 };
     try {
       await change({ annotations: { changed: 'true' } });
       assert.equal((await api.patch(patch, signal)).role, 'follower');
+      await change(leaderOf(201));
+      await assert.rejects(api.patch(patch, signal), isStale);
     } finally {
       await change({ finalizers: null });
     }
@@ -273,8 +278,8 @@ describe('leader label on a real API server', () => {
       DEADLINE_MS,
       async () => (await read())?.isTerminating === false || undefined,
     );
-    await change(leader);
-    await assert.rejects(api.patch(patch, signal), /uid/i);
+    await change(leaderOf(199));
+    await assert.rejects(api.patch(patch, signal), isStale);
     assert.equal((await read()).role, 'leader');
   });
 });

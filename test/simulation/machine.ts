@@ -73,6 +73,8 @@ export class Machine implements Holder {
   readonly storage: Storage;
   readonly #options: MachineOptions;
   process: Process | null = null;
+  /** That of the latest process. */
+  clock: Clock | null = null;
   driver: ReplicationDriver | null = null;
   transport: SimulatedTransport | null = null;
   log: WatchedLog | null = null;
@@ -183,6 +185,7 @@ export class Machine implements Holder {
         };
       },
     };
+    this.clock = clock;
     const { seed } = this;
     const driver = new ReplicationDriver({
       self,

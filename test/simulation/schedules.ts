@@ -770,4 +770,7 @@ export const MACHINES: Readonly<Record<ScheduleName, number>> = {
   noBetterLeader: 3,
   faultFollowsLeader: 3,
   randomPodFaults: 3,
+  slowProbe: 3,
+  randomLatePatches: 3,
+  randomPlannedTransfers: 3,
 };

@@ -1,19 +1,10 @@
-// The fake API server with what a logger changes: pods with resourceVersions and JSON merge patches, Events, and a StatefulSet.
+// The fake API server with what a logger changes: pods, Events, and a StatefulSet.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../src/kubernetes/index.ts';
 import { type Answer, type ApiRequest, FakeApiServer, failure, pageOf } from './api-server.ts';
+import { PodStore } from './pod-store.ts';
 
 export const NAMESPACE = 'test';
 export const SELECTOR = 'app=logger';
-
-export interface Metadata {
-  name: string;
-  namespace: string;
-  uid: string;
-  resourceVersion: string;
-  labels: Record<string, string>;
-  annotations: Record<string, string>;
-}
 
 export class KubeApiDouble extends FakeApiServer {
   readonly requests: ApiRequest[] = [];
@@ -25,9 +16,8 @@ export class KubeApiDouble extends FakeApiServer {
   admissionMs = 0;
   /** The highest number of concurrent patches of one pod. */
   concurrentPatches = 0;
-  readonly #pods = new Map<string, Metadata>();
+  readonly pods = new PodStore();
   readonly #patching = new Map<string, number>();
-  #version = 1;
 
   constructor() {
     super();
@@ -40,8 +30,7 @@ export class KubeApiDouble extends FakeApiServer {
     const core = `/api/v1/namespaces/${NAMESPACE}`;
     this.route('GET', `${core}/pods`, ({ url }) => {
       if (url.searchParams.get('labelSelector') !== SELECTOR) return failure(400, 'wrong selector');
-      const pods = [...this.#pods.values()].map((metadata) => ({ metadata }));
-      return pageOf(pods, url);
+      return pageOf(this.pods.objects, url);
     });
     this.route('PATCH', `${core}/pods/:pod`, async (request, response) => {
       if (this.admissionMs > 0) {
@@ -58,41 +47,14 @@ export class KubeApiDouble extends FakeApiServer {
   }
 
   addPod(name: string, role?: string, epoch?: number): void {
-    this.#pods.set(name, {
-      name,
-      namespace: NAMESPACE,
-      uid: `uid-of-${name}`,
-      resourceVersion: String(this.#version++),
-      labels: { app: 'logger', ...(role === undefined ? {} : { [ROLE_LABEL]: role }) },
-      annotations: epoch === undefined ? {} : { [EPOCH_ANNOTATION]: String(epoch) },
-    });
-  }
-
-  removePod(name: string): void {
-    this.#pods.delete(name);
-  }
-
-  /** Changes nothing but the resourceVersion, as a kubelet's status update does. */
-  touch(name: string): void {
-    this.#pod(name).resourceVersion = String(this.#version++);
-  }
-
-  setRole(name: string, role: string): void {
-    this.#pod(name).labels[ROLE_LABEL] = role;
-    this.touch(name);
+    this.pods.add(name, role, epoch);
   }
 
   /** Maps each pod's name to its role and epoch, such as `leader@3`, or `none@0` if they are not set. */
   view(): Record<string, string> {
-    const shown = ({ labels, annotations }: Metadata) =>
-      `${labels[ROLE_LABEL] ?? 'none'}@${annotations[EPOCH_ANNOTATION] ?? 0}`;
-    return Object.fromEntries([...this.#pods].map(([name, pod]) => [name, shown(pod)]));
-  }
-
-  #pod(name: string): Metadata {
-    const pod = this.#pods.get(name);
-    if (pod === undefined) throw new Error(`no pod ${name}`);
-    return pod;
+    return Object.fromEntries(
+      this.pods.list().map(({ name, role, epoch }) => [name, `${role ?? 'none'}@${epoch}`]),
+    );
   }
 
   #track(path: string, by: number): void {
@@ -102,21 +64,10 @@ export class KubeApiDouble extends FakeApiServer {
   }
 
   #patch(name: string, { body, contentType }: ApiRequest): Answer {
-    if (contentType !== 'application/merge-patch+json')
-      return failure(415, `not a merge patch: ${contentType}`);
-    const pod = this.#pods.get(name);
-    if (pod === undefined) return failure(404, `pods "${name}" not found`);
-    const { metadata } = JSON.parse(body) as { metadata: Partial<Metadata> };
-    if ((metadata.uid ?? pod.uid) !== pod.uid) return failure(422, 'metadata.uid: field is immutable');
-    if ((metadata.resourceVersion ?? pod.resourceVersion) !== pod.resourceVersion) {
-      return failure(409, 'the object has been modified');
-    }
-    Object.assign(pod.labels, metadata.labels);
-    Object.assign(pod.annotations, metadata.annotations);
-    const leaders = [...this.#pods.values()].filter(({ labels }) => labels[ROLE_LABEL] === 'leader');
-    this.labelled.push(leaders.map((leader) => leader.name));
-    this.touch(name);
-    return [200, { metadata: pod }];
+    const result = this.pods.patch(name, { contentType, body: JSON.parse(body) });
+    if (!('pod' in result)) return failure(result.status, result.message);
+    this.labelled.push(this.pods.labelled);
+    return [200, result.pod];
   }
 
   #event(body: string): Answer {

@@ -1,33 +1,32 @@
 // A leader that the Service does not route to hands over to a member that it can route to, and otherwise stays. A client appends throughout,
 // so the checker sees each handover.
 import assert from 'node:assert/strict';
-import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine.ts';
 import type { Schedule } from '../schedules.ts';
-import { begin, handOver, leaderOf, others, until } from '../stage.ts';
-import { NODE_GRACE_MS, POD_FAULTS, SimulatedKubernetes } from './kubernetes.ts';
-
-/** Long enough for each logger to have measured its probes. */
-const SETTLE_MS = 15_000;
-
-async function install(cluster: Cluster) {
-  const kubernetes = new SimulatedKubernetes(cluster);
-  const leader = await begin(cluster, 3);
-  cluster.addClient();
-  cluster.clients[0]!.paceMs = 2000;
-  await cluster.runFor(SETTLE_MS);
-  assert.ok(kubernetes.routes && leader.isLeader, 'the first leader stays');
-  kubernetes.leaderships = 0;
-  const routedWithin = (ms: number) => until(cluster, 'a route to the leader', () => kubernetes.routes, ms);
-  return { kubernetes, leader, followers: others(cluster, leader) as [Machine, Machine], routedWithin };
-}
+import { handOver, leaderOf, until } from '../stage.ts';
+import { install, NODE_GRACE_MS, POD_FAULTS, SETTLE_MS } from './kubernetes.ts';
+import { LABEL_SCHEDULES } from './label-schedules.ts';
 
 const unroutedLeader: Schedule = async (cluster) => {
-  const { kubernetes, leader, followers, routedWithin } = await install(cluster);
+  const { kubernetes, leader, followers, routedWithin } = await install(cluster, 'ready-only');
   const [unfit, fit] = followers;
   kubernetes.strike(cluster.world.random.pick(['unready', 'terminating']), leader, unfit);
   await routedWithin(3000);
   assert.deepEqual([fit.isLeader, kubernetes.leaderships], [true, 1]);
+};
+
+const slowProbe: Schedule = async (cluster) => {
+  const { kubernetes, followers, routedWithin } = await install(cluster, 'chart');
+  const [busy] = followers;
+  kubernetes.api.endpointsLagMaxMs = 3000;
+  kubernetes.api.webhookMs = cluster.world.random.pick([0, 1500]);
+  kubernetes.strike('unready-as-leader', busy);
+  await handOver(cluster, busy);
+  await cluster.runFor(25_000);
+  assert.ok(busy.isLeader && kubernetes.routes, 'the Service still routes to it');
+  await leaderOf(cluster, [busy]);
+  await routedWithin(8000);
+  assert.equal(kubernetes.leaderships, 2);
 };
 
 const transferToRoutable: Schedule = async (cluster) => {
@@ -51,7 +50,7 @@ const hungKubelets: Schedule = async (cluster) => {
 };
 
 const cutFromApiServer: Schedule = async (cluster) => {
-  const { kubernetes, followers, routedWithin } = await install(cluster);
+  const { kubernetes, followers, routedWithin } = await install(cluster, 'ready-only');
   kubernetes.strike('cut', followers[0]);
   await handOver(cluster, followers[0]);
   await routedWithin(9000);
@@ -73,14 +72,15 @@ const noBetterLeader: Schedule = async (cluster) => {
   await cluster.runFor(15_000);
   kubernetes.heal();
   await routedWithin(3000);
-  kubernetes.patchMs = 12_000;
+  kubernetes.api.webhookMs = 12_000;
   await handOver(cluster, leader);
-  await routedWithin(13_000);
+  // The first attempt ends after 2 s.
+  await routedWithin(15_000);
   assert.equal(kubernetes.leaderships, 2, 'only the ordered transfers');
 };
 
 const faultFollowsLeader: Schedule = async (cluster) => {
-  const { kubernetes } = await install(cluster);
+  const { kubernetes } = await install(cluster, 'ready-only');
   kubernetes.strike('unready-as-leader', ...cluster.machines);
   await cluster.runFor(40_000);
   assert.ok(kubernetes.leaderships <= 9, `${kubernetes.leaderships} leaderships`);
@@ -106,10 +106,12 @@ const randomPodFaults: Schedule = async (cluster) => {
 
 export const ROUTE_SCHEDULES = {
   unroutedLeader,
+  slowProbe,
   transferToRoutable,
   hungKubelets,
   cutFromApiServer,
   noBetterLeader,
   faultFollowsLeader,
   randomPodFaults,
+  ...LABEL_SCHEDULES,
 };

@@ -31,7 +31,7 @@ test('calls are authorized and reuse connections', async () => {
     assert.deepEqual(pods, [
       {
         name: 'a',
-        uid: 'uid-of-a',
+        uid: 'uid-1',
         resourceVersion: '1',
         role: 'leader',
         epoch: 3,
@@ -70,23 +70,36 @@ test('a patch fails as stale if the pod was changed or deleted since it was read
     },
   });
   await assert.rejects(client.patch({ pod, role: 'follower', epoch: 3 }, never), isStale);
-  double.removePod('a');
+  double.pods.remove('a');
   await assert.rejects(client.patch({ pod: patched, role: 'follower', epoch: 3 }, never), isStale);
 });
 
-test('a terminating pod loses the leader label at any version, but gets it or an epoch only at the one read', async () => {
+test('a pod loses the leader label at any version, but only with the uid and the epoch that were read', async () => {
   await using double = await kubeApi();
   double.addPod('a', 'leader', 5);
   const client = clientOf(double);
-  const [running] = await client.pods(never);
-  const pod = { ...running, isTerminating: true };
-  double.touch('a');
-  await assert.rejects(client.patch({ pod: running, role: 'follower', epoch: 6 }, never), isStale);
+  const [pod] = await client.pods(never);
+  double.pods.update('a', { isTerminating: true });
   await assert.rejects(client.patch({ pod, role: 'leader', epoch: 6 }, never), isStale);
-  await assert.rejects(client.patch({ pod: { ...pod, uid: 'former' }, role: 'follower', epoch: 6 }, never));
+  for (const former of [{ uid: 'former' }, { epoch: 4 }, { epoch: 0 }])
+    await assert.rejects(
+      client.patch({ pod: { ...pod, ...former }, role: 'follower', epoch: 6 }, never),
+      isStale,
+    );
   assert.deepEqual(double.view(), { a: 'leader@5' });
-  await client.patch({ pod, role: 'follower', epoch: 4 }, never);
-  assert.deepEqual(double.view(), { a: 'follower@5' });
+  await client.patch({ pod, role: 'follower', epoch: 6 }, never);
+  assert.deepEqual(double.view(), { a: 'follower@6' });
+});
+
+test('endpoints that are not ready count as dropped', async () => {
+  await using double = await kubeApi();
+  const endpoints = [
+    { targetRef: { name: 'a' }, conditions: { ready: true, serving: false } },
+    { targetRef: { name: 'b' }, conditions: { ready: false } },
+    { targetRef: { name: 'c' } },
+  ];
+  double.route('GET', '*/endpointslices', () => [200, { items: [{ endpoints }, { endpoints: null }] }]);
+  assert.deepEqual(await clientOf(double).leaderEndpoints(never), { routed: ['a', 'c'], dropped: ['b'] });
 });
 
 test('a call without an answer ends at its deadline and closes all connections', async () => {
@@ -152,7 +165,7 @@ test('creating an event twice creates one', async () => {
   await client.createEvent(pod!, event, never);
   assert.deepEqual(
     double.events.map(({ metadata, message }) => [metadata.name, message]),
-    [['a.uid-of-a.leaderelected.3', 'a leads epoch 3']],
+    [['a.uid-1.leaderelected.3', 'a leads epoch 3']],
   );
 });
 

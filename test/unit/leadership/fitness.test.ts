@@ -88,6 +88,7 @@ test('a leader whose pod is not ready hands over to the first pod that can take 
     return { epoch: 1, to: String(to) };
   });
   routing.obstacle = 'unready';
+  routing.mayBeDropped = true;
   routing.routable = ['logger-0', 'logger-1', 'logger-2'].map((id) => ({ id }));
   await tick();
   assert.deepEqual(asked.splice(0), ['logger-0', 'logger-1']);
@@ -164,7 +165,7 @@ test('a handover names its fault', async (t) => {
   log.damage = 'segment 0';
   await tick();
   log.damage = null;
-  Object.assign(routing, { podFault: 'unready', routable: [{ id: 'b' }] });
+  Object.assign(routing, { podFault: 'unready', mayBeDropped: true, routable: [{ id: 'b' }] });
   await tick();
   assert.deepEqual(faults, [
     ['unfit', 'log-damaged'],

@@ -146,10 +146,10 @@ test('a late patch of an old leader is rejected, and the old leader then finds t
 });
 
 test('a pod that changed since it was read is read again, not overwritten', async () => {
-  await using double = await cluster(['a'], ['b', 'leader', 1]);
+  await using double = await cluster(['a'], ['b', 'follower', 1]);
   await using a = new Driven(double, 'a');
   await a.keeper.start();
-  double.touch('b');
+  double.pods.update('b');
   a.keeper.lead(2);
   await until('in sync', () => a.keeper.state().inSync);
   assert.deepEqual(double.view(), { a: 'leader@2', b: 'follower@2' });
@@ -157,12 +157,12 @@ test('a pod that changed since it was read is read again, not overwritten', asyn
 });
 
 test('a pod that changes before every patch is patched until one succeeds', async () => {
-  await using double = await cluster(['a'], ['b', 'leader', 1]);
+  await using double = await cluster(['a'], ['b', 'follower', 1]);
   await using a = new Driven(double, 'a');
   await a.keeper.start();
   let changes = 4;
   double.faults.push(({ method, path }) => {
-    if (method === 'PATCH' && path.endsWith('/b') && changes-- > 0) double.touch('b');
+    if (method === 'PATCH' && path.endsWith('/b') && changes-- > 0) double.pods.update('b');
     return null;
   });
   a.keeper.lead(2);
@@ -206,7 +206,7 @@ test('a change of role interrupts a patch without an answer, and no pod has two 
   await using double = await cluster(['a']);
   await using a = new Driven(double, 'a');
   await a.keeper.start();
-  double.setRole('a', 'none');
+  double.pods.update('a', { role: 'none' });
   await until('mended', () => double.view().a === 'follower@0' && a.keeper.state().inSync);
   double.faults.push(({ method, body }) => (method === 'PATCH' && body.includes('leader"') ? 'hang' : null));
   a.keeper.lead(1);
@@ -266,7 +266,7 @@ test('labels that were changed by hand are corrected, on the own pod and on othe
   await a.keeper.start();
   a.keeper.lead(3);
   await until('in sync', () => a.keeper.state().inSync);
-  double.setRole('a', 'follower');
+  double.pods.update('a', { role: 'follower' });
   await until('mended', () => double.view().a === 'leader@3');
   double.addPod('b', 'leader', 2);
   await until('mended', () => double.view().b === 'follower@3');
@@ -379,6 +379,7 @@ test('a former leader without a successor removes its label after a while', asyn
 test('a refusal of the label is told apart from a failure of the API server', async () => {
   for (const [status, expected] of [
     [403, true],
+    [422, true],
     [503, false],
   ] as const) {
     await using double = await cluster(['a'], ['b', 'leader', 1], ['c']);

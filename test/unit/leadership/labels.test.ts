@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { type Pod, type PodPatch, parseEpoch } from '../../../src/kubernetes/pods.ts';
-import { compare, type WantedRole } from '../../../src/leadership/labels.ts';
+import { type Pod, type PodPatch, parseEpoch, patchRequest } from '../../../src/kubernetes/pods.ts';
+import { compare, keepsLabel, NEVER_LED, type WantedRole } from '../../../src/leadership/labels.ts';
+import { PodStore } from '../../support/pod-store.ts';
+import { SEED } from '../../support/random.ts';
 
 const pod = (name: string, role: string | null, epoch: number): Pod => ({
   name,
@@ -51,21 +53,33 @@ test('an annotation that is not a whole number above 0 counts as no epoch', () =
   }
 });
 
-/** Each logger has its own, perhaps old, view of the pods. The API server accepts patches of the newest version only. */
+test('a former leader keeps its label while it can expect a successor, and yields only to a higher epoch', () => {
+  const pods = [pod('a', 'leader', 1), pod('b', 'leader', 2), pod('c', 'follower', 2)];
+  const keepers = (succession, nowMs) =>
+    ['a', 'b', 'c'].filter((name) => keepsLabel(succession, name, pods, nowMs));
+  const known = { ledUntilMs: 0, knowsLeader: true, hasWaited: true };
+  assert.deepEqual(keepers(known, 39_000), ['b']);
+  assert.deepEqual(keepers(known, 40_000), []);
+  assert.deepEqual(keepers({ ...known, hasWaited: false }, 40_000), ['a', 'b']);
+  assert.deepEqual(keepers({ ...known, knowsLeader: false }, 2000), []);
+  assert.deepEqual(keepers({ ...NEVER_LED, knowsLeader: true }, 0), []);
+});
+
+/** Each logger has its own, perhaps old, view of the pods. */
 class Model {
-  readonly pods = new Map<string, Pod>();
+  readonly pods = new PodStore();
   readonly wanted = new Map<string, WantedRole>();
   readonly views = new Map<string, readonly Pod[]>();
 
   constructor(names: readonly string[]) {
     for (const name of names) {
-      this.pods.set(name, pod(name, null, 0));
+      this.pods.add(name);
       this.wanted.set(name, { role: 'follower' });
     }
   }
 
   look(name: string): void {
-    this.views.set(name, [...this.pods.values()]);
+    this.views.set(name, this.pods.list());
   }
 
   /** Sends one of the patches that follow from the logger's view. */
@@ -73,28 +87,31 @@ class Model {
     const { patches } = compare(this.wanted.get(name)!, name, this.views.get(name) ?? []);
     const patch = patches[which % Math.max(patches.length, 1)];
     if (patch === undefined) return;
-    const now = this.pods.get(patch.pod.name)!;
-    if (now.resourceVersion !== patch.pod.resourceVersion) return;
-    assert.ok(patch.epoch >= now.epoch, `epoch of ${now.name} falls from ${now.epoch} to ${patch.epoch}`);
-    const resourceVersion = String(Number(now.resourceVersion) + 1);
-    this.pods.set(now.name, { ...now, role: patch.role, epoch: patch.epoch, resourceVersion });
+    const before = this.pods.get(patch.pod.name)!;
+    const { status } = this.pods.patch(before.name, patchRequest(patch));
+    if (status === 200)
+      assert.ok(
+        patch.epoch >= before.epoch,
+        `epoch ${patch.epoch} has overruled ${before.epoch} on ${before.name}`,
+      );
   }
 }
 
 const NAMES = ['a', 'b', 'c'];
 const step = fc.record({
   who: fc.constantFrom(...NAMES),
-  what: fc.constantFrom('lead', 'follow', 'look', 'send', 'send', 'send'),
+  what: fc.constantFrom('lead', 'follow', 'terminate', 'look', 'look', 'send', 'send', 'send'),
   which: fc.nat(5),
 });
 
 test('in any order of calls, epochs never fall and only the newest leader ends up labelled', () => {
-  const property = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
     const model = new Model(NAMES);
     let epoch = 0;
     let newest: string | null = null;
     for (const { who, what, which } of steps) {
       if (what === 'look') model.look(who);
+      else if (what === 'terminate') model.pods.update(who, { isTerminating: true });
       else if (what === 'send') model.send(who, which);
       else if (what === 'follow') {
         model.wanted.set(who, { role: 'follower' });
@@ -112,8 +129,7 @@ test('in any order of calls, epochs never fall and only the newest leader ends u
         for (let which = 0; which < NAMES.length; which++) model.send(name, which);
       }
     }
-    const labelled = [...model.pods.values()].filter(({ role }) => role === 'leader').map(({ name }) => name);
-    assert.deepEqual(labelled, [newest]);
+    assert.deepEqual(model.pods.labelled, [newest]);
   });
-  fc.assert(property, { numRuns: 500 });
+  fc.assert(property, { numRuns: 500, seed: SEED });
 });

@@ -7,6 +7,7 @@ import { RouteHandover } from '../../../src/leadership/route-handover.ts';
 import { isRouteReport } from '../../../src/leadership/route-report.ts';
 import { watchRoute } from '../../../src/leadership/route-watch.ts';
 import { Routing } from '../../../src/leadership/routing.ts';
+import { realClock } from '../../../src/lib/clock.ts';
 import { routeCheck } from '../../../src/logger/health/checks.ts';
 
 const reportOf = (logger: string, more = {}) => ({
@@ -17,6 +18,9 @@ const reportOf = (logger: string, more = {}) => ({
   read: null,
   ...more,
 });
+
+const routedTo = (...routed: string[]) => ({ routed, dropped: [] });
+const DROPPED = { routed: [], dropped: ['a'] };
 
 /** The logger `a` leads `b` and `c`. */
 function leader(ownPod = {}) {
@@ -48,8 +52,8 @@ test('the obstacle names the first thing that keeps the Service from the leader'
   const { a, label, routing, replicated } = leader();
   for (const [obstacle, change] of [
     [null, () => {}],
-    [null, () => routing.sawEndpoints(['a'])],
-    ['no-endpoint', () => routing.sawEndpoints(['b'])],
+    [null, () => routing.sawEndpoints(routedTo('a'))],
+    ['no-endpoint', () => routing.sawEndpoints(routedTo('b'))],
     ['unlabelled', () => Object.assign(a, { role: 'follower' })],
     ['api-unreachable', () => routing.sawPods(null)],
     ['label-refused', () => Object.assign(label, { isRefused: true })],
@@ -64,6 +68,7 @@ test('the obstacle names the first thing that keeps the Service from the leader'
 
 test('a leader that has just started neither warns nor leaves while Kubernetes learns that it is ready', () => {
   const { routing, label, after } = leader({ isReady: false });
+  routing.sawEndpoints(DROPPED);
   const { find } = routeCheck('a', routing, label);
   assert.deepEqual([after(10), routing.obstacle, find()], [[], 'starting', null]);
   assert.deepEqual(after(5), ['b', 'c']);
@@ -118,21 +123,27 @@ test('an older follower, which sends no report, succeeds only if its pod shows t
 });
 
 test('a leader with a bad volume may leave for an unroutable member only if that one would not hand back', () => {
-  const { b, state, reports, routing } = leader();
+  const { a, b, state, reports, routing } = leader();
   reports.routes = ['b', 'c'].map((id) => reportOf(id, { isRoutable: false }));
   assert.deepEqual(routing.atLeastAsRoutable, []);
   state.error = 'no answer';
   assert.deepEqual(routing.atLeastAsRoutable, ['b', 'c']);
   b.isReady = false;
   assert.deepEqual(routing.atLeastAsRoutable, ['c']);
+  a.role = 'follower';
+  assert.deepEqual(routing.atLeastAsRoutable, ['c']);
+  a.isReady = false;
+  assert.deepEqual(routing.atLeastAsRoutable, ['b', 'c']);
 });
 
 test('repeated handovers wait ever longer, except after a long leadership or for a deleted pod', () => {
-  const { a, replicated, after } = leader();
+  const { a, replicated, routing, after } = leader();
   function secondsToLeave(fault, routedSeconds = 0) {
     replicated.role.epoch += 1;
     a.isReady = true;
+    routing.sawEndpoints(routedTo('a'));
     after(routedSeconds);
+    routing.sawEndpoints(DROPPED);
     Object.assign(a, fault);
     return 1 + [...Array(100).keys()].findIndex(() => after(1).length > 0);
   }
@@ -143,23 +154,23 @@ test('repeated handovers wait ever longer, except after a long leadership or for
 
 test('a leader that no EndpointSlice lists leaves after a minute, and again only after it has had a route', () => {
   const { routing, replicated, after } = leader();
-  routing.sawEndpoints(['b']);
+  routing.sawEndpoints(routedTo('b'));
   assert.deepEqual(after(59), []);
   assert.deepEqual(after(1), ['b', 'c']);
   assert.deepEqual(after(1), ['b', 'c']);
   replicated.role.epoch += 2;
   assert.deepEqual(after(3600), []);
-  routing.sawEndpoints(['a']);
+  routing.sawEndpoints(routedTo('a'));
   after(1);
-  routing.sawEndpoints([]);
+  routing.sawEndpoints(routedTo());
   assert.deepEqual(after(60), ['b', 'c']);
 });
 
 test('a missing endpoint is remembered through failed reads, unless the Role forbids them', async (t) => {
-  t.mock.timers.enable({ apis: ['setInterval'] });
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const { a, b, c, routing } = leader();
-  const api = { pods: async () => [a, b, c], leaderEndpoints: async () => ['b'] };
-  watchRoute({ api, routing, resyncMs: 3000 }, t.signal);
+  const api = { pods: async () => [a, b, c], leaderEndpoints: async () => routedTo('b') };
+  void watchRoute({ api, routing, clock: realClock, resyncMs: 3000 }, t.signal);
   const obstacleAfterRead = async () => {
     t.mock.timers.tick(1000);
     await setImmediate();
@@ -183,7 +194,7 @@ test('a missing endpoint does not delay the handover from a silent kubelet', () 
     routing.probed();
     after(2);
   }
-  routing.sawEndpoints([]);
+  routing.sawEndpoints(routedTo());
   assert.deepEqual(after(15), ['b', 'c']);
 });
 
@@ -195,11 +206,44 @@ test('outside Kubernetes there is no obstacle and no report', () => {
   assert.deepEqual([routing.obstacle, routing.report(), routing.preferred], [null, undefined, ['b', 'c']]);
 });
 
-test('a leader with an unready pod counts as routed while the Service lists it, and still prefers to leave', () => {
+test('a leader with an unready pod counts as routed while the Service lists it, and leaves only if that lasts', () => {
   const { a, b, c, routing, after } = leader();
-  routing.sawEndpoints(['a', 'leader-of-another-release']);
+  routing.sawEndpoints(routedTo('a', 'leader-of-another-release'));
   for (const pod of [a, b, c]) pod.isReady = false;
   assert.deepEqual([after(60), routing.obstacle], [[], null]);
   b.isReady = true;
+  assert.deepEqual(after(29), []);
   assert.deepEqual([after(1), routing.obstacle], [['b'], null]);
 });
+
+test('a new leader with a slow probe stays while label and endpoint move to it, also through a failed read', () => {
+  const { a, routing, label, after } = leader({ role: 'follower' });
+  for (const change of [
+    () => Object.assign(a, { isReady: false }),
+    () => routing.sawEndpoints(routedTo('b')),
+    () => Object.assign(a, { role: 'leader' }),
+    () => routing.sawPods(null),
+    () => routing.sawPods(label.lastRead),
+    () => routing.sawEndpoints(routedTo('a')),
+  ]) {
+    change();
+    assert.deepEqual(after(4), []);
+  }
+});
+
+for (const [cause, change] of Object.entries({
+  'one of two Services has dropped it': ({ routing }) =>
+    routing.sawEndpoints({ routed: ['a'], dropped: ['a'] }),
+  'it may not read the endpoints': ({ routing }) => routing.sawEndpoints(null),
+  'its label is refused': ({ label }) => Object.assign(label, { isRefused: true }),
+  'its probes have stopped': ({ routing, after }) => {
+    for (let probes = 0; probes < 4; probes += 1) routing.probed();
+    assert.deepEqual(after(9), []);
+  },
+}))
+  test(`a leader with an unready pod leaves at once if ${cause}`, () => {
+    const parts = leader();
+    change(parts);
+    parts.a.isReady = false;
+    assert.deepEqual(parts.after(0), ['b', 'c']);
+  });

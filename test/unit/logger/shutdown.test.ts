@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ApiServerError } from '../../../src/kubernetes/index.ts';
+import { realClock } from '../../../src/lib/clock.ts';
 import { prepareShutdown } from '../../../src/logger/shutdown.ts';
 
 /** The leader `a` with its follower `b`. `onRead` gets the number of each read of the pods, and may change them. */
@@ -49,10 +50,11 @@ function leader({ onRead = () => {}, failedTransfers = 0, shutdownTimeoutMs = 60
         onRead(world.reads, world);
         return [a, b];
       },
-      leaderEndpoints: async () => world.endpoints,
+      leaderEndpoints: async () => ({ routed: world.endpoints, dropped: [] }),
     },
     label: { state: () => ({ observed: a.role }) },
     wantedMembers: { ids: null, async refresh() {} },
+    clock: realClock,
     out: { info() {}, warn() {} },
     ...more,
   });
