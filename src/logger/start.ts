@@ -266,7 +266,7 @@ function storageOf(
 
 /** The service behind the APIs, and the printer that follows the same log. */
 function serviceOf(
-  { config, out, stdout, opened, metrics, recent, health, memory }: LoggerContext,
+  { config, self, out, stdout, opened, metrics, recent, health, memory }: LoggerContext,
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
   { format, defaultTopic, profiles }: Agreements,
@@ -290,6 +290,7 @@ function serviceOf(
     });
   return new Service({
     id: config.id,
+    uid: self.uid,
     cluster: config.cluster,
     version: VERSION,
     log: opened.log,

@@ -28,6 +28,8 @@ export interface ClusterParts
   readonly clock: Clock;
   readonly limits: Pick<AdmissionLimits, 'maxPendingRequests'>;
   readonly id: string;
+  /** The identity of this logger's volume. */
+  readonly uid: string;
   readonly cluster: string;
   readonly version: string;
   readonly operator: Pick<Operator, 'wanted' | 'setWantedMembers' | 'rebuildRegister'>;
@@ -186,11 +188,20 @@ export class ClusterAccess implements Cluster {
   /** True if this logger serves reads and takes part in replication, leader or not. */
   ready(): { ok: boolean; reason: string } {
     if (this.#stopping) return { ok: false, reason: 'shutting down' };
-    if (!this.isFarBehind) return { ok: true, reason: 'serving reads and taking part' };
+    if (!this.isFarBehind)
+      return this.#awaitsMembership()
+        ? { ok: false, reason: 'its volume is new, and the leader has not made it a member yet' }
+        : { ok: true, reason: 'serving reads and taking part' };
     // It cannot catch up, and waiting for it would halt the rollout that brings a retention.
     if (this.#parts.log.full && this.#leader() !== null)
       return { ok: true, reason: 'following the leader, but behind it because the disk is full' };
     return { ok: false, reason: this.#whyBehind() };
+  }
+
+  /** A replaced volume counts for no majority until the register names it, so drains and rollouts must wait. */
+  #awaitsMembership(): boolean {
+    const { id, uid, replicated } = this.#parts;
+    return replicated.members.some((member) => member.id === id && member.uid !== uid);
   }
 
   #whyBehind(): string {

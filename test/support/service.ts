@@ -11,6 +11,7 @@ export const serviceOn = (
 ): Service => {
   const all = {
     id: 'logger-0',
+    uid: 'uid-0',
     cluster: 'test',
     version: '1.2.3',
     clock: realClock,

@@ -51,6 +51,18 @@ test('a logger that is far behind is not ready, and one without a leader stays r
   assert.equal((await follower('unsure')).service.cluster.ready().ok, true);
 });
 
+test('a logger with a new volume is not ready while the members name its old one', async () => {
+  const logger = await follower('current');
+  const [own, ...others] = logger.replicated.members;
+  const isReadyAmong = (members) => {
+    Object.defineProperty(logger.replicated, 'members', { value: members });
+    return logger.service.cluster.ready().ok;
+  };
+  assert.equal(isReadyAmong([{ ...own, uid: 'old' }, ...others]), false);
+  assert.equal(isReadyAmong([own, ...others]), true);
+  assert.equal(isReadyAmong(others), true, 'a logger that is no member serves reads');
+});
+
 test('a follower with a full disk is ready, so that a rollout continues, but names no end', async () => {
   const logger = await follower('far-behind');
   Object.defineProperty(logger.log, 'full', { value: true });
