@@ -68,6 +68,7 @@ const statsCommand = (dlog: Parent) =>
       examples(
         "dlog stats 'level:>=error' --by service --since 1h",
         "dlog stats 'service:checkout' --field duration --by route --sort p95",
+        String.raw`dlog stats '/after (?<took>\d+)ms/' --field took --by pod`,
         'dlog stats --by status --buckets 12 --since 1h',
       ),
     );

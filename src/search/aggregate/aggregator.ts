@@ -55,13 +55,14 @@ export function newestFirst(
     while (aggregator.sizeBytes > maxBytes) aggregator.shrink();
     return answer;
   };
-  const sink: Sink = {
+  const whole: Sink = {
     take: (entry, records, recordIndex, range) =>
       bounded(aggregator.take(entry, records, recordIndex, range)),
     countsRows: aggregator.countsRows === true,
     takeStreams: (...streams) => bounded(aggregator.takeStreams?.(...streams) ?? false),
     takeRows: (...rows) => bounded(aggregator.takeRows?.(...rows)),
   };
+  const sink = partitions[0]?.query.needsEntries ? { take: whole.take } : whole;
   return {
     async next(isOver) {
       maxBytes = roomBytes();

@@ -158,6 +158,7 @@ export class FieldList implements Aggregator {
       if (!RECOGNIZED.includes(name)) add(name, values[at] as string, isEnvelope(entry, at));
     });
     for (const [name, value] of Object.entries(source?.names ?? {})) add(name, value as string, true);
+    for (const [name, value] of entry.captured ?? []) add(name, value, false);
     if (level !== null) add('level', level, false);
     if (values.includes(message)) add('message', message, false);
     if (service !== null && source?.names.service === undefined) add('service', service, false);

@@ -9,6 +9,7 @@ import { type Entry, readerOf } from '../fields/entry.ts';
 import { EXTRACTED, fieldsOfSource, isSourceField } from '../fields/source.ts';
 import { CAUSE_FIELD } from '../filter/causes.ts';
 import { NO } from '../filter/match-mask.ts';
+import { groupNamesOf } from '../filter/named-groups.ts';
 import { PATTERN_FIELD } from '../filter/patterns.ts';
 import { compileAll, queryOf } from '../filter/query.ts';
 import type { Collector, OutputOf, Period } from '../protocol/types.ts';
@@ -175,7 +176,9 @@ class Diagnosis {
     if (!isEmpty) return yield* this.#explainWords(period, false);
     const foreign = foreignHintOf(this.#text);
     if (foreign !== null) return this.#add(foreign);
-    const terms = wantedTermsOf(queryOf(this.#text).syntax);
+    const { syntax } = queryOf(this.#text);
+    const groups = groupNamesOf(syntax);
+    const terms = wantedTermsOf(syntax).filter(({ field }) => !groups.includes(field ?? ''));
     yield* this.#explainHidden(terms.filter((term): term is FieldTerm => isSourceField(term.field ?? '')));
     const words = this.#text.replace(/"[^"]*"/g, '""').match(PLAIN_WORDS) ?? [];
     const named = terms.filter((term): term is FieldTerm => !ALWAYS_KNOWN.includes(term.field ?? 'message'));

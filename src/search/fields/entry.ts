@@ -29,6 +29,8 @@ export interface Entry extends Fields {
   readonly textLines: string[];
   /** The same for JSON, of which the index has only the values. */
   readonly jsonLines: string[];
+  /** The named groups of the query that has tested it, without those that it has as fields: see filter/named-groups.ts. */
+  captured?: ReadonlyMap<string, string>;
 }
 
 /** Has the value `critical` where `isCritical`. No query of a user has its first character. */
@@ -70,6 +72,14 @@ const messageOf = ({ message, values }: Entry): string[] => (values.includes(mes
 
 /** Returns a function that gives the values of a field. `level`, `service` and `message` are the recognized ones. */
 export function readerOf(field: string): (entry: Entry) => readonly string[] {
+  const read = storedReaderOf(field);
+  return (entry) => {
+    const captured = entry.captured?.get(field);
+    return captured === undefined ? read(entry) : [captured];
+  };
+}
+
+function storedReaderOf(field: string): (entry: Entry) => readonly string[] {
   if (field === 'level') return ({ level }) => (level === null ? [] : [level]);
   if (field === 'service') return ({ service }) => (service === null ? [] : [service]);
   if (field === 'message') return messageOf;

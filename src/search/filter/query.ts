@@ -41,6 +41,8 @@ export interface Query {
   readonly prefilter: Prefilter;
   /** What the index tells. Throws DamagedBlock. */
   filterBlock(filter: BlockFilter): MatchMask;
+  /** The output uses fields that only `matches` gives, so the index must not answer for any match. */
+  readonly needsEntries?: boolean;
   /** The query's conditions on the text of a line, which mostly need no parsing. */
   readonly lines?: {
     /** `isSparse` says that too few of the records are tested to pay for the prefilter. */

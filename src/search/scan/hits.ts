@@ -58,12 +58,12 @@ export const rowSourceOf = ({ source }: Entry): SourceNames | undefined =>
 function fieldsOf(entry: Entry, highlight?: Highlighter): object[] {
   const { names, values, timeField } = entry;
   let leftChars = FIELD_CHARS_MAX;
-  return names.flatMap((name, field) => {
-    const value = values[field] as string;
+  const own = names.map((name, field) => [name, values[field] as string] as const);
+  return [...own, ...(entry.captured ?? [])].flatMap(([name, value], field) => {
     if (name.length + value.length > leftChars) return [];
     leftChars -= name.length + value.length;
     const highlights = field === timeField ? undefined : highlight?.(value, name);
-    const envelope = isEnvelope(entry, field) || undefined;
+    const envelope = (field < own.length && isEnvelope(entry, field)) || undefined;
     return { name: name.toWellFormed(), value: value.toWellFormed(), highlights, envelope };
   });
 }

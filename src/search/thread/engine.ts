@@ -18,7 +18,7 @@ import { Indexes, type IndexOptions, nameOf } from '../blocks/indexes.ts';
 import { SIZES } from '../blocks/layout.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import { SearchedIndex } from '../blocks/searched-index.ts';
-import { queryOf } from '../filter/query.ts';
+import { queryWithGroupsOf } from '../filter/named-groups.ts';
 import { Archiver } from '../indexer/archiver.ts';
 import { blockPartOf } from '../indexer/copier.ts';
 import { Indexer } from '../indexer/indexer.ts';
@@ -112,7 +112,7 @@ export class Engine implements EngineCalls {
   async open(id: number, last: SearchRequest): Promise<void> {
     const request = { ...last, ranges: this.#addedRanges.get(id)?.concat(last.ranges) ?? last.ranges };
     this.#addedRanges.delete(id);
-    const query = queryOf(request.query);
+    const query = queryWithGroupsOf(request);
     const partitions: WalkParts[] = [];
     if (request.ranges.some(({ low, partition }) => low < partition.localFirst))
       await this.#archive?.listed();

@@ -95,6 +95,13 @@ describe('dlog on a real log', () => {
     }
   });
 
+  it('a named group is a field for search and stats', async () => {
+    const query = String.raw`/event (?<n>\d+)/`;
+    assert.equal(await offsetsOf(query, 'n:>=1'), '2,1');
+    const { groups } = JSON.parse((await dlog(['stats', query, '--field', 'n', '--json'])).output);
+    assert.partialDeepStrictEqual(groups, [{ count: 3, sum: 3, max: 2 }]);
+  });
+
   it('a wrong query is marked at its position', async () => {
     const ran = start(['search', 'level:error AND )']);
     assert.equal((await ran.done).code, 'invalid-query');
