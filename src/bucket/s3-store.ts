@@ -125,7 +125,8 @@ class S3Store implements Store {
         if (!REFUSALS.includes(error.$metadata?.httpStatusCode)) throw error;
       }),
     );
-    return answer?.Status === 'Enabled';
+    // Suspending deletes none of the versions that were kept until then.
+    return answer?.Status === 'Enabled' || answer?.Status === 'Suspended';
   }
 
   async *list(folder: string, recursive = false): AsyncGenerator<string, void, void> {

@@ -12,7 +12,7 @@ export interface Range {
  */
 export interface Store {
   readonly url: string;
-  /** Whether the bucket is known to keep the versions of deleted objects. A removal before the call may show that without a permission. */
+  /** Whether the bucket is known to have versioning, enabled or suspended. A removal before the call may show that without a permission. */
   isVersioned?(): Promise<boolean>;
   /** Resolves once the bucket has the object and has confirmed its checksum. Nobody sees a part of it. After that, `bytes` may be reused. */
   put(key: string, bytes: Buffer): Promise<void>;

@@ -253,9 +253,9 @@ test('without delete markers, as at Google, the settings of the bucket show its 
     return response.end(`<VersioningConfiguration>${answer}</VersioningConfiguration>`);
   });
   await store.remove('x');
-  answer = '<Status>Enabled</Status>';
-  assert.equal(await store.isVersioned(), true);
-  for (answer of ['', '<Status>Suspended</Status>', 403, 501]) assert.equal(await store.isVersioned(), false);
+  for (answer of ['<Status>Enabled</Status>', '<Status>Suspended</Status>'])
+    assert.equal(await store.isVersioned(), true);
+  for (answer of ['', 403, 501]) assert.equal(await store.isVersioned(), false);
   answer = 500;
   await assert.rejects(store.isVersioned(), { code: 'bucket-unavailable' });
 });
