@@ -9,6 +9,7 @@ import type { RequestOptions } from 'node:https';
 import type {
   ConfigurationOptions,
   CoreV1Api,
+  HttpLibrary,
   KubeConfig,
   ObservableMiddleware,
   V1EndpointSliceList,
@@ -295,14 +296,11 @@ export class ApiClient {
     });
   }
 
-  /** The header fields of the kubeconfig's user: `Authorization` unless it has a certificate, and those of an impersonation. */
+  /** The header fields of the kubeconfig's user: `Authorization` unless it has a certificate, those of an impersonation, and `User-Agent`. */
   async credentials(): Promise<Readonly<Record<string, string>>> {
     if (performance.now() >= this.#credentials.untilMs) {
-      const options: { headers: Record<string, string> } = { headers: {} };
-      await (await this.loaded()).kubeConfig.applyToHTTPSOptions(options);
-      // A token's file may end with a line feed.
-      for (const [name, value] of Object.entries(options.headers)) options.headers[name] = value.trim();
-      this.#credentials = { headers: options.headers, untilMs: performance.now() + TOKEN_REREAD_MS };
+      const headers = await headersOf(await this.loaded());
+      this.#credentials = { headers, untilMs: performance.now() + TOKEN_REREAD_MS };
     }
     return this.#credentials.headers;
   }
@@ -388,6 +386,22 @@ export class ApiClient {
         : new undici.ProxyAgent({ ...options, uri, requestTls: connect, proxyTunnel: true });
     return this.#connections;
   }
+}
+
+/** Has the package prepare a request, and takes its header fields instead of sending it. Only that way do all its rules for credentials apply. */
+async function headersOf({ core, clientNode }: Loaded): Promise<Record<string, string>> {
+  const prepared = Promise.withResolvers<Record<string, string>>();
+  const httpApi: HttpLibrary = {
+    send(request) {
+      prepared.resolve(request.getHeaders());
+      return new clientNode.Observable(Promise.reject(new Error('not sent')));
+    },
+  };
+  core.getAPIResources({}, { httpApi }).catch(prepared.reject);
+  // A token's file may end with a line feed.
+  return Object.fromEntries(
+    Object.entries(await prepared.promise).map(([name, value]) => [name, value.trim()]),
+  );
 }
 
 function middlewareOf(

@@ -41,15 +41,15 @@ export async function logIn(
   } catch (cause) {
     if (!(cause instanceof ApiServerError)) throw cause;
     if (!isRefusal(cause)) throw new CliError('kube-unreachable', cause.message, { cause });
-    const hint = `with a certificate, a proxy such as Rancher or an impersonation, the loggers cannot check who you are. Administrators need the right to create serviceaccounts/token for ${account}. Others set DLOG_TOKEN=$(kubectl create token ACCOUNT --audience ${AUDIENCE}) for a ServiceAccount that may read their pods' logs`;
+    const hint = `with a certificate, a password, a proxy such as Rancher or an impersonation, the loggers cannot check who you are. Administrators need the right to create serviceaccounts/token for ${account}. Others set DLOG_TOKEN=$(kubectl create token ACCOUNT --audience ${AUDIENCE}) for a ServiceAccount that may read their pods' logs`;
     throw new CliError('kube-refused', cause.message, { cause, hint });
   }
 }
 
-/** Empty for a certificate, and for an impersonation, whose token has the rights of another user. */
+/** Empty for a certificate or a password, and for an impersonation, whose token has the rights of another user. */
 async function ownToken(api: ApiClient): Promise<string> {
   const { Authorization = '', 'Impersonate-User': other } = await api.credentials();
-  return other ? '' : Authorization.replace(/^Bearer /, '');
+  return other ? '' : (/^Bearer (.*)/.exec(Authorization)?.[1] ?? '');
 }
 
 function nullIfRefused(error: unknown): null {

@@ -45,6 +45,36 @@ test('calls are authorized and reuse connections', async () => {
   assert.ok(double.requests.every(({ authorization }) => authorization === 'Bearer secret'));
 });
 
+test("our own requests have the credentials and the User-Agent of the package's", async () => {
+  await using double = await kubeApi();
+  const seen = [];
+  double.route('GET', '/api/v1/nodes', (_, { req: { headers } }) => {
+    seen.push([headers.authorization, headers['impersonate-user'], headers['user-agent']]);
+    return [200, { items: [] }];
+  });
+  const basic = { username: 'ada', password: 'open:sesame' };
+  for (const [user, authorization] of [
+    [basic, `Basic ${btoa('ada:open:sesame')}`],
+    [{ ...basic, token: 'one' }, 'Bearer one'],
+    [{ token: 'two\n', impersonateUser: 'bob' }, 'Bearer two'],
+    [{}, undefined],
+  ]) {
+    const load = (kubeConfig): void => {
+      double.load(kubeConfig);
+      kubeConfig.users = [{ name: 'test', ...user }];
+    };
+    const client = new ApiClient({ namespace: NAMESPACE, callTimeoutMs: 30_000, load });
+    clients.push(client);
+    const { core } = await client.loaded();
+    await client.send('list', '/api/v1/nodes', null, never);
+    await client.call('list', 'list nodes', never, (options) => core.listNode({}, options));
+    const [ours, theirs] = seen.splice(0);
+    assert.deepEqual(ours, theirs);
+    assert.equal(ours[0], authorization);
+  }
+  assert.equal(double.requests.length, 8, 'finding the credentials sends nothing');
+});
+
 test('pods of another StatefulSet with the same labels are ignored', async () => {
   await using double = await kubeApi();
   for (const name of ['audit-0', 'audit-12', 'old-audit-0', 'audit-x-0']) double.addPod(name);

@@ -19,7 +19,7 @@ const TOKEN = {
 async function tokenWith(
   t,
   objects,
-  { hasToken = true, loginAccount = 'demo-admin', impersonateUser = undefined } = {},
+  { hasToken = true, loginAccount = 'demo-admin', impersonateUser = undefined, basic = {} } = {},
 ) {
   const double = await KubeForwardDouble.start(t);
   Object.assign(double.objects, objects);
@@ -27,7 +27,7 @@ async function tokenWith(
   const loggers = await KubeLoggers.open({}, never, (kubeConfig) => {
     double.load(kubeConfig);
     kubeConfig.users = [{ ...kubeConfig.users[0], impersonateUser }];
-    if (!hasToken) kubeConfig.users = [{ name: 'test' }];
+    if (!hasToken) kubeConfig.users = [{ name: 'test', ...basic }];
   });
   t.after(() => loggers.close());
   await loggers.logIn(never);
@@ -46,6 +46,11 @@ test('a kubeconfig without a token requests one, or says how to get one', async 
     code: 'kube-refused',
     hint: /kubectl create token/,
   });
+});
+
+test("the kubeconfig's password never goes to a logger", async (t) => {
+  const basic = { username: 'ada', password: 'open sesame' };
+  assert.equal(await tokenWith(t, { ...ROLE, ...TOKEN }, { hasToken: false, basic }), 'requested');
 });
 
 test("an impersonation never gets the rights of the token's own user", async (t) => {
