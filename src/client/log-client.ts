@@ -411,7 +411,9 @@ export class LogClient implements AsyncDisposable {
 
   /** Returns the status of any logger. To ask a certain one, create a client with its address alone. */
   async status({ signal }: CallOptions = {}): Promise<Status> {
-    const call = jsonCall<Status>('/api/v1/status', this.#timeoutMs, STATUS);
+    // Without this header, a logger omits the warnings that older versions of dlog take for failures.
+    const headers = { accept: 'application/json' };
+    const call = { ...jsonCall<Status>('/api/v1/status', this.#timeoutMs, STATUS), headers };
     return (await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true })).value;
   }
 

@@ -1,0 +1,55 @@
+// A released `dlog health` fails for every warning that it does not know, so a new one must not reach it if the cluster is healthy.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { problemsIn } from '../../src/cli/commands/health.ts';
+import { LogClient } from '../../src/client/index.ts';
+import { WARNING_CODES } from '../../src/contract/index.ts';
+import { startApi } from '../support/api.ts';
+import { runCli } from '../support/cli.ts';
+import { RELEASES, release } from '../support/releases.ts';
+
+const codesIn = ({ warnings }) => warnings.map(({ code }) => code);
+
+async function loggerWithWarnings(t) {
+  const api = await startApi(t);
+  const { cluster } = api.logger.service;
+  const healthy = cluster.status();
+  const statusWith = (codes) => ({
+    ...healthy,
+    warnings: codes.map((code) => ({
+      code,
+      logger: healthy.id,
+      message: `<${code}>`,
+      since: 1,
+      runbook: '',
+    })),
+  });
+  const warn = (codes): void => {
+    cluster.status = () => statusWith(codes);
+  };
+  const harmless = WARNING_CODES.filter((code) => problemsIn([statusWith([code])]).length === 0);
+  return { url: api.url, warn, harmless };
+}
+
+for (const name of RELEASES.slice(RELEASES.indexOf('d237e23e')))
+  test(`dlog health of ${name} fails for the same warnings as today's`, async (t) => {
+    const { dlog: main } = await release(name);
+    const { url, warn, harmless } = await loggerWithWarnings(t);
+    const health = () => runCli(['health', '--json', '--url', url], { main });
+    warn(harmless);
+    const { code, errors } = await health();
+    assert.equal(code, 0, errors);
+    warn(WARNING_CODES);
+    assert.deepEqual(
+      JSON.parse((await health()).output).problems,
+      WARNING_CODES.filter((one) => !harmless.includes(one)).map((one) => `<${one}>`),
+    );
+  });
+
+test("today's client and other programs get all warnings", async (t) => {
+  const { url, warn } = await loggerWithWarnings(t);
+  warn(WARNING_CODES);
+  await using client = new LogClient({ target: url });
+  assert.deepEqual(codesIn(await client.status()), WARNING_CODES);
+  assert.deepEqual(codesIn(await (await fetch(`${url}/api/v1/status`)).json()), WARNING_CODES);
+});
