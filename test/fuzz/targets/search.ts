@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { LoggerError } from '../../../src/errors.ts';
-import { queryOf } from '../../../src/search/filter/query.ts';
+import { queryWithGroupsOf } from '../../../src/search/filter/named-groups.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { compareReaders, jsonText } from '../../support/json-fields.ts';
 import { indexed } from '../../support/search-block.ts';
@@ -30,6 +30,8 @@ const TERMS = [
   'tim*',
   '/(?i)ASK|ou./',
   'a.b:[1 TO 2}',
+  '/(?<n>\\d+)|(?<service>t.m)/',
+  'n:>1',
 ];
 const SYNTAX = [...' ()[]{}"/\\*?:-!+=<~', 'AND ', 'OR ', 'NOT ', ' TO ', 'level:', '{9}', '\ud800'];
 
@@ -44,7 +46,7 @@ async function check(text: string, value: Buffer): Promise<void> {
   using one = await indexed([{ value }], value.length % 2 === 0 ? {} : { budgetBytesMin: 1000 });
   assert.ok(Number.isSafeInteger(one.block.head.minMs) && one.block.head.minMs >= 0);
   try {
-    one.check(queryOf(text), text);
+    one.check(queryWithGroupsOf({ query: text, output: { kind: 'fields' } }), text);
   } catch (error) {
     if (!(error instanceof LoggerError) || error.code !== 'invalid-query') throw error;
     assert.ok(Number(error.extra.position) >= 0 && Number(error.extra.position) <= text.length);
