@@ -65,7 +65,7 @@ export const ACCESS_MUTANTS = mutantsOf({
     'false',
     limited,
   ],
-  "a search finds a pod's state": [WALK, '!isPodState(entry)', 'true', podStates],
+  "a search finds a pod's state": [WALK, '!isPodState(entry, records, recordIndex)', 'true', podStates],
   "the columns count a pod's state": [
     PLAN,
     'if (!seesPodStates) dropStateRows',
