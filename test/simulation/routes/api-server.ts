@@ -39,6 +39,11 @@ export class SimulatedApiServer {
     this.pods.onChange = () => this.#updateEndpoints(publishesNotReady);
   }
 
+  /** False while a change of the pods is on its way to kube-proxy. */
+  get isProxyCurrent(): boolean {
+    return this.#cluster.world.now > this.#endpointsDueMs + PROXY_LAG_MS;
+  }
+
   /** Stands in for the ApiClient of the machine's present process. */
   clientFor(machine: Machine, has: (fault: 'cut' | 'refused') => boolean) {
     const { world } = this.#cluster;

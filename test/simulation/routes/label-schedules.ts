@@ -54,7 +54,7 @@ const randomLatePatches: Schedule = async (cluster) => {
   await until(
     cluster,
     'only the leader to have the label',
-    () => onlyLeaderIsLabelled(cluster, kubernetes),
+    () => api.isProxyCurrent && onlyLeaderIsLabelled(cluster, kubernetes),
     HEALED_MS,
   );
   const isDisturbed = await cluster.runUntil(() => !onlyLeaderIsLabelled(cluster, kubernetes), 10_000);
