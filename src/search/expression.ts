@@ -1,6 +1,8 @@
 // An RE2 expression within the memory that all expressions of the thread share. re2js 2.10 lets the automaton of each grow to 8 MiB, so a
 // dozen live searches would fill the heap. When the budget is spent, all programs are dropped, and each is compiled again when it next runs.
 import { RE2JS } from 're2js';
+import { Automaton, type Mode, OP, type Program } from './automaton.ts';
+import { UNSURE, YES } from './filter/match-mask.ts';
 
 const MiB = 1024 * 1024;
 const ALL_BYTES_MAX = 12 * MiB;
@@ -11,11 +13,10 @@ const THRASHING = { afterBytes: MiB / 2, bytesPerChar: 40 };
 const PROGRAM_BYTES = 4096;
 const INSTRUCTION_BYTES = 400;
 const RUNE_BYTES = 8;
-/** The instruction of re2js 2.10 for `^`, `$` and `\b`. */
-const EMPTY_WIDTH = 4;
 
 interface Loaded {
   readonly program: RE2JS;
+  readonly tables: Record<Mode, Automaton | null>;
   /** What the automaton had left when it was last counted. */
   freeBytes: number;
 }
@@ -56,7 +57,23 @@ export class Expression {
 
   /** Whether a match may depend on the characters around it. */
   get hasAnchors(): boolean {
-    return this.program.re2().prog.inst.some(({ op }: { op: number }) => op === EMPTY_WIDTH);
+    return this.#code.inst.some(({ op }) => op === OP.anchor);
+  }
+
+  /** Whether it matches only one text. */
+  get isLiteral(): boolean {
+    return this.#code.inst.every(({ op }) => op === OP.oneRune || op === OP.fail || op === OP.match);
+  }
+
+  get #code(): Program {
+    return this.program.re2().prog;
+  }
+
+  /** Do not keep it. */
+  automaton(mode: Mode): Automaton {
+    const { program, tables } = this.#load();
+    tables[mode] ??= new Automaton(program.re2().prog, mode, use);
+    return tables[mode];
   }
 
   /** Do not keep it. */
@@ -73,13 +90,15 @@ export class Expression {
     const { dfa } = program.re2();
     dfa.stateBudget = AUTOMATON_BYTES_MAX;
     dfa.clearCache();
-    const one = { program, freeBytes: dfa.memBudget };
+    const one = { program, tables: { text: null, words: null, anywhere: null }, freeBytes: dfa.memBudget };
     loaded.set(this, one);
     use(sizeOf(program));
     return one;
   }
 
   test(value: string, isWhole = false): boolean {
+    const verdict = isWhole ? UNSURE : this.automaton('text').testText(value);
+    if (verdict !== UNSURE) return verdict === YES;
     const one = this.#load();
     const isMatch = isWhole ? one.program.testExact(value) : one.program.test(value);
     this.#chars += value.length;

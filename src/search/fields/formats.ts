@@ -6,7 +6,7 @@
 //
 // A format needs a row only for its fields, or if text.ts does not find its level and time. Of two rows that match, one that
 // begins with TIME wins, or else the first. V8 backtracks, so a repetition has a bound, or ends at a character that it cannot take.
-// All groups have names, and none ends within a word: records/records.ts relies on that.
+// All groups have names, and no field begins or ends within a word: records/sieve.ts relies on that.
 import { LOUD_LEVELS } from './levels.ts';
 import { CLOCK, type Groups } from './times.ts';
 

@@ -61,6 +61,7 @@ export const wholeWordsOf = (needle: Prefilter): (Word & Leaf)[] =>
 
 export function fragmentsOf(needles: Prefilter): IndexTerms {
   if (typeof needles === 'boolean') return NO_TERMS;
+  if (needles.kind === 'expression') return fragmentsOf(needles.needles);
   if (needles.kind !== 'needle') return { kind: needles.kind, parts: needles.parts.map(fragmentsOf) };
   return {
     ...allLeaves(Array.from(needles.text.matchAll(FRAGMENTS), leafOf)),

@@ -18,6 +18,12 @@ export const forRows = (rows: number, verdict: number = NO): Uint8Array =>
 export const spread = (mask: MatchMask, rows: number): Uint8Array =>
   typeof mask === 'number' ? forRows(rows, mask) : mask;
 
+export function copyOfMask(mask: Uint8Array): Uint8Array {
+  const copy = forRows(mask.length);
+  copy.set(mask);
+  return copy;
+}
+
 /** The verdicts of four rows in each word. This is the mask's whole buffer, so a subarray would silently give other rows. */
 export function wordsOf({ buffer, byteOffset, length }: Uint8Array): Int32Array {
   assert(

@@ -96,14 +96,30 @@ export function compileAll(syntax: Syntax, text: string): WholeQuery {
   const { matches, prefilter, filterBlock } = compile(syntax, spent);
   const cost = spent.instructions + text.length / TEXT_CHARS_PER_STEP;
   const query = { matches: limited(matches, cost), prefilter, filterBlock, syntax };
-  if (!hasLineExpression(syntax)) return query;
-  // A count then takes the level of each match from the columns, and parses no line that an expression decides as it is.
+  const exclusion = exclusionIn(syntax);
+  if (exclusion === null && !hasLineExpression(syntax)) return query;
+  // A count then takes the level of each match from the columns, and parses no line that its bytes or an expression decide.
   const verdictAt = (records: Records, recordIndex: number, isSparse: boolean): number => {
-    if (!isSparse && !records.mayMatch(recordIndex, prefilter)) return NO;
+    if (!isSparse && !records.mayMatch(recordIndex, exclusion?.excluded ?? prefilter))
+      return exclusion === null ? NO : YES;
     if (records.sizeAt(recordIndex) * cost > TESTED_STEPS_MAX) return UNSURE;
     return query.matches(records.lazyEntryAt(recordIndex)) ? YES : NO;
   };
-  return { ...query, lines: { verdictAt, filterOthers: () => YES } };
+  return { ...query, lines: { verdictAt, filterOthers: exclusion?.filterOthers ?? (() => YES) } };
+}
+
+/** For a query such as `pod:web -/\d{5}/`: a row that has the other terms matches if its bytes fail the prefilter `excluded`. */
+function exclusionIn(syntax: Syntax): { excluded: Prefilter; filterOthers: Query['filterBlock'] } | null {
+  const excluded: Syntax[] = [];
+  const others: Syntax[] = [];
+  for (const one of syntax.kind === 'and' ? syntax.operands : [syntax])
+    if (one.kind === 'not' && 'field' in one.operand && one.operand.field === null) excluded.push(one.operand);
+    else others.push(one);
+  if (excluded.length === 0 || others.some(hasLineExpression)) return null;
+  return {
+    excluded: compile({ kind: 'or', operands: excluded }, { instructions: 0 }).prefilter,
+    filterOthers: compile({ kind: 'and', operands: others }, { instructions: 0 }).filterBlock,
+  };
 }
 
 function hasLineExpression(syntax: Syntax): boolean {

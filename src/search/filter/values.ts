@@ -1,4 +1,4 @@
-// Tests one value against one term of a query. Expressions and wildcards run in re2js, whose time is linear in the value.
+// Tests one value against one term of a query. Expressions and wildcards run in RE2, whose time is linear in the value.
 import { RE2JS } from 're2js';
 import { LEVELS } from '../../contract/search.ts';
 import { messageOf } from '../../errors.ts';
@@ -193,10 +193,11 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
   const { prefilter } = (
     ignoresCase ? compiled(source.slice('(?i)'.length), position) : pattern
   ).program.re2();
+  const needles = needlesOf(prefilter, ignoresCase);
   return {
     test,
     words: [],
-    needles: needlesOf(prefilter, ignoresCase),
+    needles: pattern.isLiteral && needles !== MAYBE ? needles : { kind: 'expression', expression: pattern, needles },
     lines: 'all',
     holdsInLongerText: !isWhole && !pattern.hasAnchors,
     testLine: (line) => reachesValue(line, test),
@@ -210,6 +211,7 @@ const FIELD_NAMES = /[{,] *\\*"[^"\\]{1,512}\\*" *: *| ?(?<![\w.@/-])[\w@][\w.@/
 /** A name that matches by itself is blanked. So `/error/` does not find `"error":null`, and `/error":null/` does. */
 function reachesValue(line: string, test: (text: string) => boolean): boolean {
   if (!test(line)) return false;
+  if (!line.includes('=') && !line.includes('"')) return true;
   const blanked = line.replace(FIELD_NAMES, (name) => (test(name) ? '\0'.repeat(name.length) : name));
   return blanked === line || test(blanked);
 }

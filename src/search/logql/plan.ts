@@ -11,6 +11,7 @@ import { compileAll, type Query } from '../filter/query.ts';
 import type { LabelFilter, LogQuery, Matcher, Stage, Unit } from '../protocol/logql.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
 import type { WalkQuery } from '../scan/block-plan.ts';
+import { named } from '../scan/verdicts.ts';
 import {
   fieldsOfLabel,
   isRecognized,
@@ -219,6 +220,9 @@ function narrowedByIds(query: WalkQuery, text: string): WalkQuery {
   return { ...query, syntax: undefined, filterBlock };
 }
 
+/** Grafana asks for lines and for their volume with the same filters, at other places of its queries. */
+const withoutPosition = (key: string, value: unknown): unknown => (key === 'position' ? undefined : value);
+
 interface Options {
   /** One more condition. */
   readonly first?: Step | null;
@@ -239,11 +243,13 @@ export function planOf(
   /** Each matching line has them. */
   const texts: string[] = [];
   const run: Stage[] = [];
+  const exact: Stage[] = [];
   let change: Change = CHANGES.none;
   for (const stage of stages) {
     if (changesNothing(stage, change)) continue;
     if (stage.kind === 'filter' && isExact(stage.filter, change)) {
       terms.push(filterTerm(stage.filter, change, compiler));
+      exact.push(stage);
       continue;
     }
     run.push(stage);
@@ -274,8 +280,11 @@ export function planOf(
     // The expressions of very many filters are too large together. Without them, the query only reads more.
     query = queryWith(EVERYTHING);
   }
+  query = texts.reduce(narrowedByIds, query);
+  // Other stages change labels, so the index could not count a row only because it has matched.
+  const isRemembered = first === null && run.every(({ kind }) => kind === 'line');
   return {
-    query: texts.reduce(narrowedByIds, query),
+    query: isRemembered ? named(query, `logql ${JSON.stringify([matchers, exact, run], withoutPosition)}`) : query,
     parser: parsedBy(run.find(({ kind }) => kind !== 'line')),
     rowOf(entry) {
       if (last?.entry !== entry) matches(entry);

@@ -170,6 +170,8 @@ export interface Range {
 }
 
 export interface SearchRequest extends Period {
+  /** Who asks. Empty without access control. */
+  readonly caller?: string | undefined;
   readonly query: string;
   readonly output: Output;
   readonly isBackward: boolean;

@@ -1,4 +1,6 @@
 // A test of records before they are parsed: all match, none does, or only those can match whose bytes contain certain texts.
+// sieve.ts applies it.
+import type { Expression } from '../expression.ts';
 
 /** Printable ASCII in lower case, which the bytes of a matching record contain in some case. */
 export interface Needle {
@@ -8,8 +10,15 @@ export interface Needle {
   readonly endsWord: boolean;
 }
 
+/** A field or the line of a matching record matches the expression. `needles` serve the index, and bytes that the automaton cannot read. */
+export interface ExpressionFilter {
+  readonly kind: 'expression';
+  readonly expression: Expression;
+  readonly needles: Prefilter;
+}
+
 export type Prefilter =
-  boolean | Needle | { readonly kind: 'all' | 'any'; readonly parts: readonly Prefilter[] };
+  boolean | Needle | ExpressionFilter | { readonly kind: 'all' | 'any'; readonly parts: readonly Prefilter[] };
 
 /** Each record must be parsed to decide. */
 export const MAYBE: Prefilter = { kind: 'all', parts: [] };
@@ -37,7 +46,7 @@ export function anyOf(prefilters: readonly Prefilter[]): Prefilter {
   return parts.length > 1 ? { kind: 'any', parts } : (parts[0] ?? false);
 }
 
-/** Characters that no usual JSON encoder escapes. records/records.ts handles records that escape them anyway. */
+/** Characters that no usual JSON encoder escapes. page.ts handles records that escape them anyway. */
 const PLAIN_RUN = /[ !#$%()*,\-.0-9:;?@A-Z[\]^_a-z{|}~]+/g;
 const NEEDLE_CHARS_MIN = 2;
 const NEEDLE_CHARS_MAX = 64;
@@ -53,3 +62,17 @@ export function needleOf(literal: string, endsWord: boolean): Prefilter {
   const text = best.text.toLowerCase();
   return { kind: 'needle', text, endsWord: endsWord && best.end === literal.length && /[a-z\d]$/.test(text) };
 }
+
+/** V8 skips through a page for a needle of this length, and so is faster than the automaton. */
+const LEADING_CHARS_MIN = 4;
+
+function requiredIn(prefilter: Prefilter): Needle[] {
+  if (isNeedle(prefilter)) return [prefilter];
+  return typeof prefilter === 'object' && prefilter.kind === 'all' ? prefilter.parts.flatMap(requiredIn) : [];
+}
+
+/** The needle that is looked for before the automaton runs, if that pays. */
+export const leadingNeedleOf = ({ needles }: ExpressionFilter): Needle | undefined =>
+  requiredIn(needles)
+    .filter(({ text }) => text.length >= LEADING_CHARS_MIN)
+    .sort((one, other) => other.text.length - one.text.length)[0];

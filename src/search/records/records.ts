@@ -4,7 +4,6 @@ import { CODEC_MASK } from '../../batch/compression.ts';
 import { type BatchHeader, HEADER_SIZE_BYTES, hasColumns } from '../../batch/index.ts';
 import { type LineLabels, labelBytesOf, OWN } from '../../batch/lines.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
-import { remembered } from '../../lib/bounded-cache.ts';
 import { free } from '../../lib/buffers.ts';
 import type { Entry } from '../fields/entry.ts';
 import { LazyEntry } from '../fields/lazy-entry.ts';
@@ -13,9 +12,10 @@ import { compactEntryOf, entryOf } from '../fields/parse.ts';
 import type { Reading } from '../fields/reading.ts';
 import { AHEAD_MS_MAX } from '../protocol/types.ts';
 import { ColumnTable } from './column-table.ts';
-import { patternOf, SEARCHED_BYTES_MAX } from './page.ts';
-import type { Needle, Prefilter } from './prefilter.ts';
+import { SEARCHED_BYTES_MAX } from './page.ts';
+import type { Prefilter } from './prefilter.ts';
 import { plainOf, RowTable } from './row-table.ts';
+import { type Sieve, sieveOf } from './sieve.ts';
 import type { Table } from './table.ts';
 
 const COLOUR = Buffer.from('\u001b');
@@ -23,26 +23,12 @@ const LINE_FEED = 0x0a;
 /** Lines with a trace id each have their own. */
 const ORIGINS_MAX = 1024;
 
-/** Labels with this have an origin. */
-const POD_NAME = /"k8s\.pod\.name":"\w/;
-
-const originTestOf = remembered((needle: Needle) =>
-  remembered((origin: Origin) => patternOf(needle).test(origin.values.join('\n'))),
-);
-
-/** Spares parsing the labels, which takes as long as to scan a hundred lines. A week has more pods than the cache of origins holds. */
-function bytesLack({ resource, fields }: LineLabels, needle: Needle): boolean {
-  const text = resource.toString('latin1') + fields.toString('latin1');
-  return POD_NAME.test(text) && !text.includes('\\') && !patternOf(needle).test(text);
-}
-
 export class Records implements Disposable {
   readonly count: number;
   readonly #table: Table;
   readonly #reading: Reading;
   readonly #origins = new Map<LineLabels, Origin | null>();
-  /** Whether the labels may have the needle. */
-  readonly #labelVerdicts = new Map<Needle, Map<LineLabels, boolean>>();
+  readonly #sieves = new Map<Prefilter, Sieve>();
 
   static async of(stored: Buffer, header: BatchHeader, reading: Reading): Promise<Records> {
     const table = hasColumns(stored)
@@ -248,34 +234,11 @@ export class Records implements Disposable {
   /** False only if the record cannot match. */
   mayMatch(recordIndex: number, prefilter: Prefilter): boolean {
     if (typeof prefilter === 'boolean') return prefilter;
-    if (prefilter.kind === 'needle') return this.#mayHave(recordIndex, prefilter);
-    const decisive = prefilter.kind === 'any';
-    for (const part of prefilter.parts) if (this.mayMatch(recordIndex, part) === decisive) return decisive;
-    return !decisive;
-  }
-
-  #mayHave(recordIndex: number, needle: Needle): boolean {
-    if (this.#mayBeInLabels(recordIndex, needle)) return true;
-    // A topic's pattern may cut a value out of a word, such as 12 out of 12ms.
-    return this.#table
-      .pageAt(recordIndex)
-      .mayHave(this.#table.cellAt(recordIndex), needle, this.#reading.match !== null);
-  }
-
-  #mayBeInLabels(recordIndex: number, needle: Needle): boolean {
-    const labels = this.#table.labelsAt(recordIndex);
-    if (labels === null) return false;
-    let verdicts = this.#labelVerdicts.get(needle);
-    if (verdicts === undefined) {
-      verdicts = new Map();
-      this.#labelVerdicts.set(needle, verdicts);
+    let sieve = this.#sieves.get(prefilter);
+    if (sieve === undefined) {
+      sieve = sieveOf(this.#table, prefilter, this.hasPattern);
+      this.#sieves.set(prefilter, sieve);
     }
-    const known = verdicts.get(labels);
-    if (known !== undefined) return known;
-    const origin = bytesLack(labels, needle) ? undefined : this.originAt(recordIndex);
-    const verdict = origin === null || (origin !== undefined && originTestOf(needle)(origin));
-    if (verdicts.size >= ORIGINS_MAX) verdicts.clear();
-    verdicts.set(labels, verdict);
-    return verdict;
+    return sieve(recordIndex);
   }
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert';
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
 import { has } from '../blocks/vectors.ts';
-import { both, forRows, NO, spread, UNSURE, YES } from '../filter/match-mask.ts';
+import { both, copyOfMask, forRows, type MatchMask, NO, spread, UNSURE, YES } from '../filter/match-mask.ts';
 import { allowanceOf } from '../filter/pace.ts';
 import type { Query } from '../filter/query.ts';
 import type { Period, Range, SearchRequest } from '../protocol/types.ts';
@@ -13,6 +13,7 @@ import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Summary } from '../summaries/summary.ts';
 import { Candidates, dropOutside, isWithin } from './candidates.ts';
 import { dropStateRows, dropStateStreams } from './pod-states.ts';
+import type { Verdicts } from './verdicts.ts';
 
 /** Takes matches from the index. If a method throws DamagedBlock, it must have taken none. */
 export interface IndexSink {
@@ -35,6 +36,8 @@ export interface Searched {
   readonly request: Pick<SearchRequest, 'sinceMs' | 'untilMs' | 'isBackward'>;
   readonly query: WalkQuery;
   readonly range: Range;
+  /** What the caller's recent searches have found. */
+  readonly verdictsOf?: (query: Query) => Verdicts | undefined;
   /** Only for the list of trouble. */
   readonly seesPodStates?: boolean;
 }
@@ -47,6 +50,8 @@ export type BlockPlan =
 
 /** To scan a block instead takes about as long. */
 const FILTER_MS = 300;
+/** Verdicts that the index gives faster are not worth packing. */
+const REMEMBERED_MS_PER_ROW = 0.00003;
 
 /** Whether a period has narrowed at the end that the search goes to. The other end moves with each row that is sent, and rules out little. */
 export const hasNarrowed = (request: Searched['request'], { sinceMs, untilMs }: Period): boolean =>
@@ -81,8 +86,10 @@ export function planBlock(
 ): BlockPlan | null {
   const { query, request, range } = searched;
   const { from, rows, records } = block.head;
-  if (isSettledBySummary(block, searched, left, sink)) return null;
-  const filtered = query.filterBlock({ block, isOver: allowanceOf(FILTER_MS) });
+  const verdicts = searched.verdictsOf?.(query);
+  const known = verdicts?.on(block.head);
+  if (known === NO || isSettledBySummary(block, searched, left, sink)) return null;
+  const filtered = typeof known === 'object' ? copyOfMask(known) : filterAndKeep(block, query, verdicts);
   if (filtered === NO) return null;
   const mask = spread(filtered, rows)
     .fill(NO, 0, Math.max(0, left.from - from))
@@ -101,6 +108,17 @@ export function planBlock(
   if (hasNarrowed(request, period)) dropOutside(block, request, drop);
   if (!has(mask, YES) && !has(mask, UNSURE)) return null;
   return { kind: 'read', candidates: new Candidates(block.head, mask, request) };
+}
+
+function filterAndKeep(block: OpenBlock, query: Query, verdicts: Verdicts | undefined): MatchMask {
+  const { head } = block;
+  const startMs = performance.now();
+  const filtered = query.filterBlock({ block, isOver: allowanceOf(FILTER_MS) });
+  if (verdicts === undefined || filtered === YES) return filtered;
+  const mask = filtered === NO ? NO : spread(filtered, head.rows);
+  const wasCostly = performance.now() - startMs > REMEMBERED_MS_PER_ROW * head.rows;
+  if (wasCostly || (mask !== NO && has(mask, UNSURE))) verdicts.keep(head, mask);
+  return mask;
 }
 
 /** Whether the summary rules out the block, or gives the sink all its matches. */

@@ -7,7 +7,7 @@ import { DamagedBlock } from '../blocks/sections.ts';
 import type { Span } from '../blocks/spans.ts';
 import { has } from '../blocks/vectors.ts';
 import type { Entry } from '../fields/entry.ts';
-import { UNSURE, YES } from '../filter/match-mask.ts';
+import { NO, UNSURE, YES } from '../filter/match-mask.ts';
 import { AHEAD_MS_MAX, type Range } from '../protocol/types.ts';
 import type { PartitionReader } from '../records/reader.ts';
 import type { Records } from '../records/records.ts';
@@ -16,6 +16,7 @@ import { Candidates, isOutside, isWithin } from './candidates.ts';
 import { isPodState } from './pod-states.ts';
 import { spansToPrefetch } from './prefetch.ts';
 import { Scanner, STEP_MS } from './scanner.ts';
+import { RowVerdicts } from './verdicts.ts';
 
 export interface Sink extends IndexSink {
   /** Takes a match. Returns false if the step should end after it. */
@@ -272,9 +273,13 @@ export class Walk {
     await untested.step(block, candidates, (records, recordIndexes) => {
       const endMs = performance.now() + STEP_MS;
       const isSparse = areSparse(recordIndexes, records);
+      const known = this.#knownVerdicts();
       return recordIndexes.every((recordIndex, done) => {
         const offset = records.offsetAt(recordIndex);
-        mask[offset - block.from] = query.lines?.verdictAt(records, recordIndex, isSparse) ?? UNSURE;
+        let verdict = known.at(offset);
+        if (verdict === UNSURE) verdict = query.lines?.verdictAt(records, recordIndex, isSparse) ?? UNSURE;
+        known.settle(offset, verdict);
+        mask[offset - block.from] = verdict;
         untested.pass(offset, offset + 1);
         return done % TESTS_IN_A_ROW !== 0 || performance.now() <= endMs;
       });
@@ -296,6 +301,14 @@ export class Walk {
     return records.timeMsAt(recordIndex) < sinceMs || records.timeMsAt(recordIndex) >= untilMs;
   }
 
+  /** For one batch at a time. Another search with this query may have settled rows since the block was planned. */
+  #knownVerdicts(): RowVerdicts {
+    const { query, verdictsOf } = this.#parts;
+    const block = this.#candidates?.block;
+    const mask = block && verdictsOf?.(query)?.on(block);
+    return new RowVerdicts(mask ?? UNSURE, block?.from ?? 0);
+  }
+
   /** False if it ended early. */
   #take(records: Records, recordIndexes: readonly number[], sink: Sink): boolean {
     const { query, request, range, seesPodStates } = this.#parts;
@@ -303,13 +316,19 @@ export class Walk {
     const isSparse = candidates !== null && areSparse(recordIndexes, records);
     const prefilter = isSparse || candidates?.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;
+    const known = this.#knownVerdicts();
     for (const recordIndex of recordIndexes) {
-      if (!records.mayMatch(recordIndex, prefilter) || this.#isRuledOut(records, recordIndex)) continue;
       const offset = records.offsetAt(recordIndex);
+      if (known.at(offset) === NO || !records.mayMatch(recordIndex, prefilter)) {
+        known.settle(offset, NO);
+        continue;
+      }
+      if (this.#isRuledOut(records, recordIndex)) continue;
       const entry = records.lazyEntryAt(recordIndex);
       const isInPeriod = entry.timeMs >= request.sinceMs && entry.timeMs < request.untilMs;
-      const isMatch =
-        isInPeriod && (seesPodStates || !isPodState(entry, records, recordIndex)) && query.matches(entry);
+      const isTested = isInPeriod && (seesPodStates || !isPodState(entry, records, recordIndex));
+      const isMatch = isTested && query.matches(entry);
+      if (isTested) known.settle(offset, isMatch ? YES : NO);
       // At once, since a scan that is postponed begins again with the first record that is left.
       this.#left.pass(offset, offset + 1);
       if ((isMatch && !sink.take(entry, records, recordIndex, range)) || performance.now() > endMs)

@@ -3,6 +3,7 @@
 
 import { shrinkHeap } from '../../engine.ts';
 import { LoggerError } from '../../errors.ts';
+import { remembered } from '../../lib/bounded-cache.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { inTurns } from '../../lib/turns.ts';
 import { newestFirst } from '../aggregate/aggregator.ts';
@@ -19,6 +20,7 @@ import { SIZES } from '../blocks/layout.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import { SearchedIndex } from '../blocks/searched-index.ts';
 import { queryWithGroupsOf } from '../filter/named-groups.ts';
+import type { Query } from '../filter/query.ts';
 import { Archiver } from '../indexer/archiver.ts';
 import { blockPartOf } from '../indexer/copier.ts';
 import { Indexer } from '../indexer/indexer.ts';
@@ -47,6 +49,7 @@ import { timesInBatches, timesInIndex } from '../scan/event-times.ts';
 import { hitMakerOf } from '../scan/hits.ts';
 import { RowSearch } from '../scan/rows.ts';
 import { isIndexBehind } from '../scan/unindexed.ts';
+import { named, VerdictMemory } from '../scan/verdicts.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { TroubleSearch } from '../trouble/collector.ts';
 
@@ -68,6 +71,8 @@ export class Engine implements EngineCalls {
   /** What has come ahead of `open`, by the id of the search, and ahead of `updateIndex`. */
   readonly #addedRanges = new Map<number, readonly Range[]>();
   readonly #addedPartitions: PartitionState[] = [];
+  readonly #verdicts = new VerdictMemory();
+  #erasure: number | undefined;
   readonly #sliceMs: number;
   readonly #unindexedRows: number;
   readonly #archive: Archive | undefined;
@@ -112,7 +117,8 @@ export class Engine implements EngineCalls {
   async open(id: number, last: SearchRequest): Promise<void> {
     const request = { ...last, ranges: this.#addedRanges.get(id)?.concat(last.ranges) ?? last.ranges };
     this.#addedRanges.delete(id);
-    const query = queryWithGroupsOf(request);
+    const query = named(queryWithGroupsOf(request), `search ${request.query}`);
+    const verdictsOf = remembered((one: Query) => this.#verdicts.of(request.caller ?? '', one));
     const partitions: WalkParts[] = [];
     if (request.ranges.some(({ low, partition }) => low < partition.localFirst))
       await this.#archive?.listed();
@@ -124,7 +130,7 @@ export class Engine implements EngineCalls {
       const { partition } = range;
       const local = await this.#indexes.forSearch(partition, reader);
       const index = this.#searchedIndexOf(partition, local);
-      partitions.push({ request, query, range, reader, index });
+      partitions.push({ request, query, range, reader, index, verdictsOf });
     }
     const readers = partitions.map(({ reader }) => reader);
     const isBehind = await isIndexBehind(request, partitions, this.#unindexedRows);
@@ -248,12 +254,15 @@ export class Engine implements EngineCalls {
 
   async shrink(): Promise<void> {
     if (this.#searches.size > 0 || this.indexer.isWorking) return;
+    this.#verdicts.clear();
     trimBlockCaches();
     shrinkHeap();
   }
 
   async updateIndex(last: IndexUpdate): Promise<IndexState> {
     const update = { ...last, partitions: this.#addedPartitions.splice(0).concat(last.partitions) };
+    if (update.erasure !== this.#erasure) this.#verdicts.clear();
+    this.#erasure = update.erasure;
     void this.indexer.updateIndex(update);
     void this.archiver?.update(update);
     return { ...this.indexer.state, archiveErasure: this.archiver?.erasure };
