@@ -88,6 +88,8 @@ export const BOUNDS = {
   maxSearchFollowers: RESOURCES.liveSearches.places,
   /** Then a search ends as incomplete. */
   searchMs: 30 * seconds,
+  /** For a query of Loki's API that has no answer by then. Grafana cannot continue one. The chart's data source waits a little longer. */
+  lokiQueryMs: 300 * seconds,
   /** Between two reports of progress, and between two searches of an event stream. */
   searchProgressMs: 200,
   searchPauseMs: 100,

@@ -143,7 +143,12 @@ function contextOf(options: ApiOptions): ApiContext {
   const { service, limits, log, version, metricsText, metrics } = options;
   const bounds = { ...BOUNDS, ...options.bounds };
   const readers = (resource: Resource, limit: number, what: string, more: Partial<ReadersOptions> = {}) =>
-    new Readers({ limit, what, arbiter: service.memory.arbiters.add(resource), ...more });
+    new Readers({
+      limit,
+      what,
+      arbiter: service.memory.arbiters.add(resource, more.spared === undefined),
+      ...more,
+    });
   const reads = () => readers('reads', bounds.maxReads, 'reads');
   return {
     service,
@@ -169,9 +174,14 @@ function contextOf(options: ApiOptions): ApiContext {
     backups: options.backups,
     eraser: options.eraser,
     searches: options.searches,
-    searchReaders: readers('searches', bounds.maxSearches, 'searches'),
+    searchReaders: readers('searches', bounds.maxSearches, 'searches', RESOURCES.searches),
     searchFollowers: readers('liveSearches', bounds.maxSearchFollowers, 'live searches', { areLive: true }),
-    lokiQueries: readers('lokiQueries', RESOURCES.lokiQueries.places, "queries of Loki's API"),
+    lokiQueries: readers(
+      'lokiQueries',
+      RESOURCES.lokiQueries.places,
+      "queries of Loki's API",
+      RESOURCES.lokiQueries,
+    ),
     lokiForms: readers('lokiForms', RESOURCES.lokiForms.places, "forms of Loki's API"),
     connections: new Connections({
       drainTimeoutMs: bounds.drainTimeoutMs,

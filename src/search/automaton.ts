@@ -30,6 +30,8 @@ const AT = { lineStart: 1, lineEnd: 2, start: 4, end: 8, wordEdge: 16, noWordEdg
 /** These two bound the time for filling the table, and its size to 1 MiB. Beyond them, the answer is UNSURE. */
 const INSTRUCTIONS_MAX = 500;
 const STATES_MAX = 1024;
+/** For the bytes of one record, which are read without a time limit. */
+const FILLS_MAX = 256;
 
 const ASCII = 128;
 /** The column after those of the bytes. */
@@ -119,7 +121,7 @@ export class Automaton {
   /** For the other modes. Only NO is certain. UNSURE means that it has not read all bytes. */
   testBytes(bytes: Uint8Array, from: number, to: number): number {
     let row = FIRST_ROW;
-    for (let at = from; ; at += 1) {
+    for (let at = from, fills = 0; fills < FILLS_MAX; at += 1, fills += 1) {
       // Without a call in this loop, V8 checks the two arrays only before it.
       for (const table = this.#table; at < to; at += 1) {
         const next = table[row + (bytes[at] as number)] as number;
@@ -129,6 +131,7 @@ export class Automaton {
       row = this.#cellAt(row, at < to ? (bytes[at] as number) : END);
       if (row < 0) return ~row;
     }
+    return UNSURE;
   }
 
   #cellAt(row: number, code: number): number {

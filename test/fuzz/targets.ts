@@ -20,6 +20,7 @@ import { proxy } from './targets/proxy.ts';
 import { sasl } from './targets/sasl.ts';
 import { fields, search, shapes } from './targets/search.ts';
 import { settings } from './targets/settings.ts';
+import { sieve } from './targets/sieve.ts';
 import { subscriptions } from './targets/subscriptions.ts';
 import { tls } from './targets/tls/tls.ts';
 
@@ -37,6 +38,7 @@ export const TARGETS: readonly AnyTarget[] = [
   push,
   logql,
   search,
+  sieve,
   fields,
   shapes,
   settings,

@@ -14,6 +14,13 @@ const withoutEach = (file: string, test: string, parts: readonly string[], const
 
 // biome-ignore-start lint/suspicious/noTemplateCurlyInString: these are texts of the source.
 export const OWNER_MUTANTS = {
+  ...withoutEach('api/search/paused.ts', 'api/search-long', [
+    'scope.caller',
+    'scope.sinceMsOf(name)',
+    'one.erasedBelow',
+    'one.keysErasedBy',
+    'one.reading',
+  ]),
   ...withoutEach('api/search/trouble.ts', 'api/search-twins', [
     '${topicId}',
     '${scope.sinceMsOf(name)}',

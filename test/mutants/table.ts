@@ -21,6 +21,7 @@ import { PROOF_MUTANTS } from './proofs.ts';
 import { REPEAT_MUTANTS } from './repeats.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
 import { ROUTE_MUTANTS } from './routes.ts';
+import { SCAN_MUTANTS } from './scans.ts';
 import { SCRUB_MUTANTS } from './scrub.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SEVERAL_TOPICS_MUTANTS } from './several-topics.ts';
@@ -408,6 +409,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...WIRING_MUTANTS,
   ...ACCESS_MUTANTS,
   ...OWNER_MUTANTS,
+  ...SCAN_MUTANTS,
   ...AUDIT_MUTANTS,
   ...CLEANER_MUTANTS,
   ...ERASURE_MUTANTS,

@@ -43,7 +43,9 @@ export class LokiQueries {
   #scope: Scope;
   #needsAllTopics = false;
   readonly #left: AbortSignal;
+  /** When a part of an answer is sent, and when a query without one fails. */
   readonly #endMs: number;
+  readonly #failAtMs: number;
   readonly #hurryAtMs: number;
   /** Why the answer is not whole. Grafana shows them. */
   readonly warnings: string[] = [];
@@ -55,6 +57,7 @@ export class LokiQueries {
     if (scope.gap !== null) this.warnings.push(scope.gap.message);
     this.#hurryAtMs = startMs + PATIENCE_MS;
     this.#endMs = startMs + context.bounds.searchMs;
+    this.#failAtMs = startMs + context.bounds.lokiQueryMs;
   }
 
   async begin(
@@ -95,8 +98,8 @@ export class LokiQueries {
     if (this.#scope.gap !== null) throw this.#scope.gap;
   }
 
-  get #isLate(): boolean {
-    return performance.now() >= this.#endMs;
+  #isLate(mayEndEarly: boolean): boolean {
+    return performance.now() >= (mayEndEarly ? this.#endMs : this.#failAtMs);
   }
 
   /** True after the patience, if a list lacks only records from before its period that an index would rule out. */
@@ -108,7 +111,7 @@ export class LokiQueries {
   #timeout(run: SearchRun): LoggerError {
     const reach = reachOf(run);
     const covered = reach === '' ? '' : `. It has read the newest lines${reach}`;
-    const seconds = this.#context.bounds.searchMs / 1000;
+    const seconds = this.#context.bounds.lokiQueryMs / 1000;
     return new LoggerError(
       'query-timeout',
       `the query did not finish in ${seconds} s: select fewer lines or a shorter time${covered}`,
@@ -124,7 +127,7 @@ export class LokiQueries {
     using run = await this.begin(logqlRequest, period);
     await this.slice(run);
     const isEnough = (): boolean => mayEndEarly && this.#isOnlyIndexMissing(run, period);
-    while (!run.isDone && !this.#isLate && !isEnough()) await this.slice(run);
+    while (!run.isDone && !this.#isLate(mayEndEarly) && !isEnough()) await this.slice(run);
     if (!run.isDone && !mayEndEarly) throw this.#timeout(run);
     if (!run.isDone)
       this.warnings.push(
@@ -144,6 +147,8 @@ export class LokiQueries {
     using run = await this.begin(logqlRequest, periodOf(logqlRequest), isBackward, positions);
     const hits: Hit[] = [];
     let chars = 0;
+    // A query that has found nothing in the usual time gets the longer one, also for its further lines.
+    let isExtended = false;
     do {
       for (const hit of await this.slice(run)) {
         chars += hit.members.length;
@@ -151,7 +156,8 @@ export class LokiQueries {
         hits.push(hit);
       }
       if (run.mayHaveSkipped && run.hasReadRecent) return hits;
-    } while (!run.isDone && !this.#isLate);
+      isExtended ||= hits.length === 0 && this.#isLate(true);
+    } while (!run.isDone && !this.#isLate(!isExtended));
     if (run.isDone) return hits;
     if (hits.length === 0) throw this.#timeout(run);
     return this.#cut(hits, 'the time limit');

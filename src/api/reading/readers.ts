@@ -6,7 +6,7 @@ import { LoggerError } from '../../errors.ts';
 import { type Arbiter, disconnect, type Holder } from '../../lib/arbiter.ts';
 import { isPauseConfirmed, takenBytesOf } from '../../lib/taken-bytes.ts';
 import type { Steps } from '../../lib/turns.ts';
-import { revocationOf } from '../request/access.ts';
+import { callerOf, revocationOf } from '../request/access.ts';
 import { hasBody } from '../request/body.ts';
 
 export interface ReadersOptions {
@@ -16,6 +16,10 @@ export interface ReadersOptions {
   readonly arbiter: Arbiter;
   /** They stay until their clients leave, so waiting for a place is useless unless a client may have stalled. */
   readonly areLive?: true;
+  /** So many places are never given to a caller who has all the others. The arbiter must let other callers pass. */
+  readonly spared?: number;
+  /** Each reader that has had its place for so long adds a place, up to this number. */
+  readonly slow?: { readonly places: number; readonly afterMs: number };
   readonly onCount?: (count: number) => void;
 }
 
@@ -25,6 +29,7 @@ class Place implements Holder {
   readonly controller = new AbortController();
   readonly response: ServerResponse;
   readonly leave: () => void;
+  takenMs = 0;
 
   constructor(response: ServerResponse, leave: (place: Place) => void) {
     this.response = response;
@@ -38,6 +43,10 @@ class Place implements Holder {
 
   get isPauseConfirmed(): boolean {
     return isPauseConfirmed(this.response.req.socket);
+  }
+
+  get caller(): string {
+    return callerOf(this.response.req.headers);
   }
 
   get address(): string | undefined {
@@ -100,9 +109,10 @@ export class Readers {
   }
 
   async #take(place: Place): Promise<void> {
-    const { limit, what, arbiter, areLive, onCount } = this.#options;
+    const { what, arbiter, areLive, onCount } = this.#options;
     const attempt = (): number => {
-      if (this.#active.size >= limit) return 1;
+      if (!this.#hasRoomFor(place)) return 1;
+      place.takenMs = performance.now();
       this.#active.add(place);
       arbiter.watch(place);
       onCount?.(this.#active.size);
@@ -115,7 +125,21 @@ export class Readers {
     this.#waiting.delete(place);
     if (hasPlace) return;
     if (this.#stopped) throw new LoggerError('shutting-down');
-    throw new LoggerError('too-many-requests', `${limit} ${what} are already open`);
+    throw new LoggerError('too-many-requests', `${this.#active.size} ${what} are already open`);
+  }
+
+  #hasRoomFor(place: Place): boolean {
+    const { limit, spared = 0, slow } = this.#options;
+    const count = (isCounted: (one: Place) => boolean): number => [...this.#active].filter(isCounted).length;
+    const added = slow
+      ? Math.min(
+          slow.places,
+          count(({ takenMs }) => performance.now() - takenMs >= slow.afterMs),
+        )
+      : 0;
+    if (this.#active.size >= limit + added) return false;
+    if (spared === 0 || place.caller === '') return true;
+    return count(({ caller }) => caller === place.caller) < Math.max(1, limit + added - spared);
   }
 
   readonly #leave = (place: Place): void => {

@@ -61,6 +61,9 @@ const unguarded = new WeakSet<object>();
 export const identityOf = (headers: IncomingHttpHeaders): Identity | null =>
   callers.get(headers)?.identity ?? null;
 
+/** Tells users apart where they share something fairly. Empty without access control. */
+export const callerOf = (headers: IncomingHttpHeaders): string => identityOf(headers)?.name ?? '';
+
 /** Whether `guard` has let the request through to its handler. */
 export const isAdmitted = ({ raw }: FastifyRequest): boolean =>
   Boolean(callers.get(raw.headers)?.permissions);

@@ -48,6 +48,12 @@ const AGGREGATION_TIMEOUT = parameter(
     default: '30s',
   },
 );
+const AGGREGATION_CURSOR = parameter(
+  'query',
+  'cursor',
+  'Continue after a timeout: the `cursor` of the last answer to this request',
+  TEXT,
+);
 const COMMON = [
   parameter(
     'query',
@@ -126,6 +132,7 @@ export const COUNTS = {
       whole(1, SEARCH_PARAMETERS.series.max),
     ),
     AGGREGATION_TIMEOUT,
+    AGGREGATION_CURSOR,
   ],
   responses: { '200': json('The counts', SEARCH_COUNTS) },
   errors: ERRORS,
@@ -140,6 +147,7 @@ export const VALUES = {
     ...COMMON,
     parameter('query', 'limit', 'Maximum number of values', numberOf(SEARCH_PARAMETERS.values)),
     AGGREGATION_TIMEOUT,
+    AGGREGATION_CURSOR,
   ],
   responses: { '200': json('The values', SEARCH_VALUES) },
   errors: ERRORS,
@@ -170,6 +178,7 @@ export const STATS = {
       whole(1, SEARCH_PARAMETERS.buckets.max),
     ),
     AGGREGATION_TIMEOUT,
+    AGGREGATION_CURSOR,
   ],
   responses: { '200': json('The groups', SEARCH_STATS) },
   errors: ERRORS,
@@ -195,6 +204,7 @@ export const FIELDS = {
       whole(1, Number.MAX_SAFE_INTEGER),
     ),
     AGGREGATION_TIMEOUT,
+    AGGREGATION_CURSOR,
   ],
   responses: { '200': json('The fields', SEARCH_FIELDS) },
   errors: ERRORS,
@@ -215,6 +225,7 @@ export const PATTERNS = {
       TEXT,
     ),
     AGGREGATION_TIMEOUT,
+    AGGREGATION_CURSOR,
   ],
   responses: { '200': json('The patterns', SEARCH_PATTERNS) },
   errors: ERRORS,

@@ -36,6 +36,8 @@ export interface ParsedSearch extends Period {
   /** The only partition to search. */
   readonly partition?: number;
   readonly timeoutMs: number;
+  /** The request has a cursor. */
+  readonly isContinued?: boolean;
 }
 
 export interface RowsRequest extends ParsedSearch {
@@ -126,13 +128,14 @@ function requireFewPoints(limit: number, name: string, each: number): void {
 
 /** A search of the whole period, the newest records first. */
 const commonOf = (
-  query: Query<'q' | 'since' | 'until' | 'timeout'>,
+  query: Query<'q' | 'since' | 'until' | 'timeout' | 'cursor'>,
   maxMs: number,
 ): Omit<ParsedSearch, 'output'> => ({
   query: query.q ?? '',
   ...periodOf(query, Date.now()),
   isBackward: true,
   positions: null,
+  isContinued: query.cursor !== undefined,
   timeoutMs: query.timeout === undefined ? maxMs : duration('timeout', query.timeout, maxMs),
 });
 

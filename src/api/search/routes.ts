@@ -15,6 +15,7 @@ import { partitionIn, withTopics } from '../request/topics.ts';
 import { type Coverage, coverageOf } from './coverage.ts';
 import { committedIn } from './extents.ts';
 import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, TROUBLE, VALUES } from './operations.ts';
+import { type Begun, claimOf, cursorFor, PausedSearches } from './paused.ts';
 import { mustAwaitReviews, nowOf } from './positions.ts';
 import {
   changesRequestOf,
@@ -55,6 +56,7 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const findTrouble = troubleHandlerOf(context);
   for (const [path, operation] of withTopics('/search/trouble', TROUBLE))
     app.get(path, { config: { operation } }, findTrouble);
+  const paused = new PausedSearches();
   const aggregations = [
     ['/search/counts', COUNTS, countsRequestOf],
     ['/search/values', VALUES, valuesRequestOf],
@@ -67,8 +69,13 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
     for (const [path, operation] of withTopics(route, described))
       app.get(path, { config: { operation } }, async (request, reply) => {
         const wanted = requestOf(request, bounds.searchMs);
-        return await aggregation(await scopeOf(request, service), wanted, reply, context);
+        return await aggregation(await scopeOf(request, service), wanted, reply, context, paused);
       });
+}
+
+async function begunIn(selected: Scope, wanted: ParsedSearch, { searches }: ApiContext): Promise<Begun> {
+  const scope = await withSharedLines(selected, wanted, searches);
+  return { scope, run: await SearchRun.begin(searches, scope, wanted) };
 }
 
 async function aggregation(
@@ -76,10 +83,14 @@ async function aggregation(
   wanted: ParsedSearch,
   reply: FastifyReply,
   context: ApiContext,
+  paused: PausedSearches,
 ): Promise<object> {
-  const inTime = within(context.bounds.searchMs, await context.searchReaders.enter(reply.raw));
-  const scope = await withSharedLines(selected, wanted, context.searches);
-  using run = await SearchRun.begin(context.searches, scope, wanted);
+  const left = await context.searchReaders.enter(reply.raw);
+  const inTime = within(context.bounds.searchMs, left);
+  const claim = await claimOf(reply.request, selected);
+  const { run, scope } = (claim && paused.resume(claim)) ?? (await begunIn(selected, wanted, context));
+  using held = new DisposableStack();
+  held.use(run);
   // A slice that is under way is waited for, so that the numbers belong to the progress.
   const endMs = performance.now() + wanted.timeoutMs;
   do await run.slice(inTime).next();
@@ -89,10 +100,18 @@ async function aggregation(
   reply.header('cache-control', 'no-store');
   const answer = await run.aggregation();
   const isEmpty = 'matches' in answer && answer.matches === 0;
-  const found = await hintsOf(context.searches, scope, wanted, isEmpty, within(HINTS_MS, inTime));
+  const goesOn = claim !== null && !run.isDone && !left.aborted;
+  const found = goesOn
+    ? {}
+    : await hintsOf(context.searches, scope, wanted, isEmpty, within(HINTS_MS, inTime));
   throwIfRevoked(inTime);
   const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
-  return { ...answer, ...hints, complete: coverage.complete, ...run.progress };
+  if (goesOn) {
+    held.move();
+    paused.pause(claim, { run, scope });
+  }
+  const cursor = run.isDone ? {} : { cursor: cursorFor(reply.request) };
+  return { ...answer, ...hints, complete: coverage.complete, ...cursor, ...run.progress };
 }
 
 /** `found` has the hints about the query itself. */

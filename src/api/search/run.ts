@@ -36,6 +36,9 @@ export class SearchRun implements Disposable {
   #formerReadBytes = 0;
   #hits = 0;
   #isDone = false;
+  /** The slice that is under way. It outlasts a request whose time is up. */
+  #pending: Promise<Slice> | null = null;
+  #frontierMs: number | undefined;
   readonly #startMs = performance.now();
   /** See `Slice` for these four. */
   reachedLogMs: number | undefined;
@@ -88,6 +91,8 @@ export class SearchRun implements Disposable {
     this.#sent = opened.map(({ at }) => at);
     this.#formerReadBytes = this.#readBytes;
     this.#open = await this.#searches.open({
+      caller: this.#scope.caller,
+      isContinued: this.#parsed.isContinued,
       query,
       isBackward,
       output:
@@ -156,7 +161,15 @@ export class SearchRun implements Disposable {
       left += Math.max(0, this.#parsed.isBackward ? position - low : high - position);
     }
     if (this.#byTime) left = this.#byTime.left + this.#rounds.waitingOffsets;
-    return { searched: Math.max(0, total - left), total, readBytes: this.#readBytes };
+    return { searched: Math.max(0, total - left), total, readBytes: this.#readBytes, ...this.#reach };
+  }
+
+  get #reach(): Pick<SearchProgress, 'reachedTime'> {
+    const timeMs = this.#byTime?.after?.[0] ?? this.reachedLogMs ?? this.#frontierMs ?? 0;
+    // A walk that has not begun has no time.
+    if (this.#isDone || timeMs <= 0 || Number.isNaN(new Date(timeMs).getTime())) return {};
+    const { sinceMs, untilMs } = this.#parsed;
+    return { reachedTime: Math.floor(Math.min(untilMs, Math.max(sinceMs, timeMs))) };
   }
 
   /** After the last hit that was taken; in a search by time, after the last slice. */
@@ -170,11 +183,13 @@ export class SearchRun implements Disposable {
     return encodeCursor(this.#scope, { ...this.#parsed, isBackward: false, positions, byTime: undefined });
   }
 
-  /** The hits of the next slice. There are none if `signal` aborts first: the search must end then. For `isLate`, see `Collector.next`. */
+  /** The hits of the next slice. There are none if `signal` aborts first: the next call has them then. For `isLate`, see `Collector.next`. */
   async *slice(signal: AbortSignal, isLate = false): AsyncGenerator<Hit, void> {
     const { isBackward, output } = this.#parsed;
-    const slice = await unlessAborted((this.#open as OpenSearch).next(isLate), signal);
+    this.#pending ??= (this.#open as OpenSearch).next(isLate);
+    const slice = await unlessAborted(this.#pending, signal);
     if (slice === null) return;
+    this.#pending = null;
     for (const found of slice.hits) {
       const hit = { ...found, rangeIndex: this.#sent[found.rangeIndex] as number };
       if (slice.positions !== undefined)
@@ -186,6 +201,7 @@ export class SearchRun implements Disposable {
     for (const [at, position] of slice.positions?.entries() ?? [])
       this.#tracker.move(this.#sent[at] as number, position);
     if (slice.frontierMs !== undefined) this.#tracker.reach(slice.frontierMs);
+    this.#frontierMs = slice.frontierMs;
     this.#byTime = slice.byTime;
     this.reachedLogMs = slice.reachedLogMs;
     this.isIndexBehind ||= slice.isIndexBehind === true;

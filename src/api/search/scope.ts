@@ -19,6 +19,7 @@ import {
 } from '../../service/index.ts';
 import { confirmLeadership } from '../leader/redirect.ts';
 import {
+  callerOf,
   permissionsOf,
   reviewAgain,
   revocationOf,
@@ -33,6 +34,8 @@ import { inPath, listed, type Rule, type Target, TOPICS_MAX } from '../request/r
 import { CONSISTENCY } from '../routes/read-operations.ts';
 
 export type Scope = CursorScope & {
+  /** See `callerOf`. */
+  readonly caller: string;
   readonly topics: readonly ServedTopic[];
   /** The topics that the patterns select too, but that are denied to the caller or still under review. */
   readonly hidden?: readonly ServedTopic[];
@@ -93,6 +96,7 @@ export async function scopeOf(request: FastifyRequest, service: LoggerService): 
 function scopeOfTopic(topic: ServedTopic, request: FastifyRequest, service: LoggerService): Scope {
   const sinceMs = sinceMsOf(request, topic.name);
   return {
+    caller: callerOf(request.headers),
     topicId: topic.topicId,
     topics: [topic],
     gap: diversionOf(topic.name, request, service),
@@ -177,6 +181,7 @@ function selectedBy(patterns: readonly string[], request: FastifyRequest, servic
     undecidedOf(request) ?? wanted.map((name) => diversionOf(name, request, service)).find(Boolean) ?? null;
   if (gap !== null && topics.length === 0) throw gap;
   return {
+    caller: callerOf(request.headers),
     patterns,
     topics,
     hidden,

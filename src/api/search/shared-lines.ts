@@ -36,7 +36,7 @@ async function newestMsOf(
   if (known !== undefined) return known;
   using run = await SearchRun.begin(
     searches,
-    { topicId, topics: [topic], gap: null, sinceMsOf: () => createdMs },
+    { caller: '', topicId, topics: [topic], gap: null, sinceMsOf: () => createdMs },
     {
       query,
       output: NEWEST,

@@ -39,6 +39,20 @@ function findClock(text: Buffer, from: number, to: number): number {
   return NO_CLOCK;
 }
 
+const canBeAt = (index: number, character: string): boolean =>
+  (index === 2 ? /:/ : index === 5 ? /[.,]/ : /\d/).test(character);
+
+/** The positions of a text that may be digits of a clock, and so may be stored as other digits. */
+export function clockDigitsIn(text: string): Set<number> {
+  const positions = new Set<number>();
+  for (let start = 1 - CLOCK_BYTES; start < text.length; start += 1) {
+    const covered = [...BASES.keys()].filter((index) => text[start + index] !== undefined);
+    if (!covered.every((index) => canBeAt(index, text.charAt(start + index)))) continue;
+    for (const index of covered) if (BASES[index] !== 0) positions.add(start + index);
+  }
+  return positions;
+}
+
 const pairAt = (text: Buffer, at: number): number =>
   10 * (text[at] as number) + (text[at + 1] as number) - 11 * ZERO;
 

@@ -2,7 +2,7 @@
 // A place counts the records in the order of their offsets, and a slot in the order of the pages. Everything throws RangeError for damage.
 
 import { messageOf } from '../../errors.ts';
-import { unzstd } from '../../lib/zstd.ts';
+import { unzstd, unzstdInto } from '../../lib/zstd.ts';
 import { FIELD } from '../batch.ts';
 import {
   bareRecordSize,
@@ -42,6 +42,11 @@ interface StoredPage {
   times: PageTimes | null;
   text: PageText | null;
 }
+
+/** More than a usual page. */
+const PEEKED_BYTES_MAX = 512 * 1024;
+/** The memory that `storedTextOf` reuses, and the section that it holds. */
+let peeked: { readonly bytes: Buffer; section: Section | null } | undefined;
 
 function readList(reader: VarintReader, min: number): Float64Array {
   const length = reader.next();
@@ -175,8 +180,26 @@ export class Columns {
 
   textOf(index: number): PageText {
     const page = this.#pages[index] as StoredPage;
-    page.text ??= decodeText(this.#unpack(page.textSection), this.#timesOf(page));
+    if (page.text !== null) return page.text;
+    const stored = peeked?.section === page.textSection ? this.storedTextOf(index) : null;
+    page.text = decodeText(
+      stored ? Buffer.from(stored) : this.#unpack(page.textSection),
+      this.#timesOf(page),
+    );
     return page.text;
+  }
+
+  /** A page's lines with their clocks as they are stored, valid until the next call. Null if `textOf` is as cheap, or must decide. */
+  storedTextOf(index: number): Buffer | null {
+    const { text, textSection: section } = this.#pages[index] as StoredPage;
+    const { from, to, plainBytes } = section;
+    if (text !== null || plainBytes >= PEEKED_BYTES_MAX) return null;
+    peeked ??= { bytes: Buffer.allocUnsafeSlow(PEEKED_BYTES_MAX), section: null };
+    const isUnpacked =
+      peeked.section === section ||
+      unzstdInto(this.#merged.subarray(from, to), peeked.bytes.subarray(0, plainBytes + 1), 0);
+    peeked.section = isUnpacked ? section : null;
+    return isUnpacked ? peeked.bytes.subarray(0, plainBytes) : null;
   }
 
   timeMsAt(place: number): number {

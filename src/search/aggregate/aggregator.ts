@@ -77,6 +77,7 @@ export function newestFirst(
       for (const { walk, at } of queue) (positions[at] as number) += walk.offsetsLeft;
       return { hits: [], positions, reachedLogMs: reachedLogMs(), isDone: isDone() };
     },
+    sizeBytes: () => aggregator.sizeBytes,
     aggregation: () => aggregator.result(isDone()),
   };
 }

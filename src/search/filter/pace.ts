@@ -35,7 +35,7 @@ function within(timeout: number, work: () => boolean): boolean | null {
   }
 }
 
-function processorMs(): number {
+export function processorMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }

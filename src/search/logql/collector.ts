@@ -42,6 +42,7 @@ export function logqlCollector(
       if (step.done) answer = step.value;
       return { hits: [], reachedLogMs: scans.reachedLogMs, isDone: step.done === true };
     },
+    sizeBytes: () => scans.sizeBytes,
     aggregation: () => answer,
   };
 }

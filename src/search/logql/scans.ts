@@ -35,6 +35,7 @@ export class Scans {
   readonly #roomBytes: () => number;
   /** What the results of earlier walks take. */
   #heldBytes = 0;
+  #collector: Collector | undefined;
   isOver: () => boolean = () => false;
   /** Ends the walks where they are. */
   isLate = false;
@@ -46,6 +47,10 @@ export class Scans {
   constructor(partitions: readonly WalkParts[], roomBytes: () => number) {
     this.#partitions = partitions;
     this.#roomBytes = roomBytes;
+  }
+
+  get sizeBytes(): number {
+    return this.#heldBytes + (this.#collector?.sizeBytes ?? 0);
   }
 
   /** Counts memory until it is disposed of. */
@@ -65,11 +70,13 @@ export class Scans {
     const work = newestFirst(partitions, collector as Aggregator, () =>
       Math.max(0, this.#roomBytes() - this.#heldBytes),
     );
+    this.#collector = collector;
     for (;;) {
       const { isDone, reachedLogMs } = await work.next(this.isOver, false);
       this.reachedLogMs = reachedLogMs;
-      if (isDone || this.isLate) return;
+      if (isDone || this.isLate) break;
       yield;
     }
+    this.#collector = undefined;
   }
 }

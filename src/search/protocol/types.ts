@@ -172,6 +172,8 @@ export interface Range {
 export interface SearchRequest extends Period {
   /** Who asks. Empty without access control. */
   readonly caller?: string | undefined;
+  /** An earlier request has begun this search. */
+  readonly isContinued?: boolean | undefined;
   readonly query: string;
   readonly output: Output;
   readonly isBackward: boolean;
@@ -234,6 +236,8 @@ export type Aggregation =
 export interface Collector {
   /** Works until `isOver`, and always advances. With `isLate`, it stops looking and gives the rows that it has. */
   next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>>;
+  /** About how much of the heap the aggregation holds, if it knows that. */
+  sizeBytes?(): number;
   /** Of what has been searched so far. */
   aggregation?(): Aggregation | Promise<Aggregation>;
 }

@@ -4,13 +4,14 @@ import { type BatchHeader, HEADER_SIZE_BYTES, type LineLabels, NO_TIME } from '.
 import { type Original, restoreHeader } from '../../batch/originals.ts';
 import { isReleasable } from '../../lib/buffers.ts';
 import { RecordPage } from './page.ts';
-import type { Table } from './table.ts';
+import type { Sieve, Table } from './table.ts';
 
 /** Tables that nobody uses now, newest first. The next step of a search mostly needs the pages that the last one has unpacked. */
 const idle: ColumnTable[] = [];
 const IDLE_MAX = 3;
 
 export class ColumnTable implements Table {
+  readonly sieves = new WeakMap();
   readonly #merged: Buffer;
   readonly #columns: Columns;
   readonly #pages: (RecordPage | undefined)[];
@@ -35,6 +36,19 @@ export class ColumnTable implements Table {
   [Symbol.dispose](): void {
     if (!idle.includes(this)) idle.unshift(this);
     for (const table of idle.splice(IDLE_MAX)) table.#columns.free();
+  }
+
+  pageSieveOf(test: (stored: Buffer) => boolean): Sieve {
+    const columns = this.#columns;
+    const verdicts = new Array<boolean | undefined>(columns.pageCount);
+    return (recordIndex) => {
+      const page = columns.pageAt(recordIndex);
+      if (verdicts[page] === undefined) {
+        const stored = columns.storedTextOf(page);
+        verdicts[page] = stored === null || test(stored);
+      }
+      return verdicts[page];
+    };
   }
 
   #originalAt(recordIndex: number): Original {

@@ -1,6 +1,8 @@
 // Unpacked bytes with one cell for each of their records. Parsing a record takes a hundred times as long as looking for a text in its bytes,
 // so most records are ruled out here, with one pass over many cells for each text.
+import { clockDigitsIn, LINE_END } from '../../batch/columns/page.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
+import { remembered } from '../../lib/bounded-cache.ts';
 import type { Needle } from './prefilter.ts';
 
 /** Of a longer key or value, only this much is searched. */
@@ -10,15 +12,36 @@ const PIECE_BYTES = 96 * 1024;
 
 /** What can hide a needle: the escape of one of its characters or of a backslash, and the colours that are removed from a line. */
 const HIDING_ESCAPE = /\\u00(?:1b|(?!2[267bf]|3[cde]|60)[2-7])/iy;
+/** A clock may begin with the last digits of an escape. */
+const STORED_HIDING_ESCAPE = new RegExp(String.raw`${HIDING_ESCAPE.source}|\\u00\d{2,3}:`, 'i');
+
+const quoted = (text: string): string => text.replace(/[$()*.?[\]^{|}]/g, '\\$&');
 
 const patterns = new WeakMap<Needle, RegExp>();
 
 /** A literal, so V8 never backtracks far. */
 export function patternOf(needle: Needle): RegExp {
-  const pattern = patterns.get(needle) ?? new RegExp(needle.text.replace(/[$()*.?[\]^{|}]/g, '\\$&'), 'gi');
+  const pattern = patterns.get(needle) ?? new RegExp(quoted(needle.text), 'gi');
   patterns.set(needle, pattern);
   pattern.lastIndex = 0;
   return pattern;
+}
+
+const storedPatternOf = remembered(({ text }: Needle): RegExp => {
+  const unknown = clockDigitsIn(text);
+  return new RegExp(Array.from(text, (one, at) => (unknown.has(at) ? '\\d' : quoted(one))).join(''), 'i');
+});
+
+/** For a page of a batch with columns, whose clocks are not restored yet. Most pages lack a rare needle, and are never decoded. */
+export function mayBeInStored(stored: Buffer, needle: Needle): boolean {
+  for (let from = 0; from < stored.length; ) {
+    const to = stored.indexOf(LINE_END, from + PIECE_BYTES) + 1 || stored.length;
+    const text = stored.toString('latin1', from, to);
+    if (storedPatternOf(needle).test(text) || text.includes('\u001b[')) return true;
+    if (text.includes('\\u') && STORED_HIDING_ESCAPE.test(text)) return true;
+    from = to;
+  }
+  return false;
 }
 
 const isAlphanumeric = (byte: number): boolean =>

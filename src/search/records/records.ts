@@ -15,8 +15,8 @@ import { ColumnTable } from './column-table.ts';
 import { SEARCHED_BYTES_MAX } from './page.ts';
 import type { Prefilter } from './prefilter.ts';
 import { plainOf, RowTable } from './row-table.ts';
-import { type Sieve, sieveOf } from './sieve.ts';
-import type { Table } from './table.ts';
+import { sieveOf } from './sieve.ts';
+import type { Sieve, Table } from './table.ts';
 
 const COLOUR = Buffer.from('\u001b');
 const LINE_FEED = 0x0a;
@@ -28,7 +28,8 @@ export class Records implements Disposable {
   readonly #table: Table;
   readonly #reading: Reading;
   readonly #origins = new Map<LineLabels, Origin | null>();
-  readonly #sieves = new Map<Prefilter, Sieve>();
+  #sieves: Table['sieves'];
+  #latest: { readonly prefilter: Prefilter; readonly sieve: Sieve } | undefined;
 
   static async of(stored: Buffer, header: BatchHeader, reading: Reading): Promise<Records> {
     const table = hasColumns(stored)
@@ -41,6 +42,7 @@ export class Records implements Disposable {
     this.#table = table;
     this.count = count;
     this.#reading = reading;
+    this.#sieves = this.hasPattern ? undefined : table.sieves;
   }
 
   /** Frees what was decompressed. Left to the collector, it takes a third of a scan. */
@@ -234,11 +236,14 @@ export class Records implements Disposable {
   /** False only if the record cannot match. */
   mayMatch(recordIndex: number, prefilter: Prefilter): boolean {
     if (typeof prefilter === 'boolean') return prefilter;
+    if (this.#latest?.prefilter === prefilter) return this.#latest.sieve(recordIndex);
+    this.#sieves ??= new WeakMap();
     let sieve = this.#sieves.get(prefilter);
     if (sieve === undefined) {
       sieve = sieveOf(this.#table, prefilter, this.hasPattern);
       this.#sieves.set(prefilter, sieve);
     }
+    this.#latest = { prefilter, sieve };
     return sieve(recordIndex);
   }
 }

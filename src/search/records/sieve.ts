@@ -6,12 +6,9 @@ import type { Expression } from '../expression.ts';
 import type { Fields } from '../fields/json.ts';
 import { originOf } from '../fields/origin.ts';
 import { NO, UNSURE } from '../filter/match-mask.ts';
-import { patternOf, SEARCHED_BYTES_MAX } from './page.ts';
+import { mayBeInStored, patternOf, SEARCHED_BYTES_MAX } from './page.ts';
 import { type ExpressionFilter, leadingNeedleOf, type Needle, type Prefilter } from './prefilter.ts';
-import type { Table } from './table.ts';
-
-/** False only if the record cannot match. */
-export type Sieve = (recordIndex: number) => boolean;
+import type { Sieve, Table } from './table.ts';
 
 /** Lines with a trace id each have their own labels. */
 const LABELS_MAX = 1024;
@@ -71,8 +68,12 @@ function labelSieveOf(table: Table, test: LabelTest): Sieve {
 
 function needleSieveOf(table: Table, needle: Needle, cutsWords: boolean): Sieve {
   const inLabels = labelSieveOf(table, needleTestOf(needle));
-  return (recordIndex) =>
-    inLabels(recordIndex) || table.pageAt(recordIndex).mayHave(table.cellAt(recordIndex), needle, cutsWords);
+  const inPage = table.pageSieveOf?.((stored) => mayBeInStored(stored, needle));
+  return (recordIndex) => {
+    if (inLabels(recordIndex)) return true;
+    if (inPage?.(recordIndex) === false) return false;
+    return table.pageAt(recordIndex).mayHave(table.cellAt(recordIndex), needle, cutsWords);
+  };
 }
 
 function expressionSieveOf(table: Table, filter: ExpressionFilter, cutsWords: boolean): Sieve {

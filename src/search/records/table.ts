@@ -2,9 +2,17 @@
 import type { LineLabels } from '../../batch/index.ts';
 import type { Headers } from '../fields/labels.ts';
 import type { RecordPage } from './page.ts';
+import type { Prefilter } from './prefilter.ts';
+
+/** False only if the record cannot match. */
+export type Sieve = (recordIndex: number) => boolean;
 
 /** `recordIndex` counts the records of the batch in the order of their offsets. */
 export interface Table extends Disposable {
+  /** Of a table that several steps of a search use, for a topic without a pattern. */
+  readonly sieves?: WeakMap<Exclude<Prefilter, boolean>, Sieve>;
+  /** Rules out the records of each page that fails the test, before its lines and times are decoded. */
+  pageSieveOf?(test: (stored: Buffer) => boolean): Sieve;
   offsetAt(recordIndex: number): number;
   logMsAt(recordIndex: number): number;
   /** Negative if the record has no time of its producer. */

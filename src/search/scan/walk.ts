@@ -63,6 +63,7 @@ const readingAll = (span: Span): Reading => ({ kind: 'reading', span, candidates
 
 /** Lines to test between two checks of the deadline. */
 const TESTS_IN_A_ROW = 16;
+const SIEVED_IN_A_ROW = 32;
 /** If at most one record in so many is a candidate, parsing those costs less than the prefilter's pass over their pages. */
 const SPARSE_RARITY = 64;
 
@@ -317,11 +318,15 @@ export class Walk {
     const prefilter = isSparse || candidates?.hasUnsure === false || query.prefilter;
     const endMs = performance.now() + STEP_MS;
     const known = this.#knownVerdicts();
+    let sieved = 0;
     for (const recordIndex of recordIndexes) {
       const offset = records.offsetAt(recordIndex);
       if (known.at(offset) === NO || !records.mayMatch(recordIndex, prefilter)) {
         known.settle(offset, NO);
-        continue;
+        sieved += 1;
+        if (sieved % SIEVED_IN_A_ROW !== 0 || performance.now() <= endMs) continue;
+        this.#left.pass(offset, offset + 1);
+        return false;
       }
       if (this.#isRuledOut(records, recordIndex)) continue;
       const entry = records.lazyEntryAt(recordIndex);

@@ -52,16 +52,30 @@ import { isIndexBehind } from '../scan/unindexed.ts';
 import { named, VerdictMemory } from '../scan/verdicts.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { TroubleSearch } from '../trouble/collector.ts';
+import { type Applicant, isYoung, type Job, Scheduler } from './scheduler.ts';
 
 const SLICE_MS = 50;
 /** The heap that one aggregation may fill, and that all of them share. */
 const AGGREGATION_BYTES_MAX = 12 * 1024 * 1024;
 const AGGREGATIONS_BYTES_MAX = 32 * 1024 * 1024;
+/** A scan that has found less than this takes no share, since it may last minutes. It is counted again after each slice. */
+const UNCOUNTED_BYTES = 256 * 1024;
 
 interface Search {
+  readonly job: Job;
   readonly collector: Collector;
   readonly readers: readonly PartitionReader[];
   readonly isBehind: boolean;
+}
+
+const isCounted = ({ collector, job }: Search): boolean =>
+  collector.aggregation !== undefined &&
+  (isYoung(job) || (collector.sizeBytes?.() ?? UNCOUNTED_BYTES) >= UNCOUNTED_BYTES);
+
+function applicantOf({ caller = '', isContinued = false, query, output }: SearchRequest): Applicant {
+  const isStream = output.kind === 'rows' && output.limit === Number.POSITIVE_INFINITY;
+  const needsPlace = !isStream && !['trouble', 'hints', 'context'].includes(output.kind);
+  return { caller, question: `${output.kind} ${query}`, isContinued: isContinued && !isStream, needsPlace };
 }
 
 export class Engine implements EngineCalls {
@@ -72,6 +86,7 @@ export class Engine implements EngineCalls {
   readonly #addedRanges = new Map<number, readonly Range[]>();
   readonly #addedPartitions: PartitionState[] = [];
   readonly #verdicts = new VerdictMemory();
+  readonly #scheduler = new Scheduler(() => this.indexer.isWorking);
   #erasure: number | undefined;
   readonly #sliceMs: number;
   readonly #unindexedRows: number;
@@ -136,7 +151,8 @@ export class Engine implements EngineCalls {
     const isBehind = await isIndexBehind(request, partitions, this.#unindexedRows);
     const hurryAtMs = performance.now() + (request.patienceMs ?? Number.POSITIVE_INFINITY);
     const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
-    this.#searches.set(id, { collector: await this.#collectorOf(request, walked), readers, isBehind });
+    const collector = await this.#collectorOf(request, walked, () => this.#aggregationBytes(id));
+    this.#searches.set(id, { job: this.#scheduler.open(applicantOf(request)), collector, readers, isBehind });
   }
 
   #searchedIndexOf(partition: PartitionState, local: PartitionIndex): SearchedIndex {
@@ -180,7 +196,11 @@ export class Engine implements EngineCalls {
       throw new LoggerError('offset-gone', error.message, { extra: { first: Number.MAX_SAFE_INTEGER } });
     });
 
-  async #collectorOf(request: SearchRequest, partitions: readonly WalkParts[]): Promise<Collector> {
+  async #collectorOf(
+    request: SearchRequest,
+    partitions: readonly WalkParts[],
+    roomBytes: () => number,
+  ): Promise<Collector> {
     const { output } = request;
     switch (output.kind) {
       case 'rows':
@@ -196,32 +216,30 @@ export class Engine implements EngineCalls {
       case 'context':
         return await ContextSearch.around(partitions[0] as WalkParts, output, hitMakerOf(request, output));
       case 'counts':
-        return newestFirst(partitions, new Counts(output), this.#aggregationBytes);
+        return newestFirst(partitions, new Counts(output), roomBytes);
       case 'stats':
-        return newestFirst(partitions, new Statistics(output), this.#aggregationBytes);
+        return newestFirst(partitions, new Statistics(output), roomBytes);
       case 'values':
-        return newestFirst(partitions, new FrequentValues(output), this.#aggregationBytes);
+        return newestFirst(partitions, new FrequentValues(output), roomBytes);
       case 'patterns':
-        return patternsCollector(partitions, output, this.#aggregationBytes);
+        return patternsCollector(partitions, output, roomBytes);
       case 'changes':
-        return newestFirst(partitions, new Changes(output), this.#aggregationBytes);
+        return newestFirst(partitions, new Changes(output), roomBytes);
       case 'trouble':
-        return new TroubleSearch(partitions, request, output, this.#aggregationBytes);
+        return new TroubleSearch(partitions, request, output, roomBytes);
       case 'hints':
         return hintsCollector(partitions, request.query, output);
       case 'logql':
-        return logqlCollector(partitions, request, output.logqlRequest, this.#aggregationBytes);
+        return logqlCollector(partitions, request, output.logqlRequest, roomBytes);
       case 'fields':
-        return fieldsCollector(partitions, output, this.#aggregationBytes);
+        return fieldsCollector(partitions, output, roomBytes);
     }
   }
 
-  readonly #aggregationBytes = (): number => {
-    const aggregations = [...this.#searches.values()].filter(
-      ({ collector }) => collector.aggregation !== undefined,
-    );
-    return Math.min(AGGREGATION_BYTES_MAX, AGGREGATIONS_BYTES_MAX / aggregations.length);
-  };
+  #aggregationBytes(id: number): number {
+    const others = [...this.#searches].filter(([other, search]) => other !== id && isCounted(search));
+    return Math.min(AGGREGATION_BYTES_MAX, AGGREGATIONS_BYTES_MAX / (others.length + 1));
+  }
 
   #search(id: number): Search {
     const search = this.#searches.get(id);
@@ -230,9 +248,11 @@ export class Engine implements EngineCalls {
   }
 
   async next(id: number, isLate = false): Promise<Slice> {
-    const { collector, readers, isBehind } = this.#search(id);
-    const endMs = performance.now() + this.#sliceMs;
-    const slice = await collector.next(() => performance.now() > endMs, isLate);
+    const { job, collector, readers, isBehind } = this.#search(id);
+    const slice = await this.#scheduler.run(job, () => {
+      const endMs = performance.now() + this.#sliceMs;
+      return collector.next(() => performance.now() > endMs, isLate);
+    });
     return {
       ...slice,
       isIndexBehind: isBehind,
@@ -245,6 +265,8 @@ export class Engine implements EngineCalls {
   }
 
   async close(id: number): Promise<void> {
+    const search = this.#searches.get(id);
+    if (search !== undefined) this.#scheduler.close(search.job);
     this.#searches.delete(id);
   }
 

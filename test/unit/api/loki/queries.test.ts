@@ -274,7 +274,7 @@ describe('metrics', () => {
   });
 
   it('fails if it does not finish in time', async (t) => {
-    const slow = await startApi(t, { bounds: { searchMs: 0 } });
+    const slow = await startApi(t, { bounds: { searchMs: 0, lokiQueryMs: 0 } });
     await push(slow.url, [
       {
         values: [

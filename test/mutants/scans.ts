@@ -1,0 +1,53 @@
+// Faults in what makes scans fast and fair, each with the test that must find it. owners.ts has the keys of their caches.
+import { type Faults, mutantsOf, unit } from './faults.ts';
+
+const AUTOMATON = 'src/search/automaton.ts';
+const SIEVE = 'src/search/records/sieve.ts';
+const SCHEDULER = 'src/search/thread/scheduler.ts';
+
+const sieve = unit('search/records/sieve');
+const verdicts = unit('search/scan/verdicts');
+const scheduler = unit('search/thread/scheduler');
+const long = unit('api/search-long');
+
+const FAULTS: Faults = {
+  'scan: a stored clock hides a needle': ['src/search/records/page.ts', 'unknown.has(at)', 'false', sieve],
+  'scan: a colour hides a match': [AUTOMATON, 'code === ESCAPE || ', '', sieve],
+  'scan: an escape hides a match': [AUTOMATON, 'code === BACKSLASH || ', '', sieve],
+  'scan: the table has no bound': [AUTOMATON, 'this.#states.length === STATES_MAX', 'false', sieve],
+  "scan: a topic's pattern cuts no word": [SIEVE, "cutsWords ? 'anywhere' : 'words'", "'words'", sieve],
+  'scan: a line outside the period is remembered as no match': [
+    'src/search/scan/walk.ts',
+    'if (isTested) known',
+    'known',
+    verdicts,
+  ],
+  'scan: a plan changes the remembered verdicts': [
+    'src/search/scan/block-plan.ts',
+    'copyOfMask(known)',
+    'known',
+    verdicts,
+  ],
+  'scan: callers share verdicts': ['src/search/scan/verdicts.ts', 'name + caller', 'name', verdicts],
+  'scan: verdicts outlive an erasure': [
+    'src/search/thread/engine.ts',
+    'update.erasure !== this.#erasure',
+    'false',
+    verdicts,
+  ],
+  'scan: a long search does not give way': [SCHEDULER, 'while (this.#mustPause)', 'while (false)', scheduler],
+  'scan: one caller takes all long searches': [
+    SCHEDULER,
+    'own.length >= LONG_SEARCHES.ofCaller',
+    'false',
+    scheduler,
+  ],
+  'scan: two slices of a search run at once': [
+    'src/api/search/run.ts',
+    'this.#pending ??=',
+    'this.#pending =',
+    long,
+  ],
+};
+
+export const SCAN_MUTANTS = mutantsOf(FAULTS);

@@ -1,0 +1,188 @@
+// Searches that outlast a request: their cursors, their places, and the longer time for Loki's API.
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { test } from 'node:test';
+import { Readers } from '../../../src/api/reading/readers.ts';
+import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
+import { SearchRun } from '../../../src/api/search/run.ts';
+import { Arbiters } from '../../../src/lib/arbiter.ts';
+import { PAUSED_SEARCHES } from '../../../src/lib/queues.ts';
+import { Tokens } from '../../../src/security/index.ts';
+import { startApi, until } from '../../support/api.ts';
+import { ALWAYS, loggerOf, NEVER } from '../../support/search-engine.ts';
+import { ModelTopic } from '../../support/search-model.ts';
+import { appendTo } from '../../support/service.ts';
+import { testTwins } from '../../support/twins.ts';
+
+const CURSOR = '0'.repeat(36);
+
+/** Each slice of its searches reads one batch. */
+async function slowApi(t, options = {}) {
+  const api = await startApi(t, options);
+  api.logger.nowMs = Date.now() - 10_000;
+  const topic = api.service.topics.default;
+  const partition = topic.partition(0);
+  const append = (lines) =>
+    appendTo(
+      partition,
+      lines.map((line) => ({ value: Buffer.from(line) })),
+      null,
+    );
+  for (let batch = 0; batch < 6; batch += 1)
+    await append(Array.from({ length: 30 }, (_, n) => `msg="paid by ${'abcdef'[batch]}" ms=${batch * n}`));
+  const read = async (_id, _index, offset) => Buffer.concat(await partition.readBatches(offset, 1, true));
+  const logger = loggerOf(
+    { topicId: topic.topicId, partitions: [partition], read },
+    { sliceMs: -1, sizes: { blockBytes: 800, tailBytes: 1 } },
+  );
+  t.after(() => logger[Symbol.dispose]());
+  await logger.index();
+  const { mock: opens } = t.mock.method(api.searches, 'open', logger.open);
+  const get = async (path) => (await fetch(api.url + path)).json();
+  return { opens, get, endMs: Date.now() };
+}
+
+test('each aggregation reaches with its cursor what one request finds', async (t) => {
+  const { get, opens, endMs } = await slowApi(t);
+  const period = `since=${endMs - 600_000}&until=${endMs}`;
+  for (const route of [
+    'counts?',
+    'values?field=ms&',
+    'stats?field=ms&buckets=3&',
+    'fields?',
+    'patterns?compare=1h&',
+    'changes?',
+  ]) {
+    const path = `/api/v1/search/${route}${period}`;
+    opens.resetCalls();
+    const answers = [await get(`${path}&timeout=0`)];
+    while (answers.at(-1).cursor && answers.length < 50)
+      answers.push(await get(`${path}&timeout=0&cursor=${answers.at(-1).cursor}`));
+    assert.equal(opens.callCount(), 2, route);
+    const last = answers.pop();
+    assert.ok(answers.length > 2 && answers.every(({ complete }) => !complete), route);
+    assert.ok(answers.at(-1).reachedTime > 0, route);
+    assert.deepEqual(
+      { ...last, readBytes: 0 },
+      { ...(await get(path)), readBytes: 0, complete: true },
+      route,
+    );
+  }
+  const elsewhere = await get(`/api/v1/search/counts?cursor=${CURSOR}`);
+  assert.deepEqual([elsewhere.matches, elsewhere.complete], [180, true]);
+  assert.equal((await get('/api/v1/search/counts?cursor=n1')).code, 'invalid-request');
+});
+
+test('a slice that outlasts its request is taken by the next one', async (t) => {
+  using logger = loggerOf(new ModelTopic(1));
+  const { mock } = t.mock.method(logger.engine, 'next');
+  const output = { kind: 'counts', buckets: 1, span: [] };
+  using run = await SearchRun.begin(logger, logger.scope, {
+    query: '',
+    output,
+    isBackward: true,
+    positions: null,
+    ...ALWAYS,
+  });
+  for (const signal of [AbortSignal.abort(), NEVER]) await run.slice(signal).next();
+  assert.deepEqual([mock.callCount(), run.isDone], [1, true]);
+});
+
+function claimFor({ url = '', caller, topicId, sinceMs, zone, erasedBelow, keysErasedBy, ...query }) {
+  const topic = new ModelTopic(1, topicId);
+  Object.assign(topic.partition(0), { erasedBelow, keysErasedBy }).settings.given = {
+    'search.timezone': zone,
+  };
+  return claimOf({ url, query }, { caller, topics: [topic], sinceMsOf: () => sinceMs });
+}
+
+testTwins(
+  'paused aggregations',
+  {
+    url: '/counts',
+    caller: 'ann',
+    topicId: 'a',
+    sinceMs: 1,
+    zone: '',
+    erasedBelow: 0,
+    keysErasedBy: 0,
+    q: 'a',
+    cursor: CURSOR,
+  },
+  {
+    url: '/stats',
+    caller: 'bob',
+    topicId: 'b',
+    sinceMs: 2,
+    zone: 'UTC',
+    erasedBelow: 1,
+    keysErasedBy: 1,
+    q: 'b',
+    cursor: '1'.repeat(36),
+  },
+  async (first, second) => {
+    const paused = new PausedSearches();
+    paused.pause(await claimFor(first), { run: new DisposableStack() });
+    return paused.resume(await claimFor({ ...second, timeout: '2s' })) !== null;
+  },
+);
+
+test('only so many aggregations are kept, and each is continued once', () => {
+  const paused = new PausedSearches();
+  const runs = Array.from({ length: PAUSED_SEARCHES.max + 1 }, () => new DisposableStack());
+  for (const [key, run] of runs.entries()) paused.pause({ key, topics: [] }, { run });
+  const resume = () => paused.resume({ key: 1, topics: ['a new one'] });
+  assert.deepEqual([resume().run.disposed, resume(), runs[0].disposed], [false, null, true]);
+});
+
+test("a query of Loki's API goes on after the usual time, unless it has a part of an answer", async (t) => {
+  const { get, endMs } = await slowApi(t, { bounds: { searchMs: 0 } });
+  const end = `${endMs}000000`;
+  const ask = (route, query) =>
+    get(`/loki/api/v1/${route}?${new URLSearchParams({ query, end, time: end })}`);
+  assert.equal((await ask('query', 'sum(count_over_time({}[1h]))')).data.result[0].value[1], '180');
+  const oldest = await ask('query_range', '{} |= "by a"');
+  assert.deepEqual(
+    [oldest.data.result.flatMap(({ values }) => values).length, oldest.warnings],
+    [30, undefined],
+  );
+  assert.match((await ask('labels', '')).warnings[0], /time limit/);
+});
+
+test("one caller's endless searches leave places for another, and do not hold up a stopping logger", async (t) => {
+  const tokens = new Tokens(['ann', 'bob'].map((holder) => ({ role: 'read', holder, token: holder })));
+  const { api, url, searches, service } = await startApi(t, { access: { tokens: () => tokens } });
+  const { mock } = t.mock.method(searches, 'open', async ({ caller }) => ({
+    next: () =>
+      new Promise((resolve) => caller === 'token:bob' && resolve({ hits: [], readBytes: 0, isDone: true })),
+    aggregation: async () => ({ stepMs: 1, buckets: [], matches: 0 }),
+    [Symbol.dispose]() {},
+  }));
+  const count = async (token) =>
+    (await fetch(`${url}/api/v1/search/counts`, { headers: { authorization: `Bearer ${token}` } })).json();
+  const endless = Array.from({ length: 16 }, () => count('ann'));
+  const arbiter = service.memory.arbiters.all.find(({ resource }) => resource === 'searches');
+  await until('all have arrived', () => mock.callCount() + arbiter.waitingCount === 16);
+  assert.equal((await count('bob')).complete, true);
+  assert.equal(arbiter.waitingCount, 4);
+  await api.close(60_000);
+  assert.equal((await Promise.all(endless)).filter(({ cursor }) => cursor).length, 12);
+});
+
+test('slow readers add a bounded number of places', async () => {
+  for (const [afterMs, places] of [
+    [0, 3],
+    [60_000, 1],
+  ]) {
+    const arbiter = new Arbiters().add('lokiQueries');
+    const readers = new Readers({ limit: 1, what: 'queries', arbiter, slow: { places: 2, afterMs } });
+    const responses = Array.from({ length: 5 }, () =>
+      Object.assign(new EventEmitter(), { req: { headers: {} } }),
+    );
+    const entered = Promise.allSettled(responses.map((response) => readers.enter(response)));
+    assert.equal(arbiter.waitingCount, 5 - places);
+    readers.stop();
+    for (const response of responses) response.emit('close');
+    await entered;
+  }
+});

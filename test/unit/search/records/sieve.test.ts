@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeBatch, readHeader } from '../../../../src/batch/index.ts';
+import { Expression } from '../../../../src/search/expression.ts';
+import { entryOf } from '../../../../src/search/fields/parse.ts';
+import { readingOf, USUAL_READING } from '../../../../src/search/fields/reading.ts';
+import { NO, UNSURE, YES } from '../../../../src/search/filter/match-mask.ts';
+import { queryOf } from '../../../../src/search/filter/query.ts';
+import { Records } from '../../../../src/search/records/records.ts';
+import { FORMAT_LINES, NOON_MS } from '../../../support/format-lines.ts';
+import { Random, SEED } from '../../../support/random.ts';
+import { RUNS } from '../../../support/search-engine.ts';
+import { checkRandomSieves, inAllForms, literalOf } from '../../../support/sieve.ts';
+
+const { raw } = String;
+
+async function assertSieved(query: string, line: string, isMatch: boolean, reading = USUAL_READING) {
+  const { matches, prefilter } = queryOf(query);
+  for (const records of await inAllForms([line], reading))
+    assert.deepEqual(
+      [records.mayMatch(0, prefilter), matches(records.entryAt(0))],
+      [isMatch, isMatch],
+      query,
+    );
+}
+
+test(`random expressions match as in re2js, and the sieve loses no match (SEED=${SEED})`, async () => {
+  const random = new Random(SEED);
+  const rounds = [];
+  for (let round = 0; round < RUNS; round += 1) rounds.push(await checkRandomSieves(random, 10));
+  assert.ok(rounds.some(({ matched, ruledOut }) => matched > 0 && ruledOut > 0));
+});
+
+test('lines are ruled out without a literal', async () => {
+  await assertSieved(raw`/\d+\.\d+:\d{5}/`, 'from 10.0.3.17:8080', false);
+  await assertSieved(raw`/\b\d{5}\b/`, 'order 123456 of a12345', false);
+  await assertSieved('/(?i)kiss|ask/', raw`{"msg":"é \"kind\"\n"}`, false);
+});
+
+test('a match passes, however the line writes it', async () => {
+  await assertSieved(raw`/^pa\wd$/`, '{"msg":"paid","n":1}', true);
+  await assertSieved(raw`/q\s\bz"w/`, JSON.stringify({ msg: 'q\nz"w' }), true);
+  await assertSieved('/q[<>]z/', raw`{"msg":"q\u003cz"}`, true);
+  await assertSieved(raw`/q\dz/`, 'q\u001b[31m7z', true);
+  await assertSieved('/q.z/', 'q😀z', true);
+  await assertSieved('/(?i)qks/', 'q\u212a\u017f', true);
+  await assertSieved(raw`/of-\w$/`, 'only a label has it', true);
+  await assertSieved(raw`/^7\d$/`, 'in 72ms', true, readingOf({ pattern: raw`(?<ms>\d+)ms`, zone: null }));
+});
+
+test('a needle is found in a page that stores its clock with other digits', async () => {
+  const line = 'at x59:58.123y done';
+  for (let from = 0; from < 14; from += 1)
+    for (const length of [3, 5])
+      await assertSieved(`/${literalOf(line.slice(from, from + length))}/`, line, true);
+  await assertSieved('/qA/', raw`{"msg":"q\u0041:58.123"}`, true);
+  await assertSieved('/qz/', 'q\u001b[31mz', true);
+});
+
+test('a match in the key passes', async () => {
+  const record = { key: Buffer.from('user-7'), value: Buffer.from('paid') };
+  const batch = encodeBatch([record], { timestampMs: NOON_MS, producer: null });
+  using records = await Records.of(batch, readHeader(batch, 0), USUAL_READING);
+  assert.ok(records.mayMatch(0, queryOf(raw`/^\w+-\d$/`).prefilter));
+});
+
+test('no field of a known format begins or ends within a word', () => {
+  for (const [text] of Object.values(FORMAT_LINES)) {
+    const bytes = Buffer.from(text);
+    for (const value of entryOf(String(bytes), NOON_MS).values.filter(({ length }) => length < 40)) {
+      const automaton = new Expression(`^${literalOf(value)}$`).automaton('words');
+      assert.notEqual(automaton.testBytes(bytes, 0, bytes.length), NO, `${value} in ${text}`);
+    }
+  }
+});
+
+test('a negated term accepts a line without parsing it', async (t) => {
+  const [records] = await inAllForms(['paid']);
+  t.mock.method(records, 'lazyEntryAt', assert.fail);
+  assert.equal(queryOf(raw`pod:y -4f2a* -/\b\d{5}\b/`).lines.verdictAt(records, 0, false), YES);
+});
+
+test('an expression with millions of states fills a bounded table, and still matches', () => {
+  const random = new Random(SEED);
+  const text = Array.from({ length: 3000 }, () => random.pick(['a', 'b'])).join('');
+  const expression = new Expression('a.{24}!');
+  assert.equal(expression.automaton('text').testText(text), UNSURE);
+  assert.equal(expression.automaton('words').testBytes(Buffer.from(text), 0, 600), UNSURE);
+  assert.equal(expression.test(`${'a'.repeat(25)}!`), true);
+  assert.equal(new Expression('(a+)+!').automaton('text').testText('a'.repeat(100_000)), NO);
+});

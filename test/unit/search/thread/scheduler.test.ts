@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Scheduler } from '../../../../src/search/thread/scheduler.ts';
+
+const REFUSED = { code: 'too-many-requests', message: /long searches/ };
+
+/** Time passes only by work and pauses. */
+function world() {
+  const state = { workMs: 0, pausedMs: 0, isIndexing: false, order: [] };
+  const scheduler = new Scheduler(() => state.isIndexing, {
+    processorMs: () => state.workMs,
+    nowMs: () => state.workMs + state.pausedMs,
+    async sleep(ms) {
+      state.pausedMs += ms;
+    },
+  });
+  const open = (caller, more = {}) =>
+    scheduler.open({ caller, question: 'q', isContinued: false, needsPlace: true, ...more });
+  const work = (job, ms = 50) =>
+    scheduler.run(job, async () => {
+      state.order.push(job);
+      state.workMs += ms;
+      return { isDone: false };
+    });
+  /** Searches that have worked so long, and then had a usual slice. */
+  async function aged(caller, count, ms = 3000, more = {}) {
+    const jobs = Array.from({ length: count }, () => open(caller, more));
+    for (const job of jobs) for (const one of [ms, 50]) await work(job, one);
+    return jobs;
+  }
+  async function pauseBefore(job) {
+    const { pausedMs } = state;
+    await work(job);
+    return state.pausedMs - pausedMs;
+  }
+  return { state, scheduler, open, work, aged, pauseBefore };
+}
+
+test('a long search pauses for the indexer and for young searches, but not for ever', async () => {
+  const { state, scheduler, open, aged, pauseBefore } = world();
+  // Its client has stalled.
+  const young = open('bob');
+  const [long] = await aged('ann', 1);
+  assert.equal(await pauseBefore(long), 0);
+  state.isIndexing = true;
+  assert.equal(await pauseBefore(long), 50);
+  void scheduler.run(young, () => new Promise(() => {}));
+  assert.equal(await pauseBefore(long), 100);
+  assert.equal(await pauseBefore(open('bob')), 0);
+});
+
+test("ten long searches delay another caller's, and a shorter one, by few slices", async () => {
+  const { state, aged, work } = world();
+  const jobs = [...(await aged('ann', 10)), ...(await aged('bob', 1)), ...(await aged('ann', 1, 300))];
+  state.order = [];
+  await Promise.all(jobs.map((job) => work(job)));
+  assert.deepEqual(
+    state.order.map((job) => jobs.indexOf(job)),
+    [0, 1, 10, 11, 2, 3, 4, 5, 6, 7, 8, 9],
+  );
+});
+
+test('further scans are refused early, until a place is free', async () => {
+  const { scheduler, aged } = world();
+  const [first] = await aged('ann', 10);
+  await assert.rejects(aged('ann', 1, 1000), REFUSED);
+  await aged('ann', 1, 5000, { needsPlace: false });
+  await aged('bob', 2);
+  await assert.rejects(aged('eve', 1, 1000), REFUSED);
+  scheduler.close(first);
+  await aged('eve', 1);
+});
+
+test('many searches of a few seconds are not refused', async () => {
+  assert.equal((await world().aged('ann', 16, 2500)).length, 16);
+});
+
+test('a continued search keeps its age', async () => {
+  const { scheduler, open, aged } = world();
+  scheduler.close((await aged('ann', 1))[0]);
+  const isContinued = true;
+  const jobs = [open('ann', { isContinued }), open('ann'), open('bob', { isContinued })];
+  assert.deepEqual(
+    jobs.map(({ workMs }) => workMs),
+    [3050, 0, 0],
+  );
+});
+
+test('the turn passes on from a search that fails, is closed or waits for a bucket', async () => {
+  const { scheduler, aged, work } = world();
+  const [waiting, failing, closed, last] = await aged('ann', 4);
+  void scheduler.run(waiting, () => new Promise(() => {}));
+  const ends = Promise.allSettled([scheduler.run(failing, assert.fail), work(closed), work(last)]);
+  scheduler.close(closed);
+  assert.deepEqual(
+    (await ends).map(({ status }) => status),
+    ['rejected', 'rejected', 'fulfilled'],
+  );
+});
