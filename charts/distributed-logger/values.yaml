@@ -312,6 +312,8 @@ collector:
     fields: []
     # Also mask each match of these regular expressions (RE2).
     expressions: []
+  # How long a node gathers lines for one request, from 200ms to 5s. With a longer time, the loggers write less and lines appear later (docs/reference/performance.md). Empty: 1s with topicPerNamespace, otherwise 200ms.
+  flushInterval: ""
   # Unacknowledged lines that wait on a node's disk, for each topic, in bytes or as in 1Gi. When the queue is full, reading pauses.
   queueBytes: 256Mi
   # Directory of the node for the queue and the positions in the log files. Empty: they are lost with the pod, whose successor stores the files' lines again.

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { COLLECTOR_MODULE } from '../../scripts/tools/index.ts';
+import { BOUNDS } from '../../src/api/bounds.ts';
 import { get, onlyContainer, spec, type Workload } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, type Manifest, render, renderText } from '../support/tools.ts';
 import { merged, type Values } from '../support/values.ts';
@@ -264,6 +265,7 @@ describe('Grafana’s data sources', () => {
     assert.notEqual(pods.uid, sales.uid);
     assert.deepEqual([pods.name, sales.name], [`default/${NAME}/pods`, `default/${NAME}/sales`]);
     assert.deepEqual([sales.url, sales.basicAuth], [`https://${NAME}.default.svc:8080`, true]);
+    assert.ok(1000 * sales.jsonData.timeout > BOUNDS.lokiQueryMs);
     assert.equal(sales.jsonData.httpHeaderName1, 'X-Scope-OrgID');
     assert.deepEqual(sales.secureJsonData, {
       httpHeaderValue1: 'sales',

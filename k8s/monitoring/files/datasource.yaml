@@ -17,6 +17,7 @@ datasources:
     basicAuthUser: grafana
     jsonData:
       manageAlerts: false
+      timeout: 310
       httpHeaderName1: X-Scope-OrgID
     secureJsonData:
       httpHeaderValue1: pods*

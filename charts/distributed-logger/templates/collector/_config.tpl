@@ -123,7 +123,7 @@ exporters:
       # Each stored record repeats its pod's labels, so a larger batch of short lines could exceed the loggers' limit.
       # A request becomes a batch in each namespace's topic, so it waits longer there.
       # The parts of a divided batch can overtake each other (0.165, partition_batcher.go), so max_size has room for one more read.
-      batch: {sizer: bytes, min_size: 250000, max_size: 3000000, flush_timeout: {{ if $isPerNamespace }}1s{{ else }}200ms{{ end }}}
+      batch: {sizer: bytes, min_size: 250000, max_size: 3000000, flush_timeout: {{ if $.Values.collector.flushInterval }}{{ $.Values.collector.flushInterval }}{{ else if $isPerNamespace }}1s{{ else }}200ms{{ end }}}
   {{- end }}
 service:
   extensions: [file_storage{{ if $secrets.token }}, bearertokenauth{{ end }}]

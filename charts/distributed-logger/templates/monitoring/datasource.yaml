@@ -30,7 +30,8 @@ data:
         basicAuth: true
         basicAuthUser: grafana
         {{- end }}
-        {{- $plain := dict "manageAlerts" false }}
+        {{- /* A logger ends a query after 300 s, and its error says more than that of Grafana. */}}
+        {{- $plain := dict "manageAlerts" false "timeout" 310 }}
         {{- $secret := dict }}
         {{- with $topic }}
         {{- $_ := set $plain "httpHeaderName1" "X-Scope-OrgID" }}
