@@ -1,6 +1,6 @@
 // What the page and Grafana ask a logger, each beside the same question in VictoriaLogs' language.
 import { RARE_WORD } from '../search/lines.ts';
-import { type Ask, linesOf, sum, type Timed, TimeLimitError, textAt } from '../search/work.ts';
+import { type Ask, linesOf, sum, type Timed, TimeLimitError, textAt, unasked } from '../search/work.ts';
 import type { Terms } from './terms.ts';
 
 type Query = Record<string, string>;
@@ -24,7 +24,7 @@ function stepSeconds({ sinceMs, untilMs }: Terms): number {
   return untilMs - sinceMs > 3 * HOUR_MS ? 60 : 10;
 }
 
-function loggerAt(api: string, topics: string, terms: Terms) {
+export function loggerAt(api: string, topics: string, terms: Terms) {
   const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
   const whole = async (url: string, options?: RequestInit): Promise<string> => {
     const text = await textAt(url, options);
@@ -32,11 +32,17 @@ function loggerAt(api: string, topics: string, terms: Terms) {
     return text;
   };
   const search = (route: string, query: Query): Promise<string> =>
-    whole(`${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...query })}`);
+    whole(
+      `${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...unasked(query) })}`,
+    );
   const loki = async (route: string, query: Query = {}) => {
     // A step counts the lines before it, so the last lines need one more.
     const end = terms.untilMs + 1000 * stepSeconds(terms);
-    const parameters = new URLSearchParams({ start: `${since}000000`, end: `${end}000000`, ...query });
+    const parameters = new URLSearchParams({
+      start: `${since}000000`,
+      end: `${end}000000`,
+      ...unasked(query),
+    });
     return JSON.parse(
       await whole(`${api}/loki/api/v1/${route}?${parameters}`, { headers: { 'x-scope-orgid': topics } }),
     ).data;
@@ -69,7 +75,7 @@ function loggerAt(api: string, topics: string, terms: Terms) {
   };
 }
 
-function peerAt(url: string, terms: Terms, period: Query = {}) {
+export function peerAt(url: string, terms: Terms, period: Query = {}) {
   const select = (route: string, query: Query): Promise<string> =>
     textAt(`${url}/select/logsql/${route}?${new URLSearchParams({ ...period, ...query })}`);
   const rows = async (query: string): Promise<string[]> => linesOf(await select('query', { query }));
@@ -177,7 +183,7 @@ function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own
   };
 }
 
-const sideOf = (pairs: Record<string, [Ask, Ask]>, side: 0 | 1): Asks =>
+export const sideOf = (pairs: Record<string, [Ask, Ask]>, side: 0 | 1): Asks =>
   Object.fromEntries(Object.entries(pairs).map(([name, pair]) => [name, pair[side]]));
 
 export const loggerAsks = (api: string, topics: string, terms: Terms): Asks =>

@@ -20,6 +20,7 @@ import {
   SUBSTRING,
   sum,
   textAt,
+  unasked,
   type Work,
 } from './work.ts';
 
@@ -53,7 +54,7 @@ export async function untilIndexed(api: string): Promise<void> {
 
 export function asks(api: string, { instance }: LineSet, traceId: string): Record<Work, Ask> {
   const ask = (route: string, query: Record<string, string>): Promise<string> =>
-    textAt(`${api}/api/v1/topics/${TOPIC}/search${route}?${new URLSearchParams(query)}`);
+    textAt(`${api}/api/v1/topics/${TOPIC}/search${route}?${new URLSearchParams(unasked(query))}`);
   const lines = async (route: string, query: Record<string, string>): Promise<string[]> => {
     const all = linesOf(await ask(route, query));
     const { end } = JSON.parse(all.pop() as string);

@@ -1,6 +1,6 @@
 // Grafana's two main questions through Loki's API, and the same through /search.
 import { FIRST_MS, type Written } from './lines.ts';
-import { type Ask, linesOf, sum, type Timed, textAt, timed } from './work.ts';
+import { type Ask, linesOf, sum, type Timed, textAt, timed, unasked } from './work.ts';
 
 export const LOGQL_WORKS = {
   volume: "Grafana's volume query",
@@ -24,13 +24,13 @@ export async function logql(
   const [since, until] = [FIRST_MS - STEP_MS, FIRST_MS + lines + STEP_MS];
   const valuesOf = async (query: string): Promise<[unknown, string][]> => {
     const asked = { query, start: `${since}000000`, end: `${until}000000`, step: '1m', limit: '100' };
-    const url = `${api}/loki/api/v1/query_range?${new URLSearchParams(asked)}`;
+    const url = `${api}/loki/api/v1/query_range?${new URLSearchParams(unasked(asked))}`;
     const { data } = JSON.parse(await textAt(url, { headers: { 'x-scope-orgid': topic } }));
     return data.result.flatMap(({ values }: { values: unknown[] }) => values);
   };
   const search = (route: string, query: Record<string, string>): Promise<string> =>
     textAt(
-      `${api}/api/v1/topics/${topic}/search${route}?since=${since}&until=${until}&${new URLSearchParams(query)}`,
+      `${api}/api/v1/topics/${topic}/search${route}?since=${since}&until=${until}&${new URLSearchParams(unasked(query))}`,
     );
   const both = async (viaLoki: Ask, viaSearch: Ask) => {
     const pair = { logql: await timed(viaLoki, pid), search: await timed(viaSearch, pid) };

@@ -55,6 +55,17 @@ export class TimeLimitError extends Error {}
 export const foundBy = (ask: Ask): Promise<number | null> =>
   ask().catch((error) => (error instanceof TimeLimitError ? null : Promise.reject(error)));
 
+let questions = 0;
+
+/** The same question in other words, so that a logger cannot answer it from the verdicts that it remembers. */
+export function unasked(parameters: Record<string, string>): Record<string, string> {
+  questions += 1;
+  const { q, query } = parameters;
+  const space = questions.toString(2).replaceAll('0', ' ').replaceAll('1', '\t');
+  if (q) return { ...parameters, q: q + space };
+  return query ? { ...parameters, query: query.replace('}', `, absent_${questions}=""}`) } : parameters;
+}
+
 /** The median of five runs, or of fewer if they are slow. */
 export async function timed(ask: Ask, pid: number): Promise<Timed> {
   const runs: Timed[] = [];
