@@ -352,3 +352,5 @@
 - placement:
     evict: true
     fewerNodes: false
+- collector:
+    flushInterval: ""
