@@ -57,6 +57,7 @@ const SHARED = [
   'log/types.ts',
   'log/failures.ts',
   'search/expression.ts',
+  'search/automaton.ts',
   'search/byte-view.ts',
   'search/words.ts',
   'search/anchors.ts',

@@ -6,7 +6,6 @@
 //   text             whether the expression matches a text. It is unsure about characters beyond ASCII.
 //   words, anywhere  whether it may match a field that is parsed from some bytes. Such a field is a piece of the bytes, perhaps with
 //                    JSON's escapes resolved, in several layers. With `words`, no field begins or ends between two letters or digits.
-import { NO, UNSURE, YES } from './filter/match-mask.ts';
 
 export type Mode = 'text' | 'words' | 'anywhere';
 
@@ -27,7 +26,7 @@ export interface Program {
 export const OP = { altMatch: 2, anchor: 4, fail: 5, match: 6, rune: 8, oneRune: 9, last: 11 } as const;
 const AT = { lineStart: 1, lineEnd: 2, start: 4, end: 8, wordEdge: 16, noWordEdge: 32, all: 63 } as const;
 
-/** These two bound the time for filling the table, and its size to 1 MiB. Beyond them, the answer is UNSURE. */
+/** These two bound the time for filling the table, and its size to 1 MiB. Beyond them, it is unsure. */
 const INSTRUCTIONS_MAX = 500;
 const STATES_MAX = 1024;
 /** For the bytes of one record, which are read without a time limit. */
@@ -37,8 +36,11 @@ const ASCII = 128;
 /** The column after those of the bytes. */
 const END = 256;
 const COLUMNS = END + 1;
-/** A cell has the position of the next row, which is above 0, or the complement of a verdict, or this. */
+/** A cell has the position of the next row, which is above 0, or one of these. */
 const UNFILLED = 0;
+const NO = -1;
+const YES = -2;
+const UNSURE = -3;
 const FIRST_ROW = 1;
 /** What a state takes of V8's heap, roughly. */
 const BYTES = { state: 200, thread: 12 } as const;
@@ -58,6 +60,8 @@ interface State {
   readonly threads: readonly number[];
   readonly before: Kind;
 }
+
+const answerOf = (cell: number): boolean | null => (cell === UNSURE ? null : cell === YES);
 
 function takes(instruction: Instruction, code: number): boolean {
   if (code < ASCII) return instruction.matchRune(code);
@@ -97,29 +101,29 @@ export class Automaton {
     this.#hasAnchors = inst.some(({ op }) => op === OP.anchor);
     this.#isAnchored = mode === 'text' && this.#follow([], AT.all & ~AT.start)?.length === 0;
     this.#rowOf([], this.#hasAnchors ? 'edge' : 'other');
-    if (inst.length > INSTRUCTIONS_MAX || inst.some(({ op }) => op > OP.last)) this.#table.fill(~UNSURE);
+    if (inst.length > INSTRUCTIONS_MAX || inst.some(({ op }) => op > OP.last)) this.#table.fill(UNSURE);
   }
 
-  /** For the mode `text`. */
-  testText(text: string): number {
+  /** For the mode `text`. Null if it is unsure. */
+  testText(text: string): boolean | null {
     let table = this.#table;
     let row = FIRST_ROW;
     for (let at = 0, { length } = text; at < length; at += 1) {
       const code = text.charCodeAt(at);
-      if (code >= ASCII) return UNSURE;
+      if (code >= ASCII) return null;
       const next = table[row + code] as number;
       if (next > 0) row = next;
       else {
         row = this.#cellAt(row, code);
-        if (row < 0) return ~row;
+        if (row < 0) return answerOf(row);
         table = this.#table;
       }
     }
-    return ~this.#cellAt(row, END);
+    return answerOf(this.#cellAt(row, END));
   }
 
-  /** For the other modes. Only NO is certain. UNSURE means that it has not read all bytes. */
-  testBytes(bytes: Uint8Array, from: number, to: number): number {
+  /** For the other modes. Only false is certain. Null means that it has not read all bytes. */
+  testBytes(bytes: Uint8Array, from: number, to: number): boolean | null {
     let row = FIRST_ROW;
     for (let at = from, fills = 0; fills < FILLS_MAX; at += 1, fills += 1) {
       // Without a call in this loop, V8 checks the two arrays only before it.
@@ -129,16 +133,16 @@ export class Automaton {
         row = next;
       }
       row = this.#cellAt(row, at < to ? (bytes[at] as number) : END);
-      if (row < 0) return ~row;
+      if (row < 0) return answerOf(row);
     }
-    return UNSURE;
+    return null;
   }
 
   #cellAt(row: number, code: number): number {
     const known = this.#table[row + code] as number;
     if (known !== UNFILLED) return known;
     // A full table learns nothing more, so that no expression keeps it busy.
-    if (this.#states.length === STATES_MAX) return ~UNSURE;
+    if (this.#states.length === STATES_MAX) return UNSURE;
     const state = this.#states[(row - FIRST_ROW) / COLUMNS] as State;
     const cell = this.#mode === 'text' ? this.#stepInText(state, code) : this.#stepInBytes(state, code);
     if (code < ASCII || code === END) this.#table[row + code] = cell;
@@ -159,22 +163,22 @@ export class Automaton {
   #stepInText({ threads, before }: State, code: number): number {
     const kind = this.#kindOf(code);
     const waiting = this.#follow(threads, anchorsBetween(before, kind));
-    if (waiting === null) return ~YES;
-    if (code === END) return ~NO;
+    if (waiting === null) return YES;
+    if (code === END) return NO;
     const next = waiting.filter((one) => takes(one, code)).map(({ out }) => out);
-    return next.length === 0 && this.#isAnchored ? ~NO : this.#rowOf(next, kind);
+    return next.length === 0 && this.#isAnchored ? NO : this.#rowOf(next, kind);
   }
 
   /** Follows all readings of a byte at once. */
   #stepInBytes({ threads, before }: State, code: number): number {
     const character = String.fromCharCode(code);
     // A terminal's colours are removed from a line, and `\u` may stand for any character.
-    if (code === ESCAPE || (before === 'backslash' && character === 'u')) return ~UNSURE;
+    if (code === ESCAPE || (before === 'backslash' && character === 'u')) return UNSURE;
     const escaped = before === 'backslash' ? ESCAPED[character] : undefined;
     const kind = escaped === undefined ? this.#kindOf(code) : 'other';
     const waiting = this.#follow(threads, before === 'word' && kind === 'word' ? AT.noWordEdge : AT.all);
-    if (waiting === null) return ~YES;
-    if (code === END) return ~NO;
+    if (waiting === null) return YES;
+    if (code === END) return NO;
     const next = waiting
       .filter((one) => takes(one, code) || (escaped !== undefined && takes(one, escaped)))
       .map(({ out }) => out);

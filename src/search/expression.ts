@@ -2,7 +2,6 @@
 // dozen live searches would fill the heap. When the budget is spent, all programs are dropped, and each is compiled again when it next runs.
 import { RE2JS } from 're2js';
 import { Automaton, type Mode, OP, type Program } from './automaton.ts';
-import { UNSURE, YES } from './filter/match-mask.ts';
 
 const MiB = 1024 * 1024;
 const ALL_BYTES_MAX = 12 * MiB;
@@ -97,8 +96,8 @@ export class Expression {
   }
 
   test(value: string, isWhole = false): boolean {
-    const verdict = isWhole ? UNSURE : this.automaton('text').testText(value);
-    if (verdict !== UNSURE) return verdict === YES;
+    const verdict = isWhole ? null : this.automaton('text').testText(value);
+    if (verdict !== null) return verdict;
     const one = this.#load();
     const isMatch = isWhole ? one.program.testExact(value) : one.program.test(value);
     this.#chars += value.length;

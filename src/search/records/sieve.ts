@@ -5,7 +5,6 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import type { Expression } from '../expression.ts';
 import type { Fields } from '../fields/json.ts';
 import { originOf } from '../fields/origin.ts';
-import { NO, UNSURE } from '../filter/match-mask.ts';
 import { mayBeInStored, patternOf, SEARCHED_BYTES_MAX } from './page.ts';
 import { type ExpressionFilter, leadingNeedleOf, type Needle, type Prefilter } from './prefilter.ts';
 import type { Sieve, Table } from './table.ts';
@@ -30,7 +29,7 @@ const needleTestOf = remembered(
 );
 
 const mayBeIn = (expression: Expression, bytes: Buffer): boolean =>
-  expression.automaton('words').testBytes(bytes, 0, bytes.length) !== NO;
+  expression.automaton('words').testBytes(bytes, 0, bytes.length) !== false;
 
 const mayBeInValues = (expression: Expression, { values }: Fields): boolean =>
   mayBeIn(expression, Buffer.from(values.join('\n')));
@@ -90,7 +89,7 @@ function expressionSieveOf(table: Table, filter: ExpressionFilter, cutsWords: bo
     // A word may end where the searched part does.
     if (to - from > SEARCHED_BYTES_MAX) return true;
     const verdict = expression.automaton(mode).testBytes(table.pageAt(recordIndex).bytes, from, to);
-    if (verdict !== NO) return verdict !== UNSURE || byNeedles(recordIndex);
+    if (verdict !== false) return verdict ?? byNeedles(recordIndex);
     const headers = table.labelsAt(recordIndex) === null ? table.headersAt(recordIndex) : null;
     return headers !== null && mayBeInValues(expression, headers);
   };

@@ -4,7 +4,7 @@ import { encodeBatch, readHeader } from '../../../../src/batch/index.ts';
 import { Expression } from '../../../../src/search/expression.ts';
 import { entryOf } from '../../../../src/search/fields/parse.ts';
 import { readingOf, USUAL_READING } from '../../../../src/search/fields/reading.ts';
-import { NO, UNSURE, YES } from '../../../../src/search/filter/match-mask.ts';
+import { YES } from '../../../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../../../src/search/filter/query.ts';
 import { Records } from '../../../../src/search/records/records.ts';
 import { FORMAT_LINES, NOON_MS } from '../../../support/format-lines.ts';
@@ -69,7 +69,7 @@ test('no field of a known format begins or ends within a word', () => {
     const bytes = Buffer.from(text);
     for (const value of entryOf(String(bytes), NOON_MS).values.filter(({ length }) => length < 40)) {
       const automaton = new Expression(`^${literalOf(value)}$`).automaton('words');
-      assert.notEqual(automaton.testBytes(bytes, 0, bytes.length), NO, `${value} in ${text}`);
+      assert.notEqual(automaton.testBytes(bytes, 0, bytes.length), false, `${value} in ${text}`);
     }
   }
 });
@@ -84,8 +84,8 @@ test('an expression with millions of states fills a bounded table, and still mat
   const random = new Random(SEED);
   const text = Array.from({ length: 3000 }, () => random.pick(['a', 'b'])).join('');
   const expression = new Expression('a.{24}!');
-  assert.equal(expression.automaton('text').testText(text), UNSURE);
-  assert.equal(expression.automaton('words').testBytes(Buffer.from(text), 0, 600), UNSURE);
+  assert.equal(expression.automaton('text').testText(text), null);
+  assert.equal(expression.automaton('words').testBytes(Buffer.from(text), 0, 600), null);
   assert.equal(expression.test(`${'a'.repeat(25)}!`), true);
-  assert.equal(new Expression('(a+)+!').automaton('text').testText('a'.repeat(100_000)), NO);
+  assert.equal(new Expression('(a+)+!').automaton('text').testText('a'.repeat(100_000)), false);
 });
