@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Arena } from '../faults/arena.ts';
+import { Lab } from '../faults/lab.ts';
 import { drain, uncordon } from '../faults/nemesis/drains.ts';
 import { eventually, run } from '../support/cluster.ts';
 import { type InstallOptions, RECOVERY_MS } from '../support/kube-stack.ts';
@@ -33,8 +34,8 @@ export class Maintenance implements AsyncDisposable {
 
   static async open(volumes: Sequence['volumes'], values = {}, options: InstallOptions = {}) {
     await using onFailure = new AsyncDisposableStack();
+    Lab.fromEnvironment().weighPods();
     const arena = onFailure.use(await Arena.open({ producer: { rate: 2 }, ...values }, options));
-    arena.machine.weighPods();
     await arena.whole();
     const maintenance = new Maintenance(arena, onFailure.use(await Client.start(arena.stack)), volumes);
     for (const component of volumes === 'local' ? COMPONENTS : [])
@@ -194,9 +195,11 @@ export class Maintenance implements AsyncDisposable {
     const { namespace } = this.arena;
     const { name } = await this.#target(component, node);
     await eventually(`the members beside ${name} are a majority`, 2 * RECOVERY_MS, async () => {
-      const others = (await this.members.list(component)).filter((one) => one.name !== name && one.isReady);
-      if (!hasMajority(others)) return undefined;
-      await this.members.losesVolume(component, name, others[0].name);
+      const members = await this.members.list(component);
+      const others = members.filter((one) => one.name !== name && one.isReady);
+      const target = members.find((one) => one.name === name);
+      if (!hasMajority(others) || !target?.counts) return undefined;
+      await this.members.losesVolume(component, target, others[0].name);
       return true;
     });
     await namespace.kubectl(['delete', 'pvc', `data-${name}`, '--wait=false']);

@@ -14,6 +14,8 @@ export interface Member {
   readonly runs: boolean;
   /** It runs, and has its old volume or has become a member with its new one. */
   readonly counts: boolean;
+  /** It has a new volume, and did not answer whether it is a member. */
+  readonly isUnknown: boolean;
   /** In Kubernetes' view. */
   readonly isReady: boolean;
   readonly isPending: boolean;
@@ -25,8 +27,8 @@ export const hasMajority = (members: readonly Member[]): boolean =>
 export class Members {
   readonly poweredOff = new Set<string>();
   readonly #stack: Stack;
-  /** For each pod that has not become a member since it lost its volume, its former identity. */
-  readonly #replaced = new Map<string, string | undefined>();
+  /** By name, the former identity and the last pod of each volume whose replacement is not a member yet. */
+  readonly #replaced = new Map<string, { identity?: string; podUid: string }>();
 
   constructor(stack: Stack) {
     this.#stack = stack;
@@ -43,17 +45,26 @@ export class Members {
         !deletionTimestamp && status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
       isPending: status.phase === 'Pending',
     }));
+    const unknown = new Set<string>();
     for (const { name, runs, isReady } of members) {
       if (!this.#replaced.has(name) || !runs || !isReady) continue;
-      const identity = await this.#identity(component, name).catch(() => undefined);
-      if (identity && identity !== this.#replaced.get(name)) this.#replaced.delete(name);
+      const identity = await this.#identity(component, name).catch(() => null);
+      if (identity === null) unknown.add(name);
+      if (identity && identity !== this.#replaced.get(name)?.identity) this.#replaced.delete(name);
     }
-    return members.map((one) => ({ ...one, counts: one.runs && !this.#replaced.has(one.name) }));
+    return members.map((one) => {
+      const replaced = this.#replaced.get(one.name);
+      return {
+        ...one,
+        isUnknown: unknown.has(one.name),
+        counts: one.runs && (!replaced || replaced.podUid === one.uid),
+      };
+    });
   }
 
   /** Call this before the pod's volume is deleted. `peer` is another member that runs. */
-  async losesVolume(component: Component, name: string, peer: string): Promise<void> {
-    this.#replaced.set(name, await this.#identity(component, name, peer));
+  async losesVolume(component: Component, { name, uid }: Member, peer: string): Promise<void> {
+    this.#replaced.set(name, { identity: await this.#identity(component, name, peer), podUid: uid });
   }
 
   /** The identity under which the pod votes, as `peer` knows it. */

@@ -68,7 +68,7 @@ export class Rules {
     const { members } = this.#maintenance;
     const before = await members.list(component);
     const started = before.filter(({ isPending }) => !isPending);
-    if (!hasMajority(started)) return;
+    if (!hasMajority(started) || before.some(({ isUnknown }) => isUnknown)) return;
     const needed = started.filter((one) => !hasMajority(started.filter((other) => other !== one)));
     if (needed.length === 0 || !(await this.#kubernetesHasNoticed(component, before))) return;
     for (const { name } of needed) {
