@@ -411,9 +411,7 @@ export class LogClient implements AsyncDisposable {
 
   /** Returns the status of any logger. To ask a certain one, create a client with its address alone. */
   async status({ signal }: CallOptions = {}): Promise<Status> {
-    // Without this header, a logger omits the warnings that older versions of dlog take for failures.
-    const headers = { accept: 'application/json' };
-    const call = { ...jsonCall<Status>('/api/v1/status', this.#timeoutMs, STATUS), headers };
+    const call = jsonCall<Status>('/api/v1/status', this.#timeoutMs, STATUS);
     return (await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true })).value;
   }
 

@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { problemsIn } from '../../src/cli/commands/health.ts';
-import { LogClient } from '../../src/client/index.ts';
 import { WARNING_CODES } from '../../src/contract/index.ts';
 import { startApi } from '../support/api.ts';
 import { runCli } from '../support/cli.ts';
 import { RELEASES, release } from '../support/releases.ts';
+
+/** 0.8.0 added this warning, and its programs may read it. The upgrade steps name the conflict. */
+const ALSO_FAILS_FOR = { d237e23e: ['index-behind'] };
 
 const codesIn = ({ warnings }) => warnings.map(({ code }) => code);
 
@@ -32,9 +34,10 @@ async function loggerWithWarnings(t) {
 }
 
 for (const name of RELEASES.slice(RELEASES.indexOf('d237e23e')))
-  test(`dlog health of ${name} fails for the same warnings as today's`, async (t) => {
+  test(`dlog health of ${name} fails for no further harmless warning`, async (t) => {
     const { dlog: main } = await release(name);
-    const { url, warn, harmless } = await loggerWithWarnings(t);
+    const { url, warn, harmless: today } = await loggerWithWarnings(t);
+    const harmless = today.filter((code) => !ALSO_FAILS_FOR[name]?.includes(code));
     const health = () => runCli(['health', '--json', '--url', url], { main });
     warn(harmless);
     const { code, errors } = await health();
@@ -46,10 +49,11 @@ for (const name of RELEASES.slice(RELEASES.indexOf('d237e23e')))
     );
   });
 
-test("today's client and other programs get all warnings", async (t) => {
+test("the last release's dlog and other programs get all warnings", async (t) => {
   const { url, warn } = await loggerWithWarnings(t);
   warn(WARNING_CODES);
-  await using client = new LogClient({ target: url });
-  assert.deepEqual(codesIn(await client.status()), WARNING_CODES);
+  const { dlog: main } = await release(RELEASES.at(-1));
+  const { output } = await runCli(['status', '--json', '--url', url], { main });
+  assert.deepEqual(codesIn(JSON.parse(output)), WARNING_CODES);
   assert.deepEqual(codesIn(await (await fetch(`${url}/api/v1/status`)).json()), WARNING_CODES);
 });

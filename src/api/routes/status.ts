@@ -1,16 +1,7 @@
 // What a logger knows: status, statistics, leadership history, producers; and the probes and metrics for the platform.
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import {
-  ALIVE,
-  HISTORY,
-  PROBE,
-  PRODUCER,
-  STATS,
-  STATUS,
-  type Status,
-  type WarningCode,
-} from '../../contract/index.ts';
+import { ALIVE, HISTORY, PROBE, PRODUCER, STATS, STATUS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import { BOUNDS } from '../bounds.ts';
@@ -26,16 +17,6 @@ import { redactedStatus } from './redaction.ts';
 
 /** Answered even when all other requests are refused because too many connections are open. */
 export const PROBE_ROUTES: readonly string[] = ['/livez', '/readyz', '/ready', '/leaderz', '/metrics'];
-
-/** A healthy cluster can have these warnings, but `dlog health` before 0.8.0 fails for every code that it does not know. */
-const HIDDEN_FROM_OLD_CLIENTS: readonly string[] = ['index-behind'] satisfies WarningCode[];
-
-/** Our clients before 0.9.0 send neither of these header fields. curl, browsers and most HTTP libraries send at least one. */
-function statusFor({ headers }: FastifyRequest, status: Status): Status {
-  if (headers['user-agent'] || headers.accept) return status;
-  const { warnings = [] } = status;
-  return { ...status, warnings: warnings.filter(({ code }) => !HIDDEN_FROM_OLD_CLIENTS.includes(code)) };
-}
 
 export function probeRoutes(
   app: FastifyInstance,
@@ -86,11 +67,7 @@ export function statusRoutes(app: FastifyInstance, context: ApiContext): void {
     const { cluster, topics } = context.service;
     const risks = inspects && (await cluster.inspect());
     const [permissions, open] = [permissionsOf(request), context.openings()];
-    const status = {
-      ...statusFor(request, cluster.status()),
-      ...(open.length > 0 && { open }),
-      ...(risks && { risks }),
-    };
+    const status = { ...cluster.status(), ...(open.length > 0 && { open }), ...(risks && { risks }) };
     return permissions.seesTotals
       ? status
       : redactedStatus(status, permissions.onTopic(['read'], topics.default.name));
