@@ -33,7 +33,6 @@ import { history } from './pods/history.ts';
 import { ingestCost } from './pods/ingest.ts';
 import { namespaces } from './pods/namespaces.ts';
 import { repeats } from './pods/repeats.ts';
-import { scans } from './pods/scans.ts';
 import { search } from './pods/search.ts';
 import { SILENT_MAX } from './pods/silent/collectors.ts';
 import { silent } from './pods/silent/silent.ts';
@@ -55,9 +54,7 @@ import { throughput } from './throughput.ts';
 import { topics } from './topics.ts';
 import { machine, syncProbe, WARMUP_SECONDS } from './usage.ts';
 import { fillByIngest } from './volume/fill.ts';
-import { longScans } from './volume/long-scans.ts';
 import { fullVolume } from './volume/work.ts';
-import { writes } from './volume/writes.ts';
 import { worstCase } from './worst-case/worst-case.ts';
 
 const SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGSTOP'] as const;
@@ -266,9 +263,6 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),
   history: () => history(podsText('5000')),
   volume: () => fullVolume(volumeOf()),
-  scans: () => scans(podsText('150')),
-  'long-scans': () => longScans(volumeOf()),
-  writes: () => writes({ logs: asked.flags.logs, log }),
   fill: () => fillByIngest(volumeOf()),
   growth: () => growth(podsText('1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),

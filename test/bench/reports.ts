@@ -24,7 +24,6 @@ import { historyReport } from './pods/history.ts';
 import { ingestReport } from './pods/ingest.ts';
 import { namespacesReport } from './pods/namespaces.ts';
 import { repeatsReport } from './pods/repeats.ts';
-import { scansReport } from './pods/scans.ts';
 import { searchReport } from './pods/search.ts';
 import { silentReport } from './pods/silent/report.ts';
 import { troubleReport } from './pods/trouble.ts';
@@ -39,9 +38,7 @@ import type { Row } from './table.ts';
 import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
 import { fillReport } from './volume/fill.ts';
-import { longScansReport } from './volume/long-scans.ts';
 import { fullVolumeReport } from './volume/work.ts';
-import { writesReport } from './volume/writes.ts';
 import type { worstCase } from './worst-case/worst-case.ts';
 
 export interface Report {
@@ -337,9 +334,6 @@ const REPORTS = {
   capacity: capacityReport,
   growth: growthReport,
   volume: fullVolumeReport,
-  scans: scansReport,
-  'long-scans': longScansReport,
-  writes: writesReport,
   fill: fillReport,
   history: historyReport,
   arrival: arrivalReport,

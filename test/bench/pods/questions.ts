@@ -24,7 +24,7 @@ function stepSeconds({ sinceMs, untilMs }: Terms): number {
   return untilMs - sinceMs > 3 * HOUR_MS ? 60 : 10;
 }
 
-export function loggerAt(api: string, topics: string, terms: Terms) {
+function loggerAt(api: string, topics: string, terms: Terms) {
   const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
   const whole = async (url: string, options?: RequestInit): Promise<string> => {
     const text = await textAt(url, options);
@@ -75,7 +75,7 @@ export function loggerAt(api: string, topics: string, terms: Terms) {
   };
 }
 
-export function peerAt(url: string, terms: Terms, period: Query = {}) {
+function peerAt(url: string, terms: Terms, period: Query = {}) {
   const select = (route: string, query: Query): Promise<string> =>
     textAt(`${url}/select/logsql/${route}?${new URLSearchParams({ ...period, ...query })}`);
   const rows = async (query: string): Promise<string[]> => linesOf(await select('query', { query }));
@@ -183,7 +183,7 @@ function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own
   };
 }
 
-export const sideOf = (pairs: Record<string, [Ask, Ask]>, side: 0 | 1): Asks =>
+const sideOf = (pairs: Record<string, [Ask, Ask]>, side: 0 | 1): Asks =>
   Object.fromEntries(Object.entries(pairs).map(([name, pair]) => [name, pair[side]]));
 
 export const loggerAsks = (api: string, topics: string, terms: Terms): Asks =>

@@ -99,14 +99,9 @@ async function writeCopy({ topic, sample, shiftMs }: Copy, logs, directories: re
 }
 
 /** Takes loggers with an empty log, and leaves them stopped. */
-export async function prefill(
-  rig: Rig,
-  samples: readonly Sample[],
-  volumeBytes: number,
-  { filledBytes = volumeBytes / 2, budgetBytes = filledBytes } = {},
-) {
+export async function prefill(rig: Rig, samples: readonly Sample[], volumeBytes: number) {
   const { api } = await rig.leader();
-  await createPodsTopic(api, budgetBytes);
+  await createPodsTopic(api, volumeBytes / 2);
   for (const topic of topicsFor(samples))
     await textAt(`${api}/api/v1/topics/${topic}`, {
       method: 'PUT',
@@ -131,7 +126,7 @@ export async function prefill(
     assert.equal(log.end, logs[0].end);
     log.noteCommit(log.end);
   }
-  const copies = planCopies(samples, filledBytes);
+  const copies = planCopies(samples, volumeBytes / 2);
   for (const copy of copies) await writeCopy(copy, logs, directories);
   for (const log of logs) await log.close();
   return {
