@@ -276,7 +276,6 @@ export class Engine implements EngineCalls {
 
   async shrink(): Promise<void> {
     if (this.#searches.size > 0 || this.indexer.isWorking) return;
-    this.#verdicts.clear();
     trimBlockCaches();
     shrinkHeap();
   }
