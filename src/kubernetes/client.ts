@@ -12,6 +12,7 @@ import type {
   HttpLibrary,
   KubeConfig,
   ObservableMiddleware,
+  V1Endpoint,
   V1EndpointSliceList,
   V1Pod,
   V1PodList,
@@ -28,6 +29,7 @@ import {
   type PodPatch,
   patchRequest,
   podOf,
+  SERVICE_LABEL,
 } from './pods.ts';
 
 type ClientNode = typeof import('./client-node.ts');
@@ -40,6 +42,7 @@ const TOKEN_REREAD_MS = 10_000;
 /** More than the queues of reviews use. A connection is opened only while all others are busy. */
 const CONNECTIONS_MAX = 100;
 const MESSAGE_CHARS_MAX = 300;
+const UNLABELLED_SLICES_MAX = 200;
 
 const HTTP_NOT_FOUND = 404;
 const HTTP_CONFLICT = 409;
@@ -185,19 +188,32 @@ export class ApiClient {
   /**
    * The endpoints of all leader Services of this namespace. The pods' selector cannot narrow that down, because Argo CD
    * rewrites a Service's `app.kubernetes.io/instance`.
+   *
+   * `withUnlabelled` also looks for dropped pods in users' own Services, which is a longer list. The Role cannot read their selectors, but
+   * a Service that selects the leader has a single endpoint.
    */
-  async leaderEndpoints(signal: AbortSignal): Promise<LeaderEndpoints> {
-    const { namespace } = await this.loaded();
-    const query = new URLSearchParams({ labelSelector: LEADER_SERVICE_LABEL });
-    const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?${query}`;
-    const { items } = await this.send<V1EndpointSliceList>('endpointslices_list', path, null, signal);
-    // A slice without endpoints has null there, and an endpoint without the condition counts as ready.
-    const all = items.flatMap(({ endpoints }) => endpoints ?? []);
-    const names = (isReady: boolean): string[] =>
-      all
+  async leaderEndpoints(signal: AbortSignal, withUnlabelled = false): Promise<LeaderEndpoints> {
+    const unlabelled = { labelSelector: `!${SERVICE_LABEL}`, limit: String(UNLABELLED_SLICES_MAX) };
+    const [labelled, others] = await Promise.all([
+      this.#endpointsBySlice({ labelSelector: LEADER_SERVICE_LABEL }, signal),
+      withUnlabelled ? this.#endpointsBySlice(unlabelled, signal).catch(() => []) : [],
+    ]);
+    const single = others.filter(({ length }) => length === 1);
+    // An endpoint without the condition counts as ready.
+    const names = (slices: V1Endpoint[][], isReady: boolean): string[] =>
+      slices
+        .flat()
         .filter(({ conditions }) => (conditions?.ready ?? true) === isReady)
         .flatMap(({ targetRef }) => targetRef?.name ?? []);
-    return { routed: names(true), dropped: names(false) };
+    return { routed: names(labelled, true), dropped: names([...labelled, ...single], false) };
+  }
+
+  async #endpointsBySlice(query: Record<string, string>, signal: AbortSignal): Promise<V1Endpoint[][]> {
+    const { namespace } = await this.loaded();
+    const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?${new URLSearchParams(query)}`;
+    const { items } = await this.send<V1EndpointSliceList>('endpointslices_list', path, null, signal);
+    // A slice without endpoints has null there.
+    return items.map(({ endpoints }) => endpoints ?? []);
   }
 
   /** Changes a pod and returns it. If the pod no longer meets the condition of `patchRequest`, the call fails, and `isStale` is true of the error. */

@@ -2,8 +2,9 @@
 import type { V1Pod } from '@kubernetes/client-node';
 
 export const ROLE_LABEL = 'distributed-logger/role';
+export const SERVICE_LABEL = 'distributed-logger/service';
 /** The leader Service has this label, and Kubernetes copies it to its EndpointSlices. */
-export const LEADER_SERVICE_LABEL = 'distributed-logger/service=leader';
+export const LEADER_SERVICE_LABEL = `${SERVICE_LABEL}=leader`;
 export const EPOCH_ANNOTATION = 'distributed-logger/epoch';
 
 /** The value of the role label. */

@@ -31,7 +31,7 @@ export async function watchRoute(
     if (clock.now() < refusedUntilMs) return;
     if (clock.now() < routedUntilMs && routing.podFault === null) return;
     try {
-      routing.sawEndpoints(await api.leaderEndpoints(signal));
+      routing.sawEndpoints(await api.leaderEndpoints(signal, routing.podFault === 'unready'));
       if (routing.obstacle === null) routedUntilMs = clock.now() + resyncMs;
     } catch (error) {
       // The last read stands. Otherwise a failing API server would make a missing endpoint look repaired.

@@ -132,6 +132,26 @@ test('endpoints that are not ready count as dropped', async () => {
   assert.deepEqual(await clientOf(double).leaderEndpoints(never), { routed: ['a', 'c'], dropped: ['b'] });
 });
 
+test("a user's unlabelled Service drops only a pod that is its single endpoint, and proves no route", async () => {
+  await using double = await kubeApi();
+  const slice = (ready: boolean, ...names: string[]) => ({
+    endpoints: names.map((name) => ({ targetRef: { name }, conditions: { ready } })),
+  });
+  const slices = new Map([
+    ['distributed-logger/service=leader', [slice(true, 'a')]],
+    ['!distributed-logger/service', [slice(false, 'a'), slice(false, 'b', 'c'), slice(true, 'd')]],
+  ]);
+  double.route('GET', '*/endpointslices', ({ url }) => {
+    const items = slices.get(url.searchParams.get('labelSelector'));
+    return [items ? 200 : 500, { items }];
+  });
+  const client = clientOf(double);
+  assert.deepEqual(await client.leaderEndpoints(never), { routed: ['a'], dropped: [] });
+  assert.deepEqual(await client.leaderEndpoints(never, true), { routed: ['a'], dropped: ['a'] });
+  slices.delete('!distributed-logger/service');
+  assert.deepEqual(await client.leaderEndpoints(never, true), { routed: ['a'], dropped: [] });
+});
+
 test('a call without an answer ends at its deadline and closes all connections', async () => {
   await using double = await kubeApi();
   double.addPod('a');

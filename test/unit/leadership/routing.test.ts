@@ -188,6 +188,22 @@ test('a missing endpoint is remembered through failed reads, unless the Role for
   }
 });
 
+test('only an unready leader reads unlabelled Services, and it leaves at once if one has dropped it', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { a, b, c, routing, after } = leader();
+  const api = {
+    pods: async () => [a, b, c],
+    leaderEndpoints: async (_, withUnlabelled) => ({ routed: ['a'], dropped: withUnlabelled ? ['a'] : [] }),
+  };
+  void watchRoute({ api, routing, clock: realClock, resyncMs: 3000 }, t.signal);
+  await setImmediate();
+  assert.equal(routing.mayBeDropped, false);
+  a.isReady = false;
+  t.mock.timers.tick(1000);
+  await setImmediate();
+  assert.deepEqual(after(0), ['b', 'c']);
+});
+
 test('a missing endpoint does not delay the handover from a silent kubelet', () => {
   const { routing, after } = leader();
   for (let probes = 0; probes < 10; probes += 1) {
