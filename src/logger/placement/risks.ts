@@ -9,6 +9,8 @@ const CONSUL_SERVERS = 'docs/how-to/runbooks/consul-servers.md';
 const QUORUM_AT_RISK = 'docs/how-to/runbooks/quorum-at-risk.md';
 /** The kubelet gives up a mount after two minutes, and reports that only in an Event, which the loggers may not read. */
 const MOUNT_MS = 120_000;
+/** Why containers wait until the volumes are mounted. A pod with an init container, such as Consul's, gives the second reason. */
+const NOT_STARTED = ['ContainerCreating', 'PodInitializing'];
 /** A live kubelet removes a pod within this time after its grace period. */
 const REMOVAL_MS = 15_000;
 /** The scheduler's wording changes between versions. "nodeinfo not found" means a local volume whose Node was deleted. */
@@ -83,10 +85,11 @@ function podRisk(pod: V1Pod, runbook: string, wallMs: number): Risk | null {
   // Kubernetes changes only Ready when a kubelet falls silent.
   if (conditionOf(pod, 'ContainersReady')?.status === 'True' && ready?.reason !== 'ReadinessGatesNotReady')
     return risk(`is on the node ${node}, which does not report to Kubernetes`, LOST_NODE);
-  const [waiting] = (pod.status?.containerStatuses ?? []).flatMap(
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const [waiting = ''] = [...initContainerStatuses, ...containerStatuses].flatMap(
     ({ state }) => state?.waiting?.reason ?? [],
   );
-  if (waiting === 'ContainerCreating' && ageMs(scheduled?.lastTransitionTime) > MOUNT_MS)
+  if (NOT_STARTED.includes(waiting) && ageMs(scheduled?.lastTransitionTime) > MOUNT_MS)
     return risk(
       `does not start on ${node}: kubectl describe pod shows whether its volume is lost`,
       LOST_VOLUME,

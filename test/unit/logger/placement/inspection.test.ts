@@ -80,6 +80,16 @@ test('a pod that is not up is named with its cause and its page', async () => {
     ],
     [pending('nodeinfo not found for node name "node-1"'), 'cannot get its volume', lostVolume],
     [waiting('ContainerCreating', 121), 'does not start on node-1', lostVolume],
+    [waiting('PodInitializing', 121), 'does not start on node-1', lostVolume],
+    [
+      {
+        status: {
+          ...waiting('PodInitializing', 121).status,
+          initContainerStatuses: [{ state: { waiting: { reason: 'ImagePullBackOff' } } }],
+        },
+      },
+      'does not run (ImagePullBackOff)',
+    ],
     [{ metadata: { deletionTimestamp: ago(60) } }, 'stays Terminating', 'recover.md#a-lost-node'],
     [unready('True'), 'is on the node node-1, which does not report', 'recover.md#a-lost-node'],
     [pending('3 Insufficient cpu. preemption: 0/3 nodes are available'), 'has no node (3 Insufficient cpu)'],
