@@ -778,7 +778,11 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'placement.evict': { value: false, line: 'DLOG_EVICT: "false"', changes: [SETTINGS, LOGGERS] },
   'placement.fewerNodes': { value: true, line: 'DLOG_FEWER_NODES: "true"', changes: [SETTINGS, LOGGERS] },
   // It matters only where values are missing: reuse-values.test.ts.
-  'rollout.strategy': { value: 'OnDelete', line: 'type: OnDelete', changes: [LOGGERS, CONSUL] },
+  'rollout.strategy': {
+    value: 'OnDelete',
+    line: 'type: OnDelete',
+    changes: [LOGGERS, CONSUL, CONSUL_SETTINGS],
+  },
   // Only with a running release: running.test.ts.
   'rollout.allowDowntime': { value: true, line: null, changes: [] },
   valuesRevision: { value: 1, line: null, changes: [] },
