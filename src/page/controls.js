@@ -1,10 +1,12 @@
 // The controls around the matches: topics, query and time, what is wrong with a query, the tabs, and the way to a record by its offset.
 import { remember } from './completion.js';
 import { byId, element, fill, onClick, onSubmit, say } from './dom.js';
-import { shifted, useUtc, zone } from './format.js';
+import { groupNamesIn, withPicksLast } from './filters.js';
+import { useUtc } from './format.js';
 import { inOrder } from './line.js';
 import { currentView, go, viewButton } from './navigation.js';
-import { ALL_PODS, addressOf, between, hasNamespaceTopics, TABS, TOPICS_SHOWN_MAX } from './view.js';
+import { makePeriod, showPeriod, showTimes } from './period.js';
+import { ALL_PODS, addressOf, hasNamespaceTopics, TABS, TOPICS_SHOWN_MAX } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @import { SearchHint } from '../contract/search.ts' */
@@ -13,26 +15,18 @@ import { ALL_PODS, addressOf, between, hasNamespaceTopics, TABS, TOPICS_SHOWN_MA
 const NAMED_MAX = 512;
 const menu = byId('log-topics');
 const query = byId('log-query', HTMLInputElement);
-const range = byId('log-range', HTMLSelectElement);
-const [from, to] = [byId('log-from', HTMLInputElement), byId('log-to', HTMLInputElement)];
 const partition = byId('log-partition', HTMLInputElement);
 /** @type {readonly string[]} */
 let chosenNames = [];
 
 const isUtc = () => currentView().zone === 'utc';
-/** @param {HTMLInputElement} input */
-const timeIn = ({ value }) => Date.parse(isUtc() ? `${value}Z` : value);
 
 export function makeControls() {
   onSubmit('log-form', () => {
     remember(query.value);
-    go({ q: query.value });
+    go({ q: withPicksLast(query.value), columns: columnsFor(query.value) });
   });
-  range.addEventListener('change', () => {
-    if (range.value === 'custom') byId('log-times').hidden = false;
-    else go({ since: range.value, until: '', live: currentView().live || currentView().until !== '' });
-  });
-  onSubmit('log-times', () => go(between(timeIn(from), timeIn(to))));
+  makePeriod();
   onClick('log-utc', () => go({ zone: isUtc() ? '' : 'utc' }));
   onClick('log-live', () =>
     go(currentView().live ? { live: false } : { live: true, until: '', order: 'newest' }),
@@ -101,35 +95,35 @@ function choiceOf(name, text) {
   return element('div', {}, box, only);
 }
 
-/** For a datetime-local input. @param {string} time */
-function local(time) {
-  const ms = time.includes('T') ? Date.parse(time) : Number.NaN;
-  return Number.isNaN(ms) ? '' : shifted(ms).toISOString().slice(0, 19);
+/** A named group gets a column when it enters the query, and loses it when it leaves. @param {string} next */
+function columnsFor(next) {
+  const { q, columns } = currentView();
+  const former = groupNamesIn(q);
+  const names = groupNamesIn(next);
+  const kept = columns.filter((name) => names.includes(name) || !former.includes(name));
+  return [...kept, ...names.filter((name) => !former.includes(name))];
 }
 
 /** @param {View} view */
-export function showControls({ q, since, until, live }) {
+export function showControls({ q, live }) {
   query.value = q;
   query.ariaInvalid = null;
   byId('log-live').ariaPressed = String(live);
-  const isOffered = until === '' && [...range.options].some(({ value }) => value === since);
-  range.value = isOffered ? since : 'custom';
-  byId('log-times').hidden = isOffered;
-  range.title = isOffered ? '' : `${since} – ${until || 'now'}`;
+  showPeriod();
   byId('log-mistake').hidden = true;
   showHints([]);
 }
 
 /** The zone and the tab. Must be called before other parts show times. @param {View} view */
-export function showLayout({ since, until, show }) {
+export function showLayout({ show }) {
   useUtc(isUtc());
   byId('log-utc').ariaPressed = String(isUtc());
-  [from.value, to.value] = [local(since), local(until)];
-  say(byId('log-zone'), zone(timeIn(from) || Date.now()));
+  showTimes();
   for (const tab of TABS) byId(`show-${tab}`).ariaPressed = String(tab === show);
   byId('log-scroll').hidden = show !== 'lines';
   byId('patterns-scroll').hidden = show !== 'patterns';
   byId('statistics-scroll').hidden = show !== 'statistics';
+  byId('log-wrap').hidden = show !== 'lines';
   byId('download-text').hidden = show !== 'lines';
 }
 

@@ -51,7 +51,8 @@ export function fill(node, made) {
 }
 
 /** @param {Element} node */
-const nameOf = (node) => node.id || node.ariaLabel || node.firstChild?.textContent;
+const nameOf = (node) =>
+  node.id || node.ariaLabel || node.getAttribute('title') || node.firstChild?.textContent;
 
 /** Sets a text only if it differs, so that selections and screen readers are not disturbed. @param {Element} node @param {string} text */
 export function say(node, text) {

@@ -2,6 +2,10 @@
 
 /** @typedef {{ name: string, value: string, isExcluded: boolean }} Filter */
 
+const QUOTED = /"(?:[^"\\]|\\.)*"/gs;
+/** Several values of one field, as `withPicks` writes them. */
+const PICKS = new RegExp(String.raw`\((\w+):=${QUOTED.source}(?: OR \1:=${QUOTED.source})+\)`, 'gs');
+
 /** A field's name as a query spells it. @param {string} name */
 export const escaped = (name) => name.replace(/[^\p{L}\p{N}_.@]|^\d/gu, '\\$&');
 /** @param {string} text */
@@ -9,9 +13,10 @@ export const quoted = (text) => `"${text.replace(/["\\]/g, '\\$&')}"`;
 
 /** Whether the query may have an OR outside of parentheses. @param {string} query */
 function hasAlternatives(query) {
-  let outer = query.replace(/\\.|"(?:[^"\\]|\\.)*"/gs, '_');
+  const rest = query.replace(PICKS, '()');
+  let outer = rest.replace(/\\.|"(?:[^"\\]|\\.)*"/gs, '_');
   // Other quotes and expressions can hide parentheses and quotes.
-  if (/['“/]/.test(outer)) outer = query;
+  if (/['“/]/.test(outer)) outer = rest;
   else while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, ' ');
   return /\bor\b|\|\|/i.test(outer);
 }
@@ -29,13 +34,33 @@ export function withTerm(query, term) {
 export const withFilter = (query, { name, value, isExcluded }) =>
   withTerm(query, `${isExcluded ? 'NOT ' : ''}${escaped(name)}:=${quoted(value)}`);
 
+/** Narrows a query to the records that have one of these values. @param {string} query @param {string} name @param {readonly string[]} values */
+export function withPicks(query, name, values) {
+  if (values.length === 0) return query;
+  const any = values.map((value) => `${name}:=${quoted(value)}`).join(' OR ');
+  return withTerm(query, values.length === 1 ? any : `(${any})`);
+}
+
+/** The loggers recognize a pasted message only before a group of picks, but people type at the end of the box. @param {string} query */
+export function withPicksLast(query) {
+  let result = query;
+  for (const [, name = ''] of query.matchAll(PICKS)) {
+    const found = requiredIn(result, name);
+    if (found !== null) result = withPicks(found.rest, name, found.values);
+  }
+  return result;
+}
+
+/** The names of the groups in a query's expressions, as `took` in `/after (?<took>\d+)ms/`. @param {string} query */
+export const groupNamesIn = (query) =>
+  Array.from(query.matchAll(/(?<!\\)\(\?P?<(\w+)>/g), ([, name = '']) => name);
+
 /**
- * The first term `name:="value"` that every match must satisfy, and the query without it. Null if there is none.
- * @param {string} query @param {string} name @returns {{ value: string, rest: string } | null}
+ * The first term of `withPicks` for this field that every match must satisfy, and the query without it. Null if there is none.
+ * @param {string} query @param {string} name @returns {{ values: string[], rest: string } | null}
  */
 export function requiredIn(query, name) {
   if (hasAlternatives(query)) return null;
-  const start = `${escaped(name)}:="`;
   // Same length as the query, with the content of quotes and parentheses hidden.
   const hide = (/** @type {string} */ text) => '_'.repeat(text.length);
   let outer = query.replace(/\\.|"((?:[^"\\]|\\.)*)"/gs, (all, inner) =>
@@ -44,15 +69,16 @@ export function requiredIn(query, name) {
   while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, hide);
   for (const { 0: word, index } of outer.matchAll(/\S+/g)) {
     const before = query.slice(0, index).trimEnd();
-    if (!word.startsWith(start) || !/^_*"$/.test(word.slice(start.length))) continue;
+    const term = query.slice(index, index + word.length);
+    const values = (term.match(QUOTED) ?? []).map((value) => value.slice(1, -1).replace(/\\(.)/gs, '$1'));
+    if (term !== withPicks('', name, values)) continue;
     if (/(?:^|\s)(?:not|!)$/i.test(before)) continue;
-    const value = query.slice(index + start.length, index + word.length - 1).replace(/\\(.)/gs, '$1');
     const after = query.slice(index + word.length).trim();
     const rest =
       before === ''
         ? after.replace(/^(?:and|&&)\s+/i, '')
         : `${before.replace(/\s+(?:and|&&)$/i, '')} ${after}`;
-    return { value, rest: rest.trim() };
+    return { values, rest: rest.trim() };
   }
   return null;
 }

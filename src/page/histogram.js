@@ -59,6 +59,8 @@ export function makeHistogram() {
   new ResizeObserver(showTicks).observe(bars);
 }
 
+export const chartStart = () => shown?.times[0] ?? null;
+
 function zoomIn() {
   const times = timesOf(...selection());
   select(null);

@@ -19,7 +19,7 @@ const DATES = [
   String.raw`\d\d-\d\d`,
 ];
 const CLOCK = String.raw`\d\d?:(?<minute>\d\d):(?<second>\d\d)(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d| UTC| GMT)?`;
-const STAMP = `(?:(?:${DATES.join('|')})[T :])?${CLOCK}`;
+export const STAMP = `(?:(?:${DATES.join('|')})[T :])?${CLOCK}`;
 /** After a word, a time is a part of the sentence. Apache's error log has the year last. */
 const TIME = new RegExp(String.raw`(?:(?<=\[)|(?<![a-z] |[\w:.]))${STAMP}(?: \d{4}(?=\]))?`);
 const TIME_WITHIN_CHARACTERS = 120;
@@ -39,8 +39,6 @@ const LEVELS = {
 const TIME_NAMES =
   /^(?:_?time|@?timestamp|ts|asctime|datetime|timeMillis|@t|t\.\$date|__REALTIME_TIMESTAMP|observedTime)$/i;
 const LEVEL_NAMES = /^(?:@?level|level_?name|log[._]?level|lvl|severity\w*|@l)$/i;
-/** Level and date, time, thread, and the place in the source. */
-const KLOG_HEADER = /^[IWEF]\d{4} [\d:.]{8,18} +\d+ [^\s\]]+\] (?=.*\S)/s;
 /** These say little. */
 const NOT_IN_ROW = ['pid', 'v'];
 
@@ -102,7 +100,7 @@ export const inOrder = (text) =>
   text.replace(/[\u202a-\u202e\u2066-\u2069]/g, (mark) => `\\u${mark.charCodeAt(0).toString(16)}`);
 
 /** @param {Marked} marked @param {number} from @param {number} to @returns {Marked} */
-function without({ text, highlights }, from, to) {
+export function without({ text, highlights }, from, to) {
   const moved = (/** @type {number} */ at) => (at <= from ? at : Math.max(from, at - (to - from)));
   return {
     text: text.slice(0, from) + text.slice(to),
@@ -142,16 +140,6 @@ export function shortMessage({ message, highlights = [], time, level, isPlain, f
   const whole = { text: message, highlights };
   const short = withoutLevel(withoutTime(whole, time), level);
   return short.text === '' ? whole : short;
-}
-
-/** A row without klog's header. `otherFields` then gives its place in the source. @param {Row} row @returns {Row} */
-export function withoutKlogHeader(row) {
-  const { message, highlights = [], fields = [] } = row;
-  const length = KLOG_HEADER.exec(message)?.[0].length;
-  if (length === undefined) return row;
-  const short = without({ text: message, highlights }, 0, length);
-  const others = fields.filter(({ value }) => !value.startsWith(message.slice(0, length)));
-  return { ...row, message: short.text, highlights: short.highlights, fields: others };
 }
 
 /**

@@ -6,6 +6,7 @@ import { makeControls, offerTopics, showControls, showHints, showLayout, showMis
 import { coverageOf, isAboutCoverage } from './coverage.js';
 import { byId, onClick, say, sleep } from './dom.js';
 import { makeDownloads } from './download.js';
+import { makeFolding } from './folding.js';
 import { makeHistogram, showPlot } from './histogram.js';
 import { copyLink, lastSearch } from './link.js';
 import { tail } from './live.js';
@@ -63,6 +64,7 @@ function chosenTopics() {
 
 export function makeLogs() {
   for (const make of [
+    makeFolding,
     makeRows,
     makeControls,
     makeCompletion,
@@ -121,6 +123,7 @@ export async function searchAgain() {
   const { signal } = searching;
   const limit = firstRows;
   firstRows = PAGE_ROWS;
+  lastSearch.atMs = loggerNow();
   showControls(currentView());
   showChoices();
   // A pick shows at once, before its counts arrive.
@@ -129,7 +132,6 @@ export async function searchAgain() {
   expectTrouble(named());
   offerTopics(topics, chosenTopics(), named().topic);
   completeIn(named());
-  lastSearch.atMs = loggerNow();
   cursor = null;
   further.hidden = true;
   resume.hidden = true;

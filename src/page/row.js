@@ -3,15 +3,8 @@ import { marked, podOf } from './cells.js';
 import { detailsOf } from './details.js';
 import { element } from './dom.js';
 import { count, exactMoment, momentMs } from './format.js';
-import {
-  fieldsNamed,
-  inOrder,
-  otherFields,
-  repeatsText,
-  shortMessage,
-  withoutKlogHeader,
-  writtenName,
-} from './line.js';
+import { withoutHeader } from './headers.js';
+import { fieldsNamed, inOrder, otherFields, repeatsText, shortMessage, writtenName } from './line.js';
 import { currentView, toggledColumn, viewButton } from './navigation.js';
 import { failedStatusOf } from './requests.js';
 import { foldFrames } from './trace.js';
@@ -72,13 +65,16 @@ export function headsOf({ hasTopic, hasLevel, source, columns }) {
 function messageOf(row) {
   const lines = foldFrames(shortMessage(row)).slice(0, MESSAGE_LINES + 1);
   const pieces = lines.flatMap(({ text, highlights, folded }, at) => [
-    at === 0 ? '' : '\n',
+    at === 0 ? '' : element('span', { className: 'break' }, '\n'),
     ...marked(text, highlights, MESSAGE_CHARACTERS),
     folded === 0
       ? ''
       : element('span', { className: 'folded' }, `+${count(folded)} ${folded === 1 ? 'line' : 'lines'}`),
   ]);
-  return element('bdi', { className: 'message' }, ...pieces);
+  // In a row of one line, the style sheet shortens the text before the first match, so that the match is in sight.
+  const matchAt = pieces.findIndex((piece) => piece instanceof Element && piece.localName === 'mark');
+  const lead = matchAt < 0 ? '' : element('span', { className: 'lead' }, ...pieces.splice(0, matchAt));
+  return element('bdi', { className: 'message' }, lead, ...pieces);
 }
 
 /** @param {Row} row @param {Layout} layout */
@@ -91,7 +87,7 @@ function sourceOf({ source, service = '', fields }, { hasNamespace, sharedPods }
 
 /** @param {Row} row @param {readonly string[]} columns */
 function textOf(row, columns) {
-  const short = withoutKlogHeader(row);
+  const short = withoutHeader(row);
   const others = otherFields(short, columns);
   const pairs = others.slice(0, ROW_FIELDS).flatMap(({ name, value, highlights: found }) => [
     ' ',

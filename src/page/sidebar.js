@@ -3,7 +3,7 @@
 import { messageOf } from './api.js';
 import { counted } from './cells.js';
 import { learnFields } from './completion.js';
-import { byId, element, fill, onClick, say } from './dom.js';
+import { byId, element, fill, say } from './dom.js';
 import { count } from './format.js';
 import { inOrder, isTime } from './line.js';
 import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
@@ -35,9 +35,6 @@ export function makeSidebar() {
   wanted.addEventListener('input', () => {
     showSources();
     showFields();
-  });
-  onClick('fields-toggle', () => {
-    byId('fields-toggle').ariaExpanded = String(byId('fields').classList.toggle('wanted'));
   });
 }
 

@@ -1,11 +1,11 @@
-// Picks a namespace, a workload and a pod. A pick is a term of the query. Each list ignores the picks at and below its own level, so
+// Picks namespaces, workloads and pods. A list's picks are one term of the query. Each list ignores the picks at and below its own level, so
 // that its other values stay in sight, and each count is the number of matches that a click gives.
 import { counted } from './cells.js';
 import { byId, element, fill } from './dom.js';
-import { requiredIn, withFilter, withoutFilters } from './filters.js';
+import { requiredIn, withoutFilters, withPicks } from './filters.js';
 import { count } from './format.js';
 import { inOrder } from './line.js';
-import { currentView, filterButton, isFilterable, typedQuery, viewButton } from './navigation.js';
+import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
 import { summaryOf } from './search.js';
 
 /** @import { SearchValues } from '../contract/search.ts' */
@@ -26,6 +26,9 @@ const wanted = byId('fields-filter', HTMLInputElement);
 
 /** @param {string} query @param {string} name */
 const widened = (query, name) => withoutFilters(query, PICKED.slice(PICKED.indexOf(name)));
+
+/** @param {string} query @param {string} name */
+const picksIn = (query, name) => requiredIn(query, name)?.values ?? [];
 
 /**
  * One request at a time: a browser has six connections to a logger, and the status needs one.
@@ -59,19 +62,19 @@ export function showSources() {
 
 /** Nothing if no value is left to show. @param {string} name @param {SearchValues} answer */
 function listOf(name, { values, exact, complete }) {
-  const picked = requiredIn(currentView().q, name)?.value;
-  const isMissing = picked !== undefined && !values.some(({ value }) => value === picked);
+  const picked = picksIn(currentView().q, name);
+  const missing = picked.filter((pick) => !values.some(({ value }) => value === pick));
   const isCut = values.length === VALUES_MAX;
   const part = name.includes(wanted.value.toLowerCase()) ? '' : wanted.value.toLowerCase();
   // A pick without matches stays in its list, so that it can be taken back.
-  const all = [...values, ...(isMissing ? [{ value: picked, count: 0 }] : [])].filter(({ value }) =>
+  const all = [...values, ...missing.map((value) => ({ value, count: 0 }))].filter(({ value }) =>
     value.toLowerCase().includes(part),
   );
   if (all.length === 0) return [];
   const isShort = expanded.has(name) || all.length <= FIRST_VALUES + 1;
-  const shown = all.filter(({ value }, at) => isShort || at < FIRST_VALUES || value === picked);
+  const shown = all.filter(({ value }, at) => isShort || at < FIRST_VALUES || picked.includes(value));
   const items = shown.map((one) =>
-    itemOf(name, one.value, one.value === picked, {
+    itemOf(name, one.value, picked.includes(one.value), {
       matches: one.count,
       highest: values[0]?.count ?? 1,
       isExact: exact && complete && !(isCut && one.count === 0),
@@ -93,10 +96,17 @@ function listOf(name, { values, exact, complete }) {
 function itemOf(name, value, isPicked, amount) {
   if (!isFilterable(name, value))
     return element('li', {}, element('span', { className: 'value' }, ...counted(value, amount)));
-  const pick = viewButton(inOrder(`${name} ${value}`), '', 'name value', () => {
-    const q = widened(typedQuery(), name);
-    return { q: isPicked ? q : withFilter(q, { name, value, isExcluded: false }) };
+  const picking = (/** @type {string[]} */ values) => ({
+    q: withPicks(widened(typedQuery(), name), name, values),
   });
+  const others = () => picksIn(typedQuery(), name).filter((one) => one !== value);
+  // As in the menu of topics, the name chooses this value alone, and the box adds it to the others.
+  const label = inOrder(`${name} ${value}`);
+  const pick = viewButton(label, '', 'name value', () =>
+    picking(isPicked && others().length === 0 ? [] : [value]),
+  );
+  const onchange = () => go(picking(isPicked ? others() : [...others(), value]));
+  const box = element('input', { type: 'checkbox', checked: isPicked, ariaLabel: label, onchange });
   // Screen readers get the count too.
   pick.ariaLabel = null;
   pick.ariaPressed = String(isPicked);
@@ -104,6 +114,7 @@ function itemOf(name, value, isPicked, amount) {
   return element(
     'li',
     {},
+    box,
     pick,
     isPicked ? '' : filterButton({ name, value, isExcluded: true }, '−', 'sign'),
   );

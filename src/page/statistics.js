@@ -1,10 +1,10 @@
 // What is measured and how it is grouped: the choices above the chart, the chart's request, and the table of statistics.
 import { byId, element, fill, say } from './dom.js';
-import { withTerm } from './filters.js';
+import { escaped, groupNamesIn, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
 import { showPlot } from './histogram.js';
 import { inOrder } from './line.js';
-import { currentView, filterButton, go, isFilterable } from './navigation.js';
+import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
 import { withFailed } from './requests.js';
 import { summaryOf } from './search.js';
 import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX, statisticIn } from './series.js';
@@ -18,7 +18,9 @@ const GROUPS_MAX = 100;
 /** The sidebar's *Chart* groups by any other field. */
 const OFFERED_FIELDS_MAX = 15;
 const SOURCES = ['cluster', 'namespace', 'workload', 'pod', 'container', 'node', 'stream', 'service'];
-const MEASURES = ['sum', 'avg', 'min', ...PERCENTILES.map((percent) => `p${percent}`), 'max'];
+/** These lead to the lines at or above them. */
+const THRESHOLDS = [...PERCENTILES.map((percent) => `p${percent}`), 'max'];
+const MEASURES = ['sum', 'avg', 'min', ...THRESHOLDS];
 
 const [stat, field] = [byId('chart-stat', HTMLSelectElement), byId('chart-field', HTMLSelectElement)];
 const groupings = [byId('chart-by', HTMLSelectElement), byId('chart-then', HTMLSelectElement)];
@@ -70,10 +72,12 @@ export function showChoices(found = fields) {
 
 /** The source, and the most frequent of the lines' own fields. Most of the envelope only repeats the source. */
 function groupable() {
+  const named = [...new Set(groupNamesIn(currentView().q))];
   const own = fields.filter(
-    ({ name, envelope }) => !envelope && name !== 'message' && !SOURCES.includes(name),
+    ({ name, envelope }) => !envelope && name !== 'message' && ![...SOURCES, ...named].includes(name),
   );
   return {
+    'Named in the query': named,
     Source: SOURCES.filter((source) => fields.some(({ name }) => name === source)),
     'Frequent fields': own
       .slice(0, OFFERED_FIELDS_MAX)
@@ -138,7 +142,8 @@ export async function loadTable(view, signal) {
 }
 
 /** Null empties it. @param {SearchStats | null} answer @param {View} view */
-export function showTable(answer, { by, stat: sortedBy, field: measured }) {
+export function showTable(answer, view) {
+  const { by, stat: sortedBy, field: measured } = view;
   const { groups = [], unit = null, matches = 0 } = answer ?? {};
   const stats = ['count', ...(sortedBy === 'count' ? [] : MEASURES)];
   const heads = stats.map((name) => (name === 'count' || unit === null ? name : `${name}_${unit}`));
@@ -165,26 +170,48 @@ export function showTable(answer, { by, stat: sortedBy, field: measured }) {
   const rowOf = (/** @type {SearchStats['groups'][number]} */ group) => {
     const bar = element('i');
     bar.style.width = `${Math.round((80 * (statisticIn(group, sortedBy) ?? 0)) / (highest || 1))}%`;
-    const numberOf = (/** @type {string} */ name) => {
-      const value = statisticIn(group, name);
-      return element(
-        'td',
-        { className: 'number' },
-        value === null || name === 'count' ? count(value) : measure(value, unit),
-      );
-    };
     const share = sortedBy === 'count' ? `${((100 * group.count) / matches).toFixed(1)} %` : '';
     return element(
       'tr',
       {},
       ...by.map((name, at) => groupCell(name, group.by[at] ?? null)),
-      ...stats.map(numberOf),
+      ...stats.map((name) => element('td', { className: 'number' }, numberOf(group, name, unit, view))),
       element('td', { className: 'share' }, bar, share),
     );
   };
   fill(byId('statistics-rows'), groups.map(rowOf));
   byId('statistics').hidden = groups.length === 0;
   say(byId('statistics-note'), answer === null ? '' : noteOn(answer));
+}
+
+/** @param {SearchStats['groups'][number]} group @param {string} statistic @param {string | null} unit @param {View} view */
+function numberOf(group, statistic, unit, { by, field: measured }) {
+  const amount = statisticIn(group, statistic);
+  if (amount === null || statistic === 'count') return count(amount);
+  const text = measure(amount, unit);
+  // The API cuts longer values, so a filter would not find them.
+  const isSelectable = group.by.every(
+    (value, at) => value === null || (value.length < 256 && isFilterable(by[at] ?? '', value)),
+  );
+  if (!THRESHOLDS.includes(statistic) || !isSelectable) return text;
+  const terms = by.map((name, at) => {
+    const value = group.by[at] ?? null;
+    return value === null ? `NOT ${escaped(name)}:*` : withFilter('', { name, value, isExcluded: false });
+  });
+  terms.push(`${escaped(measured)}:>=${amount}${unit ?? ''}`);
+  const button = viewButton(
+    inOrder(`${text}: show the lines with ${terms.join(' AND ')}`),
+    text,
+    'link',
+    () => ({
+      q: terms.reduce(withTerm, typedQuery()),
+      columns: [...currentView().columns, measured],
+      show: 'lines',
+    }),
+  );
+  // The button is hidden with its table, and would take the keyboard's focus with it.
+  button.addEventListener('click', () => byId('log-scroll').focus());
+  return button;
 }
 
 /** @param {string} name @param {string | null} value */

@@ -24,8 +24,6 @@ const SOURCE_WORD =
 const LEAD_MS = 15 * 60_000;
 /** So many workloads with the same cause share one row, until the user unfolds it. */
 const FOLDED_MIN = 3;
-/** Below a list of this length, each record takes one line. */
-const LONG_ROWS_MIN = 3;
 
 /** @typedef {{ title: string, note: string, isComplete: boolean, rows: readonly TroubleRow[] }} List */
 /** @type {List} */
@@ -118,7 +116,6 @@ function draw() {
   list.hidden = length === 0;
   byId('trouble-box').hidden = shown === null;
   byId('trouble-box').classList.toggle('brief', isFolded || (length > 0 && !showsAll));
-  byId('trouble-box').classList.toggle('long', length >= LONG_ROWS_MIN);
   if (shown === null) return;
   if (!isLoading) {
     rowCount = listed.length;

@@ -120,12 +120,12 @@ describe('handing on what the page shows', () => {
     const page = await open(t, `${api}/?topic=shop&${period}`, { timezoneId: 'Asia/Kolkata' });
     const from = page.getByLabel('From', { exact: true });
     await has(page, '#log time', ['2026-01-31 17:30:01.000', '2026-01-31 17:30:00.000']);
-    assert.equal(await from.inputValue(), '2026-01-31T17:29');
+    assert.equal(await from.inputValue(), '2026-01-31 17:29:00');
     await page.getByRole('button', { name: 'UTC', exact: true }).press('Space');
     await has(page, '#log time', ['2026-01-31 12:00:01.000', '2026-01-31 12:00:00.000']);
     await page.getByRole('columnheader', { name: 'Time (UTC)' }).waitFor();
     await page.locator('#histogram-ticks').getByText('12:00:00').waitFor();
-    assert.equal(await from.inputValue(), '2026-01-31T11:59');
+    assert.equal(await from.inputValue(), '2026-01-31 11:59:00');
     await from.fill('2026-01-31T12:00:01');
     await press(page, 'Apply');
     await shows(page, 'other');

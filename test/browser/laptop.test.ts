@@ -4,8 +4,17 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { sharedConsul } from '../support/consul.ts';
 import { Loggers } from '../support/loggers.ts';
-import { sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
-import { assertAccessible, has, openPage, press, search, startBrowser } from './browser.ts';
+import { POD_LOGS, sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
+import {
+  assertAccessible,
+  download,
+  has,
+  openPage,
+  press,
+  queryOf,
+  search,
+  startBrowser,
+} from './browser.ts';
 
 const LINES = [
   'E0102 10:07:09.002000       1 sync.go:71] lease was lost',
@@ -15,6 +24,11 @@ const LINES = [
   'java.net.SocketTimeoutException: no reply',
   'java.util.concurrent.TimeoutException: too late',
 ];
+const SPRING = Array.from(
+  { length: 30 },
+  (_, at) =>
+    `2026-01-02 10:07:${10 + at}.000  WARN 1 --- [nio-8080-exec-${at % 2}] c.e.shop.OrderService                    : Order ${at} gave up after ${100 * at}ms, size=${at}kB ${'with a long list of items '.repeat(20)}ending${at}`,
+);
 
 /** How many of the elements can be seen from top to bottom. */
 const inSight = (page: Page, selector: string) =>
@@ -43,6 +57,8 @@ describe('the Logs view on a laptop', () => {
     await sendDepotLogs(api);
     await fetch(`${api}/api/v1/topics/mixed`, { method: 'PUT' });
     await fetch(`${api}/api/v1/topics/mixed/lines`, { method: 'POST', body: LINES.join('\n') });
+    await fetch(`${api}/api/v1/topics/spring`, { method: 'PUT' });
+    await fetch(`${api}/api/v1/topics/spring/lines`, { method: 'POST', body: SPRING.join('\n') });
   });
   after(async () => {
     for (const end of ends.reverse()) await end();
@@ -64,16 +80,89 @@ describe('the Logs view on a laptop', () => {
   const openMixed = (t: TestContext, query: string) =>
     open(t, `topic=mixed&since=all&q=${query}`, '#log .row');
 
-  it('shows four rows of trouble and eight lines, and remembers that the list is folded', async (t) => {
+  it('shows four rows of trouble and twelve lines, and remembers that the list is folded', async (t) => {
     const page = await open(t);
     assert.equal(await inSight(page, '#trouble li'), 4);
-    assert.ok((await inSight(page, '#log .line')) >= 8);
+    assert.ok((await inSight(page, '#log .line')) >= 12);
     await page.locator('#log-range').selectOption('custom');
-    assert.ok((await inSight(page, '#log .line')) >= 8, 'below the fields for the times');
+    assert.ok((await inSight(page, '#log .line')) >= 12, 'below the fields for the times');
     await page.locator('#trouble-title').click();
     await page.reload();
     await page.getByRole('button', { name: /in trouble/, expanded: false }).waitFor();
     assert.equal(await page.locator('#trouble').isVisible(), false);
+  });
+
+  const openSpring = (t: TestContext, more = '') => open(t, `topic=spring&since=all${more}`, '#levels b');
+  const pressKey = (page: Page, name: string | RegExp) =>
+    page.getByRole('button', { name, exact: true }).first().press('Enter');
+
+  it("shows 12 of Spring's records, 20 with all folded, and remembers the choices on another port", async (t) => {
+    const page = await openSpring(t, '&until=2026-01-03');
+    await page.locator('#trouble[aria-busy=false]').waitFor({ state: 'attached' });
+    assert.ok((await inSight(page, '#log .line')) >= 12);
+    assert.match(await page.locator('#log .message').first().innerText(), /^Order 29 gave up/);
+    for (const name of ['Filters', 'Chart']) await pressKey(page, name);
+    if (await page.locator('#trouble-title').isVisible()) await page.locator('#trouble-title').press('Enter');
+    assert.ok((await inSight(page, '#log .line')) >= 20);
+    await assertAccessible(page);
+    await pressKey(page, 'Wrap');
+    await page.goto(`${otherApi}/?topic=spring&since=all`);
+    await page.locator('#log .row').first().waitFor();
+    await has(page, '#plot:visible, #fields:visible', []);
+    assert.ok((await inSight(page, '#log .line')) < 12);
+  });
+
+  it('keeps a match at the end of a long line in sight, and hands the line on as printed', async (t) => {
+    const page = await openSpring(t, '&q=ending7');
+    assert.equal(await inSight(page, '#log .message mark'), 1);
+    await page.locator('#log .opener').click();
+    await has(page, '.written', [SPRING[7]]);
+    assert.equal(await download(page, 'text'), `${SPRING[7]}\n`);
+  });
+
+  it('begins From and To with the period in view, and takes the times of an alert and a line', async (t) => {
+    const page = await open(t, 'topic=spring&since=6h&zone=utc', '#log-no-match');
+    await page.locator('#log-range').selectOption('custom');
+    const [from, to] = ['#log-from', '#log-to'].map((id) => page.locator(id));
+    const toMs = Date.parse(`${await to.inputValue()}Z`);
+    assert.equal(toMs - Date.parse(`${await from.inputValue()}Z`), 6 * 3_600_000);
+    assert.ok(Math.abs(toMs - Date.now()) < 600_000);
+    await from.fill('soon');
+    await from.press('Enter');
+    await page.getByText('Enter a time such as').waitFor();
+    await page.context().grantPermissions(['clipboard-write']);
+    for (const [input, text] of [
+      [from, 'Firing\nStarted: 2026-01-02 11:07:12 +0100 CET'],
+      [to, SPRING[5].replace('.000', '.250')],
+    ] as const) {
+      await page.evaluate((copied) => navigator.clipboard.writeText(copied), text);
+      await input.press('ControlOrMeta+v');
+    }
+    assert.equal(await from.inputValue(), '2026-01-02 10:07:12');
+    await to.press('Enter');
+    await has(page, '#levels b', ['4 matches']);
+  });
+
+  it('chooses two workloads together by keyboard', async (t) => {
+    const page = await open(t, 'topic=pods&q=namespace:="shop"', '#sources input');
+    const { cart, invoices } = POD_LOGS.byWorkload;
+    for (const name of ['cart', 'invoices'])
+      await page.getByRole('checkbox', { name: `workload ${name}` }).press('Space');
+    await has(page, '#levels b', [`${cart + invoices} matches`]);
+    await page.keyboard.press('Space');
+    await has(page, '#levels b', [`${cart} matches`]);
+    assert.equal(await queryOf(page).inputValue(), 'namespace:="shop" AND workload:="cart"');
+  });
+
+  it("leads from a group's percentile to its lines at or above it", async (t) => {
+    const page = await openSpring(t, '&show=statistics&stat=max&field=size&by=thread');
+    await pressKey(page, /^15 kB: show the lines/);
+    await has(
+      page,
+      '#log td.column',
+      [29, 27, 25, 23, 21, 19, 17, 15].map((size) => `${size}kB`),
+    );
+    assert.equal(await page.evaluate('document.activeElement.id'), 'log-scroll');
   });
 
   it('keeps the lines in place while a long, short or empty list loads', async (t) => {

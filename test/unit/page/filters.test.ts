@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { requiredIn, withFilter, withoutFilters } from '../../../src/page/filters.js';
+import {
+  requiredIn,
+  withFilter,
+  withoutFilters,
+  withPicks,
+  withPicksLast,
+} from '../../../src/page/filters.js';
 
 const ERRORS = { name: 'level', value: 'error', isExcluded: false };
 
@@ -38,7 +44,7 @@ describe('a pick in a query', () => {
     ['TypeError: Cannot read (properties AND pod:="a"', 'TypeError: Cannot read (properties'],
   ])
     it(`is found and taken back: ${query}`, () =>
-      assert.deepEqual(requiredIn(query, 'pod'), { value: 'a', rest }));
+      assert.deepEqual(requiredIn(query, 'pod'), { values: ['a'], rest }));
 
   for (const query of [
     'NOT pod:="a"',
@@ -48,6 +54,9 @@ describe('a pick in a query', () => {
     String.raw`msg:="b pod:=\"a\" c"`,
     'line.pod:="a"',
     'pod:a',
+    '(pod:="a" OR node:="b")',
+    'NOT (pod:="a" OR pod:="b")',
+    '/c/ OR (pod:="a" OR pod:="b")',
   ])
     it(`is not a term that matches may lack: ${query}`, () => assert.equal(requiredIn(query, 'pod'), null));
 
@@ -57,6 +66,12 @@ describe('a pick in a query', () => {
       'namespace:="a" AND NOT pod:="c"',
     ));
 
+  it('of several values goes behind a message that was pasted after it', () =>
+    assert.equal(
+      withPicksLast('(pod:="a" OR pod:="b") open /etc/a: denied'),
+      'open /etc/a: denied AND (pod:="a" OR pod:="b")',
+    ));
+
   it('has the value that was clicked, whatever it contains', () => {
     const text = fc.string({
       unit: fc.constantFrom('a', ' ', '"', '\\', '(', ')', ' OR ', ' AND ', "'", '/', 'é'),
@@ -64,7 +79,9 @@ describe('a pick in a query', () => {
     const property = fc.property(text, text, (value, other) => {
       const rest = withFilter('level:error', { name: 'user', value: other, isExcluded: true });
       const query = withFilter(rest, { name: 'pod', value, isExcluded: false });
-      assert.deepEqual(requiredIn(query, 'pod'), { value, rest });
+      assert.deepEqual(requiredIn(query, 'pod'), { values: [value], rest });
+      const values = [value, other];
+      assert.deepEqual(requiredIn(withPicks(rest, 'pod', values), 'pod'), { values, rest });
     });
     fc.assert(property, { seed: 1, numRuns: 500 });
   });

@@ -2,14 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { csvLine } from '../../../src/page/csv.js';
-import {
-  fieldsNamed,
-  inOrder,
-  otherFields,
-  shortMessage,
-  shortPod,
-  withoutKlogHeader,
-} from '../../../src/page/line.js';
+import { fieldsNamed, inOrder, otherFields, shortMessage, shortPod } from '../../../src/page/line.js';
 import { STATUS_FIELDS, withFailed } from '../../../src/page/requests.js';
 import { plotOfCounts, roundUp } from '../../../src/page/series.js';
 import { REQUEST_STATUS_FIELDS } from '../../../src/search/trouble/requests.ts';
@@ -42,13 +35,6 @@ describe('the message in a row', () => {
     'ERROR ',
   ])
     it(`keeps what the columns do not say: ${line}`, () => assert.equal(shortMessage(row(line)).text, line));
-
-  it("loses klog's header, unless nothing follows it", () => {
-    const header = 'E1225 10:07:09.002000       1 a.go:7] ';
-    const short = withoutKlogHeader(row(`${header}sync failed`, { highlights: [[43, 49]] }));
-    assert.deepEqual([short.message, short.highlights], ['sync failed', [[5, 11]]]);
-    assert.equal(withoutKlogHeader(row(header)).message, header);
-  });
 
   it('keeps its highlights on their words', () => {
     const { text, highlights } = shortMessage(
