@@ -24,6 +24,9 @@ export class Refused extends Error {
   }
 }
 
+/** Whether the same request would be refused again. @param {unknown} error @returns {error is Refused & { isFinal: true }} */
+export const isFinal = (error) => error instanceof Refused && error.status < 500 && error.status !== 429;
+
 /** @param {unknown} error */
 export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
 

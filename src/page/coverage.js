@@ -1,6 +1,7 @@
 // The hints that say which records an answer does not cover. They explain an incomplete list or chart, and not the query.
+import { moment } from './format.js';
 
-/** @import { SearchHint } from '../contract/search.ts' */
+/** @import { SearchHint, SearchProgress } from '../contract/search.ts' */
 
 /** @param {SearchHint} hint */
 export const isAboutCoverage = ({ code }) => code === 'index-behind' || code === 'time-limit';
@@ -11,3 +12,21 @@ export const coverageOf = (hints = []) =>
     .filter(isAboutCoverage)
     .map(({ detail }) => detail)
     .join(' ');
+
+/** Such as "40 %, back to 14:02:03". An older logger gives no time. @param {SearchProgress} progress */
+export function reachOf({ searched, total, reachedTime }, isForward = false) {
+  const share = `${Math.floor((100 * searched) / Math.max(1, total))} %`;
+  return reachedTime === undefined
+    ? share
+    : `${share}, ${isForward ? 'up' : 'back'} to ${moment(reachedTime)}`;
+}
+
+/** Why numbers are incomplete. @param {SearchProgress & { cursor?: string, hints?: readonly SearchHint[] }} answer */
+export const shortfallOf = (answer) =>
+  answer.cursor === undefined ? coverageOf(answer.hints) : `counted ${reachOf(answer)}`;
+
+/** The same as a sentence below a table. @param {Parameters<typeof shortfallOf>[0]} answer */
+export const shortfallNote = (answer) =>
+  answer.cursor === undefined
+    ? 'Some records were not counted: time ran out, or topics are missing.'
+    : `These numbers are incomplete: ${shortfallOf(answer)}.`;

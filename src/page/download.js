@@ -54,13 +54,7 @@ async function saveLines(view, format) {
     lines.push(line);
     characters += line.length;
   };
-  const end = await findRows(view, {
-    limit: LINES_MAX,
-    cursor: null,
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-    onRow,
-  });
-  if (end.error !== undefined) throw new Error(end.error.detail);
+  const isWhole = await findLines(view, onRow);
   // A log file reads downwards, and so does a stack trace of many records.
   if (format === 'text' && view.order === 'newest') lines.reverse();
   const names = [
@@ -76,9 +70,28 @@ async function saveLines(view, format) {
   ];
   save('logs', format, format === 'csv' ? [CSV_START, csvLine(names), ...lines] : lines);
   const saved = `Saved ${count(lines.length)} ${lines.length === 1 ? 'line' : 'lines'}`;
-  return end.complete && !end.partial && characters < CHARACTERS_MAX
+  return isWhole && characters < CHARACTERS_MAX
     ? `${saved}.`
     : `${saved}, but there may be more: use dlog search.`;
+}
+
+/** Resolves with whether these were all matches. @param {View} view @param {(row: SearchRow) => void} take */
+async function findLines(view, take) {
+  const endMs = performance.now() + TIMEOUT_MS;
+  let limit = LINES_MAX;
+  /** @type {string | null} */
+  let cursor = null;
+  const onRow = (/** @type {SearchRow} */ row) => {
+    limit -= 1;
+    take(row);
+  };
+  do {
+    const end = await findRows(view, { limit, cursor, signal: AbortSignal.timeout(TIMEOUT_MS), onRow });
+    if (end.error !== undefined) throw new Error(end.error.detail);
+    if (end.complete || end.partial) return !end.partial;
+    cursor = end.cursor;
+  } while (limit > 0 && performance.now() < endMs);
+  return false;
 }
 
 /** @param {SearchRow} row @param {Format} format @param {readonly string[]} columns */

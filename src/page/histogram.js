@@ -23,6 +23,8 @@ let shown = null;
 /** Indexes of buckets: where the selection began, and where it is now. @type {{ from: number, to: number } | null} */
 let selected = null;
 let isDragging = false;
+/** Arrived during a selection. @type {Plot | null} */
+let postponed = null;
 /** @type {import('../contract/trouble.ts').SearchTrouble['events']} */
 let marks = [];
 
@@ -88,6 +90,7 @@ function select(index, isExtended = false) {
   for (const [at, bar] of [...bars.children].entries())
     bar.classList.toggle('selected', at >= first && at <= last);
   say(byId('histogram-reading'), shown === null ? '' : readingOf(shown, first, last));
+  if (index === null && postponed !== null) showPlot(postponed);
 }
 
 /** @param {Plot} plot @param {number} first @param {number} last */
@@ -122,7 +125,8 @@ export function showMarks(events) {
 /** Null empties it. @param {Plot | null} plot @param {boolean} [isRenewed] Whether it shows the same search as before. */
 export function showPlot(plot, isRenewed = false) {
   // The bars must not move under a selection.
-  if (isRenewed && selected !== null) return;
+  postponed = isDragging || (isRenewed && selected !== null) ? plot : null;
+  if (postponed !== null) return;
   shown = plot;
   const { times = [], series = [], isStacked = true } = plot ?? {};
   const heights = isStacked
@@ -138,7 +142,12 @@ export function showPlot(plot, isRenewed = false) {
       piece.style.height = `${share(values[at])}%`;
       return piece;
     });
-  bars.replaceChildren(...times.map((_, at) => element('div', {}, ...(isStacked ? stackAt(at) : []))));
+  const classAt = (/** @type {number} */ time) => (time < (plot?.reachedTime ?? 0) ? 'uncounted' : '');
+  bars.replaceChildren(
+    ...times.map((time, at) =>
+      element('div', { className: classAt(time) }, ...(isStacked ? stackAt(at) : [])),
+    ),
+  );
   document
     .querySelector('#histogram-lines')
     ?.replaceChildren(...(isStacked ? [] : series.map((one) => lineOf(one, share))));

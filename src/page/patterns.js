@@ -1,15 +1,17 @@
 // The matches grouped by their message, below the changes that the loggers have found.
 import { messageOf } from './api.js';
 import { podOf } from './cells.js';
+import { shortfallNote, shortfallOf } from './coverage.js';
 import { byId, element, fill, say, svgElement } from './dom.js';
 import { withTerm } from './filters.js';
 import { count, moment, span } from './format.js';
 import { inOrder, withoutColours } from './line.js';
 import { typedQuery, viewButton } from './navigation.js';
-import { summaryOf } from './search.js';
+import { wholeSummaryOf } from './search.js';
 import { addressOf } from './view.js';
 
 /** @import { SearchChange, SearchChanges, SearchPattern, SearchPatterns } from '../contract/search.ts' */
+/** @import { Loading } from './summaries.js' */
 /** @import { View } from './view.js' */
 /** @typedef {Omit<SearchPattern, 'change'> & Partial<SearchChange>} Entry */
 
@@ -32,14 +34,17 @@ let changesDueMs = 0;
 export const nameOf = ({ cluster, namespace, workload }) =>
   inOrder([cluster, namespace, workload].filter(Boolean).join('/'));
 
-/** Does not reject. @param {View} view @param {boolean} isRenewed @param {AbortSignal} signal */
-export async function loadChanges(view, isRenewed, signal) {
+/** Does not reject. @param {View} view @param {Loading} loading */
+export async function loadChanges(view, loading) {
+  const { isRenewed, signal } = loading;
   if (!isRenewed) showChanges(null);
   if (view.show !== 'patterns' || view.since === 'all' || (isRenewed && Date.now() < changesDueMs)) return;
   const startMs = Date.now();
   changesDueMs = startMs + CHANGES_RENEWAL_MS;
   try {
-    const answer = await summaryOf('changes', view, { limit: WANTED.limit, timeout: '25s' }, signal);
+    const answer = await wholeSummaryOf('changes', view, { limit: WANTED.limit }, loading, (part) =>
+      showChanges(null, shortfallOf(part)),
+    );
     changesDueMs += 10 * (Date.now() - startMs);
     showChanges(answer, answer.complete ? '' : 'time ran out, or topics are missing');
   } catch (error) {
@@ -47,12 +52,13 @@ export async function loadChanges(view, isRenewed, signal) {
   }
 }
 
-/** @param {View} view @param {boolean} isRenewed @param {AbortSignal} signal */
-export async function loadPatterns(view, isRenewed, signal) {
+/** @param {View} view @param {Loading} loading */
+export async function loadPatterns(view, loading) {
+  const { isRenewed } = loading;
   if (!isRenewed) showPatterns(null);
   if (view.show !== 'patterns') return;
   if (!isRenewed) say(byId('patterns-note'), 'Searching…');
-  const answer = await summaryOf('patterns', view, WANTED, signal);
+  const answer = await wholeSummaryOf('patterns', view, WANTED, loading, showPatterns);
   // A row must not move away under the pointer that is about to hide it.
   if (!(isRenewed && table.querySelector('.choice:hover'))) showPatterns(answer);
 }
@@ -95,12 +101,13 @@ function titleOf({ changes, changeCount, compared }) {
 }
 
 /** @param {SearchPatterns} answer */
-function noteOn({ patterns, patternCount, exact, sampled, matches, complete }) {
+function noteOn(answer) {
+  const { patterns, patternCount, exact, sampled, matches, complete } = answer;
   return [
-    matches === 0 && 'No record matches.',
+    complete && matches === 0 && 'No record matches.',
     patternCount > patterns.length &&
       `These are the first ${patterns.length} of ${count(patternCount)} patterns.`,
-    !complete && 'Some records were not counted: time ran out, or topics are missing.',
+    !complete && shortfallNote(answer),
     sampled &&
       'Counts are estimates from a sample, and rare patterns may be missing. Narrow the search for exact ones.',
     !exact && !sampled && 'There were too many patterns, so counts may be too low.',

@@ -54,9 +54,10 @@ export function showRows(found) {
   drawRows();
 }
 
-/** Beyond `max` rows, the first go. @param {readonly Row[]} found @param {number} max */
-export function addFurther(found, max) {
-  rows = [...rows, ...found].slice(-max);
+/** Keeps the place that the user has scrolled to. @param {readonly Row[]} found */
+export function updateRows(found) {
+  if (found.length === rows.length && found.at(-1) === rows.at(-1)) return;
+  rows = found;
   drawRows();
 }
 

@@ -1,10 +1,11 @@
 // The search routes of the API (docs/reference/search.md).
 import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
+import { continued, STEP_MS } from './continued.js';
 import { asDrawn, isPlainLine, withErasures, withoutColours } from './line.js';
 import { linesAround } from './pod-lines.js';
 
-/** @import { ContextEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
+/** @import { ContextEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchProgress, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
 /** @import { SearchTrouble } from '../contract/trouble.ts' */
 /** @import { Place } from './api.js' */
 /** @import { View } from './view.js' */
@@ -18,8 +19,12 @@ import { linesAround } from './pod-lines.js';
 /** @typedef {{ before: number, after: number, q: string, isAnySource?: boolean, signal?: AbortSignal }} ContextOptions */
 /** @typedef {NonNullable<SearchRow['fields']>[number]} Field */
 
-/** The user then sees what was found, and decides whether to go on. */
+/** Of one request for rows. A failover repeats at most this much work. */
 const TIMEOUT = '10s';
+/** The loggers' limit for one request. */
+export const TIMEOUT_MAX_MS = 30_000;
+/** A logger that freezes or loses its node does not close the connection. */
+const ANSWER_MS = 120_000;
 /** A stream has a heartbeat every 15 s. */
 const SILENCE_MS = 40_000;
 export const FIELDS_MAX = 200;
@@ -33,6 +38,9 @@ function get(route, parameters, options) {
     for (const value of [values ?? []].flat()) given.append(name, String(value));
   return call(`api/v1/${route}?${given}`, options);
 }
+
+/** @param {AbortSignal} signal */
+const bounded = (signal) => AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]);
 
 /** @param {View} view @returns {Parameters} */
 const scopeOf = ({ topic, q, since, until }) => ({
@@ -56,7 +64,7 @@ async function eachPiece({ body }, onText) {
 /**
  * Reads an NDJSON answer, and returns what its last line says.
  * @template End
- * @param {Response} response @param {(row: SearchRow) => void} onRow @param {(share: number) => void} [onProgress] @returns {Promise<End>}
+ * @param {Response} response @param {(row: SearchRow) => void} onRow @param {(progress: SearchProgress) => void} [onProgress] @returns {Promise<End>}
  */
 async function eachRow(response, onRow, onProgress) {
   let rest = '';
@@ -68,7 +76,7 @@ async function eachRow(response, onRow, onProgress) {
     rest = lines.pop() ?? '';
     for (const line of lines.map((text) => JSON.parse(text)))
       if (line.end) end = line.end;
-      else if (line.progress) onProgress?.(line.progress.searched / Math.max(1, line.progress.total));
+      else if (line.progress) onProgress?.(line.progress);
       else onRow(line);
   });
   if (end === undefined) throw new Error('the answer was cut off');
@@ -97,7 +105,7 @@ export function slim(row) {
 /**
  * The first matches in the view's order, or those after `cursor`.
  * @param {View} view
- * @param {{ limit: number, cursor: string | null, signal: AbortSignal, onRow: (row: SearchRow) => void, onProgress?: (share: number) => void }} options
+ * @param {{ limit: number, cursor: string | null, signal: AbortSignal, onRow: (row: SearchRow) => void, onProgress?: (progress: SearchProgress) => void }} options
  * @returns {Promise<SearchEnd>}
  */
 export async function findRows(view, { limit, cursor, signal, onRow, onProgress }) {
@@ -105,7 +113,7 @@ export async function findRows(view, { limit, cursor, signal, onRow, onProgress 
   // A cursor has the times and the order of its first request.
   const start = cursor === null ? { ...scopeOf(view), sort: 'time', order } : { topic, q, cursor };
   const parameters = { ...start, ...SHOWN, limit, progress: true, timeout: TIMEOUT };
-  return eachRow(await get('search', parameters, { signal }), onRow, onProgress);
+  return eachRow(await get('search', parameters, { signal: bounded(signal) }), onRow, onProgress);
 }
 
 /**
@@ -199,4 +207,29 @@ export async function findContextByTime(place, options) {
  * @param {Route} route @param {View} view @param {Parameters} more @param {AbortSignal} signal @returns {Promise<Summaries[Route]>}
  */
 export const summaryOf = async (route, view, more, signal) =>
-  (await get(`search/${route}`, { ...scopeOf(view), ...more }, { signal })).json();
+  (await get(`search/${route}`, { ...scopeOf(view), ...more }, { signal: bounded(signal) })).json();
+
+/**
+ * As `summaryOf`, but goes on until all records are counted. `draw` gets each answer before the last.
+ * @template {Exclude<keyof Summaries, 'trouble'>} Route
+ * @param {Route} route @param {View} view @param {Parameters & { sample?: number }} more
+ * @param {import('./summaries.js').Loading & { limitMs?: number | undefined }} loading
+ * @param {(part: Summaries[Route]) => void} draw
+ * @returns {Promise<Summaries[Route]>}
+ */
+export const wholeSummaryOf = (route, view, more, { signal, isRenewed, onPart, limitMs }, draw) =>
+  continued(
+    ({ cursor = null, timeoutMs }) =>
+      summaryOf(route, view, { ...more, cursor, timeout: `${timeoutMs}ms` }, signal),
+    {
+      // Patterns take a sample that fits their time.
+      stepMs: route === 'patterns' ? TIMEOUT_MAX_MS : STEP_MS,
+      stepMaxMs: TIMEOUT_MAX_MS,
+      limitMs,
+      sample: more.sample,
+      onPart(part) {
+        if (!isRenewed) draw(part);
+        return onPart(part);
+      },
+    },
+  );

@@ -1,5 +1,5 @@
 // Turns counts and statistics over time into what the chart draws.
-import { coverageOf } from './coverage.js';
+import { shortfallOf } from './coverage.js';
 import { compact, count, measure } from './format.js';
 
 /** @import { SearchCounts, SearchStats } from '../contract/search.ts' */
@@ -23,6 +23,7 @@ import { compact, count, measure } from './format.js';
  * @property {number} matches
  * @property {boolean} complete
  * @property {string} coverage Why it is not complete, if that is known.
+ * @property {number | undefined} reachedTime Older records were not counted.
  */
 
 /** From the bottom, where the few errors are easiest to see. */
@@ -39,7 +40,8 @@ const named = (field, value, at) => ({
 });
 
 /** @param {SearchCounts} answer @param {string} by @returns {Plot} */
-export function plotOfCounts({ stepMs, buckets, series: values, matches, complete, hints }, by) {
+export function plotOfCounts(answer, by) {
+  const { stepMs, buckets, series: values, matches, complete, reachedTime } = answer;
   const counted = (
     /** @type {(bucket: SearchCounts['buckets'][number]) => number | undefined} */ countIn,
   ) => {
@@ -65,7 +67,8 @@ export function plotOfCounts({ stepMs, buckets, series: values, matches, complet
     shortFormat: compact,
     matches,
     complete,
-    coverage: coverageOf(hints),
+    coverage: shortfallOf(answer),
+    reachedTime,
   };
 }
 
@@ -75,10 +78,8 @@ export function statisticIn({ count: records, sum, avg, min, max, percentiles },
 }
 
 /** @param {SearchStats} answer @param {{ stat: string, field: string, by: string | undefined }} wanted @returns {Plot} */
-export function plotOfStatistics(
-  { stepMs = 1, unit, groups, matches, complete, hints },
-  { stat, field, by },
-) {
+export function plotOfStatistics(answer, { stat, field, by }) {
+  const { stepMs = 1, unit, groups, matches, complete, reachedTime } = answer;
   const series = groups.flatMap((group, at) => {
     const total = statisticIn(group, stat);
     const values = group.buckets?.map((bucket) => statisticIn(bucket, stat)) ?? [];
@@ -99,7 +100,8 @@ export function plotOfStatistics(
     shortFormat: format,
     matches,
     complete,
-    coverage: coverageOf(hints),
+    coverage: shortfallOf(answer),
+    reachedTime,
   };
 }
 

@@ -7,11 +7,12 @@ import { byId, element, fill, say } from './dom.js';
 import { count } from './format.js';
 import { inOrder, isTime } from './line.js';
 import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
-import { summaryOf } from './search.js';
+import { summaryOf, wholeSummaryOf } from './search.js';
 import { clearSources, loadSources, showSources } from './sources.js';
 import { showChoices } from './statistics.js';
 
 /** @import { SearchFields, SearchValues } from '../contract/search.ts' */
+/** @import { Loading } from './summaries.js' */
 /** @import { View } from './view.js' */
 /** @typedef {SearchFields['fields'][number]} Field */
 
@@ -44,11 +45,27 @@ export function clearSidebar() {
   showFields();
 }
 
-/** @param {View} view @param {AbortSignal} signal */
-export async function loadSidebar(view, signal) {
+/** @param {View} view @param {Loading} loading */
+export async function loadSidebar(view, loading) {
+  const { signal, isRenewed } = loading;
+  /** @type {Loading['onPart']} */
+  const onPart = (part) => {
+    // The fields of another search must not stay through a long count.
+    if (!isRenewed) shown = null;
+    showFields();
+    return loading.onPart(part);
+  };
   // The index has these counts, so they arrive long before the sample.
-  await loadSources(view, signal);
-  const answer = await summaryOf('fields', view, SAMPLE, signal);
+  await loadSources(view, { ...loading, onPart });
+  const draw = (/** @type {SearchFields} */ answer) => showSample(answer, view, signal);
+  const { sample, values } = draw(await wholeSummaryOf('fields', view, SAMPLE, loading, draw));
+  for (const { name } of sample.fields)
+    if (isOpen(name)) await countValues(name);
+    else values.delete(name);
+}
+
+/** @param {SearchFields} answer @param {View} view @param {AbortSignal} signal */
+function showSample(answer, view, signal) {
   learnFields(answer.fields);
   // The chart has the time, and `message` stands for `msg`.
   const fields = answer.fields.filter(
@@ -59,9 +76,7 @@ export async function loadSidebar(view, signal) {
   const values = shown?.signal === signal ? shown.values : new Map();
   shown = { view, signal, sample: { ...answer, fields }, values };
   showFields();
-  for (const { name } of fields)
-    if (isOpen(name)) await countValues(name);
-    else values.delete(name);
+  return shown;
 }
 
 /** With pods, their lists take the place of the services. @param {string} name */
@@ -74,11 +89,9 @@ function isOpen(name) {
 async function countValues(field) {
   if (shown === null || shown.sample.complete) return;
   const { view, signal, values } = shown;
-  values.set(
-    field,
-    await summaryOf('values', view, { field, limit: SAMPLE.values }, signal).catch(messageOf),
-  );
-  if (!signal.aborted) showFields();
+  const answer = await summaryOf('values', view, { field, limit: SAMPLE.values }, signal).catch(messageOf);
+  if (!signal.aborted) values.set(field, answer);
+  showFields();
 }
 
 function showFields() {
@@ -143,7 +156,7 @@ function itemsOf(field) {
   const { name } = field;
   const all = shown?.sample.complete
     ? { ...field, complete: true }
-    : (shown?.values.get(name) ?? 'Counting…');
+    : (shown?.values.get(name) ?? (shown?.signal.aborted ? 'Not counted' : 'Counting…'));
   if (typeof all === 'string') return [element('li', { className: 'quiet' }, all)];
   const amount = { highest: all.values[0]?.count ?? 1, isExact: all.exact && all.complete };
   return all.values.map(({ value, count: matches }) => {

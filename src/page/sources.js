@@ -6,9 +6,10 @@ import { requiredIn, withoutFilters, withPicks } from './filters.js';
 import { count } from './format.js';
 import { inOrder } from './line.js';
 import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
-import { summaryOf } from './search.js';
+import { TIMEOUT_MAX_MS, wholeSummaryOf } from './search.js';
 
 /** @import { SearchValues } from '../contract/search.ts' */
+/** @import { Loading } from './summaries.js' */
 /** @import { View } from './view.js' */
 
 /** From the widest to the narrowest. */
@@ -32,17 +33,34 @@ const picksIn = (query, name) => requiredIn(query, name)?.values ?? [];
 
 /**
  * One request at a time: a browser has six connections to a logger, and the status needs one.
- * @param {View} view @param {AbortSignal} signal
+ * @param {View} view @param {Loading} loading
  */
-export async function loadSources(view, signal) {
+export async function loadSources(view, loading) {
   /** @type {Map<string, SearchValues>} */
   const found = new Map();
   for (const field of PICKED) {
     const q = widened(view.q, field);
     // Lines without a namespace have no workload.
     if (field === 'workload' && q === view.q && found.get('namespace')?.values.length === 0) continue;
-    found.set(field, await summaryOf('values', { ...view, q }, { field, limit: VALUES_MAX }, signal));
+    // A pick makes a search shorter, so the values beside it must not take a scan of everything.
+    const limitMs = q === view.q ? undefined : TIMEOUT_MAX_MS;
+    const draw = (/** @type {SearchValues} */ part) => showAnswers(found.set(field, part));
+    found.set(
+      field,
+      await wholeSummaryOf(
+        'values',
+        { ...view, q },
+        { field, limit: VALUES_MAX },
+        { ...loading, limitMs },
+        draw,
+      ),
+    );
   }
+  showAnswers(found);
+}
+
+/** @param {ReadonlyMap<string, SearchValues>} found */
+function showAnswers(found) {
   answers.clear();
   for (const [field, answer] of found) answers.set(field, answer);
   showSources();

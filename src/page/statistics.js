@@ -1,4 +1,5 @@
 // What is measured and how it is grouped: the choices above the chart, the chart's request, and the table of statistics.
+import { shortfallNote } from './coverage.js';
 import { byId, element, fill, say } from './dom.js';
 import { escaped, groupNamesIn, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
@@ -6,10 +7,11 @@ import { showPlot } from './histogram.js';
 import { inOrder } from './line.js';
 import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
 import { withFailed } from './requests.js';
-import { summaryOf } from './search.js';
+import { summaryOf, wholeSummaryOf } from './search.js';
 import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX, statisticIn } from './series.js';
 
 /** @import { SearchFields, SearchStats } from '../contract/search.ts' */
+/** @import { Loading } from './summaries.js' */
 /** @import { View } from './view.js' */
 
 const BUCKETS = 90;
@@ -29,12 +31,24 @@ let fields = [];
 /** The table as plain values, with the names of its columns first. @type {(string | number | null)[][]} */
 let cells = [];
 
-const measurable = () => fields.filter(({ type }) => type !== 'text');
+/** The query's named groups come first. They are offered before a long search has found their type. */
+function measurable() {
+  const named = new Set(groupNamesIn(currentView().q));
+  const groups = [...named].map(
+    (name) => fields.find((one) => one.name === name) ?? { name, type: 'number' },
+  );
+  const others = fields.filter(({ name }) => !named.has(name));
+  const durationsFirst = others.toSorted(
+    (one, other) => Number(other.type === 'duration') - Number(one.type === 'duration'),
+  );
+  return [...groups, ...durationsFirst].filter(({ type }) => type !== 'text');
+}
+
 export const statisticsTable = () => cells;
 
 export function makeStatistics() {
   stat.addEventListener('change', () => {
-    const likely = measurable().find(({ type }) => type === 'duration') ?? measurable()[0];
+    const [likely] = measurable();
     go({
       stat: stat.value,
       field: stat.value === 'count' ? '' : currentView().field || (likely?.name ?? ''),
@@ -102,21 +116,23 @@ function offer(select, groups, chosen, nothing) {
   if (select.value !== value) select.value = value;
 }
 
-/** @param {View} view @param {boolean} isRenewed @param {AbortSignal} signal */
-export async function loadChart(view, isRenewed, signal) {
+/** @param {View} view @param {Loading} loading */
+export async function loadChart(view, loading) {
+  const { isRenewed, signal } = loading;
   const [by] = view.by;
   const grouped = { by: by ?? null, limit: SERIES_MAX, buckets: BUCKETS };
   if (view.stat !== 'count') {
     const more = { ...grouped, field: view.field, percentiles: PERCENTILES.join(), sort: view.stat };
-    return showPlot(
-      plotOfStatistics(await summaryOf('stats', view, more, signal), { ...view, by }),
-      isRenewed,
-    );
+    const draw = (/** @type {SearchStats} */ answer) =>
+      showPlot(plotOfStatistics(answer, { ...view, by }), isRenewed);
+    return draw(await wholeSummaryOf('stats', view, more, loading, draw));
   }
   // The index alone has the counts by level.
   const isByLevel = by === undefined || by === 'level';
   const more = isByLevel ? { buckets: BUCKETS } : grouped;
-  const answer = await summaryOf('counts', view, more, signal);
+  const answer = await wholeSummaryOf('counts', view, more, loading, (part) =>
+    showPlot(plotOfCounts(part, by ?? 'level')),
+  );
   const plot = plotOfCounts(answer, by ?? 'level');
   if (!isByLevel || !answer.buckets.some(({ counts }) => counts.none)) return showPlot(plot, isRenewed);
   // Statuses take longer to count than levels, and the chart is right without them.
@@ -126,19 +142,15 @@ export async function loadChart(view, isRenewed, signal) {
   if (!signal.aborted) showPlot(statuses === null ? plot : withFailed(plot, statuses), true);
 }
 
-/** @param {View} view @param {AbortSignal} signal */
-export async function loadTable(view, signal) {
+/** @param {View} view @param {Loading} loading */
+export async function loadTable(view, loading) {
   if (view.show !== 'statistics') return;
   const isCount = view.stat === 'count';
   const by = view.by.length === 0 && isCount ? ['level'] : view.by;
   const measured = isCount ? {} : { field: view.field, percentiles: PERCENTILES.join() };
-  const answer = await summaryOf(
-    'stats',
-    view,
-    { ...measured, by, sort: view.stat, limit: GROUPS_MAX },
-    signal,
-  );
-  showTable(answer, { ...view, by });
+  const more = { ...measured, by, sort: view.stat, limit: GROUPS_MAX };
+  const draw = (/** @type {SearchStats} */ answer) => showTable(answer, { ...view, by });
+  draw(await wholeSummaryOf('stats', view, more, loading, draw));
 }
 
 /** Null empties it. @param {SearchStats | null} answer @param {View} view */
@@ -228,12 +240,13 @@ function groupCell(name, value) {
 }
 
 /** @param {SearchStats} answer */
-function noteOn({ groups, groupCount, exact, percentileError, complete, matches }) {
+function noteOn(answer) {
+  const { groups, groupCount, exact, percentileError, complete, matches } = answer;
   return [
-    matches === 0 && 'No record matches.',
+    complete && matches === 0 && 'No record matches.',
     groupCount > groups.length && `These are the first ${groups.length} of ${count(groupCount)} groups.`,
     !exact && 'There were too many groups, so counts may be too low.',
-    !complete && 'Some records were not counted: time ran out, or topics are missing.',
+    !complete && shortfallNote(answer),
     percentileError > 0 && `Percentiles are exact to ${(100 * percentileError).toPrecision(1)} %.`,
   ]
     .filter(Boolean)

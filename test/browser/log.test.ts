@@ -9,7 +9,16 @@ import { Producer } from '../../src/client/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
-import { assertAccessible, openPage, press, queryOf, search, startBrowser } from './browser.ts';
+import {
+  assertAccessible,
+  download,
+  has,
+  openPage,
+  press,
+  queryOf,
+  search,
+  startBrowser,
+} from './browser.ts';
 
 const RECORDS = 5000;
 const JSON_AT = 1234;
@@ -165,23 +174,88 @@ describe('the log on the status page', () => {
     assert.equal(await page.locator('#log-mistake').isVisible(), false);
   });
 
-  it('says that a search is incomplete, and continues it', async (t) => {
+  /** Real answers with real cursors, which seem to run out of time after two rows. `change` may hold or alter the nth. */
+  async function slowRows(page: Page, change: (body: string, nth: number) => string | Promise<string>) {
+    let requests = 0;
+    await page.route(/\/search\?/, async (route) => {
+      requests += 1;
+      const nth = requests;
+      const response = await route.fetch({
+        url: route
+          .request()
+          .url()
+          .replace(/limit=\d+/, 'limit=2'),
+      });
+      const body = (await response.text()).replace('"reason":"limit"', '"reason":"timeout"');
+      await route.fulfill({ response, body: await change(body, nth) });
+    });
+  }
+  const never = new Promise<string>(() => {});
+
+  it('ends a long search without a click, and repeats no row of an answer that was cut off', async (t) => {
     const page = await open(t, `${APP}&live=off`);
-    // A real answer with a real cursor, which seems to have run out of time.
-    await page.route(
-      /\/search\?/,
-      async (route) => {
-        const response = await route.fetch({ url: route.request().url().replace('limit=100', 'limit=2') });
-        const body = (await response.text()).replace('"reason":"limit"', '"reason":"timeout"');
-        await route.fulfill({ response, body });
-      },
-      { times: 1 },
+    await slowRows(page, (body, nth) => (nth === 2 ? body.slice(0, body.indexOf('\n') + 9) : body));
+    await search(page, 'level:error');
+    await shows(page, [50, 40, 30, 20, 10, 0]);
+    await page.locator('#log-stop').waitFor({ state: 'hidden' });
+    await has(page, '#log-incomplete, #log-further:visible', ['']);
+    assert.equal((await download(page, 'text')).trim().split('\n').length, 6);
+  });
+
+  it('shows rows and chart while it searches, stops its request, and continues', async (t) => {
+    const page = await open(t, `${APP}&live=off`);
+    await slowRows(page, (body, nth) => (nth === 2 ? never : body));
+    await search(page, 'level:error');
+    await shows(page, [50, 40]);
+    await has(page, '#levels b', ['6 matches']);
+    await assertAccessible(page);
+    const aborted = page.waitForEvent('requestfailed', (request) => request.url().includes('cursor='));
+    await page.getByRole('button', { name: 'Stop' }).press('Enter');
+    await aborted;
+    await page.getByText('This search is incomplete: you stopped it').waitFor();
+    await page.keyboard.press('Enter');
+    await shows(page, [50, 40, 30, 20, 10, 0]);
+    await has(page, '#log-incomplete', ['']);
+  });
+
+  it('still says at its end that an earlier answer lacked matches', async (t) => {
+    const page = await open(t, `${APP}&live=off`);
+    await slowRows(page, (body, nth) =>
+      nth === 1 ? body.replace('"reason"', '"partial":true,"reason"') : body,
     );
     await search(page, 'level:error');
-    await page.getByText('This search is incomplete').waitFor();
+    await shows(page, [50, 40, 30, 20, 10, 0]);
+    await page.getByText('Matches may be missing').waitFor();
+  });
+
+  it('says why the logger has ended a search, and continues it on demand', async (t) => {
+    const page = await open(t, `${APP}&live=off`);
+    const refused = '"reason":"error","error":{"code":"too-many-requests","detail":"too many scans"}';
+    await slowRows(page, (body, nth) => (nth === 1 ? body.replace('"reason":"timeout"', refused) : body));
+    await search(page, 'level:error');
+    await has(page, '#log-incomplete', ['This search is incomplete: too many scans.']);
     await press(page, 'Search further');
     await shows(page, [50, 40, 30, 20, 10, 0]);
-    assert.equal(await page.getByText('This search is incomplete').count(), 0);
+    await has(page, '#log-incomplete', ['']);
+  });
+
+  it('says how far back the chart has counted, also after Stop', async (t) => {
+    const page = await open(t, `${APP}&live=off&zone=utc`);
+    const reachedTime = START_MS + 30 * 60_000;
+    const part = { complete: false, cursor: 'a', matches: 3, searched: 30, total: 60, reachedTime };
+    await page.route('**/search/counts?*', async (route) => {
+      if (route.request().url().includes('cursor=a')) return;
+      await route.fulfill({ json: { ...(await (await route.fetch()).json()), ...part } });
+    });
+    await search(page, 'level:error');
+    const reach = `50 %, back to ${new Date(reachedTime).toISOString().slice(0, 19).replace('T', ' ')}`;
+    await has(page, '#log-reach', [`Counting… ${reach}`]);
+    await press(page, 'Stop');
+    await has(page, '#levels b', [`At least 3 matches: counted ${reach}`]);
+    await page.locator('#histogram .uncounted').first().waitFor();
+    await page.unrouteAll();
+    await press(page, 'Continue');
+    await has(page, '#levels b, #histogram .uncounted', ['6 matches']);
   });
 
   it('offers all time when the range has no match', async (t) => {

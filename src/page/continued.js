@@ -1,0 +1,52 @@
+// Follows the cursor of a count or statistic to its end. Each answer covers all that was searched so far, and replaces the one before.
+// So a logger that takes over may begin again, and nothing is counted twice. dlog uses this file too, so it needs no browser.
+
+/** @typedef {{ complete: boolean, matches: number, searched: number, total: number, cursor?: string }} Tally */
+
+/** Long enough to be efficient, and short enough to show progress. */
+export const STEP_MS = 2000;
+/** After so many more answers without progress than with it, the result stays incomplete. */
+const SETBACKS_MAX = 8;
+
+/**
+ * The result is not `complete` if the time is up, or if the loggers get no further.
+ * @template {Tally} Answer
+ * @param {(step: { cursor: string | undefined, timeoutMs: number }) => Promise<Answer>} ask
+ * @param {object} options
+ * @param {number} options.stepMs The timeout of a request.
+ * @param {number} options.stepMaxMs For a logger that cannot continue.
+ * @param {number | undefined} [options.limitMs] For all requests together.
+ * @param {number | undefined} [options.sample] So many matches are enough.
+ * @param {((part: Answer) => unknown) | undefined} [options.onPart] The next request waits for its promise.
+ * @returns {Promise<Answer>}
+ */
+export async function continued(ask, { stepMs, stepMaxMs, limitMs = Infinity, sample = Infinity, onPart }) {
+  const endMs = performance.now() + limitMs;
+  let timeoutMs = Math.min(stepMs, stepMaxMs, limitMs);
+  let last = await ask({ cursor: undefined, timeoutMs });
+  let best = last;
+  let { cursor } = last;
+  let setbacks = 0;
+  let mayAskLonger = timeoutMs < stepMaxMs;
+  while (!last.complete && last.matches < sample) {
+    // Loggers up to 0.8.0 give no cursor, so they get one request with all the time that they allow.
+    if (cursor === undefined && (!mayAskLonger || last.searched === last.total)) return last;
+    await onPart?.(best);
+    const leftMs = Math.floor(endMs - performance.now());
+    if (leftMs <= 0 || setbacks > SETBACKS_MAX) return best;
+    // Behind a load balancer each request may begin again, and only a longer one gets further.
+    timeoutMs = Math.min(cursor === undefined ? stepMaxMs : stepMs * 2 ** setbacks, stepMaxMs, leftMs);
+    mayAskLonger = cursor !== undefined;
+    const next = await ask({ cursor, timeoutMs }).catch((error) => {
+      // Such a logger has taken over.
+      if (cursor !== undefined && error?.code === 'invalid-request') return null;
+      throw error;
+    });
+    cursor = next?.cursor;
+    if (next === null || next.searched <= last.searched) setbacks += 1;
+    else if (next.searched > best.searched) setbacks = Math.max(0, setbacks - 1);
+    last = next ?? last;
+    if (last.searched >= best.searched) best = last;
+  }
+  return last;
+}

@@ -1,0 +1,115 @@
+// The rows of one search, which may take many requests. A request that is cut off is repeated from its cursor, on any logger, and its
+// rows replace those of the first attempt. So no row is missing or shown twice.
+import { isFinal, Refused } from './api.js';
+import { coverageOf, isAboutCoverage } from './coverage.js';
+import { sleep } from './dom.js';
+import { findRows, slim } from './search.js';
+
+/** @import { SearchEnd, SearchHint, SearchProgress } from '../contract/search.ts' */
+/** @import { Row } from './search.js' */
+/**
+ * @typedef {object} Listener
+ * @property {AbortSignal} signal
+ * @property {(problem: string) => void} onConnection Empty once a logger answers.
+ */
+
+const ROWS_MAX = 1000;
+const RETRY_MS = 2000;
+const GAPS = ['shared-topic', 'access-unavailable'];
+
+export class RowSearch {
+  #view;
+  /** The rows before the cursor. @type {readonly Row[]} */
+  #settled = [];
+  /** The rows after it, from a request that has not ended. @type {readonly Row[]} */
+  #unsettled = [];
+  /** @type {string | null} */
+  #cursor = null;
+  /** How many rows are still wanted. */
+  left;
+  hasMore = true;
+  /** Where new records begin. @type {string | undefined} */
+  follow;
+  /** @type {SearchProgress | undefined} */
+  progress;
+  /** Why matches may be missing before the cursor. Only a new search finds them. */
+  missing = '';
+  /** Those about the query. @type {readonly SearchHint[]} */
+  hints = [];
+
+  /** @param {import('./view.js').View} view @param {number} limit */
+  constructor(view, limit) {
+    this.#view = view;
+    this.left = limit;
+  }
+
+  /** Beyond `ROWS_MAX`, the first go. */
+  get rows() {
+    return [...this.#settled, ...this.#unsettled].slice(-ROWS_MAX);
+  }
+
+  /**
+   * Searches until no more rows are wanted, or there are none. Resolves with the reason if it ends before that, and otherwise with an
+   * empty text. Rejects if the search itself is refused, or `signal` aborts.
+   * @param {Listener} listener
+   */
+  async run(listener) {
+    while (this.hasMore && this.left > 0) {
+      const from = this.#cursor;
+      try {
+        const { error, partial } = await this.#request(listener);
+        if (error !== undefined) return error.detail;
+        if (!this.hasMore || this.#cursor !== from) continue;
+        // The same request would give up again. Without `partial`, its logger was stopping.
+        if (partial) return this.missing;
+      } catch (error) {
+        if (listener.signal.aborted || (isFinal(error) && from === null)) throw error;
+        if (isFinal(error)) return error.message;
+        listener.onConnection(error instanceof Refused ? error.message : 'Not connected');
+      }
+      await sleep(RETRY_MS);
+    }
+    return '';
+  }
+
+  /** @param {Listener} listener */
+  async #request({ signal, onConnection }) {
+    /** @type {Row[]} */
+    const rows = [];
+    const end = await findRows(this.#view, {
+      limit: this.left,
+      cursor: this.#cursor,
+      signal,
+      onRow: (row) => {
+        rows.push(slim(row));
+        if (rows.length > this.#unsettled.length) this.#unsettled = rows;
+      },
+      onProgress: (progress) => {
+        this.progress = progress;
+        onConnection('');
+      },
+    });
+    signal.throwIfAborted();
+    this.#unsettled = rows;
+    this.#settle(end);
+    return end;
+  }
+
+  /** @param {SearchEnd} end */
+  #settle(end) {
+    const { cursor, follow, partial, searched, total, hints = [] } = end;
+    const gap = hints.find(({ code }) => GAPS.includes(code));
+    if (gap || partial) this.missing ||= gap?.detail ?? (coverageOf(hints) || 'time ran out');
+    // Only the first answer has hints about the query.
+    if (this.#cursor === null)
+      this.hints = hints.filter((hint) => !GAPS.includes(hint.code) && !isAboutCoverage(hint));
+    this.left -= this.#unsettled.length;
+    this.#settled = this.rows;
+    this.#unsettled = [];
+    this.#cursor = cursor;
+    // Topics that join later have no place in the cursor.
+    this.hasMore = cursor !== null && !(gap && searched === total);
+    this.follow ??= follow;
+    this.progress = end;
+  }
+}
