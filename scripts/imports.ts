@@ -26,7 +26,10 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   // The tools use a logger from outside, so they stand below everything that it is made of.
   { verify: ['index.ts'] },
   { load: ['index.ts'] },
-  { client: ['index.ts', 'internal.ts'], page: ['line.js', 'pod-lines.js', 'trouble-groups.js'] },
+  {
+    client: ['index.ts', 'internal.ts'],
+    page: ['continued.js', 'line.js', 'pod-lines.js', 'trouble-groups.js'],
+  },
   { contract: ['*'], 'config.ts': [] },
   { batch: ['*'] },
   { lib: ['*'] },

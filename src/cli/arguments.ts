@@ -173,6 +173,7 @@ function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environ
       cluster: given.cluster,
       json: given.json === true,
       timeoutMs: given.timeout,
+      isTimeoutGiven: parsed.getOptionValueSourceWithGlobals('timeout') !== 'default',
     };
   } catch (error) {
     throw new UsageError(messageOf(error), command);

@@ -62,6 +62,8 @@ export interface Invocation<Options = unknown> {
   readonly cluster: string | undefined;
   readonly json: boolean;
   readonly timeoutMs: number;
+  /** Otherwise a count may take longer, as long as it advances. */
+  readonly isTimeoutGiven: boolean;
 }
 
 /** Input and output of a command. */

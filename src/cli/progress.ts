@@ -4,6 +4,8 @@ import { grouped, printableLines } from '../lib/text.ts';
 
 const DRAW_EVERY_MS = 100;
 const BAR_COLUMNS = 24;
+/** Most searches are over sooner, and a bar would only flicker. */
+const SEARCH_BAR_AFTER_MS = 200;
 export const ERASE_LINE = '\r\u001b[2K';
 
 export interface ProgressTerminal {
@@ -12,7 +14,7 @@ export interface ProgressTerminal {
 }
 
 /** For a fraction from 0 to 1. */
-export function bar(part: number): string {
+function bar(part: number): string {
   const within = Math.min(1, Math.max(0, part));
   const filled = Math.floor(within * BAR_COLUMNS);
   const percent = String(Math.floor(within * 100)).padStart(3);
@@ -91,6 +93,30 @@ export class Progress {
       ...(more ? [more()] : []),
       clock(elapsedMs),
     ].join('  ');
+  }
+}
+
+/** The progress of a search. Without a terminal it draws nothing. */
+export class SearchBar {
+  readonly #terminal: ProgressTerminal | null;
+  readonly #startMs = performance.now();
+  #isDrawn = false;
+
+  constructor(terminal: ProgressTerminal | null) {
+    this.#terminal = terminal;
+  }
+
+  draw({ searched, total }: { readonly searched: number; readonly total: number }): void {
+    const terminal = this.#terminal;
+    if (terminal === null || total === 0 || performance.now() - this.#startMs < SEARCH_BAR_AFTER_MS) return;
+    const text = `${bar(searched / total)}  ${grouped(searched)} of ${grouped(total)} records searched`;
+    terminal.write(ERASE_LINE + text.slice(0, terminal.columns - 1));
+    this.#isDrawn = true;
+  }
+
+  erase(): void {
+    if (this.#isDrawn) this.#terminal?.write(ERASE_LINE);
+    this.#isDrawn = false;
   }
 }
 

@@ -120,7 +120,7 @@ const CONTEXT_RECORDS_MAX = 1001;
 const TOO_COSTLY = 'query-too-costly';
 const PAGE_MS = 2000;
 /** A page lasts until it has advanced, and a logger may have to start its search thread or read from a bucket first. */
-const OVERRUN_MS = 10_000;
+export const OVERRUN_MS = 10_000;
 /** The loggers' limit for one request. A page by time may take this long before it advances. */
 export const SEARCH_MS = 30_000;
 const FOLLOW_PAUSE_MS = 250;

@@ -3,11 +3,13 @@ import { flag, whole } from '../lib/shapes.ts';
 import { objectOf } from './answers.ts';
 import type { Call } from './attempt.ts';
 import type { Connection } from './connection.ts';
-import { type MatchOptions, PROGRESS, pathOf, SEARCH_MS } from './search.ts';
+import { type MatchOptions, OVERRUN_MS, PROGRESS, pathOf, SEARCH_MS } from './search.ts';
 
 interface TallyOptions extends MatchOptions {
   /** After this, the answer covers only the newest records, and is not `complete`. 30 s by default and at most. */
   readonly timeoutMs?: number | undefined;
+  /** That of an answer that ran out of time. With the same other options, the next answer covers more, and replaces it. */
+  readonly cursor?: string | undefined;
 }
 
 export interface CountsOptions extends TallyOptions {
@@ -62,7 +64,7 @@ export interface PatternsOptions extends TallyOptions {
 
 export type ChangesOptions = Omit<PatternsOptions, 'buckets'>;
 
-export interface TroubleOptions extends TallyOptions {
+export interface TroubleOptions extends Omit<TallyOptions, 'cursor'> {
   /** The most workloads to list. */
   readonly limit?: number | undefined;
 }
@@ -88,15 +90,20 @@ export async function tally<Result>(
   more: object,
 ): Promise<Result> {
   const { topicPath, requestTimeoutMs } = connection.settings;
+  const { cursor, signal } = options;
   const shape = { ...PROGRESS, matches: whole, complete: flag, [LISTS[kind]]: Array.isArray };
   const timeout =
     options.timeoutMs === undefined ? undefined : Math.ceil(Math.min(options.timeoutMs, SEARCH_MS));
+  // A logger that freezes in the middle of a long count is left in time for another to go on.
+  const waitMs = cursor === undefined ? SEARCH_MS : (timeout ?? SEARCH_MS) + OVERRUN_MS;
   const call: Call<Result> = {
     method: 'GET',
-    path: pathOf(topicPath, `/search/${kind}`, options, { ...more, timeout }),
-    timeoutMs: SEARCH_MS + requestTimeoutMs,
+    path: pathOf(topicPath, `/search/${kind}`, options, { ...more, timeout, cursor }),
+    timeoutMs: waitMs + requestTimeoutMs,
     consume: (response) => objectOf(response, shape as object, MAX_TALLY_BYTES),
   };
   const leaderOnly = options.linearizable === true;
-  return (await connection.exchange(call, { signal: options.signal, leaderOnly, repeatable: true })).value;
+  // The logger has too many long scans, and each attempt would add to its work.
+  const final = cursor === undefined ? [] : ['too-many-requests'];
+  return (await connection.exchange(call, { signal, leaderOnly, repeatable: true, final })).value;
 }

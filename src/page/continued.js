@@ -4,7 +4,9 @@
 /** @typedef {{ complete: boolean, matches: number, searched: number, total: number, cursor?: string }} Tally */
 
 /** Long enough to be efficient, and short enough to show progress. */
-export const STEP_MS = 2000;
+const STEP_MS = 2000;
+/** A logger keeps a search only from its second request on, so the work of the first is partly repeated. */
+export const FIRST_STEP_MS = 1000;
 /** After so many more answers without progress than with it, the result stays incomplete. */
 const SETBACKS_MAX = 8;
 
@@ -13,16 +15,16 @@ const SETBACKS_MAX = 8;
  * @template {Tally} Answer
  * @param {(step: { cursor: string | undefined, timeoutMs: number }) => Promise<Answer>} ask
  * @param {object} options
- * @param {number} options.stepMs The timeout of a request.
+ * @param {number} options.firstMs The timeout of the first request.
  * @param {number} options.stepMaxMs For a logger that cannot continue.
  * @param {number | undefined} [options.limitMs] For all requests together.
  * @param {number | undefined} [options.sample] So many matches are enough.
  * @param {((part: Answer) => unknown) | undefined} [options.onPart] The next request waits for its promise.
  * @returns {Promise<Answer>}
  */
-export async function continued(ask, { stepMs, stepMaxMs, limitMs = Infinity, sample = Infinity, onPart }) {
+export async function continued(ask, { firstMs, stepMaxMs, limitMs = Infinity, sample = Infinity, onPart }) {
   const endMs = performance.now() + limitMs;
-  let timeoutMs = Math.min(stepMs, stepMaxMs, limitMs);
+  let timeoutMs = Math.min(firstMs, stepMaxMs, limitMs);
   let last = await ask({ cursor: undefined, timeoutMs });
   let best = last;
   let { cursor } = last;
@@ -35,7 +37,7 @@ export async function continued(ask, { stepMs, stepMaxMs, limitMs = Infinity, sa
     const leftMs = Math.floor(endMs - performance.now());
     if (leftMs <= 0 || setbacks > SETBACKS_MAX) return best;
     // Behind a load balancer each request may begin again, and only a longer one gets further.
-    timeoutMs = Math.min(cursor === undefined ? stepMaxMs : stepMs * 2 ** setbacks, stepMaxMs, leftMs);
+    timeoutMs = Math.min(cursor === undefined ? stepMaxMs : STEP_MS * 2 ** setbacks, stepMaxMs, leftMs);
     mayAskLonger = cursor !== undefined;
     const next = await ask({ cursor, timeoutMs }).catch((error) => {
       // Such a logger has taken over.

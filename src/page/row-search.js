@@ -14,6 +14,8 @@ import { findRows, slim } from './search.js';
  */
 
 const ROWS_MAX = 1000;
+/** A logger that rebuilds its index holds its rows back until the timeout. */
+const FIRST_TIMEOUT = '2s';
 const RETRY_MS = 2000;
 const GAPS = ['shared-topic', 'access-unavailable'];
 
@@ -79,6 +81,7 @@ export class RowSearch {
     const end = await findRows(this.#view, {
       limit: this.left,
       cursor: this.#cursor,
+      timeout: this.#cursor === null ? FIRST_TIMEOUT : undefined,
       signal,
       onRow: (row) => {
         rows.push(slim(row));

@@ -1,7 +1,7 @@
 // The search routes of the API (docs/reference/search.md).
 import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
-import { continued, STEP_MS } from './continued.js';
+import { continued, FIRST_STEP_MS } from './continued.js';
 import { asDrawn, isPlainLine, withErasures, withoutColours } from './line.js';
 import { linesAround } from './pod-lines.js';
 
@@ -105,14 +105,14 @@ export function slim(row) {
 /**
  * The first matches in the view's order, or those after `cursor`.
  * @param {View} view
- * @param {{ limit: number, cursor: string | null, signal: AbortSignal, onRow: (row: SearchRow) => void, onProgress?: (progress: SearchProgress) => void }} options
+ * @param {{ limit: number, cursor: string | null, timeout?: string | undefined, signal: AbortSignal, onRow: (row: SearchRow) => void, onProgress?: (progress: SearchProgress) => void }} options
  * @returns {Promise<SearchEnd>}
  */
-export async function findRows(view, { limit, cursor, signal, onRow, onProgress }) {
+export async function findRows(view, { limit, cursor, timeout = TIMEOUT, signal, onRow, onProgress }) {
   const { topic, q, order } = view;
   // A cursor has the times and the order of its first request.
   const start = cursor === null ? { ...scopeOf(view), sort: 'time', order } : { topic, q, cursor };
-  const parameters = { ...start, ...SHOWN, limit, progress: true, timeout: TIMEOUT };
+  const parameters = { ...start, ...SHOWN, limit, progress: true, timeout };
   return eachRow(await get('search', parameters, { signal: bounded(signal) }), onRow, onProgress);
 }
 
@@ -223,7 +223,7 @@ export const wholeSummaryOf = (route, view, more, { signal, isRenewed, onPart, l
       summaryOf(route, view, { ...more, cursor, timeout: `${timeoutMs}ms` }, signal),
     {
       // Patterns take a sample that fits their time.
-      stepMs: route === 'patterns' ? TIMEOUT_MAX_MS : STEP_MS,
+      firstMs: route === 'patterns' ? TIMEOUT_MAX_MS : FIRST_STEP_MS,
       stepMaxMs: TIMEOUT_MAX_MS,
       limitMs,
       sample: more.sample,

@@ -9,12 +9,12 @@ import type { Given, Invocation } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { all, listOf, name } from '../option-values.ts';
+import { countToEnd, requireComplete } from './counting.ts';
 import { type Filter, lineFilterOf, repeatFilter } from './logs-filters.ts';
 import * as matching from './matching.ts';
 import { excluding, kubectlQueryOf, labelTermsOf, oneOf, termsForBareName } from './pod-query.ts';
 import { type Print, printerFor, printNew } from './search.ts';
 import { SearchPages } from './search-pages.ts';
-import { requestOf, requireComplete } from './stats.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 /** A terminal cannot show ninety days. */
@@ -214,7 +214,9 @@ async function previousRunsOf(context: matching.SearchContext): Promise<string> 
   // The user's query narrows the lines of a run, but must not choose the run.
   const query = `${matching.podsOf(context)} AND (${RUN}:>0 OR stream:event ${RUN}:*)`;
   const grouping = { by: ['k8s.pod.uid', 'container', 'stream'], field: RUN, limit: 3 * PREVIOUS_MAX + 1 };
-  const found = await context.client.searchStats({ ...requestOf(context), query, ...grouping });
+  const found = await countToEnd(context, (request) =>
+    context.client.searchStats({ ...request, query, ...grouping }),
+  );
   requireComplete(found);
   const runs = new Map<string, number>();
   for (const { by, max } of found.groups) {

@@ -7,6 +7,7 @@ import { grouped } from '../../lib/text.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { sparkline } from '../numbers.ts';
 import { jsonLine, table } from '../output.ts';
+import { countToEnd, requestOf, requireComplete } from './counting.ts';
 import {
   noteHints,
   noteNoMatch,
@@ -15,7 +16,7 @@ import {
   searching,
   withMatchOptions,
 } from './matching.ts';
-import { cut, requestOf, requireComplete } from './stats.ts';
+import { cut } from './stats.ts';
 import { nameOf, type PlaceOf, printTrouble, secondOf, workloadsQueryOf } from './trouble.ts';
 
 const DEFAULT_PATTERNS = 20;
@@ -83,7 +84,11 @@ export async function patterns(context: SearchContext<PatternsOptions>, placeOf?
   const [found] = await Promise.all([
     changed
       ? changesOf(context, limit)
-      : client.searchPatterns({ ...requestOf(context), limit, buckets: TREND_BUCKETS }),
+      : countToEnd(
+          context,
+          (request) => client.searchPatterns({ ...request, limit, buckets: TREND_BUCKETS }),
+          { beginsLong: true },
+        ),
     changed && !invocation.json && printTroubleFirst(context, placeOf),
   ]);
   if (invocation.json) terminal.out(jsonLine(found));
@@ -105,13 +110,24 @@ export async function patterns(context: SearchContext<PatternsOptions>, placeOf?
 
 async function changesOf(context: SearchContext<PatternsOptions>, limit: number): Promise<Found> {
   const { client, invocation } = context;
-  const request = { ...requestOf(context), since: invocation.options.since ?? CHANGES_SINCE, limit };
-  const changes = await client.searchChanges(request).catch((error: unknown) => {
+  // During a long first request, the list of trouble is printed before a progress bar is drawn.
+  const counting = { whole: requestOf(context), beginsLong: true };
+  const wanted = { since: invocation.options.since ?? CHANGES_SINCE, limit };
+  const changes = await countToEnd(
+    context,
+    (request) => client.searchChanges({ ...request, ...wanted }),
+    counting,
+  ).catch((error: unknown) => {
     if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
   });
   if (changes && !invocation.json) return changes;
   // Loggers of 0.5.0 can only compare patterns, and programs read those in the JSON.
-  const found = await client.searchPatterns({ ...request, buckets: TREND_BUCKETS, compare: 'previous' });
+  const found = await countToEnd(
+    context,
+    (request) =>
+      client.searchPatterns({ ...request, ...wanted, buckets: TREND_BUCKETS, compare: 'previous' }),
+    counting,
+  );
   const patterns = found.patterns.filter(({ change }) => change !== undefined);
   const complete = found.complete && changes?.complete !== false;
   const older = { changes: patterns.map((one) => ({ ...one, workloads: [] })), changeCount: 0, events: [] };

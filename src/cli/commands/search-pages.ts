@@ -3,13 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { SearchOptions, SearchPage } from '../../client/index.ts';
 import { gapIn } from '../../contract/search.ts';
 import { Deadline } from '../../lib/deadline.ts';
-import { grouped } from '../../lib/text.ts';
 import { CliError } from '../failures.ts';
-import { bar, ERASE_LINE } from '../progress.ts';
+import { SearchBar } from '../progress.ts';
 import type { SearchContext } from './matching.ts';
 
-/** Most searches are over sooner, and a bar would only flicker. */
-const BAR_AFTER_MS = 200;
 const REVIEW_PAUSE_MS = 500;
 const TIME_RAN_OUT =
   'time ran out before all records were read, so matches may be missing; --since narrows the search';
@@ -82,25 +79,19 @@ async function* withProgress(
   { client, invocation, terminal, matches }: SearchContext,
 ): AsyncGenerator<SearchPage> {
   const stalled = new AbortController();
-  const startMs = performance.now();
+  const bar = new SearchBar(terminal.progress);
   let deadline: Deadline | undefined;
-  let isDrawn = false;
   const watch = (): void => {
     deadline?.clear();
     deadline = new Deadline(invocation.timeoutMs, () => stalled.abort());
   };
   const pause = (): void => {
     deadline?.clear();
-    if (isDrawn) terminal.progress?.write(ERASE_LINE);
-    isDrawn = false;
+    bar.erase();
   };
-  const onProgress = ({ searched, total }: { readonly searched: number; readonly total: number }): void => {
+  const onProgress: SearchOptions['onProgress'] = (progress) => {
     watch();
-    const { progress } = terminal;
-    if (progress === null || total === 0 || performance.now() - startMs < BAR_AFTER_MS) return;
-    const text = `${bar(searched / total)}  ${grouped(searched)} of ${grouped(total)} records searched`;
-    progress.write(ERASE_LINE + text.slice(0, progress.columns - 1));
-    isDrawn = true;
+    bar.draw(progress);
   };
   const signal = AbortSignal.any([terminal.signal, stalled.signal]);
   try {

@@ -1,16 +1,16 @@
 // dlog stats, dlog fields and dlog search --count: numbers about the matches of a query, as tables. A terminal also gets bars.
 import { InvalidArgumentError } from 'commander';
 import type { SearchStats } from '../../client/index.ts';
-import { LEVELS, SEARCH_PARAMETERS, type SearchCounts, STATISTICS } from '../../contract/search.ts';
+import { LEVELS, SEARCH_PARAMETERS, STATISTICS } from '../../contract/search.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import { deadlineOf, type Given } from '../context.ts';
+import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
-import { CliError } from '../failures.ts';
 import { localTime } from '../found-text.ts';
 import { barOf, quantityText, sparkline } from '../numbers.ts';
 import { listOf } from '../option-values.ts';
 import { jsonLine, table } from '../output.ts';
+import { countToEnd, requireComplete } from './counting.ts';
 import { noteHints, noteNoMatch, type SearchContext, searching, withMatchOptions } from './matching.ts';
 
 const HISTOGRAM_BUCKETS = 20;
@@ -21,8 +21,6 @@ const FIELD_VALUE_COLUMNS = 24;
 const FIELD_SAMPLE = 10_000;
 /** The loggers' limit for groups times buckets. */
 const POINTS_MAX = 10_000;
-/** Of --timeout. The rest is for finding a logger and for its answer. */
-const COUNTING_SHARE = 0.8;
 
 type Sort = (typeof STATISTICS)[number] | `p${number}`;
 type Numbers = Omit<SearchStats['groups'][number], 'by' | 'buckets'>;
@@ -112,24 +110,6 @@ function checkStats(given: Given<StatsOptions>): string | null {
   return null;
 }
 
-export const requestOf = (context: SearchContext) => ({
-  ...context.matches,
-  timeoutMs: COUNTING_SHARE * context.invocation.timeoutMs,
-  signal: deadlineOf(context),
-});
-
-/** After the numbers were printed. A script must not take a part for the whole. */
-export function requireComplete({
-  complete,
-  searched,
-  total,
-}: Pick<SearchCounts, 'complete' | 'searched' | 'total'>): void {
-  if (complete) return;
-  if (searched === total) throw new CliError('not-in-time', 'some topics are missing', { hint: 'try again' });
-  const message = `time ran out: the numbers cover only the newest ${grouped(searched)} of ${grouped(total)} records`;
-  throw new CliError('not-in-time', message, { hint: 'narrow the search with --since, --topic or a word' });
-}
-
 export const cut = (text: string, columns: number): string =>
   text.length > columns ? `${text.slice(0, columns - 1).toWellFormed()}…` : text;
 const bucketTime = (timeMs: number, stepMs: number): string =>
@@ -138,7 +118,9 @@ const bucketTime = (timeMs: number, stepMs: number): string =>
 /** As grep -c for a pipe. A terminal gets the histogram above the number. */
 export async function count(context: SearchContext): Promise<void> {
   const { client, invocation, terminal } = context;
-  const counts = await client.searchCounts({ ...requestOf(context), buckets: HISTOGRAM_BUCKETS });
+  const counts = await countToEnd(context, (request) =>
+    client.searchCounts({ ...request, buckets: HISTOGRAM_BUCKETS }),
+  );
   const { buckets, stepMs, matches } = counts;
   if (invocation.json) terminal.out(jsonLine(counts));
   else if (!terminal.isScreen || matches === 0) terminal.out(`${matches}\n`);
@@ -183,15 +165,9 @@ async function stats(context: SearchContext<StatsOptions>): Promise<void> {
   const percentiles = field === undefined ? undefined : [...percents].sort((a, b) => a - b);
   const hasSparklines = terminal.isScreen && !invocation.json && limit * SPARKLINE_BUCKETS <= POINTS_MAX;
   const timing = { buckets: buckets ?? (hasSparklines ? SPARKLINE_BUCKETS : undefined) };
-  const found = await client.searchStats({
-    ...requestOf(context),
-    by,
-    field,
-    percentiles,
-    sort,
-    limit,
-    ...timing,
-  });
+  const found = await countToEnd(context, (request) =>
+    client.searchStats({ ...request, by, field, percentiles, sort, limit, ...timing }),
+  );
   if (invocation.json) terminal.out(jsonLine(found));
   else if (found.groups.length === 0) await noteNoMatch(context, found);
   else {
@@ -279,13 +255,13 @@ function notesOf(
 async function fields(context: SearchContext<OptionsOf<typeof fieldsCommand>>): Promise<void> {
   const { client, invocation, terminal } = context;
   const { all, limit } = invocation.options;
-  const found = await client.searchFields({
-    ...requestOf(context),
-    limit,
-    values: 3,
-    sample: all ? undefined : FIELD_SAMPLE,
-  });
-  const isSample = !all && !found.complete && found.matches === FIELD_SAMPLE;
+  const sample = all ? undefined : FIELD_SAMPLE;
+  const found = await countToEnd(
+    context,
+    (request) => client.searchFields({ ...request, limit, values: 3, sample }),
+    { sample },
+  );
+  const isSample = !all && !found.complete && found.matches >= FIELD_SAMPLE;
   if (invocation.json) terminal.out(jsonLine(found));
   else if (found.matches === 0) await noteNoMatch(context, found);
   else {

@@ -9,9 +9,9 @@ import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { localTime } from '../found-text.ts';
 import { jsonLine, line } from '../output.ts';
+import { requestOf } from './counting.ts';
 import { noteHints, type SearchContext, searching, withMatchOptions } from './matching.ts';
 import { kubectlQueryOf, labelTermsOf, oneOf } from './pod-query.ts';
-import { requestOf } from './stats.ts';
 
 /** Gives the text that ends a row, with which a reader finds its example. */
 export type PlaceOf = (example: SearchPattern['example']) => string;

@@ -82,7 +82,8 @@ function invocationOf(
   const { act } = print
     ? (searching((context) => print(context, input), undefined, queryOf) as Behaviour)
     : command.behaviour;
-  const invocation = { ...command, timeoutMs: access.timeoutMs };
+  // An agent waits for each call, and sees no progress.
+  const invocation = { ...command, timeoutMs: access.timeoutMs, isTimeoutGiven: true };
   const behaviour: Behaviour = {
     roles: ['read'],
     act(context) {

@@ -118,7 +118,7 @@ export class ScriptedLogger {
   }
 }
 
-function json(
+export function json(
   response: ServerResponse,
   status: number,
   body: object,

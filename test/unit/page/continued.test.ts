@@ -17,12 +17,12 @@ async function follow(answers, options = {}) {
   const parts = [];
   const ask = async ({ cursor = '-', timeoutMs }) => {
     const answer = answers[asked.length % answers.length];
-    assert.ok(asked.push(`${cursor} ${timeoutMs}`) < 100, 'it must end');
+    assert.ok(asked.push(`${cursor} ${timeoutMs / 1000}`) < 100, 'it must end');
     if (answer instanceof Error) throw answer;
     return answer;
   };
   const onPart = (part) => parts.push(part.matches);
-  const { matches } = await continued(ask, { stepMs: 2, stepMaxMs: 30, onPart, ...options });
+  const { matches } = await continued(ask, { firstMs: 2000, stepMaxMs: 30_000, onPart, ...options });
   return { matches, asked, parts };
 }
 
@@ -61,7 +61,7 @@ describe('a count that takes several requests', () => {
     assert.rejects(follow([tally(5, 'a'), refusal('too-many-requests')]), { code: 'too-many-requests' }));
 
   it('ends at its time limit, at its sample, and if only topics are missing', async () => {
-    assert.deepEqual((await follow([tally(5, 'a')], { limitMs: 1 })).asked, ['- 1']);
+    assert.deepEqual((await follow([tally(5, 'a')], { limitMs: 1 })).asked, ['- 0.001']);
     assert.deepEqual((await follow([tally(5)], { sample: 5 })).asked, ['- 2']);
     assert.deepEqual((await follow([{ ...tally(100), complete: false }])).asked, ['- 2']);
   });

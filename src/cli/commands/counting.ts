@@ -1,0 +1,71 @@
+// Counts and statistics as dlog asks for them: to their end, however long that takes, unless the user has given a --timeout.
+import type { SearchCounts } from '../../contract/search.ts';
+import { grouped } from '../../lib/text.ts';
+import { continued, FIRST_STEP_MS } from '../../page/continued.js';
+import { deadlineOf } from '../context.ts';
+import { CliError } from '../failures.ts';
+import { SearchBar } from '../progress.ts';
+import type { SearchContext } from './matching.ts';
+
+/** Of --timeout. The rest is for finding a logger and for its answer. */
+const COUNTING_SHARE = 0.8;
+/** The loggers' limit for one request. */
+const REQUEST_MAX_MS = 30_000;
+
+type Tally = Pick<SearchCounts, 'complete' | 'matches' | 'searched' | 'total' | 'cursor'>;
+type Request = ReturnType<typeof requestOf> & { readonly cursor: string | undefined };
+
+interface Counting {
+  /** So many matches are enough. */
+  readonly sample?: number | undefined;
+  /** Patterns take a sample that fits the time of their request, so a short one would make them less exact. */
+  readonly beginsLong?: boolean;
+  /** For counts that share one --timeout. */
+  readonly whole?: ReturnType<typeof requestOf>;
+}
+
+/** For a single request. */
+export const requestOf = (context: SearchContext) => ({
+  ...context.matches,
+  timeoutMs: COUNTING_SHARE * context.invocation.timeoutMs,
+  signal: deadlineOf(context),
+});
+
+/** Shows the progress meanwhile. The default of --timeout limits only the wait for each answer. */
+export async function countToEnd<Answer extends Tally>(
+  context: SearchContext,
+  ask: (request: Request) => Promise<Answer>,
+  { sample, beginsLong = false, whole = requestOf(context) }: Counting = {},
+): Promise<Answer> {
+  const { invocation, terminal } = context;
+  const { isTimeoutGiven } = invocation;
+  const bar = new SearchBar(terminal.progress);
+  const stepMaxMs = Math.min(whole.timeoutMs, REQUEST_MAX_MS);
+  try {
+    const { cursor: _cursor, ...answer } = await continued(
+      (step) => ask({ ...(isTimeoutGiven ? whole : requestOf(context)), ...step }),
+      {
+        firstMs: beginsLong || terminal.progress === null ? stepMaxMs : FIRST_STEP_MS,
+        stepMaxMs,
+        limitMs: isTimeoutGiven ? whole.timeoutMs : undefined,
+        sample,
+        onPart: (part) => bar.draw(part),
+      },
+    );
+    return answer as Answer;
+  } finally {
+    bar.erase();
+  }
+}
+
+/** After the numbers were printed. A script must not take a part for the whole. */
+export function requireComplete({
+  complete,
+  searched,
+  total,
+}: Pick<SearchCounts, 'complete' | 'searched' | 'total'>): void {
+  if (complete) return;
+  if (searched === total) throw new CliError('not-in-time', 'some topics are missing', { hint: 'try again' });
+  const message = `time ran out: the numbers cover only the newest ${grouped(searched)} of ${grouped(total)} records`;
+  throw new CliError('not-in-time', message, { hint: 'narrow the search with --since, --topic or a word' });
+}
