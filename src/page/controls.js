@@ -24,7 +24,7 @@ const isUtc = () => currentView().zone === 'utc';
 export function makeControls() {
   onSubmit('log-form', () => {
     remember(query.value);
-    go({ q: withPicksLast(query.value), columns: columnsFor(query.value) });
+    go({ q: withPicksLast(query.value), ...groupChangesFor(query.value) });
   });
   makePeriod();
   onClick('log-utc', () => go({ zone: isUtc() ? '' : 'utc' }));
@@ -95,13 +95,17 @@ function choiceOf(name, text) {
   return element('div', {}, box, only);
 }
 
-/** A named group gets a column when it enters the query, and loses it when it leaves. @param {string} next */
-function columnsFor(next) {
-  const { q, columns } = currentView();
+/** A named group gets a column when it enters the query. When it leaves, nothing shows it any more. @param {string} next */
+function groupChangesFor(next) {
+  const { q, columns, by, field } = currentView();
   const former = groupNamesIn(q);
   const names = groupNamesIn(next);
-  const kept = columns.filter((name) => names.includes(name) || !former.includes(name));
-  return [...kept, ...names.filter((name) => !former.includes(name))];
+  const stays = (/** @type {string} */ name) => names.includes(name) || !former.includes(name);
+  return {
+    columns: [...columns.filter(stays), ...names.filter((name) => !former.includes(name))],
+    by: by.filter(stays),
+    field: stays(field) ? field : '',
+  };
 }
 
 /** @param {View} view */

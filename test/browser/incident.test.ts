@@ -141,16 +141,17 @@ describe('the Logs view in an incident', () => {
     assert.deepEqual((await page.locator('.trace').textContent())?.split('\n').slice(1), TRACE);
   });
 
-  it('wraps a long line, with its time in a named zone and its level once', async (t) => {
+  it('wraps a long line on demand, with its time in a named zone and its level once', async (t) => {
     const page = await open(t, 'topic=java&q=sentence', { timezoneId: 'Asia/Kolkata' });
     await page.getByRole('columnheader', { name: 'Time (UTC+5:30)' }).waitFor();
     await has(page, '#log .line td', ['2026-01-31 17:30:02.003', 'info', LONG]);
+    await press(page, 'Wrap');
     for (const width of [1280, 390]) {
       await page.setViewportSize({ width, height: 800 });
       assert.deepEqual(await overflowing(page), []);
       const isCut = await page
         .locator('#log .text > div')
-        .evaluate((text) => text.scrollHeight > text.clientHeight);
+        .evaluate((text) => text.scrollHeight > text.clientHeight || text.scrollWidth > text.clientWidth);
       assert.equal(isCut, false, `at ${width} px`);
     }
   });

@@ -165,6 +165,19 @@ describe('the Logs view on a laptop', () => {
     assert.equal(await page.evaluate('document.activeElement.id'), 'log-scroll');
   });
 
+  it('gives a named group a column and statistics, while the query has it', async (t) => {
+    const page = await openSpring(t);
+    await search(page, String.raw`/Order [1-3] gave up after (?<took>\d+ms)/`);
+    await has(page, '#log td.column', ['300ms', '200ms', '100ms']);
+    await pressKey(page, 'Statistics');
+    await page.locator('#chart-stat').selectOption('max');
+    await pressKey(page, /^200 ms: show the lines/);
+    await has(page, '#log td.column', ['300ms', '200ms']);
+    await search(page, 'ending7');
+    await has(page, '#log .column, #log mark', ['ending7']);
+    assert.equal(await page.locator('#chart-stat').inputValue(), 'count');
+  });
+
   it('keeps the lines in place while a long, short or empty list loads', async (t) => {
     const page = await open(t);
     const top = async () => (await page.locator('#results').boundingBox())?.y;

@@ -9,6 +9,18 @@ const states = unit('search/pod-states');
 const rebuild = unit('search/full-volume');
 
 export const COVERAGE_MUTANTS = mutantsOf({
+  'a count that gets no further never ends': [
+    'src/page/continued.js',
+    ' || setbacks > SETBACKS_MAX',
+    '',
+    unit('page/continued'),
+  ],
+  'a count outlasts a given --timeout': [
+    'src/cli/arguments.ts',
+    "parsed.getOptionValueSourceWithGlobals('timeout') !== 'default'",
+    'false',
+    unit('cli/commands/counting'),
+  ],
   'an answer with unread records is complete': [COVERAGE, 'run.isComplete && ', '', rebuild],
   'an answer with early rows is complete': [COVERAGE, '!lacksRecords && ', '', rebuild],
   'a cursor passes a gap that only its likely bound rules out': [
