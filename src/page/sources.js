@@ -44,7 +44,7 @@ export async function loadSources(view, loading) {
     if (field === 'workload' && q === view.q && found.get('namespace')?.values.length === 0) continue;
     // A pick makes a search shorter, so the values beside it must not take a scan of everything.
     const limitMs = q === view.q ? undefined : TIMEOUT_MAX_MS;
-    const draw = (/** @type {SearchValues} */ part) => showAnswers(found.set(field, part));
+    const draw = (/** @type {SearchValues} */ part) => showPart(found.set(field, part));
     found.set(
       field,
       await wholeSummaryOf(
@@ -57,6 +57,15 @@ export async function loadSources(view, loading) {
     );
   }
   showAnswers(found);
+}
+
+/** The lists that wait for their turn stay, so that a pick can narrow a long search. @param {ReadonlyMap<string, SearchValues>} found */
+function showPart(found) {
+  for (const [field, answer] of answers) {
+    const values = answer.values.map(({ value }) => ({ value, count: 0 }));
+    answers.set(field, { ...answer, values, complete: false });
+  }
+  showAnswers(new Map([...answers, ...found]));
 }
 
 /** @param {ReadonlyMap<string, SearchValues>} found */
@@ -94,7 +103,7 @@ function listOf(name, { values, exact, complete }) {
   const items = shown.map((one) =>
     itemOf(name, one.value, picked.includes(one.value), {
       matches: one.count,
-      highest: values[0]?.count ?? 1,
+      highest: values[0]?.count || 1,
       isExact: exact && complete && !(isCut && one.count === 0),
     }),
   );
