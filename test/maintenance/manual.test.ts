@@ -64,6 +64,7 @@ describe("the README's install", NEEDS_LAB, () => {
     lost = leader.node;
     await arena.lead(leader.name);
     await maintenance.drain(drained.node);
+    await rules.linesAreAsPrinted();
     rules.noAppendFailed();
     await maintenance.powerOff(lost);
     await maintenance.uncordon(drained.node);

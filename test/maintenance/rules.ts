@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { historyNow } from '../../src/verify/index.ts';
 import { runCli } from '../support/cli.ts';
 import { eventually } from '../support/cluster.ts';
+import { assertAsPrinted } from '../support/kube-lines.ts';
 import { apiCall } from '../support/kube-proxy.ts';
 import { NAME, RECOVERY_MS } from '../support/kube-stack.ts';
 import type { Maintenance } from './maintenance.ts';
@@ -54,6 +55,13 @@ export class Rules {
 
   noAppendFailed(): void {
     assert.deepEqual(this.#maintenance.client.failures, [], 'appends failed during planned maintenance');
+  }
+
+  /** Also ends the printing pods, because the faults that follow may lose the lines that a node has not sent. */
+  async linesAreAsPrinted(): Promise<void> {
+    const { lines } = this.#maintenance.arena;
+    assertAsPrinted(await lines.check(), false);
+    await lines.namespace.kubectl(['delete', 'daemonset', 'writer']);
   }
 
   /** Checks evictions until `signal` aborts, because a pod may be evictable for only a few seconds. */

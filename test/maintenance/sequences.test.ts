@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assertAsPrinted } from '../support/kube-lines.ts';
 import { Maintenance, NEEDS_LAB } from './maintenance.ts';
 import { Rules } from './rules.ts';
 import { describeStep, generateSequence, type Step } from './sequence.ts';
@@ -23,7 +22,7 @@ async function performAll(maintenance: Maintenance, rules: Rules, steps: Step[],
     if (!step.isPlanned) continue;
     if (!steps[index + 1]?.isPlanned) {
       await rules.appendsResume();
-      assertAsPrinted(await maintenance.arena.lines.check(), false);
+      await rules.linesAreAsPrinted();
     }
     rules.noAppendFailed();
   }
