@@ -5,8 +5,10 @@ import { test } from 'node:test';
 import { Readers } from '../../../src/api/reading/readers.ts';
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
+import { LogClient } from '../../../src/client/index.ts';
 import { Arbiters } from '../../../src/lib/arbiter.ts';
 import { PAUSED_SEARCHES } from '../../../src/lib/queues.ts';
+import { continued } from '../../../src/page/continued.js';
 import { Tokens } from '../../../src/security/index.ts';
 import { startApi, until } from '../../support/api.ts';
 import { ALWAYS, loggerOf, NEVER } from '../../support/search-engine.ts';
@@ -39,8 +41,21 @@ async function slowApi(t, options = {}) {
   await logger.index();
   const { mock: opens } = t.mock.method(api.searches, 'open', logger.open);
   const get = async (path) => (await fetch(api.url + path)).json();
-  return { opens, get, endMs: Date.now() };
+  return { url: api.url, opens, get, endMs: Date.now() };
 }
+
+test('the loop of the page and dlog counts each record once, although its logger changes', async (t) => {
+  await using first = new LogClient({ target: (await slowApi(t)).url });
+  await using second = new LogClient({ target: (await slowApi(t)).url });
+  let requests = 0;
+  const ask = ({ cursor }) => {
+    requests += 1;
+    return (requests <= 3 ? first : second).searchStats({ field: 'ms', cursor, timeoutMs: 0 });
+  };
+  const { complete, matches, groups } = await continued(ask, { firstMs: 0, stepMaxMs: 0 });
+  assert.deepEqual([complete, matches, groups[0].sum], [true, 180, 6525]);
+  assert.ok(requests > 4);
+});
 
 test('each aggregation reaches with its cursor what one request finds', async (t) => {
   const { get, opens, endMs } = await slowApi(t);
