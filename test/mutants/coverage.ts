@@ -22,6 +22,12 @@ export const COVERAGE_MUTANTS = mutantsOf({
     unit('cli/commands/counting'),
   ],
   'an answer with unread records is complete': [COVERAGE, 'run.isComplete && ', '', rebuild],
+  'a count that skipped records is complete': [
+    'src/api/search/routes.ts',
+    'complete: coverage.complete',
+    'complete: scope.gap === null',
+    unit('api/search-cut-short'),
+  ],
   'an answer with early rows is complete': [COVERAGE, '!lacksRecords && ', '', rebuild],
   'a cursor passes a gap that only its likely bound rules out': [
     BY_TIME,

@@ -9,10 +9,12 @@ const OVERLAP = 'src/api/ingest/repeats/overlap.ts';
 const RECEIPTS = 'src/api/ingest/repeats/receipts.ts';
 const SENDERS = 'src/api/ingest/repeats/senders.ts';
 const SIGNATURE = 'src/api/ingest/repeats/signature.ts';
+const TAILS = 'src/api/ingest/repeats/tails.ts';
 const UNMATCHED = 'src/api/ingest/repeats/unmatched.ts';
 
 const repeats = unit('api/ingest/repeats');
 const random = unit('api/ingest/repeats-random');
+const tails = unit('api/ingest/tails');
 const twins = unit('api/ingest/repeats-twins');
 
 const FAULTS: Faults = {
@@ -57,6 +59,10 @@ const FAULTS: Faults = {
     repeats,
   ],
   'a request outlasts its epoch': [INGEST, 'attempt.parts.epoch !== service.cluster.epoch', 'false', repeats],
+  'tails: uncommitted records count': [TAILS, 'to > log.offsets.commit', 'false', tails],
+  'tails: a record of this epoch is inherited': [TAILS, 'baseOffset >= to', 'baseOffset > to', tails],
+  'tails: records are read twice': [TAILS, 'tail.from = from;', '', tails],
+  'tails: new lines wait for the bucket': [TAILS, 'wanted, log.localFirst,', 'wanted,', tails],
   'repeats ignore the topic': [INGEST, '[main.topicId, ', '[', twins],
   'repeats ignore the partition': [INGEST, 'job.partition, job.sender', 'job.sender', twins],
   'repeats ignore the sender': [INGEST, ', job.sender]', ']', twins],

@@ -23,10 +23,12 @@ import { RESTORE_MUTANTS } from './restore.ts';
 import { ROUTE_MUTANTS } from './routes.ts';
 import { SCAN_MUTANTS } from './scans.ts';
 import { SCRUB_MUTANTS } from './scrub.ts';
+import { INDEX_MUTANTS } from './search-index.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SEVERAL_TOPICS_MUTANTS } from './several-topics.ts';
 import { SPACE_MUTANTS } from './space.ts';
 import { STALL_MUTANTS } from './stalls.ts';
+import { WATCHER_MUTANTS } from './watcher.ts';
 import { WIRING_MUTANTS } from './wiring.ts';
 
 /** What to run: test files, or the simulation with the seeds from 1 on, either a schedule or random use. */
@@ -411,6 +413,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...OWNER_MUTANTS,
   ...SCAN_MUTANTS,
   ...AUDIT_MUTANTS,
+  ...INDEX_MUTANTS,
+  ...WATCHER_MUTANTS,
   ...CLEANER_MUTANTS,
   ...ERASURE_MUTANTS,
   ...MERGING_MUTANTS,

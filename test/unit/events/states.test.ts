@@ -129,3 +129,16 @@ test('what is saved fits into a ConfigMap, and has the stuck pods first', () => 
   assert.ok(states.saved.length < 300_000);
   assert.equal(JSON.parse(states.saved)[0].pod.name, 'web');
 });
+
+test("a warning in another namespace does not count, although it names the pod's uid", () => {
+  const foreign = event('bank/Pod/web', 'Any', { type: 'Warning', involvedObject: ready(0).metadata });
+  assert.deepEqual(linesOf({ 0: creating, 1: (states) => states.noteEvent(foreign) }), ['300 waiting']);
+});
+
+test('the next watcher records the deletion of a pod that has crashed and recovered', () => {
+  const first = new PodStates();
+  assert.deepEqual(linesOf({ 0: crashed(ready(0)) }, 200, first), ['30 ready']);
+  const next = new PodStates();
+  next.restore(first.saved);
+  assert.deepEqual(linesOf({ 600: deleted }, 1000, next), ['603 deleted']);
+});

@@ -1,0 +1,28 @@
+// Faults that make an answer depend on the index, or on the logger that a block was copied from.
+import { mutantsOf, unit } from './faults.ts';
+
+const CANDIDATES = 'src/search/scan/candidates.ts';
+const COPIER = 'src/search/indexer/copier.ts';
+const SLOTS = 'src/search/summaries/slots.ts';
+const SUMMARY = 'src/search/summaries/summary.ts';
+
+const periods = unit('search/periods');
+const askedWith = (field: string) =>
+  [COPIER, 'nameOf(partition)', `nameOf({ ...partition, ${field} })`, unit('search/copier')] as const;
+
+export const INDEX_MUTANTS = mutantsOf({
+  'copy: a block is asked for under its name from before an erasure': askedWith('erasedBelow: 0'),
+  'copy: a block is asked for under its name from before an erasure of keys': askedWith('keysErasedBy: 0'),
+  'copy: a block is asked for without the pattern of its topic': askedWith('reading: null'),
+  "period: a summary's ends a millisecond late": [SUMMARY, '>= period.untilMs', '> period.untilMs', periods],
+  "period: a summary's begins a millisecond early": [
+    SUMMARY,
+    '< period.sinceMs',
+    '< period.sinceMs - 1',
+    periods,
+  ],
+  "period: a slot's ends a millisecond late": [SLOTS, '>= untilMs', '> untilMs', periods],
+  "period: a slot's begins a millisecond late": [SLOTS, '< sinceMs', '<= sinceMs', periods],
+  'period: a slot lacks its last millisecond': [SLOTS, 'nextMs - 1', 'nextMs - 2', periods],
+  "period: a block's ends a millisecond late": [CANDIDATES, 'maxMs < untilMs', 'maxMs <= untilMs', periods],
+});
