@@ -4,7 +4,7 @@ import { globSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { after, before, describe, it, type TestContext, test } from 'node:test';
+import { before, describe, it, type TestContext, test } from 'node:test';
 import { INDEX_VERSION, TIMES_VERSION } from '../../src/search/blocks/block.ts';
 import { runCli } from '../support/cli.ts';
 import { testConsul } from '../support/consul.ts';
@@ -112,6 +112,9 @@ function assertUsedBucketIndex({ dataDir }: LoggerProcess, directory: string): v
     assert.notDeepEqual(globSync(`${dataDir}/search/**/*.part`), []);
 }
 
+// It warms up during the tests without a bucket. Those with one report its failure.
+S3Server.shared().catch(() => {});
+
 const formats = Object.keys(FORMATS).map(Number);
 
 for (const format of formats.filter((one) => one < BUCKET_FORMAT))
@@ -128,9 +131,8 @@ for (const format of formats.filter((one) => one < BUCKET_FORMAT))
 describe('with its bucket', () => {
   let s3: S3Server;
   before(async () => {
-    s3 = await S3Server.start();
+    s3 = await S3Server.shared();
   });
-  after(() => s3?.close());
 
   /** Collects a line of an old and of a new namespace. The release's table must then get each missing line once, and keep its files. */
   async function assertContinuesTable(

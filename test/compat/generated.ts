@@ -126,6 +126,7 @@ const FLAGS = {
     '-i error',
     '-e GET',
     '-E ^serv',
+    '--exclude-pod ^cart',
   ],
   stats: ['--json', '--by level', '--by workload,stream', '--field status', '--buckets 3', '--limit 2'],
   fields: ['--json', '--all', '--limit 3'],

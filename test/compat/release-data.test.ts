@@ -1,32 +1,31 @@
-// Today's logger continues what 0.7.0 has left (write-release-data.ts), and 0.7.0 takes it back.
+// Today's logger continues what a release has left (release-data/), and that release takes it back.
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { PodStates } from '../../src/events/states.ts';
 import { eventually } from '../support/eventually.ts';
 import { release } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
-import { valuesIn } from '../support/table-rows.ts';
+import { filesOf, rowsOf, valuesIn } from '../support/table-rows.ts';
 import { unpack, upload } from './contents.ts';
-import { ARCHIVE, BUCKET_URL, installationOf } from './release-data.ts';
+import { withFieldsOf } from './kept.ts';
+import { installationOf } from './release-data/installation.ts';
 import { TODAY } from './versions.ts';
 
 const MINUTE_MS = 60_000;
 
 test('the data of 0.7.0', async (t) => {
-  const s3 = await S3Server.start();
-  const { logger, directory, table, call, start, collect, valuesAt, exportTable } = await installationOf(
-    t,
-    TODAY,
-    s3,
-  ).finally(() => t.after(() => s3.close()));
-  unpack(ARCHIVE, directory);
+  const s3 = await S3Server.shared();
+  const { archive, bucketUrl, logger, directory, table, call, start, collect, valuesAt, exportTable } =
+    await installationOf(t, TODAY, s3, '0.7.0');
+  unpack(archive, directory);
   const { endMs, lastRequest, searches } = JSON.parse(
     await readFile(join(directory, 'contents.json'), 'utf8'),
   );
   const marks = await readdir(join(table, '_erased'));
   assert.equal(marks.length, 1);
-  await upload(s3, directory, BUCKET_URL, BUCKET_URL);
+  await upload(s3, directory, bucketUrl, bucketUrl);
   await start(endMs + MINUTE_MS);
 
   async function assertCursorsContinue(): Promise<void> {
@@ -84,5 +83,110 @@ test('the data of 0.7.0', async (t) => {
     await assertStaysErased();
     await exportTable(released.dlog);
     await assertTableIsKept();
+  });
+});
+
+test('the data of 0.8.0', async (t) => {
+  const s3 = await S3Server.shared();
+  const released = await release('42ef1807');
+  const { archive, bucketUrl, logger, directory, table, call, start, valuesAt, exportTable } =
+    await installationOf(t, TODAY, s3, '0.8.0');
+  unpack(archive, directory);
+  const { endMs, searches, digests, troublePath, epochs, savedStates, stuckPod } = JSON.parse(
+    await readFile(join(directory, 'contents.json'), 'utf8'),
+  );
+  await upload(s3, directory, bucketUrl, bucketUrl);
+  await start(endMs + MINUTE_MS);
+
+  async function assertSearches(): Promise<void> {
+    for (const { path, values } of searches) assert.deepEqual(await valuesAt(path), values, path);
+    for (const [at, digest] of digests.entries()) {
+      const query = `{namespace="images"} |= "${digest.slice(4 * at, 4 * at + 32)}"`;
+      const [{ data }] = await call(
+        `GET /loki/api/v1/query_range?topic=pods*&${new URLSearchParams({ query })}`,
+      );
+      assert.deepEqual(
+        data.result.flatMap(({ values }) => values.map(([, line]) => line.slice(-64))),
+        [digest],
+      );
+    }
+    const [{ trouble }] = await call(`GET ${troublePath}`);
+    assert.deepEqual(
+      trouble.map(({ workload, problem }) => `${workload} ${problem}`),
+      ['ledger cannot be scheduled'],
+    );
+  }
+
+  async function assertHistory(): Promise<void> {
+    const [history] = await call('GET history');
+    assert.ok(epochs.some(({ fault }) => fault === 'disk-full'));
+    assert.deepEqual(withFieldsOf(epochs, history.epochs.slice(-epochs.length)), epochs);
+  }
+
+  async function assertStaysErased(dlog?: string): Promise<void> {
+    await eventually('no copy is pending', async () => (await call('GET erasure'))[0].pending.length === 0);
+    assert.partialDeepStrictEqual(await call('GET erasure'), [{ topic: 'orders', below: [3] }]);
+    assert.deepEqual(await valuesAt('search?topic=orders&order=oldest'), ['living', 'next']);
+    await eventually("the index's name has the erasure", async () =>
+      (await readdir(join(logger.dataDir, 'search'), { recursive: true })).some((path) =>
+        path.endsWith('.from-3'),
+      ),
+    );
+    await exportTable(dlog, ['orders', 'pods.shop']);
+    assert.deepEqual(await valuesIn(table, 'orders'), ['expired 0', 'expired 1', 'living', 'next']);
+  }
+
+  await t.test(
+    "its anchors find ids, and its pods' states appear only in the list of trouble",
+    assertSearches,
+  );
+  await t.test("its history keeps a leader's fault", assertHistory);
+
+  await t.test('its retired start still counts, and spares the expired rows', async () => {
+    await call('POST topics/orders/log', ['next']);
+    await assertStaysErased();
+  });
+
+  await t.test("consumers and SQL can tell pods' states as its upgrade steps say", async () => {
+    const mark = '"k8s.pod.label.dlog:state"';
+    const lines = await valuesAt('search?topic=pods.shop&order=oldest');
+    const records = await call('GET topics/pods.shop/log?offset=0');
+    const isState = ({ headers }) =>
+      headers.some(({ key, value }) => key === 'otlp.resource' && value.includes(mark));
+    assert.equal(records.filter(isState).length, 3);
+    assert.deepEqual(
+      records.filter((one) => !isState(one)).map(({ value }) => value),
+      lines,
+    );
+    const rows = (await rowsOf(await filesOf(table))).get('pods.shop');
+    assert.deepEqual(
+      rows.map(({ labels }) => (labels ?? '').includes(mark)),
+      records.map(isState),
+    );
+  });
+
+  await t.test("the watcher continues from its saved states, and its watcher from today's", async () => {
+    let saved = savedStates;
+    for (const States of [PodStates, (await released.import('events/states.ts')).PodStates]) {
+      const states = new States();
+      states.restore(saved);
+      saved = states.saved;
+      states.notePod({ type: 'OLD', object: stuckPod }, endMs, false, 1);
+      states.endList(1, endMs);
+      const linesAfter = (minutes: number) =>
+        states
+          .takeDue(endMs + minutes * MINUTE_MS)
+          .map(({ namespace, pod, status }) => `${namespace}/${pod.name} ${status.state}`);
+      assert.deepEqual(linesAfter(1), ['shop/gone deleted', 'shop/crashed deleted']);
+      assert.deepEqual(linesAfter(30), ['shop/stuck unscheduled']);
+    }
+  });
+
+  await t.test('the upgrade can be rolled back', async () => {
+    await logger.terminate();
+    await start(endMs + 10 * MINUTE_MS, released.logger);
+    await assertSearches();
+    await assertHistory();
+    await assertStaysErased(released.dlog);
   });
 });

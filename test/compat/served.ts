@@ -4,6 +4,7 @@ import { runCli } from '../support/cli.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers, type Owner } from '../support/loggers.ts';
+import { PodStory, storyRequestOf } from '../support/pod-story.ts';
 import { startProducer } from '../support/producer-process.ts';
 import { RELEASES, type ReleaseName } from '../support/releases.ts';
 import type { Version } from './versions.ts';
@@ -230,6 +231,16 @@ const CALLS_SINCE_0_7: readonly Call[] = [
   ['GET /api/v1/erasure/plan?topic=orders&partition=0&from=0&through=0'],
 ];
 
+const STATE = new PodStory('ledger', Date.now()).is(0, 'unscheduled').lines;
+
+const CALLS_SINCE_0_8: readonly Call[] = [
+  ['POST /v1/logs', JSON.parse(storyRequestOf(STATE)), { 'dlog-topic': 'pods.{namespace}' }],
+  ['GET /api/v1/search/trouble?topic=pods*&q=workload:ledger'],
+  ['POST /api/v1/lines', { msg: 'SocketTimeoutException' }, { 'content-type': 'text/plain' }],
+  ['GET /api/v1/search?q=TimeoutException'],
+  ['GET /api/v1/search?q=1)+no+table'],
+];
+
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
@@ -278,6 +289,7 @@ const COMMANDS_SINCE_0_7 = [
   'erase mistyped --yes',
   'raise-format 9 --yes',
 ];
+const COMMANDS_SINCE_0_8 = ['logs -n shop --exclude-pod ledger'];
 
 async function dlogAnswers({ dlog }: Version, api: string, commands: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
@@ -333,6 +345,7 @@ export async function servedBy(
     ...since('1925b556', CALLS_SINCE_0_5),
     ...since('5fe409c4', CALLS_SINCE_0_6),
     ...since('d237e23e', CALLS_SINCE_0_7),
+    ...since('42ef1807', CALLS_SINCE_0_8),
   ];
   const loggers = await Loggers.start(owner, {
     consulUrls,
@@ -355,6 +368,7 @@ export async function servedBy(
     ...since('1925b556', COMMANDS_SINCE_0_5),
     ...since('5fe409c4', COMMANDS_SINCE_0_6),
     ...since('d237e23e', COMMANDS_SINCE_0_7),
+    ...since('42ef1807', COMMANDS_SINCE_0_8),
   ]);
   const scrape = async (url: string): Promise<string[]> => {
     const answer = await eventually(`${url} listens`, () => fetch(`${url}/metrics`).catch(() => null));

@@ -1,5 +1,7 @@
 // A real S3 server on this machine: SeaweedFS, with one bucket and one key.
+import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,6 +37,8 @@ export class S3Server extends Child {
   readonly environment: Record<string, string>;
   readonly client: S3Client;
   readonly #directory: string;
+  #child: ChildProcess | undefined;
+  static #shared: Promise<S3Server> | undefined;
 
   private constructor(directory: string, endpoint: string) {
     super('s3');
@@ -58,6 +62,19 @@ export class S3Server extends Child {
     const server = await S3Server.startCold(host);
     await server.#storesObject();
     return server;
+  }
+
+  /** One server for the files that share this process, which then wait for it once. It ends with the process, so do not close or pause it. */
+  static shared(): Promise<S3Server> {
+    S3Server.#shared ??= S3Server.start().then((server) => {
+      server.#child?.unref();
+      process.once('exit', () => {
+        void server.kill();
+        rmSync(server.#directory, { recursive: true, force: true, maxRetries: 5 });
+      });
+      return server;
+    });
+    return S3Server.#shared;
   }
 
   /** For callers that need no prompt write in the next 20 s. `host` is the address of its S3 port. */
@@ -85,7 +102,7 @@ export class S3Server extends Child {
         '-s3.localSocket=s3.sock',
       ],
     ];
-    server.launch(weed, ['server', ...flags], {
+    server.#child = server.launch(weed, ['server', ...flags], {
       cwd: directory,
       stdio: 'ignore',
       env: { TMPDIR: directory, AWS_EC2_METADATA_DISABLED: 'true' },

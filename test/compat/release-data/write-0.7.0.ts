@@ -1,14 +1,15 @@
-// `node test/compat/write-release-data.ts`: lets 0.7.0 write the archive of release-data.ts. The stored one never changes.
+// `node test/compat/release-data/write-0.7.0.ts`: lets 0.7.0 write its archive, with receipts, cursors, erasures that spare expired rows,
+// and `_erased/` in a table. The stored one never changes.
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { podOf } from '../support/collected-lines.ts';
-import { eventually } from '../support/eventually.ts';
-import { collectedRequest } from '../support/ingest.ts';
-import { release } from '../support/releases.ts';
-import { S3Server } from '../support/s3-server.ts';
-import { download, pack } from './contents.ts';
-import { ARCHIVE, BUCKET_URL, installationOf } from './release-data.ts';
+import { podOf } from '../../support/collected-lines.ts';
+import { eventually } from '../../support/eventually.ts';
+import { collectedRequest } from '../../support/ingest.ts';
+import { release } from '../../support/releases.ts';
+import { S3Server } from '../../support/s3-server.ts';
+import { download, pack } from '../contents.ts';
+import { installationOf } from './installation.ts';
 
 /** The data is old from the start, so the test does not change its result as the data ages. */
 const AGE_MS = 365 * 24 * 3600 * 1000;
@@ -18,11 +19,8 @@ await using ends = new AsyncDisposableStack();
 const owner = { after: (end: () => Promise<void>) => ends.defer(end), diagnostic: console.log };
 const s3 = await S3Server.start();
 ends.defer(() => s3.close());
-const { logger, directory, table, call, dlog, start, collect, valuesAt, exportTable } = await installationOf(
-  owner,
-  await release('d237e23e'),
-  s3,
-);
+const { archive, bucketUrl, logger, directory, table, call, dlog, start, collect, valuesAt, exportTable } =
+  await installationOf(owner, await release('d237e23e'), s3, '0.7.0');
 await start(nowMs());
 
 await call('PUT topics/orders');
@@ -77,5 +75,5 @@ for (const search of searches) {
 await call('POST backups');
 await writeFile(join(directory, 'contents.json'), JSON.stringify({ endMs: nowMs(), lastRequest, searches }));
 await logger.terminate();
-await download(s3, BUCKET_URL, directory);
-pack(ARCHIVE, directory, [basename(logger.dataDir), 'contents.json', 'bucket', 'table']);
+await download(s3, bucketUrl, directory);
+pack(archive, directory, [basename(logger.dataDir), 'contents.json', 'bucket', 'table']);

@@ -1,28 +1,27 @@
-// 0.7.0 has no format of its own, but stores more in format 9: receipts, erasures that spare expired rows, and `_erased/` in tables.
-// Its archive also has its cursors. This is what write-release-data.ts and release-data.test.ts share.
+// 0.7.0 and 0.8.0 have no format of their own, but store more in format 9. This is what the writers of their archives share with
+// release-data.test.ts.
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { runCli } from '../support/cli.ts';
-import { testConsul } from '../support/consul.ts';
-import { Loggers, type Owner } from '../support/loggers.ts';
-import { BUCKET, type S3Server } from '../support/s3-server.ts';
-import { CLUSTER } from './contents.ts';
-import type { Version } from './versions.ts';
+import { runCli } from '../../support/cli.ts';
+import { testConsul } from '../../support/consul.ts';
+import { Loggers, type Owner } from '../../support/loggers.ts';
+import { BUCKET, type S3Server } from '../../support/s3-server.ts';
+import { CLUSTER } from '../contents.ts';
+import type { Version } from '../versions.ts';
 
-export const ARCHIVE = '9-by-0.7.0';
-export const BUCKET_URL = `s3://${BUCKET}/${CLUSTER}-0.7.0`;
 const TOKENS = { admin: 'the-token-of-the-admin', team: 'the-token-of-the-team' };
 
-/** One logger that has not started. The team may read every topic but `pods.bank`. */
-export async function installationOf(owner: Owner, version: Version, s3: S3Server) {
+/** One logger that has not started, for the archive of the version `writer`. The team may read every topic but `pods.bank`. */
+export async function installationOf(owner: Owner, version: Version, s3: S3Server, writer: string) {
+  const bucketUrl = `s3://${BUCKET}/${CLUSTER}-${writer}`;
   const loggers = await Loggers.make(owner, {
     consulUrls: (await testConsul(owner)).urls,
     count: 1,
     main: version.logger,
     access: { token: TOKENS.admin },
-    nodeArguments: ['--import', new URL('../support/wrong-clock.js', import.meta.url).href],
-    environment: { ...s3.environment, DLOG_CLUSTER: CLUSTER, DLOG_BUCKET_URL: BUCKET_URL },
+    nodeArguments: ['--import', new URL('../../support/wrong-clock.js', import.meta.url).href],
+    environment: { ...s3.environment, DLOG_CLUSTER: CLUSTER, DLOG_BUCKET_URL: bucketUrl },
   });
   const [logger] = loggers.all;
   const directory = dirname(logger.dataDir);
@@ -59,6 +58,8 @@ export async function installationOf(owner: Owner, version: Version, s3: S3Serve
   }
 
   return {
+    archive: `9-by-${writer}`,
+    bucketUrl,
     logger,
     directory,
     table,
@@ -73,17 +74,16 @@ export async function installationOf(owner: Owner, version: Version, s3: S3Serve
       call('POST /v1/logs', request, { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' }),
     valuesAt: async (path: string, as = 'admin') =>
       (await call(`GET ${path}`, undefined, { as })).flatMap(({ value }) => value ?? []),
-    async exportTable(main?: string) {
+    async exportTable(main?: string, topics = ['orders', 'users']) {
       await call('POST backups');
       await dlog(
         [
           'bucket',
           'export',
-          BUCKET_URL,
+          bucketUrl,
           '--format=parquet',
           `--to=${table}`,
-          '--topic=orders',
-          '--topic=users',
+          ...topics.map((topic) => `--topic=${topic}`),
         ],
         main,
       );
