@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { sharedConsul } from '../support/consul.ts';
 import { RELEASES, release } from '../support/releases.ts';
 import { assertKept } from './kept.ts';
-import { type Served, servedBy } from './served.ts';
+import { runsDlog, type Served, servedBy } from './served.ts';
 import { TODAY, type Version } from './versions.ts';
 
 /** One line that each list must have, so that an empty list cannot pass. */
@@ -34,8 +34,10 @@ async function examine(t: TestContext, version: Version): Promise<Served> {
 test("today's programs serve", async (t) => {
   const today = await examine(t, TODAY);
   for (const name of RELEASES) {
-    const released = await examine(t, await release(name));
-    for (const part of Object.keys(KNOWN) as (keyof Served)[])
+    const version = await release(name);
+    const released = await examine(t, version);
+    const parts = Object.keys(KNOWN).filter((part) => part !== 'dlog' || runsDlog(version));
+    for (const part of parts as (keyof Served)[])
       await t.test(`the ${part} of ${name}`, () =>
         assertKept(name, KNOWN[part], released[part], today[part]),
       );

@@ -271,34 +271,38 @@ const COMMANDS = [
   'health',
   'version',
   '--version',
-];
-
-const COMMANDS_SINCE_0_3 = ['topics describe orders', 'search found'];
-const COMMANDS_SINCE_0_4 = ['search found --count', 'stats found --by level', 'fields found'];
-const COMMANDS_SINCE_0_5 = ['search --namespace shop sts/cart', 'patterns collected', 'topics usage'];
-const COMMANDS_SINCE_0_6 = [
+  'topics describe orders',
+  'search found',
+  'search found --count',
+  'stats found --by level',
+  'fields found',
+  'search --namespace shop sts/cart',
+  'patterns collected',
+  'topics usage',
   'logs -n shop sts/cart -c app --tail 1',
   'patterns -n shop --changed',
   'erase parted --yes',
   'erase',
-];
-const COMMANDS_SINCE_0_7 = [
   'trouble -n shop',
   'logs -n shop -i collected -e nothing -E proxy --all-containers=true',
   'erase orders --through 0 --yes',
   'erase mistyped --yes',
   'raise-format 9 --yes',
+  'logs -n shop --exclude-pod ledger',
 ];
-const COMMANDS_SINCE_0_8 = ['logs -n shop --exclude-pod ledger'];
 
-async function dlogAnswers({ dlog }: Version, api: string, commands: readonly string[]): Promise<string[]> {
+/**
+ * Each command starts a process. The last release has passed this test with the commands of the earlier ones, so its lines include theirs.
+ * That does not hold for metrics, of which a release shows only some.
+ */
+export const runsDlog = ({ name }: Version): boolean => name === undefined || name === RELEASES.at(-1);
+
+async function dlogAnswers({ dlog }: Version, api: string): Promise<string[]> {
   const lines: string[] = [];
-  for (const command of commands) {
+  for (const command of COMMANDS) {
     const { code, output, errors } = await runCli([...command.split(' '), '--json', '--url', api], {
       main: dlog,
     });
-    // The release does not have it yet.
-    if (errors.includes('there is no command')) continue;
     const fields = rowsIn(code === 0 ? output : errors).flatMap((row) => fieldsOf(row, 'output'));
     lines.push(...[`exits with ${code}`, ...fields].map((line) => `dlog ${command}: ${line}`));
   }
@@ -361,15 +365,7 @@ export async function servedBy(
   for (const [at, call] of calls.entries())
     answers.push(...(await answerTo(leader.api, call, `${at} ${call[0]}`)));
   const producer = await startProducer(owner, [leader.api], 1, version.producer);
-  const dlog = await dlogAnswers(version, leader.api, [
-    ...COMMANDS,
-    ...since('052873f1', COMMANDS_SINCE_0_3),
-    ...since('d274a71d', COMMANDS_SINCE_0_4),
-    ...since('1925b556', COMMANDS_SINCE_0_5),
-    ...since('5fe409c4', COMMANDS_SINCE_0_6),
-    ...since('d237e23e', COMMANDS_SINCE_0_7),
-    ...since('42ef1807', COMMANDS_SINCE_0_8),
-  ]);
+  const dlog = runsDlog(version) ? await dlogAnswers(version, leader.api) : [];
   const scrape = async (url: string): Promise<string[]> => {
     const answer = await eventually(`${url} listens`, () => fetch(`${url}/metrics`).catch(() => null));
     return metricsIn(await answer.text(), isRelease);
