@@ -177,7 +177,7 @@ export const askerOf =
   async (answer, parameters, name = '') => {
     const url = `?${new URLSearchParams({ start: nanos(0), end: nanos(60), ...parameters })}`;
     const queries = new LokiQueries(
-      { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000, lokiQueryMs: 600_000 } },
+      { searches: logger, bounds: { ...BOUNDS, searchMs: 600_000, lokiQueryMs: 1_200_000 } },
       logger.scope,
       NEVER,
       performance.now() - waitedMs,

@@ -109,7 +109,7 @@ async function streamsOf({ given, queries }: Call, log: LogQuery, by: readonly s
   return (await queries.answer<'streams'>(request, listPeriodOf(given), true)).streams;
 }
 
-/** The same with the bytes of their lines. They are whole, or there are none. */
+/** The same with the bytes of their lines. They cover the whole period, or there are none. */
 async function sizesOf({ given, queries }: Call, log: LogQuery, by: readonly string[] | null) {
   const request = { kind: 'streams', log, by, measuresBytes: true } as const;
   return (await queries.answer<'streams'>(request, periodOf(given.span(LABELS_MS)))).streams;

@@ -77,7 +77,8 @@ export class LokiQueries {
       ...period,
       isBackward,
       positions,
-      timeoutMs: this.#hurryAtMs - performance.now(),
+      // Only a tail has positions. Its handshake must not wait for older records.
+      timeoutMs: positions === null ? this.#hurryAtMs - performance.now() : 0,
     } as const;
     return await SearchRun.begin(this.#context.searches, this.#scope, request);
   }
@@ -88,8 +89,12 @@ export class LokiQueries {
     throwIfRevoked(this.#left);
     // If the client has left instead, nobody reads this.
     if (this.#left.aborted) throw new LoggerError('shutting-down');
-    if (run.mayHaveSkipped && !this.warnings.includes(INDEX_BEHIND)) this.warnings.push(INDEX_BEHIND);
+    if (run.mayHaveSkipped) this.#warnOfIndex();
     return hits;
+  }
+
+  #warnOfIndex(): void {
+    if (!this.warnings.includes(INDEX_BEHIND)) this.warnings.push(INDEX_BEHIND);
   }
 
   /** Grafana's alerts ignore warnings, and a tail has no place for one. */
@@ -126,9 +131,9 @@ export class LokiQueries {
   ): Promise<Answers[Kind]> {
     using run = await this.begin(logqlRequest, period);
     await this.slice(run);
-    const isEnough = (): boolean => mayEndEarly && this.#isOnlyIndexMissing(run, period);
+    const isEnough = (): boolean => logqlRequest.kind !== 'samples' && this.#isOnlyIndexMissing(run, period);
     while (!run.isDone && !this.#isLate(mayEndEarly) && !isEnough()) await this.slice(run);
-    if (!run.isDone && !mayEndEarly) throw this.#timeout(run);
+    if (!run.isDone && !mayEndEarly && !isEnough()) throw this.#timeout(run);
     if (!run.isDone)
       this.warnings.push(
         isEnough() ? INDEX_BEHIND : 'The time limit was reached: this list covers only the newest lines.',
@@ -155,7 +160,10 @@ export class LokiQueries {
         if (chars > maxChars && hits.length > 0) return this.#cut(hits, 'the size limit of an answer');
         hits.push(hit);
       }
-      if (run.mayHaveSkipped && run.hasReadRecent) return hits;
+      if (run.hasReadRecent && (run.mayHaveSkipped || positions !== null || this.#isLate(true))) {
+        this.#warnOfIndex();
+        return hits;
+      }
       isExtended ||= hits.length === 0 && this.#isLate(true);
     } while (!run.isDone && !this.#isLate(!isExtended));
     if (run.isDone) return hits;

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { labels, queryRange } from '../../../src/api/loki/answers.ts';
+import { labels, queryRange, volume } from '../../../src/api/loki/answers.ts';
 import { coverageOf } from '../../../src/api/search/coverage.ts';
+import { committedIn } from '../../../src/api/search/extents.ts';
+import { nowOf } from '../../../src/api/search/positions.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { INDEX_VERSION } from '../../../src/search/blocks/block.ts';
 import { nameOf } from '../../../src/search/blocks/indexes.ts';
@@ -159,6 +161,25 @@ describe('while only the newest blocks exist', () => {
     const patient = await ask('{service_name=~".+"}', -600_000);
     assert.equal(patient.data.result.flatMap(({ values }) => values).length, 21);
     assert.equal(patient.warnings, undefined);
+  });
+
+  it("Loki's volumes, tails and queries without a line warn instead of timing out", async () => {
+    using logger = await rebuilding(1000);
+    const start = `${logger.sinceMs + MINUTE_MS}000000`;
+    const all = { start, end: `${logger.sinceMs + 2 * MINUTE_MS}000000`, query: '{service_name=~".+"}' };
+    const none = { ...all, query: `${all.query} |= "absent"` };
+    const tail = async ({ given, queries }) => {
+      const entries = { kind: 'entries', log: given.log(), startNs: BigInt(start), endNs: null, limit: 9 };
+      await queries.entries(entries, true, nowOf(committedIn(logger.scope)));
+      return queries;
+    };
+    for (const { warnings } of [
+      await askerOf(logger, 5000)(volume, all),
+      await askerOf(logger, -600_000)(tail, none),
+      await askerOf(logger, 600_000)(queryRange, none),
+    ])
+      assert.match(`${warnings}`, /index lacks/);
+    assert.equal((await askerOf(logger, 5000)(queryRange, none)).warnings, undefined);
   });
 });
 
