@@ -6,7 +6,7 @@ import { CRASHES, OWN_LINES } from './events.ts';
 import { type Failure, failuresIn, seriesOf } from './failures.ts';
 import { beginOf, draftOf, LINES_READ, mostly, percentOf } from './floods.ts';
 import type { Line } from './lines.ts';
-import type { Finding, Rule } from './rule.ts';
+import type { Finding, Suspicion } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { type Counts, type Flood, floodIn, NOISE, RISEN, STEADY } from './steady.ts';
 import { HOUR_MS, MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
@@ -104,9 +104,9 @@ export const requestCauseOf = (request: Line, lines: readonly Line[]): Cause =>
 export const requestsFromOf = ({ period, bucketOf }: Timeline): number =>
   bucketOf(Math.min(period.sinceMs, period.untilMs - HOUR_MS));
 
-export function requestFloodOf({ series }: Workload, timeline: Timeline): Flood | null {
+export function requestFloodOf({ series }: Workload, timeline: Timeline, mayBeShort = true): Flood | null {
   const { failedRequests: bad, requests: all } = series;
-  return bad && all ? floodIn({ bad, all, timeline, areRequests: true }, NOISE.other) : null;
+  return bad && all ? floodIn({ bad, all, timeline, areRequests: mayBeShort }, NOISE.other) : null;
 }
 
 /** Selects the 5xx of a workload that has some. */
@@ -127,8 +127,8 @@ export function isSlowStart(
   return !isOngoing && isShort && mostly(lines, ({ example }) => PROBE.test(example.line));
 }
 
-export const failedRequests: Rule = (workload, timeline) => {
-  const flood = requestFloodOf(workload, timeline);
+export function failedRequests(workload: Workload, timeline: Timeline, mayBeShort = true): Suspicion | null {
+  const flood = requestFloodOf(workload, timeline, mayBeShort);
   if (flood === null) return null;
   const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests`;
   const term = failedTermOf(workload);
@@ -139,7 +139,12 @@ export const failedRequests: Rule = (workload, timeline) => {
       const period = timeline.periodOf(flood.first, flood.last);
       const lines = yield* scans.newest(LINES_READ, { workload, query: term, period });
       const [request] = lines;
-      if (request === undefined || isSlowStart(flood, lines, timeline)) return null;
+      if (request === undefined) return null;
+      if (mayBeShort && isSlowStart(flood, lines, timeline)) {
+        // A slow start must not hide the long flood before it.
+        const earlier = failedRequests(workload, timeline, false);
+        return earlier && (yield* earlier.examine(scans));
+      }
       const since = yield* beginOf(scans, workload, timeline, flood, { query: term });
       const cause =
         ownCauseOf(lines) ??
@@ -148,4 +153,4 @@ export const failedRequests: Rule = (workload, timeline) => {
       return { ...draft, since, ...cause };
     },
   };
-};
+}

@@ -166,6 +166,15 @@ describe('a short outage', () => {
       ],
     );
   });
+
+  it('of probes does not hide an earlier, long one', async () => {
+    const story = server('restarted', 1500, 1100)
+      .every(10, 1100, 270, access(200))
+      .every(2, 270, 90, access(503).replace('/cart', '/readyz'))
+      .every(20, 90, 0, access(200));
+    const row = await rowOf(story);
+    assert.deepEqual([row.kind, row.count, ageOf(row.since)], ['requests', 200, 1500]);
+  });
 });
 
 describe('a service behind an ingress', () => {
