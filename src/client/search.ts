@@ -260,6 +260,13 @@ async function page(
   return answered;
 }
 
+/** For an empty page by time. Missing topics make every page partial, also one whose cursor has moved. */
+function hasGivenUp(end: SearchEnd, formerCursor: string | undefined): boolean {
+  const { partial, searched, total, cursor, hints = [] } = end;
+  if (!partial || searched >= total) return false;
+  return !gapIn(hints) || cursor === formerCursor || hints.some(({ code }) => code === 'time-limit');
+}
+
 export async function* searchPages(
   connection: Connection,
   options: SearchOptions,
@@ -298,8 +305,7 @@ export async function* searchPages(
       ...((end.partial || gap) && { partial: true }),
       ...((end.complete || records.length > 0 || gap) && hints && { hints }),
     };
-    // Its cursor has not moved.
-    if (end.partial && records.length === 0 && options.sort === 'time' && end.searched < end.total) return;
+    if (records.length === 0 && options.sort === 'time' && hasGivenUp(end, cursor)) return;
     cursor = end.cursor ?? undefined;
   } while (cursor !== undefined && left > 0);
 }

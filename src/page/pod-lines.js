@@ -80,8 +80,9 @@ export async function takeLines(find, search, { count, eventsMax, isWanted, coun
   do {
     skipsEvents = rows.length - lines >= Math.max(READ_EVENTS_MAX, eventsMax);
     const query = skipsEvents ? withoutEvents(search.query) : search.query;
-    const former = cursor ?? undefined;
+    let former = cursor ?? undefined;
     for await (const page of find({ ...search, query, limit, cursor: former })) {
+      former = cursor ?? undefined;
       cursor = page.cursor;
       for (const row of page.records) {
         if (lines === count || !isWanted(row)) continue;

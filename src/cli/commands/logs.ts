@@ -109,7 +109,7 @@ async function logs(given: matching.SearchContext<LogsOptions>): Promise<void> {
   };
   const pages = new SearchPages(context, invocation.timeoutMs / 2);
   const { matched, printed, cursor } = await printStored(view, pages, context);
-  if (matched === 0 && !follow) pages.requireEnd();
+  if (matched === 0 && !follow && invocation.options.tail !== 0) pages.requireEnd();
   if (matched === 0) await matching.noteNoMatch(context, { complete: pages.isComplete });
   else if (printed === 0 && plain && !countsEvents && !include && !exclude && invocation.options.tail !== 0)
     terminal.note('dlog: only Events match, which --plain omits unless the query has stream:event');

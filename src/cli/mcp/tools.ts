@@ -124,7 +124,9 @@ async function printMatches(context: SearchContext, { limit, order, cursor }: z.
   for await (const page of client.search(wanted)) {
     pages.push(page);
     if (page.partial) terminal.note('incomplete: matches may be missing; see the hints, or narrow --since');
-    if (performance.now() > lastPageMs) break;
+    // The page after an early one may outlast the deadline, which would lose these rows.
+    const isEarly = page.records.length > 0 && page.hints?.some(({ code }) => code === 'index-behind');
+    if (isEarly || performance.now() > lastPageMs) break;
   }
   const [records, last] = [pages.flatMap((page) => page.records), pages.at(-1) as SearchPage];
   printRows(context, records);
