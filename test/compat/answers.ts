@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { pathToFileURL } from 'node:url';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import type { Input } from './generated.ts';
+import { isKept } from './kept.ts';
 import type { Version } from './versions.ts';
 
 export interface Answer {
@@ -17,9 +18,10 @@ export interface Answer {
 
 /** These depend on the state of the index, or are advice. A cursor is opaque. */
 const INCIDENTAL = ['readBytes', 'searched', 'hints', 'cursor', 'follow'];
+const SHOWN_CHARS = 400;
 
 /** Lines of JSON are parsed, so that they may gain fields. */
-function rowsIn(text: string) {
+export function rowsIn(text: string) {
   return (text.match(/.+/g) ?? []).map((line) => {
     try {
       return JSON.parse(line, (name, value) => (INCIDENTAL.includes(name) ? undefined : value));
@@ -42,7 +44,13 @@ async function search(api: string, q: string): Promise<Answer> {
   return { outcome: 'ok', rows: rows.map(({ value }) => value) };
 }
 
-async function dlog({ directory }: Version, api: string, args: readonly string[]): Promise<Answer> {
+/** `note` gets what dlog prints to stderr, except for its error. */
+export async function dlog(
+  { directory }: Version,
+  api: string,
+  args: readonly string[],
+  note = (_text: string): unknown => null,
+): Promise<Answer> {
   const load = (name: string) => import(pathToFileURL(join(directory, `src/cli/${name}.ts`)).href);
   const { parseArguments } = await load('arguments');
   const { run } = await load('run');
@@ -51,7 +59,7 @@ async function dlog({ directory }: Version, api: string, args: readonly string[]
   const chunks: Buffer[] = [];
   const pipe = {
     out: (text) => chunks.push(Buffer.from(text)) > 0,
-    note: () => {},
+    note,
     drained: async () => {},
     isScreen: false,
     isKeyboard: false,
@@ -85,4 +93,16 @@ async function produce(version: Version, { api, dataDir }: LoggerProcess, { args
 export function answerOf(version: Version, logger: LoggerProcess, input: Input): Promise<Answer> {
   if ('query' in input) return search(logger.api, input.query);
   return 'file' in input ? produce(version, logger, input) : dlog(version, logger.api, input.args);
+}
+
+/** Shows the outcomes, the flags that are set, and the first row that differs. */
+export function describeChange(name: string, before: Answer, now: Answer): string {
+  const changed = before.rows.findIndex((row, at) => !isKept(row, now.rows[at]));
+  const at = changed === -1 ? before.rows.length : changed;
+  function shown({ outcome, rows, ...flags }: Answer): string {
+    const set = Object.keys(flags).filter((flag) => flags[flag]);
+    const row = JSON.stringify(rows[at])?.slice(0, SHOWN_CHARS);
+    return `${[outcome, ...set.sort()].join(', ')}, ${rows.length} rows; row ${at}: ${row}`;
+  }
+  return `${name}\n  before: ${shown(before)}\n  now:    ${shown(now)}`;
 }

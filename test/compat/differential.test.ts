@@ -3,14 +3,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { isDeepStrictEqual } from 'node:util';
 import { podLogRequests } from '../../src/stack/pod-logs.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { fixtureLines } from '../support/fixture-lines.ts';
 import { Loggers } from '../support/loggers.ts';
 import { Random } from '../support/random.ts';
 import { RELEASES, release } from '../support/releases.ts';
-import { type Answer, answerOf } from './answers.ts';
+import { type Answer, answerOf, describeChange } from './answers.ts';
 import { collect } from './contents.ts';
 import { CORRECTIONS, type Correction } from './corrections.ts';
 import {
@@ -21,12 +20,11 @@ import {
   generatedSearch,
   type Input,
 } from './generated.ts';
-import { withFieldsOf } from './kept.ts';
+import { isKept } from './kept.ts';
 import { TODAY } from './versions.ts';
 
 const { SEED = '1', RELEASE = RELEASES.at(-1) } = process.env;
 const COUNTS = { queries: 800, searches: 200, files: 40 };
-const SHOWN_CHARS = 200;
 const consul = sharedConsul();
 
 async function store(api: string, lines: readonly string[]): Promise<void> {
@@ -35,18 +33,6 @@ async function store(api: string, lines: readonly string[]): Promise<void> {
   const headers = { 'content-type': 'application/json' };
   assert.ok((await fetch(`${api}/api/v1/topics/pods`, { method: 'PUT', headers, body })).ok);
   for (const request of await podLogRequests(END_MS)) await collect(api, request);
-}
-
-const isKept = (before: unknown, now: unknown): boolean =>
-  isDeepStrictEqual(before, withFieldsOf(before, now));
-
-/** Shows the first row that differs. */
-function describe(input: Input, before: Answer, now: Answer): string {
-  const changed = before.rows.findIndex((row, at) => !isKept(row, now.rows[at]));
-  const at = changed === -1 ? before.rows.length : changed;
-  const shown = ({ outcome, rows }: Answer): string =>
-    `${outcome}, ${rows.length} rows; row ${at}: ${JSON.stringify(rows[at])?.slice(0, SHOWN_CHARS)}`;
-  return `${JSON.stringify(input)}\n  before: ${shown(before)}\n  now:    ${shown(now)}`;
 }
 
 test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => {
@@ -88,7 +74,9 @@ test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => 
   await t.test('every difference is a listed correction', () => {
     t.diagnostic(`${changed.length} of ${inputs.length} answers differ`);
     const unlisted = changed.filter((input) => !CORRECTIONS.some((one) => isCoveredBy(one, input)));
-    const report = unlisted.map((input) => describe(input, before.get(input), now.get(input)));
+    const report = unlisted.map((input) =>
+      describeChange(JSON.stringify(input), before.get(input), now.get(input)),
+    );
     assert.ok(unlisted.length === 0, report.join('\n'));
   });
 

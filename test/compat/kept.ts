@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import type { ReleaseName } from '../support/releases.ts';
 
 /** Lines of f669eaa that f2165e4 changed for good. This list never grows. */
@@ -45,3 +46,6 @@ export function withFieldsOf(model: unknown, value: unknown): unknown {
     Object.entries(model).map(([name, inner]) => [name, withFieldsOf(inner, Reflect.get(value, name))]),
   );
 }
+
+export const isKept = (before: unknown, now: unknown): boolean =>
+  isDeepStrictEqual(before, withFieldsOf(before, now));
