@@ -126,6 +126,9 @@ export class Rules {
     for (const set of [arena.stack.loggerSet, arena.stack.consulSet])
       await arena.namespace.kubectl(['rollout', 'status', set, '--timeout=5m']);
     await arena.recovered();
+    // The leader needs time to spread the pods. Where it cannot, the command goes on failing, and that is right.
+    const { output, errors } = await this.health('--wait', '--timeout=2m');
+    console.log(output + errors);
     await this.healthIsRight();
     const acknowledged = await client.verify();
     // The leader may evict a logger meanwhile, to spread the pods.
