@@ -11,7 +11,7 @@ import { wholeSummaryOf } from './search.js';
 import { addressOf } from './view.js';
 
 /** @import { SearchChange, SearchChanges, SearchPattern, SearchPatterns } from '../contract/search.ts' */
-/** @import { Loading } from './summaries.js' */
+/** @import { Loading } from './search.js' */
 /** @import { View } from './view.js' */
 /** @typedef {Omit<SearchPattern, 'change'> & Partial<SearchChange>} Entry */
 

@@ -199,6 +199,13 @@ export async function findContextByTime(place, options) {
 }
 
 /**
+ * @typedef {object} Loading
+ * @property {AbortSignal} signal
+ * @property {boolean} isRenewed The page has whole numbers for this search, which a part must not replace.
+ * @property {(part: SearchProgress) => unknown} onPart Call it after a part was drawn. The count goes on when its promise resolves.
+ */
+
+/**
  * @typedef {{ counts: SearchCounts, stats: SearchStats, fields: SearchFields, values: SearchValues, patterns: SearchPatterns, changes: SearchChanges, trouble: SearchTrouble }} Summaries
  */
 
@@ -213,7 +220,7 @@ export const summaryOf = async (route, view, more, signal) =>
  * As `summaryOf`, but goes on until all records are counted. `draw` gets each answer before the last.
  * @template {Exclude<keyof Summaries, 'trouble'>} Route
  * @param {Route} route @param {View} view @param {Parameters & { sample?: number }} more
- * @param {import('./summaries.js').Loading & { limitMs?: number | undefined }} loading
+ * @param {Loading & { limitMs?: number | undefined }} loading
  * @param {(part: Summaries[Route]) => void} draw
  * @returns {Promise<Summaries[Route]>}
  */

@@ -12,7 +12,7 @@ import { clearSources, loadSources, showSources } from './sources.js';
 import { showChoices } from './statistics.js';
 
 /** @import { SearchFields, SearchValues } from '../contract/search.ts' */
-/** @import { Loading } from './summaries.js' */
+/** @import { Loading } from './search.js' */
 /** @import { View } from './view.js' */
 /** @typedef {SearchFields['fields'][number]} Field */
 

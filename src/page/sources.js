@@ -9,7 +9,7 @@ import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } f
 import { TIMEOUT_MAX_MS, wholeSummaryOf } from './search.js';
 
 /** @import { SearchValues } from '../contract/search.ts' */
-/** @import { Loading } from './summaries.js' */
+/** @import { Loading } from './search.js' */
 /** @import { View } from './view.js' */
 
 /** From the widest to the narrowest. */

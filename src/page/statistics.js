@@ -11,7 +11,7 @@ import { summaryOf, wholeSummaryOf } from './search.js';
 import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX, statisticIn } from './series.js';
 
 /** @import { SearchFields, SearchStats } from '../contract/search.ts' */
-/** @import { Loading } from './summaries.js' */
+/** @import { Loading } from './search.js' */
 /** @import { View } from './view.js' */
 
 const BUCKETS = 90;

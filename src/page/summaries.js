@@ -11,13 +11,8 @@ import { loadChart, loadTable, showChoices, showTable } from './statistics.js';
 import { loadTrouble } from './trouble.js';
 
 /** @import { SearchProgress } from '../contract/search.ts' */
+/** @import { Loading } from './search.js' */
 /** @import { View } from './view.js' */
-/**
- * @typedef {object} Loading
- * @property {AbortSignal} signal
- * @property {boolean} isRenewed The page has whole numbers for this search, which a part must not replace.
- * @property {(part: SearchProgress) => unknown} onPart Call it after a part was drawn. The count goes on when its promise resolves.
- */
 
 const RENEWAL_MS = 5000;
 const CLEARERS = {

@@ -113,7 +113,8 @@ function exclusionIn(syntax: Syntax): { excluded: Prefilter; filterOthers: Query
   const excluded: Syntax[] = [];
   const others: Syntax[] = [];
   for (const one of syntax.kind === 'and' ? syntax.operands : [syntax])
-    if (one.kind === 'not' && 'field' in one.operand && one.operand.field === null) excluded.push(one.operand);
+    if (one.kind === 'not' && 'field' in one.operand && one.operand.field === null)
+      excluded.push(one.operand);
     else others.push(one);
   if (excluded.length === 0 || others.some(hasLineExpression)) return null;
   return {

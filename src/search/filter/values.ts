@@ -197,7 +197,8 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
   return {
     test,
     words: [],
-    needles: pattern.isLiteral && needles !== MAYBE ? needles : { kind: 'expression', expression: pattern, needles },
+    needles:
+      pattern.isLiteral && needles !== MAYBE ? needles : { kind: 'expression', expression: pattern, needles },
     lines: 'all',
     holdsInLongerText: !isWhole && !pattern.hasAnchors,
     testLine: (line) => reachesValue(line, test),

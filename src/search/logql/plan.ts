@@ -284,7 +284,9 @@ export function planOf(
   // Other stages change labels, so the index could not count a row only because it has matched.
   const isRemembered = first === null && run.every(({ kind }) => kind === 'line');
   return {
-    query: isRemembered ? named(query, `logql ${JSON.stringify([matchers, exact, run], withoutPosition)}`) : query,
+    query: isRemembered
+      ? named(query, `logql ${JSON.stringify([matchers, exact, run], withoutPosition)}`)
+      : query,
     parser: parsedBy(run.find(({ kind }) => kind !== 'line')),
     rowOf(entry) {
       if (last?.entry !== entry) matches(entry);

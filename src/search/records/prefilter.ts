@@ -18,7 +18,10 @@ export interface ExpressionFilter {
 }
 
 export type Prefilter =
-  boolean | Needle | ExpressionFilter | { readonly kind: 'all' | 'any'; readonly parts: readonly Prefilter[] };
+  | boolean
+  | Needle
+  | ExpressionFilter
+  | { readonly kind: 'all' | 'any'; readonly parts: readonly Prefilter[] };
 
 /** Each record must be parsed to decide. */
 export const MAYBE: Prefilter = { kind: 'all', parts: [] };

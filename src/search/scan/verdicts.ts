@@ -49,7 +49,8 @@ export class RowVerdicts {
   }
 
   settle(offset: number, verdict: number): void {
-    if (typeof this.#mask !== 'number' && this.at(offset) === UNSURE) this.#mask[offset - this.#from] = verdict;
+    if (typeof this.#mask !== 'number' && this.at(offset) === UNSURE)
+      this.#mask[offset - this.#from] = verdict;
   }
 }
 
