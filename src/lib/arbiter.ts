@@ -35,7 +35,11 @@ export interface Holder {
 }
 
 /** Takes the room if there is enough, and returns 0. Otherwise it returns how much is missing. */
-export type Attempt = () => number;
+export interface Attempt {
+  (): number;
+  /** False for a holder whose room this request could not take. */
+  gainsFrom?: (holder: Holder) => boolean;
+}
 
 export interface Eviction {
   readonly resource: Resource;
@@ -169,7 +173,7 @@ export class Arbiter {
     for (;;) {
       const missing = this.#attempt(attempt);
       if (missing === 0) return true;
-      const [holder] = this.#stalled.keys();
+      const holder = [...this.#stalled.keys()].find((one) => attempt.gainsFrom?.(one) ?? true);
       // Nobody is evicted in vain.
       if (holder === undefined || this.#stalledHeld < missing) return false;
       this.#evict(holder);

@@ -22,6 +22,7 @@ export type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 const ENTRIES_CHARS_MAX = 4 * 1024 * 1024;
 /** Grafana shows nothing before the whole answer. So while the index is behind, recent lines and lists wait only this long for older records. */
 const PATIENCE_MS = 2000;
+const LONG_LIMIT = 'limit on long searches';
 
 export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> | Span): Period => ({
   sinceMs: msOf(startNs),
@@ -97,6 +98,16 @@ export class LokiQueries {
     if (!this.warnings.includes(INDEX_BEHIND)) this.warnings.push(INDEX_BEHIND);
   }
 
+  /** Null if the search gets no place among the long ones, but has a part of an answer to give. */
+  async #sliceUnlessRefused(run: SearchRun, hasPart: boolean): Promise<Hit[] | null> {
+    try {
+      return await this.slice(run);
+    } catch (error) {
+      if (hasPart && error instanceof LoggerError && error.code === 'too-many-requests') return null;
+      throw error;
+    }
+  }
+
   /** Grafana's alerts ignore warnings, and a tail has no place for one. */
   requireAllTopics(): void {
     this.#needsAllTopics = true;
@@ -132,11 +143,14 @@ export class LokiQueries {
     using run = await this.begin(logqlRequest, period);
     await this.slice(run);
     const isEnough = (): boolean => logqlRequest.kind !== 'samples' && this.#isOnlyIndexMissing(run, period);
-    while (!run.isDone && !this.#isLate(mayEndEarly) && !isEnough()) await this.slice(run);
+    let isRefused = false;
+    while (!run.isDone && !this.#isLate(mayEndEarly) && !isEnough() && !isRefused)
+      isRefused = (await this.#sliceUnlessRefused(run, mayEndEarly)) === null;
     if (!run.isDone && !mayEndEarly && !isEnough()) throw this.#timeout(run);
+    const limit = isRefused ? LONG_LIMIT : 'time limit';
     if (!run.isDone)
       this.warnings.push(
-        isEnough() ? INDEX_BEHIND : 'The time limit was reached: this list covers only the newest lines.',
+        isEnough() ? INDEX_BEHIND : `The ${limit} was reached: this list covers only the newest lines.`,
       );
     while (!run.isDone) await this.slice(run, true);
     return (await run.aggregation()) as Answers[Kind];
@@ -155,7 +169,9 @@ export class LokiQueries {
     // A query that has found nothing in the usual time gets the longer one, also for its further lines.
     let isExtended = false;
     do {
-      for (const hit of await this.slice(run)) {
+      const found = await this.#sliceUnlessRefused(run, hits.length > 0);
+      if (found === null) return this.#cut(hits, `the ${LONG_LIMIT}`);
+      for (const hit of found) {
         chars += hit.members.length;
         if (chars > maxChars && hits.length > 0) return this.#cut(hits, 'the size limit of an answer');
         hits.push(hit);

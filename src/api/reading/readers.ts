@@ -111,13 +111,15 @@ export class Readers {
   async #take(place: Place): Promise<void> {
     const { what, arbiter, areLive, onCount } = this.#options;
     const attempt = (): number => {
-      if (!this.#hasRoomFor(place)) return 1;
+      if (this.#active.size >= this.#places || this.#hasFullShare(place)) return 1;
       place.takenMs = performance.now();
       this.#active.add(place);
       arbiter.watch(place);
       onCount?.(this.#active.size);
       return 0;
     };
+    attempt.gainsFrom = (holder: Holder): boolean =>
+      !this.#hasFullShare(place) || (holder as Place).caller === place.caller;
     if (arbiter.take(attempt)) return;
     this.#waiting.add(place);
     const mayWait = !areLive || arbiter.waitsForClient;
@@ -128,18 +130,19 @@ export class Readers {
     throw new LoggerError('too-many-requests', `${this.#active.size} ${what} are already open`);
   }
 
-  #hasRoomFor(place: Place): boolean {
-    const { limit, spared = 0, slow } = this.#options;
-    const count = (isCounted: (one: Place) => boolean): number => [...this.#active].filter(isCounted).length;
-    const added = slow
-      ? Math.min(
-          slow.places,
-          count(({ takenMs }) => performance.now() - takenMs >= slow.afterMs),
-        )
-      : 0;
-    if (this.#active.size >= limit + added) return false;
-    if (spared === 0 || place.caller === '') return true;
-    return count(({ caller }) => caller === place.caller) < Math.max(1, limit + added - spared);
+  get #places(): number {
+    const { limit, slow } = this.#options;
+    if (slow === undefined) return limit;
+    const old = [...this.#active].filter(({ takenMs }) => performance.now() - takenMs >= slow.afterMs);
+    return limit + Math.min(slow.places, old.length);
+  }
+
+  /** Whether its caller has all places but the spared ones. */
+  #hasFullShare(place: Place): boolean {
+    const { spared = 0 } = this.#options;
+    if (spared === 0 || place.caller === '') return false;
+    const own = [...this.#active].filter(({ caller }) => caller === place.caller);
+    return own.length >= Math.max(1, this.#places - spared);
   }
 
   readonly #leave = (place: Place): void => {

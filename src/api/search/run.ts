@@ -187,7 +187,11 @@ export class SearchRun implements Disposable {
   async *slice(signal: AbortSignal, isLate = false): AsyncGenerator<Hit, void> {
     const { isBackward, output } = this.#parsed;
     this.#pending ??= (this.#open as OpenSearch).next(isLate);
-    const slice = await unlessAborted(this.#pending, signal);
+    const slice = await unlessAborted(this.#pending, signal).catch((error: unknown) => {
+      // A search that was refused may still have a late slice.
+      this.#pending = null;
+      throw error;
+    });
     if (slice === null) return;
     this.#pending = null;
     for (const found of slice.hits) {

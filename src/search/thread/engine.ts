@@ -72,8 +72,14 @@ const isCounted = ({ collector, job }: Search): boolean =>
   collector.aggregation !== undefined &&
   (isYoung(job) || (collector.sizeBytes?.() ?? UNCOUNTED_BYTES) >= UNCOUNTED_BYTES);
 
-function applicantOf({ caller = '', isContinued = false, query, output }: SearchRequest): Applicant {
-  const isStream = output.kind === 'rows' && output.limit === Number.POSITIVE_INFINITY;
+/** Live lines: an event stream, or a tail of Loki's API. */
+function isLive(output: SearchRequest['output']): boolean {
+  if (output.kind !== 'logql') return output.kind === 'rows' && output.limit === Number.POSITIVE_INFINITY;
+  return output.logqlRequest.kind === 'entries' && output.logqlRequest.limit === null;
+}
+
+export function applicantOf({ caller = '', isContinued = false, query, output }: SearchRequest): Applicant {
+  const isStream = isLive(output);
   const needsPlace = !isStream && !['trouble', 'hints', 'context'].includes(output.kind);
   return { caller, question: `${output.kind} ${query}`, isContinued: isContinued && !isStream, needsPlace };
 }
@@ -249,10 +255,11 @@ export class Engine implements EngineCalls {
 
   async next(id: number, isLate = false): Promise<Slice> {
     const { job, collector, readers, isBehind } = this.#search(id);
-    const slice = await this.#scheduler.run(job, () => {
+    const work = (): ReturnType<Collector['next']> => {
       const endMs = performance.now() + this.#sliceMs;
       return collector.next(() => performance.now() > endMs, isLate);
-    });
+    };
+    const slice = await this.#scheduler.run(job, work, isLate);
     return {
       ...slice,
       isIndexBehind: isBehind,

@@ -17,8 +17,12 @@ const LONG_WAIT_MS = 30_000;
 const PAUSE_FACTOR = { young: 2, indexer: 1 } as const;
 /** A slice that takes longer waits for a disk or a bucket, so the next one may begin. */
 const TURN_MS = 200;
+/** So does one that has left the thread idle for this long. Otherwise the waits of all searches would add up. */
+const IDLE_MS = 5;
 /** A young search asks for its next slice within this time, unless it waits for its client. */
 const ROUND_TRIP_MS = 5;
+/** A young search whose slice takes longer waits for a bucket, and gains nothing from a pause. */
+const YOUNG_SLICE_MS = 500;
 const UNFINISHED = { max: 64, ttl: 15_000 } as const;
 
 export interface Applicant {
@@ -34,6 +38,7 @@ export interface Applicant {
 export interface Job extends Applicant {
   workMs: number;
   slicesMs: number;
+  sliceStartMs: number;
   isLong: boolean;
   isDone: boolean;
 }
@@ -42,7 +47,12 @@ export const isYoung = ({ workMs }: Job): boolean => workMs < WORK_MS.young;
 
 const keyOf = ({ caller, question }: Applicant): string => JSON.stringify([caller, question]);
 
-const CLOCK = { processorMs, nowMs: () => performance.now(), sleep: (ms: number) => sleep(ms) };
+const CLOCK = {
+  processorMs,
+  idleMs: () => performance.eventLoopUtilization().idle,
+  nowMs: () => performance.now(),
+  sleep: (ms: number) => sleep(ms),
+};
 
 export class Scheduler {
   readonly #isIndexing: () => boolean;
@@ -66,7 +76,7 @@ export class Scheduler {
 
   open(applicant: Applicant): Job {
     const workMs = applicant.isContinued ? (this.#unfinished.get(keyOf(applicant)) ?? 0) : 0;
-    const job = { ...applicant, workMs, slicesMs: 0, isLong: false, isDone: false };
+    const job = { ...applicant, workMs, slicesMs: 0, sliceStartMs: 0, isLong: false, isDone: false };
     this.#open.add(job);
     this.#expectNextSlice(job);
     return job;
@@ -78,15 +88,19 @@ export class Scheduler {
     else this.#unfinished.set(keyOf(job), job.workMs);
   }
 
-  /** Rejects with LoggerError: too-many-requests, or search-failed if the search was closed while it waited. */
+  /**
+   * Rejects with LoggerError: too-many-requests, or search-failed if the search was closed while it waited. A slice that `isLate` only
+   * ends its search with what that has found, so it needs no place.
+   */
   async run<Slice extends { readonly isDone: boolean }>(
     job: Job,
     work: () => Promise<Slice>,
+    isLate = false,
   ): Promise<Slice> {
-    this.#admit(job);
+    if (!isLate) this.#admit(job);
     using _ = isYoung(job) ? null : await this.#turnFor(job);
     if (!this.#open.has(job)) throw new LoggerError('search-failed', 'the search is not open');
-    const startMs = this.#clock.nowMs();
+    job.sliceStartMs = this.#clock.nowMs();
     this.#account();
     this.#running.add(job);
     try {
@@ -96,7 +110,7 @@ export class Scheduler {
     } finally {
       this.#account();
       this.#running.delete(job);
-      job.slicesMs += this.#clock.nowMs() - startMs;
+      job.slicesMs += this.#clock.nowMs() - job.sliceStartMs;
       this.#expectNextSlice(job);
     }
   }
@@ -130,9 +144,13 @@ export class Scheduler {
     while (this.#mustPause) await this.#clock.sleep(ROUND_TRIP_MS);
     const startMs = this.#clock.nowMs();
     const turn = new DisposableStack();
-    const timer = setTimeout(() => turn.dispose(), TURN_MS);
+    const formerIdleMs = this.#clock.idleMs();
+    const timer = setInterval(() => {
+      const isIdle = this.#clock.idleMs() - formerIdleMs >= IDLE_MS;
+      if (isIdle || this.#clock.nowMs() - startMs >= TURN_MS) turn.dispose();
+    }, IDLE_MS);
     turn.defer(() => {
-      clearTimeout(timer);
+      clearInterval(timer);
       const endMs = this.#clock.nowMs();
       this.#lastTurn = { endMs, lengthMs: Math.min(TURN_MS, endMs - startMs) };
       this.#passTurn();
@@ -143,7 +161,8 @@ export class Scheduler {
   get #mustPause(): boolean {
     const nowMs = this.#clock.nowMs();
     const { endMs, lengthMs } = this.#lastTurn;
-    if (nowMs < this.#youngUntilMs || [...this.#running].some(isYoung))
+    const isWorking = (job: Job): boolean => isYoung(job) && nowMs < job.sliceStartMs + YOUNG_SLICE_MS;
+    if (nowMs < this.#youngUntilMs || [...this.#running].some(isWorking))
       return nowMs < endMs + PAUSE_FACTOR.young * lengthMs;
     return this.#isIndexing() && nowMs < endMs + PAUSE_FACTOR.indexer * lengthMs;
   }

@@ -6,6 +6,7 @@ import { Readers } from '../../../src/api/reading/readers.ts';
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
+import { LoggerError } from '../../../src/errors.ts';
 import { Arbiters } from '../../../src/lib/arbiter.ts';
 import { PAUSED_SEARCHES } from '../../../src/lib/queues.ts';
 import { continued } from '../../../src/page/continued.js';
@@ -41,7 +42,7 @@ async function slowApi(t, options = {}) {
   await logger.index();
   const { mock: opens } = t.mock.method(api.searches, 'open', logger.open);
   const get = async (path) => (await fetch(api.url + path)).json();
-  return { url: api.url, opens, get, endMs: Date.now() };
+  return { url: api.url, opens, get, engine: logger.engine, endMs: Date.now() };
 }
 
 test('the loop of the page and dlog counts each record once, although its logger changes', async (t) => {
@@ -162,6 +163,61 @@ test("a query of Loki's API goes on after the usual time, unless it has a part o
     [30, undefined],
   );
   assert.match((await ask('labels', '')).warnings[0], /time limit/);
+});
+
+test("a refused query of Loki's API gives the lines or labels that it has, but no partial count", async (t) => {
+  const { get, engine, endMs } = await slowApi(t);
+  const next = engine.next.bind(engine);
+  const refused = new Set();
+  let isLast = (_) => true;
+  t.mock.method(engine, 'next', async (id, isLate) => {
+    if (refused.has(id) && !isLate) throw new LoggerError('too-many-requests', 'no place');
+    const slice = await next(id, isLate);
+    if (isLate || !isLast(slice)) return slice;
+    refused.add(id);
+    // Lines with equal times all come in the last slice.
+    return { ...slice, isDone: false };
+  });
+  const end = `${endMs}000000`;
+  const ask = (route, query) => {
+    refused.clear();
+    return get(`/loki/api/v1/${route}?${new URLSearchParams({ query, end, time: end })}`);
+  };
+  assert.match((await ask('labels', '')).warnings[0], /limit on long searches/);
+  assert.match(JSON.stringify(await ask('query', 'sum(count_over_time({}[1h]))')), /no place/);
+  isLast = ({ hits }) => hits.length > 0;
+  assert.match((await ask('query_range', '{} |= "paid"')).warnings[0], /first \d+ lines.*long searches/);
+});
+
+test('a caller who has its share of the places evicts only its own stalled searches', async (t) => {
+  const tokens = new Tokens(['ann', 'bob'].map((holder) => ({ role: 'read', holder, token: holder })));
+  const options = { access: { tokens: () => tokens }, bounds: { maxSearches: 5 } };
+  const { api, url, searches, service } = await startApi(t, options);
+  const { mock: opens } = t.mock.method(searches, 'open', async () => ({
+    next: () => new Promise(() => {}),
+    aggregation: async () => ({ stepMs: 1, buckets: [], matches: 0 }),
+    [Symbol.dispose]() {},
+  }));
+  const { arbiters } = service.memory;
+  arbiters.pollMs = 5;
+  const arbiter = arbiters.all.find(({ resource }) => resource === 'searches');
+  const { mock: watches } = t.mock.method(arbiter, 'watch');
+  async function search(token) {
+    const count = opens.callCount();
+    fetch(`${url}/api/v1/search/counts`, { headers: { authorization: `Bearer ${token}` } }).catch(() => {});
+    await until('it has a place', () => opens.callCount() > count);
+    return watches.calls.at(-1).arguments[0];
+  }
+  const places = [await search('bob'), await search('ann')];
+  for (const place of places)
+    Object.defineProperties(place, { movedBytes: { value: 0 }, isPauseConfirmed: { value: true } });
+  await until('both have stalled', () => arbiter.stalledCount === 2);
+  await search('ann');
+  assert.deepEqual(
+    places.map(({ controller }) => controller.signal.aborted),
+    [false, true],
+  );
+  await api.close(60_000);
 });
 
 test("one caller's endless searches leave places for another, and do not hold up a stopping logger", async (t) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { applicantOf } from '../../../../src/search/thread/engine.ts';
 import { Scheduler } from '../../../../src/search/thread/scheduler.ts';
 
 const REFUSED = { code: 'too-many-requests', message: /long searches/ };
@@ -9,6 +10,7 @@ function world() {
   const state = { workMs: 0, pausedMs: 0, isIndexing: false, order: [] };
   const scheduler = new Scheduler(() => state.isIndexing, {
     processorMs: () => state.workMs,
+    idleMs: () => state.pausedMs,
     nowMs: () => state.workMs + state.pausedMs,
     async sleep(ms) {
       state.pausedMs += ms;
@@ -47,6 +49,11 @@ test('a long search pauses for the indexer and for young searches, but not for e
   void scheduler.run(young, () => new Promise(() => {}));
   assert.equal(await pauseBefore(long), 100);
   assert.equal(await pauseBefore(open('bob')), 0);
+  // The young one waits for a bucket.
+  state.isIndexing = false;
+  state.pausedMs += 1000;
+  await pauseBefore(long);
+  assert.equal(await pauseBefore(long), 0);
 });
 
 test("ten long searches delay another caller's, and a shorter one, by few slices", async () => {
@@ -87,13 +94,44 @@ test('a continued search keeps its age', async () => {
 });
 
 test('the turn passes on from a search that fails, is closed or waits for a bucket', async () => {
-  const { scheduler, aged, work } = world();
+  const { state, scheduler, aged, work } = world();
   const [waiting, failing, closed, last] = await aged('ann', 4);
-  void scheduler.run(waiting, () => new Promise(() => {}));
+  void scheduler.run(waiting, () => {
+    // Meanwhile, the indexer keeps the thread busy.
+    state.workMs += 200;
+    return new Promise(() => {});
+  });
   const ends = Promise.allSettled([scheduler.run(failing, assert.fail), work(closed), work(last)]);
   scheduler.close(closed);
   assert.deepEqual(
     (await ends).map(({ status }) => status),
     ['rejected', 'rejected', 'fulfilled'],
   );
+});
+
+test('searches wait for a bucket at the same time', async (t) => {
+  const { state, scheduler, aged } = world();
+  const jobs = await aged('ann', 4);
+  await new Promise(setImmediate);
+  t.mock.timers.enable({ apis: ['setInterval', 'setTimeout'] });
+  const read = t.mock.fn(() => new Promise(() => {}));
+  for (const job of jobs) void scheduler.run(job, read);
+  for (let waitedMs = 0; waitedMs < 50; waitedMs += 5) {
+    state.pausedMs += 5;
+    t.mock.timers.tick(5);
+    await new Promise(setImmediate);
+  }
+  assert.equal(read.mock.callCount(), 4);
+});
+
+test("without a free place, Loki's tail goes on, and a search may end with what it has", async () => {
+  const { scheduler, open, work, aged } = world();
+  await aged('', 10);
+  const entries = (limit) =>
+    applicantOf({ query: '', output: { kind: 'logql', logqlRequest: { kind: 'entries', limit } } });
+  await aged('', 1, 5000, entries(null));
+  const job = open('', entries(100));
+  await work(job, 1000);
+  await assert.rejects(work(job), REFUSED);
+  assert.deepEqual(await scheduler.run(job, async () => ({ isDone: true }), true), { isDone: true });
 });
