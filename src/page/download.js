@@ -85,12 +85,17 @@ async function findLines(view, take) {
     limit -= 1;
     take(row);
   };
-  do {
-    const end = await findRows(view, { limit, cursor, signal: AbortSignal.timeout(TIMEOUT_MS), onRow });
-    if (end.error !== undefined) throw new Error(end.error.detail);
-    if (end.complete || end.partial) return !end.partial;
-    cursor = end.cursor;
-  } while (limit > 0 && performance.now() < endMs);
+  try {
+    do {
+      const end = await findRows(view, { limit, cursor, signal: AbortSignal.timeout(TIMEOUT_MS), onRow });
+      if (end.error !== undefined) throw new Error(end.error.detail);
+      if (end.complete || end.partial) return !end.partial;
+      cursor = end.cursor;
+    } while (limit > 0 && performance.now() < endMs);
+  } catch (error) {
+    // A failover or a busy logger must not cost the lines of earlier answers.
+    if (cursor === null || limit === LINES_MAX) throw error;
+  }
   return false;
 }
 

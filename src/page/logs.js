@@ -13,7 +13,7 @@ import { tail } from './live.js';
 import { currentView, go, landOn, whenViewChanges } from './navigation.js';
 import { makeProgress, SLOW_MS, showEnded, showRunning, showStopped } from './progress.js';
 import { RowSearch } from './row-search.js';
-import { drawRows, makeRows, release, rowCount, showEmpty, showRows, updateRows } from './rows.js';
+import { addStored, drawRows, makeRows, release, rowCount, showEmpty, showRows, updateRows } from './rows.js';
 import { makeSidebar } from './sidebar.js';
 import { showSources } from './sources.js';
 import { makeStatistics, showChoices } from './statistics.js';
@@ -46,7 +46,8 @@ let firstRows = PAGE_ROWS;
 let search = null;
 /** The search whose rows are in the table. @type {RowSearch | null} */
 let shown = null;
-let isFollowing = false;
+/** Ends the live lines, which Stop leaves alone. Null until they begin. @type {AbortController | null} */
+let following = null;
 
 /** With the name of the topic that an empty one stands for. */
 const named = () => ({ ...currentView(), topic: currentView().topic || (topics[0]?.name ?? '') });
@@ -85,7 +86,7 @@ export function makeLogs() {
   onClick('log-resume', release);
   onClick('log-link', () => copyLink('', byId('download-note')));
   onClick('log-further', () => {
-    if (search !== null && !isFollowing) {
+    if (search !== null && following === null) {
       search.left ||= PAGE_ROWS;
       return void load(search);
     }
@@ -122,7 +123,8 @@ export async function searchAgain() {
   endSummaries();
   showEnded('Searching');
   search = null;
-  isFollowing = false;
+  following?.abort();
+  following = null;
   const limit = firstRows;
   firstRows = PAGE_ROWS;
   lastSearch.atMs = loggerNow();
@@ -142,7 +144,7 @@ export async function searchAgain() {
   await load(search);
 }
 
-/** Shows the next matches as they come, and then the live ones. @param {RowSearch} wanted @param {boolean} [isResumed] */
+/** Shows the next matches as they come, and the live ones beside a slow search or after a quick one. @param {RowSearch} wanted @param {boolean} [isResumed] */
 async function load(wanted, isResumed = false) {
   searching.abort();
   searching = new AbortController();
@@ -154,14 +156,18 @@ async function load(wanted, isResumed = false) {
     searching.abort();
     showEnd(wanted, `you stopped it${wanted.progress ? ` at ${reachOf(wanted.progress, isForward)}` : ''}`);
     showStopped('Searching', () => load(wanted, true));
+    follow(wanted);
   };
   const draw = () => {
     if (signal.aborted) return;
     const isSlow = performance.now() >= slowAtMs;
-    state(problem ? `${problem}; trying again` : isSlow ? '' : 'Searching…', problem ? 'warn' : 'quiet');
+    const retrying = problem && `${problem}; trying again`;
+    if (following !== null) say(byId('log-incomplete'), retrying);
+    else state(retrying || (isSlow ? '' : 'Searching…'), problem ? 'warn' : 'quiet');
     if (!isSlow) return;
     showFound(wanted, true);
     showRunning('Searching', { stop, progress: wanted.progress, isForward });
+    follow(wanted);
   };
   const onConnection = (/** @type {string} */ text) => {
     problem = text;
@@ -180,21 +186,24 @@ async function load(wanted, isResumed = false) {
     clearInterval(drawing);
   }
   showEnded('Searching');
-  if (currentView().live && wanted.follow !== undefined) await follow(wanted.follow, signal);
+  await follow(wanted);
 }
 
 /** The counts begin after a quick search, which they would only delay, and beside a slow one. @param {RowSearch} found @param {boolean} isSlow */
 function showFound(found, isSlow) {
+  if (following !== null) return addStored(found.rows, PAGE_ROWS);
   if (shown === found) return updateRows(found.rows);
   shown = found;
   showRows(found.rows);
   summarize(named(), isSlow);
 }
 
-/** @param {string} cursor @param {AbortSignal} signal */
-async function follow(cursor, signal) {
-  isFollowing = true;
-  const wasEmpty = rowCount() === 0;
+/** Begins the live lines once, when an answer has said where. @param {RowSearch} found */
+async function follow({ follow: cursor }) {
+  if (following !== null || cursor === undefined || !currentView().live) return;
+  following = new AbortController();
+  const { signal } = following;
+  let wasEmpty = rowCount() === 0;
   await tail(named(), {
     cursor,
     signal,
@@ -202,6 +211,7 @@ async function follow(cursor, signal) {
       state(LIVE_TEXTS[now] + (problem ? `: ${problem}` : ''), now === 'live' && !problem ? 'good' : 'warn');
       resume.hidden = now !== 'held';
       if (wasEmpty && rowCount() > 0) {
+        wasEmpty = false;
         showEmpty(null);
         showHints([]);
       }
@@ -222,7 +232,7 @@ function showEnd(found, interruption) {
   further.disabled = false;
   showEmpty(rowCount() === 0 && !why ? chosenTopics() : null);
   showHints(hints.filter(({ code }) => rowCount() === 0 || BESIDE_ROWS.includes(code)));
-  state('');
+  if (following === null) state('');
 }
 
 /** @param {Refused} error */

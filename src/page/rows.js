@@ -67,6 +67,14 @@ export function addLive(found, max) {
   drawRows();
 }
 
+/** Adds to a live list those rows of a search that it lacks. @param {readonly Row[]} found @param {number} max */
+export function addStored(found, max) {
+  const placeOf = (/** @type {Row} */ { topic, partition, offset }) => `${topic} ${partition} ${offset}`;
+  const present = new Set(rows.map(placeOf));
+  const added = found.filter((row) => !present.has(placeOf(row)));
+  updateRows(newestOf([...rows, ...added], max));
+}
+
 /** Equal times keep their order. @param {readonly Row[]} all @param {number} max */
 export const newestOf = (all, max) => all.toSorted((one, other) => other.time - one.time).slice(0, max);
 

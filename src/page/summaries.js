@@ -58,6 +58,9 @@ function stop(view) {
 /** @param {View} view @param {SearchProgress} [progress] */
 const showCounting = (view, progress) => showRunning('Counting', { stop: () => stop(view), progress });
 
+/** @param {number} startMs */
+const pauseAfter = (startMs) => Math.max(RENEWAL_MS, 10 * (performance.now() - startMs));
+
 /** @param {View} view @param {boolean} [isSlow] Offers Stop at once. */
 export async function summarize(view, isSlow = false) {
   summarizing.abort();
@@ -81,7 +84,7 @@ export async function summarize(view, isSlow = false) {
       say(byId('chart-error'), '');
       if (!view.live) return;
       isRenewed = true;
-      pauseMs = Math.max(RENEWAL_MS, 10 * (performance.now() - startMs));
+      pauseMs = pauseAfter(startMs);
     } catch (error) {
       if (signal.aborted) return;
       halt();
@@ -89,7 +92,12 @@ export async function summarize(view, isSlow = false) {
       if (isFinal(error)) return showEnded('Counting');
       // The logger has too many long scans, and each attempt would add to its work.
       const wasSlow = performance.now() - startMs > SLOW_MS;
-      if (error instanceof Refused && error.status === 429 && wasSlow) return stop(view);
+      if (error instanceof Refused && error.status === 429 && wasSlow) {
+        stop(view);
+        if (!view.live) return;
+        // A live chart may have nobody to press Continue.
+        pauseMs = pauseAfter(startMs);
+      }
       summarizing = new AbortController();
       signal = summarizing.signal;
     }

@@ -177,7 +177,7 @@ describe('the log on the status page', () => {
   /** Real answers with real cursors, which seem to run out of time after two rows. `change` may hold or alter the nth. */
   async function slowRows(page: Page, change: (body: string, nth: number) => string | Promise<string>) {
     let requests = 0;
-    await page.route(/\/search\?/, async (route) => {
+    await page.route(/\/search\?.*limit=/, async (route) => {
       requests += 1;
       const nth = requests;
       const response = await route.fetch({
@@ -216,6 +216,30 @@ describe('the log on the status page', () => {
     await page.keyboard.press('Enter');
     await shows(page, [50, 40, 30, 20, 10, 0]);
     await has(page, '#log-incomplete', ['']);
+  });
+
+  it('shows live lines during a long search, and after Stop', async (t) => {
+    await producer.client.createTopic('slow');
+    await sendLines('slow', LINES);
+    const page = await open(t, '/?topic=slow&since=all');
+    t.after(() => producer.client.deleteTopic('slow'));
+    await slowRows(page, (body, nth) => (nth === 2 ? never : body));
+    await search(page, 'level:error');
+    await shows(page, [50, 40]);
+    await sendLines('slow', ['level=error msg=during']);
+    await shows(page, [60, 50, 40]);
+    await press(page, 'Stop');
+    await sendLines('slow', ['level=error msg=after']);
+    await shows(page, [61, 60, 50, 40]);
+    await press(page, 'Continue');
+    await shows(page, [61, 60, 50, 40, 30, 20, 10, 0]);
+  });
+
+  it('saves the lines so far if a later answer of a download is cut off', async (t) => {
+    const page = await open(t, `${APP}&live=off`);
+    await slowRows(page, (body, nth) => (nth === 2 ? '' : body));
+    assert.equal((await download(page, 'text')).trim().split('\n').length, 2);
+    await has(page, '#download-note', ['Saved 2 lines, but there may be more: use dlog search.']);
   });
 
   it('still says at its end that an earlier answer lacked matches', async (t) => {
