@@ -10,6 +10,7 @@ import { BUCKET_INDEX_MUTANTS } from './bucket-index.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
 import { COVERAGE_MUTANTS } from './coverage.ts';
+import { EMBEDDED_MUTANTS } from './embedded.ts';
 import { ERASURE_MUTANTS } from './erasure.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
 import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
@@ -394,6 +395,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...SERVICE_MUTANTS,
   ...BUCKET_MUTANTS,
   ...BUCKET_INDEX_MUTANTS,
+  ...EMBEDDED_MUTANTS,
   ...MERGED_DAYS_MUTANTS,
   ...BACKUP_MUTANTS,
   ...KEEPING_MUTANTS,

@@ -56,7 +56,16 @@ const event = fc.record(
   { requiredKeys: ['msg'] },
 );
 const json = event.map((one) => JSON.stringify(one));
+/** Text with JSON in it. Some escapes hide a word, or the start of one. */
+export const embeddingLine = fc
+  .tuple(
+    fc.constantFrom('info: served ', 'WARN\tout n=7\t', 'cart-1  | ask '),
+    fc.oneof(json, json, fc.constantFrom('{"v":"ask\\nout"}', '{"\\u006e":42,"v":"\\u006fut"}')),
+    fc.constantFrom('', ' []', '\n\tat out'),
+  )
+  .map((parts) => parts.join(''));
 export const line = fc.oneof(
+  { arbitrary: embeddingLine, weight: 2 },
   { arbitrary: json, weight: 4 },
   json.map((text) => text.replace(/[ro<]/g, (one) => `\\u00${one.charCodeAt(0).toString(16)}`)),
   json.map((log) => JSON.stringify({ log, time: new Date(START_MS).toISOString() })),

@@ -4,9 +4,10 @@ import type { SearchFields } from '../../contract/search.ts';
 import { remembered } from '../../lib/bounded-cache.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
+import { EMBEDDED_REST, unindexedEmbeddedOf } from '../blocks/embedded.ts';
 import { MISSING } from '../blocks/layout.ts';
 import { mapped } from '../blocks/vectors.ts';
-import { type Entry, isEnvelope } from '../fields/entry.ts';
+import { type Entry, isEnvelope, visibleEmbeddedOf } from '../fields/entry.ts';
 import { isSourceName } from '../fields/source.ts';
 import { NO, YES } from '../filter/match-mask.ts';
 import type { Aggregation, Collector, OutputOf } from '../protocol/types.ts';
@@ -105,6 +106,9 @@ function columnsByName(block: OpenBlock): Map<string, Column[]> {
   ];
   const byName = Map.groupBy(named, ({ layout }) => layout.name);
   for (const name of RECOGNIZED) byName.set(name, block.columnsOf(name));
+  for (const name of new Set(block.embeddedColumns.map(({ layout }) => layout.name)))
+    if (name !== EMBEDDED_REST)
+      byName.set(name, [...(byName.get(name) ?? []), ...block.embeddedColumnsOf(name)]);
   return byName;
 }
 
@@ -157,6 +161,7 @@ export class FieldList implements Aggregator {
     names.forEach((name, at) => {
       if (!RECOGNIZED.includes(name)) add(name, values[at] as string, isEnvelope(entry, at));
     });
+    for (const [name, value] of visibleEmbeddedOf(entry)) add(name, value, false);
     for (const [name, value] of Object.entries(source?.names ?? {})) add(name, value as string, true);
     for (const [name, value] of entry.captured ?? []) add(name, value, false);
     if (level !== null) add('level', level, false);
@@ -168,6 +173,7 @@ export class FieldList implements Aggregator {
   /** The sure rows that belong to the sample even if all unsure ones match, and whose fields all have columns. */
   #rowsToCount(block: OpenBlock, mask: Uint8Array): Uint16Array {
     const rest = block.columns.find(({ layout }) => layout.role === 'rest')?.codes;
+    const unindexed = unindexedEmbeddedOf(block, '')?.codes;
     const rows: number[] = [];
     const firstSure = Buffer.prototype.indexOf.call(mask, YES);
     for (
@@ -176,7 +182,8 @@ export class FieldList implements Aggregator {
       row -= 1
     ) {
       if (mask[row] !== NO) left -= 1;
-      if (mask[row] === YES && (rest?.[row] ?? MISSING) === MISSING) rows.push(row);
+      const hasColumns = (rest?.[row] ?? MISSING) === MISSING && (unindexed?.[row] ?? MISSING) === MISSING;
+      if (mask[row] === YES && hasColumns) rows.push(row);
     }
     return new Uint16Array(rows);
   }

@@ -5,7 +5,8 @@
 // query gets no hint just because nothing has happened. These searches are bounded, and never read from a bucket.
 import type { SearchHint } from '../../contract/search.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
-import { type Entry, readerOf } from '../fields/entry.ts';
+import { EMBEDDED_REST } from '../blocks/embedded.ts';
+import { type Entry, embeddedOf, readerOf } from '../fields/entry.ts';
 import { EXTRACTED, fieldsOfSource, isSourceField } from '../fields/source.ts';
 import { CAUSE_FIELD } from '../filter/causes.ts';
 import { NO } from '../filter/match-mask.ts';
@@ -155,7 +156,7 @@ class Diagnosis {
       if (names.size < NAMES_MAX && !names.has(name)) names.add(copyOf(name));
     };
     const take = (entry: Entry): boolean => {
-      for (const name of entry.names) add(name);
+      for (const name of [...entry.names, ...embeddedOf(entry).names]) add(name);
       for (const [name] of entry.source === null ? [] : fieldsOfSource(entry.source)) add(name);
       for (const name of ['level', 'service'] as const) if (entry[name] !== null) add(name);
       return true;
@@ -164,6 +165,7 @@ class Diagnosis {
       for (const { layout } of block.columns)
         if (isField(layout) || ['level', 'service'].includes(layout.name)) add(layout.name);
       for (const { layout } of block.sourceColumns) add(layout.name);
+      for (const { layout } of block.embeddedColumns) if (layout.name !== EMBEDDED_REST) add(layout.name);
       mask.fill(NO);
     };
     yield* this.#walk(parseQuery(''), { take, takeRows }, () => false, BUDGETS.names);

@@ -7,6 +7,7 @@
 //   section         holds                                 is read for                       is bounded by
 //   head            the numbers of HEAD                   choosing blocks                   HEAD_BYTES
 //   columns         for each: pages, kept numbers, codes  terms on fields, groups           about 1/16 of a full block's records
+//                   those of embedded fields come last                                      1/32 more
 //   sources         their fields, and each row's source   namespaces, pods, labels          about 4 Mi characters, 2 bytes a row
 //   line sizes      the bytes of each line                LogQL's bytes_over_time           2 bytes a row
 //   trigrams        two sets, of the hidden words         substrings, expressions           37³ bits each
@@ -19,12 +20,14 @@
 //
 // Each consists of sections with a CRC (sections.ts). `BlockWriter.finish` writes them.
 
+import { mayBeEmbedded } from '../fields/embedded.ts';
 import { CRITICAL_FIELD, namesFor } from '../fields/entry.ts';
 import { isSourceField, isSourceName } from '../fields/source.ts';
 import { FNV_BASIS, hashStep } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
 import { readPlanes } from './codes.ts';
 import { Column, DictionaryPage } from './column.ts';
+import { unindexedEmbeddedOf } from './embedded.ts';
 import { type ColumnLayout, MISSING, type PageLayout, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SummaryLayout } from './summary-layout.ts';
@@ -100,6 +103,11 @@ export interface Contents {
   readonly overflowTrigrams: Section;
   /** Missing if 0.7.0 has indexed some of its records: the table of words then lacks their anchors (anchors.ts). */
   readonly hasAnchors?: boolean;
+  /**
+   * The columns of embedded fields. Missing if 0.8.0 or an earlier version has indexed some of its records, or has joined it. Those
+   * versions ignore this key, so after a rollback the block still agrees with their parser.
+   */
+  readonly embedded?: readonly ColumnLayout[];
 }
 
 /** The members of `Contents` and of its columns that have another key in the file. */
@@ -123,7 +131,8 @@ function decodeContents(bytes: Buffer): Contents {
   const contents = JSON.parse(bytes.toString());
   contents.placeholderTrigrams = contents[STORED_KEYS.placeholderTrigrams];
   contents.overflowTrigrams = contents[STORED_KEYS.overflowTrigrams];
-  for (const column of [...contents.columns, ...contents.sources.columns, ...contents.sources.resource]) {
+  const { columns, sources, embedded = [] } = contents;
+  for (const column of [...columns, ...sources.columns, ...sources.resource, ...embedded]) {
     column.hasPlaceholders = column[STORED_KEYS.hasPlaceholders];
     column.hasOverflow = column[STORED_KEYS.hasOverflow];
   }
@@ -185,6 +194,7 @@ export class OpenBlock implements Disposable {
   #contents: Contents | null = null;
   #columns: Column[] | null = null;
   #sourceColumns: Column[] | null = null;
+  #embeddedColumns: Column[] | null = null;
   #sourceNumbers: Uint16Array | null = null;
   #timedParts: TimedPart[] | null = null;
 
@@ -239,12 +249,13 @@ export class OpenBlock implements Disposable {
     return this.#columns;
   }
 
-  #codesOf({ codes }: ColumnLayout, rows?: Uint16Array): Uint16Array {
+  #codesOf({ codes, role }: ColumnLayout, rows?: Uint16Array): Uint16Array {
     if ('constant' in codes) return new Uint16Array(rows?.length ?? this.head.rows).fill(codes.constant);
     const picked = (all: Uint16Array): Uint16Array => (rows === undefined ? all : mapped(rows, all));
     if (!('base' in codes)) return readPlanes(codes.planes, this.file, rows);
     const own = readPlanes(codes.planes, this.file);
-    if (codes.base !== SOURCE_BASE) return mapped(picked((this.columns[codes.base] as Column).codes), own);
+    const bases = role === 'embedded' ? this.embeddedColumns : this.columns;
+    if (codes.base !== SOURCE_BASE) return mapped(picked((bases[codes.base] as Column).codes), own);
     this.#sourceNumbers ??= readPlanes(this.contents.sources.numbers, this.file);
     return mapped(picked(this.#sourceNumbers), own);
   }
@@ -262,8 +273,30 @@ export class OpenBlock implements Disposable {
     return this.#sourceColumns;
   }
 
+  /** They are not among `columns`, since they repeat parts of the messages. */
+  get embeddedColumns(): readonly Column[] {
+    this.#embeddedColumns ??= (this.contents.embedded ?? []).map(
+      (layout) => new Column(layout, this, (rows) => this.#codesOf(layout, rows)),
+    );
+    return this.#embeddedColumns;
+  }
+
   /** The columns with the values that `readerOf` gives for this field. */
   columnsOf(field: string): Column[] {
+    const own = this.ownColumnsOf(field);
+    if (!mayBeEmbedded(field)) return own;
+    const unindexed = unindexedEmbeddedOf(this, field);
+    return [...own, ...this.embeddedColumnsOf(field), ...remainderOf(unindexed ? [unindexed] : [], own)];
+  }
+
+  /** The columns of an embedded field, in the rows where no other field hides it. */
+  embeddedColumnsOf(field: string): Column[] {
+    const named = this.embeddedColumns.filter(({ layout }) => layout.name === field);
+    return named.length === 0 ? [] : remainderOf(named, this.ownColumnsOf(field));
+  }
+
+  /** The columns with the values that `ownReaderOf` gives. */
+  ownColumnsOf(field: string): Column[] {
     if (isCompactField(field))
       return this.columns
         .slice(this.contents.columns.length)

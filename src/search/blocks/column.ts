@@ -58,7 +58,7 @@ export class DictionaryPage {
 /** Of these rows, or of all. */
 type ReadCodes = (rows?: Uint16Array) => Uint16Array;
 
-interface Pages {
+export interface Pages {
   page(layout: PageLayout): DictionaryPage;
   read(section: Section): Buffer;
 }

@@ -47,8 +47,9 @@ export function placeholderOf(bytes: Uint8Array, from: number, to: number): numb
  * - `recognized` is the level, the service, a field of the source, or a note for LogQL: `critical`, and those of forms.ts.
  * - `frame` is what a line has besides its values, such as the names of logfmt.
  * - `rest` marks the records with fields that got no column.
+ * - `embedded` is a member of JSON within the message.
  */
-export type Role = 'field' | 'message' | 'time' | 'recognized' | 'frame' | 'rest';
+export type Role = 'field' | 'embedded' | 'message' | 'time' | 'recognized' | 'frame' | 'rest';
 
 export interface PageLayout {
   readonly entries: number;

@@ -1,5 +1,6 @@
 // A record as queries see it: its fields, the level, service, message and time among them, and its source.
 import type { Level } from '../../contract/search.ts';
+import { embeddedIn, mayBeEmbedded, NO_FIELDS } from './embedded.ts';
 import type { Fields } from './json.ts';
 import { PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
 import { EXTRACTED, isSourceField, isSourceName, labelOfField, type Source, valueIn } from './source.ts';
@@ -70,6 +71,29 @@ export function namesFor(field: string): readonly string[] {
 
 const messageOf = ({ message, values }: Entry): string[] => (values.includes(message) ? [message] : []);
 
+/** A query asks for several fields of one entry in a row. */
+let latest = { message: '', fields: NO_FIELDS };
+
+/** Its embedded fields, also those that its own fields hide. `hasMessage` says that the message is the value of a field. */
+export function embeddedOf(entry: Entry, hasMessage?: boolean): Fields {
+  const { message, syntax, values, jsonLines } = entry;
+  if (syntax !== null || !message.includes('{') || !(hasMessage ?? values.includes(message)))
+    return NO_FIELDS;
+  // After a prefix, the object is a layer.
+  if (jsonLines.some((line) => message.endsWith(line))) return NO_FIELDS;
+  if (latest.message !== message) latest = { message, fields: embeddedIn(message) };
+  return latest.fields;
+}
+
+/** The embedded fields that a query sees. */
+export function visibleEmbeddedOf(entry: Entry): [name: string, value: string][] {
+  const { names, values } = embeddedOf(entry);
+  if (names.length === 0) return [];
+  const own = new Set(entry.names);
+  const pairs = names.map((name, at): [string, string] => [name, values[at] as string]);
+  return pairs.filter(([name]) => !namesFor(name).some((one) => own.has(one)));
+}
+
 /** Returns a function that gives the values of a field. `level`, `service` and `message` are the recognized ones. */
 export function readerOf(field: string): (entry: Entry) => readonly string[] {
   const read = storedReaderOf(field);
@@ -80,6 +104,17 @@ export function readerOf(field: string): (entry: Entry) => readonly string[] {
 }
 
 function storedReaderOf(field: string): (entry: Entry) => readonly string[] {
+  const readOwn = ownReaderOf(field);
+  if (!mayBeEmbedded(field)) return readOwn;
+  return (entry) => {
+    const own = readOwn(entry);
+    const { names, values } = own.length > 0 ? NO_FIELDS : embeddedOf(entry);
+    return names.length === 0 ? own : values.filter((_, at) => names[at] === field);
+  };
+}
+
+/** The same without embedded fields, for what the text of a message must not decide. */
+export function ownReaderOf(field: string): (entry: Entry) => readonly string[] {
   if (field === 'level') return ({ level }) => (level === null ? [] : [level]);
   if (field === 'service') return ({ service }) => (service === null ? [] : [service]);
   if (field === 'message') return messageOf;

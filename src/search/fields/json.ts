@@ -34,6 +34,10 @@ export function addJsonFields(line: string, fields: Fields, shortcut?: Shortcut)
   return false;
 }
 
+/** Adds the fields of the object at `open`. Returns the position after it, or -1. */
+export const readMembers = (line: string, open: number, fields: Fields): number =>
+  readObject(line, open, '', 0, fields);
+
 /** Adds the fields of a member at the top, whose value is at `at`. Returns the position after it, or -1. */
 export const readMember = (line: string, at: number, name: string, fields: Fields): number =>
   readValue(line, at, name, 0, fields);

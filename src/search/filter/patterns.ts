@@ -4,7 +4,7 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { FIRST_ENTRY, MISSING, OVERFLOW } from '../blocks/layout.ts';
-import { type Entry, readerOf } from '../fields/entry.ts';
+import { type Entry, ownReaderOf } from '../fields/entry.ts';
 import { MASKED_CHARS_MAX, maskOf } from '../fields/mask.ts';
 import { needleOf } from '../records/prefilter.ts';
 import type { BlockFilter } from './filter-block.ts';
@@ -19,6 +19,7 @@ export const patternQueryOf = (pattern: string): string => `${PATTERN_FIELD}:${q
 
 /** Something that a pattern is made of. Of several values, the lowest counts: the index does not know their order. */
 export interface Ingredient {
+  /** Embedded fields do not count: the mask of the message shows them, and saved queries name that pattern. */
   readonly fields: readonly string[];
   /** Null for a value that is not of this kind, and undefined if a placeholder hides what matters. */
   readonly read: (value: string, isIndexed: boolean) => string | null | undefined;
@@ -102,7 +103,7 @@ class IndexedIngredient {
   constructor(block: OpenBlock, { fields, read }: Ingredient, valuesMax: number) {
     this.#valuesMax = valuesMax;
     this.#read = read;
-    this.#columns = [...new Set(fields.flatMap((field) => block.columnsOf(field)))].map((column) => {
+    this.#columns = [...new Set(fields.flatMap((field) => block.ownColumnsOf(field)))].map((column) => {
       const numbers = new Int16Array(column.size).fill(UNREAD);
       numbers[MISSING] = ABSENT;
       numbers[OVERFLOW] = UNDECIDED;
@@ -155,7 +156,7 @@ export interface PatternReader {
 /** It takes up to four ingredients. */
 export function patternReaderOf(ingredients: readonly Ingredient[], compose = composed): PatternReader {
   const readers = ingredients.map(({ fields, read }) => {
-    const all = fields.map((field) => readerOf(field));
+    const all = fields.map((field) => ownReaderOf(field));
     return (entry: Entry): string | null => {
       let best: string | null = null;
       for (const valuesOf of all)

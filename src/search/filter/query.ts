@@ -5,7 +5,7 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import { isField } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import type { Role } from '../blocks/layout.ts';
-import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
+import { type Entry, embeddedOf, namesFor, readerOf } from '../fields/entry.ts';
 import { LazyEntry } from '../fields/lazy-entry.ts';
 import type { Origin } from '../fields/origin.ts';
 import { mayBeTime } from '../fields/roles.ts';
@@ -258,11 +258,17 @@ function inField(field: string, term: Term, value: ValueTest): Part {
     const isChild = (name: string): boolean => parents.some((one) => name.startsWith(one));
     const mayBeChild = ({ layout }: Column): boolean =>
       layout.role === 'rest' || (isField(layout) && isChild(layout.name));
+    const isEmbeddedChild = (name: string): boolean => name.startsWith(`${field}.`);
     return {
-      matches: (entry) => matches(entry) || entry.names.some(isChild),
+      matches: (entry) =>
+        matches(entry) || entry.names.some(isChild) || embeddedOf(entry).names.some(isEmbeddedChild),
       prefilter: MAYBE,
       filterBlock: (filter) =>
-        filterPresent(filter, [...filter.block.columnsOf(field), ...filter.block.columns.filter(mayBeChild)]),
+        filterPresent(filter, [
+          ...filter.block.columnsOf(field),
+          ...filter.block.columns.filter(mayBeChild),
+          ...filter.block.embeddedColumns.filter(({ layout }) => isEmbeddedChild(layout.name)),
+        ]),
       words: [],
     };
   }

@@ -213,6 +213,7 @@ export class BlockWriter {
     yield* this.#fields.fit(budgetBytes);
     const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
     const columns = yield* this.#fields.finish('others', sections, rows, this.#sources.baseOf(rows), keys);
+    const embedded = yield* this.#fields.finish('embedded', sections, rows, this.#sources.baseOf(rows), keys);
     const lineBytes = this.#lineBytes.subarray(0, rows);
     const sources = yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes);
     const lineSizes = planesOf(lineBytes, LINE_BYTES_MAX + 1, sections);
@@ -232,6 +233,7 @@ export class BlockWriter {
       columns: [...columns, ...level],
       summary,
       ...(this.#hasAnchors && { hasAnchors: true }),
+      ...(this.#fields.hasEmbedded && { embedded }),
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(

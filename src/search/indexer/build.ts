@@ -51,7 +51,7 @@ function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: B
 /** None if the block is damaged. */
 function columnsOf(head: Block): readonly ColumnLayout[] {
   using block = new OpenBlock(head);
-  return attempt(() => block.contents.columns) ?? [];
+  return attempt(() => block.contents.columns.concat(block.contents.embedded ?? [])) ?? [];
 }
 
 function* takesIn(writer: BlockWriter, head: Block): Steps<boolean> {

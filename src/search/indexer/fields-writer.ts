@@ -3,11 +3,12 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { hashOfName, type OpenBlock } from '../blocks/block.ts';
 import { type Base, CodesWriter } from '../blocks/codes.ts';
+import { EMBEDDED_REST } from '../blocks/embedded.ts';
 import { formOf, spellingOf } from '../blocks/forms.ts';
 import { type ColumnLayout, type Envelope, OVERFLOW, type Role, type Sizes } from '../blocks/layout.ts';
 import type { SectionWriter } from '../blocks/sections.ts';
 import type { ByteView } from '../byte-view.ts';
-import { type Entry, isEnvelope } from '../fields/entry.ts';
+import { type Entry, embeddedOf, isEnvelope } from '../fields/entry.ts';
 import type { Fields } from '../fields/json.ts';
 import type { Origin } from '../fields/origin.ts';
 import { mayBeTime } from '../fields/roles.ts';
@@ -19,9 +20,11 @@ import { framesOf } from './frames.ts';
 import { holeBounds, type Shape } from './shapes.ts';
 
 /** The limits of one dictionary before compression, and of all columns after it, as shares of the size of the records. */
-const SHARES = { dictionary: 1 / 4, columns: 1 / 16 } as const;
+const SHARES = { dictionary: 1 / 4, columns: 1 / 16, embedded: 1 / 32 } as const;
 /** A column is common if at least one record in so many has it. */
 const COMMON_RARITY_MAX = 4;
+/** Times `Sizes.columns`. Embedded fields have a separate limit, so they take no column from other fields. */
+const EMBEDDED_COLUMNS_SHARE = 1 / 4;
 const SMALL_BYTES_PER_ROW = 1 / 64;
 const COMPACT_TIME_CHARACTERS = '0123456789-T:.Z';
 
@@ -45,6 +48,13 @@ function envelopeAt(entry: Entry, field: number, isMessage: boolean): Envelope {
   return isEnvelope(entry, field) ? 'all' : 'some';
 }
 
+type Group = 'level' | 'embedded' | 'others';
+
+function groupOf({ name, role }: ColumnWriter): Group {
+  if (role === 'embedded') return role;
+  return role === 'recognized' && name === 'level' ? 'level' : 'others';
+}
+
 export class FieldsWriter {
   readonly #sizes: Sizes;
   readonly #terms: BlockTerms;
@@ -52,6 +62,7 @@ export class FieldsWriter {
   /** The first column of each name. */
   readonly #named: Record<Role, Map<string, ColumnWriter>> = {
     field: new Map(),
+    embedded: new Map(),
     message: new Map(),
     time: new Map(),
     recognized: new Map(),
@@ -66,6 +77,9 @@ export class FieldsWriter {
   #row = -1;
   /** The latest row with a field that got no column. */
   #restRow = -1;
+  #embeddedColumns = 0;
+  /** False once it has taken in a block without `Contents.embedded`. */
+  hasEmbedded = true;
   cells = 0;
   /** See `BlockWriter.follow`. */
   previousColumns: readonly ColumnLayout[] = [];
@@ -155,7 +169,9 @@ export class FieldsWriter {
   *addBlock(block: OpenBlock, firstRow: number): Steps<boolean> {
     this.#row = firstRow;
     this.#noteTime(block.contents.timeCharacters);
-    for (const column of block.columns.slice(0, block.contents.columns.length)) {
+    this.hasEmbedded &&= block.contents.embedded !== undefined;
+    const embedded = this.hasEmbedded ? block.embeddedColumns : [];
+    for (const column of [...block.columns.slice(0, block.contents.columns.length), ...embedded]) {
       const own = this.#columnOf(column.layout.name, column.layout.role);
       if (own === null) return false;
       this.cells -= own.uses;
@@ -184,6 +200,7 @@ export class FieldsWriter {
       hasMessage ||= column?.role === 'message';
     }
     if (isMessageLost || (messageField >= 0 && !hasMessage)) this.addToRest('message', Buffer.from(message));
+    if (this.hasEmbedded) this.#addEmbedded(embeddedOf(entry, isMessageLost || messageField >= 0));
     const frames = framesOf(entry);
     for (const frame of frames) this.#addText('', 'frame', frame);
     this.addRecognized('level', level);
@@ -191,6 +208,17 @@ export class FieldsWriter {
     this.addRecognized('form', formOf(entry));
     if (this.#restRow !== this.#row)
       this.addRecognized('spelling', spellingOf(entry, hasMessage, frames.length > 0));
+  }
+
+  #addEmbedded({ names, values }: Fields): void {
+    let isComplete = true;
+    for (let field = 0; field < names.length; field += 1) {
+      const column = this.#columnOf(names[field] as string, 'embedded');
+      column?.addText(values[field] as string, this.#row);
+      if (column === null) isComplete = false;
+      else this.cells += 1;
+    }
+    if (!isComplete) this.#columnOf(EMBEDDED_REST, 'embedded')?.addCode(OVERFLOW, this.#row);
   }
 
   /** Adds a value to the current row, at most once for each name. */
@@ -265,9 +293,8 @@ export class FieldsWriter {
       repeats += 1;
     }
     if (column !== null) return column;
-    const isBounded = role === 'recognized' || role === 'frame' || role === 'rest';
-    if (!isBounded && (repeats >= this.#sizes.repeats || this.#columns.length >= this.#sizes.columns))
-      return null;
+    if (!this.#hasRoomFor(name, role, repeats)) return null;
+    if (role === 'embedded') this.#embeddedColumns += 1;
     // A copy, since a slice keeps its whole line in memory.
     column = new ColumnWriter(structuredClone(name), role, this.#terms, this.#sizes.blockBytes);
     if (last === null && this.#hadPlaceholders(name, role)) column.usePlaceholders();
@@ -275,6 +302,15 @@ export class FieldsWriter {
     if (last === null) named.set(column.name, column);
     else last.next = column;
     return column;
+  }
+
+  #hasRoomFor(name: string, role: Role, repeats: number): boolean {
+    // A block has only a few columns of these kinds.
+    if (role === 'recognized' || role === 'frame' || role === 'rest') return true;
+    if (role === 'embedded' && name === EMBEDDED_REST) return true;
+    if (repeats >= this.#sizes.repeats) return false;
+    if (role === 'embedded') return this.#embeddedColumns < EMBEDDED_COLUMNS_SHARE * this.#sizes.columns;
+    return this.#columns.length - this.#embeddedColumns < this.#sizes.columns;
   }
 
   #hadPlaceholders(name: string, role: Role): boolean {
@@ -291,16 +327,24 @@ export class FieldsWriter {
     }
   }
 
-  /** Gives up values until the columns are small enough, those of the largest column first. */
+  /** Embedded fields have a separate budget, so other fields give up no value for them. */
   *fit(budgetBytes: number): Steps<void> {
+    const embedded = this.#columns.filter(({ role }) => role === 'embedded');
+    const others = this.#columns.filter(({ role }) => role !== 'embedded');
+    yield* this.#fit(others, budgetBytes, SHARES.columns);
+    yield* this.#fit(embedded, budgetBytes, SHARES.embedded);
+  }
+
+  /** Gives up values until the columns are small enough, those of the largest column first. */
+  *#fit(columns: readonly ColumnWriter[], budgetBytes: number, share: number): Steps<void> {
     const costs: { column: ColumnWriter; sizeBytes: number }[] = [];
-    for (const column of this.#columns) {
+    for (const column of columns) {
       if (column.variesTooMuch(budgetBytes)) column.usePlaceholders();
       column.trim(SHARES.dictionary * budgetBytes);
       costs.push({ column, sizeBytes: column.estimateBytes() });
       yield;
     }
-    while (costs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > SHARES.columns * budgetBytes) {
+    while (costs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > share * budgetBytes) {
       const largest = costs.reduce((best, one) => (one.sizeBytes > best.sizeBytes ? one : best));
       largest.column.shrink();
       largest.sizeBytes = largest.column.estimateBytes();
@@ -308,9 +352,9 @@ export class FieldsWriter {
     }
   }
 
-  /** Writes the column of the level, or all others. Adds the codes that tell streams apart to `keys`. */
+  /** Writes one group of the columns. Adds the codes that tell streams apart to `keys`. */
   *finish(
-    which: 'level' | 'others',
+    which: Group,
     sections: SectionWriter,
     rows: number,
     sources: Base | null,
@@ -320,7 +364,7 @@ export class FieldsWriter {
     const layouts: ColumnLayout[] = [];
     for (const column of this.#columns.sort((a, b) => b.size - a.size)) {
       const { name, role, hasPlaceholders } = column;
-      if ((role === 'recognized' && name === 'level' ? 'level' : 'others') !== which) continue;
+      if (groupOf(column) !== which) continue;
       const { pages, codes, numbers } = column.finish(sections, rows, this.#sizes.pageBytes);
       if (role === 'recognized') keys.push(codes);
       const isCommon = COMMON_RARITY_MAX * column.uses >= rows;

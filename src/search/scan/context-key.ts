@@ -1,5 +1,5 @@
 // Which lines form a context: those of one container if the source names it, or else those of a file, a stream, or a service on a host.
-import { type Entry, readerOf } from '../fields/entry.ts';
+import { type Entry, ownReaderOf, readerOf } from '../fields/entry.ts';
 import type { Source } from '../fields/source.ts';
 import { SHIPPED_LABELS } from '../fields/wrappings.ts';
 import { both, UNSURE } from '../filter/match-mask.ts';
@@ -29,8 +29,8 @@ const NOT_IN_KEY = ['level', 'severity', 'severity_text', 'lvl', 'stream'];
 /** Longer values are compared, but not looked up in the index. */
 const LOOKED_UP_CHARS_MAX = 128;
 
-function fieldReaderOf(names: readonly string[]): (entry: Entry) => ContextKey {
-  const readers = names.map((name) => ({ name, read: readerOf(name) }));
+function fieldReaderOf(names: readonly string[], readerFor = ownReaderOf): (entry: Entry) => ContextKey {
+  const readers = names.map((name) => ({ name, read: readerFor(name) }));
   return (entry) =>
     readers.flatMap(({ name, read }) =>
       read(entry)
@@ -73,7 +73,7 @@ function recognized(entry: Entry): ContextKey {
 
 /** By these fields, or else by the usual ones. */
 export const keyReaderOf = (names: readonly string[] | null): KeyReader =>
-  names === null ? recognized : fieldReaderOf(names);
+  names === null ? recognized : fieldReaderOf(names, readerOf);
 
 /** Matches the lines of this key. Its terms let the index rule out the others. */
 export function queryFor(key: ContextKey, read: KeyReader): WalkParts['query'] {

@@ -1,5 +1,5 @@
 // Makes a match into what the logger needs to write its row.
-import { type Entry, isEnvelope } from '../fields/entry.ts';
+import { type Entry, isEnvelope, visibleEmbeddedOf } from '../fields/entry.ts';
 import type { SourceNames } from '../fields/source.ts';
 import type { Hit, Range, RowFormat, SearchRequest } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
@@ -59,7 +59,7 @@ function fieldsOf(entry: Entry, highlight?: Highlighter): object[] {
   const { names, values, timeField } = entry;
   let leftChars = FIELD_CHARS_MAX;
   const own = names.map((name, field) => [name, values[field] as string] as const);
-  return [...own, ...(entry.captured ?? [])].flatMap(([name, value], field) => {
+  return [...own, ...visibleEmbeddedOf(entry), ...(entry.captured ?? [])].flatMap(([name, value], field) => {
     if (name.length + value.length > leftChars) return [];
     leftChars -= name.length + value.length;
     const highlights = field === timeField ? undefined : highlight?.(value, name);

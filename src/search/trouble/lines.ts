@@ -3,7 +3,7 @@ import type { Level, SearchPattern } from '../../contract/search.ts';
 import { copyOf } from '../aggregate/aggregator.ts';
 import { exampleOf } from '../aggregate/patterns.ts';
 import { withoutColours } from '../fields/colours.ts';
-import { type Entry, readerOf } from '../fields/entry.ts';
+import { type Entry, ownReaderOf } from '../fields/entry.ts';
 import { formatOf } from '../fields/formats.ts';
 import { maskOf } from '../fields/mask.ts';
 import { exceptionIn } from '../fields/traces.ts';
@@ -29,7 +29,7 @@ const KEPT_FIELDS = [
   'pod_state',
   'since',
 ] as const;
-const KEPT_READERS = KEPT_FIELDS.map((name) => ({ name, read: readerOf(name) }));
+const KEPT_READERS = KEPT_FIELDS.map((name) => ({ name, read: ownReaderOf(name) }));
 
 export interface Line {
   readonly timeMs: number;
@@ -98,8 +98,8 @@ function withContinuation(error: string, { values, message }: Entry): string {
 
 /** structlog writes a chain of exceptions as an array, in which each type belongs to the value at its index. */
 function errorOf(entry: Entry): string {
-  const types = readerOf('exception.exc_type')(entry);
-  const values = readerOf('exception.exc_value')(entry);
+  const types = ownReaderOf('exception.exc_type')(entry);
+  const values = ownReaderOf('exception.exc_value')(entry);
   if (types.length === 0 || types.length !== values.length)
     return withContinuation(UNMASKED_CAUSES.ofEntry(entry), entry);
   const chain = types.map((type, at) => `${type}: ${values[at]}`);
@@ -156,7 +156,7 @@ export function lineOf(range: Range, entry: Entry, records: Records, recordIndex
     hasTrace: EXCEPTION_NAME.test(error),
     details: error === '' ? copyOf(clipped(detailsOf(entry))) : '',
     isPodState: isPodState(entry, records, recordIndex),
-    words: wordsOf(text, readerOf('message')(entry)[0] ?? ''),
+    words: wordsOf(text, ownReaderOf('message')(entry)[0] ?? ''),
     pattern: maskOf(text).slice(0, PATTERN_CHARS),
     fields,
     example,

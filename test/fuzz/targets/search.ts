@@ -15,6 +15,7 @@ const LINES = [
   '{"log":"{\\"level\\":\\"warn\\",\\"msg\\":\\"timed\\\\nout\\"}\\n","time":"2026-01-31T12:00:00Z"}',
   'time=2026-01-31T12:00:00Z level=error service=cart msg="timed \\"out\\"" a.b=1.5',
   '2026-01-31T12:00:00.1Z stdout F 2026-01-31 12:00:00,000 \u001b[31mERROR\u001b[0m ask timed out',
+  'warn: ask {"a":{"b":[1.5,"timed\\nout \\u0061sk"]},"service":"cart"} {"a.b":"\\"out\\""}',
   ...Object.values(FORMAT_LINES).map(([line]) => line),
 ];
 const TERMS = [
@@ -25,6 +26,7 @@ const TERMS = [
   'größe',
   '"timed out"',
   'a.b:1.5',
+  'a.b:out',
   'service:cart',
   'message:out',
   'tim*',
@@ -63,7 +65,7 @@ export const search = target({
       // A part of the line itself: pasted, in quotes, or as the value of a field.
       fc.record({ from: fc.nat(20), count: fc.nat(12), form: fc.nat(2) }),
     ),
-    line: fc.oneof(fc.nat(3), fc.nat(LINES.length - 1)),
+    line: fc.oneof(fc.nat(4), fc.nat(LINES.length - 1)),
     damages: fc.array(byteDamage, { maxLength: 3 }),
   }),
   open: pure(({ text, line, damages }) => {
