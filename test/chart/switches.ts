@@ -577,6 +577,10 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'collector.mask.expressions': ofCollector(['pin.+$'], '- IsMatch(log.body, "pin.+$$")', COLLECTOR_SETTINGS),
   'collector.multiline': ofCollector(true, 'id: join-traces', COLLECTOR_SETTINGS),
   'collector.flushInterval': ofCollector('2s', 'flush_timeout: 2s', COLLECTOR_SETTINGS),
+  'collector.multilineExcludePods': {
+    ...ofCollector(['shop/web-*'], 'id: find-unjoined-pods', COLLECTOR_SETTINGS),
+    along: { collector: { multiline: true } },
+  },
   'collector.queueBytes': ofCollector('5Gi', 'queue_size: 5368709120', COLLECTOR_SETTINGS),
   'collector.hostPath': ofCollector('/mnt/', 'path: "/mnt/default/distributed-logger-collector"'),
   'collector.dockerPath': ofCollector('/docker', 'mountPath: "/docker"'),

@@ -354,3 +354,4 @@
     fewerNodes: false
 - collector:
     flushInterval: ""
+    multilineExcludePods: []

@@ -94,6 +94,15 @@ Takes (list $ false) for the receiver of all lines, and (list $ true) for that o
     (!(body startsWith `{"level":`) || body matches `^\{"level":30,"time":\d+,"id":"[^"]*","event":"audit",.*,"storedIn":"`)
 - {id: filtered, type: noop}
 {{- if $root.Values.collector.multiline }}
+{{- with $root.Values.collector.multilineExcludePods }}
+- id: find-unjoined-pods
+  type: router
+  routes:
+    - expr: >-
+        (resource["k8s.namespace.name"] + "/" + resource["k8s.pod.name"]) matches `^({{ join "|" . | replace "." `\.` | replace "*" ".*" }})\z`
+      output: {{ $isFirstLines | ternary "keep-first-lines" "name-reader" }}
+  default: name-as-unrotated
+{{- end }}
 {{ include "distributed-logger.collectorTraceOperators" . }}
 {{- end }}
 {{- if $isFirstLines }}

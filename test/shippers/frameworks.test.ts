@@ -1,0 +1,152 @@
+// Common programs' lines through the chart's Collector: which of them form a record, and how a team leaves some out.
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { sharedConsul } from '../support/consul.ts';
+import { eventually } from '../support/eventually.ts';
+import { setUp, TIME, written } from './collector-node.ts';
+
+/**
+ * What small programs wrote for good requests, a 503 and an exception, without their start and most frames. A model-labelled line
+ * `===== STREAM LEVEL` precedes each record. The labels include the limits that docs/reference/shippers.md lists.
+ */
+const OUTPUTS = 'test/fixtures/frameworks';
+const AFTER_PATH = String.raw`/GET \S+ (?<code>\d{3})/ AND code:503`;
+/** For the programs whose 503 `status:503` does not find. NestJS logs no requests. */
+const QUERIES = {
+  chi: String.raw`/ - (?<code>\d{3}) / AND code:503`,
+  django: String.raw`/" (?<code>\d{3}) / AND code:503`,
+  'express-dev': AFTER_PATH,
+  fastify: 'res.statusCode:503',
+  gin: String.raw`/ (?<code>\d{3}) / AND code:503`,
+  hono: AFTER_PATH,
+  koa: AFTER_PATH,
+  nest: 'level:warn',
+};
+const WAIT_MS = 120_000;
+const consul = sharedConsul();
+
+const linesOf = (records: string[]): string[] => records.flatMap((record) => record.split('\n'));
+const textOf = ({ value }): string => JSON.parse(value).message ?? '';
+
+/** Resolves with a pod's rows, once they have as many lines as these records. */
+const rowsOf = (node, pod: string, records: string[]) =>
+  eventually(
+    `the lines of ${pod} are stored`,
+    async () => {
+      const rows = await node.search('pods', `pod:=${pod}`);
+      return linesOf(rows.map(textOf)).length >= linesOf(records).length && rows;
+    },
+    WAIT_MS,
+  );
+
+async function recordsIn(file: string) {
+  const parts = (await readFile(`${OUTPUTS}/${file}`, 'utf8')).split(/^===== /m).slice(1);
+  return parts.map((part) => /^(?<stream>\w+) (?<level>\w+)\n(?<text>.*)\n$/s.exec(part).groups);
+}
+
+test('each event of a framework is a record with its level, and its status can be found', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
+  const programs = new Map();
+  for (const file of await readdir(OUTPUTS)) {
+    const pod = file.replace('.txt', '');
+    const records = await recordsIn(file);
+    // With a last line, no trace depends on the order of two timers.
+    for (const stream of ['stdout', 'stderr']) records.push({ stream, level: 'info', text: 'INFO stopped' });
+    // The Collector tells files apart by their first bytes.
+    const time = new Date(Date.parse(TIME) + programs.size).toISOString();
+    programs.set(pod, records);
+    await node.write(
+      `shop_${pod}`,
+      records.flatMap(({ stream, text }) => linesOf([text]).flatMap((line) => written(line, stream, time))),
+    );
+  }
+  node.start();
+  for (const [pod, records] of programs)
+    await t.test(pod, async () => {
+      const rows = await rowsOf(
+        node,
+        pod,
+        records.map(({ text }) => text),
+      );
+      assert.deepEqual(
+        rows.map((row) => `${row.level ?? 'none'} ${textOf(row)}`).sort(),
+        records.map(({ level, text }) => `${level} ${text}`).sort(),
+      );
+      assert.equal((await node.search('pods', `pod:=${pod} AND ${QUERIES[pod] ?? 'status:503'}`)).length, 1);
+    });
+});
+
+test('indented lines keep their own records and times, unless they are parts of a trace or of data', async (t) => {
+  const node = await setUp(t, consul().urls, {
+    multiline: true,
+    multilineExcludePods: ['shop/raw-*', 'other/*'],
+  });
+  const order = { id: 7, 'sent to': ['a b', { at: null }], paid: true };
+  const pods = {
+    events: [
+      'listening',
+      '  job 1 is done',
+      '  [worker] job 2 is done (3 ms)',
+      ' GET /cart.html 200 in 3ms',
+      '   level=info msg=paid',
+      '    2026-01-31 12:00:00 paid',
+      '    GET /pay 503',
+      '  Error: one\n      at f (/app/a.js:1:1)',
+      '  Error: two\n      at f (/app/a.js:1:1)',
+    ],
+    whole: [
+      ...[1, 2, 4, '\t'].map((indent) => JSON.stringify(order, null, indent)),
+      `orders ${JSON.stringify([1, [], order, 'a b', -1.5], null, 2)}`,
+      'failed {\n  originalError: Error: no basket\n      at f (/app/a.js:1:1),\n  list: [ 1, 2 ]\n}',
+      'settings:\n  ports:\n  - name: the web\n  mode: very fast',
+      'Error: query failed\n  the table is gone\n    at f (/app/a.js:1:1)',
+      "/app/a.py:3: UserWarning: it is old\n  warnings.warn('it is old')",
+      'info: Shop.Web[0]\n      GET /pay 200',
+    ],
+    'raw-0': ['starting', '    deeply indented', '', '\tat App.main(App.java:1)'],
+  };
+  const timeOf = (at: number) => Date.parse(TIME) + 10_000 * at;
+  for (const [pod, records] of Object.entries(pods))
+    for (const [at, record] of records.entries())
+      await node.write(
+        `shop_${pod}`,
+        linesOf([record]).flatMap((line) => written(line, 'stdout', new Date(timeOf(at)).toISOString())),
+      );
+  node.start();
+  for (const [pod, records] of Object.entries(pods))
+    await t.test(pod, async () => {
+      const rows = (await rowsOf(node, pod, records)).sort((one, other) => one.time - other.time);
+      assert.deepEqual(
+        rows.map((row) => [textOf(row), row.time]),
+        records.map((record, at) => [record, timeOf(at)]),
+      );
+    });
+});
+
+test('the recipe for noise drops health checks and a sidecar, and stores other lines and traces once', async (t) => {
+  const page = await readFile('docs/how-to/collect-pod-logs.md', 'utf8');
+  const { collector } = parse(/## Drop noise.*?```yaml\n(.*?)```/s.exec(page)[1]);
+  const node = await setUp(t, consul().urls, { ...collector, multiline: true });
+  const access = (status) =>
+    `10.0.0.1 - - [31/Jan/2026:12:00:00 +0000] "GET /healthz HTTP/1.1" ${status} 200`;
+  const noise = [access(200), '  --> GET /readyz 200 1ms', '{"status":200,"path":"/healthz"}'];
+  // With the noise, these reach beyond the lines that both readers send.
+  const kept = [
+    access(503),
+    '{"status":503,"path":"/healthz"}',
+    `${access(200)}\njava.io.IOException: closed\n\tat App.main(App.java:1)`,
+    ...Array.from({ length: 300 }, (_, at) => `paid ${at}`),
+  ];
+  await node.write('shop_web', written('proxied'), 'istio-proxy');
+  await node.write(
+    'shop_web',
+    linesOf(kept.flatMap((record) => [...noise, record])).flatMap((line) => written(line)),
+  );
+  node.start();
+  // The second reader sends 249 of them too.
+  await node.reaches('exporter_sent_log_records', kept.length + 249);
+  await node.stop('SIGTERM');
+  assert.deepEqual((await node.search('pods')).map(textOf).sort(), kept.sort());
+});
