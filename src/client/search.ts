@@ -297,13 +297,14 @@ export async function* searchPages(
     if (gap && !gapIn(hints)) hints = [gap, ...(hints ?? [])];
     // Going backward, later pages do not cover what was committed after the first. Going forward, both cursors are the same.
     if (end.follow !== end.cursor) firstFollow ??= end.follow;
+    const isEarly = end.hints?.every(({ code }) => code === 'index-behind');
     yield {
       records,
       complete: end.complete,
       cursor: end.cursor,
       follow: firstFollow ?? end.follow,
       ...((end.partial || gap) && { partial: true }),
-      ...((end.complete || records.length > 0 || gap) && hints && { hints }),
+      ...((end.complete || records.length > 0 || gap || isEarly) && hints && { hints }),
     };
     if (records.length === 0 && options.sort === 'time' && hasGivenUp(end, cursor)) return;
     cursor = end.cursor ?? undefined;

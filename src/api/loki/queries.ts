@@ -1,13 +1,6 @@
 // Puts the questions of one request to the search thread, within the limits of a search.
 import { LoggerError } from '../../errors.ts';
-import {
-  type Answers,
-  type Hit,
-  type LogqlRequest,
-  type Period,
-  type Positions,
-  SHORT_AHEAD_MS,
-} from '../../search/index.ts';
+import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
 import { INDEX_BEHIND, reachOf } from '../search/coverage.ts';
@@ -48,6 +41,8 @@ export class LokiQueries {
   readonly #endMs: number;
   readonly #failAtMs: number;
   readonly #hurryAtMs: number;
+  /** The end of the patience of a query without a line: well before the 30 s after which Grafana gives up by default. */
+  readonly #emptyAtMs: number;
   /** Why the answer is not whole. Grafana shows them. */
   readonly warnings: string[] = [];
 
@@ -57,6 +52,7 @@ export class LokiQueries {
     this.#left = left;
     if (scope.gap !== null) this.warnings.push(scope.gap.message);
     this.#hurryAtMs = startMs + PATIENCE_MS;
+    this.#emptyAtMs = startMs + context.bounds.searchMs / 2;
     this.#endMs = startMs + context.bounds.searchMs;
     this.#failAtMs = startMs + context.bounds.lokiQueryMs;
   }
@@ -118,12 +114,6 @@ export class LokiQueries {
     return performance.now() >= (mayEndEarly ? this.#endMs : this.#failAtMs);
   }
 
-  /** True after the patience, if a list lacks only records from before its period that an index would rule out. */
-  #isOnlyIndexMissing({ isIndexBehind, reachedLogMs }: SearchRun, { sinceMs }: Period): boolean {
-    const hasReadRecent = reachedLogMs !== undefined && reachedLogMs < sinceMs - SHORT_AHEAD_MS;
-    return isIndexBehind && hasReadRecent && performance.now() >= this.#hurryAtMs;
-  }
-
   #timeout(run: SearchRun): LoggerError {
     const reach = reachOf(run);
     const covered = reach === '' ? '' : `. It has read the newest lines${reach}`;
@@ -142,16 +132,12 @@ export class LokiQueries {
   ): Promise<Answers[Kind]> {
     using run = await this.begin(logqlRequest, period);
     await this.slice(run);
-    const isEnough = (): boolean => logqlRequest.kind !== 'samples' && this.#isOnlyIndexMissing(run, period);
     let isRefused = false;
-    while (!run.isDone && !this.#isLate(mayEndEarly) && !isEnough() && !isRefused)
+    while (!run.isDone && !this.#isLate(mayEndEarly) && !isRefused)
       isRefused = (await this.#sliceUnlessRefused(run, mayEndEarly)) === null;
-    if (!run.isDone && !mayEndEarly && !isEnough()) throw this.#timeout(run);
+    if (!run.isDone && !mayEndEarly) throw this.#timeout(run);
     const limit = isRefused ? LONG_LIMIT : 'time limit';
-    if (!run.isDone)
-      this.warnings.push(
-        isEnough() ? INDEX_BEHIND : `The ${limit} was reached: this list covers only the newest lines.`,
-      );
+    if (!run.isDone) this.warnings.push(`The ${limit} was reached: this list covers only the newest lines.`);
     while (!run.isDone) await this.slice(run, true);
     return (await run.aggregation()) as Answers[Kind];
   }
@@ -176,7 +162,10 @@ export class LokiQueries {
         if (chars > maxChars && hits.length > 0) return this.#cut(hits, 'the size limit of an answer');
         hits.push(hit);
       }
-      if (run.hasReadRecent && (run.mayHaveSkipped || positions !== null || this.#isLate(true))) {
+      if (
+        run.hasReadRecent &&
+        (run.mayHaveSkipped || positions !== null || performance.now() >= this.#emptyAtMs)
+      ) {
         this.#warnOfIndex();
         return hits;
       }

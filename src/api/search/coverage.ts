@@ -35,15 +35,18 @@ export function coverageOf(
   run: SearchRun,
   { lacksTopics, hasTimedOut, isContinued = false }: Ending,
 ): Coverage {
-  const lacksRecords = run.mayHaveSkipped || hasTimedOut;
+  // Not an empty page on the way, at which clients would stop.
+  const staysPartial = run.followsEarlyPage && (run.hasHits || run.hasEndedEarly);
+  const lacksRecords = run.mayHaveSkipped || hasTimedOut || staysPartial;
   const hints: SearchHint[] = [];
-  if (lacksRecords && run.isIndexBehind) hints.push({ code: 'index-behind', detail: INDEX_BEHIND });
+  if (staysPartial || (lacksRecords && run.isIndexBehind))
+    hints.push({ code: 'index-behind', detail: INDEX_BEHIND });
   if (hasTimedOut) {
     const { searched, total } = run.progress;
     const detail = `Time ran out after ${grouped(searched)} of ${grouped(total)} records${reachOf(run)}. ${ADVICE}`;
     hints.push({ code: 'time-limit', detail });
   }
   // Clients follow cursors until an answer is complete, so a gap that lasts must let the next answer end.
-  const complete = run.isComplete && !lacksRecords && (!lacksTopics || isContinued);
+  const complete = run.hasEndedAgain || (run.isComplete && !lacksRecords && (!lacksTopics || isContinued));
   return { complete, partial: lacksRecords || lacksTopics, hints };
 }

@@ -38,6 +38,8 @@ export interface ParsedSearch extends Period {
   readonly timeoutMs: number;
   /** The request has a cursor. */
   readonly isContinued?: boolean;
+  /** From its cursor. */
+  readonly byTime?: Cursor['byTime'];
 }
 
 export interface RowsRequest extends ParsedSearch {

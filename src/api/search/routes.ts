@@ -221,9 +221,10 @@ function endOf(
   isLate: boolean,
   failure: LoggerError | null,
 ): SearchEnd {
-  const { progress, isComplete, isDone, cursor, follow } = run;
+  const { progress, isComplete, cursor, follow } = run;
   if (complete) return { complete, reason: 'complete', cursor: null, follow, ...progress };
-  const reason = failure !== null ? 'error' : isDone && !isLate && !isComplete ? 'limit' : 'timeout';
+  const isLimited = !isLate && !isComplete && run.isFull;
+  const reason = failure !== null ? 'error' : isLimited ? 'limit' : 'timeout';
   return {
     complete,
     reason,

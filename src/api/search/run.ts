@@ -104,7 +104,7 @@ export class SearchRun implements Disposable {
             }
           : output,
       ...limits,
-      patienceMs: this.#startMs + this.#parsed.timeoutMs - performance.now(),
+      patienceMs: this.followsEarlyPage ? 0 : this.#startMs + this.#parsed.timeoutMs - performance.now(),
       ranges: opened.map(({ range }) => range),
     });
   }
@@ -129,6 +129,26 @@ export class SearchRun implements Disposable {
 
   get hasHits(): boolean {
     return this.#hits > 0;
+  }
+
+  get isFull(): boolean {
+    const { output } = this.#parsed;
+    return 'limit' in output && this.#hits >= output.limit;
+  }
+
+  /** Such a search cannot become exact again, so it waits for no records from before its period. */
+  get followsEarlyPage(): boolean {
+    return this.#parsed.byTime?.stage !== undefined;
+  }
+
+  /** True if no row is left after an early page. */
+  get hasEndedEarly(): boolean {
+    return this.followsEarlyPage && this.#isDone && !this.hasHits && this.#rounds.waitingOffsets === 0;
+  }
+
+  /** True if the page before has said so too. */
+  get hasEndedAgain(): boolean {
+    return this.hasEndedEarly && this.#parsed.byTime?.stage === 'ended';
   }
 
   /** True if nothing is left, or the limit is reached. */
@@ -161,6 +181,8 @@ export class SearchRun implements Disposable {
       left += Math.max(0, this.#parsed.isBackward ? position - low : high - position);
     }
     if (this.#byTime) left = this.#byTime.left + this.#rounds.waitingOffsets;
+    // What an early page has skipped stays unsearched. Clients stop at an empty partial page only if something does.
+    if (this.hasEndedEarly) left = Math.max(1, left);
     return { searched: Math.max(0, total - left), total, readBytes: this.#readBytes, ...this.#reach };
   }
 
@@ -174,7 +196,13 @@ export class SearchRun implements Disposable {
 
   /** After the last hit that was taken; in a search by time, after the last slice. */
   get cursor(): string {
-    return encodeCursor(this.#scope, { ...this.#parsed, positions: this.positions, byTime: this.#byTime });
+    const isEarly = this.followsEarlyPage || (this.mayHaveSkipped && this.isIndexBehind);
+    const stage = this.hasEndedEarly ? 'ended' : isEarly ? 'early' : undefined;
+    return encodeCursor(this.#scope, {
+      ...this.#parsed,
+      positions: this.positions,
+      byTime: this.#byTime && { ...this.#byTime, stage },
+    });
   }
 
   /** For the records that this search has not covered because they are newer. */
@@ -217,7 +245,7 @@ export class SearchRun implements Disposable {
     // The recent records of the waiting partitions come before the old ones of this round.
     if (hasNextRound && this.hasReadRecent) this.#rounds.abandon();
     if (hasNextRound && (slice.isDone || this.hasReadRecent)) await this.#openRound();
-    else this.#isDone = slice.isDone;
+    else this.#isDone = slice.isDone || (this.followsEarlyPage && this.hasReadRecent);
   }
 
   aggregation(): ReturnType<OpenSearch['aggregation']> {

@@ -40,7 +40,8 @@ export function logqlCollector(
       scans.isLate = isLate && logqlRequest.kind !== 'samples';
       const step = await answering.next();
       if (step.done) answer = step.value;
-      return { hits: [], reachedLogMs: scans.reachedLogMs, isDone: step.done === true };
+      const { reachedLogMs, mayHaveSkipped } = scans;
+      return { hits: [], reachedLogMs, mayHaveSkipped, isDone: step.done === true };
     },
     sizeBytes: () => scans.sizeBytes,
     aggregation: () => answer,

@@ -2,7 +2,7 @@
 import { LoggerError } from '../../errors.ts';
 import { type Aggregator, newestFirst } from '../aggregate/aggregator.ts';
 import type { Labels } from '../protocol/logql.ts';
-import type { Period } from '../protocol/types.ts';
+import { type Period, SHORT_AHEAD_MS } from '../protocol/types.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import type { Plan } from './plan.ts';
 
@@ -43,6 +43,8 @@ export class Scans {
   isEnough = false;
   /** Of the present walk: see `Slice`. */
   reachedLogMs: number | undefined;
+  /** A walk has ended early because the index is behind. */
+  mayHaveSkipped = false;
 
   constructor(partitions: readonly WalkParts[], roomBytes: () => number) {
     this.#partitions = partitions;
@@ -64,6 +66,12 @@ export class Scans {
     return { add, [Symbol.dispose]: () => add(-own) };
   }
 
+  /** True after the patience, if a walk lacks only records from before its period that an index would rule out. */
+  #isOnlyIndexMissing({ sinceMs }: Period): boolean {
+    const hurryAtMs = this.#partitions[0]?.hurryAtMs ?? Number.POSITIVE_INFINITY;
+    return (this.reachedLogMs ?? sinceMs) < sinceMs - SHORT_AHEAD_MS && performance.now() >= hurryAtMs;
+  }
+
   async *run({ query }: Plan, period: Period, collector: Collector): Sliced<void> {
     const request = { ...period, isBackward: true };
     const partitions = this.#partitions.map((parts) => ({ ...parts, query, request }));
@@ -75,7 +83,10 @@ export class Scans {
       const { isDone, reachedLogMs } = await work.next(this.isOver, false);
       this.reachedLogMs = reachedLogMs;
       if (isDone || this.isLate) break;
+      const isEarly = this.#isOnlyIndexMissing(period);
+      this.mayHaveSkipped ||= isEarly;
       yield;
+      if (isEarly) break;
     }
     this.#collector = undefined;
   }

@@ -2,7 +2,7 @@
 //
 // Its numbers are in base 36: the order, a check, `-SINCE-UNTIL`, and `-POSITION` for each partition. In a search of several topics,
 // `_TAG` stands before the positions of each. A search by time adds `.` and the numbers of its sort key. The key's nanoseconds
-// come before that as `_0-NANOS`, which older loggers ignore as the position of a deleted topic.
+// come before that as `_0-NANOS`, which older loggers ignore as the position of a deleted topic. After an early page, `-STAGE` follows them.
 //
 // Thousands of topics do not fit into a URL. Their cursor has `-MARK` after the period, and lists only those that the mark does not
 // describe. Its order is a capital letter, so that older loggers refuse it.
@@ -29,13 +29,16 @@ export interface Positions {
   readonly beginning: Beginning | null;
 }
 
+/** `early`: a page so far may have skipped lines, as the index was behind. `ended`: an empty page has then said that no more follow. */
+const STAGES = [undefined, 'early', 'ended'] as const;
+
 /** The period is kept because `since=10m` means another time at each request. */
 export interface Cursor extends Period {
   readonly isBackward: boolean;
   /** In a search by time they do not move: they are the commits at its start. */
   readonly positions: Positions;
   /** Only in a search by time. */
-  readonly byTime?: { readonly after: SortKey | null } | undefined;
+  readonly byTime?: { readonly after: SortKey | null; readonly stage?: (typeof STAGES)[number] } | undefined;
 }
 
 /** What a cursor is good for: one topic, or the topics that the parameter `topic` selects. */
@@ -63,10 +66,11 @@ const textOf = (numbers: readonly number[]): string =>
 const numbersIn = (text: string): number[] =>
   (text.match(/[0-9a-z]+/g) ?? []).map((digits) => Number.parseInt(digits, RADIX));
 
-function sortKeyText(after: SortKey | null): string {
+function sortKeyText({ after, stage }: NonNullable<Cursor['byTime']>): string {
   if (after === null) return '.';
   const [timeMs, nanos, ...stored] = after;
-  return `${nanos === NO_NANOS ? '' : `_${NANOS_TAG}${textOf([nanos])}`}.${textOf([timeMs, ...stored])}`;
+  const added = stage === undefined ? [nanos] : [nanos, STAGES.indexOf(stage)];
+  return `${nanos === NO_NANOS ? '' : `_${NANOS_TAG}${textOf(added)}`}.${textOf([timeMs, ...stored])}`;
 }
 
 /** An event stream needs a cursor for each row, in which one of perhaps hundreds of topics has moved. */
@@ -94,7 +98,7 @@ export function encodeCursor(scope: CursorScope, cursor: Cursor): string {
   const rest = [
     textOf([sinceMs, Number.isFinite(untilMs) ? untilMs + 1 : OPEN, ...mark, ...begin]),
     'topicId' in scope ? textOf([...positions.offsets.values()].flat()) : taggedTextOf(positions),
-    byTime === undefined ? '' : sortKeyText(byTime.after),
+    byTime === undefined ? '' : sortKeyText(byTime),
   ].join('');
   return `${order}${checkOf(scope, order + rest)}${rest}`;
 }
@@ -123,7 +127,8 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
     throw new LoggerError('invalid-request', 'the cursor is damaged, or is not from a search of this topic');
   const [sinceMs = 0, until = OPEN, ...afterPeriod] = numbersIn(start);
   const parts = topics.split('_').slice(1).map(numbersIn);
-  const [, nanos = NO_NANOS] = parts.find(([tag]) => tag === NANOS_TAG) ?? [];
+  const [, nanos = NO_NANOS, stageAt = 0] = parts.find(([tag]) => tag === NANOS_TAG) ?? [];
+  const stage = STAGES[stageAt];
   const tagged = parts.filter(([tag]) => tag !== NANOS_TAG);
   const [timeMs, ...stored] = numbersIn(sortKey ?? '');
   const after = timeMs === undefined ? null : ([timeMs, nanos, ...stored] as unknown as SortKey);
@@ -132,6 +137,6 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
     sinceMs,
     untilMs: until === OPEN ? Number.POSITIVE_INFINITY : until - 1,
     positions: positionsOf(scope, order !== order.toLowerCase(), afterPeriod, tagged),
-    byTime: sortKey === undefined ? undefined : { after },
+    byTime: sortKey === undefined ? undefined : { after, ...(stage && { stage }) },
   };
 }

@@ -210,7 +210,7 @@ export interface Slice {
   readonly reachedLogMs?: number | undefined;
   /** See scan/unindexed.ts. This estimate explains an incomplete answer, and never decides that one is. */
   readonly isIndexBehind?: boolean;
-  /** In the order by time: rows were sent although an unread record may precede them. The cursor would skip that record. */
+  /** In the order by time: rows were sent although an unread record may precede them. The cursor would skip that record. Also for an early list of Loki's. */
   readonly mayHaveSkipped?: boolean;
   /** Also by time, while the index is behind: only records that state a time beyond SHORT_AHEAD_MS can still match. */
   readonly hasReadRecent?: boolean;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { labels, queryRange, volume } from '../../../src/api/loki/answers.ts';
+import { labels, queryRange, series, volume } from '../../../src/api/loki/answers.ts';
 import { coverageOf } from '../../../src/api/search/coverage.ts';
 import { committedIn } from '../../../src/api/search/extents.ts';
 import { nowOf } from '../../../src/api/search/positions.ts';
@@ -10,7 +10,7 @@ import { SearchRun } from '../../../src/api/search/run.ts';
 import { INDEX_VERSION } from '../../../src/search/blocks/block.ts';
 import { nameOf } from '../../../src/search/blocks/indexes.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
-import { stateOf } from '../../../src/search/index.ts';
+import { decodeCursor, stateOf } from '../../../src/search/index.ts';
 import { Summary } from '../../../src/search/summaries/summary.ts';
 import { collectedBatches } from '../../support/ingest.ts';
 import { Random } from '../../support/random.ts';
@@ -112,6 +112,52 @@ describe('while only the newest blocks exist', () => {
     assert.partialDeepStrictEqual(found.coverage, EARLY);
   });
 
+  function pageAfter(logger, { cursor }) {
+    const decoded = decodeCursor(logger.scope, cursor);
+    return logger.search({
+      query: '',
+      ...decoded,
+      output: { ...ALL_NEWEST.output, after: decoded.byTime.after },
+    });
+  }
+
+  for (const isRebuilt of [false, true])
+    it(`the pages after an early one come at once and stay partial${isRebuilt ? ', also with an index' : ''}`, async () => {
+      using logger = await rebuilding(1000);
+      const { readBytes } = await logger.search(COUNTS);
+      const first = await logger.search({
+        query: '',
+        output: { ...NEWEST.output, limit: 15 },
+        sinceMs: logger.sinceMs,
+      });
+      if (isRebuilt) await logger.index();
+      const second = await pageAfter(logger, first);
+      const last = await pageAfter(logger, second);
+      assert.deepEqual([first, second, last].map(offsetsOf), [down(3000, 15), down(2985, 5), []]);
+      assert.ok(second.readBytes + last.readBytes < readBytes / 4);
+      assert.partialDeepStrictEqual([second.coverage, last.coverage], [EARLY, EARLY]);
+      assert.ok(last.searched < last.total, 'clients stop here');
+      assert.partialDeepStrictEqual((await pageAfter(logger, last)).coverage, { ...EARLY, complete: true });
+    });
+
+  it('an empty page on the way from an early one lets clients go on', () => {
+    const run = { followsEarlyPage: true, hasHits: false, hasEndedEarly: false };
+    assert.equal(coverageOf(run, { lacksTopics: false, hasTimedOut: false }).partial, false);
+  });
+
+  it("each pass of an early list of Loki's reads the whole period", async () => {
+    const topic = topicOf(250);
+    const start = `${topic.logMs}000000`;
+    topic.append([
+      { partition: 0, laterMs: 1, codec: 'none', records: [{ value: '{"service":"rare","msg":"a"}' }] },
+    ]);
+    using logger = loggerOf(append(topic, 100), { sizes: { ...SIZES, unindexedRows: 1000 }, sliceMs: -1 });
+    const all = { start, end: `${topic.logMs}000000`, 'match[]': '{service_name=~".+"}' };
+    const { data, warnings } = await askerOf(logger, 5000)(series, all);
+    assert.match(`${warnings}`, /index lacks/);
+    assert.ok(data.some(({ service_name }) => service_name === 'rare'));
+  });
+
   it('a search that has no row yet skips nothing', async () => {
     using logger = await rebuilding(1000);
     for (const sinceMs of [0, logger.sinceMs]) {
@@ -176,7 +222,7 @@ describe('while only the newest blocks exist', () => {
     for (const { warnings } of [
       await askerOf(logger, 5000)(volume, all),
       await askerOf(logger, -600_000)(tail, none),
-      await askerOf(logger, 600_000)(queryRange, none),
+      await askerOf(logger, 300_000)(queryRange, none),
     ])
       assert.match(`${warnings}`, /index lacks/);
     assert.equal((await askerOf(logger, 5000)(queryRange, none)).warnings, undefined);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { TOOLS } from '../../../../src/cli/mcp/tools.ts';
+import { LogClient } from '../../../../src/client/index.ts';
 import { takeLines } from '../../../../src/page/pod-lines.js';
 import { runInProcess } from '../../../support/cli-in-process.ts';
 import { answer, ScriptedLogger } from '../../client/scripted-logger.ts';
@@ -74,4 +75,13 @@ it('an agent gets the early rows of a rebuilding logger, with their cursor', asy
   };
   await TOOLS.search.print(context, { limit: 30 });
   assert.match(printed.join(), /app:0:7 .*paid.*--cursor a/s);
+});
+
+it('the page that ends an early search gives its reason', async (t) => {
+  const last = emptyPage('b', 'index-behind');
+  const logger = await ScriptedLogger.start(t, [], last);
+  await using client = new LogClient({ target: logger.url });
+  const pages = await Array.fromAsync(client.search({ sort: 'time', cursor: 'a' }));
+  assert.equal(pages.length, 1);
+  assert.partialDeepStrictEqual(pages[0], { complete: false, hints: [{ code: 'index-behind' }] });
 });
