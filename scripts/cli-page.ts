@@ -74,6 +74,9 @@ ${helpOf(dlog)}\`\`\`
 
 Options may stand before or after the command.
 
+Searches, counts and statistics go on for as long as they advance, with a progress bar on a terminal. \`--timeout\` limits the wait for each answer.
+If you give it, it also limits a whole count or statistic: \`dlog\` then prints the numbers so far, and exits with 69. In \`dlog mcp\` and \`dlog trouble\` it always does.
+
 ## How dlog finds the loggers
 
 **By URL** (\`--url\`, or \`$DLOG_URL\` with URLs separated by commas): name the leader Service or any loggers. This machine

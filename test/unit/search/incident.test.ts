@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
-import { readerOf } from '../../../src/search/fields/entry.ts';
+import { embeddedOf, readerOf } from '../../../src/search/fields/entry.ts';
 import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { ALWAYS, history, live, loggerOf, NEVER, RUNS, searched } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
@@ -390,7 +390,11 @@ describe('statistics', () => {
             'level',
             'service',
             'message',
-            ...records.flatMap(({ entry }) => [...entry.names, ...Object.keys(entry.source?.names ?? {})]),
+            ...records.flatMap(({ entry }) => [
+              ...entry.names,
+              ...embeddedOf(entry).names,
+              ...Object.keys(entry.source?.names ?? {}),
+            ]),
           ]);
           const having = (one) => records.filter(({ entry }) => readerOf(one)(entry).length > 0).length;
           // In a query, msg and log also stand for the message of other records, and v for body.v.

@@ -48,7 +48,9 @@ function hasWordOutsideValues(run, { values, timeField }) {
 
 test('every line of the fixtures finds itself', () => {
   assert.ok(lines.length > 1000);
-  const lost = lines.filter((line) => outcomeOf(withoutColours(line), entryOf(line, 0)) !== 'found');
+  // chi marks a frame of a trace with an arrow. As a query, that is an exclusion, so it needs quotes.
+  const pasted = (text) => (text.startsWith(' -> ') ? `"${text}"` : text);
+  const lost = lines.filter((line) => outcomeOf(pasted(withoutColours(line)), entryOf(line, 0)) !== 'found');
   assert.deepEqual(lost, []);
 });
 
