@@ -80,8 +80,15 @@ function isLive(output: SearchRequest['output']): boolean {
 
 export function applicantOf({ caller = '', isContinued = false, query, output }: SearchRequest): Applicant {
   const isStream = isLive(output);
-  const needsPlace = !isStream && !['trouble', 'hints', 'context'].includes(output.kind);
-  return { caller, question: `${output.kind} ${query}`, isContinued: isContinued && !isStream, needsPlace };
+  const isBrief = ['trouble', 'hints', 'context'].includes(output.kind);
+  const needsPlace = !isStream && !isBrief;
+  return {
+    caller,
+    question: `${output.kind} ${query}`,
+    isContinued: isContinued && !isStream,
+    needsPlace,
+    isBrief,
+  };
 }
 
 export class Engine implements EngineCalls {

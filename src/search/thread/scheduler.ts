@@ -32,6 +32,8 @@ export interface Applicant {
   readonly isContinued: boolean;
   /** False for a search that ends early by itself, or has a place among the event streams. */
   readonly needsPlace: boolean;
+  /** It ends within seconds and has no cursor, so a pause would only make its answer incomplete. */
+  readonly isBrief: boolean;
 }
 
 /** Only the scheduler changes it. */
@@ -135,13 +137,13 @@ export class Scheduler {
     job.isLong = isLong;
   }
 
-  async #turnFor({ caller, isLong }: Job): Promise<Disposable> {
+  async #turnFor({ caller, isLong, isBrief }: Job): Promise<Disposable> {
     // A caller's own long searches do not hold up its others either: all of Grafana may be one caller.
     const group = `${isLong} ${caller}`;
     if (this.#isTurnTaken)
       await new Promise<void>((go) => this.#waiting.set(group, [...(this.#waiting.get(group) ?? []), go]));
     this.#isTurnTaken = true;
-    while (this.#mustPause) await this.#clock.sleep(ROUND_TRIP_MS);
+    while (!isBrief && this.#mustPause) await this.#clock.sleep(ROUND_TRIP_MS);
     const startMs = this.#clock.nowMs();
     const turn = new DisposableStack();
     const formerIdleMs = this.#clock.idleMs();

@@ -67,6 +67,13 @@ test("ten long searches delay another caller's, and a shorter one, by few slices
   );
 });
 
+test('the list of trouble, which cannot be continued, does not pause for the indexer', async () => {
+  const { state, aged, pauseBefore } = world();
+  const [trouble] = await aged('ann', 1, 300, applicantOf({ query: '', output: { kind: 'trouble' } }));
+  state.isIndexing = true;
+  assert.equal(await pauseBefore(trouble), 0);
+});
+
 test('further scans are refused early, until a place is free', async () => {
   const { scheduler, aged } = world();
   const [first] = await aged('ann', 10);
