@@ -35,7 +35,12 @@ const FAULTS: Faults = {
     'false',
     verdicts,
   ],
-  'scan: a long search does not give way': [SCHEDULER, 'while (this.#mustPause)', 'while (false)', scheduler],
+  'scan: a long search does not give way': [
+    SCHEDULER,
+    'while (!isBrief && this.#mustPause)',
+    'while (false)',
+    scheduler,
+  ],
   'scan: one caller takes all long searches': [
     SCHEDULER,
     'own.length >= LONG_SEARCHES.ofCaller',

@@ -353,5 +353,5 @@
     evict: true
     fewerNodes: false
 - collector:
-    flushInterval: ""
     multilineExcludePods: []
+    flushInterval: ""
