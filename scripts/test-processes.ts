@@ -8,8 +8,13 @@ import { pathToFileURL } from 'node:url';
 /** The folders whose files share a process. */
 const SHARED = /^test\/(unit\/[^/]+|unit|integration\/[^/]+|chart|compat)(?=\/)/;
 
-/** These measure the memory of their process. */
-const ALONE = ['test/unit/api/request/body.test.ts', 'test/unit/log/tables/producers.test.ts'];
+const ALONE = [
+  // These measure the memory of their process.
+  'test/unit/api/request/body.test.ts',
+  'test/unit/log/tables/producers.test.ts',
+  // With this, its folder would run long after all others have ended.
+  'test/compat/degraded.test.ts',
+];
 
 /**
  * These start first, so that no core idles while one of them ends. Tests that only compute alternate with tests of clusters, which often

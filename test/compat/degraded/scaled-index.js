@@ -28,7 +28,8 @@ function edited(original) {
 
 function load(url, context, next) {
   const loaded = next(url, context);
-  const isOurs = url.startsWith('file:') && !url.includes('/node_modules/');
+  // The suites build today's bundles into node_modules/.cache.
+  const isOurs = url.startsWith('file:') && !/\/node_modules\/(?!\.cache\/)/.test(url);
   return isOurs ? { ...loaded, source: edited(Buffer.from(loaded.source).toString()) } : loaded;
 }
 
