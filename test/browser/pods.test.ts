@@ -185,6 +185,8 @@ describe('the Logs view on the lines of pods', () => {
     );
     await has(page, listOf('workload'), [`ingress-nginx ${requests}`]);
     await queryOf(page).fill('');
+    // The recent queries are offered on top of the tabs.
+    await queryOf(page).blur();
     await press(page, 'Patterns');
     const warning = page.locator('#patterns-changed tr', { hasText: 'connection pool exhausted' });
     assert.equal(await warning.locator('.number').textContent(), `${poolWarnings}new`);
