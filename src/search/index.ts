@@ -33,7 +33,6 @@ export {
   type OutputOf,
   type Period,
   type Range,
-  SHORT_AHEAD_MS,
   type Slice,
 } from './protocol/types.ts';
 
