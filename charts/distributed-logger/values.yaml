@@ -303,7 +303,7 @@ collector:
   clusterName: ""
   # Join a stack trace of Java, Python, Go, Node or .NET with the line before it. A pod's newest line then waits a second in memory, unless it is JSON.
   multiline: false
-  # Pods whose lines are never joined, as NAMESPACE/POD. * stands for any characters, as in shop/web-*.
+  # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk stands for any characters, as in shop/web-*.
   multilineExcludePods: []
   # Store Kubernetes' Events, and each container that fails, among the lines of their namespace and pod. This adds one pod, to which extraConfig does not apply.
   events: false
