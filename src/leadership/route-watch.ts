@@ -10,7 +10,10 @@ const REFUSED_PAUSE_MS = 60_000;
 
 export interface RouteWatchParts {
   readonly api: Pick<ApiClient, 'pods' | 'leaderEndpoints'>;
-  readonly routing: Pick<Routing, 'isJudged' | 'obstacle' | 'podFault' | 'sawPods' | 'sawEndpoints'>;
+  readonly routing: Pick<
+    Routing,
+    'isJudged' | 'obstacle' | 'podFault' | 'sawPods' | 'sawEndpoints' | 'missedEndpoints'
+  >;
   readonly clock: Clock;
   readonly resyncMs: number;
 }
@@ -34,8 +37,7 @@ export async function watchRoute(
       routing.sawEndpoints(await api.leaderEndpoints(signal, routing.podFault === 'unready'));
       if (routing.obstacle === null) routedUntilMs = clock.now() + resyncMs;
     } catch (error) {
-      // The last read stands. Otherwise a failing API server would make a missing endpoint look repaired.
-      if (!isRefusal(error)) return;
+      if (!isRefusal(error)) return routing.missedEndpoints();
       routing.sawEndpoints(null);
       refusedUntilMs = clock.now() + REFUSED_PAUSE_MS;
     }

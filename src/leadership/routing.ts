@@ -56,6 +56,7 @@ export class Routing {
   /** Since when the leader's reads of the pods have failed. */
   #failingSinceMs: number | null = null;
   #endpoints: LeaderEndpoints | null = null;
+  #endpointsFailingSinceMs: number | null = null;
   #mayReadEndpoints = true;
   #isReady = false;
   /** Until then an unready pod only lags behind its logger, which has just become ready. */
@@ -76,7 +77,13 @@ export class Routing {
   /** Null if this logger may not read them. */
   sawEndpoints(endpoints: LeaderEndpoints | null): void {
     this.#endpoints = endpoints;
+    this.#endpointsFailingSinceMs = null;
     this.#mayReadEndpoints = endpoints !== null;
+  }
+
+  /** The last read stands. Otherwise a failing API server would make a missing endpoint look repaired. */
+  missedEndpoints(): void {
+    this.#endpointsFailingSinceMs ??= this.#parts.nowMs();
   }
 
   probed(): void {
@@ -96,6 +103,7 @@ export class Routing {
     // Only a leader refreshes these.
     this.#failingSinceMs = null;
     this.#endpoints = null;
+    this.#endpointsFailingSinceMs = null;
   }
 
   /** True for a leader on Kubernetes. */
@@ -134,7 +142,9 @@ export class Routing {
    */
   get mayBeDropped(): boolean {
     const { label, podName, nowMs } = this.#parts;
-    const isCutOff = this.#failingSinceMs !== null && nowMs() - this.#failingSinceMs >= CUT_OFF_MS;
+    const isCutOff = [this.#failingSinceMs, this.#endpointsFailingSinceMs].some(
+      (sinceMs) => sinceMs !== null && nowMs() - sinceMs >= CUT_OFF_MS,
+    );
     if (isCutOff || !this.#mayReadEndpoints || label.isRefused) return true;
     return this.#endpoints?.dropped.includes(podName) ?? false;
   }

@@ -204,6 +204,23 @@ test('only an unready leader reads unlabelled Services, and it leaves at once if
   assert.deepEqual(after(0), ['b', 'c']);
 });
 
+test('an unready leader leaves once its reads of the endpoints have failed for 5 s', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { a, b, c, routing, after } = leader();
+  routing.sawEndpoints(routedTo('a'));
+  a.isReady = false;
+  const api = {
+    pods: async () => [a, b, c],
+    leaderEndpoints: () => Promise.reject(new ApiServerError('failed', 500, null)),
+  };
+  void watchRoute({ api, routing, clock: realClock, resyncMs: 3000 }, t.signal);
+  await setImmediate();
+  assert.deepEqual(after(4), []);
+  assert.deepEqual(after(1), ['b', 'c']);
+  routing.sawEndpoints(routedTo('a'));
+  assert.equal(routing.mayBeDropped, false);
+});
+
 test('a missing endpoint does not delay the handover from a silent kubelet', () => {
   const { routing, after } = leader();
   for (let probes = 0; probes < 10; probes += 1) {
