@@ -50,14 +50,17 @@ async function checkHealth(context: CommandContext<HealthOptions>): Promise<void
   const { wait } = invocation.options;
   const signal = deadlineOf(context);
   const { status, distanceMs } = await firstStatus(context, signal);
-  let found = await examine(context, status, distanceMs);
+  // An inspection may overrun --timeout only as much as the requests to the other loggers.
+  const overrun = deadlineSignal(invocation.timeoutMs + ASK_TIMEOUT_MS);
+  let found = await examine(context, status, distanceMs, overrun);
   while (wait && found.problems.length > 0 && !signal.aborted) {
     await sleep(WAIT_POLL_MS, undefined, { signal }).catch(() => undefined);
     // If no logger answers any more, report the last known problems.
-    found = await context.client
+    const next = await context.client
       .status({ signal })
-      .then((first) => examine(context, first, distanceMs))
+      .then((first) => examine(context, first, distanceMs, overrun))
       .catch(() => found);
+    if (!overrun.aborted) found = next;
   }
   terminal.signal.throwIfAborted();
   const problems = found.problems.map(({ message }) => message);
@@ -69,10 +72,10 @@ async function checkHealth(context: CommandContext<HealthOptions>): Promise<void
   throw new CliError('not-healthy', problems.join('; '), { hint });
 }
 
-async function examine(context: CommandContext, first: Status, distanceMs: number) {
+async function examine(context: CommandContext, first: Status, distanceMs: number, overrun: AbortSignal) {
   const [statuses, risks] = await Promise.all([
     statusOfEach(context, first, distanceMs),
-    inspect(context, first, distanceMs),
+    inspect(context, first, distanceMs, overrun),
   ]);
   const symptoms = problemsIn(statuses);
   const causes = risks
@@ -90,10 +93,11 @@ async function inspect(
   { client, terminal }: CommandContext,
   first: Status,
   distanceMs: number,
+  overrun: AbortSignal,
 ): Promise<readonly Risk[]> {
   if (!first.label.enabled && first.consul.reachable) return [];
   const timeoutMs = INSPECT_TIMEOUT_MS + distanceMs;
-  const signal = AbortSignal.any([terminal.signal, deadlineSignal(timeoutMs)]);
+  const signal = AbortSignal.any([terminal.signal, overrun, deadlineSignal(timeoutMs)]);
   const shape = { risks: (value: unknown) => value === undefined || Array.isArray(value) };
   const call = jsonCall<Pick<Status, 'risks'>>('/api/v1/status?inspect=true', timeoutMs, shape);
   try {

@@ -235,6 +235,9 @@ test('on Kubernetes, health fails for what an inspection finds, and names the pa
   assert.equal((await failing(api, ['health'])).message, 'consul-1 is stopping (see servers.md)');
   cluster.inspect = () => Promise.reject(new LoggerError('forbidden'));
   assert.match((await failing(api, ['health'])).message, /were not inspected/);
+  // Without --timeout, this answer would still be in time.
+  cluster.inspect = () => sleep(7000, [], { ref: false });
+  assert.match((await failing(api, ['health', '--timeout=1s'])).message, /were not inspected/);
   // An older logger rejects the parameter.
   cluster.inspect = () => Promise.reject(new LoggerError('invalid-request'));
   assert.match((await dlog(api, ['health'])).output, /^healthy: /);
