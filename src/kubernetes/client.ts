@@ -13,7 +13,7 @@ import type {
   KubeConfig,
   ObservableMiddleware,
   V1Endpoint,
-  V1EndpointSliceList,
+  V1EndpointSlice,
   V1Pod,
   V1PodList,
   V1StatefulSet,
@@ -43,6 +43,9 @@ const TOKEN_REREAD_MS = 10_000;
 const CONNECTIONS_MAX = 100;
 const MESSAGE_CHARS_MAX = 300;
 const UNLABELLED_SLICES_MAX = 200;
+
+/** As on the wire: the package's type calls the member `_continue`. */
+type SlicePage = { readonly items: V1EndpointSlice[]; readonly metadata?: { readonly continue?: string } };
 
 const HTTP_NOT_FOUND = 404;
 const HTTP_CONFLICT = 409;
@@ -190,13 +193,13 @@ export class ApiClient {
    * rewrites a Service's `app.kubernetes.io/instance`.
    *
    * `withUnlabelled` also looks for dropped pods in users' own Services, which is a longer list. The Role cannot read their selectors, but
-   * a Service that selects the leader has a single endpoint.
+   * a Service that selects the leader has a single endpoint. Rejects unless it has seen all slices.
    */
   async leaderEndpoints(signal: AbortSignal, withUnlabelled = false): Promise<LeaderEndpoints> {
     const unlabelled = { labelSelector: `!${SERVICE_LABEL}`, limit: String(UNLABELLED_SLICES_MAX) };
     const [labelled, others] = await Promise.all([
       this.#endpointsBySlice({ labelSelector: LEADER_SERVICE_LABEL }, signal),
-      withUnlabelled ? this.#endpointsBySlice(unlabelled, signal).catch(() => []) : [],
+      withUnlabelled ? this.#endpointsBySlice(unlabelled, signal) : [],
     ]);
     const single = others.filter(({ length }) => length === 1);
     // An endpoint without the condition counts as ready.
@@ -211,7 +214,9 @@ export class ApiClient {
   async #endpointsBySlice(query: Record<string, string>, signal: AbortSignal): Promise<V1Endpoint[][]> {
     const { namespace } = await this.loaded();
     const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?${new URLSearchParams(query)}`;
-    const { items } = await this.send<V1EndpointSliceList>('endpointslices_list', path, null, signal);
+    const { items, metadata } = await this.send<SlicePage>('endpointslices_list', path, null, signal);
+    if (metadata?.continue)
+      throw new Error(`namespace ${namespace} has more than ${query.limit} EndpointSlices`);
     // A slice without endpoints has null there.
     return items.map(({ endpoints }) => endpoints ?? []);
   }

@@ -149,7 +149,16 @@ test("a user's unlabelled Service drops only a pod that is its single endpoint, 
   assert.deepEqual(await client.leaderEndpoints(never), { routed: ['a'], dropped: [] });
   assert.deepEqual(await client.leaderEndpoints(never, true), { routed: ['a'], dropped: ['a'] });
   slices.delete('!distributed-logger/service');
-  assert.deepEqual(await client.leaderEndpoints(never, true), { routed: ['a'], dropped: [] });
+  await assert.rejects(client.leaderEndpoints(never, true), { status: 500 });
+});
+
+test('a part of the EndpointSlices does not pass for all', async () => {
+  await using double = await kubeApi();
+  double.route('GET', '*/endpointslices', ({ url }) => [
+    200,
+    { items: [], metadata: url.searchParams.has('limit') ? { continue: 'next' } : {} },
+  ]);
+  await assert.rejects(clientOf(double).leaderEndpoints(never, true), /more than 200 EndpointSlices/);
 });
 
 test('a call without an answer ends at its deadline and closes all connections', async () => {
