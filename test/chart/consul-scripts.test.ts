@@ -87,6 +87,17 @@ test('a server joins each of the others, and never itself', async (t) => {
   assert.deepEqual(lines, ['agent', ...[0, 1, 2, 4].map((index) => `-retry-join=${NAME}-${index}.${NAME}`)]);
 });
 
+test('a server reads the files that -config-dir would, in its order, except the one for older pods', async (t) => {
+  const { command, args, data, exec } = await podOf(t, { replicas: 1 });
+  const config = join(data, '../config');
+  mkdirSync(config);
+  for (const name of ['values.json', 'server.json', 'join.json', 'own.hcl', 'ca.pem'])
+    writeFileSync(join(config, name), '');
+  const files = ['own.hcl', 'server.json', 'values.json'].map((name) => `-config-file=${config}/${name}`);
+  assert.deepEqual(exec([...command, ...args], { VERSION: '1.14.11' }).lines, ['agent', ...args, ...files]);
+  assert.doesNotMatch(args.join(' '), /-config-dir/);
+});
+
 test('the folder for /tmp is writable, also if the kubelet created it earlier, and keeps its files', async (t) => {
   for (const wasCreated of [false, true]) {
     const { init, volumeMounts, data, exec } = await podOf(t);

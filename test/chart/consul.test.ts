@@ -54,9 +54,8 @@ describe('Consul in the chart', () => {
     }
   });
 
-  it('tells the pods of older charts whom to join while OnDelete keeps them', async () => {
-    const objects = await render({ values: { rollout: { strategy: 'OnDelete' } } });
-    assert.deepEqual(serverConfig(objects, 'join.json'), { retry_join: [name] });
+  it('tells the pods of older charts whom to join', async () => {
+    assert.deepEqual(serverConfig(await render(), 'join.json'), { retry_join: [name] });
   });
 
   it('elects fast, keeps its members over a restart and hands over before it stops', async () => {

@@ -61,6 +61,8 @@ for (const [name, earlier] of await earlierCharts())
       for (const template of [pod(before), pod(after)]) {
         const container = onlyContainer(template);
         Object.assign(container, { command: null, lifecycle: null });
+        // The command now names that folder's files.
+        container.args = container.args.filter((word) => word !== '-config-dir=/consul/config');
         container.readinessProbe.exec = null;
         container.volumeMounts = container.volumeMounts.filter(({ mountPath }) => mountPath !== '/tmp');
         template.spec.volumes = template.spec.volumes.filter(({ name }) => name !== 'temporary');

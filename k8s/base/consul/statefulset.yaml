@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.9.0"
   annotations:
-    checksum/pod: be91d7aa6b67e59ed7a059bcccdbfd2cf34cfcd47ed6f48bce443aac179c71c4
+    checksum/pod: 480604323ade574b79f593253445fc9c3b83b8f0147842dae59a3b83c1e9510a
 spec:
   replicas: 3
   serviceName: distributed-logger-consul
@@ -92,6 +92,7 @@ spec:
           imagePullPolicy: IfNotPresent
           # From 1.15.3 on, a server refuses to start after seven days off. Older ones reject the setting, and a tag need not tell.
           # A server joins only the others: it stops trying at its first success, and would stay alone if it reached only itself.
+          # That is why it skips join.json, which names all servers.
           command:
             - /bin/sh
             - -c
@@ -100,13 +101,18 @@ spec:
                 'Consul v1.'[0-9].* | 'Consul v1.1'[0-4].* | 'Consul v1.15.'[0-2][!0-9]*) ;;
                 *) set -- "$@" '-hcl=server_rejoin_age_max = "876000h"'
               esac
+              for file in /consul/config/*; do
+                case $file in
+                  */join.json) ;;
+                  *.json | *.hcl) set -- "$@" "-config-file=$file"
+                esac
+              done
               for index in 0 1 2; do
                 [ "$index" = "${HOSTNAME##*-}" ] || set -- "$@" "-retry-join=distributed-logger-consul-$index.distributed-logger-consul"
               done
               exec consul agent "$@"
             - consul
           args:
-            - -config-dir=/consul/config
             - -bind=$(POD_IP)
           env:
             - name: POD_IP

@@ -16,11 +16,9 @@ data:
   # Consul reads this only when it is set up, so it is not part of the checksum that restarts the servers.
   bootstrap.json: |
     {{- include "distributed-logger.consulBootstrap" . | nindent 4 }}
-  {{- if eq .Values.rollout.strategy "OnDelete" }}
-  # Pods of charts before 0.9.0 may remain. They read these files when they restart, and their command names no server to join.
+  # Only for pods of charts before 0.9.0, which read these files when they restart, and whose command names no server to join.
   join.json: |
     { "retry_join": ["{{ include "distributed-logger.fullname" . }}-consul"] }
-  {{- end }}
   {{- with .Values.consul.extraConfig }}
   # Consul reads the files in alphabetical order, and this one must be the last.
   values.json: |

@@ -74,6 +74,7 @@ spec:
           imagePullPolicy: {{ .Values.consul.image.pullPolicy }}
           # From 1.15.3 on, a server refuses to start after seven days off. Older ones reject the setting, and a tag need not tell.
           # A server joins only the others: it stops trying at its first success, and would stay alone if it reached only itself.
+          # That is why it skips join.json, which names all servers.
           command:
             - /bin/sh
             - -c
@@ -84,13 +85,18 @@ spec:
                 *) set -- "$@" '-hcl=server_rejoin_age_max = "876000h"'
               esac
               {{- end }}
+              for file in /consul/config/*; do
+                case $file in
+                  */join.json) ;;
+                  *.json | *.hcl) set -- "$@" "-config-file=$file"
+                esac
+              done
               for index in {{ until (int .Values.consul.replicas) | join " " }}; do
                 [ "$index" = "${HOSTNAME##*-}" ] || set -- "$@" "-retry-join={{ $name }}-$index.{{ $name }}"
               done
               exec consul agent "$@"
             - consul
           args:
-            - -config-dir=/consul/config
             - -bind=$(POD_IP)
             {{- if $gossip.name }}
             - -encrypt=$(CONSUL_GOSSIP_KEY)
