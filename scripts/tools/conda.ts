@@ -1,5 +1,4 @@
-// Programs from conda-forge that consist of one file. They are installed with rattler, conda's own library, which comes from PyPI, so
-// that no conda is needed.
+// Programs from conda-forge. They are installed with rattler, conda's own library, which comes from PyPI, so that no conda is needed.
 import { copyFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run, type Source } from '../../src/stack/tools/tool.ts';
@@ -21,19 +20,30 @@ asyncio.run(main(*sys.argv[1:]))
 os._exit(0)
 `;
 
+/** Installs a package and its dependencies into `prefix`. */
+export async function installConda(name: string, version: string, prefix: string): Promise<void> {
+  const python = await findPython();
+  const work = `${prefix}.work`;
+  const pip = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--only-binary', ':all:'];
+  try {
+    await run(python, [...pip, '--target', work, RATTLER], { timeoutMs: FETCH_TIMEOUT_MS });
+    await run(python, ['-c', INSTALL, `${name} ==${version}`, prefix, join(work, 'cache')], {
+      environment: { PYTHONPATH: work },
+      timeoutMs: FETCH_TIMEOUT_MS,
+    });
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+}
+
+/** For a program that consists of one file. */
 export const condaSource = (name: string, version: string, command: string): Source => ({
   name: "conda-forge's package",
   directory: `${name}-${version}-${process.platform}-${process.arch}`,
   async fetch(directory) {
-    const python = await findPython();
-    const work = join(directory, 'work');
-    const pip = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--only-binary', ':all:'];
-    await run(python, [...pip, '--target', work, RATTLER], { timeoutMs: FETCH_TIMEOUT_MS });
-    await run(python, ['-c', INSTALL, `${name} ==${version}`, join(work, 'prefix'), join(work, 'cache')], {
-      environment: { PYTHONPATH: work },
-      timeoutMs: FETCH_TIMEOUT_MS,
-    });
-    await copyFile(join(work, 'prefix/bin', command), join(directory, command));
-    await rm(work, { recursive: true });
+    const prefix = join(directory, 'prefix');
+    await installConda(name, version, prefix);
+    await copyFile(join(prefix, 'bin', command), join(directory, command));
+    await rm(prefix, { recursive: true });
   },
 });

@@ -1,5 +1,5 @@
 // Faults of nodes, processes, networks, disks and the API server, which Kubernetes has no API for. LAB is the
-// path of a command that runs a cluster on this machine. Each node has a network namespace `lab-node-N` and
+// path of test/lab/lab, which runs a cluster on this machine. Each node has a network namespace `lab-node-N` and
 // all processes run on the host, so host tools can make the faults that the command does not offer. Without
 // LAB, the faults that need it are skipped. test/support/user-project.ts names what the tests of Skaffold and Compose need.
 import { spawn } from 'node:child_process';
@@ -116,7 +116,7 @@ export class Lab {
     return command;
   }
 
-  /** Restarts the lab's volume provisioner, which exits when the API server is away. */
+  /** Restarts the lab's volume provisioner if it has ended, and lowers its priority. */
   mendVolumes(): void {
     if (!isRunning(this.#pidOf('volumes'))) this.#start('volumes', this.#command, ['volumes']);
     this.#giveWay();

@@ -1,0 +1,92 @@
+# Gets the lab's programs, once for each machine: Debian's packages, downloads from npm and conda-forge, and Go modules that are compiled
+# here. apt, npm, pip and Go use the machine's own settings.
+
+packages=(containerd runc containernetworking-plugins etcd-server conntrack iptables ebtables socat ethtool iproute2
+  buildah debootstrap e2fsprogs procps openssl curl gcc libc6-dev)
+kubernetes_version=1.34.3
+# The Collector's module needs this version of Go. Debian 12 has 1.19.
+go_minimum=1.26
+go_version=1.26.3
+
+build() {
+  check_needs
+  mkdir -p "$bin"
+  # One build at a time.
+  (
+    flock 9
+    install_packages
+    find_go
+    # Downloads mostly wait, so they run beside the compiler.
+    download_programs &
+    compile_programs
+    wait $!
+  ) 9>"$cache/lock"
+}
+
+# For commands that tests run often. These programs are the last that the build gets.
+build_once() {
+  if [ ! -x "$bin/pause" ] || [ ! -x "$bin/kubelet" ]; then build; fi
+}
+
+install_packages() {
+  local package service missing=()
+  for package in "${packages[@]}"; do
+    dpkg -s "$package" >/dev/null 2>&1 || missing+=("$package")
+  done
+  python3 -c 'import importlib.util as u, sys; sys.exit(not u.find_spec("pip"))' 2>/dev/null || missing+=(python3-pip)
+  [ ${#missing[@]} -gt 0 ] || return 0
+  say "installing ${missing[*]}"
+  apt-get update -qq >/dev/null
+  DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}" >/dev/null
+  # The lab runs its own instances.
+  for service in etcd containerd; do systemctl disable --now "$service" >/dev/null 2>&1 || true; done
+}
+
+# fetch_conda PREFIX PACKAGE VERSION
+fetch_conda() {
+  say "fetching $2 $3 from conda-forge"
+  rm -rf "$1"
+  "$node_program" "$here/fetch.ts" "$@"
+}
+
+# Go is linked into $bin, where the tests find it too, unless the machine has a version that is new enough.
+find_go() {
+  local version
+  [ ! -x "$bin/go" ] || return 0
+  version=$(go version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true
+  if printf '%s\n' "$go_minimum" "${version:-0}" | sort --version-sort --check=quiet; then return 0; fi
+  fetch_conda "$cache/go" go-nocgo "$go_version"
+  ln -sf "$cache/go/bin/go" "$bin/go"
+}
+
+download_programs() {
+  local component folder
+  if [ ! -x "$bin/helm" ]; then
+    say 'fetching kubectl and Helm'
+    folder=$(mktemp -d -p "$cache")
+    "$node_program" "$here/fetch.ts" "$folder"
+    mv "$folder/kubectl" "$folder/helm" "$bin/"
+    rm -r "$folder"
+  fi
+  if [ ! -x "$bin/kubelet" ]; then
+    fetch_conda "$cache/conda" kubernetes-server "$kubernetes_version"
+    for component in kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet; do
+      ln -sf "$cache/conda/bin/$component" "$bin/$component"
+    done
+  fi
+}
+
+compile_programs() {
+  go_build coredns github.com/coredns/coredns
+  # This version is under the MPL. Later ones need modules that are not open source.
+  go_build consul github.com/hashicorp/consul '-X github.com/hashicorp/consul/version.GitCommit=lab'
+  [ -x "$bin/pause" ] || gcc -O2 -static -o "$bin/pause" "$here/programs/pause.c"
+}
+
+# go_build NAME PACKAGE [LINKER_FLAGS]: the module in programs/NAME fixes the versions.
+go_build() {
+  [ ! -x "$bin/$1" ] || return 0
+  say "compiling $1, which takes minutes"
+  CGO_ENABLED=0 PATH=$bin:$PATH go build -C "$here/programs/$1" -buildvcs=false -trimpath -ldflags "-s -w ${3:-}" -o "$bin/$1.tmp" "$2"
+  mv "$bin/$1.tmp" "$bin/$1"
+}

@@ -1,0 +1,147 @@
+# A node is a containerd, a kubelet and a kube-proxy in a network namespace, and a control group that contains its pods.
+
+# change_node WHAT N
+change_node() {
+  local n=$2
+  [ -d "$state/node-$n" ] || die "there is no node-$n"
+  case $1 in
+    kill) kill_node "$n" ;;
+    start)
+      connect_node "$n"
+      add_routes
+      start_node "$n"
+      ;;
+    cut) set_link "$n" down ;;
+    join)
+      set_link "$n" up
+      add_routes
+      ;;
+    hang) kill -STOP "$(<"$state/log/kubelet-$n.pid")" ;;
+    wake) kill -CONT "$(<"$state/log/kubelet-$n.pid")" ;;
+    *) usage ;;
+  esac
+}
+
+# node_images N ARGUMENT...: runs `ctr images` on that node.
+node_images() { ctr -a "$state/node-$1/containerd.sock" -n k8s.io images "${@:2}"; }
+
+start_node() {
+  local n=$1 name=node-$1 folder=$state/node-$1
+  local enter=(nsenter --net="/run/netns/lab-node-$n" --)
+  mkdir -p "$folder/cni" "$folder/kubelet" "$folder/pods" /var/log/pods
+  [ -f "$pki/$name.crt" ] || make_certificate "$name" "/O=system:nodes/CN=system:node:$name"
+  make_kubeconfig "$folder/kubeconfig" "$name"
+  make_control_groups "lab-$name"
+  configure_containerd "$n"
+  configure_kubelet "$n"
+
+  start "containerd-$n" "${enter[@]}" containerd -c "$folder/containerd.toml"
+  for _ in $(seq 100); do
+    if ctr -a "$folder/containerd.sock" version >/dev/null 2>&1; then break; fi
+    sleep 0.1
+  done
+  node_images "$n" ls -q | grep -qF "$pause_image" || node_images "$n" import "$state/pause.tar" >/dev/null
+  start "kubelet-$n" "${enter[@]}" "$bin/kubelet" --config="$folder/kubelet.yaml" \
+    --kubeconfig="$folder/kubeconfig" --hostname-override="$name" --node-ip="$(node_ip "$n")" --root-dir="$folder/kubelet" \
+    --node-labels="topology.kubernetes.io/zone=zone-$n"
+  start "kube-proxy-$n" "${enter[@]}" "$bin/kube-proxy" --kubeconfig="$kubeconfig" \
+    --hostname-override="$name" --proxy-mode=iptables --cluster-cidr="$pod_cidr" --conntrack-max-per-core=0 \
+    --healthz-bind-address=127.0.0.1:10256
+}
+
+# A power failure: the link goes down, and every process of the node ends at once. The volumes stay.
+kill_node() {
+  local n=$1 group=/sys/fs/cgroup/pids/lab-node-$1 daemon
+  set_link "$n" down 2>/dev/null || true
+  for daemon in kubelet containerd kube-proxy; do stop "$daemon-$n" -KILL; done
+  # Repeated, because a process may fork meanwhile.
+  for _ in 1 2 3; do
+    # shellcheck disable=SC2038 # xargs reads process ids, not names of files.
+    find "$group" -name cgroup.procs -exec cat {} + 2>/dev/null | xargs -r kill -KILL 2>/dev/null || true
+    pgrep -f "containerd-shim.*$state/node-$n/" | xargs -r kill -KILL 2>/dev/null || true
+    sleep 0.1
+  done
+}
+
+make_control_groups() {
+  local controller
+  for controller in /sys/fs/cgroup/*/; do
+    controller=${controller%/}
+    [ "${controller##*/}" != unified ] || continue
+    mkdir -p "$controller/$1" 2>/dev/null || true
+    if [ "${controller##*/}" = cpuset ]; then
+      cat "$controller/cpuset.cpus" >"$controller/$1/cpuset.cpus"
+      cat "$controller/cpuset.mems" >"$controller/$1/cpuset.mems"
+    fi
+  done
+}
+
+remove_control_groups() {
+  local group
+  for group in /sys/fs/cgroup/*/lab-node-*; do
+    find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || true
+  done
+}
+
+configure_containerd() {
+  local folder=$state/node-$1
+  cat >"$folder/containerd.toml" <<TOML
+version = 2
+root = "$folder/containerd"
+state = "$folder/run"
+disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapshotter.v1.zfs", "io.containerd.snapshotter.v1.aufs", "io.containerd.snapshotter.v1.devmapper"]
+[grpc]
+  address = "$folder/containerd.sock"
+[plugins."io.containerd.grpc.v1.cri"]
+  sandbox_image = "$pause_image"
+  restrict_oom_score_adj = true
+  [plugins."io.containerd.grpc.v1.cri".cni]
+    bin_dir = "/usr/lib/cni"
+    conf_dir = "$folder/cni"
+  [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+    runtime_type = "io.containerd.runc.v2"
+    [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
+      BinaryName = "$folder/runc"
+TOML
+  cat >"$folder/cni/10-pods.conflist" <<JSON
+{"cniVersion": "0.4.0", "name": "pods", "plugins": [
+  {"type": "bridge", "bridge": "cni0", "isGateway": true, "hairpinMode": true,
+   "ipam": {"type": "host-local", "dataDir": "$folder/ipam", "ranges": [[{"subnet": "$(node_pod_cidr "$1")"}]], "routes": [{"dst": "0.0.0.0/0"}]}},
+  {"type": "portmap", "capabilities": {"portMappings": true}}]}
+JSON
+  # The nodes share one file system. This wrapper of runc points a hostPath of /var/log/pods at the node's own folder.
+  [ ! -x "$folder/runc" ] || return 0
+  cat >"$folder/runc" <<SCRIPT
+#!/bin/sh
+for word; do
+  [ "\${last:-}" != --bundle ] || sed -i 's|"source":"/var/log/pods"|"source":"$folder/pods"|g' "\$word/config.json"
+  last=\$word
+done
+exec runc "\$@"
+SCRIPT
+  chmod +x "$folder/runc"
+}
+
+configure_kubelet() {
+  local name=node-$1 folder=$state/node-$1
+  : >"$state/resolv.conf"
+  cat >"$folder/kubelet.yaml" <<YAML
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+authentication: {anonymous: {enabled: false}, webhook: {enabled: true}, x509: {clientCAFile: $pki/ca.crt}}
+authorization: {mode: Webhook}
+cgroupDriver: cgroupfs
+cgroupRoot: /lab-$name
+failCgroupV1: false
+failSwapOn: false
+clusterDNS: [$host_ip]
+clusterDomain: cluster.local
+containerRuntimeEndpoint: unix://$folder/containerd.sock
+tlsCertFile: $pki/$name.crt
+tlsPrivateKeyFile: $pki/$name.key
+podLogsDir: $folder/pods
+resolvConf: $state/resolv.conf
+imageGCHighThresholdPercent: 100
+evictionHard: {memory.available: 100Mi}
+YAML
+}

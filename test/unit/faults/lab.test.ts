@@ -1,0 +1,148 @@
+// The scripts of test/lab, as far as they work without a cluster. Each run gets temporary folders and a PATH without any program that
+// could change the machine, so even a broken guard starts nothing.
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, test } from 'node:test';
+import { eventually } from '../../support/eventually.ts';
+
+const HARMLESS = ['awk', 'bash', 'cat', 'df', 'dirname', 'grep', 'sleep', 'tail'];
+const TIMEOUT_MS = 60_000;
+
+function machine(t, programs = HARMLESS) {
+  const root = mkdtempSync(join(tmpdir(), 'distributed-logger-lab-'));
+  t.after(() => rmSync(root, { recursive: true, maxRetries: 5 }));
+  const env = { PATH: join(root, 'path'), LAB_CACHE: join(root, 'cache'), LAB_STATE: join(root, 'state') };
+  mkdirSync(env.PATH);
+  for (const name of programs) {
+    const found = ['/usr/bin', '/bin'].map((folder) => join(folder, name)).find(existsSync);
+    symlinkSync(found, join(env.PATH, name));
+  }
+  const run = (program: string, words: string[], more = {}) =>
+    spawnSync(program, words, { env: { ...env, ...more }, encoding: 'utf8', timeout: TIMEOUT_MS });
+  return {
+    root,
+    env,
+    run,
+    write(path: string, text = '') {
+      mkdirSync(dirname(join(root, path)), { recursive: true });
+      writeFileSync(join(root, path), text, { mode: 0o755 });
+    },
+    /** The output of a function of needs.sh. */
+    ask(...words: string[]) {
+      const sources = 'source $here/parts/common.sh; source $here/parts/needs.sh';
+      const script = `set -euo pipefail; here=test/lab; ${sources}; "$@"`;
+      const { status, stdout, stderr } = run('bash', ['-c', script, 'bash', ...words]);
+      assert.equal(status, 0, stderr);
+      return stdout;
+    },
+  };
+}
+
+describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Linux' }, () => {
+  test('without consent, it says what it would change and how long it takes, and refuses', (t) => {
+    const { run } = machine(t);
+    const lines = [
+      'lab install',
+      'lab build',
+      'lab image a:1 .',
+      'lab skaffold',
+      'engine node-image node:24',
+    ];
+    for (const line of lines) {
+      const [program, ...words] = line.split(' ');
+      const { status, stderr } = run(`test/lab/${program}`, words);
+      assert.equal(status, 1, line);
+      assert.match(stderr, /installs Debian packages.*stops .* services.*routes.*\d+ minutes/s, line);
+      assert.match(stderr, /nothing was changed.*LAB_DISPOSABLE=yes/, line);
+    }
+    assert.match(run('test/lab/lab', ['build'], { LAB_DISPOSABLE: 'no' }).stderr, /nothing was changed/);
+  });
+
+  test('every command but three harmless ones asks for consent', () => {
+    const unguarded = ['lab', 'engine'].flatMap((name) => {
+      const script = readFileSync(`test/lab/${name}`, 'utf8');
+      return [...script.matchAll(/^ {2}([a-z-]+):[^)\n]*\)\s+(?!\s|with_consent|usage)/gm)];
+    });
+    assert.deepEqual(
+      unguarded.map(([, command]) => command),
+      ['check', 'env', 'volumes'],
+    );
+  });
+
+  test('the check names all that is missing, and a build with consent stops at it', (t) => {
+    const { run } = machine(t);
+    for (const command of ['check', 'build']) {
+      const { status, stderr } = run('test/lab/lab', [command], { LAB_DISPOSABLE: 'yes' });
+      assert.equal(status, 1);
+      for (const name of ['apt-get', 'nsenter', 'npm'])
+        assert.ok(stderr.includes(`- ${name} on PATH\n`), stderr);
+      assert.equal(stderr.includes('- root\n'), process.getuid() !== 0);
+      assert.doesNotMatch(stderr, /command not found/);
+    }
+  });
+
+  test('cgroup v2 is refused with the remedy, and v1 needs each controller', (t) => {
+    const { root, write, ask } = machine(t);
+    write('v2/cgroup.controllers');
+    assert.match(ask('missing_control_groups', `${root}/v2`), /uses v2.*unified_cgroup_hierarchy=0/s);
+    for (const name of ['cpu', 'cpuacct', 'cpuset', 'devices', 'freezer', 'memory'])
+      write(`v1/${name}/cgroup.procs`);
+    assert.match(ask('missing_control_groups', `${root}/v1`), /: blkio pids\n$/);
+    for (const name of ['blkio', 'pids']) write(`v1/${name}/cgroup.procs`);
+    assert.equal(ask('missing_control_groups', `${root}/v1`), '');
+  });
+
+  test('it needs Debian 12, and takes the mirror from apt', (t) => {
+    const { root, write, ask } = machine(t);
+    write('ubuntu', 'VERSION_CODENAME=noble\n');
+    assert.match(ask('missing_system', `${root}/ubuntu`), /Debian 12/);
+    write('debian', 'VERSION_CODENAME=bookworm\n');
+    assert.match(ask('missing_system', `${root}/debian`), /a source of apt/);
+    write('path/apt-get', '#!/bin/sh\necho http://127.0.0.1/first/; echo http://127.0.0.1/second/');
+    assert.equal(ask('debian_mirror'), 'http://127.0.0.1/first\n');
+    write('mirrors', '# of the cloud\nhttp://127.0.0.1/listed\tpriority:1\n');
+    write('path/apt-get', `#!/bin/sh\necho mirror+file:${root}/mirrors/`);
+    assert.equal(ask('debian_mirror'), 'http://127.0.0.1/listed\n');
+  });
+
+  test('the volume provisioner outlives an absent API server', async (t) => {
+    const { root, env, write } = machine(t, [...HARMLESS, 'chmod', 'mkdir']);
+    const kubectl = `#!/bin/sh
+      [ -e ${root}/failed ] || { : >${root}/failed; exit 1; }
+      [ "$2" != pvc ] || echo 1234 logs data 8Gi
+      [ "$1" != apply ] || cat >>${root}/applied`;
+    write('cache/bin/kubectl', kubectl);
+    write('applied');
+    const provisioner = spawn('test/lab/lab', ['volumes'], { env, stdio: 'ignore', detached: true });
+    const ended = once(provisioner, 'exit');
+    try {
+      const isApplied = () =>
+        readFileSync(`${root}/applied`, 'utf8').includes('{namespace: logs, name: data}');
+      await eventually('it applies a volume', () => isApplied() || provisioner.exitCode !== null, TIMEOUT_MS);
+      assert.equal(provisioner.exitCode, null);
+      assert.ok(existsSync(`${env.LAB_STATE}/volumes/1234`));
+    } finally {
+      if (provisioner.exitCode === null) process.kill(-provisioner.pid, 'SIGKILL');
+      await ended;
+    }
+  });
+
+  test("`install` has the README's commands", () => {
+    const script = readFileSync('test/lab/parts/install.sh', 'utf8').replace('upgrade --install', 'install');
+    const commands = readFileSync('README.md', 'utf8').match(/^(kubectl config|helm install) .*/gm);
+    assert.equal(commands.length, 2);
+    for (const command of commands) assert.ok(script.includes(`  ${command}\n`), command);
+  });
+});
