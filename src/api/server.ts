@@ -146,7 +146,7 @@ function contextOf(options: ApiOptions): ApiContext {
     new Readers({
       limit,
       what,
-      arbiter: service.memory.arbiters.add(resource, more.spared === undefined),
+      arbiter: service.memory.arbiters.add(resource, more.spare === undefined),
       ...more,
     });
   const reads = () => readers('reads', bounds.maxReads, 'reads');

@@ -103,7 +103,5 @@ export async function tally<Result>(
     consume: (response) => objectOf(response, shape as object, MAX_TALLY_BYTES),
   };
   const leaderOnly = options.linearizable === true;
-  // The logger has too many long scans, and each attempt would add to its work.
-  const final = cursor === undefined ? [] : ['too-many-requests'];
-  return (await connection.exchange(call, { signal, leaderOnly, repeatable: true, final })).value;
+  return (await connection.exchange(call, { signal, leaderOnly, repeatable: true })).value;
 }

@@ -24,14 +24,14 @@ export const RESOURCES = {
   reads: { places: 256, waitMs: 10 * seconds },
   /** Event streams and long polls: DLOG_MAX_READERS. */
   liveReaders: { waitMs: 5 * seconds },
-  /** `spared` places are for others than a caller who has all the rest. */
-  searches: { places: 16, spared: 4, waitMs: 10 * seconds },
+  /** The `spare` places come on top. They are for others than a caller who has all the rest. */
+  searches: { places: 16, spare: 4, waitMs: 10 * seconds },
   liveSearches: { places: 64, waitMs: 5 * seconds },
   /**
-   * Half of the searches. A dashboard sends all its queries at once, and does not repeat one after 429. `slow` ones get further places,
-   * so that all LONG_SEARCHES together leave some for alerts.
+   * Half of the searches. A dashboard sends all its queries at once, and does not repeat one after 429. So they wait until those before
+   * them have become long searches, which leave their places.
    */
-  lokiQueries: { places: 8, spared: 2, slow: { places: 6, afterMs: 3 * seconds }, waitMs: 30 * seconds },
+  lokiQueries: { places: 8, spare: 2, waitMs: 35 * seconds },
   /** Those with a form as their body, which is in memory while they wait. */
   lokiForms: { places: 256, waitMs: 5 * seconds },
 } as const;
@@ -44,7 +44,7 @@ export const WAITING_BODIES = { max: 256, waitMs: 5 * seconds } as const;
 /** Searches that open more partitions wait for room in the search thread: see search/host/open-ranges.ts. */
 export const WIDE_SEARCHES = { partitions: 2048, waitMs: 20 * seconds } as const;
 
-/** Those of the searches that scan for long: see search/thread/scheduler.ts. */
+/** Continued aggregations that scan for long, and queries of Loki's API after 30 s: see search/thread/scheduler.ts. */
 export const LONG_SEARCHES = { places: 12, ofCaller: 10 } as const;
 
 /** Aggregations between two requests of their clients: see api/search/paused.ts. */

@@ -2,6 +2,7 @@
 import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
 import { continued, FIRST_STEP_MS } from './continued.js';
+import { sleep } from './dom.js';
 import { asDrawn, isPlainLine, withErasures, withoutColours } from './line.js';
 import { linesAround } from './pod-lines.js';
 
@@ -27,6 +28,7 @@ export const TIMEOUT_MAX_MS = 30_000;
 const ANSWER_MS = 120_000;
 /** A stream has a heartbeat every 15 s. */
 const SILENCE_MS = 40_000;
+const BUSY_PAUSE_MS = 2000;
 export const FIELDS_MAX = 200;
 export const LINE_CHARACTERS_MAX = 65_536;
 const SHOWN = { fields: true, highlight: true };
@@ -203,6 +205,7 @@ export async function findContextByTime(place, options) {
  * @property {AbortSignal} signal
  * @property {boolean} isRenewed The page has whole numbers for this search, which a part must not replace.
  * @property {(part: SearchProgress) => unknown} onPart Call it after a part was drawn. The count goes on when its promise resolves.
+ * @property {(reason: string) => void} onBusy Why the count waits for the logger. Empty once it goes on.
  */
 
 /**
@@ -217,6 +220,25 @@ export const summaryOf = async (route, view, more, signal) =>
   (await get(`search/${route}`, { ...scopeOf(view), ...more }, { signal: bounded(signal) })).json();
 
 /**
+ * Asks again while the logger has no place for the request, so that a count keeps what it has.
+ * @template Answer
+ * @param {() => Promise<Answer>} ask @param {Loading['onBusy']} onBusy @returns {Promise<Answer>}
+ */
+async function whenAdmitted(ask, onBusy) {
+  for (let hasWaited = false; ; hasWaited = true) {
+    try {
+      const answer = await ask();
+      if (hasWaited) onBusy('');
+      return answer;
+    } catch (error) {
+      if (!(error instanceof Refused) || error.status !== 429) throw error;
+      onBusy(`Waiting: ${error.message}`);
+    }
+    await sleep(BUSY_PAUSE_MS);
+  }
+}
+
+/**
  * As `summaryOf`, but goes on until all records are counted. `draw` gets each answer before the last.
  * @template {Exclude<keyof Summaries, 'trouble'>} Route
  * @param {Route} route @param {View} view @param {Parameters & { sample?: number }} more
@@ -224,10 +246,13 @@ export const summaryOf = async (route, view, more, signal) =>
  * @param {(part: Summaries[Route]) => void} draw
  * @returns {Promise<Summaries[Route]>}
  */
-export const wholeSummaryOf = (route, view, more, { signal, isRenewed, onPart, limitMs }, draw) =>
+export const wholeSummaryOf = (route, view, more, { signal, isRenewed, onPart, onBusy, limitMs }, draw) =>
   continued(
     ({ cursor = null, timeoutMs }) =>
-      summaryOf(route, view, { ...more, cursor, timeout: `${timeoutMs}ms` }, signal),
+      whenAdmitted(
+        () => summaryOf(route, view, { ...more, cursor, timeout: `${timeoutMs}ms` }, signal),
+        onBusy,
+      ),
     {
       // Patterns take a sample that fits their time.
       firstMs: route === 'patterns' ? TIMEOUT_MAX_MS : FIRST_STEP_MS,

@@ -90,14 +90,6 @@ export async function summarize(view, isSlow = false) {
       halt();
       if (!isRenewed) say(byId('chart-error'), error instanceof Refused ? error.message : '');
       if (isFinal(error)) return showEnded('Counting');
-      // The logger has too many long scans, and each attempt would add to its work.
-      const wasSlow = performance.now() - startMs > SLOW_MS;
-      if (error instanceof Refused && error.status === 429 && wasSlow) {
-        stop(view);
-        if (!view.live) return;
-        // A live chart may have nobody to press Continue.
-        pauseMs = pauseAfter(startMs);
-      }
       summarizing = new AbortController();
       signal = summarizing.signal;
     }
@@ -112,6 +104,9 @@ async function loadAll(view, isRenewed, signal) {
   const report = () => {
     if (!signal.aborted) showCounting(view, PARTS.map((part) => unfinished.get(part)).find(Boolean));
   };
+  const onBusy = (/** @type {string} */ reason) => {
+    if (!signal.aborted) say(byId('chart-error'), reason);
+  };
   /** @param {Part} part @param {(view: View, loading: Loading) => Promise<void>} loader @param {Promise<void>} [turn] */
   const load = async (part, loader, turn) => {
     const onPart = (/** @type {SearchProgress} */ progress) => {
@@ -120,7 +115,7 @@ async function loadAll(view, isRenewed, signal) {
       report();
       return turn;
     };
-    await loader(view, { signal, isRenewed, onPart });
+    await loader(view, { signal, isRenewed, onPart, onBusy });
     if (!signal.aborted) outdated.delete(part);
     unfinished.delete(part);
   };

@@ -282,6 +282,23 @@ describe('the log on the status page', () => {
     await has(page, '#levels b, #histogram .uncounted', ['6 matches']);
   });
 
+  it('waits with its count while the logger has too many long scans, and goes on', async (t) => {
+    const page = await open(t, `${APP}&live=off`);
+    const cursor = '0'.repeat(36);
+    const cursors = [];
+    await page.route('**/search/counts?*', async (route) => {
+      cursors.push(new URL(route.request().url()).searchParams.get('cursor'));
+      const json = { code: 'too-many-requests', detail: 'too many scans' };
+      if (cursors.length === 2) return await route.fulfill({ status: 429, json });
+      const part = cursors.length === 1 && { complete: false, cursor, matches: 3, searched: 30, total: 60 };
+      await route.fulfill({ json: { ...(await (await route.fetch()).json()), ...part } });
+    });
+    await search(page, 'level:error');
+    await has(page, '#chart-error', ['Waiting: too many scans']);
+    await has(page, '#levels b, #histogram .uncounted', ['6 matches']);
+    assert.deepEqual(cursors, [null, cursor, cursor]);
+  });
+
   it('offers all time when the range has no match', async (t) => {
     const page = await open(t, '/?topic=app');
     await page.getByText('No record matches').waitFor();

@@ -35,10 +35,11 @@ const FAULTS: Faults = {
     'false',
     verdicts,
   ],
-  'scan: a long search does not give way': [
+  'scan: a long search does not give way': [SCHEDULER, 'while (this.#mustPause)', 'while (false)', scheduler],
+  'scan: a search without a cursor gives way for long': [
     SCHEDULER,
-    'while (!isBrief && this.#mustPause)',
-    'while (false)',
+    'job.pausedMs < PAUSE_SHARE * job.limitMs',
+    'true',
     scheduler,
   ],
   'scan: one caller takes all long searches': [

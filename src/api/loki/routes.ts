@@ -60,8 +60,10 @@ async function read(
   const { name = '' } = request.params as { readonly name?: string };
   const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
   const isDrilldown = DRILLDOWN_TAG.test(String(request.headers['x-query-tags']));
-  await context.lokiQueries.enter(reply.raw);
-  const queries = new LokiQueries(context, scope, await context.searchReaders.enter(reply.raw), startMs);
+  const overtimeAtMs = startMs + context.bounds.searchMs;
+  await context.lokiQueries.enter(reply.raw, overtimeAtMs);
+  const left = await context.searchReaders.enter(reply.raw, overtimeAtMs);
+  const queries = new LokiQueries(context, scope, left, startMs);
   const body = await answer({ given, queries, name, isCategorized, isDrilldown });
   const text = typeof body === 'string' ? `${body}\n` : jsonOf(body);
   return reply.type(JSON_TYPE).header('cache-control', 'no-store').send(Buffer.from(text));

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { LoggerError } from '../../errors.ts';
 import { type Arbiter, disconnect, type Holder } from '../../lib/arbiter.ts';
+import { LONG_SEARCHES } from '../../lib/queues.ts';
 import { isPauseConfirmed, takenBytesOf } from '../../lib/taken-bytes.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { callerOf, revocationOf } from '../request/access.ts';
@@ -16,10 +17,8 @@ export interface ReadersOptions {
   readonly arbiter: Arbiter;
   /** They stay until their clients leave, so waiting for a place is useless unless a client may have stalled. */
   readonly areLive?: true;
-  /** So many places are never given to a caller who has all the others. The arbiter must let other callers pass. */
-  readonly spared?: number;
-  /** Each reader that has had its place for so long adds a place, up to this number. */
-  readonly slow?: { readonly places: number; readonly afterMs: number };
+  /** Further places, for others than a caller who has `limit` of them. The arbiter must let those pass. */
+  readonly spare?: number;
   readonly onCount?: (count: number) => void;
 }
 
@@ -29,10 +28,11 @@ class Place implements Holder {
   readonly controller = new AbortController();
   readonly response: ServerResponse;
   readonly leave: () => void;
-  takenMs = 0;
+  readonly overtimeAtMs: number;
 
-  constructor(response: ServerResponse, leave: (place: Place) => void) {
+  constructor(response: ServerResponse, leave: (place: Place) => void, overtimeAtMs: number) {
     this.response = response;
+    this.overtimeAtMs = overtimeAtMs;
     this.leave = () => leave(this);
   }
 
@@ -74,9 +74,12 @@ export class Readers {
     this.#options = options;
   }
 
-  /** Waits for a place, and keeps it until `response` is closed. Rejects with too-many-requests at the deadline, and as `throwIfRevoked`. */
-  async enter(response: ServerResponse): Promise<AbortSignal> {
-    return (await this.#enter(response)).controller.signal;
+  /**
+   * Waits for a place, and keeps it until `response` is closed. From `overtimeAtMs` on, it is a long search, and leaves its place to
+   * another. Rejects with too-many-requests at the deadline, and as `throwIfRevoked`.
+   */
+  async enter(response: ServerResponse, overtimeAtMs?: number): Promise<AbortSignal> {
+    return (await this.#enter(response, overtimeAtMs)).controller.signal;
   }
 
   /** As `enter`, but keeps the place only while `work` runs. */
@@ -85,8 +88,8 @@ export class Readers {
     return await work().finally(place.leave);
   }
 
-  async #enter(response: ServerResponse): Promise<Place> {
-    const place = new Place(response, this.#leave);
+  async #enter(response: ServerResponse, overtimeAtMs = Number.POSITIVE_INFINITY): Promise<Place> {
+    const place = new Place(response, this.#leave, overtimeAtMs);
     const { controller } = place;
     if (this.#stopped || response.closed) controller.abort();
     // A closed response never emits `close` again, so it must not be counted.
@@ -109,10 +112,9 @@ export class Readers {
   }
 
   async #take(place: Place): Promise<void> {
-    const { what, arbiter, areLive, onCount } = this.#options;
+    const { limit, what, arbiter, areLive, onCount } = this.#options;
     const attempt = (): number => {
-      if (this.#active.size >= this.#places || this.#hasFullShare(place)) return 1;
-      place.takenMs = performance.now();
+      if (this.#active.size >= limit && !this.#hasFurtherPlace(place)) return 1;
       this.#active.add(place);
       arbiter.watch(place);
       onCount?.(this.#active.size);
@@ -130,19 +132,22 @@ export class Readers {
     throw new LoggerError('too-many-requests', `${this.#active.size} ${what} are already open`);
   }
 
-  get #places(): number {
-    const { limit, slow } = this.#options;
-    if (slow === undefined) return limit;
-    const old = [...this.#active].filter(({ takenMs }) => performance.now() - takenMs >= slow.afterMs);
-    return limit + Math.min(slow.places, old.length);
+  /** Those that take a place: all but the long searches. */
+  get #counted(): Place[] {
+    const nowMs = performance.now();
+    const overtime = [...this.#active].filter(({ overtimeAtMs }) => nowMs >= overtimeAtMs);
+    const long = overtime.slice(0, LONG_SEARCHES.places);
+    return [...this.#active].filter((place) => !long.includes(place));
   }
 
-  /** Whether its caller has all places but the spared ones. */
-  #hasFullShare(place: Place): boolean {
-    const { spared = 0 } = this.#options;
-    if (spared === 0 || place.caller === '') return false;
-    const own = [...this.#active].filter(({ caller }) => caller === place.caller);
-    return own.length >= Math.max(1, this.#places - spared);
+  #hasFurtherPlace(place: Place): boolean {
+    const { limit, spare } = this.#options;
+    return spare !== undefined && this.#counted.length < limit + spare && !this.#hasFullShare(place);
+  }
+
+  #hasFullShare({ caller }: Place): boolean {
+    const { limit, spare } = this.#options;
+    return spare !== undefined && this.#counted.filter((one) => one.caller === caller).length >= limit;
   }
 
   readonly #leave = (place: Place): void => {

@@ -38,6 +38,8 @@ export interface ParsedSearch extends Period {
   readonly timeoutMs: number;
   /** The request has a cursor. */
   readonly isContinued?: boolean;
+  /** By `performance.now()`: see `SearchRequest.overtimeMs`. */
+  readonly overtimeAtMs?: number | undefined;
   /** From its cursor. */
   readonly byTime?: Cursor['byTime'];
 }

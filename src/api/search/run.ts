@@ -81,7 +81,7 @@ export class SearchRun implements Disposable {
   }
 
   async #openRound(): Promise<void> {
-    const { query, isBackward, output } = this.#parsed;
+    const { query, isBackward, output, overtimeAtMs } = this.#parsed;
     const { candidates, ...limits } = this.#rounds.next(
       ({ at, extent }) => this.#tracker.offsetOf(at) !== (isBackward ? extent.low : extent.high),
     );
@@ -105,6 +105,7 @@ export class SearchRun implements Disposable {
           : output,
       ...limits,
       patienceMs: this.followsEarlyPage ? 0 : this.#startMs + this.#parsed.timeoutMs - performance.now(),
+      overtimeMs: overtimeAtMs && overtimeAtMs - performance.now(),
       ranges: opened.map(({ range }) => range),
     });
   }
@@ -281,6 +282,7 @@ export async function hintsOf(
         ...parsed,
         output: { kind: 'hints', isEmpty, sinceMs: parsed.sinceMs, untilMs: parsed.untilMs },
         isBackward: true,
+        isContinued: false,
         sinceMs: 0,
         untilMs: Number.POSITIVE_INFINITY,
       },

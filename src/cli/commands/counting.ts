@@ -11,6 +11,8 @@ import type { SearchContext } from './matching.ts';
 const COUNTING_SHARE = 0.8;
 /** The loggers' limit for one request. */
 const REQUEST_MAX_MS = 30_000;
+/** A continued count gives way to other work. Only in this time does it surely cover as much as one whole request. */
+const CONTINUED_MIN_MS = 4 * REQUEST_MAX_MS;
 
 type Tally = Pick<SearchCounts, 'complete' | 'matches' | 'searched' | 'total' | 'cursor'>;
 type Request = ReturnType<typeof requestOf> & { readonly cursor: string | undefined };
@@ -41,13 +43,15 @@ export async function countToEnd<Answer extends Tally>(
   const { isTimeoutGiven } = invocation;
   const bar = new SearchBar(terminal.progress);
   const stepMaxMs = Math.min(whole.timeoutMs, REQUEST_MAX_MS);
+  const limitMs = isTimeoutGiven ? whole.timeoutMs : Number.POSITIVE_INFINITY;
+  const beginsShort = !beginsLong && terminal.progress !== null && limitMs >= CONTINUED_MIN_MS;
   try {
     const { cursor: _cursor, ...answer } = await continued(
       (step) => ask({ ...(isTimeoutGiven ? whole : requestOf(context)), ...step }),
       {
-        firstMs: beginsLong || terminal.progress === null ? stepMaxMs : FIRST_STEP_MS,
+        firstMs: beginsShort ? FIRST_STEP_MS : stepMaxMs,
         stepMaxMs,
-        limitMs: isTimeoutGiven ? whole.timeoutMs : undefined,
+        limitMs,
         sample,
         onPart: (part) => bar.draw(part),
       },

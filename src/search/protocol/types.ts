@@ -183,6 +183,8 @@ export interface SearchRequest extends Period {
   readonly horizonMs?: number | undefined;
   /** While the index is behind, a search by time holds back too few rows for this long, and reads the older records. */
   readonly patienceMs?: number;
+  /** After this time, a query of Loki's API goes on only as a long search. */
+  readonly overtimeMs?: number | undefined;
 }
 
 export interface Hit {

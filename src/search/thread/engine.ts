@@ -52,25 +52,18 @@ import { isIndexBehind } from '../scan/unindexed.ts';
 import { named, VerdictMemory } from '../scan/verdicts.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { TroubleSearch } from '../trouble/collector.ts';
-import { type Applicant, isYoung, type Job, Scheduler } from './scheduler.ts';
+import { heapShareOf } from './heap-shares.ts';
+import { type Applicant, type Job, Scheduler } from './scheduler.ts';
 
 const SLICE_MS = 50;
-/** The heap that one aggregation may fill, and that all of them share. */
-const AGGREGATION_BYTES_MAX = 12 * 1024 * 1024;
-const AGGREGATIONS_BYTES_MAX = 32 * 1024 * 1024;
-/** A scan that has found less than this takes no share, since it may last minutes. It is counted again after each slice. */
-const UNCOUNTED_BYTES = 256 * 1024;
 
 interface Search {
   readonly job: Job;
   readonly collector: Collector;
   readonly readers: readonly PartitionReader[];
   readonly isBehind: boolean;
+  readonly isLogql: boolean;
 }
-
-const isCounted = ({ collector, job }: Search): boolean =>
-  collector.aggregation !== undefined &&
-  (isYoung(job) || (collector.sizeBytes?.() ?? UNCOUNTED_BYTES) >= UNCOUNTED_BYTES);
 
 /** Live lines: an event stream, or a tail of Loki's API. */
 function isLive(output: SearchRequest['output']): boolean {
@@ -78,16 +71,16 @@ function isLive(output: SearchRequest['output']): boolean {
   return output.logqlRequest.kind === 'entries' && output.logqlRequest.limit === null;
 }
 
-export function applicantOf({ caller = '', isContinued = false, query, output }: SearchRequest): Applicant {
+export function applicantOf(request: SearchRequest): Applicant {
+  const { caller = '', isContinued = false, query, output, patienceMs = 0, overtimeMs } = request;
   const isStream = isLive(output);
-  const isBrief = ['trouble', 'hints', 'context'].includes(output.kind);
-  const needsPlace = !isStream && !isBrief;
   return {
     caller,
     question: `${output.kind} ${query}`,
     isContinued: isContinued && !isStream,
-    needsPlace,
-    isBrief,
+    limitMs: isContinued || isStream ? 0 : Math.max(1, overtimeMs ?? patienceMs),
+    hasOvertime: overtimeMs !== undefined,
+    needsPlace: !isStream && output.kind !== 'rows' && output.kind !== 'rows-by-time',
   };
 }
 
@@ -165,7 +158,8 @@ export class Engine implements EngineCalls {
     const hurryAtMs = performance.now() + (request.patienceMs ?? Number.POSITIVE_INFINITY);
     const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
     const collector = await this.#collectorOf(request, walked, () => this.#aggregationBytes(id));
-    this.#searches.set(id, { job: this.#scheduler.open(applicantOf(request)), collector, readers, isBehind });
+    const job = this.#scheduler.open(applicantOf(request));
+    this.#searches.set(id, { job, collector, readers, isBehind, isLogql: request.output.kind === 'logql' });
   }
 
   #searchedIndexOf(partition: PartitionState, local: PartitionIndex): SearchedIndex {
@@ -250,8 +244,14 @@ export class Engine implements EngineCalls {
   }
 
   #aggregationBytes(id: number): number {
-    const others = [...this.#searches].filter(([other, search]) => other !== id && isCounted(search));
-    return Math.min(AGGREGATION_BYTES_MAX, AGGREGATIONS_BYTES_MAX / (others.length + 1));
+    const aggregations = [...this.#searches].filter(
+      ([_, { collector }]) => collector.aggregation !== undefined,
+    );
+    const others = aggregations.filter(([other]) => other !== id);
+    return heapShareOf(
+      this.#searches.get(id),
+      others.map(([_, search]) => search),
+    );
   }
 
   #search(id: number): Search {

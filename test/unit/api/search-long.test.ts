@@ -8,7 +8,7 @@ import { SearchRun } from '../../../src/api/search/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { Arbiters } from '../../../src/lib/arbiter.ts';
-import { PAUSED_SEARCHES } from '../../../src/lib/queues.ts';
+import { LONG_SEARCHES, PAUSED_SEARCHES } from '../../../src/lib/queues.ts';
 import { continued } from '../../../src/page/continued.js';
 import { Tokens } from '../../../src/security/index.ts';
 import { startApi, until } from '../../support/api.ts';
@@ -191,7 +191,7 @@ test("a refused query of Loki's API gives the lines or labels that it has, but n
 
 test('a caller who has its share of the places evicts only its own stalled searches', async (t) => {
   const tokens = new Tokens(['ann', 'bob'].map((holder) => ({ role: 'read', holder, token: holder })));
-  const options = { access: { tokens: () => tokens }, bounds: { maxSearches: 5 } };
+  const options = { access: { tokens: () => tokens }, bounds: { maxSearches: 1 } };
   const { api, url, searches, service } = await startApi(t, options);
   const { mock: opens } = t.mock.method(searches, 'open', async () => ({
     next: () => new Promise(() => {}),
@@ -220,7 +220,7 @@ test('a caller who has its share of the places evicts only its own stalled searc
   await api.close(60_000);
 });
 
-test("one caller's endless searches leave places for another, and do not hold up a stopping logger", async (t) => {
+test('one caller gets 16 searches, which leave places for another, and do not hold up a stopping logger', async (t) => {
   const tokens = new Tokens(['ann', 'bob'].map((holder) => ({ role: 'read', holder, token: holder })));
   const { api, url, searches, service } = await startApi(t, { access: { tokens: () => tokens } });
   const { mock } = t.mock.method(searches, 'open', async ({ caller }) => ({
@@ -231,27 +231,42 @@ test("one caller's endless searches leave places for another, and do not hold up
   }));
   const count = async (token) =>
     (await fetch(`${url}/api/v1/search/counts`, { headers: { authorization: `Bearer ${token}` } })).json();
-  const endless = Array.from({ length: 16 }, () => count('ann'));
+  const endless = Array.from({ length: 18 }, () => count('ann'));
   const arbiter = service.memory.arbiters.all.find(({ resource }) => resource === 'searches');
-  await until('all have arrived', () => mock.callCount() + arbiter.waitingCount === 16);
+  await until('all have arrived', () => mock.callCount() + arbiter.waitingCount === 18);
   assert.equal((await count('bob')).complete, true);
-  assert.equal(arbiter.waitingCount, 4);
+  assert.equal(arbiter.waitingCount, 2);
   await api.close(60_000);
-  assert.equal((await Promise.all(endless)).filter(({ cursor }) => cursor).length, 12);
+  assert.equal((await Promise.all(endless)).filter(({ cursor }) => cursor).length, 16);
 });
 
-test('slow readers add a bounded number of places', async () => {
-  for (const [afterMs, places] of [
-    [0, 3],
-    [60_000, 1],
+test("Loki's queries leave their places to others after the usual time, and are then long searches", async (t) => {
+  const { api, url, searches } = await startApi(t, { bounds: { searchMs: 200 } });
+  const { mock } = t.mock.method(searches, 'open', async () => ({
+    next: () => new Promise(() => {}),
+    [Symbol.dispose]() {},
+  }));
+  const query = encodeURIComponent('sum(count_over_time({}[1h]))');
+  const endless = Array.from({ length: 18 }, () => fetch(`${url}/loki/api/v1/query?query=${query}`));
+  await until('all have begun', () => mock.callCount() === 18);
+  const overtimesMs = mock.calls.map(({ arguments: [{ overtimeMs }] }) => overtimeMs);
+  assert.ok(overtimesMs.every((ms) => ms < 200) && overtimesMs.at(-1) < 0, String(overtimesMs));
+  await api.close(60_000);
+  await Promise.all(endless);
+});
+
+test('only so many long searches leave their places', async () => {
+  for (const [overtimeAtMs, places] of [
+    [0, 1 + LONG_SEARCHES.places],
+    [undefined, 1],
   ]) {
     const arbiter = new Arbiters().add('lokiQueries');
-    const readers = new Readers({ limit: 1, what: 'queries', arbiter, slow: { places: 2, afterMs } });
-    const responses = Array.from({ length: 5 }, () =>
+    const readers = new Readers({ limit: 1, what: 'queries', arbiter, spare: 2 });
+    const responses = Array.from({ length: 20 }, () =>
       Object.assign(new EventEmitter(), { req: { headers: {} } }),
     );
-    const entered = Promise.allSettled(responses.map((response) => readers.enter(response)));
-    assert.equal(arbiter.waitingCount, 5 - places);
+    const entered = Promise.allSettled(responses.map((response) => readers.enter(response, overtimeAtMs)));
+    assert.equal(arbiter.waitingCount, 20 - places);
     readers.stop();
     for (const response of responses) response.emit('close');
     await entered;

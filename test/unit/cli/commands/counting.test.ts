@@ -37,8 +37,8 @@ async function dlog(t, line: string, script, defaults = {}) {
     () => null,
     (failure) => failure,
   );
-  const cursors = logger.received.map(({ url }) => new URL(url, logger.url).searchParams.get('cursor'));
-  return { output: output.join(''), drawn, error, cursors };
+  const sent = (name) => logger.received.map(({ url }) => new URL(url, logger.url).searchParams.get(name));
+  return { output: output.join(''), drawn, error, cursors: sent('cursor'), timeouts: sent('timeout') };
 }
 
 describe('a long count in dlog', () => {
@@ -77,11 +77,17 @@ describe('a long count in dlog', () => {
     assert.deepEqual([output, error.code], ['70\n', 'not-in-time']);
   });
 
-  it('fails at once if the logger has too many long scans', async (t) => {
-    const { error, cursors } = await dlog(t, 'search --count', [
+  it('waits while the logger has too many long scans, and goes on', async (t) => {
+    const { output, error, cursors } = await dlog(t, 'search --count', [
       counted(5, 'a'),
       problem('too-many-requests'),
+      counted(100),
     ]);
-    assert.deepEqual([error.code, cursors.length], ['too-many-requests', 2]);
+    assert.deepEqual([error, output, cursors], [null, '100\n', [null, 'a', 'a']]);
+  });
+
+  it('spends a short --timeout on one request, which gives way to nobody', async (t) => {
+    const { timeouts } = await dlog(t, 'search --count --timeout 20s', [counted(100)]);
+    assert.deepEqual(timeouts, ['16000']);
   });
 });

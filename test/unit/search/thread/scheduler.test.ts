@@ -4,6 +4,14 @@ import { applicantOf } from '../../../../src/search/thread/engine.ts';
 import { Scheduler } from '../../../../src/search/thread/scheduler.ts';
 
 const REFUSED = { code: 'too-many-requests', message: /long searches/ };
+const kindOf = (output, more = {}) => {
+  const { caller: _, ...kind } = applicantOf({ query: '', output, patienceMs: 30_000, ...more });
+  return kind;
+};
+const CONTINUED = kindOf({ kind: 'counts' }, { isContinued: true });
+const LIMITED = kindOf({ kind: 'counts' });
+const entries = (limit, overtimeMs) =>
+  kindOf({ kind: 'logql', logqlRequest: { kind: 'entries', limit } }, { overtimeMs });
 
 /** Time passes only by work and pauses. */
 function world() {
@@ -16,8 +24,7 @@ function world() {
       state.pausedMs += ms;
     },
   });
-  const open = (caller, more = {}) =>
-    scheduler.open({ caller, question: 'q', isContinued: false, needsPlace: true, ...more });
+  const open = (caller, more = {}) => scheduler.open({ ...CONTINUED, isContinued: false, caller, ...more });
   const work = (job, ms = 50) =>
     scheduler.run(job, async () => {
       state.order.push(job);
@@ -67,26 +74,48 @@ test("ten long searches delay another caller's, and a shorter one, by few slices
   );
 });
 
-test('the list of trouble, which cannot be continued, does not pause for the indexer', async () => {
-  const { state, aged, pauseBefore } = world();
-  const [trouble] = await aged('ann', 1, 300, applicantOf({ query: '', output: { kind: 'trouble' } }));
-  state.isIndexing = true;
-  assert.equal(await pauseBefore(trouble), 0);
+test('a search without a cursor keeps its time beside the indexer and beside endless young searches', async () => {
+  for (const kind of [LIMITED, kindOf({ kind: 'trouble' }), entries(100, 30_000)]) {
+    const { state, aged, open, work, pauseBefore } = world();
+    const [limited] = await aged('ann', 1, 300, kind);
+    state.isIndexing = true;
+    assert.equal(await pauseBefore(limited), 0);
+    let pausedMs = 0;
+    for (let slice = 0; slice < 400; slice += 1) {
+      await work(open('bob', LIMITED), 0);
+      pausedMs += await pauseBefore(limited);
+    }
+    assert.equal(pausedMs, 1000);
+  }
 });
 
-test('further scans are refused early, until a place is free', async () => {
+test('a continued search pauses for an older one that cannot be continued', async () => {
+  const { scheduler, aged, pauseBefore } = world();
+  const [limited] = await aged('bob', 1, 5000, LIMITED);
+  const [continued] = await aged('ann', 1);
+  void scheduler.run(limited, () => new Promise(() => {}));
+  assert.equal(await pauseBefore(continued), 100);
+});
+
+test('further long counts are refused, until a place is free', async () => {
   const { scheduler, aged } = world();
   const [first] = await aged('ann', 10);
-  await assert.rejects(aged('ann', 1, 1000), REFUSED);
-  await aged('ann', 1, 5000, { needsPlace: false });
+  await assert.rejects(aged('ann', 1), REFUSED);
   await aged('bob', 2);
-  await assert.rejects(aged('eve', 1, 1000), REFUSED);
+  await assert.rejects(aged('eve', 1), REFUSED);
   scheduler.close(first);
   await aged('eve', 1);
 });
 
-test('many searches of a few seconds are not refused', async () => {
-  assert.equal((await world().aged('ann', 16, 2500)).length, 16);
+test('only work beyond one request of 30 s needs a place', async () => {
+  const { aged } = world();
+  await aged('', 10);
+  await aged('', 1, 2500);
+  await aged('', 1, 29_000, entries(100, 30_000));
+  await aged('', 1, 60_000, entries(null));
+  await aged('', 1, 30_000, LIMITED);
+  for (const kind of ['rows', 'rows-by-time'])
+    await aged('', 1, 60_000, kindOf({ kind }, { isContinued: true }));
 });
 
 test('a continued search keeps its age', async () => {
@@ -131,14 +160,12 @@ test('searches wait for a bucket at the same time', async (t) => {
   assert.equal(read.mock.callCount(), 4);
 });
 
-test("without a free place, Loki's tail goes on, and a search may end with what it has", async () => {
-  const { scheduler, open, work, aged } = world();
-  await aged('', 10);
-  const entries = (limit) =>
-    applicantOf({ query: '', output: { kind: 'logql', logqlRequest: { kind: 'entries', limit } } });
-  await aged('', 1, 5000, entries(null));
-  const job = open('', entries(100));
-  await work(job, 1000);
-  await assert.rejects(work(job), REFUSED);
-  assert.deepEqual(await scheduler.run(job, async () => ({ isDone: true }), true), { isDone: true });
+test("after its usual time, a query of Loki's API needs a place, but may end with what it has", async () => {
+  const { state, scheduler, work, aged } = world();
+  await aged('', 9);
+  const [first, second] = await aged('', 2, 300, entries(100, 30_000));
+  state.pausedMs += 30_000;
+  await work(first);
+  await assert.rejects(work(second), REFUSED);
+  assert.deepEqual(await scheduler.run(second, async () => ({ isDone: true }), true), { isDone: true });
 });
