@@ -64,6 +64,7 @@ const ROOMY_HEAP = [
 const SLOW_UNITS = [
   'test/unit/{bench,faults}/**/*.test.ts',
   'test/unit/scripts/tools/*.test.ts',
+  'test/unit/scripts/attempts.test.ts',
   'test/unit/bucket/s3-store.test.ts',
   'test/unit/{api/loki,cli}/pod-logs.test.ts',
   'test/unit/api/{search-source,search-incident,request/access,loki/queries,loki/tail}.test.ts',

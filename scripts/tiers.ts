@@ -1,5 +1,5 @@
 // `node scripts/tiers.ts QUESTION TIER [NAME]`: what a tier of scripts/suites.ts runs, for .ci/run and GitHub's workflows.
-//   commands TIER LANE       the commands of that lane, one a line
+//   commands TIER [LANE]     the commands of that lane or of all, one a line
 //   jobs TIER                a job for each suite, as JSON
 //   packages TIER [SUITE]    the packages of the tools that this machine lacks
 //   left TIER                what only the release tier runs
@@ -82,8 +82,8 @@ function answer([question, tierName, name]: readonly string[]): string | undefin
   const runs = runsOf(tier);
   switch (question) {
     case 'commands': {
-      const lane = LANES.find((one) => one === name);
-      return lane && commandsOf(tier, lane).join('\n');
+      const lanes = LANES.filter((one) => one === (name ?? one));
+      return lanes.length === 0 ? undefined : lanes.flatMap((lane) => commandsOf(tier, lane)).join('\n');
     }
     case 'jobs':
       return JSON.stringify(runs.map(jobOf));
