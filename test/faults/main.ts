@@ -6,43 +6,41 @@
 //   -- --strikes N     so many times within each run, for faults that take no node and no disk away
 //   -- --failovers N   in place of the faults, so many deletions and kills of the leader in a row
 //   -- --results FILE  where results are gathered, beside those that are there
-//   -- --write         writes the table in docs/reference/performance.md from them, unless a fault fails
+//   -- --write         writes the table in docs/reference/performance.md from them
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { thisMachine, writeSection } from '../bench/page.ts';
-import { Arena } from './arena.ts';
 import { runFailovers } from './failovers.ts';
 import type { Fault } from './fault.ts';
+import { type Installation, Installations, openInstallation } from './installations.ts';
 import { FAULTS, PAIRS } from './nemesis/index.ts';
 import { optionsOf } from './options.ts';
 import { type Measurement, missedGoals, renderFailovers, renderTable } from './page.ts';
-import type { Result } from './result.ts';
 import { assertNothingLost, healStanding, runFault } from './run-fault.ts';
-import { Views } from './views.ts';
 
 const EXIT_SIGNAL = 130;
 const options = optionsOf(process.argv.slice(2));
 
 const form = options.failovers ? `--failovers ${options.failovers} ` : options.short ? '--short ' : '';
-const results: Result[] = [];
-const measured: Measurement = {
-  machine: thisMachine(),
-  command: `npm run test:faults -- ${form}--write`,
-  results: [],
-};
+const measured = await earlierResults();
 
-/** The results of earlier runs from the results file, and of this run. */
-async function gathered(): Promise<Measurement> {
-  if (options.results === null) return { ...measured, results };
+/** Those of the results file, to which this run adds its own. */
+async function earlierResults(): Promise<Measurement> {
+  const none = {
+    machine: thisMachine(),
+    command: `npm run test:faults -- ${form}--write`,
+    results: [],
+    failures: [],
+  };
+  if (options.results === null) return none;
   const text = await readFile(options.results, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return JSON.stringify(measured);
+    if (error.code === 'ENOENT') return '{}';
     throw error;
   });
-  const before = JSON.parse(text) as Measurement;
-  return { ...before, results: [...before.results, ...results] };
+  return { ...none, ...JSON.parse(text) };
 }
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const)
@@ -52,71 +50,71 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const)
   });
 
 describe('faults', { concurrency: false }, () => {
-  let arena: Arena;
-  let views: Views | undefined;
+  const { failovers } = options;
+  const installations = new Installations(() => openInstallation({ hasViews: !failovers }));
   let directory: string;
-  let failures = 0;
+  let hasFailed = false;
   let number = 0;
   // Values must differ from those of all earlier recordings of this log.
   const prefix = randomBytes(2).toString('hex');
 
   before(async () => {
+    await installations.ready();
     directory = await mkdtemp(join(tmpdir(), 'dlog-faults-'));
-    arena = await Arena.open();
-    if (!options.failovers) views = await Views.open(arena);
   });
 
   after(async () => {
-    await views?.[Symbol.asyncDispose]();
-    await arena?.[Symbol.asyncDispose]();
-    if (failures === 0) await rm(directory, { recursive: true, force: true });
-    else console.log(`The histories are kept in ${directory}`);
-    const all = await gathered();
-    for (const name of missedGoals(options.faults, all.results)) console.log(`Slower than its goal: ${name}`);
-    if (all.results.length === 0) return;
-    const section = options.failovers
-      ? { name: 'failovers', table: renderFailovers(all) }
-      : { name: 'faults', table: renderTable(all, [...FAULTS, ...PAIRS]) };
+    // Last, because removing a broken installation can fail.
+    await using _ = installations;
+    if (directory === undefined) return;
+    if (hasFailed) console.log(`The histories are kept in ${directory}`);
+    else await rm(directory, { recursive: true, force: true });
+    for (const name of missedGoals(options.faults, measured.results))
+      console.log(`Slower than its goal: ${name}`);
+    if (measured.results.length === 0 && measured.failures.length === 0) return;
+    const section = failovers
+      ? { name: 'failovers', table: renderFailovers(measured) }
+      : { name: 'faults', table: renderTable(measured, [...FAULTS, ...PAIRS]) };
     console.log(section.table);
-    if (!options.write) return;
-    // A failed fault has no row, so the table would say that nothing was lost.
-    if (failures > 0) console.log('The page is not written, because a fault has failed');
-    else await writeSection({ ...section, machine: all.machine });
+    if (options.write) await writeSection({ ...section, machine: measured.machine });
   });
 
-  const strike = async (fault: Fault): Promise<void> => {
+  const strike = async (fault: Fault, { arena, views }: Installation): Promise<void> => {
     number += 1;
-    const { strikes } = options;
-    results.push(
-      ...(await runFault(arena, fault, { name: `${prefix}-${number}`, directory, strikes, views })),
-    );
-    if (options.results === null) return;
-    await writeFile(options.results, JSON.stringify(await gathered()));
-    results.length = 0;
+    const run = { name: `${prefix}-${number}`, directory, strikes: options.strikes, views };
+    measured.results.push(...(await runFault(arena, fault, run)));
   };
 
-  const failOver = async (strikes: number): Promise<void> => {
+  const failOver = async (strikes: number, { arena }: Installation): Promise<void> => {
     const outcome = await runFailovers(arena, { name: prefix, directory, strikes });
-    results.push(...outcome.results);
+    measured.results.push(...outcome.results);
     assertNothingLost(outcome);
   };
 
-  const diagnosed = async (work: Promise<void>): Promise<void> => {
+  const recorded = async (
+    name: string,
+    work: (installation: Installation) => Promise<void>,
+  ): Promise<void> => {
     try {
-      await work;
+      await installations.use(work);
     } catch (error) {
-      failures += 1;
-      await arena.namespace.diagnose();
+      hasFailed = true;
+      measured.failures.push(name);
       throw error;
+    } finally {
+      if (options.results !== null) await writeFile(options.results, JSON.stringify(measured));
     }
   };
 
-  const { failovers } = options;
-  if (failovers) return void test(`${failovers} failovers`, () => diagnosed(failOver(failovers)));
+  if (failovers) {
+    const name = `${failovers} failovers`;
+    test(name, () => recorded(name, (installation) => failOver(failovers, installation)));
+    return;
+  }
   for (let run = 0; run < options.runs; run += 1)
     for (const fault of options.faults) {
       const skip =
         fault.needs === 'lab' && !process.env.LAB && 'LAB, a command for faults of machines, is not set';
-      test(fault.name, { skip }, () => diagnosed(strike(fault)));
+      test(fault.name, { skip }, () => recorded(fault.name, (installation) => strike(fault, installation)));
     }
 });

@@ -8,7 +8,9 @@ import type { Result } from './result.ts';
 export interface Measurement {
   readonly machine: string;
   readonly command: string;
-  readonly results: readonly Result[];
+  readonly results: Result[];
+  /** The name of the test, for each run that failed. A failed run of a fault has no result. */
+  readonly failures: string[];
 }
 
 const MS_PER_SECOND = 1000;
@@ -33,14 +35,21 @@ const sum = (counts: Readonly<Record<string, number>>): number =>
 interface Row {
   readonly fault: Fault;
   readonly runs: readonly Result[];
+  /** Appends. */
   readonly failed: number;
+  readonly failedRuns: number;
 }
 
-function rowsOf(faults: readonly Fault[], results: readonly Result[]): Row[] {
+function rowsOf(
+  faults: readonly Fault[],
+  results: readonly Result[],
+  failures: readonly string[] = [],
+): Row[] {
   return faults.flatMap((fault) => {
     const runs = results.filter((result) => result.fault === fault.name);
-    if (runs.length === 0) return [];
-    return [{ fault, runs, failed: runs.reduce((total, run) => total + sum(run.failed), 0) }];
+    const failedRuns = failures.filter((name) => name === fault.name).length;
+    if (runs.length + failedRuns === 0) return [];
+    return [{ fault, runs, failedRuns, failed: runs.reduce((total, run) => total + sum(run.failed), 0) }];
   });
 }
 
@@ -69,15 +78,18 @@ export const missedGoals = (faults: readonly Fault[], results: readonly Result[]
     .filter(missesGoal)
     .map(({ fault }) => fault.name);
 
-function tableRow({ fault, runs, failed }: Row): string {
-  const { length } = runs;
+const failedText = (runs: number): string => `**${runs} ${runs === 1 ? 'run' : 'runs'} failed**`;
+
+function tableRow({ fault, runs, failed, failedRuns }: Row): string {
   const gap = medianAndLongest(runs.map((run) => run.gapMs));
   const plainGap = medianAndLongest(runs.map(({ plainGapMs }) => plainGapMs));
   const unknown = runs.reduce((total, { plainUnknown }) => total + plainUnknown, 0);
   const cells = [
     fault.name,
-    length,
-    failed === 0 ? gap : `${gap}; ${failed} failed`,
+    runs.length + failedRuns,
+    [failedRuns > 0 && failedText(failedRuns), gap, failed > 0 && `${failed} failed`]
+      .filter(Boolean)
+      .join('; '),
     optionalTime(most(runs.map(({ budget }) => budget?.routedMs ?? null))),
     unknown === 0 ? plainGap : `${plainGap}; ${unknown} unknown`,
   ];
@@ -90,7 +102,7 @@ const table = (rows: readonly Row[]): string => [...HEAD, ...rows.map(tableRow)]
 
 const counted = (count: number): string => count.toLocaleString('en');
 
-function appendsVerdict(results: readonly Result[]): string {
+function appendsVerdict(results: readonly Result[], runs: string): string {
   const wrong = results.filter((result) => result.verdict !== 'valid');
   if (wrong.length > 0) {
     const faults = new Set(wrong.map(({ fault }) => fault));
@@ -98,7 +110,7 @@ function appendsVerdict(results: readonly Result[]): string {
     return `**The history was not valid in: ${[...faults].join(', ')}.** Found ${[...found].join(', ') || 'too little to tell'}.`;
   }
   const acknowledged = counted(results.reduce((total, one) => total + one.acknowledged, 0));
-  return `**${acknowledged} appends acknowledged: 0 lost, 0 twice, 0 out of order** in the runs below.`;
+  return `**${acknowledged} appends acknowledged: 0 lost, 0 twice, 0 out of order** in ${runs}.`;
 }
 
 function linesVerdict(results: readonly Result[]): string {
@@ -108,28 +120,35 @@ function linesVerdict(results: readonly Result[]): string {
   return `Of ${counted(inOrder + misordered + lost)} pods' lines: ${counted(lost)} lost, ${counted(repeated)} twice, ${counted(misordered)} out of order.`;
 }
 
-const section = ({ command, results }: Measurement, table: string): string =>
-  [
-    `${appendsVerdict(results)}\n${linesVerdict(results)}`,
-    table,
-    `Command: \`${command}\`, with \`values-pods.yaml\`.`,
-  ].join('\n\n');
+/** Failures come first, because the totals lack the runs that have no result. */
+function verdicts({ results, failures }: Measurement): string {
+  const totals = (runs: string): string => `${appendsVerdict(results, runs)}\n${linesVerdict(results)}`;
+  if (failures.length === 0) return totals('the runs below');
+  const names = [...new Set(failures)].join('; ');
+  const failed = `**The test failed in: ${names}.** A failed run may have lost appends or lines.`;
+  return results.length === 0 ? failed : `${failed}\n${totals('the runs that have times below')}`;
+}
 
-/** `faults` determines the order. Faults without a result are left out. */
+const section = (measured: Measurement, table: string): string =>
+  [verdicts(measured), table, `Command: \`${measured.command}\`, with \`values-pods.yaml\`.`].join('\n\n');
+
+/** `faults` determines the order. Faults that did not run are left out. */
 export const renderTable = (measured: Measurement, faults: readonly Fault[]): string =>
-  section(measured, table(rowsOf(faults, measured.results)));
+  section(measured, table(rowsOf(faults, measured.results, measured.failures)));
 
 /** The percentiles of the pause, for each kind of failover and for all. */
 export function renderFailovers(measured: Measurement): string {
   const { results } = measured;
   const kinds = [...Map.groupBy(results, ({ fault }) => fault)].toSorted(([a], [b]) => a.localeCompare(b));
-  const rows = [...kinds, ['all', results] as const].map(([name, runs]) => {
+  const groups = results.length === 0 ? [] : [...kinds, ['all', results] as const];
+  const rows = groups.map(([name, runs]) => {
     const gaps = sorted(runs.map(({ gapMs }) => gapMs));
     const failed = runs.reduce((total, run) => total + sum(run.failed), 0);
     const times = [median(gaps), quantile(gaps, 0.99), Math.max(...gaps)].map(time);
     const routed = medianAndLongest(runs.map(({ budget }) => budget?.routedMs ?? null));
     return `| ${[name, runs.length, ...times, failed, routed].join(' | ')} |`;
   });
+  for (const name of measured.failures) rows.push(`| ${name} | | ${failedText(1)} | | | | |`);
   const head = '| failover | runs | median pause | p99 | longest | failed appends | label and route |';
   return section(measured, [head, '| --- | --- | --- | --- | --- | --- | --- |', ...rows].join('\n'));
 }

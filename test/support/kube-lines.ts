@@ -12,13 +12,15 @@ const JOB_STAYS_MS = 3000;
 
 /** The numbers that have arrived. */
 export class Arrivals {
-  /** The lowest number that is missing. */
+  /** The lowest number that is missing, and not written off. */
   next = 0;
   #highest = -1;
   #printed = -1;
   readonly #early = new Set<number>();
+  readonly #writtenOff = new Set<number>();
 
-  add(number: number): 'inOrder' | 'misordered' | 'repeated' {
+  add(number: number): 'inOrder' | 'misordered' | 'repeated' | 'writtenOff' {
+    if (this.#writtenOff.delete(number)) return 'writtenOff';
     if (number < this.next || this.#early.has(number)) return 'repeated';
     const isLate = number < this.#highest;
     this.#highest = Math.max(this.#highest, number);
@@ -35,6 +37,13 @@ export class Arrivals {
   /** How many numbers are missing up to the highest that has arrived or is expected. */
   get missing(): number {
     return Math.max(this.#highest, this.#printed) + 1 - this.next - this.#early.size;
+  }
+
+  /** Stops waiting for the missing numbers. */
+  writeOff(): void {
+    this.#highest = Math.max(this.#highest, this.#printed);
+    for (; this.next <= this.#highest; this.next += 1)
+      if (!this.#early.delete(this.next)) this.#writtenOff.add(this.next);
   }
 }
 
@@ -54,11 +63,25 @@ const NO_LINES: LineCounts = { inOrder: 0, misordered: 0, repeated: 0, lost: 0, 
 
 const startsWithLines = (text: string, lines: string): boolean => `${text}\n`.startsWith(`${lines}\n`);
 
+/** Whether `record` is the first lines of `printed`. The others are then added to `rests`. */
+function begins(printed: string, record: string, rests: string[]): boolean {
+  if (!startsWithLines(printed, record)) return false;
+  if (printed !== record) rests.push(printed.slice(record.length + 1));
+  return true;
+}
+
+/** Whether `record` begins one of `rests`, which then gets shorter. */
+function continues(rests: string[], record: string): boolean {
+  const at = rests.findIndex((rest) => startsWithLines(rest, record));
+  return at >= 0 && begins(rests.splice(at, 1)[0], record, rests);
+}
+
 /** Compares the records of a topic or a view, in their order there, with what was printed. */
 export class Tally {
   readonly #runs = new Map<string, Arrivals>();
   /** What is missing of divided traces. A collector that is behind stops waiting for a trace's end, and stores that apart. */
   readonly #rests: string[] = [];
+  readonly #writtenOffRests: string[] = [];
   #counts = { ...NO_LINES };
 
   /** Ignores a record that no pod has printed, such as an Event. */
@@ -69,23 +92,21 @@ export class Tally {
       return;
     }
     const arrival = this.#runOf(run).add(n);
-    const verdict = arrival === 'inOrder' && !this.#begins(recordOf(run, n), record) ? 'changed' : arrival;
+    if (arrival === 'writtenOff') {
+      console.log(`record ${n} of ${run} has arrived after it counted as lost`);
+      if (!begins(recordOf(run, n), record, this.#writtenOffRests)) this.#counts.changed += 1;
+      return;
+    }
+    const isChanged = arrival === 'inOrder' && !begins(recordOf(run, n), record, this.#rests);
+    const verdict = isChanged ? 'changed' : arrival;
     this.#counts[verdict] += 1;
     if (verdict !== 'inOrder' && this.#counts[verdict] === 1)
       console.log(`record ${n} of ${run} is ${verdict}`);
   }
 
-  /** Whether `record` is the first lines of `printed`. The others are then expected. */
-  #begins(printed: string, record: string): boolean {
-    if (!startsWithLines(printed, record)) return false;
-    if (printed !== record) this.#rests.push(printed.slice(record.length + 1));
-    return true;
-  }
-
   #addRest(record: string): void {
-    const at = this.#rests.findIndex((rest) => startsWithLines(rest, record));
-    if (at >= 0) this.#begins(this.#rests.splice(at, 1)[0], record);
-    else if (`${recordOf('job', 0)}\n`.includes(`\n${record}\n`)) this.#counts.repeated += 1;
+    if (continues(this.#rests, record) || continues(this.#writtenOffRests, record)) return;
+    if (`${recordOf('job', 0)}\n`.includes(`\n${record}\n`)) this.#counts.repeated += 1;
   }
 
   expect(printed: Printed): void {
@@ -96,10 +117,12 @@ export class Tally {
     return this.#runs.values().reduce((sum, run) => sum + run.missing, this.#rests.length);
   }
 
-  /** The arrivals since the last call. What is missing now counts as lost. */
+  /** The arrivals since the last call. What is missing now counts as lost, in this call only. */
   take(): LineCounts {
     const counts = { ...this.#counts, lost: this.missing };
     this.#counts = { ...NO_LINES };
+    for (const run of this.#runs.values()) run.writeOff();
+    this.#writtenOffRests.push(...this.#rests.splice(0));
     return counts;
   }
 

@@ -35,8 +35,8 @@ const result = (name: string, gapMs: number, given: Partial<Result> = {}): Resul
   counts: {},
   ...given,
 });
-const page = (results: Result[], faults: Fault[]) =>
-  renderTable({ machine: 'a machine', command: 'npm test', results }, faults);
+const page = (results: Result[], faults: Fault[], failures: string[] = []) =>
+  renderTable({ machine: 'a machine', command: 'npm test', results, failures }, faults);
 
 test('shows the median and the longest gap of several runs', () => {
   const steps = { voteMs: 5, registerMs: 20, promiseMs: 10 };
@@ -55,6 +55,7 @@ test('shows the percentiles of each kind of failover and of all, and what became
     machine: 'm',
     command: 'c',
     results: results.with(0, { ...results[0], lines }),
+    failures: [],
   });
   assert.match(text, /\| a \| 50 \| 49 ms \| 99 ms \| 99 ms \| 0 \|/);
   assert.match(text, /\| all \| 100 \| 50 ms \| 99 ms \| 100 ms \| 0 \|/);
@@ -103,6 +104,21 @@ test('an invalid history comes first, and faults that did not run are left out',
   assert.match(text, /\| 10 ms; 2 failed \|/);
   assert.match(text, /The history was not valid in: a\.\*\* Found lost: 1\./);
   assert.doesNotMatch(text, /^\| b \|/m);
+});
+
+test('a failed fault has a row, and is named before any total', () => {
+  const faults = ['a', 'b', 'c'].map((name) => fault(name));
+  const text = page([result('a', 100), result('c', 200)], faults, ['b', 'c', 'c']);
+  assert.match(text, /^\*\*The test failed in: b; c\.\*\*/);
+  assert.match(text, /^\| a \| 1 \| 100 ms \|/m);
+  assert.match(text, /^\| b \| 1 \| \*\*1 run failed\*\* \|/m);
+  assert.match(text, /^\| c \| 3 \| \*\*2 runs failed\*\*; 200 ms \|/m);
+});
+
+test('failovers that fail before their first result have a row, and no figure', () => {
+  const text = renderFailovers({ machine: 'm', command: 'c', results: [], failures: ['100 failovers'] });
+  assert.match(text, /^\| 100 failovers \| \| \*\*1 run failed\*\* \|/m);
+  assert.doesNotMatch(text, /0 lost|NaN|\| all \|/);
 });
 
 test('every row of the page is a fault of the suite', () => {
