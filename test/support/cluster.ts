@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { eventually as poll } from './eventually.ts';
 import { apiCall } from './kube-proxy.ts';
+import { named } from './named.ts';
 
 /** Longer than any `--timeout` of the tests, so that kubectl and Helm can report what they waited for. */
 const RUN_TIMEOUT_MS = 330_000;
@@ -45,8 +46,10 @@ export async function run(
     child.on('error', reject);
     child.on('close', (code, signal) => resolve(signal ?? String(code)));
   });
-  const [stdout, stderr, code] = await Promise.all([collect(child.stdout), collect(child.stderr), exited]);
-  if (code !== '0') throw new Error(`${program} ${args.join(' ')}: ended with ${code}: ${stderr || stdout}`);
+  const command = `${program} ${args.join(' ')}`;
+  const ended = Promise.all([collect(child.stdout), collect(child.stderr), exited]);
+  const [stdout, stderr, code] = await named(command, ended);
+  if (code !== '0') throw new Error(`${command}: ended with ${code}: ${stderr || stdout}`);
   return stdout;
 }
 

@@ -3,6 +3,7 @@
 // measured.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { named } from './named.ts';
 
 const START_MS = 15_000;
 const ANSWER_MS = 20_000;
@@ -26,13 +27,10 @@ export async function apiCall(
     headers: { ...headers, 'content-type': type },
     body: JSON.stringify(payload),
   };
-  const answer = await fetch(url + path, {
-    method,
-    headers,
-    ...content,
-    signal: AbortSignal.timeout(ANSWER_MS),
-  });
-  const body = await answer.text();
+  const request = `${method} ${path} at the API server`;
+  const signal = AbortSignal.timeout(ANSWER_MS);
+  const answer = await named(request, fetch(url + path, { method, headers, ...content, signal }));
+  const body = await named(request, answer.text());
   if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status}: ${body}`);
   return body;
 }

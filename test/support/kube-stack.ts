@@ -6,6 +6,7 @@ import { eventually, isReady, Namespace } from './cluster.ts';
 import { signalContainer } from './kube-kill.ts';
 import { apiCall } from './kube-proxy.ts';
 import { reachPod } from './kube-reach.ts';
+import { named } from './named.ts';
 import { fetchWithToken } from './redirects.ts';
 
 export const IMAGE = process.env.IMAGE || 'distributed-logger:e2e';
@@ -126,13 +127,15 @@ export class Stack implements AsyncDisposable {
     if (this.token === '')
       return this.namespace[method === 'GET' ? 'httpGet' : 'httpPost'](pod, API_PORT, path);
     await using api = await reachPod(this.namespace, pod, API_PORT);
-    const answer = await fetchWithToken(`http://${api.host}:${api.port}${path}`, {
+    const request = `${method} ${path} at ${pod}`;
+    const answering = fetchWithToken(`http://${api.host}:${api.port}${path}`, {
       method,
       headers: { authorization: `Bearer ${this.token}`, connection: 'close' },
       signal: AbortSignal.timeout(EXEC_TIMEOUT_MS),
     });
-    const body = await answer.text();
-    assert.ok(answer.ok, `${method} ${path} at ${pod}: ${answer.status}: ${body}`);
+    const answer = await named(request, answering);
+    const body = await named(request, answer.text());
+    assert.ok(answer.ok, `${request}: ${answer.status}: ${body}`);
     return body;
   }
 

@@ -76,7 +76,10 @@ export async function get(
         headers: response.headers,
         text: await response.text(),
       }))
-      .catch(() => null);
+      .catch(({ name }) => {
+        if (name === 'TimeoutError') console.log(`GET ${url}: no answer in ${REQUEST_TIMEOUT_MS} ms`);
+        return null;
+      });
     if (answer?.status === 200) return answer;
     if (answer !== null && answer.status !== 503 && !answer.text.includes(UNCONFIRMED))
       throw new Error(`GET ${url}: ${answer.status}: ${answer.text}`);

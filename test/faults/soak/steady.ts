@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../../src/client/index.ts';
 import { eventually } from '../../support/cluster.ts';
-import { Arrivals } from '../../support/kube-lines.ts';
 import { API_PORT, KAFKA_PORT, NAME } from '../../support/kube-stack.ts';
+import { named } from '../../support/named.ts';
 import type { Random } from '../../support/random.ts';
 import type { Arena } from '../arena.ts';
 import { BYTES_PER_MIB, MEMORY, valueIn } from '../gauges.ts';
@@ -17,7 +17,7 @@ import { deletePods, kill } from '../nemesis/pods.ts';
 import { Containers } from './containers.ts';
 import { type Installed, install } from './install.ts';
 import { assertFull, assertLevel, cellsOf, type Sample, sampleOf, TITLES } from './levels.ts';
-import { followLines, searchLines, writerPod } from './lines.ts';
+import { followLines, searchLines, type Tail, writerPod } from './lines.ts';
 import { BUDGET_BYTES_PER_MS, comeAndGo, eraseSecret, floodBudget } from './namespaces.ts';
 import { keepPageOpen } from './pages.ts';
 import { appendEvents, consumeOverHttp, consumeOverKafka, TOPICS, updateKeys } from './records.ts';
@@ -90,7 +90,7 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
     await runTasks(soak, samples);
     console.log(assertLevel(samples));
     console.log(assertFull(samples));
-    await compareLogs(arena, client, loaded);
+    await compareLogs(arena, client, addresses.leader, loaded);
     await checkContainers(soak);
   } catch (error) {
     over.abort();
@@ -145,7 +145,7 @@ async function addressesOf(arena: Arena): Promise<Pick<Scene, 'leader' | 'kafka'
 /** Rejects as soon as one task fails, or if one does not finish. */
 async function runTasks(soak: Soak, samples: Sample[]): Promise<void> {
   const { arena, scene } = soak;
-  const writers = new Map(arena.nodes.map((node) => [`writer-${node}`, new Arrivals()]));
+  const writers = new Map<string, Tail>(arena.nodes.map((node) => [`writer-${node}`, { last: null }]));
   await arena.namespace.apply(...arena.nodes.map((node) => writerPod(scene, `writer-${node}`, node)));
   const tasks = {
     samples: takeSamples(soak, samples),
@@ -161,14 +161,14 @@ async function runTasks(soak: Soak, samples: Sample[]): Promise<void> {
     erasure: eraseSecret(scene),
     'first page': keepPageOpen(scene),
     'second page': keepPageOpen(scene),
-    ...Object.fromEntries(
-      writers.entries().map(([pod, arrivals]) => [pod, searchLines(scene, pod, arrivals)]),
-    ),
+    ...Object.fromEntries(writers.entries().map(([pod, tail]) => [pod, searchLines(scene, pod, tail)])),
   };
   const unfinished = new Set(Object.keys(tasks));
-  const reports = Object.entries(tasks).map(([name, task]) => task.finally(() => unfinished.delete(name)));
+  const reports = Object.entries(tasks).map(([name, task]) =>
+    named(name, task).finally(() => unfinished.delete(name)),
+  );
   const overdue = sleep(leftMs(scene) + GRACE_MS, undefined, { signal: scene.signal }).then(() => {
-    const lines = [...writers].map(([pod, { next }]) => `${next} of ${pod}`);
+    const lines = [...writers].map(([pod, { last }]) => `${last?.count ?? 0} of ${pod}`);
     assert.fail(`unfinished: ${[...unfinished].join(', ')}; lines without a gap: ${lines.join(', ')}`);
   });
   console.log((await Promise.race([Promise.all(reports), overdue])).join('\n'));
@@ -241,16 +241,28 @@ async function failOver(soak: Soak): Promise<string> {
   return `${made.length} failovers: ${made.join(', ')}`;
 }
 
-async function compareLogs(arena: Arena, client: LogClient, loaded: readonly string[]): Promise<void> {
+async function compareLogs(
+  arena: Arena,
+  client: LogClient,
+  url: string,
+  loaded: readonly string[],
+): Promise<void> {
   const signal = AbortSignal.timeout(GRACE_MS);
   // The audit has its own retention and right.
-  const topics = (await client.topics({ signal })).filter(({ name }) => name !== '__audit');
+  const topics = (await named(`list the topics at ${url}`, client.topics({ signal }))).filter(
+    ({ name }) => name !== '__audit',
+  );
   // Otherwise the first records would expire during the comparison.
-  for (const { name } of topics) await client.alterTopic(name, { settings: { 'retention.ms': -1 }, signal });
+  for (const { name } of topics)
+    await named(
+      `alter ${name} at ${url}`,
+      client.alterTopic(name, { settings: { 'retention.ms': -1 }, signal }),
+    );
   await arena.recovered();
   for (const { name } of topics) {
     // The Events of the cluster's start may all have expired, and dlog verify calls no empty comparison valid.
-    const { first, commit } = await client.topic(name, { signal: AbortSignal.timeout(GRACE_MS) });
+    const describing = client.topic(name, { signal: AbortSignal.timeout(GRACE_MS) });
+    const { first, commit } = await named(`describe ${name} at ${url}`, describing);
     if (first === commit && !loaded.includes(name)) continue;
     console.log(`topic ${name}:`);
     await arena.sameLogs(name);

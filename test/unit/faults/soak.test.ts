@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Containers } from '../../faults/soak/containers.ts';
 import { assertFull, assertLevel } from '../../faults/soak/levels.ts';
+import { assertKeepsUp, isSearchable } from '../../faults/soak/lines.ts';
+import { run } from '../../support/cluster.ts';
 import { Arrivals, assertAsPrinted, Tally } from '../../support/kube-lines.ts';
 import { recordOf } from '../../support/printers.ts';
 
@@ -120,4 +122,53 @@ test('only a killed collector excuses a repeated or misplaced record, and nothin
   check([...parts, one, two], false);
   assert.throws(() => check([...parts.slice(0, -1), one, two], true), /"lost":1/);
   assert.throws(() => check([trace, parts[2], one, two], false), /"repeated":1/);
+});
+
+test('a lost record counts once, also if it arrives later, and hides no other fault', () => {
+  const [trace, one, two, three] = [0, 1, 2, 3].map((n) => recordOf('job-1', n));
+  const [head, ...rest] = trace.split('\n');
+  const wrongIn = (...checks: string[][]) => {
+    const tally = new Tally();
+    tally.expect(new Map([['job-1', 2]]));
+    return checks.map((records) => {
+      for (const record of records) tally.add(record);
+      const { inOrder, ...wrong } = tally.take();
+      return Object.fromEntries(Object.entries(wrong).filter(([, count]) => count > 0));
+    });
+  };
+  assert.deepEqual(wrongIn([trace, two], [three], [one]), [{ lost: 1 }, {}, {}]);
+  assert.deepEqual(wrongIn([trace, one], [three], [two, two]), [{ lost: 1 }, {}, { repeated: 1 }]);
+  assert.deepEqual(wrongIn([trace, two], [recordOf('job-1', 4)]), [{ lost: 1 }, { lost: 1 }]);
+  assert.deepEqual(wrongIn([trace, two], [`${one}!`]), [{ lost: 1 }, { changed: 1 }]);
+  assert.deepEqual(wrongIn([head, one, two], [], rest, [rest[0]]), [{ lost: 1 }, {}, {}, { repeated: 1 }]);
+  assert.deepEqual(wrongIn([one, two], [head], rest), [{ lost: 1 }, {}, {}]);
+});
+
+describe('the lines of a soak', () => {
+  const [nowMs, retentionMs] = [1_000_000, 100_000];
+  const line = (printedAgoMs, storedAgoMs) => ({
+    count: 8,
+    printedMs: nowMs - printedAgoMs,
+    storedMs: nowMs - storedAgoMs,
+  });
+
+  test('a line is searched after every logger has it, and long before it expires', () => {
+    const lines = [line(20_000, 19_000), line(20_000, 5000), line(60_000, 20_000)];
+    assert.deepEqual(
+      lines.map((one) => isSearchable(one, nowMs, retentionMs)),
+      [true, false, false],
+    );
+  });
+
+  test('a live search that falls behind fails with its lag', () => {
+    assertKeepsUp('writer', line(49_000, 48_000), nowMs, retentionMs);
+    assert.throws(
+      () => assertKeepsUp('writer', line(51_000, 50_000), nowMs, retentionMs),
+      /the live search is 51000 ms behind writer. Its last line, 7, was stored after 1000 ms/,
+    );
+  });
+});
+
+test('a timeout names the command', async () => {
+  await assert.rejects(run('sleep', ['600'], { timeoutMs: 1 }), { message: /^sleep 600: .*aborted/ });
 });
