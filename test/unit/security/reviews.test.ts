@@ -1,6 +1,7 @@
 // What Kubernetes is asked, how often, and how long its answers count.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { syncBuiltinESMExports } from 'node:module';
+import { afterEach, beforeEach, mock, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { LoggerError } from '../../../src/errors.ts';
 import { BINDINGS_MS, BOUND_MAX } from '../../../src/security/bindings.ts';
@@ -19,8 +20,21 @@ async function settled({ asked }) {
   }
 }
 
-/** A request waits only so long for its reviews, and on a busy machine hundreds of them take longer. */
-const stopTimers = (t) => t.mock.timers.enable({ apis: ['setTimeout'] });
+// Time stands still, so that a busy machine changes nothing. There, hundreds of reviews would outlast a request's patience, and loops
+// would spread over more turns than `settled` waits for.
+beforeEach(() => {
+  const nowMs = performance.now();
+  performance.now = () => nowMs;
+  mock.timers.enable({ apis: ['setTimeout'] });
+  // Otherwise the mock misses what modules have imported from node:timers/promises.
+  syncBuiltinESMExports();
+});
+
+afterEach(() => {
+  delete performance.now;
+  mock.timers.reset();
+  syncBuiltinESMExports();
+});
 
 function start(rules, topics = ['log', 'orders', 'pods', 'pods.shop', 'pods.bank']) {
   const rbac = new RbacDouble(rules);
@@ -97,8 +111,7 @@ test('a rule by name counts before its topic exists', async () => {
   assert.ok((await permissionsOf('app', { role: 'operate', named: ['new'] })).onTopic(['operate'], 'new'));
 });
 
-test('a namespace costs one review, shared by requests and tokens; with the cluster-wide right none', async (t) => {
-  stopTimers(t);
+test('a namespace costs one review, shared by requests and tokens; with the cluster-wide right none', async () => {
   const { rbac, topics, readable } = start(
     { team: ['get pods/log n7', 'get pods/log new'], platform: ['get pods/log'] },
     namespaces(500),
@@ -113,8 +126,7 @@ test('a namespace costs one review, shared by requests and tokens; with the clus
   assert.deepEqual(rbac.asked, ['get pods/log new']);
 });
 
-test('a renewal repeats all rights, and the more denials there are, the less often each', async (t) => {
-  stopTimers(t);
+test('a renewal repeats all rights, and the more denials there are, the less often each', async () => {
   const { rbac, readable, renew } = start(
     { team: ['get pods/log n498', 'get pods/log n499'] },
     namespaces(502),
@@ -129,8 +141,7 @@ test('a renewal repeats all rights, and the more denials there are, the less oft
   assert.deepEqual(await readable('team'), ['pods.n400', 'pods.n499']);
 });
 
-test('only what a request names is reviewed, and our own verbs only if no other rule allows it', async (t) => {
-  stopTimers(t);
+test('only what a request names is reviewed, and our own verbs only if no other rule allows it', async () => {
   const { rbac, permissionsOf } = start({ team: ['get pods/log n7'], other: ['get pods/log n70'] }, [
     'log',
     ...namespaces(500),
@@ -144,8 +155,7 @@ test('only what a request names is reviewed, and our own verbs only if no other 
   assert.equal(rbac.asked.length, 10);
 });
 
-test('likely namespaces come first: those allowed before, those in the name, and then the most recently written', async (t) => {
-  stopTimers(t);
+test('likely namespaces come first: those allowed before, those in the name, and then the most recently written', async () => {
   const { rbac, readable } = start({ 'of-n123': ['get pods/log n400'] }, namespaces(500));
   await readable('of-n123', { named: ['pods.n400'] });
   rbac.nowMs += VALID_MS;
@@ -158,8 +168,7 @@ test('likely namespaces come first: those allowed before, those in the name, and
   );
 });
 
-test('a namespace with a RoleBinding of the subject is reviewed first, and only the review gives a right', async (t) => {
-  stopTimers(t);
+test('a namespace with a RoleBinding of the subject is reviewed first, and only the review gives a right', async () => {
   const { rbac, readable } = start({ team: ['get pods/log n170'], all: [] }, namespaces(200));
   const bind = (name, at) => rbac.bound.push({ name, namespace: `n${at}` });
   for (const at of [170, 180]) bind('team', at);
@@ -170,8 +179,7 @@ test('a namespace with a RoleBinding of the subject is reviewed first, and only 
   assert.deepEqual([rbac.asked[1], rbac.lists.bindings], ['get pods/log n0', 1]);
 });
 
-test('without the right to list RoleBindings, all namespaces are reviewed, and the list is seldom tried', async (t) => {
-  stopTimers(t);
+test('without the right to list RoleBindings, all namespaces are reviewed, and the list is seldom tried', async () => {
   const rules = ['get pods/log n70'];
   const { rbac, readable } = start({ a: rules, b: rules, c: rules }, namespaces(100));
   rbac.bound = null;
@@ -182,8 +190,7 @@ test('without the right to list RoleBindings, all namespaces are reviewed, and t
   assert.equal(rbac.lists.bindings, 2);
 });
 
-test("one subject's backlog delays neither a name nor another backlog, and a request goes on without it", async (t) => {
-  stopTimers(t);
+test("one subject's backlog delays neither a name nor another backlog, and a request goes on without it", async () => {
   const { rbac, ask, readable } = start(
     { busy: ['get pods/log n0'], single: ['get pods/log n999'], late: ['get pods/log n0'] },
     namespaces(1000),
@@ -203,7 +210,7 @@ test("one subject's backlog delays neither a name nor another backlog, and a req
   assert.ok(held.filter(({ user }) => user === 'late').length >= held.length / 2);
   held.find(({ user }) => user === 'late').resolve();
   await settled(rbac);
-  t.mock.timers.tick(3000);
+  mock.timers.tick(3000);
   const answers = await Promise.all(requests);
   for (const { permissions, gap } of answers) {
     assert.deepEqual(permissions.namesOn('read'), ['pods.n0']);
@@ -243,8 +250,7 @@ test('a token is refused only if both of its reviews refuse it', async (t) => {
   await assert.rejects(readable('unheard-of'), { code: 'access-unavailable' });
 });
 
-test('namespaces that are gone cost no review until they return, and one without a topic has one', async (t) => {
-  stopTimers(t);
+test('namespaces that are gone cost no review until they return, and one without a topic has one', async () => {
   const { rbac, readable, renew, permissionsOf } = start(
     { team: ['get pods/log n7', 'get pods/log n1999', 'get pods/log late'] },
     namespaces(2000),
@@ -262,8 +268,7 @@ test('namespaces that are gone cost no review until they return, and one without
   assert.ok((await readable('team', { named: ['pods.n1000'] })).includes('pods.n1000'));
 });
 
-test('a request that names a denied topic has it reviewed again soon, and only so many at a time', async (t) => {
-  stopTimers(t);
+test('a request that names a denied topic has it reviewed again soon, and only so many at a time', async () => {
   const { rbac, ask, readable } = start({ team: [] }, namespaces(500));
   await readable('team');
   rbac.rules.set('team', ['get pods/log n7']);
@@ -274,8 +279,7 @@ test('a request that names a denied topic has it reviewed again soon, and only s
   assert.deepEqual([rbac.asked.length, gap.code], [NAMED_MAX, 'access-unavailable']);
 });
 
-test('all requests of a subject together have only so many names waiting, and share their reviews', async (t) => {
-  stopTimers(t);
+test('all requests of a subject together have only so many names waiting, and share their reviews', async () => {
   const { rbac, ask } = start({ team: ['get pods/log n7'] });
   await ask('team', { named: ['pods'] });
   const { promise, resolve } = Promise.withResolvers();
