@@ -121,4 +121,13 @@ export const capacityReport = (run: Awaited<ReturnType<typeof capacity>>): Repor
     },
   ],
   method: `One run with ${shown(run.textBytes / 1e6)} MB of ${run.text}, ${shown(run.textBytes / run.lines)} bytes a line.`,
+  // The page takes CPU and memory from the whole install.
+  diagnostics: [
+    ...['10', '100'].flatMap((rate) =>
+      ['leader', 'follower'].map((role) => `cores at ${rate} GB a day, ${role}`),
+    ),
+    'days on 8 GiB at 1 GB a day',
+    'days on 8 GiB at 50 GB a day',
+    'peak memory of a logger, MiB',
+  ],
 });

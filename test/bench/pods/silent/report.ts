@@ -16,7 +16,7 @@ interface Heading {
 const HEADINGS = {
   partitions: { figure: 'partitions', isCount: true },
   elections: { figure: 'elections', goal: 'none', isCount: true },
-  backups: { figure: 'backups', isCount: true },
+  backups: { figure: 'backups', isCount: true, isDiagnostic: true },
   failedBackups: { figure: 'failed backups', goal: 'none', isCount: true },
   orphans: { figure: 'orphaned objects', goal: 'none', isCount: true, isDiagnostic: true },
   outOfMemory: { figure: 'loggers that ended or exceeded the memory limit', goal: 'none', isCount: true },
@@ -24,11 +24,15 @@ const HEADINGS = {
   newestProcessorMs: { figure: 'the newest 100 of all namespaces, CPU ms', goal: '1,000' },
   newestProcessorFirstMs: { figure: 'the newest 100, first after a start', isDiagnostic: true },
   newestProcessorMaxMs: { figure: 'the newest 100 at worst, CPU ms' },
-  oldestProcessorMs: { figure: 'the oldest 100 of all namespaces, CPU ms', goal: '1,000' },
+  oldestProcessorMs: {
+    figure: 'the oldest 100 of all namespaces, CPU ms',
+    goal: '1,000',
+    isDiagnostic: true,
+  },
   oldestProcessorFirstMs: { figure: 'the oldest 100, first after a start', isDiagnostic: true },
-  oldestProcessorMaxMs: { figure: 'the oldest 100 at worst, CPU ms' },
+  oldestProcessorMaxMs: { figure: 'the oldest 100 at worst, CPU ms', isDiagnostic: true },
   oneMs: { figure: 'a search in one namespace, ms', goal: '1.3 ×', hasRatio: true },
-  oneProcessorMs: { figure: 'the same, CPU ms', goal: '1.3 ×', hasRatio: true },
+  oneProcessorMs: { figure: 'the same, CPU ms', goal: '1.3 ×', hasRatio: true, isDiagnostic: true },
   screenMs: { figure: "a person's rows and histogram, ms", hasRatio: true },
   searches: { figure: 'searches', isCount: true },
   failedSearches: { figure: 'refused or incomplete searches', isCount: true },
@@ -40,8 +44,8 @@ const HEADINGS = {
   librdkafkaUnread: { figure: 'the same for librdkafka' },
   takeoverMs: { figure: 'failover after SIGKILL, ms', goal: '1.5 ×', hasRatio: true },
   delayMaxMs: { figure: 'longest wait of a line for its acknowledgement, ms' },
-  leaderCores: { figure: 'cores under load: the leader' },
-  allCores: { figure: 'the whole machine, with clients and S3 server' },
+  leaderCores: { figure: 'cores under load: the leader', isDiagnostic: true },
+  allCores: { figure: 'the whole machine, with clients and S3 server', isDiagnostic: true },
 } satisfies Record<string, Heading>;
 
 /** Those of a step that has failed are missing. */
