@@ -60,7 +60,7 @@ const ROOMY_HEAP = [
   '--single-threaded-gc',
 ];
 
-/** `npm test` needs only Node and ends within four minutes. These unit tests need other programs, test the tools, or take long. */
+/** `npm test` needs only Node and takes about five minutes on two slow cores. These unit tests need other programs, test the tools, or take long. */
 const SLOW_UNITS = [
   'test/unit/{bench,faults}/**/*.test.ts',
   'test/unit/scripts/tools/*.test.ts',
@@ -94,7 +94,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       about: 'unit tests, a short simulation and one real cluster',
       tier: 'npm test',
       lane: 'first',
-      minutes: 3,
+      minutes: 5,
       tools: [],
     },
     files: 'test/{unit,smoke}/**/*.test.ts',
