@@ -164,7 +164,7 @@ export function renderConnections(
     String(times.length),
     medianAndLongest(times),
   ]);
-  const command = `npm run bench:service -- ${isChanging ? '--changing ' : ''}--write`;
+  const command = `npm run bench:service -- ${isChanging ? '--changing' : '--write'}`;
   return `${tableOf(head, rows)}\n\nCommand: \`${command}\`.`;
 }
 

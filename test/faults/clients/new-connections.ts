@@ -3,7 +3,7 @@
 //   -- --only TEXT     faults whose name has this in it; may be repeated
 //   -- --changing      while another Service keeps changing
 //   -- --runs N        each so many times
-//   -- --write         writes the table of SIGKILL to docs/reference/performance.md
+//   -- --write         writes the table of SIGKILL to docs/reference/performance.md, unless another Service changes
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -89,8 +89,8 @@ try {
     const table = renderConnections(timesMs, asked.changing);
     console.log(`${fault.name}\n\n${table}\n`);
     // The page says in a sentence that no connection fails after the other faults.
-    if (asked.write && fault.name.includes('SIGKILL'))
-      await writeSection({ name: asked.changing ? 'service-changing' : 'service', table });
+    if (asked.write && !asked.changing && fault.name.includes('SIGKILL'))
+      await writeSection({ name: 'service', table });
   }
 } finally {
   ended.abort();

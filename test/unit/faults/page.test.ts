@@ -76,10 +76,9 @@ test('the page has places for the tables of new connections and of a lost node',
   const timesMs = { default: [100, 300, 200] };
   const text = withSections(readFileSync(PAGE, 'utf8'), [
     { name: 'service', table: renderConnections(timesMs, false) },
-    { name: 'service-changing', table: renderConnections(timesMs, true) },
     { name: 'lost-node', table: renderLostNode([['a client', '30 s', 'gives up']]) },
   ]);
-  assert.equal(text.match(/^\| default \| 3 \| 200 ms, 300 ms \|$/gm)?.length, 2);
+  assert.equal(text.match(/^\| default \| 3 \| 200 ms, 300 ms \|$/gm)?.length, 1);
   assert.match(text, /^\| a client \| 30 s \| gives up \|$/m);
 });
 
