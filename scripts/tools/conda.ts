@@ -5,7 +5,8 @@ import { run, type Source } from '../../src/stack/tools/tool.ts';
 import { findPython } from './kafka.ts';
 
 const RATTLER = 'py-rattler==0.28.0';
-const FETCH_TIMEOUT_MS = 300_000;
+/** In CI, the lab fetches with only the processor time that the checks leave. */
+const FETCH_TIMEOUT_MS = 900_000;
 
 const INSTALL = `
 import asyncio, os, sys

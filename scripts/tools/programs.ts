@@ -17,7 +17,8 @@ const layer = {
     'sha512-xfWArNU0MvErnJNKAT3SxDM5W/RqGQydd6cTCR3AEsR46e4zNnPImOIXYNpCGQEUEV1kNW7LBQIv2OXTEiKd1A==',
 };
 const kubeconformVersion = 'v0.7.0';
-const FETCH_TIMEOUT_MS = 300_000;
+/** In CI, the lab fetches with only the processor time that the checks leave. */
+const FETCH_TIMEOUT_MS = 900_000;
 
 export const findHelm = (): Promise<string> => findTool(helm);
 export const findKubectl = (): Promise<string> => findTool(kubectl);
