@@ -17,6 +17,7 @@ import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
 
+const LAB = 'test/lab/lab';
 const HARMLESS = ['awk', 'bash', 'cat', 'df', 'dirname', 'grep', 'sleep', 'tail'];
 const TIMEOUT_MS = 60_000;
 
@@ -67,7 +68,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
       assert.match(stderr, /installs Debian packages.*stops .* services.*routes.*\d+ minutes/s, line);
       assert.match(stderr, /nothing was changed.*LAB_DISPOSABLE=yes/, line);
     }
-    assert.match(run('test/lab/lab', ['build'], { LAB_DISPOSABLE: 'no' }).stderr, /nothing was changed/);
+    assert.match(run(LAB, ['build'], { LAB_DISPOSABLE: 'no' }).stderr, /nothing was changed/);
   });
 
   test('every command but three harmless ones asks for consent', () => {
@@ -84,7 +85,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
   test('the check names all that is missing, and a build with consent stops at it', (t) => {
     const { run } = machine(t);
     for (const command of ['check', 'build']) {
-      const { status, stderr } = run('test/lab/lab', [command], { LAB_DISPOSABLE: 'yes' });
+      const { status, stderr } = run(LAB, [command], { LAB_DISPOSABLE: 'yes' });
       assert.equal(status, 1);
       for (const name of ['apt-get', 'nsenter', 'npm'])
         assert.ok(stderr.includes(`- ${name} on PATH\n`), stderr);
@@ -125,7 +126,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
       [ "$1" != apply ] || cat >>${root}/applied`;
     write('cache/bin/kubectl', kubectl);
     write('applied');
-    const provisioner = spawn('test/lab/lab', ['volumes'], { env, stdio: 'ignore', detached: true });
+    const provisioner = spawn(LAB, ['volumes'], { env, stdio: 'ignore', detached: true });
     const ended = once(provisioner, 'exit');
     try {
       const isApplied = () =>
