@@ -89,7 +89,7 @@ export class Arena implements AsyncDisposable {
   ) {
     this.stack = stack;
     this.lab = Lab.fromEnvironment();
-    this.lab?.mendVolumes();
+    this.lab?.lowerProvisioner();
     this.routes = cleanup.use(new Routes(stack.namespace));
     this.nodes = nodes;
     this.#lines = lines;

@@ -116,12 +116,6 @@ export class Lab {
     return command;
   }
 
-  /** Restarts the lab's volume provisioner if it has ended, and lowers its priority. */
-  mendVolumes(): void {
-    if (!isRunning(this.#pidOf('volumes'))) this.#start('volumes', this.#command, ['volumes']);
-    this.#giveWay();
-  }
-
   /**
    * Gives all pods of a node together the same CPU weight as the node's daemons, as on a real machine. By
    * default, each daemon here would weigh as much as all pods of a node. Call this again after a node was
@@ -137,7 +131,7 @@ export class Lab {
    * Lowers the priority of the volume provisioner. It runs two kubectl commands every 0.7 s, which takes a
    * sixth of two cores from the cluster being measured.
    */
-  #giveWay(): void {
+  lowerProvisioner(): void {
     const pid = this.#pidOf('volumes');
     setPriority(pid, constants.priority.PRIORITY_LOW);
     // With autogroup scheduling, the kernel ignores the nice value between sessions and uses this one

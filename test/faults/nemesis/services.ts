@@ -49,7 +49,6 @@ export async function withoutApiServer(arena: Arena, holdMs = AWAY_MS): Promise<
         if (historyNow() > endMs) throw new Error('the API server does not come back');
         await sleep(READY_POLL_MS);
       }
-      arena.machine.mendVolumes();
     },
   });
 }
@@ -66,7 +65,6 @@ async function frozenApiServer(arena: Arena): Promise<Strike> {
     heal: async () => {
       process.kill(pid, 'SIGCONT');
       await sleep(READY_POLL_MS);
-      arena.machine.mendVolumes();
     },
   });
 }

@@ -143,7 +143,7 @@ const values = {
   collector: { image: { tag: await loadOptimizedCollectorImage(process.env.LAB) } },
 };
 const stack = await installForPods('values-pods.yaml', values, cleanup);
-lab.mendVolumes();
+lab.lowerProvisioner();
 const nodes = (await stack.loggers()).map(({ node }) => node);
 // The rest is for the checks between the rates.
 const textBytes = 1.3 * sum(GIGABYTES_PER_DAY.map(bytesPerSecondAt)) * (WARMUP_SECONDS + seconds);
