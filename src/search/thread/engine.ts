@@ -56,13 +56,15 @@ import { heapShareOf } from './heap-shares.ts';
 import { type Applicant, type Job, Scheduler } from './scheduler.ts';
 
 const SLICE_MS = 50;
+/** A page by time gives up if its cursor has not moved by then. So it is patient only once it has. */
+const PAGE_BY_TIME_MS = 30_000;
 
 interface Search {
   readonly job: Job;
   readonly collector: Collector;
   readonly readers: readonly PartitionReader[];
   readonly isBehind: boolean;
-  readonly isLogql: boolean;
+  readonly output: SearchRequest['output'];
 }
 
 /** Live lines: an event stream, or a tail of Loki's API. */
@@ -74,11 +76,12 @@ function isLive(output: SearchRequest['output']): boolean {
 export function applicantOf(request: SearchRequest): Applicant {
   const { caller = '', isContinued = false, query, output, patienceMs = 0, overtimeMs } = request;
   const isStream = isLive(output);
+  const continuedMs = output.kind === 'rows-by-time' ? PAGE_BY_TIME_MS : 0;
   return {
     caller,
     question: `${output.kind} ${query}`,
     isContinued: isContinued && !isStream,
-    limitMs: isContinued || isStream ? 0 : Math.max(1, overtimeMs ?? patienceMs),
+    limitMs: isContinued || isStream ? continuedMs : Math.max(1, overtimeMs ?? patienceMs),
     hasOvertime: overtimeMs !== undefined,
     needsPlace: !isStream && output.kind !== 'rows' && output.kind !== 'rows-by-time',
   };
@@ -159,7 +162,7 @@ export class Engine implements EngineCalls {
     const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
     const collector = await this.#collectorOf(request, walked, () => this.#aggregationBytes(id));
     const job = this.#scheduler.open(applicantOf(request));
-    this.#searches.set(id, { job, collector, readers, isBehind, isLogql: request.output.kind === 'logql' });
+    this.#searches.set(id, { job, collector, readers, isBehind, output: request.output });
   }
 
   #searchedIndexOf(partition: PartitionState, local: PartitionIndex): SearchedIndex {
@@ -261,12 +264,14 @@ export class Engine implements EngineCalls {
   }
 
   async next(id: number, isLate = false): Promise<Slice> {
-    const { job, collector, readers, isBehind } = this.#search(id);
+    const { job, collector, readers, isBehind, output } = this.#search(id);
     const work = (): ReturnType<Collector['next']> => {
       const endMs = performance.now() + this.#sliceMs;
       return collector.next(() => performance.now() > endMs, isLate);
     };
     const slice = await this.#scheduler.run(job, work, isLate);
+    if (job.isContinued && output.kind === 'rows-by-time' && `${slice.byTime?.after}` !== `${output.after}`)
+      this.#scheduler.makePatient(job);
     return {
       ...slice,
       isIndexBehind: isBehind,

@@ -13,7 +13,7 @@ const UNCOUNTED_BYTES = MiB / 4;
 interface Aggregating {
   readonly job: Pick<Job, 'isPatient'>;
   readonly collector: Pick<Collector, 'sizeBytes'>;
-  readonly isLogql: boolean;
+  readonly output: { readonly kind: string };
 }
 
 const isLarge = ({ collector }: Aggregating): boolean =>
@@ -26,7 +26,7 @@ export function heapShareOf(own: Aggregating | undefined, others: readonly Aggre
     return Math.min(BYTES_MAX.one, BYTES_MAX.patient / (large.length + 1));
   }
   const limited = [own, ...others].filter((one) => !one?.job.isPatient);
-  const logql = limited.filter((one) => one?.isLogql).length;
+  const logql = limited.filter((one) => one?.output.kind === 'logql').length;
   // Searches in spare places come on top, or they would make a query fail that fits beside all usual ones.
   const counted = limited.length - Math.max(0, logql - RESOURCES.lokiQueries.places);
   return Math.min(BYTES_MAX.one, BYTES_MAX.limited / Math.min(counted, RESOURCES.searches.places));

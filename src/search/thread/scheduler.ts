@@ -105,6 +105,10 @@ export class Scheduler {
     return job;
   }
 
+  makePatient(job: Job): void {
+    job.isPatient = true;
+  }
+
   close(job: Job): void {
     this.#open.delete(job);
     if (job.isDone) this.#unfinished.delete(keyOf(job));

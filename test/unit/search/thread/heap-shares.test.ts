@@ -4,13 +4,17 @@ import { heapShareOf } from '../../../../src/search/thread/heap-shares.ts';
 
 const MiB = 2 ** 20;
 
-const searches = (length, { isLogql = false, isPatient = false, sizeBytes = MiB } = {}) =>
-  Array.from({ length }, () => ({ job: { isPatient }, collector: { sizeBytes: () => sizeBytes }, isLogql }));
+const searches = (length, { kind = 'counts', isPatient = false, sizeBytes = MiB } = {}) =>
+  Array.from({ length }, () => ({
+    job: { isPatient },
+    collector: { sizeBytes: () => sizeBytes },
+    output: { kind },
+  }));
 const shareOf = ([own, ...others]) => heapShareOf(own, others) / MiB;
 
 test("a query of Loki's API keeps the share of one in eight, beside spare places and long searches", () => {
-  const long = searches(12, { isLogql: true, isPatient: true });
-  assert.equal(shareOf([...searches(10, { isLogql: true }), ...long]), 4);
+  const long = searches(12, { kind: 'logql', isPatient: true });
+  assert.equal(shareOf([...searches(10, { kind: 'logql' }), ...long]), 4);
 });
 
 test('an aggregation keeps the share of one in sixteen', () => {

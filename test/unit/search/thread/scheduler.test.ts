@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { applicantOf } from '../../../../src/search/thread/engine.ts';
 import { Scheduler } from '../../../../src/search/thread/scheduler.ts';
+import { loggerOf, rows } from '../../../support/search-engine.ts';
+import { ModelTopic } from '../../../support/search-model.ts';
 
 const REFUSED = { code: 'too-many-requests', message: /long searches/ };
 const kindOf = (output, more = {}) => {
@@ -86,6 +88,31 @@ test('a search without a cursor keeps its time beside the indexer and beside end
       pausedMs += await pauseBefore(limited);
     }
     assert.equal(pausedMs, 1000);
+  }
+});
+
+test('a page by time gives way only once its cursor has moved, since it would give up otherwise', async (t) => {
+  const { state, scheduler, aged, pauseBefore } = world();
+  const [page] = await aged('ann', 1, 300, kindOf({ kind: 'rows-by-time' }, { isContinued: true }));
+  state.isIndexing = true;
+  assert.equal(await pauseBefore(page), 0);
+  scheduler.makePatient(page);
+  await pauseBefore(page);
+  assert.equal(await pauseBefore(page), 50);
+
+  const topic = new ModelTopic(1);
+  topic.append([{ partition: 0, laterMs: 1000, codec: 'none', records: [{ value: 'paid' }] }]);
+  using logger = loggerOf(topic);
+  const { mock } = t.mock.method(Scheduler.prototype, 'makePatient');
+  const output = { ...rows(10), kind: 'rows-by-time', after: null };
+  for (const [query, isContinued, calls] of [
+    ['paid', false, 0],
+    ['refunded', true, 0],
+    ['paid', true, 1],
+  ]) {
+    mock.resetCalls();
+    await logger.search({ query, output, isContinued });
+    assert.equal(Math.sign(mock.callCount()), calls, `${query} ${isContinued}`);
   }
 });
 
