@@ -54,7 +54,9 @@ import { throughput } from './throughput.ts';
 import { topics } from './topics.ts';
 import { machine, syncProbe, WARMUP_SECONDS } from './usage.ts';
 import { fillByIngest } from './volume/fill.ts';
+import { neighbours } from './volume/neighbours.ts';
 import { fullVolume } from './volume/work.ts';
+import { writes } from './volume/writes.ts';
 import { worstCase } from './worst-case/worst-case.ts';
 
 const SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGSTOP'] as const;
@@ -263,6 +265,8 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),
   history: () => history(podsText('5000')),
   volume: () => fullVolume(volumeOf()),
+  neighbours: () => neighbours({ logs: asked.flags.logs, log }),
+  writes: () => writes({ logs: asked.flags.logs, log }),
   fill: () => fillByIngest(volumeOf()),
   growth: () => growth(podsText('1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),

@@ -19,6 +19,8 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   ingest      [--megabytes N] [--logs FOLDER]                their processor time in small and large requests, beside VictoriaLogs
   history     [--megabytes N] [--logs FOLDER]                a month in a bucket, searched from a new volume
   volume      [--mebibytes N] [--logs FOLDER]                three full volumes beside 0.7.0: searches, an upgrade, a wiped logger; needs 20 GB
+  neighbours  [--logs FOLDER]                                a short search and the indexer beside costly scans
+  writes      [--logs FOLDER]                                a full log's writes, by flush interval and size of the volume
   fill        [--mebibytes N] [--logs FOLDER]                a volume that ingest fills, beside VictoriaLogs; the default of 8 GiB takes two to three hours
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
   namespaces  [--megabytes N] [--logs FOLDER]                a topic for each of 100 namespaces, against one topic

@@ -38,7 +38,9 @@ import type { Row } from './table.ts';
 import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
 import { fillReport } from './volume/fill.ts';
+import { neighboursReport } from './volume/neighbours.ts';
 import { fullVolumeReport } from './volume/work.ts';
+import { writesReport } from './volume/writes.ts';
 import type { worstCase } from './worst-case/worst-case.ts';
 
 export interface Report {
@@ -334,6 +336,8 @@ const REPORTS = {
   capacity: capacityReport,
   growth: growthReport,
   volume: fullVolumeReport,
+  neighbours: neighboursReport,
+  writes: writesReport,
   fill: fillReport,
   history: historyReport,
   arrival: arrivalReport,

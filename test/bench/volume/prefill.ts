@@ -99,9 +99,14 @@ async function writeCopy({ topic, sample, shiftMs }: Copy, logs, directories: re
 }
 
 /** Takes loggers with an empty log, and leaves them stopped. */
-export async function prefill(rig: Rig, samples: readonly Sample[], volumeBytes: number) {
+export async function prefill(
+  rig: Rig,
+  samples: readonly Sample[],
+  volumeBytes: number,
+  { filledBytes = volumeBytes / 2, budgetBytes = filledBytes } = {},
+) {
   const { api } = await rig.leader();
-  await createPodsTopic(api, volumeBytes / 2);
+  await createPodsTopic(api, budgetBytes);
   for (const topic of topicsFor(samples))
     await textAt(`${api}/api/v1/topics/${topic}`, {
       method: 'PUT',
@@ -126,7 +131,7 @@ export async function prefill(rig: Rig, samples: readonly Sample[], volumeBytes:
     assert.equal(log.end, logs[0].end);
     log.noteCommit(log.end);
   }
-  const copies = planCopies(samples, volumeBytes / 2);
+  const copies = planCopies(samples, filledBytes);
   for (const copy of copies) await writeCopy(copy, logs, directories);
   for (const log of logs) await log.close();
   return {

@@ -1,4 +1,5 @@
 // What shows only after a log has turned over, and is therefore measured on one logger with a small volume.
+import { globSync, statSync } from 'node:fs';
 import { eventually } from '../../support/eventually.ts';
 import { appendFiller, createPodsTopic, deliver, metricsAt, onVolumesOf } from '../../support/full-volume.ts';
 import { S3Server } from '../../support/s3-server.ts';
@@ -6,6 +7,7 @@ import { requestsOf } from '../pods/requests.ts';
 import { untilUnindexedBelow } from '../pods/store.ts';
 import { Workload } from '../pods/workload.ts';
 import { Rig } from '../rig.ts';
+import { sum } from '../search/work.ts';
 import { diskWrittenBytes } from '../usage.ts';
 import type { Setting } from './cluster.ts';
 import { prefill } from './prefill.ts';
@@ -24,23 +26,46 @@ async function sendText(api: string, workload: Workload, megabytes: number): Pro
   }
 }
 
-/** For each byte of text in the small requests of 10 GB a day: all that a full logger writes, and the cleaner's part of that. */
-export async function writtenShares({ samples, logs }: Setting, main: string) {
-  await using rig = await Rig.start({ main, members: 1, ...onVolumesOf(SCALED_VOLUME_BYTES) });
-  await prefill(rig, samples, SCALED_VOLUME_BYTES);
+/** For each byte of text in the small requests of 10 GB a day: what a full logger writes, what its log gets, and the cleaner's part. */
+export async function writtenShares(
+  { samples, logs }: Setting,
+  main: string,
+  {
+    volumeBytes = SCALED_VOLUME_BYTES,
+    budgetBytes = volumeBytes / 2,
+    turnMegabytes = TURN_MEGABYTES,
+    pollMs,
+  } = {},
+) {
+  await using rig = await Rig.start({ main, members: 1, ...onVolumesOf(volumeBytes) });
+  await prefill(rig, samples, volumeBytes, { filledBytes: budgetBytes });
   rig.loggers.all[0].start();
-  const { api, pid } = await rig.leader();
-  const workload = new Workload({ megabytes: 2 * TURN_MEGABYTES, logs });
+  const { api, pid, dataDir } = await rig.leader();
+  const workload = new Workload({ megabytes: 2 * turnMegabytes, logs, pollMs });
+  /** Also of those that are deleted by now. */
+  const segmentSizes = new Map<string, number>();
   const afterTurn = async () => {
-    await sendText(api, workload, TURN_MEGABYTES);
+    for (let sent = 0; sent < turnMegabytes; sent += 1) {
+      await sendText(api, workload, 1);
+      for (const path of globSync(`${dataDir}/log/*.log`)) {
+        const stats = statSync(path, { throwIfNoEntry: false });
+        if (stats !== undefined) segmentSizes.set(path, stats.size);
+      }
+    }
+    const logged = sum([...segmentSizes.values()]);
     const { packed_bytes_total: packed, kept_bytes: kept } = await metricsAt(api);
-    return { text: workload.textBytes, written: diskWrittenBytes(pid), packed, kept };
+    return { text: workload.textBytes, written: diskWrittenBytes(pid), logged, packed, kept };
   };
   const first = await afterTurn();
   const second = await afterTurn();
-  const shareOf = (name: 'written' | 'packed'): number =>
+  const shareOf = (name: 'written' | 'logged' | 'packed'): number =>
     (second[name] - first[name]) / (second.text - first.text);
-  return { written: shareOf('written'), packed: shareOf('packed'), keptBytes: second.kept };
+  return {
+    written: shareOf('written'),
+    logged: shareOf('logged'),
+    packed: shareOf('packed'),
+    keptBytes: second.kept,
+  };
 }
 
 /** From the last of 2 MB of new lines until all have an index. */
