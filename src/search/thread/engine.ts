@@ -56,8 +56,8 @@ import { heapShareOf } from './heap-shares.ts';
 import { type Applicant, type Job, Scheduler } from './scheduler.ts';
 
 const SLICE_MS = 50;
-/** A page by time gives up if its cursor has not moved by then. So it is patient only once it has. */
-const PAGE_BY_TIME_MS = 30_000;
+/** A page by time gives up if its cursor has not moved by then. A search for live lines that takes longer is a scan of old ones. */
+const REQUEST_MS = 30_000;
 
 interface Search {
   readonly job: Job;
@@ -73,16 +73,21 @@ function isLive(output: SearchRequest['output']): boolean {
   return output.logqlRequest.kind === 'entries' && output.logqlRequest.limit === null;
 }
 
+function limitMsOf({ isContinued, output, patienceMs = 0, overtimeMs }: SearchRequest): number {
+  if (isLive(output)) return REQUEST_MS;
+  if (isContinued) return output.kind === 'rows-by-time' ? REQUEST_MS : 0;
+  return Math.max(1, overtimeMs ?? patienceMs);
+}
+
 export function applicantOf(request: SearchRequest): Applicant {
-  const { caller = '', isContinued = false, query, output, patienceMs = 0, overtimeMs } = request;
+  const { caller = '', isContinued = false, query, output, overtimeMs } = request;
   const isStream = isLive(output);
-  const continuedMs = output.kind === 'rows-by-time' ? PAGE_BY_TIME_MS : 0;
   return {
     caller,
     question: `${output.kind} ${query}`,
     isContinued: isContinued && !isStream,
-    limitMs: isContinued || isStream ? continuedMs : Math.max(1, overtimeMs ?? patienceMs),
-    hasOvertime: overtimeMs !== undefined,
+    limitMs: limitMsOf(request),
+    hasOvertime: isStream || overtimeMs !== undefined,
     needsPlace: !isStream && output.kind !== 'rows' && output.kind !== 'rows-by-time',
   };
 }

@@ -35,7 +35,7 @@ export interface Applicant {
   readonly isContinued: boolean;
   /** The time limit of its request. 0 for a search that is patient from the start. */
   readonly limitMs: number;
-  /** It goes on after `limitMs`, as a long search. */
+  /** It goes on after `limitMs`, and is patient then. */
   readonly hasOvertime: boolean;
   /** False for a search that keeps nothing beyond its request, or has a place among the event streams. */
   readonly needsPlace: boolean;

@@ -76,8 +76,8 @@ test("ten long searches delay another caller's, and a shorter one, by few slices
   );
 });
 
-test('a search without a cursor keeps its time beside the indexer and beside endless young searches', async () => {
-  for (const kind of [LIMITED, kindOf({ kind: 'trouble' }), entries(100, 30_000)]) {
+test('a tail or a search without a cursor keeps its time beside the indexer and beside endless young searches', async () => {
+  for (const kind of [LIMITED, kindOf({ kind: 'trouble' }), entries(100, 30_000), entries(null)]) {
     const { state, aged, open, work, pauseBefore } = world();
     const [limited] = await aged('ann', 1, 300, kind);
     state.isIndexing = true;
