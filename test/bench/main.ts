@@ -33,6 +33,7 @@ import { history } from './pods/history.ts';
 import { ingestCost } from './pods/ingest.ts';
 import { namespaces } from './pods/namespaces.ts';
 import { repeats } from './pods/repeats.ts';
+import { scans } from './pods/scans.ts';
 import { search } from './pods/search.ts';
 import { SILENT_MAX } from './pods/silent/collectors.ts';
 import { silent } from './pods/silent/silent.ts';
@@ -267,6 +268,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   volume: () => fullVolume(volumeOf()),
   neighbours: () => neighbours({ logs: asked.flags.logs, log }),
   writes: () => writes({ logs: asked.flags.logs, log }),
+  scans: () => scans(podsText('100')),
   fill: () => fillByIngest(volumeOf()),
   growth: () => growth(podsText('1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),

@@ -21,6 +21,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   volume      [--mebibytes N] [--logs FOLDER]                three full volumes beside 0.7.0: searches, an upgrade, a wiped logger; needs 20 GB
   neighbours  [--logs FOLDER]                                a short search and the indexer beside costly scans
   writes      [--logs FOLDER]                                a full log's writes, by flush interval and size of the volume
+  scans       [--megabytes N] [--logs FOLDER]                questions that the index cannot decide, beside 0.8.0 and VictoriaLogs
   fill        [--mebibytes N] [--logs FOLDER]                a volume that ingest fills, beside VictoriaLogs; the default of 8 GiB takes two to three hours
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
   namespaces  [--megabytes N] [--logs FOLDER]                a topic for each of 100 namespaces, against one topic

@@ -24,6 +24,7 @@ import { historyReport } from './pods/history.ts';
 import { ingestReport } from './pods/ingest.ts';
 import { namespacesReport } from './pods/namespaces.ts';
 import { repeatsReport } from './pods/repeats.ts';
+import { scansReport } from './pods/scans.ts';
 import { searchReport } from './pods/search.ts';
 import { silentReport } from './pods/silent/report.ts';
 import { troubleReport } from './pods/trouble.ts';
@@ -338,6 +339,7 @@ const REPORTS = {
   volume: fullVolumeReport,
   neighbours: neighboursReport,
   writes: writesReport,
+  scans: scansReport,
   fill: fillReport,
   history: historyReport,
   arrival: arrivalReport,

@@ -54,6 +54,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     ],
     'peers-takeover': Object.values(TAKEOVERS),
     search: ['search --megabytes 200 --seconds 2'],
+    scans: ['scans'],
     volume: ['volume'],
     fill: ['fill'],
     history: ['history --megabytes 2000'],

@@ -24,7 +24,7 @@ function stepSeconds({ sinceMs, untilMs }: Terms): number {
   return untilMs - sinceMs > 3 * HOUR_MS ? 60 : 10;
 }
 
-function loggerAt(api: string, topics: string, terms: Terms) {
+export function loggerAt(api: string, topics: string, terms: Terms) {
   const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
   const whole = async (url: string, options?: RequestInit): Promise<string> => {
     const text = await textAt(url, options);
@@ -75,7 +75,7 @@ function loggerAt(api: string, topics: string, terms: Terms) {
   };
 }
 
-function peerAt(url: string, terms: Terms, period: Query = {}) {
+export function peerAt(url: string, terms: Terms, period: Query = {}) {
   const select = (route: string, query: Query): Promise<string> =>
     textAt(`${url}/select/logsql/${route}?${new URLSearchParams({ ...period, ...query })}`);
   const rows = async (query: string): Promise<string[]> => linesOf(await select('query', { query }));

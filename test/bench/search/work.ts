@@ -66,18 +66,31 @@ export function unasked(parameters: Record<string, string>): Record<string, stri
   return query ? { ...parameters, query: query.replace('}', `, absent_${questions}=""}`) } : parameters;
 }
 
-/** The median of five runs, or of fewer if they are slow. */
-export async function timed(ask: Ask, pid: number): Promise<Timed> {
-  const runs: Timed[] = [];
-  while (runs.length < RUNS && sum(runs.map(({ ms }) => ms)) < SLOW_RUNS_MS) {
-    const [fromProcessorMs, fromMs] = [threadsMs(pid), performance.now()];
-    const found = await foundBy(ask);
-    runs.push({ found, ms: performance.now() - fromMs, processorMs: threadsMs(pid) - fromProcessorMs });
-  }
+async function timedOnce(ask: Ask, pid: number): Promise<Timed> {
+  const [fromProcessorMs, fromMs] = [threadsMs(pid), performance.now()];
+  const found = await foundBy(ask);
+  return { found, ms: performance.now() - fromMs, processorMs: threadsMs(pid) - fromProcessorMs };
+}
+
+function mediansOf(runs: readonly Timed[]): Timed {
   const of = (figure: keyof Timed): number => median(runs.map((run) => run[figure]));
   const isCutShort = runs.some(({ found }) => found === null);
   return { ms: of('ms'), processorMs: of('processorMs'), found: isCutShort ? null : of('found') };
 }
+
+const needsRun = (runs: readonly Timed[]): boolean =>
+  runs.length < RUNS && sum(runs.map(({ ms }) => ms)) < SLOW_RUNS_MS;
+
+/** For each side, the median of five runs, or of fewer if they are slow. The sides take turns, so a changing load slows all alike. */
+export async function timedInTurns(sides: readonly { ask: Ask; pid: number }[]): Promise<Timed[]> {
+  const runs = sides.map((): Timed[] => []);
+  while (runs.some(needsRun))
+    for (const [side, { ask, pid }] of sides.entries())
+      if (needsRun(runs[side])) runs[side].push(await timedOnce(ask, pid));
+  return runs.map(mediansOf);
+}
+
+export const timed = async (ask: Ask, pid: number): Promise<Timed> => (await timedInTurns([{ ask, pid }]))[0];
 
 export async function allTimed<Name extends string>(
   asks: Readonly<Record<Name, Ask>>,
