@@ -61,6 +61,8 @@ const SHARED = [
   'log/failures.ts',
   'search/expression.ts',
   'search/automaton.ts',
+  'search/byte-pairs.ts',
+  'search/program.ts',
   'search/byte-view.ts',
   'search/words.ts',
   'search/anchors.ts',

@@ -6,24 +6,11 @@
 //   text             whether the expression matches a text. It is unsure about characters beyond ASCII.
 //   words, anywhere  whether it may match a field that is parsed from some bytes. Such a field is a piece of the bytes, perhaps with
 //                    JSON's escapes resolved, in several layers. With `words`, no field begins or ends between two letters or digits.
+import { type BytePairs, PAIRS_BYTES } from './byte-pairs.ts';
+import { ASCII, BACKSLASH, ESCAPED, type Instruction, OP, type Program, pairsOf } from './program.ts';
 
 export type Mode = 'text' | 'words' | 'anywhere';
 
-/** These types and the numbers below are those of re2js 2.10. */
-interface Instruction {
-  readonly op: number;
-  readonly out: number;
-  readonly arg: number;
-  readonly runes: Int32Array;
-  matchRune(rune: number): boolean;
-}
-
-export interface Program {
-  readonly inst: readonly Instruction[];
-  readonly start: number;
-}
-
-export const OP = { altMatch: 2, anchor: 4, fail: 5, match: 6, rune: 8, oneRune: 9, last: 11 } as const;
 const AT = { lineStart: 1, lineEnd: 2, start: 4, end: 8, wordEdge: 16, noWordEdge: 32, all: 63 } as const;
 
 /** These two bound the time for filling the table, and its size to 1 MiB. Beyond them, it is unsure. */
@@ -31,8 +18,9 @@ const INSTRUCTIONS_MAX = 500;
 const STATES_MAX = 1024;
 /** For the bytes of one record, which are read without a time limit. */
 const FILLS_MAX = 256;
+/** From a longer run of possible pairs on, all bytes are read. */
+const RUN_BYTES_MAX = 96;
 
-const ASCII = 128;
 /** The column after those of the bytes. */
 const END = 256;
 const COLUMNS = END + 1;
@@ -46,9 +34,6 @@ const FIRST_ROW = 1;
 const BYTES = { state: 200, thread: 12 } as const;
 
 const LINE_FEED = 0x0a;
-const ESCAPE = 0x1b;
-const BACKSLASH = 0x5c;
-const ESCAPED: Readonly<Record<string, number>> = { b: 0x08, f: 0x0c, n: LINE_FEED, r: 0x0d, t: 0x09 };
 /** Without case, k and s also match the Kelvin sign and the long s. */
 const OTHER_CASES = [0x212a, 0x17f];
 
@@ -62,6 +47,7 @@ interface State {
 }
 
 const answerOf = (cell: number): boolean | null => (cell === UNSURE ? null : cell === YES);
+const endOf = (cell: number, at: number): number | null => (cell === UNSURE ? null : cell === YES ? at : -1);
 
 function takes(instruction: Instruction, code: number): boolean {
   if (code < ASCII) return instruction.matchRune(code);
@@ -85,11 +71,13 @@ export class Automaton {
   readonly #hasAnchors: boolean;
   /** True if a match can only begin at the start of the text. */
   readonly #isAnchored: boolean;
+  readonly #pairs: BytePairs | null = null;
   readonly #states: State[] = [];
   readonly #rows = new Map<string, number>();
   /** By instruction, the last call of `#follow` that came to it. */
   readonly #visits: Int32Array;
   #visit = 0;
+  #fillsLeft = 0;
   #table = new Int32Array(0);
 
   constructor(program: Program, mode: Mode, onGrowth: (bytes: number) => void) {
@@ -102,10 +90,12 @@ export class Automaton {
     this.#isAnchored = mode === 'text' && this.#follow([], AT.all & ~AT.start)?.length === 0;
     this.#rowOf([], this.#hasAnchors ? 'edge' : 'other');
     if (inst.length > INSTRUCTIONS_MAX || inst.some(({ op }) => op > OP.last)) this.#table.fill(UNSURE);
+    else if (mode !== 'text') this.#pairs = pairsOf(program);
+    if (this.#pairs !== null) onGrowth(PAIRS_BYTES);
   }
 
-  /** For the mode `text`. Null if it is unsure. */
-  testText(text: string): boolean | null {
+  /** For the mode `text`: the first position at which a match ends, or -1. Null if it is unsure. */
+  matchEndIn(text: string): number | null {
     let table = this.#table;
     let row = FIRST_ROW;
     for (let at = 0, { length } = text; at < length; at += 1) {
@@ -115,17 +105,38 @@ export class Automaton {
       if (next > 0) row = next;
       else {
         row = this.#cellAt(row, code);
-        if (row < 0) return answerOf(row);
+        if (row < 0) return endOf(row, at);
         table = this.#table;
       }
     }
-    return answerOf(this.#cellAt(row, END));
+    return endOf(this.#cellAt(row, END), text.length);
   }
 
-  /** For the other modes. Only false is certain. Null means that it has not read all bytes. */
+  /**
+   * For the other modes, and bytes without colours and `\u`. It reads only the runs of pairs that a match can have.
+   * Only false is certain. Null means that it has given up.
+   */
   testBytes(bytes: Uint8Array, from: number, to: number): boolean | null {
+    const pairs = this.#pairs;
+    this.#fillsLeft = FILLS_MAX;
+    if (pairs === null) return this.#read(bytes, from, to);
+    for (let start = pairs.find(bytes, from, to); start >= 0; ) {
+      let end = start + 2;
+      while (start > from && pairs.hasAt(bytes, start - 1)) start -= 1;
+      while (end < to && pairs.hasAt(bytes, end - 1)) end = end - start < RUN_BYTES_MAX ? end + 1 : to;
+      // Anchors depend on the characters beside the run, and the one before it may be an escape.
+      const verdict =
+        end - start >= pairs.matchBytes &&
+        this.#read(bytes, Math.max(from, start - 2), Math.min(to, end + 1));
+      if (verdict !== false) return verdict;
+      start = pairs.find(bytes, end, to);
+    }
+    return false;
+  }
+
+  #read(bytes: Uint8Array, from: number, to: number): boolean | null {
     let row = FIRST_ROW;
-    for (let at = from, fills = 0; fills < FILLS_MAX; at += 1, fills += 1) {
+    for (let at = from; this.#fillsLeft > 0; at += 1) {
       // Without a call in this loop, V8 checks the two arrays only before it.
       for (const table = this.#table; at < to; at += 1) {
         const next = table[row + (bytes[at] as number)] as number;
@@ -141,6 +152,7 @@ export class Automaton {
   #cellAt(row: number, code: number): number {
     const known = this.#table[row + code] as number;
     if (known !== UNFILLED) return known;
+    this.#fillsLeft -= 1;
     // A full table learns nothing more, so that no expression keeps it busy.
     if (this.#states.length === STATES_MAX) return UNSURE;
     const state = this.#states[(row - FIRST_ROW) / COLUMNS] as State;
@@ -172,8 +184,6 @@ export class Automaton {
   /** Follows all readings of a byte at once. */
   #stepInBytes({ threads, before }: State, code: number): number {
     const character = String.fromCharCode(code);
-    // A terminal's colours are removed from a line, and `\u` may stand for any character.
-    if (code === ESCAPE || (before === 'backslash' && character === 'u')) return UNSURE;
     const escaped = before === 'backslash' ? ESCAPED[character] : undefined;
     const kind = escaped === undefined ? this.#kindOf(code) : 'other';
     const waiting = this.#follow(threads, before === 'word' && kind === 'word' ? AT.noWordEdge : AT.all);

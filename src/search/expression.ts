@@ -1,7 +1,8 @@
 // An RE2 expression within the memory that all expressions of the thread share. re2js 2.10 lets the automaton of each grow to 8 MiB, so a
 // dozen live searches would fill the heap. When the budget is spent, all programs are dropped, and each is compiled again when it next runs.
 import { RE2JS } from 're2js';
-import { Automaton, type Mode, OP, type Program } from './automaton.ts';
+import { Automaton, type Mode } from './automaton.ts';
+import { OP, type Program } from './program.ts';
 
 const MiB = 1024 * 1024;
 const ALL_BYTES_MAX = 12 * MiB;
@@ -96,8 +97,8 @@ export class Expression {
   }
 
   test(value: string, isWhole = false): boolean {
-    const verdict = isWhole ? null : this.automaton('text').testText(value);
-    if (verdict !== null) return verdict;
+    const end = isWhole ? null : this.automaton('text').matchEndIn(value);
+    if (end !== null) return end >= 0;
     const one = this.#load();
     const isMatch = isWhole ? one.program.testExact(value) : one.program.test(value);
     this.#chars += value.length;

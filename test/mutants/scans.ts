@@ -2,6 +2,7 @@
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
 const AUTOMATON = 'src/search/automaton.ts';
+const NEEDLES = 'src/search/records/needle-search.ts';
 const SIEVE = 'src/search/records/sieve.ts';
 const SCHEDULER = 'src/search/thread/scheduler.ts';
 
@@ -11,9 +12,17 @@ const scheduler = unit('search/thread/scheduler');
 const long = unit('api/search-long');
 
 const FAULTS: Faults = {
-  'scan: a stored clock hides a needle': ['src/search/records/page.ts', 'unknown.has(at)', 'false', sieve],
-  'scan: a colour hides a match': [AUTOMATON, 'code === ESCAPE || ', '', sieve],
+  'scan: a stored clock hides a needle': [NEEDLES, 'isStored ? clock', 'false ? clock', sieve],
+  'scan: a colour hides a match': [SIEVE, 'page.contains(cell, one)', 'false', sieve],
+  'scan: a run lacks the escape before it': [AUTOMATON, 'start - 2', 'start - 1', sieve],
+  'scan: the letter of an escape is in no pair': ['src/search/program.ts', "letters.join('')", "''", sieve],
   'scan: an escape hides a match': [AUTOMATON, 'code === BACKSLASH || ', '', sieve],
+  'scan: a match in a name decides its line': [
+    'src/search/filter/values.ts',
+    'OUTSIDE_NAMES.test(line)',
+    'true',
+    sieve,
+  ],
   'scan: the table has no bound': [AUTOMATON, 'this.#states.length === STATES_MAX', 'false', sieve],
   "scan: a topic's pattern cuts no word": [SIEVE, "cutsWords ? 'anywhere' : 'words'", "'words'", sieve],
   'scan: a line outside the period is remembered as no match': [

@@ -6,6 +6,7 @@ import { Expression } from '../../src/search/expression.ts';
 import { USUAL_READING } from '../../src/search/fields/reading.ts';
 import { UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
+import { valueTestOf } from '../../src/search/filter/values.ts';
 import { Records } from '../../src/search/records/records.ts';
 import { columnsOf, podOf, storedLines } from './collected-lines.ts';
 import { FORMAT_LINES, NOON_MS } from './format-lines.ts';
@@ -32,7 +33,7 @@ const LAYERS = [
 function randomLine(random: Random): string {
   let line = random.chance(0.3)
     ? random.pick(Object.values(FORMAT_LINES))[0].toWellFormed()
-    : Array.from({ length: 1 + random.below(7) }, () => random.pick(PIECES)).join('');
+    : Array.from({ length: 1 + random.below(12) }, () => random.pick(PIECES)).join('');
   for (let layers = random.below(3); layers > 0; layers -= 1) line = random.pick(LAYERS)(line);
   return line;
 }
@@ -43,12 +44,14 @@ export const literalOf = (text: string): string =>
 /** It mostly matches a piece of the text, since random ones would hardly ever match. */
 function expressionNear(text: string, random: Random): string {
   const characters = [...text];
-  const length = 1 + random.below(6);
+  const length = 1 + random.below(random.pick([6, 14]));
   const from = random.pick([0, Math.max(0, characters.length - length), random.below(characters.length + 1)]);
   const anchor = (chance: number): string => (random.chance(chance) ? random.pick(ANCHORS) : '');
+  // With few classes, the sieve looks for pairs of bytes.
+  const literalShare = random.pick([0.6, 0.95]);
   const atoms = characters.slice(from, from + length).map((character) => {
     const fitting = CLASSES.filter((_, at) => CLASS_PROGRAMS[at].testExact(character));
-    const atom = random.chance(0.6) ? literalOf(character) : random.pick(fitting);
+    const atom = random.chance(literalShare) ? literalOf(character) : random.pick(fitting);
     const choice = random.chance(0.1) ? `(${atom}|${random.pick([...CLASSES, ''])})` : atom;
     return choice + (random.chance(0.15) ? random.pick(REPEATS) : '') + anchor(0.05);
   });
@@ -88,6 +91,12 @@ export async function checkRandomSieves(random: Random, expressions: number) {
     const reference = RE2JS.compile(source);
     for (const text of texts)
       assert.equal(expression.test(text), reference.test(text), `/${source}/ on ${JSON.stringify(text)}`);
+    // An anchor that never holds changes no match, but turns the shortcuts for expressions without anchors off.
+    const [quick, thorough] = [source, `(?:${source})|\\b\\B`].map(
+      (one) => valueTestOf({ kind: 'expression', field: null, position: 0, source: one }).testLine,
+    );
+    for (const text of texts)
+      assert.equal(quick(text), thorough(text), `/${source}/ in ${JSON.stringify(text)}`);
     const text = `${random.pick(['', '', '-', 'message:'])}/${source}/`;
     const { matches, prefilter, lines } = queryOf(text);
     // Its page is not decoded yet.

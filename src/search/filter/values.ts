@@ -194,14 +194,15 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
     ignoresCase ? compiled(source.slice('(?i)'.length), position) : pattern
   ).program.re2();
   const needles = needlesOf(prefilter, ignoresCase);
+  const holdsInLongerText = !isWhole && !pattern.hasAnchors;
   return {
     test,
     words: [],
     needles:
       pattern.isLiteral && needles !== MAYBE ? needles : { kind: 'expression', expression: pattern, needles },
     lines: 'all',
-    holdsInLongerText: !isWhole && !pattern.hasAnchors,
-    testLine: (line) => reachesValue(line, test),
+    holdsInLongerText,
+    testLine: (line) => (holdsInLongerText ? byFirstMatch(line, pattern) : null) ?? reachesValue(line, test),
     cost: pattern.instructions + classCost,
   };
 }
@@ -215,6 +216,21 @@ function reachesValue(line: string, test: (text: string) => boolean): boolean {
   if (!line.includes('=') && !line.includes('"')) return true;
   const blanked = line.replace(FIELD_NAMES, (name) => (test(name) ? '\0'.repeat(name.length) : name));
   return blanked === line || test(blanked);
+}
+
+/** A letter or digit that is in none of FIELD_NAMES. */
+const OUTSIDE_NAMES = /(?![\w.@/-]{1,128}=|[^"\\]{1,512}\\*" *:)\w/y;
+
+/**
+ * Mostly spares `reachesValue` its search for all names, which takes longer than the match. A blanked name contains a match,
+ * so it cannot end before the first one does. Null if that does not decide.
+ */
+function byFirstMatch(line: string, pattern: Expression): boolean | null {
+  const end = pattern.automaton('text').matchEndIn(line);
+  if (end === null) return null;
+  if (end <= 0) return end === 0;
+  OUTSIDE_NAMES.lastIndex = end - 1;
+  return OUTSIDE_NAMES.test(line) ? true : null;
 }
 
 function compiled(source: string, position: number): Expression {

@@ -1,13 +1,12 @@
 // Unpacked bytes with one cell for each of their records. Parsing a record takes a hundred times as long as looking for a text in its bytes,
 // so most records are ruled out here, with one pass over many cells for each text.
-import { clockDigitsIn, LINE_END } from '../../batch/columns/page.ts';
 import { binarySearch } from '../../lib/binary-search.ts';
-import { remembered } from '../../lib/bounded-cache.ts';
+import { searchOf } from './needle-search.ts';
 import type { Needle } from './prefilter.ts';
 
 /** Of a longer key or value, only this much is searched. */
 export const SEARCHED_BYTES_MAX = 1024 * 1024;
-/** A page is made into text in pieces of about this size. V8 allocates larger texts three times as slowly. */
+/** A page is searched in pieces of about this size. V8 allocates larger texts three times as slowly. */
 const PIECE_BYTES = 96 * 1024;
 
 /** What can hide a needle: the escape of one of its characters or of a backslash, and the colours that are removed from a line. */
@@ -15,39 +14,25 @@ const HIDING_ESCAPE = /\\u00(?:1b|(?!2[267bf]|3[cde]|60)[2-7])/iy;
 /** A clock may begin with the last digits of an escape. */
 const STORED_HIDING_ESCAPE = new RegExp(String.raw`${HIDING_ESCAPE.source}|\\u00\d{2,3}:`, 'i');
 
-const quoted = (text: string): string => text.replace(/[$()*.?[\]^{|}]/g, '\\$&');
-
-const patterns = new WeakMap<Needle, RegExp>();
-
-/** A literal, so V8 never backtracks far. */
-export function patternOf(needle: Needle): RegExp {
-  const pattern = patterns.get(needle) ?? new RegExp(quoted(needle.text), 'gi');
-  patterns.set(needle, pattern);
-  pattern.lastIndex = 0;
-  return pattern;
-}
-
-const storedPatternOf = remembered(({ text }: Needle): RegExp => {
-  const unknown = clockDigitsIn(text);
-  return new RegExp(Array.from(text, (one, at) => (unknown.has(at) ? '\\d' : quoted(one))).join(''), 'i');
-});
+const COLOUR_START = Buffer.from('\u001b[');
+const ESCAPE_START = Buffer.from('\\u00');
 
 /** For a page of a batch with columns, whose clocks are not restored yet. Most pages lack a rare needle, and are never decoded. */
 export function mayBeInStored(stored: Buffer, needle: Needle): boolean {
-  for (let from = 0; from < stored.length; ) {
-    const to = stored.indexOf(LINE_END, from + PIECE_BYTES) + 1 || stored.length;
-    const text = stored.toString('latin1', from, to);
-    if (storedPatternOf(needle).test(text) || text.includes('\u001b[')) return true;
-    if (text.includes('\\u') && STORED_HIDING_ESCAPE.test(text)) return true;
-    from = to;
+  const search = searchOf(needle.text, true);
+  for (let from = 0; from < stored.length; from += PIECE_BYTES) {
+    const to = Math.min(stored.length, from + PIECE_BYTES + needle.text.length);
+    if (search(stored, from, to)(from) >= 0) return true;
   }
-  return false;
+  if (stored.includes(COLOUR_START)) return true;
+  const escapeAt = stored.indexOf(ESCAPE_START);
+  return escapeAt >= 0 && STORED_HIDING_ESCAPE.test(stored.toString('latin1', escapeAt));
 }
 
 const isAlphanumeric = (byte: number): boolean =>
   (byte >= 0x30 && byte <= 0x39) || ((byte | 0x20) >= 0x61 && (byte | 0x20) <= 0x7a);
 
-/** The cells that begin in the same PIECE_BYTES. Their text is not kept: V8 would copy it twice, and free it only in a full collection. */
+/** The cells that begin in the same PIECE_BYTES. */
 interface Piece {
   readonly from: number;
   readonly to: number;
@@ -124,8 +109,10 @@ export class RecordPage {
     return piece;
   }
 
-  /** The text begins at the position `start`. */
-  #hidingIn(text: string, start: number): number[] {
+  #hidingIn(start: number, end: number): number[] {
+    const bytes = this.bytes.subarray(start, end);
+    if (!bytes.includes(ESCAPE_START) && !bytes.includes(COLOUR_START)) return [];
+    const text = bytes.toString('latin1');
     const hiding: number[] = [];
     const hide = (at: number): number => {
       const found = binarySearch(this.#cells, (cell) => this.startOf(cell + 1) > start + at);
@@ -142,21 +129,18 @@ export class RecordPage {
 
   #mark(piece: Piece, needle: Needle, endsWord: boolean): Uint8Array {
     const start = this.startOf(piece.from);
-    const textTo = Math.min(this.startOf(piece.to), start + PIECE_BYTES + SEARCHED_BYTES_MAX);
-    const text = this.bytes.toString('latin1', start, textTo);
+    const to = Math.min(this.startOf(piece.to), start + PIECE_BYTES + SEARCHED_BYTES_MAX);
     const marks = new Uint8Array(piece.to - piece.from);
-    piece.hiding ??= this.#hidingIn(text, start);
+    piece.hiding ??= this.#hidingIn(start, to);
     for (const cell of piece.hiding) marks[cell - piece.from] = 1;
-    const pattern = patternOf(needle);
-    for (let cell = piece.from; pattern.test(text); ) {
-      const end = start + pattern.lastIndex;
+    const find = searchOf(needle.text, false)(this.bytes, start, to);
+    for (let cell = piece.from, at = find(start); at >= 0; ) {
+      const end = at + needle.text.length;
       while (this.startOf(cell + 1) < end) cell += 1;
       const continues = endsWord && isAlphanumeric(this.bytes[end] ?? 0) && this.#isInValue(cell, end);
       if (!continues) marks[cell - piece.from] = 1;
       // The next one may overlap this one.
-      pattern.lastIndex = continues
-        ? pattern.lastIndex - needle.text.length + 1
-        : this.startOf(cell + 1) - start;
+      at = find(continues ? at + 1 : this.startOf(cell + 1));
     }
     piece.marks.set(needle, marks);
     return marks;

@@ -5,7 +5,7 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import type { Expression } from '../expression.ts';
 import type { Fields } from '../fields/json.ts';
 import { originOf } from '../fields/origin.ts';
-import { mayBeInStored, patternOf, SEARCHED_BYTES_MAX } from './page.ts';
+import { mayBeInStored, SEARCHED_BYTES_MAX } from './page.ts';
 import { type ExpressionFilter, leadingNeedleOf, type Needle, type Prefilter } from './prefilter.ts';
 import type { Sieve, Table } from './table.ts';
 
@@ -13,6 +13,8 @@ import type { Sieve, Table } from './table.ts';
 const LABELS_MAX = 1024;
 /** Labels with this have an origin. */
 const POD_NAME = /"k8s\.pod\.name":"\w/;
+/** A terminal's colours are removed from a line, and `\u` may stand for any character. */
+const HIDING = [Buffer.from('\u001b'), Buffer.from('\\u')];
 
 /** Whether labels may have a needle or a match. */
 interface LabelTest {
@@ -21,14 +23,17 @@ interface LabelTest {
   inValues(fields: Fields): boolean;
 }
 
-const needleTestOf = remembered(
-  (needle: Needle): LabelTest => ({
-    inBytes: (_, text) => text.includes('\\') || patternOf(needle).test(text),
-    inValues: remembered(({ values }: Fields) => patternOf(needle).test(values.join('\n'))),
-  }),
-);
+const needleTestOf = remembered((needle: Needle): LabelTest => {
+  // A literal, so V8 never backtracks far.
+  const pattern = new RegExp(needle.text.replace(/\W/g, '\\$&'), 'i');
+  return {
+    inBytes: (_, text) => text.includes('\\') || pattern.test(text),
+    inValues: remembered(({ values }: Fields) => pattern.test(values.join('\n'))),
+  };
+});
 
 const mayBeIn = (expression: Expression, bytes: Buffer): boolean =>
+  HIDING.some((one) => bytes.includes(one)) ||
   expression.automaton('words').testBytes(bytes, 0, bytes.length) !== false;
 
 const mayBeInValues = (expression: Expression, { values }: Fields): boolean =>
@@ -88,7 +93,10 @@ function expressionSieveOf(table: Table, filter: ExpressionFilter, cutsWords: bo
     const to = table.valueTo(recordIndex);
     // A word may end where the searched part does.
     if (to - from > SEARCHED_BYTES_MAX) return true;
-    const verdict = expression.automaton(mode).testBytes(table.pageAt(recordIndex).bytes, from, to);
+    const page = table.pageAt(recordIndex);
+    const cell = table.cellAt(recordIndex);
+    if (HIDING.some((one) => page.contains(cell, one))) return byNeedles(recordIndex);
+    const verdict = expression.automaton(mode).testBytes(page.bytes, from, to);
     if (verdict !== false) return verdict ?? byNeedles(recordIndex);
     const headers = table.labelsAt(recordIndex) === null ? table.headersAt(recordIndex) : null;
     return headers !== null && mayBeInValues(expression, headers);

@@ -2,10 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeBatch, readHeader } from '../../../../src/batch/index.ts';
 import { Expression } from '../../../../src/search/expression.ts';
+import { withoutColours } from '../../../../src/search/fields/colours.ts';
 import { entryOf } from '../../../../src/search/fields/parse.ts';
 import { readingOf, USUAL_READING } from '../../../../src/search/fields/reading.ts';
 import { YES } from '../../../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../../../src/search/filter/query.ts';
+import { valueTestOf } from '../../../../src/search/filter/values.ts';
+import { mayBeInStored } from '../../../../src/search/records/page.ts';
 import { Records } from '../../../../src/search/records/records.ts';
 import { FORMAT_LINES, NOON_MS } from '../../../support/format-lines.ts';
 import { Random, SEED } from '../../../support/random.ts';
@@ -48,13 +51,43 @@ test('a match passes, however the line writes it', async () => {
   await assertSieved(raw`/^7\d$/`, 'in 72ms', true, readingOf({ pattern: raw`(?<ms>\d+)ms`, zone: null }));
 });
 
+test('a match passes wherever it lies between the sampled pairs', async () => {
+  for (let shift = 0; shift < 6; shift += 1) {
+    const before = '_'.repeat(shift);
+    await assertSieved(raw`/\b[78]{5}\b/`, JSON.stringify({ msg: `${before}\n78787` }), true);
+    await assertSieved(raw`/[78]{2}\t[78]{2}/`, JSON.stringify({ msg: `${before}78\t87` }), true);
+    await assertSieved('/[78]{2}é[78]{2}/', `${before}78é87`, true);
+    await assertSieved('/[78]{4}z/', `${before}${'7'.repeat(200)}z`, true);
+    await assertSieved(raw`/\b[78]{5}\b/`, `${before} x78787 78787x 7878`, false);
+    await assertSieved('*qzqzqy*', `${before}QzqzqzqY`, true);
+    await assertSieved('*qzqzqy*', `${before}qzqzqz qy`, false);
+  }
+});
+
 test('a needle is found in a page that stores its clock with other digits', async () => {
   const line = 'at x59:58.123y done';
   for (let from = 0; from < 14; from += 1)
-    for (const length of [3, 5])
+    for (const length of [3, 7])
       await assertSieved(`/${literalOf(line.slice(from, from + length))}/`, line, true);
   await assertSieved('/qA/', raw`{"msg":"q\u0041:58.123"}`, true);
   await assertSieved('/qz/', 'q\u001b[31mz', true);
+});
+
+test('a needle is found across the pieces of a stored page', () => {
+  for (const text of ['qzy', 'qzqzqy'])
+    for (let at = 96 * 1024 - 8; at <= 96 * 1024; at += 1) {
+      const stored = Buffer.alloc(100 * 1024, '_');
+      stored.write(text, at);
+      assert.ok(mayBeInStored(stored, { kind: 'needle', text, endsWord: false }), `${text} at ${at}`);
+    }
+});
+
+test('the first match decides a line only if it ends outside of the names', () => {
+  const { testLine } = valueTestOf({ kind: 'expression', field: null, position: 0, source: 'er+o' });
+  assert.equal(testLine('n=1 the.errors=2'), false);
+  assert.equal(testLine(raw`{"log":"{\"an error count\" : 2}"}`), false);
+  assert.equal(testLine('errors=2 msg="an error"'), true);
+  assert.equal(testLine('an error, n=1'), true);
 });
 
 test('a match in the key passes', async () => {
@@ -65,8 +98,8 @@ test('a match in the key passes', async () => {
 });
 
 test('no field of a known format begins or ends within a word', () => {
-  for (const [text] of Object.values(FORMAT_LINES)) {
-    const bytes = Buffer.from(text);
+  for (const [text] of Object.values(FORMAT_LINES).filter(([line]) => !line.includes('\\u'))) {
+    const bytes = Buffer.from(withoutColours(text));
     for (const value of entryOf(String(bytes), NOON_MS).values.filter(({ length }) => length < 40)) {
       const automaton = new Expression(`^${literalOf(value)}$`).automaton('words');
       assert.notEqual(automaton.testBytes(bytes, 0, bytes.length), false, `${value} in ${text}`);
@@ -84,8 +117,8 @@ test('an expression with millions of states fills a bounded table, and still mat
   const random = new Random(SEED);
   const text = Array.from({ length: 3000 }, () => random.pick(['a', 'b'])).join('');
   const expression = new Expression('a.{24}!');
-  assert.equal(expression.automaton('text').testText(text), null);
+  assert.equal(expression.automaton('text').matchEndIn(text), null);
   assert.equal(expression.automaton('words').testBytes(Buffer.from(text), 0, 600), null);
   assert.equal(expression.test(`${'a'.repeat(25)}!`), true);
-  assert.equal(new Expression('(a+)+!').automaton('text').testText('a'.repeat(100_000)), false);
+  assert.equal(new Expression('(a+)+!').automaton('text').matchEndIn('a'.repeat(100_000)), -1);
 });
