@@ -153,7 +153,14 @@ export class Namespace implements AsyncDisposable {
     const asked = [
       ['get', 'pods,statefulsets,services,endpointslices,persistentvolumeclaims', '--output', 'wide'],
       ['get', 'events', '--sort-by=.lastTimestamp'],
-      ['logs', '--selector=app.kubernetes.io/instance', '--all-containers', '--tail=60', '--prefix'],
+      [
+        'logs',
+        '--selector=app.kubernetes.io/instance',
+        '--all-containers',
+        '--tail=60',
+        '--prefix',
+        '--ignore-errors',
+      ],
     ];
     for (const args of asked) {
       const said = await this.kubectl(args).catch((error: unknown) => String(error));
